@@ -12,7 +12,7 @@ export interface ChoiceOptionSpec {
 }
 
 /**
- * The allowed values and the default of each option. A default of undefined means that the default
+ * The allowed values and the default of each option. If an option's default is undefined, its value
  * is derived from other options.
  */
 export type OptionSpecs<Name extends string> = Readonly<

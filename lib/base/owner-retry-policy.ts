@@ -3,13 +3,17 @@ import { Backoff } from './backoff.js'
 const INITIAL_DELAY_MS = 2
 /** The longest delay between two attempts to reach the owner of a key. */
 export const MAX_OWNER_RETRY_DELAY_MS = 50
-/** Every third attempt is followed by a delay, so that two members that redirect to each other cause no busy loop. */
+/**
+ * Every third attempt is followed by a delay. This prevents a busy loop when two members keep
+ * redirecting a request to each other.
+ */
 const ATTEMPTS_PER_DELAY = 3
 
 /**
- * Decides when a request that no owner has accepted is retried. A redirect to another member is followed
- * immediately. Other retries back off, which gives gossip time to deliver the new owner. `ClusterRing.forward`
- * and the HTTP adapter each create one instance per retried request.
+ * Decides when to retry a request that has not been accepted by the owner of its key. A redirect to
+ * another member is followed immediately. Other retries back off, which gives this member time to
+ * learn who the new owner is. `ClusterRing.forward` and the HTTP adapter each create one instance
+ * per retried request.
  */
 export class OwnerRetryPolicy {
   private readonly backoff = new Backoff(INITIAL_DELAY_MS, MAX_OWNER_RETRY_DELAY_MS)

@@ -14,9 +14,9 @@ interface SystemClocks {
 }
 
 /**
- * A monotonic clock that also counts the time during which the machine is suspended, so that leases
- * have expired when a laptop or VM resumes. A jump of the wall clock may be either a suspension or
- * a clock adjustment, and the system uptime is used to tell them apart.
+ * A monotonic clock that keeps counting while the machine is suspended, so that an expired lease is
+ * not mistaken for a valid one when a laptop or VM resumes. When the wall clock jumps, the system
+ * uptime shows whether the machine was suspended or the clock was merely adjusted.
  */
 export class SteadyClock {
   private readonly clocks: SystemClocks

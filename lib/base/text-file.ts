@@ -1,6 +1,6 @@
 /**
- * The methods of Node's `Buffer` that `decodeTextFile` needs. This layer cannot import Node's
- * types.
+ * The methods of Node's `Buffer` that `decodeTextFile` needs. They are declared here because
+ * lib/base must not depend on Node's types.
  */
 interface FileBytes extends ArrayLike<number> {
   subarray(from: number, to: number): FileBytes
@@ -10,8 +10,9 @@ interface FileBytes extends ArrayLike<number> {
 }
 
 /**
- * Decodes a text file that is saved as UTF-8 or UTF-16, with or without a byte order mark. Without
- * a mark, a zero in the first two bytes indicates UTF-16. Invalid bytes are replaced with U+FFFD.
+ * Decodes a text file that is saved as UTF-8 or UTF-16, with or without a byte order mark. A file
+ * without a byte order mark is treated as UTF-16 if either of its first two bytes is zero. Invalid
+ * bytes are replaced with U+FFFD.
  */
 export function decodeTextFile(bytes: FileBytes): string {
   const [first, second] = [bytes[0], bytes[1]]

@@ -1,6 +1,6 @@
 /**
- * UTF-8 helpers for the layers that cannot use `TextEncoder` or `Buffer`. They write and compare
- * strings in place, which avoids allocations.
+ * UTF-8 helpers for platform-independent code, which cannot use `TextEncoder` or `Buffer`. The
+ * helpers write and compare strings in place to avoid allocations.
  */
 
 /**

@@ -24,7 +24,7 @@ import type { StreamMessage } from './messages.js'
 class CrashWatchInitiator implements Initiator {
   readonly connectTimeoutMs: number = MESSAGE_TIMEOUT_MS
   receiveTimeoutMs: number = MESSAGE_TIMEOUT_MS
-  /** True while the connection is open and the member has accepted the watch. */
+  /** True while the connection is open and the other member has agreed to keep it open. */
   open = false
   isDone = false
   private wanted = true
@@ -80,7 +80,7 @@ class CrashWatchInitiator implements Initiator {
  * `watchedBy` selects. A closed connection is reopened within one protocol period.
  */
 export class ConnectionCrashDetector {
-  /** The watch for each selected member, keyed by member id. */
+  /** The crash detection connection to each watched member, keyed by member id. */
   private readonly initiators = new Map<string, CrashWatchInitiator>()
   /** When to reselect the members to watch, or Infinity if the membership has not changed. */
   private chooseAt = Infinity
@@ -96,14 +96,15 @@ export class ConnectionCrashDetector {
     this.protocol = protocol
   }
 
-  /** The number of watch connections that are currently open. */
+  /** The number of crash detection connections that are currently open. */
   get open(): number {
     return [...this.initiators.values()].filter(({ open }) => open).length
   }
 
   /**
-   * Must be called whenever the membership changes. The members to watch are reselected within one
-   * gossip interval, because even a member that has just joined can crash.
+   * Schedules a new selection of the members to watch. Call this whenever the membership changes.
+   * The selection happens within one gossip interval, because even a member that has just joined
+   * can crash.
    */
   changed(now: number): void {
     const { watches, gossipIntervalMs } = this.protocol
@@ -148,7 +149,10 @@ export class ConnectionCrashDetector {
   }
 }
 
-/** Accepts another member's watch connection, and keeps it open until either process exits. */
+/**
+ * Accepts the idle connection that another member uses to detect a crash of this process, and keeps
+ * the connection open until either process exits.
+ */
 export class CrashWatchResponder implements Conversation {
   readonly receiveTimeoutMs: number = Infinity
   /** Called when the watch connection closes. */

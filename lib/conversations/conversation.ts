@@ -43,8 +43,8 @@ export interface Initiator extends Conversation {
   begin(now: number, connection: Connection): void
   /**
    * Called if the connection could not be established. `evidence` indicates whether the peer's host
-   * refused the connection or did not respond, and is undefined if the failure reveals nothing
-   * about the peer.
+   * refused the connection or did not respond. `evidence` is undefined if the failure reveals
+   * nothing about the peer.
    */
   failed(now: number, evidence: Evidence | undefined): void
 }

@@ -1,6 +1,7 @@
 /**
- * The message exchanges between two members over TCP: syncs, pings, crash watches and key changes.
- * They do no I/O themselves, so they run both on real sockets and in the simulator.
+ * The message exchanges between two members over TCP: membership syncs, pings, crash detection and
+ * encryption key changes. These classes do no I/O themselves, so they run both on real sockets and
+ * in the simulator.
  */
 export {
   MESSAGE_TIMEOUT_MS,

@@ -10,14 +10,15 @@ import {
 import type { KeyChange, StreamMessage } from './messages.js'
 
 /**
- * Timeout for a key change. It is long because a rotation needs three rounds of requests to every
- * member before it can respond.
+ * Timeout for a change of encryption keys. The timeout is long because a member that rotates the
+ * keys must send three rounds of requests to every other member before it can respond.
  */
 const ROTATION_TIMEOUT_MS = 120_000
 
 /**
  * A no-op message that precedes every key change. An attacker who has recorded a connection can
- * replay its first message but not later ones, so the actual key change is sent second.
+ * replay only the first message of that connection, so the actual key change is sent as the second
+ * message.
  */
 const HELLO: KeyChange = { op: 'hello', key: NO_BYTES, id: '', force: false, target: NO_BYTES }
 
@@ -66,8 +67,9 @@ export class KeyChangeInitiator implements Initiator {
 }
 
 /**
- * Applies a key change requested by a peer that holds one of our encryption keys. It must call
- * `done` with an empty string on success, or with the reason for rejecting the change.
+ * A function that applies a key change requested by a peer that holds one of our encryption keys.
+ * The function must call `done` with an empty string on success, or with the reason for rejecting
+ * the change.
  */
 export type ChangeKeys = (change: KeyChange, done: (refusal: string) => void) => void
 

@@ -9,7 +9,10 @@ import type { SyncAnswer, SyncClose, SyncOffer, ToldView } from '../core/index.j
 export interface StreamPing extends ToldView {
   readonly sequence: number
   readonly target: Uint8Array
-  /** The sender's id. Preview 1 omits this field and the fields of `ToldView`. */
+  /**
+   * The sender's id. Members that run the preview 1 release omit this field and the fields of
+   * `ToldView`.
+   */
   readonly from?: Uint8Array
 }
 
@@ -35,8 +38,8 @@ export type StreamMessage =
   | PathMessage
 
 /**
- * The messages that work around a blocked link. They set up relayed and reverse connections, and
- * check whether a member is reachable.
+ * The messages that members use to work around a blocked network link. These messages set up
+ * relayed and reverse connections, and check whether a member is reachable.
  */
 export type PathMessage =
   | { readonly relayOpen: RelayOpen }
@@ -47,7 +50,10 @@ export type PathMessage =
   | { readonly dialBack: DialBack }
   | { readonly dialedBack: DialedBack }
 
-/** Asks a member to connect to the sender, because the sender cannot connect to it. */
+/**
+ * Asks the receiver to connect to the sender, because the sender cannot open a connection to the
+ * receiver.
+ */
 export interface Reverse {
   readonly number: number
   readonly failed?: boolean
@@ -65,7 +71,8 @@ export interface Reversed {
 }
 
 /**
- * Opens a standby connection, over which the receiver can later ask the sender to connect to it.
+ * Opens a standby connection. The receiver can later use this connection to ask the sender for a
+ * new connection.
  */
 export interface Standby {
   readonly label: number
@@ -78,7 +85,7 @@ interface DialedBack {
   readonly seconds?: number
 }
 
-/** Asks a member to check whether it can reach the sender. */
+/** Asks the receiver to check whether the sender is reachable. */
 export interface DialBack extends Standby {
   readonly number: number
   /** The port to check. It is only set by a process that is not a member of the cluster. */

@@ -58,8 +58,9 @@ export class PingInitiator implements Initiator {
   }
 
   /**
-   * Retries once. While a process is being killed, the kernel may still accept a connection and
-   * then close it. The retry is refused, which is the evidence we need.
+   * Retries the ping once. While a process is being killed, its kernel may still accept a
+   * connection and then close it. The kernel refuses the second connection, which shows that the
+   * process has exited.
    */
   private retry(): void {
     const { table } = this.node

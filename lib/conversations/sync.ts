@@ -19,8 +19,8 @@ import {
 import type { StreamMessage } from './messages.js'
 
 /**
- * Maximum number of pages, of about 1 MiB each, in one sync. Any remaining records are transferred
- * by the next sync.
+ * Maximum number of pages in one sync. Each page holds about 1 MiB of member records, and any
+ * remaining records are transferred by the next sync.
  */
 const MAX_PAGES = 256
 
@@ -30,9 +30,10 @@ interface SyncOptions {
   readonly joining: boolean
   readonly connectTimeoutMs: number
   /**
-   * The ids that are expected at `to`. Set this when the address was remembered rather than
-   * configured as a seed, because another cluster may have reused it. The sync then continues only
-   * if the peer has one of these ids or belongs to this cluster.
+   * The ids of the members that are expected at the address `to`. Set this for an address that was
+   * remembered from earlier rather than configured as a seed, because another cluster may have
+   * reused the address. The sync then continues only if the peer has one of these ids or belongs to
+   * this cluster.
    */
   readonly expectedIds?: readonly string[] | undefined
   /** Called just before this cluster merges with a separate cluster of the same name. */
@@ -58,8 +59,8 @@ export class SyncInitiator implements Initiator {
   private readonly joining: boolean
   private readonly onOtherCluster: SyncOptions['onOtherCluster']
   /**
-   * The ids that the peer may have. It is undefined if the peer is a seed or has already been
-   * verified.
+   * The member ids that we accept from the peer. This field is undefined if the peer is a seed or
+   * has already been verified.
    */
   private expectedIds: readonly string[] | undefined
   private pages = 0
@@ -76,7 +77,8 @@ export class SyncInitiator implements Initiator {
   begin(_now: number, connection: Connection): void {
     const offer = this.node.syncOffer(this.joining)
     // Withhold our cluster id (`genesis`) until the peer is verified. Otherwise an unrelated
-    // process without a cluster id would adopt ours and pass the next verification.
+    // process without a cluster id would adopt our id, and would appear to belong to our cluster in
+    // the next sync.
     connection.send({ offer: this.expectedIds === undefined ? offer : { ...offer, genesis: 0 } })
   }
 
@@ -85,8 +87,8 @@ export class SyncInitiator implements Initiator {
     this.refusal = answer && this.refusalOf(now, answer)
     const { node } = this
     const isOver = answer === undefined || this.refusal !== undefined
-    // A seed address may turn out to be another address of this process, so check for our own
-    // record.
+    // A seed address may turn out to be another address of this process, so check whether we have
+    // connected to ourselves.
     if (isOver || node.isOwn(answer.from) || this.isStranger(answer)) return this.end(connection)
     const owesGenesis = this.expectedIds !== undefined && answer.genesis === 0 && node.genesis !== 0
     this.expectedIds = undefined
@@ -105,20 +107,24 @@ export class SyncInitiator implements Initiator {
     this.isDone = true
   }
 
-  /** Returns true if a process from another cluster responded at a remembered address. */
+  /**
+   * Returns true if we connected to the last known address of a member, but a process from another
+   * cluster responded.
+   */
   private isStranger({ from, genesis, records }: SyncAnswer): boolean {
     const { node, expectedIds, joining } = this
     if (expectedIds === undefined || expectedIds.includes(idOf(from))) return false
     if (genesis !== 0 && genesis === node.genesis) return false
-    // After a restart, we also trust any peer that still has a record of our previous process.
+    // After a restart, we also trust any peer that still has a record with our member id.
     const ownId = node.table.id(node.self)
     return !(joining && records.some((record) => idOf(record) === ownId))
   }
 
   /**
-   * Reports when the peer belongs to a separate cluster. Different cluster ids (`genesis`) are not
-   * enough, because they can occur within one cluster, so the two sides must also have no third
-   * member in common.
+   * Calls `onOtherCluster` if the peer belongs to a separate cluster. A different cluster id
+   * (`genesis`) does not prove this, because members of one cluster can have different cluster ids.
+   * The two membership lists must also have no member in common, apart from the peer and this
+   * member.
    */
   private detectOtherCluster({ from, genesis, records }: SyncAnswer): void {
     const { node } = this

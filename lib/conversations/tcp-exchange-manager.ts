@@ -9,13 +9,13 @@ import { PingInitiator, PingResponder } from './ping.js'
 import { SyncInitiator, SyncResponder } from './sync.js'
 
 /**
- * Maximum number of concurrent TCP pings. Additional pings are skipped, which is safe because
- * relays also probe the target.
+ * Maximum number of concurrent TCP pings. Additional pings are skipped, which is safe because other
+ * members also ping the target on our behalf.
  */
 const MAX_PINGS = 8
 /**
- * Maximum number of members that may keep a watch connection open to this member. Further watches
- * are rejected.
+ * Maximum number of members that may keep a crash detection connection open to this member.
+ * Additional connections are rejected.
  */
 const MAX_WATCHERS = 64
 
@@ -23,8 +23,8 @@ interface ConversationDeps {
   readonly node: SwimNode
   readonly dialer: Dialer
   /**
-   * Called just before this cluster merges with a separate cluster of the same name, with the
-   * peer's address and the id of the other cluster's oldest member.
+   * Called just before this cluster merges with a separate cluster of the same name. The arguments
+   * are the peer's address and the id of the other cluster's oldest member.
    */
   readonly onOtherCluster?: ((at: Endpoint, oldest: string) => void) | undefined
 }

@@ -15,9 +15,9 @@ import type { MemberTable } from './view/member-table.js'
 import { isLive } from './view/status-word.js'
 
 /**
- * All engines in the process share one reader, because its 127 preallocated updates would use too
- * much memory for thousands of simulated nodes. Sharing is safe because `receive` is never
- * re-entered.
+ * All `SwimNode` instances in the process share one packet reader. Each reader preallocates 127
+ * updates, so one reader per node would use too much memory in a simulation of thousands of nodes.
+ * Sharing is safe because `receive` is never re-entered.
  */
 const sharedReader = new PacketReader()
 
@@ -112,14 +112,17 @@ export class PacketHandler {
     { viewLow = 0, viewHigh = 0, word = 0 }: ToldView,
   ): void {
     if (member === NO_MEMBER || !isLive(this.table.word(member))) return
-    // If the peer suspects us, our UDP packets may not be getting through. A sync delivers the
-    // refutation over TCP, and the peer then gossips it.
+    // If the peer suspects us, our UDP packets may not be getting through. Start a sync, which
+    // delivers our refutation over TCP so that the peer can gossip it.
     if (this.membership.own.refuteIfAccused(now, word | 0) && this.options.sync)
       this.outbox.sync(member)
     else this.compareViews(now, member, viewLow | 0, viewHigh | 0)
   }
 
-  /** Prefetches this object into the CPU cache for the simulator. See `SwimNode.warm`. */
+  /**
+   * Loads this object into the CPU cache ahead of its use, which speeds up large simulations. See
+   * `SwimNode.warm`.
+   */
   warm(): number {
     return this.label ^ (this.comparator.agreed ? 1 : 0)
   }
@@ -136,16 +139,17 @@ export class PacketHandler {
         membership.merge(now, reader.updates[i], bytes, FROM_GOSSIP)
       }
       if (membership.own.isAccusedInPacket) this.refute(sender)
-      // An unknown sender may have a spoofed address, so its ack carries no rumours. This prevents
-      // traffic amplification.
+      // The address of an unknown sender may be spoofed, so we send such a sender an ack without
+      // rumours. This prevents traffic amplification attacks.
       if (reader.kind === PACKET.ping) this.sender.ack(from, sender, reader.sequence)
       this.handleBody(now, from, bytes, sender === NO_MEMBER ? this.senderOf(bytes) : sender)
     }
   }
 
   /**
-   * Handles a packet whose sender has our own id. Two processes with the same id ping each other to
-   * confirm the conflict. Any other such packet is one of ours that was reflected back.
+   * Handles a packet whose sender has our own member id. Such a packet is either a ping or ack from
+   * another process that is checking for an id conflict, or one of our own packets that the network
+   * has reflected back to us.
    */
   private handleOwnId(now: number, from: Endpoint, bytes: Uint8Array): void {
     const { reader, idConflict, sender } = this
@@ -186,7 +190,8 @@ export class PacketHandler {
   private deliverMessage(bytes: Uint8Array, sender: MemberIndex): void {
     const { messageOffset, messageLength, receiver, receiverIncarnation } = this.reader
     const isOurs = (this.table.hash(this.self) ^ receiver) === 0
-    // A message for an earlier process with our id was either delayed or replayed.
+    // Drop a message that is addressed to an earlier process with our id, because it was either
+    // delayed or replayed.
     const isNow = receiverIncarnation >= this.membership.own.startIncarnation
     const isLiveSender = sender !== NO_MEMBER && isLive(this.table.word(sender))
     if (!isLiveSender || !isOurs || !isNow) this.counters.droppedMessages++
@@ -198,8 +203,8 @@ export class PacketHandler {
   }
 
   /**
-   * True if the packet is addressed to a different member, for example because another cluster
-   * still sends to an address that we now use.
+   * True if the packet is addressed to a different member. This can happen if we have reused an
+   * address to which another cluster is still sending packets.
    */
   private get isMisdelivered(): boolean {
     const { receiver } = this.reader

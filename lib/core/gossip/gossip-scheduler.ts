@@ -7,8 +7,8 @@ import type { MemberTable } from '../view/member-table.js'
 import { NO_RUMOUR, rumourBudget, RumourQueue, type Rumour } from './rumour-queue.js'
 
 /**
- * Scratch space for the rumours that were added to the current packet. All engines in the process
- * share it.
+ * Scratch space for the rumours that were added to the current packet. All `SwimNode` instances in
+ * the process share this array.
  */
 const picked = new Int32Array(MAX_UPDATES)
 
@@ -19,16 +19,19 @@ const MAX_MISFITS = 4
 
 /**
  * Number of times each member transmits a confirmation of a suspicion. Three transmissions reach
- * 94% of a cluster of any size, because the fraction s that is missed satisfies s = e^(−3·(1 − s)).
+ * 94% of the members in a cluster of any size, because the fraction s of members that miss the
+ * confirmation satisfies s = e^(−3·(1 − s)).
  */
 const CONFIRM_SENDS = 3
 /**
  * Number of times each member transmits a new suspicion. Four transmissions reach 98% of the
- * members, and the confirmations that follow reach more.
+ * members, and later confirmations of the suspicion reach some of the rest.
  */
 const SUSPECT_SENDS = 4
 
-/** Number of gossip rounds that may run ahead of the rate limit set by `PACE`. */
+/**
+ * Number of extra gossip rounds that may be sent in a burst before the rate limit (`PACE`) applies.
+ */
 const BURST = 3
 /** Fixed-point scale of the loss estimate. This value represents 100% loss. */
 const LOSS_SCALE = 65_536
@@ -54,8 +57,8 @@ export class GossipScheduler {
    */
   private lost = 0
   /**
-   * The rate limiter's state: when the next round would be due at the average rate (the GCRA
-   * algorithm of ITU-T I.371).
+   * The time at which the next gossip round would be due if rounds were sent at the average rate.
+   * This is the state of the rate limiter, which uses the GCRA algorithm (ITU-T I.371).
    */
   private pacedUntil = 0
   private readonly options: ProtocolOptions
@@ -75,9 +78,9 @@ export class GossipScheduler {
   }
 
   /**
-   * Queues a rumour about a member whose state has changed. Suspicions are retransmitted less
-   * often, because a member that misses one still learns the outcome, and every packet to the
-   * suspect includes the suspicion anyway.
+   * Queues a rumour about a member whose state has changed. A suspicion is retransmitted fewer
+   * times than other changes. A member that misses the suspicion still learns whether it was
+   * refuted or expired, and the suspect finds it in every packet that it receives from an accuser.
    */
   spreadChange(
     now: number,
@@ -101,8 +104,9 @@ export class GossipScheduler {
   }
 
   /**
-   * Returns the initial send count that makes a rumour expire after `sends` transmissions, or after
-   * more if packets are being lost.
+   * Returns the send count with which a new rumour must start so that it reaches the retransmit
+   * limit after `sends` transmissions. The rumour gets more transmissions if packets are being
+   * lost.
    */
   private sendsToSkip(sends: number, liveMembers: number): number {
     if (this.options.rumourBudget !== 'ln') return 0
@@ -119,7 +123,10 @@ export class GossipScheduler {
     this.budgetMembers = 0
   }
 
-  /** Prefetches this object into the CPU cache for the simulator. See `SwimNode.warm`. */
+  /**
+   * Loads this object into the CPU cache ahead of its use, which speeds up large simulations. See
+   * `SwimNode.warm`.
+   */
   warm(): number {
     return this.budget ^ this.rumours.warm()
   }
@@ -152,8 +159,8 @@ export class GossipScheduler {
   }
 
   /**
-   * Fills the remaining space in a packet with rumours, skipping the rumour about
-   * `alreadyIncluded`.
+   * Fills the remaining space in a packet with rumours. The rumour about the member
+   * `alreadyIncluded` is skipped.
    */
   fill(writer: PacketWriter, liveMembers: number, alreadyIncluded: MemberIndex = NO_MEMBER): void {
     const { rumours } = this

@@ -2,8 +2,9 @@ import type { MemberIndex } from '../view/member-directory.js'
 import { MemberHashMap } from '../view/member-hash-map.js'
 
 /**
- * Upper bound on the retransmit limit. With a million members, the `swim` formula gives 42, and
- * `ln` gives 24, which packet loss can double.
+ * Upper bound on how many times a rumour is retransmitted. Even with a million members, the `swim`
+ * formula gives only 42 transmissions. The `ln` formula gives 24, or up to twice as many when
+ * packets are being lost.
  */
 const MAX_SENDS = 64
 const EMPTY = new Int32Array(0)
@@ -19,8 +20,8 @@ const ACCUSER = 4
 const ENTRY = 5
 
 /**
- * A handle to a queued rumour. It is the rumour's offset in the pool, and is valid until the rumour
- * is removed.
+ * A handle to a queued rumour. The handle is the rumour's offset in the pool, and is valid until
+ * the rumour is removed.
  */
 export type Rumour = number & { readonly brand: 'Rumour' }
 export const NO_RUMOUR: Rumour = -1 as Rumour
@@ -42,8 +43,8 @@ export class RumourQueue {
   size = 0
   private pool = EMPTY
   /**
-   * The first entry of each list, or −1 if the list is empty. The two bitmasks below mark the
-   * non-empty lists.
+   * The first entry of the linked list for each send count, or −1 if that list is empty. The two
+   * bitmasks below mark the non-empty lists.
    */
   private heads = EMPTY
   private listsLow = 0
@@ -124,7 +125,10 @@ export class RumourQueue {
     return this.pool[rumour + ACCUSER]
   }
 
-  /** Prefetches this object into the CPU cache for the simulator. See `SwimNode.warm`. */
+  /**
+   * Loads this object into the CPU cache ahead of its use, which speeds up large simulations. See
+   * `SwimNode.warm`.
+   */
   warm(): number {
     return this.size
   }

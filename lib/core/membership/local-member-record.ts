@@ -36,23 +36,23 @@ export class LocalMemberRecord {
   /** Number of refutations that have not yet been added to the local health score. */
   pendingRefutations = 0
   /**
-   * True if the packet being handled reports us as suspect or faulty, so that its sender needs a
-   * refutation.
+   * True if the packet being handled reports us as suspect or faulty, in which case we must send a
+   * refutation to the packet's sender.
    */
   isAccusedInPacket = false
   /**
-   * True once this member has announced itself to the cluster. Until then, it only receives
-   * updates.
+   * True once this member has announced itself to the cluster. Before the announcement, this member
+   * receives updates but does not publish its own record.
    */
   announced = false
   /**
-   * Another process that reportedly uses our id. We ping it to verify that it exists before
-   * shutting down in its favour.
+   * Another process that reportedly uses our member id. Before we shut down in favour of that
+   * process, we ping it to verify that it exists.
    */
   rival: { readonly endpoint: Endpoint; readonly incarnation: number } | undefined
   /**
-   * The incarnation with which this process joined. Messages addressed to a lower incarnation were
-   * meant for an earlier process.
+   * The incarnation with which this process joined. A message that is addressed to a lower
+   * incarnation was meant for an earlier process with the same member id.
    */
   startIncarnation = 0
   private readonly deps: LocalMemberRecordDeps
@@ -135,24 +135,24 @@ export class LocalMemberRecord {
     const { endpointOffset, endpointLength } = update
     const ours = table.sameEndpoint(self, bytes, endpointOffset, endpointLength)
     if (!this.announced) {
-      // We have not joined yet, so the update is about an earlier process with our id, which we
-      // replace.
+      // We have not joined yet, so the update describes an earlier process with our id. Supersede
+      // that process by choosing a higher incarnation.
       this.bumpIncarnation(now, W.incarnationOf(update.word))
     } else if (ours && update.word === own) return
     else if (W.stateOf(update.word) !== W.ALIVE) {
       counters.refutations++
       this.pendingRefutations++
       this.bumpIncarnation(now, W.incarnationOf(update.word))
-      // An earlier process at our address had a higher incarnation, which happens if the clock was
-      // set back.
+      // An earlier process at our address had a higher incarnation. Incarnations are derived from
+      // the wall clock, so this happens if the clock was set back.
     } else if (ours) this.bumpIncarnation(now, W.incarnationOf(update.word))
     else
       this.handleIdConflict(now, update.word, readEndpoint(bytes, endpointOffset, endpointLength))
   }
 
   /**
-   * Handles our own status as reported by a peer over TCP. If the peer considers us suspect or
-   * faulty, this refutes the accusation and returns true.
+   * Handles a peer's view of our own state, received over TCP. If the peer considers us suspect or
+   * faulty, this method refutes the accusation and returns true.
    */
   refuteIfAccused(now: number, word: W.Word): boolean {
     const { counters } = this.deps
@@ -180,8 +180,8 @@ export class LocalMemberRecord {
   }
 
   /**
-   * Overrides the record of a conflicting process that did not respond, by publishing a higher
-   * incarnation.
+   * Publishes a higher incarnation to override the record of another process that reportedly uses
+   * our id but did not respond to our pings.
    */
   overrideRival(now: number): void {
     const { rival } = this

@@ -32,8 +32,8 @@ export interface Identity {
    */
   prove(bytes: Uint8Array): Uint8Array
   /**
-   * Returns true if the proof is a valid signature of `bytes` and its key belongs to `id`. The key
-   * is either looked up in a list or trusted on first use.
+   * Returns true if the proof contains a valid signature of `bytes`, and its public key belongs to
+   * the member `id`. The member's key is either looked up in a list or trusted on first use.
    */
   holds(id: Uint8Array, proof: Uint8Array, bytes: Uint8Array): boolean
   /**
@@ -43,7 +43,7 @@ export interface Identity {
   isOperators(proof: Uint8Array, bytes: Uint8Array): boolean
 }
 
-/** A member's signatures, which are stored so that they can be forwarded with its record. */
+/** A member's signatures, which are stored so that we can forward them with the member's record. */
 interface MemberProofs {
   alive: Uint8Array
   /** The incarnation that the `alive` signature covers. */
@@ -99,8 +99,9 @@ export class MemberSignatureVerifier {
     if (state === LEFT || update.endpointLength > 0) {
       return (this.isLastClaimVerified = this.verify(update, bytes))
     }
-    // Accusations are unsigned, so we only check that the accused incarnation was signed.
-    // Accusations of unknown members pass here because the caller ignores them.
+    // Accusations are unsigned, so we only check that the member has signed the incarnation that is
+    // being accused. An accusation of an unknown member can be accepted here, because the caller
+    // ignores it.
     if (member < 0) return true
     const known = member as MemberIndex
     const signed =
@@ -125,7 +126,9 @@ export class MemberSignatureVerifier {
     }
   }
 
-  /** Signs a member's leave with the operator's key, and stores the proof. */
+  /**
+   * Uses the operator's key to sign a declaration that a member has left, and stores the signature.
+   */
   retire(member: MemberIndex, word: Word, operator: Pick<Identity, 'prove'>): void {
     const id = utf8Bytes(this.table.id(member))
     const stored = this.stored.get(member) as MemberProofs
@@ -137,8 +140,8 @@ export class MemberSignatureVerifier {
   }
 
   /**
-   * Returns true if an update would change nothing. Such updates skip signature verification, which
-   * takes 0.1 ms.
+   * Returns true if an update would change nothing. The signature of such an update is not
+   * verified, which saves 0.1 ms.
    */
   private isStale(member: MemberIndex, update: UpdateView, bytes: Uint8Array): boolean {
     const { table } = this
@@ -155,7 +158,8 @@ export class MemberSignatureVerifier {
     const { idOffset, idLength, proofOffset } = update
     const id = bytes.subarray(idOffset, idOffset + idLength)
     const left = stateOf(update.word) === LEFT
-    // A suspect or faulty record carries the signature that the member made while it was alive.
+    // A suspect or faulty record carries the signature of the member's alive record for the same
+    // incarnation.
     const word = left ? update.word : wordOf(incarnationOf(update.word), ALIVE)
     const { endpointOffset, endpointLength, metaOffset, metaLength, degraded } = update
     const signedBytes = this.signedBytes(id, word, {
@@ -171,8 +175,9 @@ export class MemberSignatureVerifier {
   }
 
   /**
-   * Returns the proof for our own record. It is cached until our state or incarnation changes,
-   * which is safe because changing the endpoint or metadata always increases the incarnation.
+   * Returns the proof (public key and signature) for our own record. The proof is cached until our
+   * state or incarnation changes. This is safe because changing the endpoint or metadata always
+   * increases the incarnation.
    */
   private ownProof(): Uint8Array {
     const { table, self } = this
@@ -238,8 +243,8 @@ interface Address {
 const NO_ADDRESS = { endpoint: NO_PROOF, meta: NO_PROOF }
 
 /**
- * A member record that is prepared in advance, so that the heartbeat thread can send it while the
- * main thread is blocked.
+ * A member record that is prepared in advance, so that the heartbeat thread can send the record
+ * while the main thread is blocked.
  */
 export interface RecordAhead {
   readonly cluster: string

@@ -24,7 +24,11 @@ import type { Identity, MemberSignatureVerifier } from './member-signature-verif
 import { SuspectNotifier } from './suspect-notifier.js'
 import { Tombstones } from './tombstones.js'
 
-/** Allowance for clock skew and detection time when distinguishing a restart from a refutation. */
+/**
+ * Tolerance for clock skew and for the time needed to detect a failure. It is used to decide
+ * whether a member's higher incarnation means that the member has restarted or has refuted an
+ * accusation.
+ */
 const RESTART_SLACK_SECONDS = 5
 
 /**
@@ -34,7 +38,8 @@ const RESTART_SLACK_SECONDS = 5
 export const FROM_GOSSIP = 0
 /**
  * Marks an update that came from a sync. Such updates are not gossiped, because stale updates would
- * then circulate forever. The records of the two syncing members themselves use `FROM_GOSSIP`.
+ * otherwise circulate forever. The exceptions are the records of the two members that are syncing,
+ * which are marked `FROM_GOSSIP`.
  */
 export const FROM_SYNC = 1
 /** Where an update came from, which determines whether it is gossiped to other members. */
@@ -51,8 +56,8 @@ export interface KnownView {
 }
 
 /**
- * The state that an engine starts with: its own record, the wall-clock time and, if its member
- * table is already populated, that table's totals.
+ * The initial state of a `SwimNode`: its own member record, the wall-clock time and, if the member
+ * table is already populated, the table's live member count and hash.
  */
 export interface InitialState extends InitialRecord {
   readonly epochSeconds: number
@@ -92,7 +97,10 @@ export class Membership {
   readonly view: ViewHash = new ViewHash()
   readonly notifier: SuspectNotifier
   readonly tombstones: Tombstones
-  /** Created lazily, when a faulty member returns for the first time. */
+  /**
+   * Lengthens the suspicion timeouts of members that repeatedly fail and return. It is created when
+   * a faulty member returns for the first time.
+   */
   private flapDamper: FlapDamper | undefined
   /** The cached suspicion timeouts, which were computed for `spanMembers` live members. */
   private span: SuspicionSpan | undefined
@@ -155,8 +163,8 @@ export class Membership {
    * formats.
    */
   merge(now: number, update: UpdateView, bytes: Uint8Array, source: UpdateSource): void {
-    // For an accusation, leave room for the higher incarnation that the member needs in order to
-    // refute it.
+    // The incarnation in an accusation must be below the maximum, because the accused member needs
+    // a higher incarnation to refute the accusation.
     const room = W.stateOf(update.word) === W.ALIVE ? 0 : 1
     if (W.incarnationOf(update.word) + room > this.clock.maxIncarnation(now)) {
       this.counters.refusedIncarnation++
@@ -201,8 +209,8 @@ export class Membership {
   }
 
   /**
-   * Confirms an existing suspicion after an indirect ping, which we sent for another member, has
-   * timed out.
+   * Confirms an existing suspicion of a member that did not respond when we pinged it on another
+   * member's behalf.
    */
   confirmUnanswered(
     now: number,
@@ -224,10 +232,13 @@ export class Membership {
   }
 
   /**
-   * Handles a peer's report that a member is faulty. We accept the report if we have known of an
-   * accuser long enough for the member to have refuted, and that period is shorter if its process
-   * appears to have exited. Otherwise the report may come from the other side of a partition, so we
-   * notify the member and give it a short grace period. Repeated reports do not extend that period.
+   * Handles a peer's report that a member is faulty. The report may come from the other side of a
+   * partition, so the member is first suspected, notified, and given a short grace period in which
+   * to refute the report. The grace period is shorter if the member's process appears to have
+   * exited, and repeated reports do not extend it.
+   *
+   * The report is accepted immediately if we already suspect the member, know an accuser, and the
+   * suspicion has lasted for the whole grace period.
    */
   private challenge(
     now: number,
@@ -265,7 +276,10 @@ export class Membership {
     this.tombstones.expireArchive(now - this.options.tombstoneMs)
   }
 
-  /** Prefetches this object into the CPU cache for the simulator. See `SwimNode.warm`. */
+  /**
+   * Loads this object into the CPU cache ahead of its use, which speeds up large simulations. See
+   * `SwimNode.warm`.
+   */
   warm(): number {
     return (
       this.self ^
@@ -313,8 +327,8 @@ export class Membership {
   }
 
   /**
-   * Changes the state and incarnation of another member, and updates everything that depends on
-   * them. Changes to this member's own state go through `LocalMemberRecord` instead.
+   * Changes the state and incarnation of another member, and updates all data that is derived from
+   * those two values. Changes to this member's own state go through `LocalMemberRecord` instead.
    */
   private transition(
     now: number,
@@ -374,9 +388,10 @@ export class Membership {
   }
 
   /**
-   * Returns true if the record belongs to a process that started around `since` or later. A process
-   * uses the wall-clock time as its first incarnation, and a refutation adds only one, so the
-   * incarnation of an older process lags behind the clock.
+   * Returns true if the incarnation in `word` belongs to a process that started at about the time
+   * `since`, or later. A process uses the wall-clock time in seconds as its first incarnation, and
+   * each refutation increases the incarnation by only one. The incarnation of an older process
+   * therefore lags behind the clock.
    */
   private isNewProcess(word: W.Word, since: number): boolean {
     const seconds = this.clock.maxIncarnation(since) - W.SKEW_SECONDS_MAX
@@ -406,11 +421,13 @@ export class Membership {
   }
 
   /**
-   * Merges a member's endpoint and metadata. They are versioned separately from its state, because
-   * an accusation can arrive before the alive record of the same incarnation.
+   * Merges a member's endpoint and metadata from an update. The endpoint and metadata are versioned
+   * separately from the member's state, because an accusation can arrive before the alive record of
+   * the same incarnation.
    *
-   * Two different endpoints for one incarnation mean that two processes share an id. In that case
-   * we keep the endpoint that sorts last, and gossip it so that the processes discover each other.
+   * If one incarnation has two different endpoints, two processes are using the same id. In that
+   * case we keep the endpoint that sorts last, and gossip it so that the two processes discover
+   * each other.
    */
   private mergeAddress(
     now: number,

@@ -26,12 +26,12 @@ interface SuspectNotifierDeps {
 }
 
 /**
- * Notifies suspected members directly so that they can refute the suspicion, because their accusers
- * may be unable to reach them. In a large cluster, each member does so only with a small
- * probability, to avoid flooding the suspect.
+ * Notifies a suspected member directly so that it can refute the suspicion, because the accusers
+ * may be unable to reach the suspect. In a large cluster, each member sends a notice only with a
+ * small probability, to avoid flooding the suspect.
  */
 export class SuspectNotifier {
-  /** The members that are waiting to be notified. */
+  /** The suspected members that have not been notified yet. */
   readonly accused: MemberIndex[] = []
   private readonly deps: SuspectNotifierDeps
 
@@ -61,17 +61,21 @@ export class SuspectNotifier {
     }
   }
 
-  /** Gives the suspect whose suspicion is about to expire a last chance to refute it. */
+  /**
+   * Sends a final notice to the member whose suspicion is about to expire, which gives the member a
+   * last chance to refute the suspicion.
+   */
   sendFinalNotice(): void {
     const member = this.deps.suspicions.takeFinalNotice()
     if (this.shouldNotify(member, FINAL_NOTIFIERS)) this.accused.push(member)
   }
 
   /**
-   * Gossips some of our own accusations again, so that other members receive them as confirmations.
-   * This is needed when most members are suspected, because the original transmissions probably
-   * went to dead members. Accusations with evidence that the process has exited are always
-   * repeated, which covers the last few suspects of a mass failure.
+   * Gossips some of our own accusations again, so that other members can count them as
+   * confirmations. This is necessary when most members are suspected, because the original
+   * transmissions probably went to dead members. An accusation with evidence that the process has
+   * exited is repeated even if few members are suspected, so that the last victims of a mass
+   * failure are detected quickly too.
    */
   repeatAccusations(now: number): void {
     const { suspicions, liveMembers, options, rng, gossip, table, self } = this.deps
@@ -87,8 +91,8 @@ export class SuspectNotifier {
   }
 
   /**
-   * Decides at random whether this node notifies the suspect, so that about `notifiers` members do
-   * so in total.
+   * Decides at random whether this node notifies the suspect. The probability is chosen so that
+   * about `notifiers` members of the cluster send a notice.
    */
   private shouldNotify(member: MemberIndex, notifiers: number = NOTIFIERS): boolean {
     const { options, table, rng } = this.deps

@@ -5,31 +5,31 @@ import type { MemberTable } from '../view/member-table.js'
 import { FAULTY, outranks, stateOf, type Word } from '../view/status-word.js'
 
 /**
- * Number of members that have left whose full records stay in the member table. At least as many
- * faulty members are retained too.
+ * Maximum number of members in the `left` state that keep their full record in the member table.
+ * The limit for faulty members is at least as high.
  */
 const MAX_RECENT = 256
 
 /**
- * Tracks members that have failed or left. Recent departures stay in the member table, where
- * reconnection and rings need them. Older departures move to a compact archive, which rejects
- * replayed records until `tombstoneMs` has passed. The table and the archive together hold at most
- * `tombstonesMax` tombstones.
+ * Tracks members that have failed or left. Members that departed recently stay in the member table,
+ * because their records are needed for reconnection attempts and by rings. Older tombstones move to
+ * a compact archive, which is used to reject replayed records until `tombstoneMs` has passed. The
+ * table and the archive together hold at most `tombstonesMax` tombstones.
  */
 export class Tombstones {
   /** Faulty members in the table, oldest first. */
   readonly faulty: MemberIndex[] = []
   /**
-   * Number of faulty members that have not been replaced by a new member. They may be on the other
-   * side of a partition.
+   * Number of faulty members that have not been replaced by a new member. These members may still
+   * be running on the other side of a partition.
    */
   missing = 0
   /** Departure times of the members in the table, oldest first. */
   private readonly since = new Map<MemberIndex, number>()
   private readonly archive = new Map<string, { readonly word: Word; readonly since: number }>()
   /**
-   * Maximum number of faulty members in the table. It grows to the largest cluster size seen, so
-   * that the other side of a partition is never archived.
+   * Maximum number of faulty members in the table. This limit grows to the largest cluster size
+   * seen so far, so that members on the other side of a partition are never archived.
    */
   private maxFaulty = MAX_RECENT
   private readonly options: ProtocolOptions
@@ -86,7 +86,8 @@ export class Tombstones {
   }
 
   /**
-   * Records that a new member has joined, which is assumed to replace the oldest missing member.
+   * Records that a new member has joined. The new member is assumed to replace the faulty member
+   * that has been missing for the longest time.
    */
   noteArrival(): void {
     this.missing = Math.max(0, this.missing - 1)

@@ -44,10 +44,10 @@ export interface UpdateView {
 }
 
 /**
- * Decodes and validates datagrams without allocating or throwing, in time proportional to their
- * length. Instead of copying fields, it records their offsets in the caller's buffer. It is
- * stricter than protobuf, because a packet may have only one body and all values must be within
- * their limits.
+ * Decodes and validates datagrams in linear time, without allocating or throwing. Instead of
+ * copying fields, the reader records their offsets in the caller's buffer. The reader is stricter
+ * than a standard protobuf decoder: it allows only one body per packet, and checks that all values
+ * are within their limits.
  */
 export class PacketReader {
   label = 0
@@ -63,8 +63,8 @@ export class PacketReader {
   messageOffset = 0
   messageLength = 0
   /**
-   * The hash of the intended receiver's id. The next field is the receiver's incarnation as known
-   * to the sender.
+   * The hash of the intended receiver's id. `receiverIncarnation` is the receiver's incarnation as
+   * known to the sender.
    */
   receiver = 0
   receiverIncarnation = 0
@@ -292,8 +292,8 @@ function isValidId(bytes: Uint8Array, offset: number, length: number): boolean {
 }
 
 /**
- * Returns true if an update's id, endpoint and metadata are valid. It applies to updates from both
- * UDP and TCP.
+ * Returns true if an update's id, endpoint and metadata are valid. This check is used for updates
+ * that arrive over either UDP or TCP.
  */
 export function isValidUpdate(update: UpdateView, bytes: Uint8Array): boolean {
   if (!isValidId(bytes, update.idOffset, update.idLength)) return false
