@@ -97,7 +97,7 @@ t.test('a request whose body has been consumed by other code cannot be forwarded
     t.match(await ask(all[0].port, 'POST', path, 'lost', headers), { status: 500 })
   }
   t.match(faults, [
-    /body of type "multipart\/form-data" because other code has already read it/,
+    /body of type "multipart\/form-data" because other middleware has already read the body/,
     /body of type "unknown" because/,
   ])
 })

@@ -81,7 +81,7 @@ function topicOf(query: URLSearchParams): string {
 }
 
 const BODY_ALREADY_READ =
-  'the request body has already been read; mount the observer before any body parser'
+  'the request body has already been read; mount the admin server before any body parser'
 
 /**
  * Authenticates admin requests with the admin token, and runs the requested actions on a member.

@@ -180,7 +180,7 @@ export class RelayServer {
     const count = this.relaying.get(requester) ?? 0
     const isOurs = (label | 0) === this.deps.label && roster.isLive(requester)
     const refusal = !isOurs
-      ? `${requester} is no live member here`
+      ? `${requester} is not known to the relay as a live member`
       : count >= MAX_RELAYED_PER_MEMBER
         ? 'busy'
         : ''

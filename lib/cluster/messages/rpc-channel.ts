@@ -434,7 +434,7 @@ export async function serveCalls(stream: Stream, runtime: Runtime, serve: Serve)
     else if (!('call' in message)) break
     else if (running.size < maxCalls(message.call.kind)) void begin(message.call)
     else {
-      const reason = `${MAX_CALLS} calls are under way`
+      const reason = `the connection already has ${MAX_CALLS} calls in flight`
       const busyError = { failure: 'BUSY', reason, body: new Uint8Array(0) }
       stream.send(encodeStream({ reply: { id: message.call.id, ...busyError } }))
     }

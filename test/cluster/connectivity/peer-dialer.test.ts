@@ -239,8 +239,12 @@ t.test(
       const answer = decodeStream(stream.sent[0]) as { relayOpened: { refusal: string } }
       return answer.relayOpened.refusal
     }
-    t.equal(await relayed(2, 'a', 'b'), 'a is no live member here', 'another cluster')
-    t.equal(await relayed(1, 'x', 'b'), 'x is no live member here')
+    t.equal(
+      await relayed(2, 'a', 'b'),
+      'a is not known to the relay as a live member',
+      'another cluster',
+    )
+    t.equal(await relayed(1, 'x', 'b'), 'x is not known to the relay as a live member')
     t.equal(await relayed(1, 'a', 'x'), 'x cannot be reached')
     t.equal(await relayed(1, 'a', 'us'), 'us cannot be reached', 'it could ask us itself')
     t.same(connects, [], 'nothing is opened for them')

@@ -326,7 +326,12 @@ t.test('an RPC channel', async (t) => {
           await world.sleep(50)
           stream.close()
         }
-        t.match(refusals, ['', /another cluster/, /this is node-1/, /stranger is no live member/])
+        t.match(refusals, [
+          '',
+          /another cluster/,
+          /the address belongs to node-1/,
+          /stranger is not known to the receiver/,
+        ])
         t.same(kinds, ['request'])
       })
     },
