@@ -139,7 +139,7 @@ export class SwimNode {
     this.accused = membership.notifier.accused
     this.sender = sender
 
-    // These components detect failed members, and slowness of this process.
+    // These components detect when another member has failed or this process is running slowly.
     const detector = new FailureDetector({
       options,
       self,
@@ -247,16 +247,16 @@ export class SwimNode {
   }
 
   /**
-   * Returns the most recent peer whose membership list differs from ours while neither list is
-   * changing. Returns undefined if there has been no such peer in the last minute.
+   * Returns the most recent case in which a peer's membership list differed from ours although
+   * neither list was changing. Returns undefined if there has been no such case in the last minute.
    */
   difference(now: number): Difference | undefined {
     return this.handler.comparator.difference(now, this.membership)
   }
 
   /**
-   * The cluster id, which is a random number chosen by the cluster's founder. It is 0 while
-   * unknown.
+   * The cluster id, which is a random number chosen by the member that founded the cluster. The
+   * value is 0 until this member has learned the id.
    */
   get genesis(): number {
     return this.sync.genesis
@@ -289,7 +289,7 @@ export class SwimNode {
 
   /**
    * Starts probing and gossiping. Pass false for `announce` if all members already have this
-   * member's record, so that it need not be gossiped.
+   * member's record, so that the record does not need to be gossiped.
    */
   start(now: number, announce: boolean = true): number {
     this.running = true
@@ -377,9 +377,9 @@ export class SwimNode {
   }
 
   /**
-   * Reports that the idle watch connection to a member (see `watchedBy`) has closed unexpectedly.
-   * Pass true for `isFinished` if it was closed cleanly (FIN), which indicates a killed process
-   * rather than a firewall.
+   * Reports that the idle crash detection connection to a member (see `watchedBy`) has closed
+   * unexpectedly. Pass true for `isFinished` if the connection was closed cleanly (FIN), which
+   * indicates that the process was killed rather than that a firewall dropped the connection.
    */
   streamReset(now: number, member: MemberIndex, isFinished: boolean = false): number {
     if (this.running) this.detector.watchClosed(now, member, isFinished)
@@ -414,9 +414,9 @@ export class SwimNode {
   }
 
   /**
-   * Marks a faulty member as having left, throughout the cluster. If records are signed, other
-   * members accept this only with the `operator` signature. A member that has already left is
-   * removed from the local table instead, and can be discovered again.
+   * Marks a faulty member as having left, and gossips the change. If the cluster uses signed
+   * records, other members accept the change only if `operator` has signed it. If the member has
+   * already left, it is removed from the local table instead, and can be discovered again.
    */
   retire(now: number, member: MemberIndex, operator?: Pick<Identity, 'prove'>): number {
     this.membership.retire(now, member, operator)
@@ -439,7 +439,7 @@ export class SwimNode {
 
   /**
    * Raises this member's incarnation above `incarnation`. Call this after the heartbeat thread has
-   * published that incarnation on the member's behalf.
+   * published `incarnation` on the member's behalf while the main thread was blocked.
    */
   outbid(now: number, incarnation: number): number {
     this.membership.own.outrank(now, incarnation)
@@ -516,8 +516,9 @@ export class SwimNode {
   }
 
   /**
-   * Creates the first message of a sync. The peer passes it to `syncAnswer`, we pass the peer's
-   * response to `syncClose`, and the peer passes that result to `syncFinish`.
+   * Creates the first message of a sync. The peer passes this offer to its `syncAnswer` method.
+   * Pass the peer's answer to `syncClose`, which returns the final message for the peer's
+   * `syncFinish` method.
    */
   syncOffer(joining: boolean): SyncOffer {
     return this.sync.offer(joining)
@@ -572,7 +573,10 @@ export class SwimNode {
     return few ^ times ^ this.detector.warm() ^ this.handler.warm() ^ this.sender.warm()
   }
 
-  /** Prefetches the objects that are one more pointer away. Call this after `warm`. */
+  /**
+   * Prefetches the objects that this node's components refer to into the CPU cache. Call this after
+   * `warm` has prefetched the components themselves.
+   */
   warmInside(): number {
     return this.membership.warm() ^ this.gossip.warm()
   }
@@ -589,8 +593,8 @@ export class SwimNode {
   }
 
   /**
-   * Sends a packet to each member that is queued for notification, so that it can refute being
-   * suspect or faulty.
+   * Sends a packet to each accused member in the notification queue, so that the member can refute
+   * the claim that it is suspect or faulty.
    */
   private notifyAccused(): void {
     for (const member of this.accused) {
@@ -656,8 +660,8 @@ export interface SwimNodeOptions {
    */
   readonly versions?: WireVersions | undefined
   /**
-   * The precomputed totals of `table`, if it is already populated. The table must then include this
-   * member.
+   * The live member count and the hash of `table`. Provide these only if the table is already
+   * populated, in which case the table must include this member.
    */
   readonly known?: KnownView | undefined
 }

@@ -76,8 +76,8 @@ export class BoundedLoadMatcher {
   }
 
   /**
-   * This loop is a separate method because V8 optimises it much sooner here than inside the `run`
-   * generator.
+   * Makes the first proposal for each slot in a range. This loop is a separate method because V8
+   * optimises an ordinary method much sooner than a loop inside the `run` generator.
    */
   private proposeAll(from: number, to: number): void {
     for (let slot = from; slot < to; slot++) this.propose(slot)
@@ -92,8 +92,8 @@ export class BoundedLoadMatcher {
   }
 
   /**
-   * Removes all but the `limit` lowest-cost slots from a member. Returns the removed slots, each
-   * advanced to its next rank.
+   * Removes all but the `limit` lowest-cost slots from a member. Returns the removed slots, each of
+   * which will propose to the next member in its ranking.
    */
   private reject(handle: Handle, limit: number): number[] {
     const held: { slot: number; cost: number }[] = []

@@ -97,15 +97,15 @@ function mixIn(hash: number, block: number): number {
 }
 
 /**
- * Inverts `hashKey` by returning an integer key that has the given hash. The key maps to the same
- * slot as the original key in every ring, which helps callers that know only the hash.
+ * Returns an integer key for which `hashKey` gives `hash`. A caller that knows only the hash of a
+ * key can use the returned key instead, because both keys map to the same slot in every ring.
  */
 export function keyOfHash(hash: number): number {
   let h = unshift(hash, 16)
   h = unshift(Math.imul(h, inverse(0xc2b2ae35)), 13)
   h = unshift(Math.imul(h, inverse(0x85ebca6b)), 16) ^ 8
-  // The upper 32 bits of the key are chosen to be 0, so undoing both mixing steps leaves the
-  // scrambled lower 32 bits.
+  // We choose a key whose upper 32 bits are 0. Undoing both mixing steps therefore yields the key's
+  // lower 32 bits in scrambled form.
   h = unmix(unmix(h))
   h = Math.imul(h, inverse(0x1b873593))
   return Math.imul((h >>> 15) | (h << 17), inverse(0xcc9e2d51)) >>> 0

@@ -34,8 +34,8 @@ export class RendezvousRanking implements WatchedRanking {
   /** The precomputed `slotHash` of each slot. */
   private readonly hashes: Int32Array
   /**
-   * Set to 1 for a slot if, since the last `takeChanged`, its cached members have changed or an
-   * uncached rank was read.
+   * The element for a slot is 1 if the slot's cached members have changed, or a rank outside the
+   * cache has been read, since the last call to `takeChanged`.
    */
   private readonly changed: Uint8Array
   /** A cache of the most recently computed full ranking of a slot. */
@@ -73,8 +73,8 @@ export class RendezvousRanking implements WatchedRanking {
     const { weight } = who
     for (let slot = from; slot < to; slot++) {
       const drawn = draw(who, hashes[slot])
-      // Fast path: the new member usually ranks below every cached member. It is then not cached,
-      // because an uncached member may rank higher.
+      // Fast path: the new member usually ranks below every cached member. In that case it cannot
+      // be added to the cache, because an uncached member may rank higher.
       if (costAtLeast(drawn) > weight * lastCost[slot] && lengths[slot] < others) continue
       this.insert(slot, handle, drawn)
     }
@@ -131,11 +131,12 @@ export class RendezvousRanking implements WatchedRanking {
       if (!beats(who, drawn, other, draw(other, hashOfSlot))) break
       at--
     }
-    // The member ranks below every cached member. An uncached member may rank higher, so append it
-    // only if all other members are cached.
+    // If the new member ranks below every cached member, append it only if all other members are
+    // cached. Otherwise an uncached member may rank higher.
     if (at === length && length < this.count - 1) return
-    // The list is full and holds all other members. Mark the slot as changed, because the replica
-    // search may have considered every member.
+    // The cache for this slot is full, so the new member is not added. Mark the slot as changed
+    // anyway, because an earlier search for replicas may have run out of members and could now
+    // choose the new member.
     if (at === this.maxKept) return void (this.changed[slot] = 1)
     const end = Math.min(length, this.maxKept - 1)
     // A plain loop is faster than `copyWithin` for so few elements.
@@ -169,8 +170,8 @@ export class RendezvousRanking implements WatchedRanking {
   }
 
   /**
-   * Ranks all members for a slot, best first. This is slow, so it is used only for ranks that are
-   * not cached.
+   * Ranks all members for a slot, best first. This method is slow, so it is used only for ranks
+   * that are not cached.
    */
   private order(slot: number): Handle[] {
     const hashOfSlot = this.hashes[slot]

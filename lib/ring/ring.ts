@@ -24,7 +24,7 @@ import {
 } from './score.js'
 
 /**
- * Number of slots processed in one step of an incremental update, which takes one or two
+ * Number of slots that are processed in one step of an incremental update. A step takes one or two
  * milliseconds.
  */
 const SLICE_SLOTS = 8_192
@@ -70,13 +70,15 @@ export class Ring {
   private readonly ranking: WatchedRanking
   private readonly present = new Map<string, { handle: Handle; member: RingMember }>()
   /**
-   * The handles of each slot's owners, `replicas` entries per slot, as of the last completed
-   * update.
+   * The handles of each slot's owners as of the last completed update. The array has `replicas`
+   * entries per slot.
    */
   private held: Uint16Array
   /** The member id for each handle, as of the last completed update. `NO_HANDLE` has no entry. */
   private names: (string | undefined)[] = []
-  /** Whether an incremental update is in progress, during which the ranking is inconsistent. */
+  /**
+   * True while an incremental update is in progress. The ranking is inconsistent during that time.
+   */
   private changing = false
   private readonly stride: number
 
@@ -216,9 +218,9 @@ export class Ring {
   }
 
   /**
-   * Returns the member that takes over a slot after its owner has left the ring, which is that
-   * owner's first replica. `gone` gives the zone and host of the departed owner. Returns undefined
-   * if the ring is empty or is being updated.
+   * Returns the member that takes over a slot after the slot's owner has left the ring. This is the
+   * member that was the slot's first replica. `gone` gives the zone and host of the departed owner.
+   * Returns undefined if the ring is empty or is being updated.
    * @throws GyreError `BAD_KEY` if the slot does not exist
    */
   heirOfSlot(
@@ -435,8 +437,8 @@ function fill(
 }
 
 /**
- * Whether two zones or hosts differ. An unspecified value is treated as different from every other
- * value.
+ * Returns true if two zones, or two hosts, are different. An unspecified value is treated as
+ * different from every other value.
  */
 function differ(one: string | undefined, other: string | undefined): boolean {
   return one === undefined || one !== other

@@ -61,7 +61,10 @@ export class VirtualNodeRanking implements WatchedRanking {
     this.stale = true
   }
 
-  /** There is no per-slot work, because the next lookup rebuilds the whole circle. */
+  /**
+   * Does nothing, because the next lookup rebuilds the whole circle instead of updating individual
+   * slots.
+   */
   enter(): void {}
 
   withdraw(): void {}

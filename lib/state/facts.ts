@@ -12,7 +12,10 @@ export interface Fact {
  */
 export interface Facts {
   readonly owner: string
-  /** Identifies the owner's process instance by the incarnation with which it started. */
+  /**
+   * The incarnation with which the owning member's process started. It distinguishes a restarted
+   * process from its predecessor.
+   */
   readonly run: number
   /**
    * `facts` contains the changes after this version. A value of 0 means that `facts` is a full
@@ -20,8 +23,8 @@ export interface Facts {
    */
   readonly since: number
   /**
-   * The owner's version after these changes. If it is greater than `since` but `facts` is empty,
-   * the changes are only being announced and the receiver must fetch them.
+   * The version of the owner's state after these changes. If `upto` is greater than `since` but
+   * `facts` is empty, this message only announces the changes, and the receiver must fetch them.
    */
   readonly upto: number
   readonly facts: readonly Fact[]

@@ -3,14 +3,15 @@ import { hash32String } from '../base/hash.js'
 import { factBytes, type Fact, type Facts } from './facts.js'
 
 /**
- * Maximum number of deleted keys remembered per member. A peer that has missed an older deletion
- * receives a full copy instead of the changes.
+ * Maximum number of deleted keys that are remembered per member. If a peer has missed a deletion
+ * that has since been forgotten, it receives a full copy of the state instead of incremental
+ * changes.
  */
 export const MAX_TOMBSTONES = 256
 
 /**
- * The shared state of one member. It holds either this member's own entries or a replica of another
- * member's.
+ * The shared state (key-value entries) of one member. An instance holds either this member's own
+ * entries or a replica of another member's entries.
  */
 export class SharedStateReplica {
   readonly owner: string
@@ -64,8 +65,9 @@ export class SharedStateReplica {
   }
 
   /**
-   * Merges received changes, and returns the previous value of each changed key. There must be no
-   * gap, so `since` must not exceed this replica's version.
+   * Merges changes that were received from a peer, and returns the previous value of each changed
+   * key. `since` must not exceed this replica's version, because earlier changes would otherwise be
+   * missing.
    */
   merge({ since, upto, facts }: Facts): Map<string, Uint8Array | undefined> {
     const changed = new Map<string, Uint8Array | undefined>()
@@ -88,22 +90,23 @@ export class SharedStateReplica {
   }
 
   /**
-   * Returns the entries that changed after `version`. Returns a full copy instead if that version
-   * is unknown, or if a later tombstone may have been discarded.
+   * Returns the entries that changed after `version`. Returns a full copy of the state instead if
+   * `version` is unknown, or if the record of a later deletion may have been discarded.
    */
   after(version: number): Facts {
     const since = version < this.floor || version > this.upto ? 0 : version
     const facts = [...this.facts.values()].filter((fact) => fact.version > since)
     // A full copy omits tombstones, except when the latest change is a deletion. Without that
-    // tombstone the list could be empty, and the receiver would mistake it for an announcement.
+    // tombstone, the list of entries could be empty, and an empty list tells the receiver that it
+    // still has to fetch the changes.
     const wanted =
       since === 0 ? facts.filter(({ deleted, version: at }) => !deleted || at === this.upto) : facts
     return { owner: this.owner, run: this.run, since, upto: this.upto, facts: wanted }
   }
 
   /**
-   * Hashes the owner, process instance and version. The store adds these hashes up to compare many
-   * replicas in one step.
+   * Hashes the owner's id, its process instance and the version of its state. `SharedStateStore`
+   * sums these hashes so that two peers can compare all of their replicas in one step.
    */
   hash(seed: number): number {
     return hash32String(`${this.owner} ${this.run} ${this.upto}`, seed)

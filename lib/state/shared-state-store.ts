@@ -22,8 +22,8 @@ const NOTHING = { run: 0, upto: 0 }
 
 /**
  * Holds this member's shared state and replicas of the other members' shared state. Each member
- * writes only its own entries, so version numbers are enough to tell which replica is newer and
- * which changes it lacks.
+ * writes only its own entries, so comparing version numbers is enough to tell which of two replicas
+ * is newer and which changes the older replica lacks.
  */
 export class SharedStateStore {
   private readonly own: SharedStateReplica
@@ -81,9 +81,10 @@ export class SharedStateStore {
   }
 
   /**
-   * Checks a peer's copy of our own state. A version that we never wrote is either forged or left
-   * over from an earlier process whose clock was ahead. Returns true if we must republish our state
-   * under a higher run number.
+   * Handles a peer's copy of our own state. If the copy has a version that we never wrote, it is
+   * either forged or left over from an earlier process whose clock was ahead. In that case, this
+   * method raises our `run` number above that of the copy and returns true, and the caller must
+   * republish our state.
    */
   supersedeForeignCopy({ run, upto }: Pick<Facts, 'run' | 'upto'>): boolean {
     const { own } = this
@@ -139,7 +140,7 @@ export class SharedStateStore {
   }
 
   /**
-   * Returns the version that we hold of a member's shared state, in the form of an update without
+   * Returns the version of our replica of a member's shared state, in the form of an update without
    * entries.
    */
   known(owner: string): Facts {
@@ -148,8 +149,8 @@ export class SharedStateStore {
   }
 
   /**
-   * Returns the version that we hold for every member. A peer uses this digest to work out which
-   * changes we lack.
+   * Returns the version of our replica of each member's shared state. A peer uses this digest to
+   * work out which changes we lack.
    */
   digest(): Facts[] {
     return [...this.members.keys()].map((owner) => this.known(owner))
@@ -195,8 +196,9 @@ export class SharedStateStore {
 }
 
 /**
- * Returns true if an update respects the limits that `set` and `delete` enforce on its owner. For
- * an incremental update, `held` is the replica that the update applies to.
+ * Returns true if an update respects the limits that `set` and `delete` enforce when a member
+ * writes its own state. For an incremental update, `held` is the replica to which the update
+ * applies.
  */
 function isWithinLimits(
   { since, upto, facts }: Facts,

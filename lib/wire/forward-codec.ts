@@ -19,7 +19,10 @@ export interface Forwarded {
   readonly body: Uint8Array
   /** True if the owner is suspected of having failed, in which case a replica may respond. */
   readonly hedged: boolean
-  /** The ids of the handler calls from which this request was made, outermost first. */
+  /**
+   * If this request was made from inside other request handlers, the ids of those handler calls,
+   * outermost first.
+   */
   readonly runs?: readonly string[]
 }
 
@@ -30,10 +33,10 @@ const MAX_RUN_CHARS = 32
 /**
  * The response to a forwarded request. See `ForwardReply` in proto/gyre.proto.
  *
- * Reaching the wrong member is normal while slots are moving, so a redirect has its own variant and
- * cannot be confused with the application's response or with a handler error. We do not send a hash
- * of the whole ring, as ringpop does, because members would then reject requests whenever they
- * disagreed about unrelated slots.
+ * It is normal for a request to reach the wrong member while slots are moving. A redirect therefore
+ * has its own variant, which cannot be confused with the application's response or with a handler
+ * error. Unlike ringpop, we do not send a hash of the whole ring, because members would then reject
+ * requests whenever they disagreed about unrelated slots.
  */
 export type ForwardReply =
   | { readonly handled: Uint8Array }

@@ -15,8 +15,8 @@ export interface PacketDigest {
   /** The sequence number that matches a ping with its ack or nack. */
   readonly sequence?: number
   /**
-   * For an application message, what it concerns: a topic, `broadcasts`, `state`, or a ring name
-   * and message type.
+   * The subject of an application message: a topic, `broadcasts`, `state`, or a ring name and a
+   * message type.
    */
   readonly about?: string
   /** The membership updates that are piggybacked on the packet. */

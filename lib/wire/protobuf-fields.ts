@@ -79,9 +79,9 @@ export class ProtobufFieldWriter {
 const NO_BYTES = new Uint8Array(0)
 
 /**
- * Reads protobuf fields in the order in which gyre writes them. A missing field has its proto3
- * default. Any other input is left unread, so the caller must check `isDone` and otherwise fall
- * back to the generated decoder.
+ * Reads protobuf fields in the order in which gyre writes them. A missing field is read as its
+ * proto3 default value. Unknown or out-of-order fields are left unread, so the caller must fall
+ * back to the generated decoder if `isDone` is false after the last field.
  */
 export class ProtobufFieldReader {
   private readonly bytes: Uint8Array

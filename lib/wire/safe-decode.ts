@@ -17,8 +17,8 @@ export function safeDecode<T>(
 }
 
 /**
- * Number of fields that any message may contain. Larger messages get one more field for every
- * `BYTES_PER_FIELD` bytes.
+ * Number of fields that a message may contain regardless of its size. One additional field is
+ * allowed for every `BYTES_PER_FIELD` bytes of the message.
  */
 const BASE_FIELD_ALLOWANCE = 1_000
 const BYTES_PER_FIELD = 6
@@ -28,9 +28,10 @@ const BYTES_PER_FIELD = 6
 const NUMERIC_FIELD_WEIGHT = 0.25
 
 /**
- * Returns true if a protobuf message has far more fields than a legitimate message of its size. An
- * empty field takes only two bytes but is decoded into an object, so 16 MiB of them would block the
- * process for seconds. If `nested` is true, the fields of directly nested messages are counted too.
+ * Returns true if a protobuf message has far more fields than a legitimate message of the same
+ * size. An empty field takes only two bytes but is decoded into an object, so 16 MiB of empty
+ * fields would block the process for seconds. If `nested` is true, the fields of directly nested
+ * messages are counted too.
  */
 function hasTooManyFields(bytes: Uint8Array, nested: boolean): boolean {
   const most = BASE_FIELD_ALLOWANCE + bytes.length / BYTES_PER_FIELD
@@ -49,8 +50,8 @@ function hasTooManyFields(bytes: Uint8Array, nested: boolean): boolean {
     }
     while (at < to && fields <= most) {
       const type = varint() & 7
-      // Numeric fields count for less, because they allocate no objects and some legitimate
-      // messages have many.
+      // Numeric fields have a lower weight, because decoding them allocates no objects and some
+      // legitimate messages contain many of them.
       fields += type === 2 ? 1 : NUMERIC_FIELD_WEIGHT
       if (type === 0) varint()
       else if (type === 1) at += 8

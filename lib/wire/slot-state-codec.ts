@@ -31,7 +31,7 @@ export function encodeSlotState(state: SlotState): Uint8Array {
   return gyre.SlotState.encode(state).finish()
 }
 
-/** Returns undefined if the bytes are malformed. */
+/** Decodes one chunk of a slot's state. Returns undefined if the bytes are malformed. */
 export function decodeSlotState(bytes: Uint8Array): Required<SlotState> | undefined {
   return safeDecode(bytes, gyre.SlotState.decode, false) as Required<SlotState> | undefined
 }
@@ -40,7 +40,10 @@ export function encodeSlotStateReply(reply: StateReply): Uint8Array {
   return gyre.SlotStateReply.encode(reply).finish()
 }
 
-/** Returns undefined if the bytes are malformed. */
+/**
+ * Decodes the response to a state chunk or a state notice. Returns undefined if the bytes are
+ * malformed.
+ */
 export function decodeSlotStateReply(bytes: Uint8Array): StateReply | undefined {
   return safeDecode(bytes, gyre.SlotStateReply.decode, false) as StateReply | undefined
 }
@@ -49,7 +52,9 @@ export function encodeStateNotice({ kind, slots, transfer }: StateNotice): Uint8
   return gyre.StateNotice.encode({ kind, slots: [...slots], transfer }).finish()
 }
 
-/** Returns undefined if the bytes are malformed. */
+/**
+ * Decodes a notice that controls a state transfer. Returns undefined if the bytes are malformed.
+ */
 export function decodeStateNotice(bytes: Uint8Array): StateNotice | undefined {
   return safeDecode(bytes, gyre.StateNotice.decode, false) as StateNotice | undefined
 }

@@ -36,7 +36,8 @@ function isValidAnswer(answer: gyre.SyncAnswer.$Properties): boolean {
 }
 
 /**
- * Encodes a typical request on the fast path. Returns undefined if the generated encoder is needed.
+ * Encodes a typical request with a fast, hand-written encoder. Returns undefined if the request
+ * needs the generated protobuf encoder.
  */
 function encodeCall({ id, kind, topic, body, timeoutMs, trace }: Call): Uint8Array | undefined {
   const topicBytes = utf8Length(topic)
@@ -54,8 +55,8 @@ function encodeCall({ id, kind, topic, body, timeoutMs, trace }: Call): Uint8Arr
 }
 
 /**
- * Encodes a successful response on the fast path. Returns undefined if the generated encoder is
- * needed.
+ * Encodes a successful response with a fast, hand-written encoder. Returns undefined if the
+ * response needs the generated protobuf encoder.
  */
 function encodeReply({ id, failure, body }: Reply): Uint8Array | undefined {
   if (failure !== '') return undefined
@@ -68,8 +69,8 @@ function encodeReply({ id, failure, body }: Reply): Uint8Array | undefined {
 }
 
 /**
- * Decodes a typical request or response on the fast path. Returns undefined if the generated
- * decoder is needed.
+ * Decodes a typical request or response with a fast, hand-written decoder. Returns undefined if the
+ * message needs the generated protobuf decoder.
  */
 function decodeCallOrReply(bytes: Uint8Array): StreamMessage | undefined {
   const [tag] = bytes

@@ -10,8 +10,8 @@ export interface Broadcast {
   readonly run: number
   readonly sequence: number
   /**
-   * For an ordered broadcast, the sequence number of the broadcast that must be delivered first. It
-   * defaults to 0.
+   * For an ordered broadcast, the sequence number of the broadcast that must be delivered before
+   * this one. The default is 0, which means that the broadcast is unordered.
    */
   readonly after?: number
   readonly topic: string
@@ -106,8 +106,8 @@ export function decodeBroadcasts(bytes: Uint8Array): Broadcast[] {
 }
 
 /**
- * Broadcasts that are passed down the broadcast tree, and the set of members to which the receiver
- * must forward them.
+ * A batch of broadcasts that is passed down the broadcast tree, together with the set of members to
+ * which the receiver must forward the batch.
  */
 export interface Branch {
   readonly broadcasts: readonly Broadcast[]

@@ -102,8 +102,8 @@ export class PacketWriter {
 
   /**
    * Appends the application message. Call `reserve()` first, and write nothing afterwards. To
-   * prevent replays, only the member whose id hashes to `receiver` accepts the message, and only if
-   * that member has not restarted since `incarnation`.
+   * prevent replays, the message is accepted only by the member whose id hashes to `receiver`, and
+   * only if that member has not restarted since `incarnation`.
    */
   message(bytes: Uint8Array, receiver: number, incarnation: number): void {
     this.raw(FIELD.packetMessage, bytes)
@@ -152,7 +152,10 @@ export class PacketWriter {
     this.updates++
   }
 
-  /** Encodes the label and sender at the start of the buffer, where later packets reuse them. */
+  /**
+   * Encodes the cluster label and the sender's id at the start of the buffer, so that later packets
+   * can reuse these bytes.
+   */
   private writePrefix(label: number, from: string): void {
     this.length = 0
     this.fixed32(FIELD.packetLabel, label)

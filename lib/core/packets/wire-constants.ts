@@ -48,8 +48,8 @@ export const FIELD = {
 } as const
 
 /**
- * Hashes a cluster name into the label that every packet carries. The label keeps clusters apart
- * when they reuse each other's addresses.
+ * Hashes a cluster name into the label that every packet carries. The label lets a member drop
+ * packets from another cluster, which can arrive when an address is reused.
  */
 export function labelOf(cluster: string): number {
   // The label must not be 0, because protobuf omits zero values and packets without a label are

@@ -23,8 +23,8 @@ export function nextMaxRtt(maxRtt: number, rttMs: number): number {
 }
 
 /**
- * Returns the timeout for a direct ping. In fast mode, which follows a refused connection, we
- * expect more dead processes and use the minimum timeout.
+ * Returns the timeout for a direct ping. After a refused connection, the failure detector enters
+ * fast mode and uses the minimum timeout, because other processes are likely to be dead too.
  */
 export function pingTimeoutMs(
   { probeTimeoutMs, adaptiveTimeout }: ProtocolOptions,

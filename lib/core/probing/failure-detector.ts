@@ -25,14 +25,15 @@ import { RelaySelection } from './relay-selection.js'
 const ACK_GRACE_DIVISOR = 15
 
 /**
- * Extra time for indirect pings, in gossip intervals, if our connection to the target was reset. A
- * firewall may have caused the reset.
+ * Extra time that indirect pings are given if our connection to the target was reset, in gossip
+ * intervals. The extra time is needed because a firewall, rather than a crash, may have caused the
+ * reset.
  */
 const RESET_INTERVALS = 3
 
 /**
- * Number of refused connections that one ack cancels out. Together with `MAX_REFUSALS`, this makes
- * fast mode end after at most four consecutive acks.
+ * The amount by which each ack reduces the count of refused connections. Because that count is
+ * capped at `MAX_REFUSALS`, fast probing ends after at most four consecutive acks.
  */
 const ACK_WEIGHT = 2
 const MAX_REFUSALS = 8
@@ -81,7 +82,10 @@ export class FailureDetector implements ProbeView {
   private readonly relays = new RelaySelection()
   /** The relay that most recently reached a target for us, or `NO_MEMBER` if there is none. */
   private preferredRelay: MemberIndex = NO_MEMBER
-  /** True if lag has already raised the health score in this period. */
+  /**
+   * True if a delay in this process has already raised the local health score in the current
+   * period.
+   */
   private isLagCounted = false
   /**
    * True after a target's host has refused a TCP connection, which suggests that other processes
@@ -90,8 +94,9 @@ export class FailureDetector implements ProbeView {
    */
   private isFastMode = false
   /**
-   * Number of refused connections in fast mode, minus `ACK_WEIGHT` for each ack. This keeps fast
-   * mode active past the few survivors of a mass failure.
+   * Number of connections that were refused in fast mode, minus `ACK_WEIGHT` for each ack. Fast
+   * mode lasts until this count reaches 0, so an ack from one of the few survivors of a mass
+   * failure does not end it.
    */
   private refusals = 0
   /** What the current probe's TCP ping has revealed about the target so far. */
@@ -99,7 +104,10 @@ export class FailureDetector implements ProbeView {
   private sentAt = 0
   /** The longest recent round-trip time, in units of 1/256 ms. */
   private maxRtt: number
-  /** Created lazily, when a watch connection closes for the first time. */
+  /**
+   * Tracks members whose crash detection connection has closed. It is created when the first such
+   * connection closes.
+   */
   private closedWatches: ClosedConnectionTracker | undefined
   /**
    * For each member, the number of consecutive probes that succeeded only via a relay or TCP. If a
@@ -107,9 +115,9 @@ export class FailureDetector implements ProbeView {
    */
   private readonly indirectAcks = new Map<MemberIndex, number>()
   /**
-   * Members whose last probe succeeded only over TCP. A refused connection proves nothing about
-   * them, because a restarting proxy looks the same and they could not refute the accusation over
-   * UDP.
+   * Members whose last probe succeeded only over TCP. If such a member refuses a connection, we do
+   * not treat the refusal as evidence of a crash. A restarting proxy also refuses connections, and
+   * the member would be unable to refute the accusation over UDP.
    */
   private readonly tcpOnly = new Set<MemberIndex>()
   private readonly order: ProbeOrder
@@ -117,8 +125,8 @@ export class FailureDetector implements ProbeView {
   /** The member to probe next, or `NO_MEMBER` if none has been chosen yet. */
   private partner: MemberIndex = NO_MEMBER
   /**
-   * True if `partner` is expected to ping us in this period. We ping it only if its ping does not
-   * arrive.
+   * True if `partner` is expected to ping us in this period. We ping the partner only if that ping
+   * does not arrive.
    */
   private awaitsPartner = false
   private readonly gossip: GossipScheduler
@@ -164,8 +172,8 @@ export class FailureDetector implements ProbeView {
   }
 
   /**
-   * Returns the next sequence number. Relayed pings use the same counter, so their numbers never
-   * collide with ours.
+   * Returns the next sequence number. Pings that we send on behalf of other members use the same
+   * counter, so they never share a number with our own probes.
    */
   nextSequence(): number {
     // Sequence numbers run from 1 to 2³¹ − 1, because 0 is reserved to mean "none".
@@ -174,8 +182,8 @@ export class FailureDetector implements ProbeView {
   }
 
   /**
-   * Raises the local health score because this process was slow. The score rises at most once per
-   * period.
+   * Raises the local health score because this process was slow. A higher score means worse health,
+   * and lag raises it at most once per period.
    */
   recordLag(): void {
     this.counters.lateTicks++
@@ -193,7 +201,8 @@ export class FailureDetector implements ProbeView {
   }
 
   /**
-   * Handles the unexpected close of a watch connection by probing that member as soon as possible.
+   * Schedules a probe of a member as soon as possible, because our crash detection connection to
+   * that member has closed unexpectedly.
    */
   watchClosed(now: number, member: MemberIndex, isFinished: boolean): void {
     const word = this.table.word(member)
@@ -207,8 +216,8 @@ export class FailureDetector implements ProbeView {
 
   /**
    * Returns the evidence to attach to an accusation, given the result of a TCP ping. A refused
-   * connection is upgraded to `reset` if the same process also closed our watch connection cleanly
-   * (FIN).
+   * connection is upgraded to the stronger `EVIDENCE.reset` if our crash detection connection to
+   * the same process was also closed cleanly (FIN).
    */
   evidenceOf(observed: Evidence, member: MemberIndex, incarnation: number): Evidence {
     if (observed !== EVIDENCE.refused) return observed
@@ -253,8 +262,8 @@ export class FailureDetector implements ProbeView {
   }
 
   /**
-   * Handles a ping from a member. If it comes from our partner for this period, it has tested both
-   * of us, so we skip our own ping.
+   * Handles a ping from a member. A ping from our probe partner for this period tests both members,
+   * so we skip our own ping in that case.
    */
   pinged(now: number, from: MemberIndex): void {
     if (!this.awaitsPartner || from !== this.partner || !this.isSteady) return
@@ -280,8 +289,8 @@ export class FailureDetector implements ProbeView {
     if (this.stage === IDLE || sequence !== this.directSequence) return false
     this.observed = observed
     if (observed === EVIDENCE.refused && (this.isFastMode || this.hasFinished)) {
-      // Shorten the wait, because a live process would have acked the UDP ping at about the time
-      // its host refused the connection.
+      // Shorten the wait for the UDP ack. If the process were alive, its ack would arrive at about
+      // the same time as the refusal of the TCP connection.
       this.timers[TIMER.probeStage] = Math.min(this.timers[TIMER.probeStage], now + this.ackGraceMs)
     }
     const note = observed === EVIDENCE.unheard ? NOTE.streamUnanswered : NOTE.streamsRefused
@@ -308,7 +317,10 @@ export class FailureDetector implements ProbeView {
     return this.indirectAcks.get(member) ?? 0
   }
 
-  /** Prefetches this object into the CPU cache for the simulator. See `SwimNode.warm`. */
+  /**
+   * Loads this object into the CPU cache ahead of its use, which speeds up large simulations. See
+   * `SwimNode.warm`.
+   */
   warm(): number {
     return this.health ^ this.directSequence ^ this.maxRtt ^ this.order.warm()
   }
@@ -341,8 +353,8 @@ export class FailureDetector implements ProbeView {
   }
 
   /**
-   * Returns the next live member whose watch connection has closed, or the next regular probe
-   * target if there is none.
+   * Returns the next live member whose crash detection connection has closed. If there is no such
+   * member, returns the next regular probe target.
    */
   private nextClosedWatch(): MemberIndex {
     const closedWatches = this.closedWatches as ClosedConnectionTracker
@@ -367,8 +379,8 @@ export class FailureDetector implements ProbeView {
   }
 
   /**
-   * Asks a few relays to ping the target within `budgetMs`. Relays that get no ack confirm our
-   * suspicion later.
+   * Asks a few other members (relays) to ping the target within `budgetMs`. A relay that receives
+   * no ack later confirms our suspicion of the target.
    */
   private requestPings(now: number, budgetMs: number): void {
     const { relays } = this
@@ -384,8 +396,9 @@ export class FailureDetector implements ProbeView {
   }
 
   /**
-   * Returns true if the relay that last succeeded should be added to the selection. It may be the
-   * only member that can reach both sides of a partial partition.
+   * Returns true if the relay that most recently reached a target for us should be added to the
+   * selected relays. That relay may be the only member that can reach both sides of a partial
+   * partition.
    */
   private shouldReuseRelay(relays: RelaySelection): boolean {
     const { preferredRelay, table } = this
@@ -397,15 +410,16 @@ export class FailureDetector implements ProbeView {
   }
 
   /**
-   * Finishes a probe that received no ack. The target is accused unless it has refuted, restarted
-   * or departed in the meantime.
+   * Finishes a probe that received no ack. The target is suspected, unless its incarnation has
+   * changed or it has failed or left since the probe started.
    */
   private failProbe(now: number): void {
     const wasRelayed = this.stage === INDIRECT
     if (wasRelayed) this.counters.probesFailed++
     this.cancelProbe()
-    // A refused connection is still a timely response, so it does not raise our health score.
-    // Relays that sent no nack may simply have exited too.
+    // If the target refused the connection, the failed probe does not count against our local
+    // health score. The refusal shows that we still receive responses in time, and relays that sent
+    // no nack may have exited together with the target.
     const isValid = this.isTargetUnchanged()
     const others = this.membership.liveMembers.size > 1
     if (isValid) {
@@ -416,14 +430,15 @@ export class FailureDetector implements ProbeView {
     if (!isValid) return
     if (this.observed !== EVIDENCE.refused) this.adjustHealth(this.relays.missingNacks())
     this.journal?.note(now, NOTE.noAnswer, this.target, 0)
-    // A firewall can also reset a connection. A reset therefore counts as evidence only after the
-    // relays have had extra time, and only if the cluster has more than two members.
+    // A firewall can also reset a connection. A reset therefore counts as evidence of a crash only
+    // if the indirect pings have failed despite their extra time, and only if the cluster has more
+    // than two members.
     const isFirst = stateOf(this.table.word(this.target)) !== SUSPECT
     const evidence = this.evidenceOf(this.observed, this.target, this.incarnation)
     const isRaised = wasRelayed && others && this.wasReset && evidence === EVIDENCE.refused
     this.membership.accuse(now, this.target, isRaised ? EVIDENCE.reset : evidence)
-    // Ask relays to check as well, because the target's other watchers may have missed the crash,
-    // for example if it had only just joined.
+    // Ask other members to ping the target as well, so that they can confirm the suspicion. They
+    // may not have noticed the crash themselves, for example if the target had only just joined.
     if (isFirst && !wasRelayed && this.hasFinished) this.requestPings(now, this.ackGraceMs)
   }
 
@@ -435,16 +450,16 @@ export class FailureDetector implements ProbeView {
   }
 
   /**
-   * True if the target's host closed our watch connection cleanly (FIN), as it does when the
-   * process is killed.
+   * True if the target's host closed our crash detection connection cleanly (FIN), which is what
+   * happens when the target process is killed.
    */
   private get hasFinished(): boolean {
     return this.closedWatches?.hasFinished(this.target, this.incarnation) === true
   }
 
   /**
-   * True if our watch connection to the target closed without a FIN, for example because a firewall
-   * reset it.
+   * True if our crash detection connection to the target closed without a FIN, for example because
+   * a firewall reset it.
    */
   private get wasReset(): boolean {
     return !this.hasFinished && this.closedWatches?.has(this.target, this.incarnation) === true
@@ -509,9 +524,9 @@ export class FailureDetector implements ProbeView {
     const { partner, table } = this
     const isPlanned = partner !== NO_MEMBER && isLive(table.word(partner))
     this.awaitsPartner = false
-    // Several probes have failed, so we may be the isolated member. Probe unsuspected members first
-    // to find out quickly, before we take over work from members that only seem dead. Suspects keep
-    // their place in the order.
+    // Several probes have failed, so this member may be isolated from the network. Probe
+    // unsuspected members first, in order to detect the isolation before we take over work from
+    // members that only seem dead. The suspects keep their positions in the probe order.
     if (this.health > 1 && !(isPlanned && stateOf(table.word(partner)) === ALIVE)) {
       const untried = this.order.nextAlive()
       if (untried !== NO_MEMBER) return untried
@@ -522,8 +537,8 @@ export class FailureDetector implements ProbeView {
 
   /**
    * Chooses the time and target of the next probe. In a healthy cluster, members are paired so that
-   * one ping tests both partners. Each member is then tested as often as without pairing, but at
-   * more even intervals.
+   * one ping tests both partners. With pairing, each member is tested just as often, and at more
+   * regular intervals.
    */
   private scheduleNext(now: number): void {
     const { timers, options, pairing } = this
@@ -554,8 +569,8 @@ export class FailureDetector implements ProbeView {
 }
 
 /**
- * Minimum number of other live members for probing in pairs. In a cluster of three, each member
- * would be left unpaired too often.
+ * Minimum number of other live members that is required for probing in pairs. In a cluster of
+ * three, each member would be without a partner too often.
  */
 const MIN_PEERS_FOR_PAIRING = 3
 

@@ -20,9 +20,9 @@ interface IdConflictResolverDeps {
 }
 
 /**
- * Verifies a report that another process (the rival) is using our id. The report may be forged or
- * out of date, so we ping the rival before shutting down in its favour. If it does not respond, we
- * override its record with a higher incarnation.
+ * Verifies a report that another process (the rival) is using our member id. The report may be
+ * forged or out of date, so we ping the rival before shutting down in its favour. If the rival does
+ * not respond, we override its record by publishing a higher incarnation.
  */
 export class IdConflictResolver {
   /** The sequence number of our pings to the rival, or 0 if no check is in progress. */
@@ -52,8 +52,8 @@ export class IdConflictResolver {
   }
 
   /**
-   * Handles an ack from a process with our id. If it matches our ping to the rival, this stops the
-   * engine and returns true.
+   * Handles an ack from a process that has our member id. If the ack matches our ping, the
+   * conflicting process really exists, so this method stops the engine and returns true.
    */
   ack(now: number, sequence: number): boolean {
     const { rival } = this.deps.own
@@ -65,8 +65,8 @@ export class IdConflictResolver {
   }
 
   /**
-   * Returns true if we sent this ping ourselves, which happens when the rival's address is another
-   * address of this process.
+   * Returns true if we sent the ping with this sequence number ourselves. We receive our own ping
+   * when the address of the supposedly conflicting process is another address of this process.
    */
   isOurs(sequence: number): boolean {
     return sequence >>> 0 === this.sequence

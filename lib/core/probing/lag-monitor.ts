@@ -14,26 +14,26 @@ const RECOVERY_PERIODS = 20
 /** The local health score at or below which the `degraded` flag is cleared. */
 const HEALTHY = 1
 /**
- * Every change of the `degraded` flag is gossiped to all members, which makes an overload worse. If
- * the flag is set again within this many periods of being cleared, it therefore stays set for at
- * least as many periods.
+ * If the `degraded` flag is set again within this many periods of being cleared, it stays set for
+ * at least this many periods. This keeps the flag from flapping, which would make an overload worse
+ * because every change is gossiped to all members.
  */
 const HOLD_PERIODS = 240
 /** A timestamp that is earlier than any time on the engine's clock. */
 const NEVER = -(2 ** 30)
 
 /**
- * Detects that this process is running slowly, from late ticks and event loop delays. It responds
- * by raising the local health score, postponing decisions that other members are faulty, and
- * flagging this member as `degraded`.
+ * Detects that this process is running slowly by observing late ticks and event loop delays. The
+ * monitor then raises the local health score, postpones declaring other members faulty, and flags
+ * this member as `degraded`.
  */
 export class LagMonitor {
   /** True while this member is flagged as `degraded`. */
   private degraded = false
   private lateAt = NEVER
   /**
-   * When the `degraded` flag last changed. `isRecurring` is true if it was set again soon after
-   * being cleared.
+   * When the `degraded` flag last changed. `isRecurring` is true if the flag was set again soon
+   * after being cleared.
    */
   private changedAt = NEVER
   private isRecurring = false
@@ -73,14 +73,17 @@ export class LagMonitor {
     this.detector.recordLag()
   }
 
-  /** Prefetches this object into the CPU cache for the simulator. See `SwimNode.warm`. */
+  /**
+   * Loads this object into the CPU cache ahead of its use, which speeds up large simulations. See
+   * `SwimNode.warm`.
+   */
   warm(): number {
     return this.lateAt
   }
 
   /**
-   * Sets or clears this member's `degraded` flag, which tells other members that it is running
-   * slowly.
+   * Sets or clears this member's `degraded` flag, which tells other members that this process is
+   * running slowly.
    */
   updateDegraded(now: number): void {
     const { health } = this.detector

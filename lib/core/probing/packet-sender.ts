@@ -10,8 +10,8 @@ import type { MemberTable } from '../view/member-table.js'
 import { ALIVE, incarnationOf, stateOf } from '../view/status-word.js'
 
 /**
- * All engines in the process share one writer. This is safe because the outbox finishes with each
- * packet before the next is started.
+ * All `SwimNode` instances in the process share one packet writer. This is safe because each packet
+ * has been sent or copied before the next packet is started.
  */
 const sharedWriter = new PacketWriter()
 
@@ -19,8 +19,8 @@ const sharedWriter = new PacketWriter()
 const MESSAGE_HEAD_BYTES = 4
 
 /**
- * The source address of a member's pings, together with the different address that the member
- * advertised at the time.
+ * The address from which a member's pings arrived, and the address that the member advertised at
+ * that time. It is recorded only if the two addresses differ.
  */
 interface PingSource {
   readonly endpoint: Endpoint
@@ -41,9 +41,9 @@ interface PacketSenderDeps {
 /**
  * Builds and sends datagrams, and fills their spare space with rumours up to `mtuBytes`.
  *
- * If the receiver is suspected or considered dead, that update goes first so that the receiver can
- * refute it (Lifeguard's buddy system). An unknown sender gets a bare ack, which is smaller than a
- * ping and so cannot be used for traffic amplification.
+ * If we suspect the receiver or consider it dead, the update about the receiver goes first so that
+ * the receiver can refute it (Lifeguard's buddy system). An unknown sender gets an ack without
+ * rumours, which is smaller than a ping and so cannot be used for traffic amplification.
  */
 export class PacketSender implements PacketHeader {
   private readonly writer = sharedWriter
@@ -57,8 +57,8 @@ export class PacketSender implements PacketHeader {
   private readonly outbox: Outbox
   private readonly counters: Counters
   /**
-   * Members whose pings come from an address other than the advertised one, which may therefore be
-   * wrong.
+   * Members whose pings come from an address other than the one that they advertise. The advertised
+   * address of such a member may be wrong.
    */
   private readonly sources = new Map<MemberIndex, PingSource>()
 
@@ -99,8 +99,8 @@ export class PacketSender implements PacketHeader {
   }
 
   /**
-   * Sends an ack to the ping's source address. If we know the member under a different address, the
-   * ack includes that record, because two processes may be using the same id.
+   * Sends an ack to the ping's source address. If our record of the sender has a different address,
+   * the ack includes that record, because two processes may be using the same id.
    */
   ack(to: Endpoint, receiver: MemberIndex, sequence: number): void {
     this.begin()
@@ -143,7 +143,8 @@ export class PacketSender implements PacketHeader {
   }
 
   /**
-   * True if the next packet must include our own record, to refute an accusation from its receiver.
+   * True if the receiver of the next packet has accused us, so that the packet must include our own
+   * record as a refutation.
    */
   refuting = false
 
@@ -157,7 +158,10 @@ export class PacketSender implements PacketHeader {
     this.send(this.table.endpoint(to))
   }
 
-  /** Prefetches this object into the CPU cache for the simulator. See `SwimNode.warm`. */
+  /**
+   * Loads this object into the CPU cache ahead of its use, which speeds up large simulations. See
+   * `SwimNode.warm`.
+   */
   warm(): number {
     return this.label ^ this.mtuBytes ^ this.from.charCodeAt(0)
   }

@@ -60,8 +60,9 @@ function keyOf(table: MemberTable, member: MemberIndex): number {
 }
 
 /**
- * Number of sorted member lists cached per directory. Simulated engines share a directory, and
- * their lists differ while updates are spreading.
+ * Number of sorted member lists that are cached for each `MemberDirectory`. Several lists are
+ * needed because simulated nodes share one directory, and their membership lists differ while
+ * updates are spreading.
  */
 const MAX_CIRCLES = 4
 const circlesOf = new WeakMap<MemberDirectory, HashOrderedMembers[]>()
@@ -99,8 +100,8 @@ export class ProbePairing {
   }
 
   /**
-   * Computes the first paired probe after `now`. `live` is the number of live members, including
-   * this one.
+   * Computes the partner and the time of the first paired probe after `now`. `live` is the number
+   * of live members, including this one.
    */
   next(now: number, live: number): void {
     const { periodMs } = this
@@ -111,8 +112,8 @@ export class ProbePairing {
     const isKnown = this.period <= current + 1
     this.period = isKnown ? Math.max(this.period + 1, current) : current
     const circle = this.circle(live)
-    // With an even number of members, the last member is paired with whichever member would
-    // otherwise sit out.
+    // With an even number of members, the last member is paired with the member that would
+    // otherwise have no partner.
     const last = circle.size % 2 === 0 ? circle.size - 1 : -1
     const rounds = last === -1 ? circle.size : last
     const place = circle.positionOf(table, self)
@@ -121,8 +122,8 @@ export class ProbePairing {
       const resting = (round * ((rounds + 1) / 2)) % rounds
       let other = place === last ? resting : (round - place + rounds) % rounds
       if (place === resting) other = last
-      // A member's offset within the period changes only slightly between periods, so its probes
-      // are evenly spaced.
+      // The time within the period at which a member is probed changes only slightly from one
+      // period to the next, so the probes are evenly spaced.
       const apart = place === last ? 0 : (2 * place - round + rounds) % rounds
       const lateMs = Math.floor((Math.min(apart, rounds - apart) * periodMs) / rounds)
       this.at = now + this.period * periodMs - wallMs + lateMs

@@ -81,8 +81,8 @@ export class ProbeRelay {
     relayed.requesterSequence = requesterSequence
     relayed.observed = EVIDENCE.silent
     relayed.nackAt = now + Math.ceil(budgetMs * NACK_FRACTION)
-    // Keep the probe open long enough for the requester's accusation to arrive and for our TCP ping
-    // to finish.
+    // Keep the relayed probe open until our TCP ping has finished and the requester's accusation of
+    // the target has had time to arrive, so that we can confirm the accusation.
     relayed.endsAt = Math.max(
       now + budgetMs + options.gossipIntervalMs,
       relayed.nackAt + options.relayBudgetMs,
@@ -99,8 +99,8 @@ export class ProbeRelay {
 
   /**
    * Sends any nacks that are due, and expires relayed probes. If the target of an expired probe is
-   * suspected, this confirms the suspicion, because our ping failed too. Call this only when
-   * `TIMER.relayed` has expired.
+   * already suspected, we confirm the suspicion, because the target did not respond to our ping
+   * either. Call this only when `TIMER.relayed` has expired.
    */
   tick(now: number): void {
     const probes = this.probes as RelayedProbePool

@@ -1,13 +1,15 @@
 import type { MemberIndex } from '../view/member-directory.js'
 
 /**
- * Tracks the members that were asked to ping the current probe's target, and which of them have
- * sent a nack.
+ * Tracks which members (relays) were asked to ping the target of the current probe, and which of
+ * those relays have sent a nack.
  */
 export class RelaySelection {
   size = 0
   private readonly members: MemberIndex[] = []
-  /** Parallel to `members`. An element is 1 if that relay has sent a nack. */
+  /**
+   * For each relay in `members`, the element at the same index is 1 if the relay has sent a nack.
+   */
   private readonly nacked: number[] = []
 
   /** Replaces the selection with the first `count` members of `picked`. */

@@ -14,11 +14,14 @@ export interface RelayedProbe {
   incarnation: number
   requester: Endpoint
   requesterSequence: number
-  /** When to send a nack, or Infinity if it has been sent. */
+  /** When to send a nack, or Infinity if the nack has already been sent. */
   nackAt: number
   /** What our TCP ping has revealed about the target. */
   observed: Evidence
-  /** When the probe expires. This is late enough for the requester's accusation to have arrived. */
+  /**
+   * When the probe expires. The time is chosen so that the requester's accusation of the target can
+   * arrive first.
+   */
   endsAt: number
 }
 

@@ -1,9 +1,9 @@
 import type { MemberIndex } from '../view/member-directory.js'
 
 /**
- * Tracks members whose idle watch connection has closed unexpectedly. This strongly suggests a
- * crash, but is not proof, because firewalls and proxies close connections too. These members are
- * therefore probed immediately.
+ * Tracks members whose idle crash detection connection has closed unexpectedly. A closed connection
+ * strongly suggests a crash but does not prove it, because firewalls and proxies close connections
+ * too. These members are therefore probed immediately.
  */
 export class ClosedConnectionTracker {
   /**
@@ -33,8 +33,8 @@ export class ClosedConnectionTracker {
   }
 
   /**
-   * Returns true if the connection was closed cleanly (FIN). A firewall would have reset it
-   * instead.
+   * Returns true if the connection was closed cleanly (FIN). This points to a process exit, because
+   * a firewall would have reset the connection instead.
    */
   hasFinished(member: MemberIndex, incarnation: number): boolean {
     return this.has(member, incarnation) && this.ended.get(member)?.isFinished === true

@@ -2,8 +2,8 @@ import type { MemberIndex } from '../view/member-directory.js'
 import type { SuspicionSpan } from './suspicion-timeout.js'
 
 /**
- * A member is considered to be flapping after this many returns, each within `WINDOW_MS` of the
- * previous one.
+ * A member is considered to be flapping once it has returned from the faulty state this many times,
+ * with at most `WINDOW_MS` between consecutive returns.
  */
 const MIN_FLAPS = 2
 const WINDOW_MS = 600_000
@@ -15,13 +15,13 @@ interface Flapping {
 }
 
 /**
- * Dampens flapping, in which a member on an unreliable link is repeatedly declared faulty and
- * returns, moving its work back and forth each time.
+ * Dampens flapping. A member on an unreliable link can be declared faulty and return over and over,
+ * and its work moves to another member and back each time.
  *
- * After a second return within ten minutes, the member's suspicion timeout is 4 times as long, and
- * after a third it is 8 times as long. It returns to normal after ten minutes without suspicion.
- * Evidence that the process has exited still shortens the timeout, but an unresponsive host does
- * not.
+ * After the member's second return within ten minutes, its suspicion timeout is 4 times as long,
+ * and after the third return it is 8 times as long. The timeout goes back to normal after ten
+ * minutes without a suspicion. Evidence that the process has exited still shortens the timeout, but
+ * an unresponsive host does not.
  */
 export class FlapDamper {
   private readonly members = new Map<MemberIndex, Flapping>()
@@ -34,8 +34,8 @@ export class FlapDamper {
   }
 
   /**
-   * Records the end of a suspicion, which restarts the ten minutes that the member must go without
-   * being suspected.
+   * Records that a suspicion of a member has ended. The member must go another ten minutes without
+   * being suspected before its timeout returns to normal.
    */
   recordSuspicionEnd(now: number, member: MemberIndex): void {
     const known = this.members.get(member)
@@ -43,8 +43,8 @@ export class FlapDamper {
   }
 
   /**
-   * Returns the timeouts for a new suspicion of a member. They are longer than `span` if the member
-   * is flapping.
+   * Returns the timeouts for a new suspicion of a member. If the member is flapping, the returned
+   * timeouts are longer than the normal timeouts in `span`.
    */
   stretch(span: SuspicionSpan, now: number, member: MemberIndex): SuspicionSpan {
     const known = this.members.get(member)

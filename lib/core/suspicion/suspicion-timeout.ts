@@ -22,13 +22,13 @@ export interface SuspicionSpan {
 }
 
 /**
- * Number of accusers with evidence that are needed to shorten a suspicion. Clusters of three or
- * fewer members need fewer.
+ * Number of accusers that must have evidence of a crash before a suspicion is shortened. The
+ * required number is lower in clusters of three or fewer members.
  */
 const EVIDENCE_NEEDED = 3
 /**
- * Factor by which the evidence timeout is longer in a two-member cluster, where there is only one
- * accuser.
+ * Factor by which the shortened suspicion timeout (`evidenceMs`) is multiplied in a two-member
+ * cluster, where there is only one accuser.
  */
 const PAIR_MULT = 3
 

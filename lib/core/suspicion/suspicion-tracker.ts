@@ -17,8 +17,8 @@ const AWAITED = 3
 const ACCUSERS = 4
 const MAX_ACCUSERS = 9
 /**
- * Offset of the number of accusers with evidence that are needed to shorten the suspicion. If that
- * number is 0, evidence is ignored.
+ * Offset of the field that holds how many accusers must have evidence before the suspicion is
+ * shortened. If the field is 0, evidence is ignored.
  */
 const NEEDED = 13
 /** Offset of the flag that is set once the suspect has been sent its final notice. */
@@ -29,8 +29,8 @@ const NOTIFIED = 14
 const GONE = 15
 const CELL = 16
 /**
- * A final notice is sent only for suspicions that last at least this many round trips. Shorter
- * suspicions are already backed by evidence.
+ * A suspect is sent a final notice only if its suspicion lasts at least this many round trips. A
+ * suspicion is only shorter than that if there is evidence that the process has exited.
  */
 const MIN_ROUND_TRIPS_FOR_NOTICE = 4
 /** Offsets of the fields within a suspicion's `DeadlineHeap` entry. */
@@ -41,7 +41,7 @@ const MEMBER = PAYLOAD + 3
 const EVIDENCE_MS = PAYLOAD + 4
 const UNHEARD_MS = PAYLOAD + 5
 
-/** The result object of `of`, which is reused to avoid allocating. */
+/** The object that the `of` method returns. It is reused to avoid an allocation on every call. */
 const view = {
   startedAt: 0,
   deadline: 0,
@@ -53,10 +53,9 @@ const view = {
 /**
  * Tracks which members this node suspects, and when each suspicion expires.
  *
- * There is at most one suspicion per member. Each confirmation from a new accuser can move the
- * deadline earlier, but never later, and the first accuser is not a confirmation. A mass failure
- * causes a flood of accusations, so the data needed to process one is packed into a single cache
- * line.
+ * There is at most one suspicion per member. Each accuser after the first counts as a confirmation,
+ * which can move the deadline earlier but never later. A mass failure causes a flood of
+ * accusations, so the data needed to process an accusation is packed into a single cache line.
  */
 export class SuspicionTracker {
   private readonly index = new MemberHashMap(CELL)
@@ -173,18 +172,18 @@ export class SuspicionTracker {
   }
 
   /**
-   * Adds an accuser to a suspicion. Returns true if the accuser is new and still matters, or if it
-   * brings new evidence.
+   * Adds an accuser to a suspicion. Returns true if the accuser is new and the suspicion needed
+   * another accuser, or if a known accuser has stronger evidence.
    *
-   * This can move the deadline earlier, but not before `now`. If the new deadline would be far in
-   * the past, the confirmation was delayed and the refutation may have been too, so the suspect
-   * gets one more round trip.
+   * A confirmation can move the deadline earlier, but not to before `now`. If the new deadline
+   * would be far in the past, the confirmation was delayed. The suspect's refutation may have been
+   * delayed too, so the suspect gets one more round trip.
    */
   confirm(member: MemberIndex, accuser: number, now: number = 0): boolean {
     this.now = now
     const at = this.index.find(member)
-    // A suspicion learned through a sync has no accuser (0), so it is not a confirmation. The first
-    // known accuser replaces the 0.
+    // A suspicion that we learned of through a sync has the accuser 0, which means unknown and does
+    // not count as a confirmation. The first known accuser replaces the 0.
     if (at < 0 || accuser === 0) return false
     const { cells } = this.index
     const known = cells[at + KNOWN]
@@ -219,9 +218,9 @@ export class SuspicionTracker {
   }
 
   /**
-   * Returns the shortened time that a suspect has to refute being declared faulty by `accuser`. It
-   * applies if that accuser or another known accuser saw a connection to the suspect close.
-   * Otherwise this returns Infinity.
+   * Returns the shortened grace period in which a suspect can refute a report from `accuser` that
+   * it is faulty. The shortened period applies only if `accuser` or another known accuser saw a
+   * connection to the suspect close. Otherwise this method returns Infinity.
    */
   evidenceMsOf(member: MemberIndex, accuser: number): number {
     const at = this.index.find(member)
@@ -248,7 +247,10 @@ export class SuspicionTracker {
     this.advance(entry, deadline)
   }
 
-  /** Returns how many accusers with evidence are recorded in addition to the first accuser. */
+  /**
+   * Returns the maximum number of accusers with evidence to record for a suspicion, not counting
+   * the first accuser.
+   */
   private wanted(at: number): number {
     const { cells } = this.index
     return Math.max(cells[at + AWAITED], cells[at + NEEDED] - 1)
@@ -280,9 +282,10 @@ export class SuspicionTracker {
   }
 
   /**
-   * Shortens a suspicion if enough accusers have evidence, which can happen in two ways. Either the
-   * process has exited, because its host refuses connections and one accuser saw an open connection
-   * close, or no accuser can connect at all, because the host is down or refuses all of them.
+   * Shortens a suspicion if enough accusers have evidence. There are two cases:
+   * - The process has exited. Its host refuses connections, and one accuser saw an open connection
+   *   close.
+   * - No accuser can connect at all, because the host is down or refuses every connection.
    */
   private applyEvidence(at: number): void {
     const { cells } = this.index

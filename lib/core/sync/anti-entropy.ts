@@ -64,8 +64,8 @@ interface AntiEntropyDeps {
  */
 export class AntiEntropy {
   /**
-   * The cluster id, which is a random number chosen by the cluster's founder. It is 0 while
-   * unknown.
+   * The cluster id, which is a random number chosen by the member that founded the cluster. The
+   * value is 0 until this member has learned the id.
    */
   genesis = 0
   private readonly deps: AntiEntropyDeps
@@ -93,8 +93,8 @@ export class AntiEntropy {
   }
 
   /**
-   * Creates the second message, which either rejects the offer or contains the records in the
-   * buckets that differ.
+   * Creates the second message of a sync, which either rejects the offer or contains the records in
+   * the buckets that differ.
    */
   answer(now: number, offer: SyncOffer): SyncAnswer {
     const refused = this.refusalOf(now, offer)
@@ -112,8 +112,8 @@ export class AntiEntropy {
   }
 
   /**
-   * Merges the peer's records and creates the third message, which contains the records that the
-   * peer lacks. Do not call this for a rejected offer.
+   * Merges the peer's records and creates the third message of a sync, which contains the records
+   * that the peer lacks. Do not call this if the peer rejected the offer.
    */
   close(now: number, answer: SyncAnswer): SyncClose {
     const known = new Map<MemberIndex, Word>()
@@ -139,8 +139,8 @@ export class AntiEntropy {
   }
 
   /**
-   * Merges the third message. Its last record is the initiator's own, and is the only one that we
-   * gossip.
+   * Merges the third message of a sync. The last record in the message describes the initiator
+   * itself, and is the only record that we gossip.
    */
   finish(now: number, close: SyncClose): void {
     const last = close.records.length - 1
@@ -169,9 +169,9 @@ export class AntiEntropy {
   }
 
   /**
-   * Returns a `faulty` record for each live record that is older than an archived tombstone, so
-   * that a member that is still running can refute it. The state is never `left`, because that
-   * would need a signature.
+   * Returns a `faulty` record for each of the peer's live records that is older than our archived
+   * tombstone for the same member. If that member is still running, it can then refute the record.
+   * The returned records never have the state `left`, which would require a signature.
    */
   private archivedVerdicts(records: readonly MemberRecord[]): MemberRecord[] {
     const { tombstones } = this.deps.membership
@@ -200,8 +200,8 @@ export class AntiEntropy {
   }
 
   /**
-   * Validates an offer. Returns an error code and a message if it must be rejected, and undefined
-   * otherwise.
+   * Validates a sync offer. Returns an error code and a message if the offer must be rejected, and
+   * undefined otherwise.
    */
   private refusalOf(now: number, offer: SyncOffer): readonly [SyncRefusal, string] | undefined {
     const { membership, table, label, cluster, versions } = this.deps

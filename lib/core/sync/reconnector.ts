@@ -28,9 +28,10 @@ export class Reconnector {
   }
 
   /**
-   * Makes one reconnection attempt. Each interval has one attempt for a missing member and, halfway
-   * through, one for a member that was probably replaced, so that old failures do not delay
-   * recovery. The minority side of a partition tries four times as often.
+   * Makes one attempt to reconnect to a faulty member. Faulty members that have probably been
+   * replaced by new members get a separate attempt halfway through each interval, so that they do
+   * not delay reconnection to the members that are still missing. On the minority side of a
+   * partition, attempts are four times as frequent.
    */
   attempt(now: number): void {
     const { timers, membership, options } = this.deps
@@ -47,9 +48,10 @@ export class Reconnector {
   }
 
   /**
-   * Syncs with one of the `count` faulty members before position `end`, preferring recent failures.
-   * It does so with a probability of `count` divided by the number of live members, so that the
-   * cluster-wide rate is independent of the cluster size.
+   * Syncs with one of the `count` members that precede position `end` in the list of faulty
+   * members, preferring recent failures. The sync starts only with a probability of `count` divided
+   * by the number of live members, so that the total rate of attempts does not depend on the
+   * cluster size.
    */
   private attemptAmong(end: number, count: number): void {
     const { membership, outbox, rng } = this.deps

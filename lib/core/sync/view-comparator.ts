@@ -5,14 +5,18 @@ import type { ViewHash } from '../view/view-hash.js'
 
 const NEVER = -1
 /**
- * Number of distinct hash mismatches that are remembered. If the cluster has more distinct views
- * than this, peers rarely agree with us, which triggers a sync anyway.
+ * Number of distinct hash mismatches that are remembered. A small number is enough. If the cluster
+ * has more distinct membership lists than this, peers rarely agree with us, and the lack of
+ * agreement triggers a sync anyway.
  */
 const MAX_PAIRS = 8
 /** How long a mismatch is still reported after it was last observed, in milliseconds. */
 const DIFFERENCE_TTL_MS = 60_000
 
-/** The local values that a comparison needs. */
+/**
+ * The properties of this member's own membership list that are needed to compare it with a peer's
+ * list.
+ */
 interface OwnView {
   readonly liveCount: number
   readonly view: Pick<ViewHash, 'low'>
@@ -66,9 +70,9 @@ export class ViewComparator {
   }
 
   /**
-   * Returns the last mismatch with a peer if it is recent and our list has not changed since, and
-   * undefined otherwise. Short mismatches are normal while updates spread, but a lasting one means
-   * that syncs cannot repair it.
+   * Returns the last mismatch with a peer, provided that the mismatch is recent and our membership
+   * list has not changed since. Otherwise returns undefined. Brief mismatches are normal while
+   * updates spread, but a lasting mismatch means that syncs are failing to reconcile the lists.
    */
   difference(now: number, { view }: Pick<OwnView, 'view'>): Difference | undefined {
     const { peer: member, since, until, own } = this.last

@@ -58,7 +58,8 @@ const SIZE = 3
 
 /**
  * Records the last `capacity` protocol events in a circular buffer for `cluster.explain`, and
- * maintains histograms for metrics. An engine without a journal records neither.
+ * maintains histograms for metrics. Pass an instance to `SwimNode` as the `journal` option, or no
+ * events or histograms are recorded.
  */
 export class ProtocolEventLog {
   /** Round-trip times of direct pings. */
@@ -103,7 +104,8 @@ export class ProtocolEventLog {
   }
 
   /**
-   * Returns the latest round-trip time to each member that is still in the buffer, in milliseconds.
+   * Returns the latest round-trip time to each member in milliseconds, based on the events that are
+   * still in the buffer.
    */
   roundTrips(): Map<MemberIndex, number> {
     const { length } = this.times

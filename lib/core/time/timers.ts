@@ -14,10 +14,14 @@ export const TIMER = {
   reconnect: 5,
   /** When to scan for expired tombstones. */
   forget: 6,
-  /** When the caller was asked to call `tick`. It is used to measure how late the tick runs. */
+  /**
+   * The time at which the next call to `tick` is expected. It is used to measure how late that call
+   * is.
+   */
   expectedTick: 7,
   /**
-   * No member is declared faulty before this time. It is −Infinity if there is no such restriction.
+   * No member is declared faulty before this time. The value is −Infinity if there is no such
+   * restriction.
    */
   verdicts: 8,
   /**
@@ -28,16 +32,16 @@ export const TIMER = {
   /** When to send a suspect its final notice, shortly before its suspicion expires. */
   lastCall: 10,
   /**
-   * When to ping, or give up on, another process that reportedly uses our id. It is Infinity if
-   * there is no conflict.
+   * When to ping another process that reportedly uses our id, or to stop waiting for its response.
+   * The value is Infinity if there is no id conflict.
    */
   rival: 11,
 } as const
 
 /**
  * The engine's absolute deadlines in milliseconds, indexed by `TIMER`. Infinity means that a timer
- * is not set. They share one typed array because all of them are read after every input, and
- * because V8 would allocate on each write of a double to an object field.
+ * is not set. The deadlines are stored in one typed array because all of them are read after every
+ * input, and because V8 would allocate memory each time a double was written to an object field.
  */
 export type Timers = Float64Array
 
@@ -49,13 +53,13 @@ export function createTimers(): Timers {
 
 /** Returns the time at which a running engine next has work to do. */
 export function nextDeadline(timers: Timers, now: number): number {
-  // If our health score worsens during a probe, the probe can outlast its period. The next probe
-  // then waits for it to finish.
+  // If our local health score worsens during a probe, the longer timeouts can make the probe
+  // outlast its period. The next probe then waits for the current probe to finish.
   const probeAt =
     timers[TIMER.probeStage] === Infinity ? timers[TIMER.nextProbe] : timers[TIMER.probeStage]
   const verdictAt = Math.max(timers[TIMER.suspicion], timers[TIMER.verdicts])
-  // The final notice may already be overdue, because a confirmation can shorten a suspicion at any
-  // time.
+  // The final notice to a suspect may already be overdue, because a confirmation can shorten the
+  // suspicion at any time.
   const callAt = Math.max(timers[TIMER.lastCall], now)
   const probing = Math.min(probeAt, timers[TIMER.relayed], verdictAt, callAt)
   const spreading = Math.min(timers[TIMER.gossip], timers[TIMER.reconnect], timers[TIMER.forget])

@@ -1,15 +1,15 @@
 import { MAX_INCARNATION, SKEW_SECONDS_MAX } from '../view/status-word.js'
 
 /**
- * Wall-clock milliseconds are reduced modulo this value, which is about 12 days, so that they fit
+ * The wall-clock time in milliseconds is stored modulo this value (about 12 days), so that it fits
  * into an int32.
  */
 const WALL_MODULUS_MS = 2 ** 30
 
 /**
- * Derives the wall-clock time from the engine's monotonic clock. The engine uses it to reject
- * incarnations that are too far in the future, and to align its probe periods with those of other
- * members.
+ * Derives the wall-clock time from the engine's monotonic clock. The engine needs the wall-clock
+ * time to reject incarnations that are too far in the future, and to align its probe periods with
+ * those of other members.
  */
 export class WallClock {
   /** The wall-clock time at which the engine's clock was 0, in seconds since 2026-01-01 UTC. */

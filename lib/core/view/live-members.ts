@@ -8,16 +8,19 @@ export const MAX_SAMPLE_SIZE = 16
 /** Number of failed random draws after which the whole table is scanned instead. */
 const MAX_DRAWS = 32
 
-/** Holds the result of `sample` until the next call. All engines in the process share it. */
+/**
+ * Holds the result of `sample` until the next call. All `SwimNode` instances in the process share
+ * this array.
+ */
 const picked = new Int32Array(MAX_SAMPLE_SIZE)
 
 /**
- * Counts the live members other than this one, and draws random samples of them for probes, relays
- * and gossip.
+ * Counts the live members other than this one, and selects random live members for probes, indirect
+ * pings and gossip.
  *
- * It draws random table indexes until it hits a live member, because keeping a list per node would
- * need O(n²) memory in a simulation of n nodes. If few members are live, it scans the table
- * instead.
+ * Sampling draws random table indexes until it finds a live member, because keeping a list of live
+ * members per node would need O(n²) memory in a simulation of n nodes. If few members are live, the
+ * whole table is scanned instead.
  */
 export class LiveMembers {
   size = 0

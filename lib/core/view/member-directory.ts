@@ -109,7 +109,7 @@ export class MemberDirectory {
     return this.enter(scratch, 0, utf8Write(id, scratch, 0))
   }
 
-  /** Changes the id of a member. This is only allowed before any engine has used the member. */
+  /** Changes the id of a member. This is allowed only before any `SwimNode` has used the member. */
   rename(member: MemberIndex, id: string): void {
     const length = utf8Write(id, scratch, 0)
     this.unindex(member)
@@ -151,8 +151,8 @@ export class MemberDirectory {
   }
 
   /**
-   * Returns the low hash of the member's id, which also identifies the member as an accuser in
-   * updates.
+   * Returns the low 32 bits of the hash of the member's id. Updates use this value to identify the
+   * member as an accuser.
    */
   hash(member: MemberIndex): number {
     return this.hashes[2 * member]
@@ -163,8 +163,8 @@ export class MemberDirectory {
   }
 
   /**
-   * Prefetches the member's hash table cell into the CPU cache for the simulator. See
-   * `SwimNode.warm`.
+   * Loads the member's hash table cell into the CPU cache ahead of its use, which speeds up large
+   * simulations. See `SwimNode.warm`.
    */
   warm(member: MemberIndex): number {
     return this.index[homeOf(this.hashes[2 * member], this.index.length - 1)]

@@ -15,8 +15,8 @@ export class MemberHashMap {
   size = 0
   cells: Int32Array = EMPTY
   /**
-   * Number of integers per cell, which must be a power of two. The first holds the member index
-   * plus one, and the rest belong to the caller.
+   * Number of integers per cell, which must be a power of two. The first integer holds the member
+   * index plus one, and the caller can use the rest.
    */
   private readonly stride: number
 

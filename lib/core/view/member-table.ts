@@ -5,8 +5,9 @@ import type { State, Word } from './status-word.js'
 export const MAX_META_BYTES = 1_024
 
 /**
- * The status word of an unknown member. It cannot collide with a real value, because no accepted
- * incarnation is that high.
+ * The status word (packed incarnation and state) that represents an unknown member. It cannot
+ * collide with a real status word, because it would stand for an incarnation that is too high to be
+ * accepted.
  */
 export const NO_WORD: Word = -1
 
@@ -47,7 +48,9 @@ export interface MemberTable {
   /** Returns true if the index belongs to a member in this table. */
   has(member: number): member is MemberIndex
   id(member: MemberIndex): string
-  /** Returns the low hash of the member's id. `hashHigh` returns the high hash. */
+  /**
+   * Returns the low 32 bits of the hash of the member's id. `hashHigh` returns the high 32 bits.
+   */
   hash(member: MemberIndex): number
   hashHigh(member: MemberIndex): number
   /**
@@ -68,8 +71,8 @@ export interface MemberTable {
   /** Returns true if the member reports that it is running slowly. */
   degraded(member: MemberIndex): boolean
   /**
-   * Provides each member's signature of its own record. It is undefined if the cluster does not use
-   * signatures.
+   * Provides the signature with which each member signed its own record. This property is undefined
+   * if the cluster does not use signatures.
    */
   proofs?: { of(member: MemberIndex, state: State): Uint8Array } | undefined
   /**

@@ -5,18 +5,18 @@ import { Permutation } from './permutation.js'
 import { ALIVE, isLive, stateOf } from './status-word.js'
 
 /**
- * All engines share one permutation. This is safe because its only state is its size and key, which
- * are set before each use.
+ * All `SwimNode` instances share one permutation. This is safe because the permutation's only state
+ * is its size and its key, and both are set before each use.
  */
 const order = new Permutation()
 
 /**
  * Iterates over the live members in random order, visiting each member once per pass.
  *
- * It permutes table indexes rather than a list of live members, so a failure during a pass does not
- * shift the remaining members. A member that joins with a new index is visited in the current pass.
- * A member that reuses an index takes over that index's turn, or waits for the next pass if the
- * turn has passed.
+ * The order is a permutation of table indexes rather than of a list of live members, so a failure
+ * during a pass does not shift the remaining members. A member that joins with a new index is
+ * visited in the current pass. A member that reuses an index is visited when that index comes up,
+ * which may be in the next pass.
  */
 export class ProbeOrder {
   /**
@@ -45,9 +45,9 @@ export class ProbeOrder {
   }
 
   /**
-   * Returns `preferred` if it has not been visited in this pass, and otherwise the next live
-   * member. `preferred` must be live if it is given, and there must be at least one other live
-   * member.
+   * Returns the member to visit next. This is `preferred` if that member has not been visited in
+   * this pass, and otherwise the next live member in the order. `preferred` must be live if it is
+   * given, and there must be at least one live member besides this node.
    */
   next(preferred: MemberIndex = NO_MEMBER): MemberIndex {
     const { table, self } = this
@@ -100,7 +100,10 @@ export class ProbeOrder {
     this.visited = more
   }
 
-  /** Prefetches this object into the CPU cache for the simulator. See `SwimNode.warm`. */
+  /**
+   * Loads this object into the CPU cache ahead of its use, which speeds up large simulations. See
+   * `SwimNode.warm`.
+   */
   warm(): number {
     return this.size
   }

@@ -44,8 +44,8 @@ export function incarnationOf(word: Word): number {
 }
 
 /**
- * Returns true if the status word `word` overrides `other`. Merging always keeps the maximum, so
- * the order and duplication of updates do not matter.
+ * Returns true if the status word `word` overrides `other`. Merging always keeps the greater status
+ * word, so updates can safely arrive out of order or more than once.
  */
 export function outranks(word: Word, other: Word): boolean {
   return word >>> 0 > other >>> 0

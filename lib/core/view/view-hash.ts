@@ -5,9 +5,10 @@ import { isLive, type Word } from './status-word.js'
 export const BUCKETS = 256
 
 /**
- * A 64-bit hash of the membership list, which is updated in constant time on each change. It
+ * A 64-bit hash of the membership list, which is updated in constant time on each change. The hash
  * consists of two wrapping sums over the live members, as specified in proto/gyre.proto. Tombstones
- * are excluded, so that nodes that expire them at different times still agree.
+ * are excluded, so that two nodes have the same hash even if they expire tombstones at different
+ * times.
  */
 export class ViewHash {
   low = 0
