@@ -31,7 +31,7 @@ const READERS = /error TS(2304|2552|18004|7016|2307)/
  */
 const MISSING = /error TS(2339|2551|2554|2305|2724|2353)/
 
-t.test('code in documents compiles', async (t) => {
+t.test('every code block in the documentation compiles', async (t) => {
   const files = BLOCKS.map(({ code, isTyped }, at) => {
     return [`block-${at}.${isTyped ? 'ts' : 'js'}`, `${code}\nexport {}\n`] as const
   })
@@ -58,7 +58,7 @@ t.test('code in documents compiles', async (t) => {
   )
 })
 
-t.test('each block runs, on four simulated members', async (t) => {
+t.test('every code block runs on four simulated members', async (t) => {
   const left = BLOCKS.filter(({ notRun }) => notRun !== undefined)
   for (const { where, notRun } of left) t.comment(`not run: ${where}: ${notRun}`)
   t.ok(left.length <= 2, 'few are not run')
@@ -71,7 +71,7 @@ t.test('each block runs, on four simulated members', async (t) => {
   }
 })
 
-t.test('a block that fails is found', async (t) => {
+t.test('a failing code block is detected', async (t) => {
   const [block] = BLOCKS
   const run = (code: string): Promise<void> => runBlock({ ...block, isTyped: false, code })
   await t.rejects(run("await cluster.ring('new').run('ann', () => {})"), { code: 'NOT_OWNER' })
@@ -79,7 +79,7 @@ t.test('a block that fails is found', async (t) => {
   await t.rejects(run("jobs.each(() => { throw new Error('late') })"), { code: 'HANDLER_FAILED' })
 })
 
-t.test('scenarios and experiments that documents name exist', async (t) => {
+t.test('every scenario and experiment that the documentation mentions exists', async (t) => {
   const known = new Set([...shippedScenarios(), ...EXPERIMENTS].map(({ name }) => name))
   for (const name of USER_CODE_SWEEPS.keys()) known.add(name)
   for (const name of DOCUMENTS) {
@@ -90,7 +90,7 @@ t.test('scenarios and experiments that documents name exist', async (t) => {
   }
 })
 
-t.test('commands in documents exist, with their flags', async (t) => {
+t.test('every command and flag that the documentation shows exists', async (t) => {
   const shell = new FakeTerminal()
   await run(['completion', 'bash'], shell)
   const words = new Map(
@@ -136,7 +136,7 @@ function commandsIn(text: string): string[] {
   return [...blocks, ...usage].map((line) => line.trim().replaceAll(/"[^"$`]*"/g, ''))
 }
 
-t.test('commands that users copy run in the shells of all systems', async (t) => {
+t.test('the documented commands use only syntax that works in every supported shell', async (t) => {
   const beside = ['examples', 'deploy'].flatMap((folder) => {
     const names = readdirSync(folder, { recursive: true }) as string[]
     return names

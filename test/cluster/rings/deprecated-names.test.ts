@@ -2,15 +2,18 @@ import t from 'tap'
 import type { Carrier, Own, SlotContext, StateTransferHooks } from '../../../lib/index.js'
 import { withRings } from './with-rings.js'
 
-t.test('handler() registers a route with its options, and returns its remover', async (t) => {
-  await withRings(1, {}, async (_world, _clusters, [ring]) => {
-    const remove = ring.handler('echo', ({ body }) => body)
-    t.equal(String(Buffer.from(await ring.forward('echo', 'k', Buffer.from('hello')))), 'hello')
-    remove()
-    await t.rejects(ring.forward('echo', 'k', Buffer.of()), { code: 'NO_HANDLER' })
-    t.throws(() => ring.handler('other', () => {}, { hedge: true }), { code: 'BAD_OPTION' })
-  })
-})
+t.test(
+  'handler() registers a route with its options, and returns a function that unregisters it',
+  async (t) => {
+    await withRings(1, {}, async (_world, _clusters, [ring]) => {
+      const remove = ring.handler('echo', ({ body }) => body)
+      t.equal(String(Buffer.from(await ring.forward('echo', 'k', Buffer.from('hello')))), 'hello')
+      remove()
+      await t.rejects(ring.forward('echo', 'k', Buffer.of()), { code: 'NO_HANDLER' })
+      t.throws(() => ring.handler('other', () => {}, { hedge: true }), { code: 'BAD_OPTION' })
+    })
+  },
+)
 
 t.test('owners() returns the preference list', async (t) => {
   await withRings(3, { replicas: 2 }, async (_world, _clusters, [ring]) => {

@@ -67,7 +67,7 @@ t.test('an oversized response of a nested request fails the outer handler', asyn
   })
 })
 
-t.test('a remover removes only its own registration', async (t) => {
+t.test('unregistering a handler removes only that one registration', async (t) => {
   await withRings(2, {}, async (_world, clusters, rings) => {
     const [key] = keysOf(rings[0], 'node-1', 1)
     const handler = (): Uint8Array => NOTHING
@@ -162,14 +162,17 @@ t.test('a request is not resent if its connection recovers first', async (t) => 
   })
 })
 
-t.test('a missing handler is named even if the caller is paused past its deadline', async (t) => {
-  await withRings(1, {}, async (world, _clusters, [ring]) => {
-    const call = world.node(0).run(() => ring.forward('none', 'ann', NOTHING, { timeoutMs: 200 }))
-    await world.sleep(20)
-    world.stall(0, 400)
-    t.equal(await outcomeOf(call), 'NO_HANDLER')
-  })
-})
+t.test(
+  'a missing handler is reported even if the caller is paused past its deadline',
+  async (t) => {
+    await withRings(1, {}, async (world, _clusters, [ring]) => {
+      const call = world.node(0).run(() => ring.forward('none', 'ann', NOTHING, { timeoutMs: 200 }))
+      await world.sleep(20)
+      world.stall(0, 400)
+      t.equal(await outcomeOf(call), 'NO_HANDLER')
+    })
+  },
+)
 
 t.test('an internal error while serving a request is reported', async (t) => {
   await withRings(2, {}, async (_world, clusters, rings) => {

@@ -33,7 +33,7 @@ const isNotice = (topic: string, body: Uint8Array, kind?: number): boolean =>
 const failure = (code: GyreError['code']): Promise<never> =>
   Promise.reject(new GyreError(code, 'no'))
 
-t.test('parts and notices that do not fit are refused, and change nothing', async (t) => {
+t.test('invalid state chunks and notifications are rejected without any effect', async (t) => {
   await withState(3, {}, async (world, [a, b, c]) => {
     const { protocol } = a.exchange
     const call = async (
@@ -82,13 +82,16 @@ t.test('parts and notices that do not fit are refused, and change nothing', asyn
   })
 })
 
-t.test('a state that the receiver has dropped is sent again after the flip', async (t) => {
-  await withState(2, {}, async (_world, [a, b]) => {
-    a.ring.finalize(({ slot }) => b.exchange.receiver.drop(slot))
-    await a.cluster.leave()
-    t.same([a.messages, b.messages, b.intact.length], [[], [], 64])
-  })
-})
+t.test(
+  'state that the receiver has dropped is sent again after ownership has changed',
+  async (t) => {
+    await withState(2, {}, async (_world, [a, b]) => {
+      a.ring.finalize(({ slot }) => b.exchange.receiver.drop(slot))
+      await a.cluster.leave()
+      t.same([a.messages, b.messages, b.intact.length], [[], [], 64])
+    })
+  },
+)
 
 t.test('a state that the new owner does not confirm is reported', async (t) => {
   for (const leaves of [false, true]) {
@@ -106,7 +109,7 @@ t.test('a state that the new owner does not confirm is reported', async (t) => {
   }
 })
 
-t.test('parts and receipts are retried after a failure', async (t) => {
+t.test('state chunks and receipts are retried after a failure', async (t) => {
   await withState(2, { slots: 8 }, async (_world, [a, b]) => {
     const failures = [() => failure('DEADLINE'), () => failure('BUSY'), async () => Buffer.of(255)]
     intercept(a, (_to, topic) => (isPart(topic) ? failures.pop()?.() : undefined))
@@ -122,7 +125,7 @@ t.test('parts and receipts are retried after a failure', async (t) => {
   })
 })
 
-t.test('a part that the receiver refuses is sent again', async (t) => {
+t.test('a state chunk that the receiver rejects is sent again', async (t) => {
   await withState(2, { slots: 8 }, async (_world, [a, b]) => {
     const refusals = [encodeSlotStateReply({ kept: false })]
     intercept(a, (_to, topic) => {
@@ -150,21 +153,24 @@ t.test('an unreachable receiver delays a handoff only for a limited time', async
   })
 })
 
-t.test('no reservation or receipt is expected from a member that does not know them', async (t) => {
-  await withState(2, {}, async (world, [a, b]) => {
-    for (const member of [a, b]) member.exchange.removeNoticeHandler()
-    a.memory.delete(a.ring.owned[0])
-    a.ring.finalize(() => world.sleep(500))
-    a.cluster.setTraits({ weight: 0 })
-    await world.until(() => a.memory.size === 0, 2_000)
-    a.cluster.setTraits({ weight: 1 })
-    await world.sleep(2_000)
-    await a.cluster.leave()
-    t.same([a.messages, b.messages, b.intact.length], [[], [], 63])
-  })
-})
+t.test(
+  'no reservation or receipt is expected from a member that does not support them',
+  async (t) => {
+    await withState(2, {}, async (world, [a, b]) => {
+      for (const member of [a, b]) member.exchange.removeNoticeHandler()
+      a.memory.delete(a.ring.owned[0])
+      a.ring.finalize(() => world.sleep(500))
+      a.cluster.setTraits({ weight: 0 })
+      await world.until(() => a.memory.size === 0, 2_000)
+      a.cluster.setTraits({ weight: 1 })
+      await world.sleep(2_000)
+      await a.cluster.leave()
+      t.same([a.messages, b.messages, b.intact.length], [[], [], 63])
+    })
+  },
+)
 
-t.test('a state whose flip message is lost is still unpacked', async (t) => {
+t.test('state is still unpacked if the message that transfers ownership is lost', async (t) => {
   await withState(2, {}, async (world, [a, b]) => {
     const { ownershipDriver } = (a.ring as any).generation
     const send = ownershipDriver.send.bind(ownershipDriver)
@@ -178,22 +184,25 @@ t.test('a state whose flip message is lost is still unpacked', async (t) => {
   })
 })
 
-t.test('the states of a sender that dies before the flip are freed and reported', async (t) => {
-  await withState(3, {}, async (world, [a, b, c]) => {
-    const { owned } = a.ring
-    a.ring.finalize(forever)
-    a.cluster.setTraits({ weight: 0 })
-    await world.until(() => a.memory.size === 0, 2_000)
-    await world.sleep(100)
-    world.kill(0)
-    await world.sleep(2_000)
-    t.same(
-      [b, c].map(({ exchange }) => exchange.receiver.incomingCount),
-      [0, 0],
-    )
-    t.same(
-      [...b.lost, ...c.lost].toSorted((x, y) => x - y),
-      owned,
-    )
-  })
-})
+t.test(
+  'state from a sender that dies before ownership changes is freed and reported',
+  async (t) => {
+    await withState(3, {}, async (world, [a, b, c]) => {
+      const { owned } = a.ring
+      a.ring.finalize(forever)
+      a.cluster.setTraits({ weight: 0 })
+      await world.until(() => a.memory.size === 0, 2_000)
+      await world.sleep(100)
+      world.kill(0)
+      await world.sleep(2_000)
+      t.same(
+        [b, c].map(({ exchange }) => exchange.receiver.incomingCount),
+        [0, 0],
+      )
+      t.same(
+        [...b.lost, ...c.lost].toSorted((x, y) => x - y),
+        owned,
+      )
+    })
+  },
+)

@@ -52,7 +52,7 @@ t.test('a rejected acquire is retried with the same state while requests wait', 
   })
 })
 
-t.test('every slot whose hook fails or hangs is named by STATE_LOST', async (t) => {
+t.test('STATE_LOST lists every slot whose hook fails or hangs', async (t) => {
   await withState(2, { drainMs: 300 }, async (world, [a, b]) => {
     const [packHangs, packThrows, unpackHangs, unpackThrows, empty] = a.ring.owned
     const fail = (hangs: number, throws: number) => (slot: number) => {
@@ -165,25 +165,28 @@ t.test(
   },
 )
 
-t.test('replaced hooks pass their state on, and their remover has no further effect', async (t) => {
-  await withState(2, {}, async (world, [a, b]) => {
-    const [slot] = a.ring.owned
-    const run = a.ring.runSlot(slot, async () => {
-      await world.sleep(100)
-      a.memory.set(slot, 'changed')
+t.test(
+  'replaced hooks pass their state on, and unregistering them afterwards has no effect',
+  async (t) => {
+    await withState(2, {}, async (world, [a, b]) => {
+      const [slot] = a.ring.owned
+      const run = a.ring.runSlot(slot, async () => {
+        await world.sleep(100)
+        a.memory.set(slot, 'changed')
+      })
+      const removeFirst = a.removeCarrier
+      const next = new Map<number, string>()
+      removeFirst()
+      a.carry({}, next)
+      removeFirst()
+      await run
+      t.equal(await a.ring.runSlot(slot, () => next.get(slot)), 'changed')
+      t.same([a.memory.size, next.size], [0, a.ring.owned.length])
+      await a.cluster.leave()
+      t.same([a.messages, b.intact.length], [[], 63])
     })
-    const removeFirst = a.removeCarrier
-    const next = new Map<number, string>()
-    removeFirst()
-    a.carry({}, next)
-    removeFirst()
-    await run
-    t.equal(await a.ring.runSlot(slot, () => next.get(slot)), 'changed')
-    t.same([a.memory.size, next.size], [0, a.ring.owned.length])
-    await a.cluster.leave()
-    t.same([a.messages, b.intact.length], [[], 63])
-  })
-})
+  },
+)
 
 t.test('a state that waits for acquire survives the replacement of the hooks', async (t) => {
   await withState(2, { slots: 8 }, async (world, [a, b]) => {
@@ -222,7 +225,7 @@ t.test('slots that move after their hooks were removed are reported', async (t) 
 })
 
 t.test(
-  'a takeover names the slots of the dead owner, and a cold start reports nothing',
+  'a takeover reports the slots of the dead owner, and a cold start reports nothing',
   async (t) => {
     await withState(3, {}, async (world, [a, b, c]) => {
       t.same([...a.messages, ...b.messages, ...c.messages], [])

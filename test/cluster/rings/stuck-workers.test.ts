@@ -35,7 +35,7 @@ for (const slots of [1, 32]) {
   )
 }
 
-t.test('a remover removes only its own registration of a function', async (t) => {
+t.test('unregistering a function removes only that one registration', async (t) => {
   await simulate({ nodes: 1 }, async (world) => {
     const ring = (await world.join(0)).ring('jobs', { slots: 1 })
     await ring.settled()

@@ -67,7 +67,7 @@ t.test('a local health score that is out of range is reported at the next tick',
   t.end()
 })
 
-t.test('each check reports a violation that is staged for it', async (t) => {
+t.test('each check reports a deliberately caused violation', async (t) => {
   const reports: string[] = []
   const world = new World({ nodes: 4 })
   const scene: CheckContext = {
