@@ -94,9 +94,9 @@ export class FailureDetector implements ProbeView {
    */
   private isFastMode = false
   /**
-   * Number of connections that were refused in fast mode, minus `ACK_WEIGHT` for each ack. Fast
-   * mode lasts until this count reaches 0, so an ack from one of the few survivors of a mass
-   * failure does not end it.
+   * Number of connections that were refused in fast mode, minus `ACK_WEIGHT` for each ack. An ack
+   * ends fast mode only if it reduces this count to 0, so that fast probing continues past the few
+   * survivors of a mass failure.
    */
   private refusals = 0
   /** What the current probe's TCP ping has revealed about the target so far. */

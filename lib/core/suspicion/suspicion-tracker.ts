@@ -30,7 +30,7 @@ const GONE = 15
 const CELL = 16
 /**
  * A suspect is sent a final notice only if its suspicion lasts at least this many round trips. A
- * suspicion is only shorter than that if there is evidence that the process has exited.
+ * shorter suspicion needs no notice, because it is already backed by evidence of a crash.
  */
 const MIN_ROUND_TRIPS_FOR_NOTICE = 4
 /** Offsets of the fields within a suspicion's `DeadlineHeap` entry. */
