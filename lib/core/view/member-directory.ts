@@ -6,7 +6,10 @@ import { sameBytes, utf8Equals, utf8Length, utf8Read, utf8Write } from '../../ba
  * A member's index in the member table. Indexes are local to one process, and are reused after a
  * member is removed.
  */
-export type MemberIndex = number & { readonly brand: 'MemberIndex' }
+export type MemberIndex = number & {
+  // The brand keeps the type's deprecated name, because it is part of the public type.
+  readonly brand: 'TableSlot'
+}
 /** The `MemberIndex` value that means "no member". */
 export const NO_MEMBER: MemberIndex = -1 as MemberIndex
 
