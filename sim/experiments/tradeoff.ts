@@ -91,7 +91,7 @@ function longestTolerated(killed: (ms: number) => number): number {
 
 export const tradeoff: E.Experiment = {
   name: 'detection-tradeoff',
-  says: 'measures how suspicionMult trades detection speed against tolerance of pauses and partitions',
+  says: 'measures how suspicionMult affects detection time and tolerance for pauses and partitions',
   source: 'gyre',
   expected:
     'the "lan" profile detects a hung process twice as fast as memberlist, and tolerates 30 % packet loss, a 2 s pause or a 2 s partition',
@@ -151,12 +151,12 @@ export const tradeoff: E.Experiment = {
           lanFalse,
         ),
         E.atMost(
-          `${nodes} nodes: amount by which the "lan" profile falls short of tolerating a 2 s pause (s)`,
+          `${nodes} nodes: shortfall from the 2 s pause tolerance target with the "lan" profile (s)`,
           0,
           (TOLERATED_MS - lanPauseMs) / 1e3,
         ),
         E.atMost(
-          `${nodes} nodes: amount by which the "lan" profile falls short of tolerating a 2 s partition (s)`,
+          `${nodes} nodes: shortfall from the 2 s partition tolerance target with the "lan" profile (s)`,
           0,
           (TOLERATED_MS - lanCutMs) / 1e3,
         ),

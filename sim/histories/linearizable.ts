@@ -139,7 +139,7 @@ class LinearizationSearch<S, I, O> {
       }
       if (this.tried.size >= this.maxStates)
         throw new Error(
-          'cannot check linearizability because too many operations on one key overlap; spread the operations over more keys',
+          'cannot check linearizability because one key has too many concurrent operations; spread the operations over more keys',
         )
       this.tried.add(key)
       this.steps.push({ index, before: state })

@@ -16,7 +16,7 @@ export interface Figure {
  */
 export const FIGURES: Readonly<Record<string, Figure>> = {
   detectionMs: {
-    says: 'the longest time from a crash until all survivors had declared the member faulty',
+    says: 'the longest time from a crash until all surviving members had declared the crashed member faulty',
     label: 'longest time until all members detected a crash',
     unit: 'ms',
   },
@@ -76,7 +76,7 @@ export const FIGURES: Readonly<Record<string, Figure>> = {
     unit: 'times',
   },
   unownedMs: {
-    says: 'the total time that slots had no owner, summed over all slots; the initial wait for an owner is included only if it exceeds 10 s',
+    says: 'the total time without an owner, summed over all slots; the wait for the first owner counts only if it exceeds 10 s',
     label: 'total time that slots had no owner',
     unit: 'ms',
   },
@@ -96,12 +96,12 @@ export const FIGURES: Readonly<Record<string, Figure>> = {
     unit: 'ms',
   },
   inFlightMaxMs: {
-    says: 'the longest time between the release of a slot in a handoff and its acquisition by the next owner',
+    says: 'the longest time during a handoff between one owner releasing a slot and the next owner acquiring it',
     label: 'longest gap in a handoff',
     unit: 'ms',
   },
   votersMs: {
-    says: 'the longest time from a request to change the voters until all members knew the new voters',
+    says: 'the longest time for a requested voter change to reach all members',
     label: 'longest time to change the voters',
     unit: 'ms',
   },

@@ -51,7 +51,7 @@ export const DRIVER_PLANTS: readonly Plant[] = [
   },
   {
     name: 'counts-the-dead',
-    says: 'members that were killed long ago are mistaken for the unreachable side of a network partition',
+    says: 'members that died long ago are treated as if they were cut off by a network partition',
     finds: ['L15'],
     where: {
       nodes: 2,
@@ -63,7 +63,7 @@ export const DRIVER_PLANTS: readonly Plant[] = [
   },
   {
     name: 'repair-never-ends',
-    says: 'a state sync stays marked as in progress forever after its connection fails',
+    says: 'a state sync is never marked as finished if its connection fails',
     finds: ['L4'],
     where: SPLIT,
     plant: () => replace(SyncInitiator, 'failed', () => () => {}),

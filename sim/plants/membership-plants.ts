@@ -123,7 +123,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
   },
   {
     name: 'accuser-confirms-itself',
-    says: 'the member that raised a suspicion can also be counted as confirming that suspicion',
+    says: 'a member can confirm its own suspicion',
     finds: ['S7'],
     plant: () => {
       return replace(SuspicionTracker, 'isKnown', (isKnown) => {
@@ -202,7 +202,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
   },
   {
     name: 'left-revived',
-    says: 'an update from the same incarnation revives a member that has left',
+    says: 'a member that has left is revived by an update with the same incarnation number',
     finds: ['S14', 'S2', 'S3'],
     // In this plan, two members leave while they are suspected, so the leave and the suspicion have
     // the same incarnation.
@@ -224,7 +224,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
   },
   {
     name: 'raises-others',
-    says: 'a node raises the incarnation number of a member that it suspects, which only that member may do',
+    says: 'a node increments the incarnation number of a suspected member, although only that member may do so',
     finds: ['S1', 'S4'],
     plant: () => {
       return replace(Membership, 'accuse', () => {
@@ -237,7 +237,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
   },
   {
     name: 'speaks-for-others',
-    says: 'a node that receives a packet from a suspected member declares that member alive with a new incarnation number',
+    says: 'on receiving a packet from a suspected member, a node assigns the member a new incarnation number and declares it alive',
     finds: ['S4', 'S1'],
     plant: () => {
       return replace(PacketHandler, 'handleBody', (answer) => {
@@ -285,7 +285,7 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
   },
   {
     name: 'raises-itself',
-    says: 'a node raises its incarnation whenever it receives an ack',
+    says: 'a node increments its incarnation number whenever it receives an ack',
     finds: ['S5'],
     plant: () => {
       return replace(PacketHandler, 'handleBody', (answer) => {

@@ -60,7 +60,7 @@ export const PLACEMENT_PLANTS: readonly Plant[] = [
   },
   {
     name: 'one-hash-for-all',
-    says: 'the hash of the ring member list stays the same when the members change',
+    says: 'the member list hash does not change when members join or leave the ring',
     finds: ['R6'],
     where: AVAILABLE,
     plant: () => afterChange((ringMembers) => void (ringMembers.hash = 'same')),

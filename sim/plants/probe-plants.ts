@@ -16,7 +16,7 @@ import { replace, type Plant } from './plant.js'
 export const PROBE_PLANTS: readonly Plant[] = [
   {
     name: 'relay-is-target',
-    says: 'the target of an indirect probe can be selected as its relay',
+    says: 'an indirect probe can use its own target as a relay',
     finds: ['S8'],
     plant: () => {
       return replace(LiveMembers, 'sample', (sample) => {
@@ -70,7 +70,7 @@ export const PROBE_PLANTS: readonly Plant[] = [
   },
   {
     name: 'silent-accusation',
-    says: 'pings to a suspected member do not mention the suspicion',
+    says: 'pings do not notify a suspected member that it is suspected',
     finds: ['S12'],
     plant: () => replace(GossipScheduler, 'appendUpdate', () => () => {}),
   },

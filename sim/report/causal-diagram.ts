@@ -64,7 +64,7 @@ function diagram(violation: Violation, past: readonly Message[], end: number): s
     const anchor = part === 1 ? 'end' : part === 0 ? 'start' : 'middle'
     return `<text x="${x(at)}" y="${height - 6}" text-anchor="${anchor}">${Math.round(at / 1_000)} ms</text>`
   })
-  const says = `Messages that preceded the failure of check ${check} at node ${observer}${subject < 0 ? '' : ` about node ${subject}`}`
+  const says = `Messages sent before check ${check} failed at node ${observer}${subject < 0 ? '' : ` (concerning node ${subject})`}`
   const box = `viewBox="0 0 ${WIDTH} ${height}" role="img" tabindex="0" aria-label="${escapeXml(says)}"`
   const arrow = 'viewBox="0 0 8 8" refX="8" refY="4" markerWidth="7" markerHeight="7" orient="auto"'
   const tip = `<title>${escapeXml(`${check}: ${what}`)}</title>`

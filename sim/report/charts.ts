@@ -90,7 +90,7 @@ function convergence({ measures, plan }: Outcome): Chart {
     { name: `members that consider node ${death.node} faulty`, ys: xs.map((_, i) => i + 1) },
     { name: 'theoretical gossip spread', ys: theory, dashed: true },
   ]
-  const title = `Detection of the failure of node ${death.node}`
+  const title = `Failure detection for node ${death.node}`
   return { title, unit: '', overTime: false, xs, series }
 }
 

@@ -47,7 +47,7 @@ const TEMPLATES: Readonly<Record<FaultKind, string>> = {
   weight: '{nodes} [has|have] a different weight',
   partition: '{sides}',
   bridge: 'the two halves of the cluster can reach each other only through {nodes}',
-  majorities: 'each node can reach only its nearest neighbours, which form a majority',
+  majorities: 'each node can reach only the majority formed by its nearest neighbours',
   isolate: '{nodes} [is|are] cut off {way}',
   nat: '{nodes} [is|are] behind a NAT',
   swizzle: '{nodes} [is|are] cut off one by one',

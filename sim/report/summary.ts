@@ -96,7 +96,7 @@ function describeFalseDeaths(
   const then =
     processEvents.length === 0
       ? 'all members see each other again'
-      : 'no running member is considered dead any longer'
+      : 'no running member is still considered dead'
   return [first, `${describeRecovery(falseDeaths, causes)}, ${then}.`]
 }
 

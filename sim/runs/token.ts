@@ -43,7 +43,7 @@ export function decodeToken(text: string): Token {
   if (body === undefined) {
     throw new SimError(
       'USAGE',
-      `expected a replay token from the output or the report of a run, got "${text.slice(0, 40)}"`,
+      `expected a replay token from a previous run, got "${text.slice(0, 40)}"`,
     )
   }
   if (Number(version) !== VERSION) {
@@ -56,7 +56,7 @@ export function decodeToken(text: string): Token {
   } catch {
     throw new SimError(
       'USAGE',
-      'the replay token is damaged; check that you copied all of it, without spaces',
+      'the replay token is corrupted; check that you copied all of it, without spaces',
     )
   }
 }

@@ -44,7 +44,7 @@ export function compareTwins(outcome: Outcome): Twins {
   const { story } = run(apart, seed)
   if (plan.faults.some(({ kind }) => kind === 'step') && !startsProcesses(plan)) {
     const still = run({ ...apart, faults: plan.faults.map(withoutStep) }, seed)
-    compare('S23', still.story === story, 'a jump in a wall clock changed the membership history')
+    compare('S23', still.story === story, 'a wall-clock jump changed the membership history')
   }
   const renamed = run(apart, seed, { idOf: (index) => `peer-${index}` })
   compare(

@@ -58,7 +58,7 @@ function onPrograms(kind: ProgramFault, says: string, takes: FaultSpec['takes'])
 export const PROGRAM_FAULTS: Readonly<Record<ProgramFault, FaultSpec>> = {
   misbehave: onPrograms(
     'misbehave',
-    'application callbacks that are passed to gyre misbehave, for example by throwing errors or running slowly',
+    'application callbacks misbehave, for example by throwing errors or running slowly',
     {
       how: { ...ms('how the callbacks misbehave', 0), unit: MISBEHAVIOURS },
       callbacks: { ...ms('the callbacks that are affected', 0), unit: CALLBACKS },

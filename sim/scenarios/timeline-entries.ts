@@ -92,7 +92,7 @@ function readTargetsAndArguments(
   if (!value.isMapping && about === 'nodes') {
     if (isEach)
       value.refuse(
-        `${kind}: "each" already selects the nodes; remove either "each" or the nodes of the fault`,
+        `${kind}: "each" already selects the nodes; remove either "each" or the node list`,
       )
     return { nodes: nodesOf(value, limits) }
   }

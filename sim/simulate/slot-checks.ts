@@ -190,7 +190,7 @@ export class SlotChecks {
       if (alive && ends.size > allowed) {
         return {
           index,
-          what: `${ends.size} connections are open, but at most ${allowed} were expected`,
+          what: `${ends.size} connections are open, but the limit is ${allowed}`,
         }
       }
     }

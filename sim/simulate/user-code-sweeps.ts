@@ -26,7 +26,7 @@ export const USER_CODE_SWEEPS: ReadonlyMap<string, ShippedSimulation> = new Map(
   (['available', 'majority', 'lease'] as const).map((mode) => [
     `user-code-${mode}`,
     {
-      says: `application callbacks misbehave while members join, leave and crash in a ring that uses ${mode} mode`,
+      says: `in ${mode} mode, application callbacks misbehave while members join, leave and crash`,
       options: {
         nodes: NODES,
         durationMs: DURATION_MS,

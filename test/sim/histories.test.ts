@@ -59,7 +59,7 @@ t.test('the search throws when it exceeds its limit of states', async (t) => {
   const all = Array.from({ length: 40 }, (_, i) => operation(i, 'x', { write: i }, 'ok', 0, 100))
   const odd = operation(99, 'x', 'read', 'nobody wrote it', 0, 100)
   t.throws(() => unexplained([...all, odd], REGISTER, 5_000), {
-    message: /too many operations on one key overlap/,
+    message: /one key has too many concurrent operations/,
   })
 })
 

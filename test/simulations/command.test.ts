@@ -348,7 +348,7 @@ t.test('run writes every kind of output file', async (t) => {
   const report = read('report')
   t.match(
     report,
-    /What failed[^]*S12[^]*class="lead"[^]*Measurements[^]*Run details[^]*Messages that preceded the failure of check S12/,
+    /What failed[^]*S12[^]*class="lead"[^]*Measurements[^]*Run details[^]*Messages sent before check S12 failed/,
   )
   const passed = ['run', 'crash', '--seed', '3', '--set', 'nodes=90', '--quiet']
   await call([

@@ -78,7 +78,7 @@ t.test(
     }
     t.match(
       at(700, 2),
-      /Messages that preceded the failure of check R8 at node 1 about node 2[^]*name subject[^]*class="kind"/,
+      /Messages sent before check R8 failed at node 1 \(concerning node 2\)[^]*name subject[^]*class="kind"/,
     )
     t.match(at(700, 2), /never[^]*: met\)[^]*: exceeded\)/)
     t.equal(at(700, 2).match(/class="fault"/g)?.length, 9)
@@ -95,10 +95,7 @@ t.test(
     const busy = recorded({ nodes: 12, faults: links as never })
     const violations = [{ check: 'S1', atMs: 4_000, observer: 1, subject: -1, what: 'so' }]
     const late = runPage({ ...busy.outcome, violations }, busy.recorder, {})
-    t.match(
-      late,
-      /Showing the first 64 of 70[^]*Messages that preceded the failure of check S1 at node 1"/,
-    )
+    t.match(late, /Showing the first 64 of 70[^]*Messages sent before check S1 failed at node 1"/)
     t.notMatch(late, /class="kind"/)
   },
 )

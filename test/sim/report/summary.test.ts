@@ -195,7 +195,7 @@ t.test('the summary states which members were declared dead, and for how long', 
   ])
   t.match(said({ faults, wrongs: [one], lives: 1 }).slice(1), [
     'Some members are declared dead by the other side after 3 s.',
-    'Within 0.5 s after the partition heals, no running member is considered dead any longer.',
+    'Within 0.5 s after the partition heals, no running member is still considered dead.',
   ])
   const twice = [...faults, cut(21_000, [[0], [1]])]
   const later = [24_000, 0, 1, 31_010] as const

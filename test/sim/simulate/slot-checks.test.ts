@@ -132,7 +132,7 @@ t.test('R23 finds connections that stay open', async (t) => {
     guest.ends.add({} as never)
   })
   await t.rejects(leaking, {
-    message: /^R23 .*1 connections are open, but at most 0 were expected/,
+    message: /^R23 .*1 connections are open, but the limit is 0/,
   })
 })
 
