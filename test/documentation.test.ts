@@ -124,9 +124,9 @@ t.test('a name that a document cites after a file path is declared in that file'
     return existsSync(path) && declaration.test(read(path))
   }
   const offenders = documents.flatMap((file) => {
-    return [...read(file).matchAll(/`([\w./-]+\.ts)`[,:]?\s+`(\w+)`/g)]
-      .filter(([, path, name]) => !declares(path, name))
-      .map(([, path, name]) => `${file} cites ${name} in ${path}`)
+    return [...read(file).matchAll(/`(\w+)`\s+\(in\s+`([\w./-]+\.ts)`\)/g)]
+      .filter(([, name, path]) => !declares(path, name))
+      .map(([, name, path]) => `${file} cites ${name} in ${path}`)
   })
   t.same(offenders, [])
 })
