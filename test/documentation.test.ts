@@ -124,7 +124,7 @@ t.test('a name that a document cites after a file path is declared in that file'
     return existsSync(path) && declaration.test(read(path))
   }
   const offenders = documents.flatMap((file) => {
-    return [...read(file).matchAll(/`(\w+)`\s+\(in\s+`([\w./-]+\.ts)`\)/g)]
+    return [...read(file).matchAll(/`(\w+)`\s+\(?in\s+`([\w./-]+\.ts)`/g)]
       .filter(([, name, path]) => !declares(path, name))
       .map(([, name, path]) => `${file} cites ${name} in ${path}`)
   })
