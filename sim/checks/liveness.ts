@@ -102,7 +102,7 @@ const SETTLE_FAILURES: Readonly<Record<SettleCondition, readonly [check: string,
   alive: ['L4', 'some running members still do not consider each other alive'],
   equal: ['L3', 'the membership views still differ'],
   quiet: ['L8', 'rumours are still being gossiped'],
-  well: ['L9', 'the local health score of a node has still not returned to 0'],
+  well: ['L9', "a node's local health score is still above 0"],
   owned: ['L10', 'the members still do not agree on one owner per slot'],
 }
 
@@ -125,7 +125,7 @@ export function isLoaded(sent: Pick<RunSummary, 'restBytes' | 'quietBytes'>): bo
 export const LIVENESS: readonly LivenessCheck[] = [
   {
     name: 'L1',
-    says: 'every member detects a crash within the time that the protocol options allow',
+    says: 'every member detects a crash within the time allowed by the protocol options',
     evaluate({ plan, world, crashMs }, { report }) {
       if (!hasOnlyFaults(plan, 'crash') || !isLossAtMost(plan, 0.01)) return
       const bound = detectionBoundMs(world)
@@ -135,7 +135,7 @@ export const LIVENESS: readonly LivenessCheck[] = [
             'L1',
             -1,
             -1,
-            `detecting a crash took ${ms} ms (-1 means never); the limit is ${bound} ms`,
+            `crash detection took ${ms} ms (-1 means never); the limit is ${bound} ms`,
           )
       }
     },
@@ -177,7 +177,7 @@ export const LIVENESS: readonly LivenessCheck[] = [
   },
   {
     name: 'L6',
-    says: 'when a member leaves gracefully, all other members learn that it has left and no member is suspected',
+    says: 'a graceful leave is reported to every member and causes no suspicions',
     evaluate({ plan, world, falseSuspects }, { report }) {
       if (!hasOnlyFaults(plan, 'leave') || !isLossAtMost(plan, 0) || plan.faults.length === 0)
         return
@@ -207,7 +207,7 @@ export const LIVENESS: readonly LivenessCheck[] = [
           'L7',
           -1,
           -1,
-          `${falseDeaths} of ${falseSuspects} false suspicions ended with the member being declared faulty`,
+          `${falseDeaths} of ${falseSuspects} false suspicions caused a member to be declared faulty`,
         )
       }
     },
@@ -224,7 +224,7 @@ export const LIVENESS: readonly LivenessCheck[] = [
   },
   {
     name: 'L10',
-    says: 'every slot ends up with exactly one live owner, and all members agree on that owner',
+    says: 'every slot eventually has exactly one live owner, and all members agree on that owner',
     evaluate: requireSettled('owned'),
   },
   {

@@ -13,7 +13,7 @@ const MAX_TRACKED_REQUESTS = 4_096
 
 export const relayCheck: Check = {
   name: 'S8',
-  says: 'the relays of an indirect probe are distinct and include neither the prober nor the target, and every ack or nack matches a request',
+  says: 'an indirect probe uses distinct relays, excluding the prober and the target; every ack or nack matches a request',
   frequency: 'packet',
   start({ world, report, decoder }) {
     /** The target of each indirect probe request, keyed by requester, relay and sequence number. */
@@ -29,7 +29,7 @@ export const relayCheck: Check = {
           'S8',
           source,
           relay,
-          `the node requested an indirect probe of "${target}", which is the requester or the relay itself`,
+          `the node requested an indirect probe, but the target "${target}" is either the relay or the node itself`,
         )
       if (requests.has(key))
         report(
@@ -163,7 +163,7 @@ function isProbeCandidate(world: CheckedWorld, source: number, other: number): b
 
 export const localHealthCheck: Check = {
   name: 'S10',
-  says: 'the local health score stays within its range, and an incoming datagram never makes the score worse',
+  says: 'the local health score stays within its range, and an incoming datagram never increases the score',
   frequency: 'packet',
   start({ world, report }): RunningCheck {
     let before = 0

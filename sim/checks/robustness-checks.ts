@@ -43,7 +43,7 @@ export const sendLimitsCheck: Check = {
                 'S11',
                 index,
                 member,
-                `a rumour was sent ${sends} times, which exhausts its retransmit budget, but it is still queued`,
+                `a rumour is still queued although its retransmit budget is exhausted (sent ${sends} times)`,
               )
           }
         }
@@ -114,7 +114,7 @@ const NODES_PER_SECOND = 1_000
 
 export const boundedQueuesCheck: Check = {
   name: 'S19',
-  says: 'the numbers of queued rumours, suspicions and timers stay bounded',
+  says: 'rumour queues, open suspicions and pending timers do not grow without limit',
   frequency: 'second',
   start: ({ world, report }) => ({
     second() {
@@ -153,7 +153,7 @@ export const boundedQueuesCheck: Check = {
 
 export const stoppedProcessCheck: Check = {
   name: 'S20',
-  says: 'a process that has exited or is paused sends nothing',
+  says: 'a process sends nothing while it is paused or after it has exited',
   frequency: 'packet',
   start: ({ world, report }) => ({
     sent({ source, target }) {

@@ -14,7 +14,7 @@ export function separationCheck(world: World, report: CheckContext['report']): O
       // introduced.
       if (subject >= world.capacity || world.clusterOf(observer) === world.clusterOf(subject))
         return
-      const what = `"${world.id(observer)}" has learned of "${world.id(subject)}", which belongs to another cluster (${world.clusterOf(subject)})`
+      const what = `"${world.id(observer)}" has discovered "${world.id(subject)}", which belongs to another cluster (${world.clusterOf(subject)})`
       report('S27', -1, -1, what)
     },
   }

@@ -19,14 +19,14 @@ export const SITUATIONS: Readonly<Record<string, string>> = {
   'revived too late': 'a member that had been declared faulty became alive again',
   'fully confirmed': 'a suspicion received enough confirmations to reach its minimum timeout',
   'health stretched': 'a node extended its probe timeout because its local health was degraded',
-  'two accusers': 'two members suspected the same member at the same time',
+  'two accusers': 'two members suspected the same peer simultaneously',
   'suspicion across a heal': 'a suspicion was still open when the faults ended',
   'restart unseen': 'a process restarted before any member had declared it faulty',
   'leave races suspicion': 'a member left gracefully while it was suspected',
   'stale after forgetting':
     'a node received an update about a member that it had already forgotten',
   'queue overflow': 'a stalled process dropped datagrams because its receive buffer was full',
-  'sync repaired': 'a node learned of a failure through a full sync instead of gossip',
+  'sync repaired': 'a node learned of a failure through a full sync rather than through gossip',
   ...Object.fromEntries(
     PACKET_KINDS.flatMap((kind) =>
       PACKET_FATES.map((how) => [`${kind} ${how}`, `a packet of type ${kind} was ${how}`]),

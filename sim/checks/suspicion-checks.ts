@@ -7,7 +7,7 @@ import { textAt, type DatagramDecoder } from './datagram-decoder.js'
 
 export const refutationCheck: Check = {
   name: 'S5',
-  says: 'a member raises its incarnation number as soon as it learns that it is suspected or declared faulty, and never raises the number without cause',
+  says: 'a member increments its incarnation number as soon as it learns that it is suspected or declared faulty, and never does so without cause',
   frequency: 'packet',
   start({ world, report, decoder }) {
     let accusedIn = -1
@@ -56,7 +56,7 @@ export const refutationCheck: Check = {
             'S5',
             target,
             target,
-            `the member raised its incarnation to ${incarnation} although the datagram contained no update about that member`,
+            `the member increased its incarnation number to ${incarnation} in response to a datagram that contained no updates`,
           )
         }
       },
@@ -301,7 +301,7 @@ export const suspicionDeadlineCheck: Check = {
           'S7',
           observer,
           subject,
-          `the suspicion has duplicate accusers or too many accusers: ${named}`,
+          `the list of accusers is too long or contains duplicates: ${named}`,
         )
       }
     }

@@ -28,7 +28,7 @@ function createStatusHistory(world: CheckedWorld): NodePairTable {
 
 export const incarnationBoundCheck: Check = {
   name: 'S1',
-  says: 'no membership view lists a member with a higher incarnation number than that member has ever had',
+  says: 'a membership view never contains an incarnation number that the member has not yet reached',
   frequency: 'change',
   start: ({ world, report }) => ({
     changed(observer, subject, _from, to) {
@@ -64,7 +64,7 @@ export const monotonicStatusCheck: Check = {
             'S2',
             observer,
             subject,
-            `the member's packed incarnation and state went backwards from ${held} to ${word}`,
+            `the packed value that holds the member's incarnation and state decreased from ${held} to ${word}`,
           )
       },
     }
@@ -103,7 +103,7 @@ export const stateOrderCheck: Check = {
 
 export const announcedIncarnationCheck: Check = {
   name: 'S4',
-  says: 'a member is considered alive only in an incarnation that it has announced itself',
+  says: 'a member is considered alive only in an incarnation that the member itself has announced',
   frequency: 'change',
   start: ({ world, report }) => ({
     changed(observer, subject, _from, to) {
@@ -218,7 +218,7 @@ const NEXT_STATES: readonly (readonly core.Standing[])[] = [
 
 export const eventSequenceCheck: Check = {
   name: 'S15',
-  says: 'each event about a member starts from the state in which the previous event ended',
+  says: 'the old state in each member event matches the new state in the previous event for that member',
   frequency: 'change',
   start({ world, report }) {
     const standings = new NodePairTable(
@@ -277,7 +277,7 @@ export const clusterNameCheck: Check = {
           'S22',
           observer,
           subject,
-          `the node has learned of a member of another cluster, "${world.clusterOf(subject)}"`,
+          `the node has discovered a member that belongs to another cluster (cluster name: "${world.clusterOf(subject)}")`,
         )
       }
     },

@@ -29,7 +29,7 @@ export function listCommand(
     terminal.out(JSON.stringify({ scenarios: scenarios.map(entry), experiments, checks }))
     return EXIT.pass
   }
-  terminal.out('scenarios: faults are injected, and the cluster must then recover')
+  terminal.out('scenarios: tests of how a cluster recovers from injected faults')
   for (const one of scenarios) printEntry(one, terminal)
   terminal.out('')
   terminal.out('simulations: real clusters that run an example service')
@@ -39,7 +39,7 @@ export function listCommand(
   for (const one of EXPERIMENTS) printEntry(one, terminal)
   terminal.out('')
   terminal.out(
-    'checks: safety (S) and ring (R) checks apply throughout a run, and liveness (L) checks at its end',
+    'checks: safety (S) and ring (R) checks apply throughout a run; liveness (L) checks apply at the end',
   )
   for (const [name, says] of CHECK_DESCRIPTIONS) terminal.out(`  ${name.padEnd(4)} ${says}`)
   terminal.out('')

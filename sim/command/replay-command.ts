@@ -12,10 +12,7 @@ import { EXIT } from './exit-codes.js'
 /** Decodes the token argument of a command. Throws a `USAGE` error if it is missing or invalid. */
 export function tokenFrom(text: string | undefined): Token {
   if (text === undefined) {
-    throw new SimError(
-      'USAGE',
-      'missing replay token; copy it from the output or the report of a run',
-    )
+    throw new SimError('USAGE', "missing replay token; copy it from a run's output or report")
   }
   return decodeToken(text)
 }

@@ -66,7 +66,7 @@ async function moduleTarget(path: string, overrides: Overrides): Promise<Target>
   if (option !== undefined) {
     throw new SimError(
       'USAGE',
-      `--set protocol.${option} cannot be used with a simulation; pass the option where ${path} joins the cluster instead`,
+      `--set protocol.${option} cannot be used with a simulation; instead, edit ${path} and pass the option in the call that joins the cluster`,
     )
   }
   checkPlant(overrides.plant)

@@ -118,7 +118,7 @@ async function runWorkload(seed: number): Promise<MessagingWorkload> {
 
 export const deliveries: E.Experiment = {
   name: 'deliveries',
-  says: 'counts how often messages are delivered with each messaging method, in the presence of partitions, duplicated packets, crashes and restarts',
+  says: 'counts the deliveries made by each messaging method under partitions, duplicated packets, crashes and restarts',
   source: 'gyre',
   expected: 'no process handles a broadcast, request or reliable message twice',
   takes: { runs: 30 },

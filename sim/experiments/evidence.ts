@@ -77,7 +77,7 @@ function falseDeathsAfterRestart(nodes: number, turns: number, seed: number): nu
 
 export const evidence: E.Experiment = {
   name: 'evidence',
-  says: 'measures how quickly refused connections reveal a killed process, and checks for false positives',
+  says: 'measures how quickly members detect a killed process by means of refused connections, and checks for false positives',
   source: 'gyre',
   expected:
     'with 32 nodes, every member detects a killed process within 1 s (p50); firewalls and restarts cause no false positives',
@@ -129,7 +129,7 @@ export const evidence: E.Experiment = {
     }
     rows.push(
       E.atMost(
-        '8 nodes: times that a restarted process was wrongly declared faulty',
+        '8 nodes: false positives after a process restarts',
         0,
         falseDeathsAfterRestart(8, kills, seed),
       ),

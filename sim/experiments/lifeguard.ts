@@ -65,7 +65,7 @@ export function crashLatency(
 
 export const latency: E.Experiment = {
   name: 'lifeguard-latency',
-  says: 'measures how long the first member and the last member take to detect a crash (128 nodes, α = 5, β = 6, K = 3)',
+  says: 'measures the time until a crash is first detected and the time until all members have detected it (128 nodes, α = 5, β = 6, K = 3)',
   source: `${PAPER}, table 5 (12.44 s and 12.90 s, quoted from memory); theoretical model`,
   expected:
     'the median detection time is 12.40 s for the first member and 12.84 s for all members; p99 is at most 19 s; Lifeguard is at most 2 % slower than SWIM',
@@ -90,8 +90,7 @@ export const alpha: E.Experiment = {
   name: 'lifeguard-alpha',
   says: 'measures how the suspicion multiplier α affects the time until every member detects a crash',
   source: `${PAPER}, table 7`,
-  expected:
-    'the detection time falls to 84.3 % with α = 4 and to 56.6 % with α = 2, relative to α = 5',
+  expected: 'relative to α = 5, the detection time is 84.3 % for α = 4 and 56.6 % for α = 2',
   takes: { crashes: 200, nodes: 128 },
   tiny: { crashes: 30, nodes: 32 },
   measure({ crashes, nodes }, seed) {
@@ -177,10 +176,10 @@ function sumOverGrid(
 
 export const table4: E.Experiment = {
   name: 'lifeguard-table4',
-  says: 'counts all false positives (FP) and the false positives reported by healthy members (FP−) while some members are intermittently blocked',
+  says: 'blocks some members intermittently and counts false positives, both in total (FP) and at healthy members only (FP−)',
   source: `${PAPER}, table 4`,
   expected:
-    'Lifeguard produces 1.53 % as many false positives as SWIM (1.89 % at healthy members), and LHA-Suspicion alone produces 3.00 % (6.71 %)',
+    'relative to SWIM, false positives fall to 1.53 % with Lifeguard (1.89 % at healthy members) and to 3.00 % with LHA-Suspicion alone (6.71 % at healthy members)',
   takes: { blocked: 32, seconds: 120, nodes: 128 },
   tiny: { blocked: 4, seconds: 30, nodes: 32 },
   measure({ blocked, seconds, nodes }, seed) {
@@ -231,7 +230,7 @@ export const stalls: E.Experiment = {
   says: 'counts false positives in a 100-member cluster in which some members stall intermittently for 5 minutes',
   source: `${PAPER}, figure 1`,
   expected:
-    'SWIM produces up to about 3,300 false positives; Lifeguard produces none with up to 8 stalled members',
+    'SWIM produces up to about 3,300 false positives; Lifeguard produces none if at most 8 members stall',
   takes: { seconds: 300, nodes: 100, most: 32 },
   tiny: { seconds: 16, nodes: 32, most: 16 },
   measure({ seconds, nodes, most }, seed) {

@@ -191,7 +191,7 @@ const CONFIGS: readonly CounterConfig[] = [
 
 export const linearizability: E.Experiment = {
   name: 'linearizability',
-  says: 'checks that counters sharded on a ring stay linearizable under partitions, crashes, stalls and restarts',
+  says: 'checks that sharded counters remain linearizable under partitions, crashes, stalls and restarts',
   source: 'Herlihy and Wing, TOPLAS 1990; Jepsen',
   expected: 'with fencing tokens, every history is linearizable in every mode',
   takes: { runs: 50, seconds: 50 },

@@ -25,7 +25,7 @@ const CRASHES = [
 
 export const crash: E.Experiment = {
   name: 'memberlist-crash',
-  says: 'compares crash detection times between memberlist’s LAN defaults and gyre’s "lan" profile',
+  says: 'compares the crash detection times of memberlist’s LAN defaults and gyre’s "lan" profile',
   source: 'memberlist config.go; theoretical model',
   expected:
     'with memberlist’s defaults, detection takes from 5.7 s (8 nodes) to 13.7 s (1,000 nodes); with the "lan" profile, it takes at most half as long',
@@ -66,7 +66,7 @@ export const lossMatrix: E.Experiment = {
   says: 'counts false positives per node per hour under packet loss, with no crashes',
   source: 'theoretical model',
   expected:
-    'with 64 nodes at 1, 5, 10, 20, 30 and 40 % packet loss, the "memberlist-lan" profile produces 0, 0.03, 1.7, 7.1, 12 and 48 false positives per node per hour; the "lan" profile produces none at up to 10 % loss',
+    'in a 64-node cluster, the "memberlist-lan" profile produces 0, 0.03, 1.7, 7.1, 12 and 48 false positives per node per hour at 1, 5, 10, 20, 30 and 40 % packet loss, respectively; the "lan" profile produces none if the loss is 10 % or less',
   takes: { minutes: 10, largest: 128 },
   tiny: { minutes: 1, largest: 16 },
   measure({ minutes, largest }, seed) {
@@ -109,7 +109,7 @@ export const residue: E.Experiment = {
   says: 'measures how often gossip alone, without anti-entropy, fails to deliver a rumour to every member',
   source: 'theoretical model',
   expected:
-    'with the "memberlist-lan" profile at 0, 10 and 30 % packet loss, 5.1, 9.6 and 26.7 % of rumours miss a member in an 8-node cluster, and 1.4, 3.5 and 18.4 % do so in a 64-node cluster',
+    'at 0, 10 and 30 % packet loss, the percentage of rumours that miss a member is 5.1, 9.6 and 26.7 for 8 nodes, and 1.4, 3.5 and 18.4 for 64 nodes ("memberlist-lan" profile)',
   takes: { rumours: 2_000, largest: 1_000 },
   tiny: { rumours: 200, largest: 8 },
   measure({ rumours, largest }, seed) {
@@ -184,7 +184,7 @@ const DEMERS = {
 
 export const demers: E.Experiment = {
   name: 'demers-tables',
-  says: 'measures the traffic of push gossip among 1,000 nodes and the fraction of nodes that a rumour never reaches (the residue), for several values of the counter limit k',
+  says: 'measures how the counter limit k affects traffic and residue (the fraction of nodes that a rumour never reaches) when 1,000 nodes use push gossip',
   source: 'Demers et al., PODC 1987, table 1',
   expected:
     'for k = 1 to 5, the residue is 0.18, 0.037, 0.011, 0.0036 and 0.0012, and each node sends 1.7, 3.3, 4.5, 5.6 and 6.7 messages',

@@ -78,7 +78,7 @@ export const negativeControls: E.Experiment = {
         ok: found !== undefined,
       })),
       E.near(
-        'failing runs reduced to at most 5 faults and 8 nodes (%)',
+        'percentage of failing runs that shrink to at most 5 faults and 8 nodes',
         100,
         (100 * little.length) / shrunk.length,
         10,

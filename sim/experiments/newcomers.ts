@@ -24,11 +24,11 @@ export const newcomers: E.Experiment = {
       const { young, old } = suspicionDelays(profile, nodes, crashes, seed)
       return [
         E.ungated(
-          `${profile}: mean time until a crashed established member is suspected (s)`,
+          `${profile}: mean time from crash to suspicion for an established member (s)`,
           E.mean(old),
         ),
         E.atMost(
-          `${profile}: mean time until a crashed new member is suspected (s)`,
+          `${profile}: mean time from crash to suspicion for a new member (s)`,
           1.1 * E.mean(old),
           E.mean(young),
         ),

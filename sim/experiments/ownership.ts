@@ -29,10 +29,10 @@ function settledRing(
 
 export const failover: E.Experiment = {
   name: 'failover',
-  says: 'measures how long slots have no owner, or two owners, after their owner dies',
+  says: 'measures how long a slot has either no owner or two owners after a member fails',
   source: 'gyre',
   expected:
-    'a slot has no owner for at most 1 s (p50) and 2 s (p99) after a process is killed, or 3.5 s and 5.5 s after a host fails; no slot ever has two owners',
+    'a slot has a new owner within 1 s (p50) and 2 s (p99) after a process is killed, and within 3.5 s (p50) and 5.5 s (p99) after a host fails; no slot ever has two owners',
   takes: { crashes: 40, largest: 64 },
   tiny: { crashes: 3, largest: 8 },
   measure({ crashes, largest }, seed) {

@@ -14,7 +14,7 @@ export const bootstrap: E.Experiment = {
   says: 'measures how long the cluster takes to converge when all members join through one seed simultaneously',
   source: `${PAPER}, §7.1`,
   expected:
-    'with 2,000 nodes, gyre converges within 10 s; the paper reports 95 s for memberlist (with 1,858 distinct view sizes) and 52 s for Rapid (with 4)',
+    'with 2,000 nodes, gyre converges within 10 s; the paper reports 95 s and 1,858 distinct view sizes for memberlist, and 52 s and 4 distinct view sizes for Rapid',
   takes: { largest: 2_000 },
   tiny: { largest: 50 },
   measure({ largest }, seed) {
@@ -75,7 +75,7 @@ function crashAtOnce(nodes: number, crashes: number, seed: number) {
 
 export const bandwidth: E.Experiment = {
   name: 'rapid-bandwidth',
-  says: 'measures the outgoing bandwidth of each member with a 1 s probe period, both when the cluster is idle and when 10 of 1,000 members crash',
+  says: 'measures outgoing bandwidth per member, both when the cluster is idle and when 10 of 1,000 members crash (probe period: 1 s)',
   source: `${PAPER}, table 2`,
   expected:
     'gyre sends at most 0.2 KB/s when idle and 8 KB/s at peak; for memberlist, the paper reports 0.54/0.64 KB/s (mean), 5.6/6.4 KB/s (p99) and 7.4/8.0 KB/s (maximum)',
@@ -94,7 +94,11 @@ export const bandwidth: E.Experiment = {
     const hourly = E.mean(quiet) + (extra / events) * (nodes / 3_600)
     return [
       E.atMost('mean bandwidth when idle (KB/s)', 0.2, E.mean(quiet)),
-      E.atMost('mean bandwidth with one membership change per node per hour (KB/s)', 0.3, hourly),
+      E.atMost(
+        'mean bandwidth when each node causes one membership change per hour (KB/s)',
+        0.3,
+        hourly,
+      ),
       E.ungated('p99 bandwidth after the crashes (KB/s)', E.percentile(busy, 0.99)),
       E.atMost('peak bandwidth after the crashes (KB/s)', 8, Math.max(...busy)),
     ]

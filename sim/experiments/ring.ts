@@ -49,7 +49,7 @@ export const balance: E.Experiment = {
             spread + 0.05 * expected,
           ),
           E.atMost(
-            `${nodes} nodes, ${part.toFixed(1)} slots per node: ratio of maximum to mean load with the load bound`,
+            `${nodes} nodes, ${part.toFixed(1)} slots per node: ratio of maximum to mean load (load bound enabled)`,
             Math.ceil(1.25 * part) / part,
             greatest,
           ),
@@ -64,7 +64,7 @@ export const bound: E.Experiment = {
   says: 'measures how many slots the load bound displaces from their preferred member, and how many extra slot moves the bound causes',
   source: 'theoretical model',
   expected:
-    'a load bound of 1.25 displaces 0.15 % of the slots and causes at most 2 % more slot moves',
+    'a load bound of 1.25 displaces 0.15 % of the slots and increases the number of slot moves by at most 2 %',
   takes: { nodes: 100, slots: 65_536, leaves: 10 },
   tiny: { nodes: 20, slots: 4_096, leaves: 3 },
   measure({ nodes, slots, leaves }, seed) {

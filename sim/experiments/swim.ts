@@ -94,10 +94,10 @@ class ProbeTargetRecorder implements Observer {
 
 export const firstDetection: E.Experiment = {
   name: 'swim-2002-first-detection',
-  says: 'measures how many rounds pass after a crash until some member pings the crashed member',
+  says: 'counts the rounds until a crashed member is first pinged',
   source: `${PAPER}, §3.1`,
   expected:
-    'with N members, the first ping takes 1/(1 − (1 − 1/(N−1))^(N−1)) rounds, which is 1.515 for N = 8 and 1.582 for N = 1,000',
+    'with N members, the first ping is sent after 1/(1 − (1 − 1/(N−1))^(N−1)) rounds on average (1.515 for N = 8 and 1.582 for N = 1,000)',
   takes: { crashes: 5_000, largest: 1_000 },
   tiny: { crashes: 800, largest: 32 },
   measure({ crashes, largest }, seed) {
@@ -198,7 +198,7 @@ function crashTimes(name: core.ProfileName, crashes: number, seed: number) {
 
 export const falsePositive: E.Experiment = {
   name: 'swim-2002-false-positive',
-  says: 'measures how often a probe of a healthy member fails, for several packet loss rates and numbers of relays',
+  says: 'measures how often a probe of a healthy member fails, as a function of the packet loss rate and the number of relays',
   source: `${PAPER}, §3.1; formula`,
   expected:
     'a probe fails with probability (1 − q²)(1 − q⁴)^k, where q is the packet delivery rate and k is the number of relays',
@@ -238,7 +238,7 @@ export const lossyJoins: E.Experiment = {
   says: 'measures how many of 17 members stay in the cluster under 10 % packet loss, with one relay per probe',
   source: `${PAPER}, §5.3`,
   expected:
-    'in the paper, 12 members remain with the suspicion mechanism and 2 to 4 remain without it; the "lan" profile keeps all 17 members for 30 minutes',
+    'in the paper, 12 members remain when suspicion is enabled, and 2 to 4 remain when it is disabled; the "lan" profile keeps all 17 members for 30 minutes',
   takes: { minutes: 30 },
   tiny: { minutes: 3 },
   measure({ minutes }, seed) {
@@ -266,17 +266,17 @@ export const lossyJoins: E.Experiment = {
     return [
       // In gyre, unlike in the original SWIM, a member that is wrongly declared dead rejoins.
       // Membership views therefore shrink less than in the paper.
-      E.ungated('fewest members in any view, without the suspicion mechanism', without, '2…4'),
-      E.ungated('fewest members in any view, with the suspicion mechanism', suspecting, '12'),
+      E.ungated('lowest mean view size (suspicion disabled)', without, '2…4'),
+      E.ungated('lowest mean view size (suspicion enabled)', suspecting, '12'),
       {
         ...E.atMost(
-          'members remaining without the suspicion mechanism (must not exceed the number with it)',
+          'lowest mean view size (suspicion disabled, compared with suspicion enabled)',
           suspecting,
           without,
         ),
         expected: 'fewer',
       },
-      E.near('fewest members in any view, with the "lan" profile', 17, size('lan', {}), 0),
+      E.near('lowest mean view size ("lan" profile)', 17, size('lan', {}), 0),
     ]
   },
 }

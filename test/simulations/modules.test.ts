@@ -92,7 +92,7 @@ t.test('invalid simulation files and flags are rejected', async (t) => {
     [['run', module('endless'), '--profile', 'lan'], /set the profile option in .* instead/],
     [
       ['run', module('endless'), '--set', 'protocol.relays=1'],
-      /pass the option where .* joins the cluster/,
+      /pass the option in the call that joins the cluster/,
     ],
     [['run', module('endless'), '--twins'], /--twins applies only to scenarios/],
     [['run', 'crash', '--wall', '5'], /--wall: expected a duration with a unit/],

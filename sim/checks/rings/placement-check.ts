@@ -75,7 +75,7 @@ export class PlacementCheck {
         'R3',
         node.index,
         subject,
-        `"${id}" is still included in the slot placement although it is considered faulty or departed`,
+        `"${id}" is still included in the slot placement although that member has left or been declared faulty`,
       )
     }
     const loads = [...node.ring.loads().values()]
@@ -142,7 +142,7 @@ export class PlacementCheck {
         'R1',
         node.index,
         -1,
-        'the slot placement differs from the one that a new ring with the same members would compute',
+        'the slot placement changes when it is recomputed from scratch for the same members',
       )
   }
 

@@ -337,7 +337,7 @@ export class SlotOwnershipCheck {
             'R8',
             member.index,
             other.index,
-            `both members may act as the owner of slot ${slot} at the same time`,
+            `both members are allowed to act as the owner of slot ${slot} at the same time`,
           )
         }
         if (term < this.lastTerm[slot]) {
@@ -438,7 +438,7 @@ export class SlotOwnershipCheck {
         'R16',
         -1,
         -1,
-        `the owner of slot ${slot} lost the slot to a higher-priority claim, but no conflict was reported`,
+        `the owner lost slot ${slot} to a higher-priority claim, but no conflict was reported`,
       )
     }
   }
