@@ -29,7 +29,7 @@ const WORDS: Readonly<Record<string, (change: Change) => string>> = {
   back: ({ awayMs }) =>
     awayMs === undefined ? 'rejoined' : `rejoined after ${formatDuration(awayMs)}`,
   left: () => 'left gracefully',
-  forgotten: () => 'was forgotten by an operator',
+  forgotten: () => 'was permanently removed (forgotten) by an operator',
   weight: ({ weight }) => (weight === 0 ? 'was drained' : `changed its weight to ${weight}`),
   alone: () => 'cannot reach any other member',
   superseded: () => 'was replaced by another process with the same id',

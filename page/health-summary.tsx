@@ -153,8 +153,8 @@ export function NoResponse({ status, ageMs, reason, pages }: NoResponseProps) {
         {status && `for ${formatDuration(ageMs)}`}
       </p>
       <p>
-        {status && 'The last known status is shown below. '}The member is hung, has stopped, or is
-        unreachable from this browser ({reason}).
+        {status && 'The last known status is shown below. '}The member is not responding, has
+        stopped, or is unreachable from this browser ({reason}).
       </p>
       <p>
         <b>What to do:</b> open the status page of another member

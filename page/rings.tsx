@@ -44,7 +44,7 @@ function balanceOf(ring: RingStatus, members: readonly MemberStatus[]): string {
   const { owned, fair } = columnOf(ring, members)
   const parts = [...fair].flatMap(([id, due]) => (due > 0 ? [(owned.get(id) ?? 0) / due] : []))
   const percent = Math.round(100 * (Math.max(1, ...parts) - 1))
-  return `The most loaded member owns ${percent}% more than its fair share.`
+  return `The most heavily loaded member owns ${percent}% more than its fair share.`
 }
 
 export function Rings({ status: { members, rings, troubles } }: { readonly status: Status }) {

@@ -177,7 +177,7 @@ export class SyncInitiator implements Initiator {
     const days = Math.ceil(1 + aheadSeconds / 86_400)
     return new GyreError(
       'CLOCK_SKEW',
-      `the clock of ${to} is ${days} days ahead of this member's; correct the clock, preferably with NTP`,
+      `the clock of ${to} is ${days} days ahead of this member's; synchronise the clocks, preferably with NTP`,
     )
   }
 }

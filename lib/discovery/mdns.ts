@@ -54,7 +54,7 @@ type MulticastDns = (options: {
  */
 export function mdnsSeeds(name: string, load: () => MulticastDns = loadPackage): Discovery {
   if (!/^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/.test(name)) {
-    const description = `expected mdns:NAME with a valid DNS label as the name, got ${JSON.stringify(name)}`
+    const description = `expected mdns:NAME, where NAME is a valid DNS label, got ${JSON.stringify(name)}`
     throw new GyreError('BAD_ENDPOINT', description)
   }
   const service = `${name}._gyre._udp.local`

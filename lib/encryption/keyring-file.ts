@@ -110,7 +110,11 @@ export class KeyringFile {
 
 function formatKeys(keys: readonly Key[]): string {
   const lines = keys.map(({ bytes }) => bytes.toString('base64'))
-  return ['# The keys of a gyre cluster, the one in use first.', ...lines, ''].join('\n')
+  return [
+    '# Encryption keys for a gyre cluster. The first key is the active key.',
+    ...lines,
+    '',
+  ].join('\n')
 }
 
 function unwritableError(path: string, cause: unknown): GyreError {

@@ -142,7 +142,7 @@ export class Keyring {
     if (id !== this.activeKey.id)
       throw new OptionError(
         'keys',
-        `cannot keep only key ${id} because key ${this.activeKey.id} is in use; make ${id} active first`,
+        `cannot remove all keys except ${id} because key ${this.activeKey.id} is in use; make ${id} active first`,
       )
     if (this.keys.size > 1) this.change([this.activeKey])
   }

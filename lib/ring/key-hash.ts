@@ -83,7 +83,7 @@ function hashInteger(key: number): number {
   if (!Number.isSafeInteger(key)) {
     throw new GyreError(
       'BAD_KEY',
-      `expected a numeric routing key to be a safe integer, got ${key}`,
+      `expected the numeric routing key to be a safe integer, got ${key}`,
     )
   }
   const low = key | 0

@@ -44,7 +44,7 @@ export class SharedStateReplica {
     const old = this.facts.get(fact.key)
     assert(
       fact.version > (old?.version ?? 0),
-      'the new version of the entry to be higher than the stored version',
+      "the entry's new version to be higher than the stored version",
       fact.version,
     )
     if (old !== undefined) this.count(old, -1)

@@ -207,7 +207,7 @@ const SYNTAX_MESSAGES: Readonly<Record<string, string>> = {
   MULTIPLE_DOCS: 'expected a single YAML document; delete the "---" line',
 }
 const QUOTES =
-  'expected "KEY: VALUE"; quote any value that contains a bracket, a quote, "#" or ": "'
+  'expected "KEY: VALUE"; quote any value that contains a bracket, a quotation mark, "#" or ": "'
 const NO_BREAK = 'the line contains a non-breaking space; replace it with a regular space'
 /** Matches the first line that contains an unclosed quote. */
 const OPEN_QUOTE = /^(?:.*?[:[,-] +)?(["'])(?:(?!\1).)*$/m

@@ -2,7 +2,7 @@ import type { Check } from './check.js'
 
 export const counterCheck: Check = {
   name: 'S26',
-  says: 'the traffic counters of a member include every datagram and byte that it sends',
+  says: 'every datagram and byte that a member sends is included in its traffic counters',
   frequency: 'packet',
   start({ world, report }) {
     const datagrams = new Float64Array(world.nodes)
@@ -19,8 +19,8 @@ export const counterCheck: Check = {
         // engine also counts datagrams sent to addresses where no node exists.
         if (counters.datagramsSent >= datagrams[source] && counters.bytesSent >= bytes[source])
           return
-        const counted = `${counters.datagramsSent} datagrams with ${counters.bytesSent} bytes`
-        const actual = `${datagrams[source]} datagrams with ${bytes[source]} bytes`
+        const counted = `${counters.datagramsSent} datagrams (${counters.bytesSent} bytes)`
+        const actual = `${datagrams[source]} datagrams (${bytes[source]} bytes)`
         report('S26', source, target, `the counters show ${counted}, but the node sent ${actual}`)
       },
     }

@@ -106,7 +106,7 @@ t.test('leave() times out after leaveMs and emits a fault', async (t) => {
     await clusters[0].leave()
     t.ok(world.now - began < 3_000, `${world.now - began} ms`)
     t.same(faults, [
-      `timed out leaving ring "jobs": 1 of this member's slots could not be handed off; raise leaveMs or shorten the work that delays handoffs`,
+      `timed out leaving ring "jobs": 1 of this member's slots could not be handed off; increase leaveMs or make the handoffs faster`,
     ])
     await world.until(() => rings[1].owned.length === 16, 5_000)
   })

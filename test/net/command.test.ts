@@ -230,7 +230,7 @@ t.test('gyre agent', async (t) => {
     terminal.interrupt()
     t.equal(await code, 0)
     t.match(terminal.errors, [
-      /is open to the network, and does not authenticate .*'gyre keygen cluster.key'.*'gyre agent --key-file cluster.key/,
+      /is open to the network and does not authenticate .*'gyre keygen cluster.key'.*'gyre agent --key-file cluster.key/,
       /the admin server at 0.0.0.0:\d+ is open to the network.*token.*--observe 127.0.0.1:\d+.*ssh -L/,
     ])
   })

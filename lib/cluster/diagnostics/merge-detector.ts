@@ -152,8 +152,8 @@ export class MergeDetector {
     // A member that has just started sees every peer as new, so it uses the member count from the
     // report instead of its own count.
     const count = this.isYoung ? Number(members) : this.newcomers.length
-    const met = `merged with another cluster of the same name through seed ${parseEndpoint(seed)}, which added ${count} members`
-    const advice = `the seed is configured on "${by}"; see docs/operations/troubleshooting.md for how to separate the clusters`
+    const met = `merged with another cluster of the same name through seed ${parseEndpoint(seed)} and gained ${count} members`
+    const advice = `the seed is configured on "${by}"; to separate the clusters, see docs/operations/troubleshooting.md`
     this.deps.notifier.fault(new GyreError('CLUSTERS_MERGED', `${met} (${advice})`))
   }
 }

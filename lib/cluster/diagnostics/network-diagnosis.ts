@@ -190,7 +190,7 @@ export class NetworkDiagnosis {
    */
   private rejectedHandoffFaults(): NetworkFault[] {
     return [...new Set(this.deps.rings.refusers)].map((member) => {
-      const sentence = `${member} rejects slots from this member because the timestamps of their ownership terms are a day ahead of its own clock; synchronise the clocks`
+      const sentence = `${member} rejects slots from this member because their ownership timestamps are a day ahead of the receiver's clock; synchronise the clocks`
       return { code: 'CLOCK_SKEW', member, sentence }
     })
   }
@@ -227,7 +227,7 @@ export class NetworkDiagnosis {
     const help =
       clocks.length > 1
         ? `s of ${names}; correct this member's clock`
-        : ` of ${names}; correct whichever clock is wrong`
+        : ` of ${names}; check both clocks`
     return [{ code: 'CLOCK_SKEW', member, sentence: `the clock of this member is ${apart}${help}` }]
   }
 
@@ -311,7 +311,7 @@ export class NetworkDiagnosis {
       const { port } = splitEndpoint(endpoint)
       if (dialer.hasStandby(member)) {
         const help = `correct that member's advertised address, or open its port ${port}`
-        const sentence = `${member} cannot be reached by any member at ${endpoint}; ${help}`
+        const sentence = `no member can reach ${member} at ${endpoint}; ${help}`
         return [{ code: 'NOT_REACHED', member, sentence }]
       }
       const last = this.pathTests.get(member)

@@ -407,7 +407,7 @@ function keyringOf({ keys: given, keyring: path }: ClusterOptions): Keyring | un
   if (held === undefined)
     throw new OptionError(
       'keyring',
-      `${path} does not exist yet, so you must provide encryption keys for the first start (the keys option, or --key-file)`,
+      `${path} does not exist yet, so you must provide the initial encryption keys (the keys option, or --key-file)`,
     )
   if (kept === undefined) writeKeyring(path, held)
   const keyring = new Keyring(held)

@@ -195,7 +195,7 @@ export class RingRegistry {
     }
     const left = await ring.vacate(hasSuccessors, runtime.now() + leaveMs)
     if (left > 0) {
-      const message = `timed out leaving ring "${name}": ${left} of this member's slots could not be handed off; raise leaveMs or shorten the work that delays handoffs`
+      const message = `timed out leaving ring "${name}": ${left} of this member's slots could not be handed off; increase leaveMs or make the handoffs faster`
       notifier.fault(new GyreError('SLOTS_LEFT', message))
     }
     ring.end(false)

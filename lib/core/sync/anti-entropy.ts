@@ -211,7 +211,7 @@ export class AntiEntropy {
       const theirs = `${offer.version}…${theirMost}`
       return [
         'VERSION_MISMATCH',
-        `no common wire protocol version: the peer supports ${least}…${most} and this member supports ${theirs}; upgrade the older one`,
+        `no common wire protocol version: the peer supports ${least}…${most} and this member supports ${theirs}; upgrade the older member`,
       ]
     }
     if ((offer.label | 0) !== label) {
@@ -238,7 +238,7 @@ export class AntiEntropy {
       const days = Math.ceil(1 + ahead / 86_400)
       return [
         'CLOCK_SKEW',
-        `this member's incarnation is ${days} days ahead of the peer's clock; check the clocks of both hosts`,
+        `this member's time-based incarnation number is ${days} days ahead of the peer's clock; check the clocks of both hosts`,
       ]
     }
     const full = table.full && membership.tombstones.size === 0

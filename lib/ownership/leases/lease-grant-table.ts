@@ -62,7 +62,7 @@ export class LeaseGrantTable {
         if (isRenewal(grant, asker, term) || this.canReplace(grant, now, { term, giver, floor })) {
           assert(
             term >= grant.term,
-            'the term of a lease grant to be at least that of the previous grant',
+            'the new lease term to be no lower than the previous term',
             term,
           )
           this.grants[slot] = { holder: asker, term, until: now + this.options.takeAfterMs }

@@ -101,9 +101,7 @@ t.test(
     const refused = (message: RegExp, options = {}): Promise<unknown> => {
       return t.rejects(joinCluster({ keyring, ...options }), { code: 'BAD_OPTION', message })
     }
-    await refused(
-      /keys does not exist yet, so you must provide encryption keys for the first start/,
-    )
+    await refused(/keys does not exist yet, so you must provide the initial encryption keys/)
     writeFileSync(keyring, newKey(), { mode: 0o644 })
     await onWindows(() => t.equal(readKeyring(keyring)?.length, 1, 'Windows has no such modes'))
     await refused(/keys is readable by other users \(mode 644\); run: chmod 600/, {

@@ -106,9 +106,9 @@ t.test('a member is reached', async (t) => {
       await world.sleep(10_000)
       t.same(await ask(clusters), [])
       t.match(told.toSorted(), [
-        /^node-0 NOT_REACHED: node-3 cannot be reached by any member at/,
-        /^node-1 NOT_REACHED: node-3 cannot be reached by any member at/,
-        /^node-2 NOT_REACHED: node-3 cannot be reached by any member at/,
+        /^node-0 NOT_REACHED: no member can reach node-3 at/,
+        /^node-1 NOT_REACHED: no member can reach node-3 at/,
+        /^node-2 NOT_REACHED: no member can reach node-3 at/,
         /^node-3 NOT_REACHED: other members cannot reach this member at .*; correct the advertised address/,
       ])
       const states = clusters.flatMap(({ members }) => members.map(({ state }) => state))

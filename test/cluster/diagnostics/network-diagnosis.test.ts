@@ -146,7 +146,7 @@ t.test('every member reports a member that is unreachable at its advertised addr
         /^other members cannot reach this member at 10\.99\.0\.1:7946; correct the adv/,
       ])
       t.match(sentences(clusters[0]), [
-        /^node-2 cannot be reached by any member at 10\.99\.0\.1:7946; correct that member's adv/,
+        /^no member can reach node-2 at 10\.99\.0\.1:7946; correct that member's adv/,
       ])
       t.equal(lines.filter((line) => line.includes('other members cannot reach')).length, 1)
     },
@@ -309,8 +309,8 @@ t.test('in a cluster of two, both members report clock skew', async (t) => {
     const clusters = await world.joinAll()
     await world.until(() => clusters.every(({ faults }) => faults.length > 0), 180_000)
     t.same(clusters.flatMap(sentences), [
-      'the clock of this member is 100 seconds behind the clock of node-1; correct whichever clock is wrong',
-      'the clock of this member is 100 seconds ahead of the clock of node-0; correct whichever clock is wrong',
+      'the clock of this member is 100 seconds behind the clock of node-1; check both clocks',
+      'the clock of this member is 100 seconds ahead of the clock of node-0; check both clocks',
     ])
     world.kill(1)
     await world.until(() => clusters[0].faults.length === 0, 20_000)

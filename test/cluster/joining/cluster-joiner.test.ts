@@ -265,7 +265,7 @@ t.test('each member reports once that two clusters have merged through a wrong s
     clusters.push(await join(4, 0, 2))
     await world.until(() => faults.length === 5, 10_000)
     const met =
-      /^. CLUSTERS_MERGED .* through seed 10.0.0.[02]:7946, which added [23] members \(the seed is configured on "node-4"; /
+      /^. CLUSTERS_MERGED .* through seed 10.0.0.[02]:7946 and gained [23] members \(the seed is configured on "node-4"; /
     for (const fault of faults) t.match(fault, met)
     await clusters[0].broadcast('gyre:merged', Buffer.from('10.0.0.2:7946 2'))
     await world.sleep(5_000)

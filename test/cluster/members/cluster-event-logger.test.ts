@@ -139,7 +139,7 @@ t.test('a Console logger receives plain messages', async (t) => {
   const text = String(written.read())
   t.match(
     text,
-    /^gyre: 10.0.0.0:7946 is open to the network, .*\ngyre: joined the cluster at .*\ngyre: a detail\n/,
+    /^gyre: 10.0.0.0:7946 is open to the network and .*\ngyre: joined the cluster at .*\ngyre: a detail\n/,
   )
   t.match(text, /\ngyre: a listener of "closed" threw: mine\n/)
 })

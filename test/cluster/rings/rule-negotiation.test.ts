@@ -175,7 +175,7 @@ t.test(
         message: /has the options \(generation 1, slots 1024\) here/,
       })
       t.match(mismatchError('jobs', 'slots 1024', other), {
-        message: /the difference is in an option that only some gyre releases support\);/,
+        message: /the option that differs is not supported by every gyre release\);/,
       })
     }
     // The generation is still readable when other fields are unknown.

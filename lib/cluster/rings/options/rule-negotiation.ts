@@ -165,9 +165,7 @@ export function mismatchError(
   // The text format includes only the options that existed in the first release of gyre, so
   // different rules can have the same text.
   const why =
-    rules === other.rules
-      ? ' (the difference is in an option that only some gyre releases support)'
-      : ''
+    rules === other.rules ? ' (the option that differs is not supported by every gyre release)' : ''
   const advice =
     'use the same options on every member, or increase the generation option to roll out new ones'
   return new GyreError(

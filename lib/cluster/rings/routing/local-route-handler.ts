@@ -46,7 +46,7 @@ export class LocalRouteHandler {
       )
     if (hedge && exclusive) {
       throw badOption(
-        'hedge: cannot be combined with exclusive, because the replica that receives a hedged request does not hold the lock on the key',
+        'hedge: cannot be combined with exclusive, because hedged requests go to a replica that does not hold the lock on the key',
       )
     }
     this.window = exclusive ? (queueMax as number) + 1 : (inFlightMax as number)

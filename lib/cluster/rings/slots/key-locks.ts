@@ -172,12 +172,12 @@ export class KeyLocks {
   private deadlocked(request: LockRequest): GyreError {
     const what = 'was still locked by the enclosing exclusive run when the caller stopped waiting'
     const hint =
-      'the nested run did not start; exclusive runs are not reentrant, so do not await one inside another for the same key'
+      'the nested run did not start; exclusive runs are not reentrant, so do not await a nested run for the same key'
     return this.error('DEADLINE', request, `${what}, and ${hint}`)
   }
 
   private abandoned(request: LockRequest, cause: unknown): GyreError {
-    const what = 'was still locked when the caller stopped waiting, and the run did not start'
+    const what = 'was still locked when the caller stopped waiting, so the run did not start'
     return this.error('ABORTED', request, what, { cause })
   }
 

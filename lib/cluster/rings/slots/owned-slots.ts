@@ -111,7 +111,7 @@ export class OwnedSlots {
       const before = this.owned.get(slot)
       assert(
         reason === 'kept' || before === undefined,
-        'a newly acquired slot that this member did not already own',
+        'this member not to own a slot before acquiring it',
         slot,
       )
       const runs = before?.runs ?? new SlotAdmissionGate(runtime, activeRuns)

@@ -121,7 +121,7 @@ export class RingInstance implements SlotWork {
       bootstrappedWithout: (ids) => {
         const message = `ring "${name}" started without waiting for ${ids.map((one) => `"${one}"`).join(', ')}`
         const why =
-          'most members have not heard from them for 10 s; check the unresponsive members for network problems or a blocked event loop'
+          'a majority of members have received nothing from them for 10 s; check the unresponsive members for network problems or a blocked event loop'
         deps.notifier.fault(new GyreError('MEMBER_SILENT', `${message}, because ${why}`))
       },
     }

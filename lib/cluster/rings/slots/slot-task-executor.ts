@@ -214,7 +214,7 @@ export class SlotTaskExecutor {
     const outcome = this.attempt(slot, work, caller, kind)
     if (outcome !== undefined) return outcome
     if (kind === 'request' && waiting >= MAX_WAITING_PER_SLOT) {
-      const why = `${waiting} requests are waiting for its handoff`
+      const why = `${waiting} requests are waiting for the handoff to finish`
       return Promise.reject(new GyreError('BUSY', `slot ${slot} is busy: ${why}`))
     }
     return this.enqueue(slot, work, caller, kind)
@@ -294,7 +294,7 @@ export class SlotTaskExecutor {
       holder === undefined
         ? 'has no owner yet; wait for ring.settled()'
         : holder === this.deps.id
-          ? 'is assigned to this member, but its ownership is not confirmed at the moment; retry later'
+          ? 'is assigned to this member, but its ownership is currently unconfirmed; retry later'
           : `is owned by "${holder}"; use ring.forward() to reach the owner`
     return new GyreError('NOT_OWNER', `slot ${slot} of ring "${this.name}" ${why}`)
   }

@@ -62,7 +62,7 @@ const LOSS_REASONS: Partial<Record<Reason, string>> = {
     'the handoff took place while this member had no state transfer hooks; register them with ring.carry()',
   superseded: 'another member took over without a handoff (superseded)',
   leave:
-    "no handoff took place when this member left or the ring's generation changed; use ring.finalize() to save the state",
+    "this member left, or the ring's generation changed, without a handoff; use ring.finalize() to save the state",
 }
 
 /**
@@ -262,7 +262,7 @@ export class StateTransfer {
     if (this.custody.get(slot)?.holder === undefined) return
     this.deps.faults.stateLost(
       [slot],
-      'a finalize hook that had timed out completed while the slot was in use again',
+      'a finalize hook timed out and then completed after the slot was back in use',
     )
   }
 
@@ -355,7 +355,7 @@ export class StateTransfer {
       if (!isOpen || custody.blockedBy === undefined) return
       this.deps.faults.stateLost(
         [own.slot],
-        'a hook that had timed out finished late, so the slot was reset to an empty state',
+        'a hook finished after its timeout, so the slot was reset to an empty state',
       )
       await this.unpack(own, custody)
     })
