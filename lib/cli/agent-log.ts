@@ -76,7 +76,7 @@ function describeEvent(event: AgentEvent): string {
     case 'ring':
       return `owns ${event.owned} slots of ring "${event.ring}" (+${event.gained} −${event.lost})`
     case 'action':
-      return `ran an admin action from ${event.from}: ${`${event.action} ${event.of}`.trim()}`
+      return `ran an admin action requested by ${event.from}: ${`${event.action} ${event.of}`.trim()}`
     case 'keys':
       return `changed its encryption keys: ${event.op} ${event.key}`
     case 'alone':

@@ -11,7 +11,7 @@ To enable completion, run the line for your shell:
   zsh                   source <(gyre completion zsh)
   fish                  gyre completion fish | source
 
-Member ids are completed by querying the admin server whose address is in the GYRE_PAGE environment
+To complete member ids, the script queries the admin server specified by the GYRE_PAGE environment
 variable (default: 127.0.0.1:9700).`
 
 /** Commands by name. Each command resolves with its exit code. */

@@ -23,7 +23,7 @@ Checks the key file, ports, seeds and clocks. Run it on the affected member's ho
 the member starts or while it is running.
 
   --seed SEED           Seed to check, in any format that 'gyre agent' accepts. Can be repeated.
-  --bind IP:PORT        Address on which the member on this host listens or will listen.
+  --bind IP:PORT        Address that the local member listens on, or will listen on.
   --key-file FILE       File with the cluster's encryption keys, one per line, if the cluster is
                         encrypted.
   --cluster NAME        Name of the cluster (default: gyre).
@@ -86,10 +86,7 @@ export async function doctor(args: readonly string[], terminal: Terminal): Promi
   if (bind !== undefined) await checkPort(bind, report)
   const { endpoints, failures } = await seedsOf((values.seed ?? []).map(withDefaultPort)).find()
   for (const { message } of failures) {
-    report.fail([
-      message,
-      'check the seed, and the DNS server or discovery service that resolves it',
-    ])
+    report.fail([message, 'check the seed and its DNS server or discovery service'])
   }
   let isTried = false
   for (const endpoint of endpoints.slice(0, MAX_CHECKED_MEMBERS)) {
@@ -137,7 +134,7 @@ async function checkMember(
   const { id, cluster, members, timeMs, open } = status
   if (cluster !== options.cluster) {
     report.fail([
-      `${at} belongs to a different cluster, "${cluster}"`,
+      `${at} belongs to a different cluster named "${cluster}"`,
       `to join that cluster, pass --cluster ${shellQuote(cluster)}`,
     ])
     return undefined

@@ -10,7 +10,7 @@ import { encodeSegment } from './admin/admin-commands.js'
 
 export const EXPLAIN_HELP: string = `gyre explain [ID] — explain a member's state (alive, suspect, faulty or left)
 
-Prints the recent probes and suspicions that the queried member has recorded about another member.
+Prints recent probes and suspicions for member ID, as recorded by the queried member.
 
   ID                    Id of the member to explain (default: the queried member).
 ${ADDRESS_HELP}

@@ -22,7 +22,7 @@ export const INIT_HELP = `gyre init FOLDER — create a new service from a templ
 
 Creates a TypeScript service that runs as several processes. The service includes a ring, graceful
 shutdown, health checks, a simulation test, a Dockerfile, a Kubernetes manifest and an encryption
-key. FOLDER must be empty or not exist yet, and its name becomes the name of the service.`
+key. FOLDER must be a new or empty folder. The service is named after it.`
 
 /**
  * Maps the stored names of some template files to their real names. Under their real names, npm
@@ -106,7 +106,7 @@ function copyTemplate(folder: string, name: string, gyre: string): void {
   // A .gitignore in a parent folder often excludes tarballs, so include this one explicitly.
   edit(join(folder, '.gitignore'), (text) => `${text}!gyre-*.tgz\n`)
   const later = [
-    `\`${tarball}\` contains the version of gyre that generated this service. npm installs gyre from that file, so commit it.`,
+    `\`${tarball}\` contains the version of gyre that generated this service. Commit this file, because npm installs gyre from it.`,
     'Once gyre is available from your registry, run `npm install gyre@latest` and delete the file.',
   ]
   edit(join(folder, 'README.md'), (text) => `${text}\n${later.join('\n')}\n`)

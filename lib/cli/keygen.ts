@@ -9,8 +9,8 @@ export const KEYGEN_HELP = `gyre keygen [FILE] — generate an encryption key fo
 
 The key consists of 32 random bytes, encoded in base64.
 
-  FILE                  New file to write the key to, readable only by its owner. If you omit FILE,
-                        the key is printed.
+  FILE                  Write the key to this new file, which only its owner can read. If you omit
+                        FILE, the key is printed.
   --identity            Generate a signing identity for one member instead. The output is the
                         secret, followed by the public key in a comment.`
 
@@ -40,7 +40,7 @@ export async function keygen(
   const open = writeSecret(file, [secret, ...comment, ''].join('\n'))
   if (open)
     terminal.err(
-      `could not restrict access to ${file}, so anyone who can read its folder can read it: ${open}`,
+      `could not restrict access to ${file}, so anyone with access to the folder can read the file: ${open}`,
     )
   for (const line of comment) terminal.out(line.slice(2))
   const flag = values.identity ? '--identity-file' : '--key-file'

@@ -17,7 +17,7 @@ export const KEYS_HELP: string = `gyre keys — list or rotate the encryption ke
 
 ${ADDRESS_HELP}
   --key-file FILE       File with the cluster's current keys, one per line. Required.
-  --new-key-file FILE   File with the key to rotate to, install, use or remove. Create a key with
+  --new-key-file FILE   File with the key for rotate, install, use or remove. Create a key with
                         'gyre keygen FILE'.
   --force               Change keys even if some members are faulty. Those members will be locked
                         out.

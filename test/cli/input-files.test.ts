@@ -238,7 +238,7 @@ t.test(
     for (const [flags, message] of [
       [['--config', file, '--env', 'N=a=b'], /gyre.yaml:1:7: ring: .*"a=b"/],
       [['--config', file, '--env', 'N'], /--env: expected NAME=VALUE, got "N"/],
-      [['--env', 'N=1'], /--env can be used only together with --config/],
+      [['--env', 'N=1'], /--env requires --config/],
     ] as const) {
       await t.rejects(agent(flags, new FakeTerminal()), { message })
     }

@@ -63,6 +63,7 @@ t.test('a removed option is rejected with the name of its replacement', async (t
   const options = { keyOf: () => '', addressOf: () => '', agent: {} }
   t.throws(() => httpOnRing(null as never, options as never), {
     code: 'BAD_OPTION',
-    message: 'unknown option "agent": use the tls option, which takes the options of tls.connect()',
+    message:
+      'unknown option "agent": use the tls option, which accepts the same options as tls.connect()',
   })
 })

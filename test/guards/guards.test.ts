@@ -134,7 +134,7 @@ t.test('the object guard', async (t) => {
     answers.push(undefined, 409, undefined, 412)
     await t.rejects(guard.put(`${url}/c`, 'x', '1'), {
       code: 'BUSY',
-      message: /each of 2 attempts/,
+      message: /all 2 attempts/,
     })
     answers.push(200)
     await t.rejects(guard.put(`${url}/c`, 'x', '1'), {

@@ -198,7 +198,7 @@ t.test('gyre agent', async (t) => {
       t.equal(await run(['weight', '0.5', ...operator], new FakeTerminal()), 0)
     }
     await until(() => plain.lines.length === 3 && json.lines.length === 3)
-    t.match(plain.lines[2], / a ran an admin action from 127.0.0.1: weight 0.5$/)
+    t.match(plain.lines[2], / a ran an admin action requested by 127.0.0.1: weight 0.5$/)
     const keys = ['keys', 'install', '--key-file', key, '--new-key-file', next]
     t.equal(await run([...keys, '--at', String(urls[0])], new FakeTerminal()), 0)
     t.match(plain.lines[3], / a changed its encryption keys: install [0-9a-f]{8}$/)

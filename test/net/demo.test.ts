@@ -130,7 +130,7 @@ t.test('gyre demo', async (t) => {
     const problems = (outcome.problems ?? []).join('; ')
     t.match(
       problems,
-      /all survivors declare [^]*the leaving member has left[^]*slots had two owners/,
+      /all survivors declare [^]*the departing member has left[^]*slots had two owners/,
     )
     const code = await demo(['--nodes', '3'], new FakeTerminal(), (options, report) => {
       throw new Error(`nobody to hire as ${options.id} ${typeof report}`)

@@ -71,7 +71,7 @@ t.test('gyre doctor lists the checks that pass, and suggests a fix for each fail
   const odd = await join(t, { cluster: '\u001b[2Jx;touch /tmp/y' })
   t.match(
     await examine('--seed', odd.self.endpoint),
-    /different cluster, "\\u001b\[2Jx;touch .*\n +to join that cluster, pass --cluster '\\u001b\[2Jx;touch \/tmp\/y'$/m,
+    /different cluster named "\\u001b\[2Jx;touch .*\n +to join that cluster, pass --cluster '\\u001b\[2Jx;touch \/tmp\/y'$/m,
     'names of others are shown, and run nothing',
   )
   t.match(
@@ -104,7 +104,7 @@ t.test(
     const other = await join(t, { cluster: 'shop' })
     t.match(
       await examine('--seed', other.self.endpoint),
-      /different cluster, "shop"\n +to join that cluster, pass --cluster/,
+      /different cluster named "shop"\n +to join that cluster, pass --cluster/,
     )
     const inside = componentsOf(other) as unknown as { inbound: { deps: { runtime: Runtime } } }
     const { runtime } = inside.inbound.deps

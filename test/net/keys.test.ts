@@ -76,7 +76,9 @@ t.test('gyre keygen writes the key to a new file that only its owner can read', 
     errors: [/could not restrict access to .*open, so anyone .*: .*ENOENT/],
   })
   writeFileSync(path('icacls'), '#!/bin/sh\necho denied >&2\nexit 5\n', { mode: 0o755 })
-  t.match(await onWindows(() => call('keygen', path('half'))), { errors: [/can read it: denied/] })
+  t.match(await onWindows(() => call('keygen', path('half'))), {
+    errors: [/can read the file: denied/],
+  })
   writeFileSync(path('icacls'), `#!/bin/sh\necho "$@" > ${path('rights')}\n`, { mode: 0o755 })
   t.match(await onWindows(() => call('keygen', path('closed'))), { code: 0, errors: [] })
   t.equal(

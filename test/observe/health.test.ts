@@ -80,7 +80,7 @@ t.test('/healthz stays healthy if another member dies or takes over the id', asy
   for (const path of ['healthz', 'readyz']) t.match(await get(path), { status: 200 }, path)
   const rival = await join(t, { id: 'm1', seeds: [one.self.endpoint] })
   await until(() => one.closed)
-  const text = `the process at ${rival.self.endpoint} has taken over the id "m1"; restarting this process would not help\n`
+  const text = `the process at ${rival.self.endpoint} has taken over the id "m1"; restarting the local process will not help\n`
   t.match(await get('healthz'), { status: 200, text })
   t.match(await get('readyz'), { status: 503 })
 })
@@ -141,5 +141,5 @@ t.test('/healthz reports stuck workers without failing', async (t) => {
   ring.reportStaleToken(`${BigInt(ring.ownerOfSlot(0)?.term ?? 0) + 1_000n}`, 0)
   await once(one, 'fault')
   const { get } = await observed(t, one)
-  t.match(await get('healthz'), { status: 200, text: /^ok; 1 of the workers of ring "jobs"/ })
+  t.match(await get('healthz'), { status: 200, text: /^ok; 1 of the workers in ring "jobs"/ })
 })

@@ -188,7 +188,7 @@ t.test('the drain, weight, traits, join, debug and leave commands act on a membe
   const { all, dir, token, ask, act } = await operated(t, 2)
   t.match(await ask('drain'), {
     code: 64,
-    err: /token is missing or wrong; pass the admin token with --token-file/,
+    err: /token is missing or invalid; pass the admin token with --token-file/,
   })
   const open = observe(all[1])
   t.teardown(() => open.close())

@@ -95,7 +95,7 @@ t.test(
     }
     await page.getByLabel('Token').fill('wrong')
     await drain()
-    await said.getByText('m0 rejected "drain": the admin token is missing or wrong').waitFor()
+    await said.getByText('m0 rejected "drain": the admin token is missing or invalid').waitFor()
     await page.getByLabel('Token').fill('a-token-of-some-length')
     await drain()
     await said.getByText('drain: done by m0').waitFor()

@@ -43,7 +43,7 @@ t.test(
     const third = all[2].ring('own', { mode: 'majority', slots: 4, voters: ['m2', 'x', 'y'] })
     t.equal((await ask(...member)).code, 0, 'that member has no such ring')
     const troubles =
-      /m2: 4 slots of ring "own" have no owner.*; .*\nm2: only 1 of 3 voters of ring "own" are responding.*; /
+      /m2: 4 slots of ring "own" have no owner.*; .*\nm2: only 1 of 3 voters in ring "own" are responding.*; /
     t.match(await ask(...member, '--all'), { code: 1, out: troubles })
     await third.close()
     await all[2].close()

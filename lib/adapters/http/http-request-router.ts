@@ -245,7 +245,7 @@ export class HttpRequestRouter {
     }
     if (passed.outcome === 'unreadable') {
       const { method, url } = client.request
-      const message = `cannot relay the response of "${owner.id}" to ${method} ${url}`
+      const message = `cannot relay the response from "${owner.id}" for ${method} ${url}`
       parts.unowned.report(new GyreError('CALL_LOST', `${message}: ${passed.why}`))
       this.fail(502, 'the response from the owner is not valid HTTP, or its headers are too long')
       return true

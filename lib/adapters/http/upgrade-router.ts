@@ -62,7 +62,7 @@ class UpgradedSocketTracker {
         if (typeof done === 'function')
           process.nextTick(
             done,
-            new Error('the connection was closed to make the client reconnect'),
+            new Error('the connection was closed to force the client to reconnect'),
           )
         return false
       }

@@ -13,7 +13,7 @@ export function noPeersError({ peers, dht }: Pick<Hyperswarm, 'peers' | 'dht'>):
   }
   if (dht.toArray().length === 0) {
     return error(
-      'the DHT is not responding; check its bootstrap nodes and that outbound UDP is allowed',
+      'the DHT is not responding; check its bootstrap nodes, and make sure that outbound UDP is allowed',
     )
   }
   return error('no peers are announced under the topic')

@@ -46,7 +46,7 @@ const COUNTS: readonly (readonly [keyof ClusterStats, name: string, help: string
   [
     'accusations',
     'accusations',
-    'Number of times this member suspected another member of having failed, or confirmed such a suspicion.',
+    'Number of times this member raised or confirmed a suspicion about another member.',
   ],
   [
     'refutations',
@@ -230,7 +230,7 @@ const ALL: readonly Family[] = [
   {
     name: 'gyre_info',
     type: 'gauge',
-    help: 'Always 1. The labels give the id of this member and its gyre version.',
+    help: 'Always 1. The labels contain the member id and the gyre version.',
     samples(cluster) {
       // The local status always includes `software`. Only statuses from other members may lack it.
       const { software } = statusOf(cluster) as Required<ClusterStatus>
@@ -248,7 +248,7 @@ const ALL: readonly Family[] = [
   {
     name: 'gyre_members',
     type: 'gauge',
-    help: 'Number of members in each state as seen by this member, including itself.',
+    help: 'Number of members in each state, as seen by this member. The count includes this member.',
     samples(cluster) {
       const states = statusOf(cluster).members.map(({ state }) => state)
       return STATES.map((state) => {
@@ -265,7 +265,7 @@ const ALL: readonly Family[] = [
   {
     name: 'gyre_trouble',
     type: 'gauge',
-    help: '1 for each kind of problem that this member currently detects, labelled with the problem code.',
+    help: '1 for each kind of problem that this member currently detects. The label contains the problem code.',
     samples(cluster) {
       const codes = new Set(statusOf(cluster).troubles.map(({ code }) => code))
       return [...codes].map((code) => ({ value: 1, labels: { code } }))
@@ -280,7 +280,7 @@ const ALL: readonly Family[] = [
   {
     name: 'gyre_alone',
     type: 'gauge',
-    help: '1 if this member is isolated because its seeds do not respond or all other members are faulty, otherwise 0.',
+    help: '1 if this member is isolated, otherwise 0. A member is isolated if its seeds do not respond or all other members are faulty.',
     samples: (cluster) => one(Number(isUnexpectedlyAlone(cluster))),
   },
   {
@@ -325,7 +325,7 @@ const ALL: readonly Family[] = [
   {
     name: 'gyre_ring_slots',
     type: 'gauge',
-    help: 'Number of slots in the ring that this member owns.',
+    help: 'Number of ring slots owned by this member.',
     samples: (cluster) => byRing(cluster, (ring) => ownShare(cluster, ring).owned),
   },
   {
@@ -343,13 +343,13 @@ const ALL: readonly Family[] = [
   {
     name: 'gyre_ring_slots_unowned',
     type: 'gauge',
-    help: 'Number of slots in the ring that have no known live owner.',
+    help: 'Number of ring slots with no known live owner.',
     samples: (cluster) => byRing(cluster, ({ unowned }) => unowned),
   },
   {
     name: 'gyre_ring_slots_moving',
     type: 'gauge',
-    help: 'Number of slots that this member owns and has yet to hand off to other members.',
+    help: 'Number of slots that this member must still hand off to other members.',
     samples: (cluster) => byRing(cluster, ({ moving }) => moving),
   },
   {

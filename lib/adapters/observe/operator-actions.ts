@@ -120,7 +120,7 @@ export class OperatorActions {
     name: string,
     query: URLSearchParams,
   ): Promise<AdminResponse> {
-    if (!this.isAllowed(request)) return [401, 'the admin token is missing or wrong']
+    if (!this.isAllowed(request)) return [401, 'the admin token is missing or invalid']
     if (!Object.hasOwn(ACTIONS, name)) return [404, `unknown action "${name}"`]
     if (request.readableDidRead) return [500, BODY_ALREADY_READ]
     const body = await bodyOf(request)

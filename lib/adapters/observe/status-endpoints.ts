@@ -52,7 +52,7 @@ export class StatusEndpoints {
       if (!self.isSelf)
         return [
           200,
-          `the process at ${self.endpoint} has taken over the id "${id}"; restarting this process would not help`,
+          `the process at ${self.endpoint} has taken over the id "${id}"; restarting the local process will not help`,
         ]
       if (phase === 'closed') return [503, 'the member has shut down']
       const lost = faults.find(({ code, member }) => code === 'ADDRESS_LOST' && member === id)

@@ -12,8 +12,8 @@ export const DEFAULT_ADMIN_URL = 'http://127.0.0.1:9700/'
 export const ADDRESS_FLAGS = { member: { type: 'string' }, at: { type: 'string' } } as const
 
 export const ADDRESS_HELP: string = `\
-  --member HOST:PORT    Cluster port or admin server of the member to query (default: the GYRE_PAGE
-                        environment variable, or ${DEFAULT_ADMIN_URL}).
+  --member HOST:PORT    Member to query, given as its cluster address or admin server address
+                        (default: the GYRE_PAGE environment variable, or ${DEFAULT_ADMIN_URL}).
   --at HOST:PORT        Alias for --member.`
 
 /**

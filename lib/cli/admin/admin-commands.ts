@@ -85,7 +85,7 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
     flagHelp: [
       '--remove ID           Simulate removing the member with this id. Can be repeated.',
       '--add ID              Simulate adding a member with this id. Can be repeated.',
-      '--weight ID:N         Simulate giving the member with this id the weight N. Can be repeated.',
+      '--weight ID:N         Simulate setting the weight of member ID to N. Can be repeated.',
     ],
     run: (admin, { args, flags }) => {
       const changes = new URLSearchParams()
@@ -118,7 +118,7 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
   },
   state: {
     usage: '[KEY]',
-    summary: 'show the shared state of all members (values require the admin token)',
+    summary: 'show the shared state of all members (reading values requires the admin token)',
     isSaved: true,
     run: async (admin, { args: { KEY } }) => {
       const all = (await admin.get('state')) as Readonly<Record<string, Record<string, object>>>
@@ -189,7 +189,7 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
   },
   drain: {
     usage: '',
-    summary: "move all of the member's slots to other members, without leaving the cluster",
+    summary: "move all of the member's slots to other members, but keep it in the cluster",
     run: (admin) => admin.act('drain'),
   },
   weight: {
@@ -252,7 +252,7 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
   },
   debug: {
     usage: 'FILE',
-    summary: 'write a diagnostics file for a bug report (without keys, tokens or state values)',
+    summary: 'write a diagnostics file for a bug report (omits keys, tokens and state values)',
     run: async (admin, { args }) => {
       const status = (await admin.get('status')) as Pick<ClusterStatus, 'members' | 'software'>
       const { members, software } = status

@@ -6,7 +6,7 @@ import { COMMON_FLAGS, COMMON_HELP } from './admin-commands.js'
 
 export const MONITOR_HELP: string = `gyre monitor — print cluster events as they occur, until you press Ctrl-C
 
-  --packets             Also print the packets that the member sends and receives, decoded (at most
+  --packets             Also decode and print the packets that the member sends and receives (at most
                         100 per second).
 ${COMMON_HELP}`
 

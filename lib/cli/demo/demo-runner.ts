@@ -151,7 +151,7 @@ export class DemoRunner {
     this.dead.add(leaver.id)
     const since = unixNow()
     leaver.handle.leave()
-    await this.until('the leaving member has left', () => leaver.state === 'left')
+    await this.until('the departing member has left', () => leaver.state === 'left')
     await this.settle('every slot has one owner after the member has left')
     const unownedMs = round(this.ledger.gapsSince(since).unownedMs)
     this.deps.display.log(
@@ -240,9 +240,7 @@ export class DemoRunner {
     if (this.dead.has(report.member)) return
     this.falseFaulty++
     this.recordFailure(report.t)
-    this.deps.display.log(
-      `${observer.id} wrongly reported a failure of ${report.member}, which is alive`,
-    )
+    this.deps.display.log(`${observer.id} wrongly reported that ${report.member} had failed`)
   }
 
   private liveMembers(): DemoMember[] {

@@ -26,7 +26,7 @@ type Step = 'install' | 'use' | 'only' | 'remove'
 
 const NO_KEY = new Uint8Array(0)
 const FAULTY_MEMBER_REASON =
-  'the member is unreachable and would be locked out if it comes back; to change the keys anyway, use the force option (--force)'
+  'the member is unreachable and would be locked out if it returned; to change the keys anyway, use the force option (--force)'
 
 export interface KeyOptions {
   /**
@@ -181,7 +181,7 @@ export class ClusterKeys {
     const { changing } = this
     const now = this.deps.runtime.now()
     if (changing !== undefined && changing.id !== id && now < changing.until) {
-      const message = `a change to another key (${changing.id}) is in progress; retry when it has finished`
+      const message = `another key change (key ${changing.id}) is in progress; retry when it has finished`
       throw new GyreError('KEYS_INCOMPLETE', message)
     }
     this.changing = { id, until: now + CHANGE_TIMEOUT_MS }

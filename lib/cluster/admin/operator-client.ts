@@ -193,7 +193,7 @@ async function withConnection<T>(
     const stream = await transport.connect(member, CONNECT_TIMEOUT_MS).catch((cause: unknown) => {
       throw new GyreError(
         'SEED_UNREACHED',
-        `cannot connect to ${member}; check the address and that the member is running`,
+        `cannot connect to ${member}; check the address, and make sure that the member is running`,
         {
           cause,
           endpoint: member,

@@ -253,7 +253,7 @@ export class ClusterDiagnosis {
       const see = others.length > 1 ? 'see' : 'sees'
       return [
         viewsDiffer(
-          `${formatIds(others)} ${see} a different member list from the majority`,
+          `${formatIds(others)} ${see} a member list that differs from the majority view`,
           now - since,
           others,
         ),
@@ -275,7 +275,7 @@ function viewsDiffer(message: string, sinceMs: number, members: readonly string[
     message,
     sinceMs,
     effect: 'members on different sides of a partition may do the same work twice',
-    help: "compare the members' views with gyre status --all, and check that the firewalls between the members allow UDP and TCP",
+    help: "run gyre status --all to compare the members' views, and check that the firewalls between the members allow UDP and TCP",
     members,
   }
 }
@@ -432,7 +432,7 @@ function faultyMembersProblem(
     effect: isOne ? work : `${work}; ${cut}`,
     help: isOne
       ? `restart the member at ${endpoint}; if it is permanently gone, run gyre forget ${shellQuote(id)}`
-      : 'restart the missing members if they have stopped; if they are still running, fix the network so that they can rejoin',
+      : 'restart the missing members if they have stopped; otherwise, fix the network so that they can rejoin',
     members,
   }
 }
@@ -479,7 +479,7 @@ function ringProblems(ring: RingStatus, all: readonly DiagnosedMember[]): Proble
       ...PROBLEM_DEFAULTS,
       code: 'WORKERS_STUCK',
       ring: name,
-      message: `${ring.stuckWorkers} of the workers of ring "${name}" did not stop within the drain timeout (drainMs)`,
+      message: `${ring.stuckWorkers} of the workers in ring "${name}" did not stop within the drain timeout (drainMs)`,
       effect: 'these workers may still be running alongside their replacements',
       help: "restart this member; to prevent a recurrence, pass the worker's abort signal (own.signal) or a timeout to every operation that a worker awaits",
     })
@@ -500,8 +500,8 @@ function ringProblems(ring: RingStatus, all: readonly DiagnosedMember[]): Proble
       ...PROBLEM_DEFAULTS,
       code: 'VOTERS_FEW',
       ring: name,
-      message: `only ${answering} of ${voters.length} voters of ring "${name}" are responding`,
-      effect: 'no member can own slots of this ring unless it reaches a quorum of voters',
+      message: `only ${answering} of ${voters.length} voters in ring "${name}" are responding`,
+      effect: 'a member must be able to reach a quorum of voters to own slots in this ring',
       help: voterHelp,
       members: missing,
     })
@@ -510,11 +510,11 @@ function ringProblems(ring: RingStatus, all: readonly DiagnosedMember[]): Proble
       ...PROBLEM_DEFAULTS,
       code: 'MINORITY',
       ring: name,
-      message: `this member sees fewer than half of the members of ring "${name}"`,
+      message: `this member sees fewer than half of the members in ring "${name}"`,
       effect:
         mode === 'available'
           ? 'if the missing members are still running, they own the same slots as this member, so work is being done twice'
-          : 'if the missing members are still running, they have taken over the slots of this member',
+          : "if the missing members are still running, they have taken over this member's slots",
       help: 'check network connectivity to the missing members; if they are dead, restart them or run gyre forget',
       members: all.filter(isFaulty).map(({ id }) => id),
     })

@@ -114,7 +114,7 @@ const CASES: readonly (readonly [
   [
     { members: [a], rings: [ringOf({ mode: 'majority', unowned: 40, voters, minority: true })] },
     ['SLOTS_UNOWNED', true, /^40 slots .* restart b and c with their snapshot files/],
-    ['VOTERS_FEW', true, /^only 1 of 3 voters of ring "jobs" are responding/],
+    ['VOTERS_FEW', true, /^only 1 of 3 voters in ring "jobs" are responding/],
   ],
   [
     { rings: [ringOf({ mode: 'majority', unowned: 40, voters })] },
@@ -136,7 +136,7 @@ const CASES: readonly (readonly [
   ],
   [
     { rings: [ringOf({ minority: true, mode: 'lease' })] },
-    ['MINORITY', true, /they have taken over the slots of this member/],
+    ['MINORITY', true, /they have taken over this member's slots/],
   ],
   [
     {
@@ -227,11 +227,11 @@ t.test('a problem reports how long ago it was first detected', async (t) => {
       code: 'VIEWS_DIFFER',
       sinceMs: 12_000,
       members: ['c'],
-      message: /^c sees a different member list/,
+      message: /^c sees a member list that differs/,
     },
   ])
   judging['compared'].others = ['c', 'd']
-  t.match(judging.troubles(statusOf()), [{ message: /^c and d see a different member list/ }])
+  t.match(judging.troubles(statusOf()), [{ message: /^c and d see a member list that differs/ }])
   now += 61_000
   t.same(since(statusOf()), [], 'nobody has compared them for long')
   await judging.agree()
