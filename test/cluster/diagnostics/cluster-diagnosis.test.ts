@@ -127,7 +127,7 @@ const CASES: readonly (readonly [
   ],
   [
     { rings: [ringOf({ minority: true, unowned: 9 })] },
-    ['SLOTS_UNOWNED', true, /minorityWaitMs .* gyre forget/],
+    ['SLOTS_UNOWNED', true, /minorityWaitMs.* gyre forget/],
     ['MINORITY', true, /gyre forget/],
   ],
   [
