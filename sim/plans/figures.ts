@@ -76,7 +76,7 @@ export const FIGURES: Readonly<Record<string, Figure>> = {
     unit: 'times',
   },
   unownedMs: {
-    says: 'the total time without an owner, summed over all slots; the wait for the first owner counts only if it exceeds 10 s',
+    says: 'the total time that slots had no owner; a delay of up to 10 s after the ring is opened is ignored',
     label: 'total time that slots had no owner',
     unit: 'ms',
   },

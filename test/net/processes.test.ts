@@ -129,7 +129,7 @@ t.test('NODE_DEBUG prints the log of a member that has no logger', async (t) => 
   )
   t.match(
     stderr,
-    /^GYRE \d+: gyre: joined the cluster at 127.0.0.1:\d+ (live members: 1) {"cluster":"gyre","by":/m,
+    /^GYRE \d+: gyre: joined the cluster at 127.0.0.1:\d+ \(live members: 1\) {"cluster":"gyre","by":/m,
   )
   t.match(stderr, /gyre: this member has shut down/)
 })

@@ -144,7 +144,8 @@ t.test(
     t.match(await ask(guarded.port, '/users', close), /^HTTP\/1.1 200 [^]*state$/)
     guarded.asked.splice(0, guarded.asked.length - 1)
     for (const [name, { port }] of Object.entries({ directly: guarded, 'over a member': open })) {
-      const refusal = /^HTTP\/1.1 403 Forbidden\r\n[^]*\r\n\r\nonly the agent may ask for this path/
+      const refusal =
+        /^HTTP\/1.1 403 Forbidden\r\n[^]*\r\n\r\nthis path and its subpaths are reserved for the gyre agent/
       t.match(await ask(port, '/slots/release?slot=1&token=2', close), refusal, name)
       t.match(await ask(port, '/slots/acquire?slot=1', close, long), refusal, `${name}, with state`)
       t.match(await ask(port, '/slots/acquire', upgrade), refusal, `${name}, as an upgrade`)

@@ -78,9 +78,11 @@ t.test('an invalid or impossible voter change fails with the reason', async (t) 
   await a.ring.settled()
   await t.rejects(a.ring.changeVoters([]), {
     code: 'BAD_OPTION',
-    message: /jobs: voters.*got \[\]/,
+    message: /"jobs": voters.*got \[\]/,
   })
-  await t.rejects(a.ring.changeVoters(['x'.repeat(401)]), { message: /at most 400 bytes, got 401/ })
+  await t.rejects(a.ring.changeVoters(['x'.repeat(401)]), {
+    message: /at most 400 bytes in total, got 401/,
+  })
   await t.rejects(a.ring.changeVoters(['b'], { timeoutMs: 300 }), {
     code: 'DEADLINE',
     message:
@@ -95,5 +97,8 @@ t.test('an invalid or impossible voter change fails with the reason', async (t) 
   })
   const plain = a.cluster.ring('plain', { slots: 16 })
   t.same(plain.voters, [])
-  await t.rejects(plain.changeVoters(['a']), { code: 'BAD_OPTION', message: /mode majority/ })
+  await t.rejects(plain.changeVoters(['a']), {
+    code: 'BAD_OPTION',
+    message: /requires mode "majority"/,
+  })
 })
