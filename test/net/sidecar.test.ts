@@ -407,6 +407,8 @@ t.test('one agent serves several local instances, and checks the health of each'
   t.match(await act('traits', '--meta', 'x'), [/meta cannot be changed/])
   t.match(await act('traits', '--zone', 'east'), ['done'])
   t.match(await act('weight', 'much'), [/weight: expected a number/])
+  // The slots above may have moved because of the initial rebalancing, before the health check failed.
+  await until(async () => (await weights()).includes('web-2 0'))
   await act('weight', '2')
   t.equal(await weights(), 'web 2,web-2 0,web-3 2', 'the one that is unwell gets nothing')
   copies[1].state.isWell = true
