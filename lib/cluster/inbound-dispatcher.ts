@@ -88,8 +88,8 @@ export class InboundDispatcher implements DriverListener {
   private wasAlone = false
   private pollAt = 0
   /**
-   * The time of the last report that file descriptors ran out, and the number of connections that
-   * had failed for that reason by then.
+   * Describes the last report that the process ran out of file descriptors. `toldMs` is the time of
+   * the report, and `count` is the number of connections that had failed for that reason by then.
    */
   private unopened = { count: 0, toldMs: -Infinity }
 
@@ -103,8 +103,8 @@ export class InboundDispatcher implements DriverListener {
   }
 
   /**
-   * Whether this member has no live peers although peers are expected. Peers are expected if the
-   * seeds point to other members, or if a known member is faulty.
+   * Whether this member expects peers but has no live ones. It expects peers if the seeds point to
+   * other members, or if a known member is faulty.
    */
   get alone(): boolean {
     const { joiner, roster } = this.deps

@@ -21,8 +21,8 @@ import type { GossipDisseminator } from './dissemination/gossip-disseminator.js'
 import type { SwimEventLoop } from './driver/swim-event-loop.js'
 
 /**
- * The timeouts during a graceful leave for finishing in-flight calls and for flushing outgoing
- * data.
+ * How long a graceful leave waits for in-flight calls to finish, and for outgoing data to be
+ * flushed.
  */
 const FINISH_CALLS_TIMEOUT_MS = 1_000
 const FLUSH_TIMEOUT_MS = 5_000
@@ -111,8 +111,8 @@ export class ShutdownCoordinator {
   }
 
   /**
-   * Handles a bug in gyre by closing the member without notifying its peers, and reporting a
-   * `BROKEN` fault.
+   * Handles a bug in gyre. The member closes without notifying its peers, and a `BROKEN` fault is
+   * reported.
    */
   fail(reason: unknown): void {
     const { id, rings, notifier } = this.deps
@@ -216,8 +216,8 @@ export class ShutdownCoordinator {
 }
 
 /**
- * The maximum time to wait for the announcement of this member's departure to spread, in gossip
- * intervals.
+ * The maximum number of gossip intervals that a leaving member waits for its departure announcement
+ * to spread.
  */
 const MAX_LEAVE_ROUNDS = 30
 /**

@@ -10,8 +10,8 @@ import type { MemberRoster } from '../members/member-roster.js'
 const MAX_ATTEMPTS = 4
 const RESPONSE_TIMEOUT_MS = 5_000
 /**
- * The delay between attempts, and before old keys are removed. The delay gives this member time to
- * discover members that have just joined.
+ * The delay between attempts. This member also waits this long before it removes old keys, so that
+ * it can discover members that have just joined.
  */
 const RETRY_DELAY_MS = 1_000
 /** Maximum number of members that are contacted concurrently. */
@@ -19,8 +19,8 @@ const MAX_CONCURRENCY = 16
 /** A key change that makes no progress for this long is treated as abandoned. */
 const CHANGE_TIMEOUT_MS = 30_000
 /**
- * One step of a key change on a member. The steps install a key (`install`), start encrypting with
- * it (`use`), remove all other keys (`only`), or remove the key itself (`remove`).
+ * One step of a key change on a member. A step either installs the given key (`install`), starts
+ * encrypting with it (`use`), removes all other keys (`only`), or removes the given key (`remove`).
  */
 type Step = 'install' | 'use' | 'only' | 'remove'
 
@@ -98,8 +98,8 @@ export class ClusterKeys {
   }
 
   /**
-   * Installs a key on all members, so that they can decrypt with it but keep encrypting with the
-   * current key. This is the first step of `rotate`, and throws the same errors.
+   * Installs a key on all members. They can then decrypt with the new key, but keep encrypting with
+   * the current one. This method performs the first step of `rotate` and throws the same errors.
    */
   install(key: string | Uint8Array, options: KeyOptions = {}): Promise<void> {
     return this.runOnAllMembers(['install'], key, options)

@@ -52,8 +52,8 @@ export class MemberEvictor {
     identity.trust(trusted)
     for (const { id, state } of roster.all().filter((member) => !member.isSelf)) {
       const isTrusted = identity.isTrusted(id)
-      // A member that is trusted again is removed from the member table, so that the next sync can
-      // add it back.
+      // Evict members that are not trusted. If an evicted member is trusted again, remove its old
+      // record from the member table so that the next sync can add the member back.
       if (isTrusted ? expelled.delete(id) : state !== 'left') this.retire(id)
       if (!isTrusted) expelled.add(id)
     }
@@ -66,8 +66,8 @@ export class MemberEvictor {
 }
 
 /**
- * Returns a function that signs the forced removal of a member. In a cluster that uses signed
- * identities, peers accept a departure only if the departing member or the operator has signed it.
+ * Returns a function that signs the forced removal of a member. If the cluster uses identities,
+ * peers accept a departure only if it was signed by the departing member or by the operator.
  * `given` is either the operator's secret key or the operator's signature of `text`.
  */
 function operatorSigner(

@@ -1,5 +1,5 @@
-// Client functions that let a process outside the cluster, such as the gyre command, query and
-// administer a member.
+// Client functions for querying and administering a member from outside the cluster. The gyre
+// command-line tool uses them.
 import { GyreError } from '../../base/error.js'
 import { KeyChangeInitiator, type StreamMessage } from '../../conversations/index.js'
 import {
@@ -82,8 +82,8 @@ export function askExplanation(
 }
 
 /**
- * Requests a member's status. If `of` is set, the contacted member fetches the status of that
- * member instead, using a fallback path if necessary.
+ * Requests the status of the contacted member. If `of` names another member, the contacted member
+ * fetches and returns the status of `of` instead, using a fallback path if necessary.
  * @throws GyreError `SEED_UNREACHED`, `CALL_LOST`; `JOIN_REFUSED` if the client's key is wrong
  */
 export function askStatus(
@@ -94,7 +94,7 @@ export function askStatus(
   return withConnection(member, client, async (stream) => {
     const message = await sendRequest(member, stream, { about: Buffer.from(of), status: true })
     const status = message && 'status' in message && readStatus(message.status.json, member)
-    // Members of preview 1 ignore `of` and always return their own status.
+    // Members that run the first release of gyre ignore `of` and always return their own status.
     if (status && (of === '' || of === status.id)) return status
     throw new GyreError(
       'SEED_UNREACHED',
@@ -135,8 +135,8 @@ export async function outside(
 }
 
 /**
- * Opens a client transport that can also exchange datagrams with members, which requires either
- * checksums or encryption.
+ * Opens a client transport that can also exchange datagrams with members. Members accept only
+ * datagrams that are encrypted or carry a checksum.
  */
 async function openDatagramTransport(
   member: Endpoint,

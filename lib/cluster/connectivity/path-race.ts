@@ -6,8 +6,8 @@ import type { Stream } from '../../transport/index.js'
 export type PathAttempt = readonly [opening: Promise<Stream>, headStartMs: number]
 
 /**
- * An iterator of connection attempts yields this value to postpone further attempts until a running
- * attempt has finished.
+ * A marker that an iterator of connection attempts can yield. It postpones further attempts until a
+ * running attempt has finished.
  */
 export const WAIT = 'wait'
 

@@ -123,15 +123,16 @@ export class PeerDialer {
     { readonly relay: string | undefined; readonly until: number }
   >()
   /**
-   * The members to which a direct connection recently failed, each with the time at which that
-   * record expires.
+   * The members that this member recently failed to connect to directly. Each value is the time at
+   * which the entry expires.
    */
   private readonly failedDirectUntil = new Map<string, number>()
   /** The connections that peers have been asked to open, by request number. */
   private readonly awaited = new Map<number, AwaitedStream>()
   /**
-   * Standby connections, by member id. A member that cannot accept inbound connections keeps a
-   * standby connection open, over which this member can ask it to open further connections.
+   * Standby connections, by member id. A peer that cannot accept inbound connections keeps a
+   * standby connection open to this member. This member uses it to ask the peer to open further
+   * connections.
    */
   readonly standbys: Map<string, Stream> = new Map()
   /**
@@ -140,8 +141,8 @@ export class PeerDialer {
    */
   failures = 0
   /**
-   * The number of connection attempts that needed a fallback path or found no path at all, plus the
-   * number of standby connections accepted.
+   * Counts the connection attempts that needed a fallback path or found no path at all. Each
+   * accepted standby connection is also counted.
    */
   detours = 0
   private stopped = false
@@ -184,8 +185,8 @@ export class PeerDialer {
   }
 
   /**
-   * Returns whether the member keeps a standby connection open to this member because it accepts no
-   * inbound connections.
+   * Returns whether a peer keeps a standby connection open to this member. A peer does so if it
+   * cannot accept inbound connections.
    */
   hasStandby(id: string): boolean {
     return this.standbys.has(id)
@@ -201,7 +202,7 @@ export class PeerDialer {
       return false
     }
     const [datagrams, streams] = await Promise.all([
-      // A member that reports a failure to connect back has still received the datagram.
+      // If the member reports that it could not connect back, the datagram must have reached it.
       isOpened(() => this.connectReversed(id).then(closed, (error) => error === REVERSE_FAILED)),
       isOpened(() => transport.connect(endpoint, HOP_TIMEOUT_MS).then(closed, () => false)),
     ])
@@ -211,9 +212,9 @@ export class PeerDialer {
   }
 
   /**
-   * Tests whether a connection between this member and a peer can be opened in at least one
-   * direction. Returns undefined if no connection opens and the peer reports no failure, because
-   * the peer may have exited. Members that run the first release of gyre never report failures.
+   * Tests whether this member can connect to a peer, or the peer to this member. Returns undefined
+   * if no connection opens and the peer reports no failure, since the peer may simply have exited.
+   * Members that run the first release of gyre never report failures.
    */
   async isLinked(id: string): Promise<boolean | undefined> {
     const { roster, transport } = this.deps
@@ -234,12 +235,12 @@ export class PeerDialer {
     const pings = Promise.all(ids.map(pingChannel))
     const allowed = ids.filter((id) => this.budget.take('check', id))
     const links = await Promise.all(allowed.map((id) => this.isLinked(id)))
-    // Conclude that connections are blocked only if every member was tested, because a member that
-    // the rate limit excluded might have accepted a connection.
+    // Conclude that connections are blocked only if every member was tested. If the rate limit
+    // caused a member to be skipped, that member might have accepted a connection.
     const isBlocked = allowed.length === ids.length && links.includes(false)
     const opens = links.includes(true)
-    // A peer that fails to connect to this member pings it over an existing channel instead. Give
-    // that ping time to arrive.
+    // A peer that fails to connect to this member sends a ping over an existing channel instead.
+    // Give that ping time to arrive.
     if (!opens) await sleep(runtime, HEAD_START_MS)
     const hasOutbound = (await pings).includes(true)
     this.callers = undefined
@@ -385,9 +386,9 @@ export class PeerDialer {
   }
 
   /**
-   * Asks a member, over its standby connection, to open a new connection to this member. Returns
-   * undefined if there is no standby connection, which is normal for members that accept inbound
-   * connections.
+   * Uses a peer's standby connection to ask the peer to open a new connection to this member.
+   * Returns undefined if there is no standby connection, which is normal for peers that accept
+   * inbound connections.
    */
   fromStandby(id: string): Promise<Stream> | undefined {
     const standby = this.standbys.get(id)
@@ -395,7 +396,7 @@ export class PeerDialer {
     return standby && this.requestConnection(id, ask)
   }
 
-  /** Asks a member, in a datagram, to connect to this member. */
+  /** Sends a datagram that asks a peer to connect to this member. */
   connectReversed(id: string): Promise<Stream> {
     const { driver } = this.deps
     return this.requestConnection(id, (number) =>
@@ -452,8 +453,8 @@ export class PeerDialer {
   }
 
   /**
-   * Passes a connection that a peer has opened on request to the local caller that requested it.
-   * Returns false if no caller is waiting for the connection.
+   * Hands a reversed connection (one that a peer has opened on request) to the local caller that is
+   * waiting for it. Returns false if there is no such caller.
    */
   acceptReversed(stream: Stream, { from, number }: Reversed): boolean {
     const awaited = this.awaited.get(number)

@@ -8,8 +8,8 @@ import type { Links, PeerDialer, Reached } from './peer-dialer.js'
 import type { RelayServer } from './relay-server.js'
 
 /**
- * The number of peers that are asked to connect back to this member in one reachability check. A
- * routine check asks only one peer.
+ * The number of peers that are asked to connect back to this member when its reachability is in
+ * doubt. A routine check asks only one peer.
  */
 const PEERS_PER_CHECK = 2
 /**
@@ -20,20 +20,20 @@ const CONNECT_TIMEOUT_MS = 3_000
 /** The minimum interval between checks while this member is being suspected or is unreachable. */
 const MIN_CHECK_INTERVAL_MS = 5_000
 /**
- * The interval between routine checks, which detect a port that was blocked while it was not in
- * use.
+ * The interval between routine checks. These checks detect a blocked port even if no other traffic
+ * is using the port.
  */
 const ROUTINE_CHECK_INTERVAL_MS = 120_000
 /**
- * The delay before a failed check is repeated. A new failure needs confirmation, because the peers
- * that took part in the check may have caused it.
+ * The delay before a failed check is repeated. A new failure must be confirmed, because the problem
+ * may lie with the peers that took part in the check.
  */
 const CONFIRM_DELAY_MS = 1_000
 /**
- * The number of consecutive checks that must fail in the same way before a fault is reported.
- * `LOSSY_FAILURES_TO_CONFIRM` applies if only TCP fails while probes are also being lost. At 30 %
- * packet loss, requiring only two checks would make one cluster in ten wrongly report a closed port
- * within a minute.
+ * The number of consecutive checks that must fail in the same way before a fault is reported. The
+ * higher limit applies if only the TCP test fails and probes are being lost at the same time.
+ * Without it, one cluster in ten would wrongly report a closed port within a minute at 30 % packet
+ * loss.
  */
 const FAILURES_TO_CONFIRM = 2
 const LOSSY_FAILURES_TO_CONFIRM = 6
@@ -45,8 +45,8 @@ const STANDBY_MS = 1_000
  */
 const TCP_CHECK_INTERVAL_MS = 10_000
 /**
- * After a failed connection, the next TCP check runs this much earlier, so that a member whose TCP
- * port is blocked gives up its slots within 10 seconds.
+ * How much earlier the next TCP check runs after a connection has failed. The earlier check ensures
+ * that a member gives up its slots within 10 seconds if its TCP port is blocked.
  */
 const TCP_CHECK_ADVANCE_MS = 7_000
 const TCP_CHECK_TIMEOUT_MS = 500
@@ -108,7 +108,10 @@ export class ReachabilityMonitor {
   isSure = true
   /** The number of completed checks. */
   questions = 0
-  /** Whether this member must give up its slots, because requests from other members cannot reach it. */
+  /**
+   * Whether requests from other members cannot reach this member. If so, this member must give up
+   * its slots.
+   */
   isCutOff = false
   /**
    * The time at which new connections started to fail in both directions, or Infinity if they work.
@@ -121,8 +124,8 @@ export class ReachabilityMonitor {
   /** Whether the last check found no problem. */
   private isFine = false
   /**
-   * The number of consecutive checks with the same result. `lostBefore` is the number of probes
-   * that had been lost before the first of these checks, and `lost` is the number lost so far.
+   * The number of consecutive checks with the same result. `lostBefore` is the count of lost probes
+   * before the first of these checks, and `lost` is the current count.
    */
   private sameResultCount = 0
   private lostBefore = 0
@@ -177,8 +180,8 @@ export class ReachabilityMonitor {
   }
 
   /**
-   * Tests whether TCP connections can be opened. Only a member that has joined a ring needs to
-   * detect a blocked port before it uses the port.
+   * Tests whether TCP connections can be opened. The test runs only on members that have joined a
+   * ring, because other members do not need to detect a blocked port in advance.
    */
   private async checkTcp(): Promise<void> {
     const { id: self, dialer, roster, runtime, transport } = this.deps

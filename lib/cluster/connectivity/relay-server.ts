@@ -49,8 +49,9 @@ interface RelayServerDeps {
 }
 
 /**
- * Helps other members to work around broken links. It relays their connections, connects back to them on
- * request, holds their standby connections, and dials back so that they can test their reachability.
+ * Helps other members to work around broken links. This class relays their connections, connects
+ * back to them on request, and holds their standby connections. It also dials back to members that
+ * want to test their own reachability.
  */
 export class RelayServer {
   private readonly deps: RelayServerDeps
@@ -74,9 +75,9 @@ export class RelayServer {
   }
 
   /**
-   * Connects to a peer that has asked for a connection because it cannot open one itself, and then
-   * serves that connection. Requests that arrive over a standby connection are exempt from the rate
-   * limit, because they are the peer's only way to reach this member, even for probes.
+   * Opens and serves a connection on behalf of a peer that cannot connect to this member itself.
+   * Requests that arrive over a standby connection are exempt from the rate limit, because the peer
+   * has no other way to reach this member, even for probes.
    */
   async answerReverse(
     to: string,
@@ -91,7 +92,7 @@ export class RelayServer {
     if (endpoint === undefined || failed) return
     const dial = (): Promise<Stream> => transport.connect(endpoint, REVERSE_TIMEOUT_MS)
     const dialing = isStandby ? dial() : this.deps.dialer.budget.spend('serve', to, dial)
-    // The rate limit has been reached. Do not report a failure, because the peer would conclude
+    // The rate limit has been reached. Do not report this as a failure, or the peer would conclude
     // that connections are blocked.
     if (dialing === undefined) return
     const stream = await dialing.catch(() => void this.deps.dialer.failures++)
@@ -138,8 +139,8 @@ export class RelayServer {
   }
 
   /**
-   * Dials back to a member or an operator's client over UDP and TCP, so that the requester can tell
-   * whether it is reachable.
+   * Dials back over UDP and TCP to the requester, which is a member or an operator's client. The
+   * result tells the requester whether others can reach it.
    */
   private async dialBack(stream: Stream, { label, from, number, port }: DialBack): Promise<void> {
     const { driver, roster, runtime, transport } = this.deps
@@ -206,7 +207,8 @@ export class RelayServer {
   }
 
   /**
-   * Yields the attempts for the second hop of a relayed connection, which never uses another relay.
+   * Yields the connection attempts for the second hop of a relayed connection. The second hop never
+   * goes through another relay.
    */
   private *hopsTo(to: string): Generator<PathAttempt> {
     yield [this.deps.dialer.connectDirect(to, HOP_TIMEOUT_MS), HEAD_START_MS]

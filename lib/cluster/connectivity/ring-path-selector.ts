@@ -4,8 +4,8 @@
 const MAX_UNANSWERED_REQUESTS = 2
 const FALLBACK_DURATION_MS = 30_000
 /**
- * How long the record of a member is retained after the last request to that member. After this
- * time, the member has probably left.
+ * How long a member's entry is retained after the last request to that member. A member that has
+ * not been sent a request for this long has probably left.
  */
 const RETENTION_MS = 600_000
 /**
@@ -16,8 +16,9 @@ const ROUND_TRIP_MS = 100
 
 /**
  * Decides whether ring messages to a member are sent as UDP datagrams or over a fallback path (TCP
- * or a relay), by counting unanswered requests. The failure detector also notices blocked
- * datagrams, but only at its next probe, which is too late for a two-second lease.
+ * or a relay). The decision is based on the number of unanswered requests. The failure detector
+ * also notices blocked datagrams, but only at its next probe, which is too late for a two-second
+ * lease.
  */
 export class RingPathSelector {
   /** For each member, the number of unanswered requests and the time of the last one. */

@@ -2,9 +2,8 @@ import type { Runtime } from '../../runtime/index.js'
 import type { MemberRoster } from '../members/member-roster.js'
 
 /**
- * The cost of one attempt for each kind of traffic, expressed as the time that a token bucket needs
- * to refill by that amount. Each kind has its own bucket, so that retries of one kind cannot starve
- * another.
+ * The cost of one attempt for each kind of traffic, in milliseconds of token bucket refill time.
+ * Each kind has its own bucket, so that retries of one kind cannot starve another.
  */
 const COST_MS = {
   /**
@@ -17,8 +16,8 @@ const COST_MS = {
   /** Connecting to a peer via a relay. */
   relay: 250,
   /**
-   * Opening a connection at a peer's request, in order to relay its traffic, connect back to it or
-   * test its reachability.
+   * Opening a connection at a peer's request. The connection may be for a relay, a reversed
+   * connection or a reachability test.
    */
   serve: 250,
   /** A reachability check. */
@@ -30,12 +29,12 @@ const COST_MS = {
  */
 const CAPACITY_MS = 16_000
 /**
- * The cost of an attempt in the global token bucket, which limits fallback traffic to all members
- * combined. It allows a burst of 512 attempts, and then 32 per second.
+ * The cost of an attempt in the global token bucket, which limits the total fallback traffic to all
+ * members. This cost allows a burst of 512 attempts, and then 32 per second.
  */
 const TOTAL_COST_MS = CAPACITY_MS / 512
 const TOTAL = 'total'
-/** The factor by which the cost of an attempt increases while either member is slow. */
+/** The factor by which the cost of an attempt increases while this member or the peer is slow. */
 const SLOW_FACTOR = 16
 /** How long a member is treated as slow after it has responded late. */
 const SLOW_MS = 30_000
@@ -76,7 +75,10 @@ export class TrafficBudget {
     )
   }
 
-  /** Whether traffic with a member is restricted, because that member or this one is slow. */
+  /**
+   * Whether traffic to a peer is restricted. It is restricted while either the peer or this member
+   * is slow.
+   */
   isRestricted(id: string): boolean {
     return this.isSlow(id) || this.isSlow(this.deps.id)
   }
@@ -111,8 +113,8 @@ export class TrafficBudget {
 
   /**
    * Runs an attempt if the budget allows it, and returns undefined otherwise. The cost of a
-   * successful attempt is refunded unless either member is slow, so healthy members can use working
-   * fallback paths without a limit.
+   * successful attempt is refunded unless this member or the peer is slow. Healthy members can
+   * therefore use working fallback paths without a limit.
    */
   spend<T>(kind: TrafficKind, id: string, attempt: () => Promise<T>): Promise<T> | undefined {
     const refund = this.take(kind, id)

@@ -31,8 +31,8 @@ export interface Trouble {
     | 'VOTERS_FEW'
     | 'WORKERS_STUCK'
   /**
-   * Whether an operator needs to act. Problems that are not urgent either do not interrupt work or
-   * usually resolve themselves.
+   * Whether an operator needs to act. A problem is not urgent if it does not interrupt work, or if
+   * it usually resolves itself.
    */
   readonly urgent: boolean
   /** A description of the problem. */
@@ -85,7 +85,9 @@ export interface Agreement {
   readonly silent: readonly string[]
 }
 
-/** The internal topic on which a member requests a peer's membership view or its hash. */
+/**
+ * The internal topic on which a member requests a peer's membership view, or a hash of that view.
+ */
 export const VIEW_TOPIC = 'view'
 const [HASH, STATES] = [Buffer.from('hash'), Buffer.from('states')]
 /** Maximum number of members that are queried concurrently. */
@@ -98,7 +100,7 @@ function statesIn(roster: Pick<MemberRoster, 'all'>): States {
   return Object.fromEntries(states.toSorted(([one], [other]) => (one < other ? -1 : 1)))
 }
 
-/** Responds to a request for this member's membership view or its hash. */
+/** Responds to a request for this member's membership view, or for a hash of that view. */
 export function handleViewRequest(
   roster: Pick<MemberRoster, 'all'>,
   question: Uint8Array,

@@ -29,9 +29,9 @@ export interface Explanation {
   readonly incarnation: number | undefined
   readonly degraded: boolean
   /**
-   * The active suspicion, if any. `agoMs` is its age, `leftMs` is the time until the member is
-   * declared faulty unless it refutes the suspicion, and `accusers` lists the members that suspect
-   * it.
+   * The active suspicion of the member, if any. `agoMs` is the age of the suspicion, and `accusers`
+   * lists the members that raised or confirmed it. Unless the member refutes the suspicion within
+   * `leftMs`, it is declared faulty.
    */
   readonly suspicion:
     | { readonly agoMs: number; readonly leftMs: number; readonly accusers: readonly string[] }
@@ -85,8 +85,8 @@ function eventOf(table: MemberTable, { at, what, detail }: Note, now: number): M
 }
 
 /**
- * Looks up the id of an accuser. An accuser is identified by the hash of its id, in which the two
- * lowest bits are replaced by the kind of evidence.
+ * Looks up the id of an accuser. `name` is the hash of that id, with the two lowest bits replaced
+ * by the kind of evidence.
  */
 function accuserId(table: MemberTable, name: number): string {
   for (let memberIndex = 0; memberIndex < table.bound; memberIndex++) {

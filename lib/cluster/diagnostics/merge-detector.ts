@@ -14,11 +14,13 @@ import type { GossipDisseminator } from '../dissemination/gossip-disseminator.js
 const ORIGIN_TOPIC = 'origin'
 const MERGED_TOPIC = 'gyre:merged'
 /**
- * How long to let the members of two clusters discover each other before asking which cluster they
- * came from.
+ * How long this member waits before it asks peers which cluster they came from. The delay lets the
+ * members of the two clusters discover each other.
  */
 const SETTLE_MS = 3_000
-/** A process counts as newly started, and a peer as newly discovered, for this many seconds. */
+/**
+ * For this many seconds, a process counts as newly started and a peer counts as newly discovered.
+ */
 const OLD_SECONDS = 30
 
 /** A member's description of the cluster that it belonged to before a possible merge. */
@@ -60,7 +62,7 @@ export class MergeDetector {
   private readonly deps: MergeDetectorDeps
   /**
    * The possible merges that have yet to be checked, keyed by the address of the peer in the other
-   * cluster. Each entry names the oldest member of both clusters, and is retained for at most
+   * cluster. Each entry names the oldest member of each cluster, and is retained for at most
    * `SETTLE_MS`.
    */
   private readonly pending = new Map<Endpoint, readonly [ours: string, theirs: string]>()

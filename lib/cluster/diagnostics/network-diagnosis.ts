@@ -29,9 +29,9 @@ export interface NetworkFault {
 /** The interval between evaluations of the network faults. */
 const POLL_INTERVAL_MS = 2_000
 /**
- * The interval between evaluations while there is no sign of a fault. An evaluation reads every
- * member and lists the network interfaces, so running it every 2 s would account for a tenth of an
- * idle member's CPU use.
+ * The interval between evaluations while there is no sign of a fault. An evaluation inspects every
+ * member's record and lists the network interfaces. Running it every 2 s would account for a tenth
+ * of an idle member's CPU use.
  */
 const IDLE_POLL_INTERVAL_MS = 15_000
 /**
@@ -135,8 +135,8 @@ export class NetworkDiagnosis {
   }
 
   /**
-   * Returns true if there are no faults, and nothing has indicated a fault for longer than it takes
-   * to detect one.
+   * Returns true if there are no faults and no recent signs of one. A sign counts as recent for as
+   * long as it takes to detect a fault.
    */
   private isCalm(now: number): boolean {
     const { driver, dialer, reachability, rings, roster } = this.deps
@@ -184,9 +184,9 @@ export class NetworkDiagnosis {
   }
 
   /**
-   * Returns a clock skew fault for each peer that rejects slot handoffs from this member. A peer
-   * does so if the slots' terms (fencing tokens), which are based on this member's clock, are a day
-   * ahead of the peer's clock.
+   * Returns a clock skew fault for each peer that rejects slot handoffs from this member. The terms
+   * (fencing tokens) of the slots are based on this member's clock, and a peer rejects terms that
+   * are a day ahead of its own clock.
    */
   private rejectedHandoffFaults(): NetworkFault[] {
     return [...new Set(this.deps.rings.refusers)].map((member) => {
@@ -196,8 +196,8 @@ export class NetworkDiagnosis {
   }
 
   /**
-   * Returns whether clock skew explains why a member's encrypted datagrams are dropped. In that
-   * case, advice to open a UDP port would be wrong.
+   * Returns whether a member's encrypted datagrams are being dropped because of clock skew. If so,
+   * it would be wrong to advise the operator to open a UDP port.
    */
   private hasExcessiveSkew(member: string): boolean {
     const { id, reachability } = this.deps
@@ -218,8 +218,8 @@ export class NetworkDiagnosis {
     const { id: member, reachability } = this.deps
     const clocks = [...reachability.clocks]
     if (clocks.length === 0 || !clocks.every(([, seconds]) => isClockSkewed(seconds))) return []
-    // If only one peer was checked, that peer's clock may be the wrong one, in which case the peer
-    // reports the skew itself. Keep the previous result.
+    // A single peer is not enough to tell whose clock is wrong, so keep the previous result. If the
+    // peer's clock is wrong, the peer reports the skew itself.
     if (clocks.length < Math.min(2, others.length)) return this.present.filter(isSkew)
     const names = clocks.map(([id]) => id).join(' and ')
     const [[, seconds]] = clocks
@@ -302,7 +302,8 @@ export class NetworkDiagnosis {
   /** Returns the faults for peers that are reachable only over a fallback path. */
   private peerFaults(others: readonly Member[]): NetworkFault[] {
     const { dialer, reachability } = this.deps
-    // If this member's own ports are blocked, do not report a fault for every peer.
+    // If this member's own ports are blocked, every peer would appear to be affected, so those
+    // faults are not reported.
     const own = reachability.reached
     return others.flatMap(({ id: member, state, endpoint, rings }): NetworkFault[] => {
       // Keep a suspect member's existing faults until it refutes the suspicion or is declared

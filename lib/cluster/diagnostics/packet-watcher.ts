@@ -9,7 +9,9 @@ export interface SeenPacket extends PacketDigest {
   /** The destination of a sent datagram, or the source of a received one. */
   readonly peer: Endpoint
   readonly bytes: number
-  /** The number of datagrams that the rate limit has skipped since the previous report. */
+  /**
+   * The number of datagrams that were skipped since the previous report because of the rate limit.
+   */
   readonly skipped: number
 }
 

@@ -36,7 +36,7 @@ export interface MemberStatus {
    * measurement.
    */
   readonly rttMs: number | undefined
-  /** The ids of the members that currently suspect this member. */
+  /** The ids of the peers that currently suspect the member. */
   readonly accusers: readonly string[]
 }
 
@@ -225,7 +225,10 @@ export function requestStatuses(
   return gatherReplies(members, ask, MAX_CONCURRENCY, () => {})
 }
 
-/** Maximum size of a status that is parsed, which is enough for several thousand members. */
+/**
+ * The largest status that this member will parse, in bytes. The limit is enough for a cluster of
+ * several thousand members.
+ */
 const MAX_STATUS_BYTES = 4 * 1_024 * 1_024
 
 /**
@@ -319,15 +322,15 @@ export interface ClusterMetrics {
     /** The number of active suspicions. */
     readonly suspicions: number
     /**
-     * The number of peers to which this member keeps a connection open in order to detect their
-     * crashes immediately.
+     * The number of peers that this member watches. It keeps a connection open to each of them in
+     * order to detect a crash immediately.
      */
     readonly watches: number
   }
   readonly histograms: {
     /** The round-trip times of direct probes. */
     readonly roundTripMs: HistogramView
-    /** The delays with which the protocol's timer has fired, in milliseconds. */
+    /** How late the protocol's timer has fired, in milliseconds. */
     readonly lateMs: HistogramView
     /** The durations of suspicions, whatever their outcome. */
     readonly suspicionMs: HistogramView

@@ -34,8 +34,8 @@ const NAME_BYTES = 8
 /** Describes when and how a broadcast arrived. */
 export interface Arrival {
   /**
-   * Whether the cluster was still starting, in which case members that join later also receive the
-   * broadcast.
+   * Whether the cluster was still starting when the broadcast arrived. If so, members that join
+   * later also receive the broadcast.
    */
   readonly isEarly?: boolean
   /**
@@ -78,7 +78,7 @@ export class BroadcastBuffer {
   /** The sequence number of the last ordered broadcast that this process instance has sent. */
   private ordered = 0
   /**
-   * The sequence numbers that have been received from the latest process instance of each origin.
+   * For each sender, the sequence numbers that have been received since the sender last restarted.
    */
   private readonly seen = new Map<string, { run: number; arrived: SequenceDeduplicator }>()
   /**
@@ -153,8 +153,8 @@ export class BroadcastBuffer {
   }
 
   /**
-   * Retains a broadcast so that it can be fetched by members that missed it, or that join while the
-   * cluster is starting.
+   * Retains a broadcast so that other members can fetch it. They may have missed the broadcast, or
+   * may join later while the cluster is still starting.
    */
   retain(
     now: number,
@@ -179,9 +179,9 @@ export class BroadcastBuffer {
   }
 
   /**
-   * Evicts the oldest broadcasts. Gossiped broadcasts are evicted last, because a burst of traffic
-   * over the broadcast tree would otherwise displace them before the members that missed them could
-   * fetch them.
+   * Evicts the oldest broadcasts, but evicts gossiped broadcasts last. Otherwise, a burst of
+   * traffic over the broadcast tree could displace a gossiped broadcast while some members still
+   * need to fetch it.
    */
   private evictOldest(): void {
     const count = Math.ceil(EVICTION_FRACTION * this.retained.length)
@@ -197,9 +197,9 @@ export class BroadcastBuffer {
 
   /**
    * Handles a received broadcast that names this member as its origin, but has a higher run or
-   * sequence number than any that this process has sent. Such a broadcast is either forged or was
-   * sent before the clock was set back. Its recipients would drop this member's new broadcasts as
-   * outdated, so this method advances the local run number past it.
+   * sequence number than this process has used. Such a broadcast is either forged or was sent
+   * before the clock was set back. Peers that received it would drop this member's new broadcasts
+   * as outdated, so this method raises the local run number above that of the broadcast.
    */
   advanceRunPast({ run, sequence }: Pick<Broadcast, 'run' | 'sequence'>): void {
     if (run > this.run || (run === this.run && sequence > this.sequence)) this.beginRun(run + 1)
@@ -236,16 +236,17 @@ export class BroadcastBuffer {
   }
 
   /**
-   * Returns the retained broadcasts that are missing from a member's digest, up to the given total
-   * size.
+   * Returns the retained broadcasts that are missing from a member's digest. Their total size is
+   * limited to `maxBytes`.
    */
   lacking(digest: Uint8Array, maxBytes: number, isFor: IsFor = () => true): Broadcast[] {
     const theirs = new Set<string>()
     for (let at = 0; at + NAME_BYTES <= digest.length; at += NAME_BYTES) {
       theirs.add(Buffer.from(digest.subarray(at, at + NAME_BYTES)).toString('hex'))
     }
-    // A peer with a full buffer has already evicted its older broadcasts. To avoid resending them,
-    // skip the tree broadcasts that are older than the first broadcast that both members retain.
+    // A peer with a full buffer has already evicted its older broadcasts, which should not be
+    // resent. Find the oldest broadcast that both members still have, and skip any earlier ones
+    // that were sent over the broadcast tree.
     const isFull = theirs.size >= (1 - EVICTION_FRACTION) * MAX_RETAINED
     const isShared = (retained: RetainedBroadcast): boolean =>
       !retained.isGossiped && theirs.has(nameOf(retained))

@@ -26,9 +26,9 @@ interface BroadcastStartPositionsDeps {
 }
 
 /**
- * Records how many ordered broadcasts this member had sent when each peer joined or rejoined. A
- * peer requests this starting position so that it does not wait for earlier broadcasts, which it
- * will never receive.
+ * Records each peer's starting position, which is the number of ordered broadcasts that this member
+ * had sent when the peer joined or rejoined. The peer requests this position to avoid waiting for
+ * earlier broadcasts that will never arrive.
  */
 export class BroadcastStartPositions {
   private readonly deps: BroadcastStartPositionsDeps
@@ -40,8 +40,8 @@ export class BroadcastStartPositions {
   }
 
   /**
-   * Records the current position in this member's ordered broadcasts as the starting position of a
-   * peer that has joined or rejoined.
+   * Records the starting position of a peer that has joined or rejoined. The peer starts at the
+   * current point in this member's sequence of ordered broadcasts.
    */
   note(id: string): void {
     this.offsets.set(id, this.deps.broadcasts.place)

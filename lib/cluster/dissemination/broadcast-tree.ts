@@ -33,16 +33,19 @@ const TIMEOUT_FACTOR = 0.7
  */
 const MAX_RETRIES = 5
 const RETRY_DELAY_MS = 500
-/** How long broadcasts for an unreachable member are routed through other members. */
+/**
+ * After a member is found to be unreachable, its broadcasts are routed through other members for
+ * this long.
+ */
 const UNREACHABLE_TTL_MS = 30_000
 /**
- * If less time than this remains, a member retries the delivery itself instead of delegating it to
- * another peer.
+ * The minimum remaining time for delegating a delivery to another peer. With less time left, a
+ * member retries the delivery itself.
  */
 const MIN_DELEGATION_MS = 500
 /**
- * The polling interval and the timeout for waiting until the sender of a broadcast appears in the
- * member list. The sender may have only just joined.
+ * The polling interval and the timeout that apply while waiting for a broadcast's sender to appear
+ * in the member list. The sender may have only just joined.
  */
 const POLL_MS = 100
 const ORIGIN_WAIT_MS = 2_000
@@ -239,9 +242,9 @@ export class BroadcastTree {
   }
 
   /**
-   * Asks a random peer to deliver a batch to a member that is unreachable from here, by sending the
-   * peer a range that contains only that member. Each delegation shortens the timeout, so a member
-   * eventually stops delegating and retries the delivery itself.
+   * Asks a random peer to deliver a batch to a member that is unreachable from here. The request
+   * carries a range that contains only the unreachable member. Each delegation shortens the
+   * timeout, so eventually a peer stops delegating and retries the delivery itself.
    */
   private async delegate(batch: Batch, { id, hash }: TreePeer, budgetMs: number): Promise<void> {
     const others = this.sortedPeers().filter(
@@ -269,8 +272,8 @@ export class BroadcastTree {
 
   /**
    * Retries delivery to one member with backoff, unless that member has stopped or restarted. If
-   * every retry fails, the batch is gossiped instead. Few batches can accumulate here, because the
-   * sender is throttled during the retries.
+   * every retry fails, the batch is gossiped instead. The sender is throttled during the retries,
+   * so only a few batches can accumulate here.
    */
   private async retry(batch: Batch, id: string): Promise<void> {
     const { roster, runtime } = this.deps

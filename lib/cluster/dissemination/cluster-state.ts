@@ -56,7 +56,10 @@ export class ClusterState {
     return new Map(entries.map(([key, value]) => [key, Uint8Array.from(value)]))
   }
 
-  /** Returns the value of a key on every live member that has set it, by member id. */
+  /**
+   * Returns the value that each live member has set for a key, by member id. Members that have not
+   * set the key are omitted.
+   */
   holders(key: string): ReadonlyMap<string, Uint8Array> {
     const found = new Map<string, Uint8Array>()
     for (const id of this.disseminator.liveIds) {
@@ -114,13 +117,15 @@ export class SharedStateEntry<T> {
     this.state.delete(this.key)
   }
 
-  /** Returns the value of the member with the given id, which defaults to this member. */
+  /**
+   * Returns the value that a member has set. `member` is a member id and defaults to this member.
+   */
   get(member?: string): T | undefined {
     const bytes = this.state.get(this.key, member)
     return bytes && this.read(bytes)
   }
 
-  /** Returns the value of every live member that has one, by member id. */
+  /** Returns the values that the live members have set, by member id. */
   all(): ReadonlyMap<string, T> {
     const values = new Map<string, T>()
     for (const [member, bytes] of this.state.holders(this.key)) {

@@ -25,7 +25,7 @@ import { SharedStateSync } from './shared-state-sync.js'
 import { OrderedDelivery } from './ordered-delivery.js'
 import { BroadcastStartPositions } from './broadcast-start-positions.js'
 
-/** The interval at which a member asks a peer for broadcasts that gossip has missed. */
+/** The interval at which a member asks a peer for any broadcasts that gossip failed to deliver. */
 const REPAIR_MS = 2_000
 const REPAIR_BYTES = 262_144
 /**
@@ -66,9 +66,9 @@ interface GossipDisseminatorDeps {
 
 /**
  * Disseminates broadcasts and shared state to all members. In each gossip interval, this class
- * sends one datagram to each of `fanout` random members. Members fetch any updates that they have
- * missed from their peers. The rounds and datagrams are separate from those of the membership
- * protocol, so that application traffic and membership updates never delay each other.
+ * sends one datagram to each of `fanout` random members. A member that misses an update fetches it
+ * from a peer. The rounds and datagrams are separate from those of the membership protocol, so that
+ * application traffic and membership updates never delay each other.
  */
 export class GossipDisseminator {
   readonly states: SharedStateStore
@@ -81,8 +81,8 @@ export class GossipDisseminator {
   private readonly rumours: StateGossipQueue
   private readonly stateSync: SharedStateSync
   /**
-   * The members whose shared state was obtained by fetching all state from a peer. This member
-   * forwards their state only if the same state later arrives by gossip.
+   * The members whose shared state arrived in a full fetch from a peer. This member forwards their
+   * state only if the same state later arrives by gossip.
    */
   private readonly notYetGossiped = new Set<string>()
   private readonly jobs: Readonly<Record<'round' | 'repair', CoalescingTimer>>
@@ -181,8 +181,9 @@ export class GossipDisseminator {
 
   /**
    * Raises the run number of this member's broadcasts to `run`. The run number identifies the
-   * process instance, and peers drop broadcasts whose run number is lower than the last one they
-   * saw. That can happen after this machine's clock has been set back.
+   * process instance, and peers drop a broadcast if they have already seen a higher one from its
+   * sender. A restarted process can have too low a run number if the machine's clock has been set
+   * back.
    */
   advanceRun(run: number): void {
     this.broadcasts.advanceRunPast({ run: run - 1, sequence: Infinity })
@@ -256,10 +257,10 @@ export class GossipDisseminator {
   }
 
   /**
-   * Selects the broadcasts that a member should receive. Broadcasts sent before its process started
-   * are skipped. Otherwise, a member that restarts in response to a "restart" broadcast would
-   * receive it again and loop forever. The exception is a member that joins for the first time
-   * while the cluster is starting.
+   * Selects the broadcasts that a member should receive. Broadcasts that were sent before the
+   * member's process started are skipped, unless it is joining for the first time while the cluster
+   * is starting. Without this filter, a member that restarts in response to a "restart" broadcast
+   * would receive that broadcast again and loop forever.
    */
   private isFor(id: string): (kept: RetainedBroadcast) => boolean {
     const { metAt, runAt } = this.deps.roster.seen(id)
@@ -335,8 +336,8 @@ export class GossipDisseminator {
   }
 
   /**
-   * Fetches the missed broadcasts of the member `origin` directly from that member. Resolves with
-   * false if a request fails.
+   * Fetches missed broadcasts directly from their sender, `origin`. Resolves with false if a
+   * request fails.
    */
   private async recover(origin: string): Promise<boolean> {
     // Skip the fetch if this member is new and the cluster is still starting. The sender would

@@ -23,8 +23,8 @@ interface OrderedSender {
    */
   before: number
   /**
-   * Whether the sender has joined or rejoined since its last broadcast was delivered. If so, its
-   * missing broadcasts may never arrive.
+   * Whether the sender has joined or rejoined since this member last delivered one of its
+   * broadcasts. If so, the missing broadcasts may never arrive.
    */
   hasMet: boolean
   /** The broadcasts that are held back, keyed by the sequence number of their predecessor. */

@@ -23,8 +23,8 @@ interface RingListFetcherDeps {
 }
 
 /**
- * Fetches the list of rings that a member has joined when that list is too long to be gossiped in
- * the member's metadata.
+ * Fetches the list of rings that a member has joined. A fetch is needed only if the list is too
+ * long to be gossiped in the member's metadata.
  */
 export class RingListFetcher {
   private readonly deps: RingListFetcherDeps

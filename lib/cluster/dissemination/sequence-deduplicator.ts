@@ -10,8 +10,9 @@ interface Gap {
 }
 
 /**
- * Detects duplicates among the sequence numbers of one sender, which start at 1. Almost all numbers
- * arrive nearly in order, so only the gaps are stored, and a number may arrive arbitrarily late.
+ * Detects duplicates among one sender's sequence numbers, which start at 1. Most numbers arrive
+ * roughly in order, so only the gaps are stored. A number is still accepted no matter how late it
+ * arrives.
  */
 export class SequenceDeduplicator {
   /** The gaps in ascending order. */

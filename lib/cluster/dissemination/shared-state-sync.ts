@@ -36,8 +36,8 @@ interface SharedStateSyncDeps {
 export class SharedStateSync {
   private readonly deps: SharedStateSyncDeps
   /**
-   * Maps each member whose shared state is incomplete on this member to a peer that has the missing
-   * updates.
+   * The known gaps in the local copy of the shared state. Each key is the member that owns the
+   * incomplete state, and each value is a peer that has the missing updates.
    */
   private readonly gaps = new Map<string, string>()
   /** The time at which this member last received a change to another member's shared state. */
@@ -73,7 +73,7 @@ export class SharedStateSync {
   }
 
   /**
-   * Records that another member's state has changed, which makes comparisons more frequent for a
+   * Records that another member's state has changed. Hashes are then compared more frequently for a
    * while.
    */
   changed(): void {

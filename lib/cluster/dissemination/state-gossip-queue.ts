@@ -16,8 +16,8 @@ export class StateGossipQueue {
   private readonly states: SharedStateStore
   private readonly owners = new TransmitQueue<string>()
   /**
-   * For each member in the queue, the version of its state after which updates still have to be
-   * gossiped.
+   * Maps each member in the queue to a state version. Updates that are newer than this version
+   * still have to be gossiped.
    */
   private readonly since = new Map<string, number>()
 

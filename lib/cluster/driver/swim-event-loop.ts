@@ -16,8 +16,8 @@ interface SwimEventLoopDeps {
   /** Called after each tick of the engine. */
   readonly ticked: (now: number) => void
   /**
-   * Called after the engine has been stopped because of an exception in the engine or in the
-   * `settled` callback.
+   * Called when the engine or the `settled` callback has thrown an exception. The engine has
+   * already been stopped by then.
    */
   readonly failed: (error: unknown) => void
 }

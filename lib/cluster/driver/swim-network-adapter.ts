@@ -36,8 +36,8 @@ export interface DriverListener extends StreamServices {
   changed(member: MemberIndex, from: Standing, to: Standing): void
   superseded(by: Endpoint): void
   /**
-   * Asks a member, over its standby connection, to open a new connection to this member. Returns
-   * undefined if the member has no standby connection.
+   * Uses a peer's standby connection to ask the peer to open a new connection to this member.
+   * Returns undefined if the peer has no standby connection.
    */
   fromStandby(member: string): Promise<Stream> | undefined
   /** Called after all changes caused by one engine input have been reported. */
@@ -113,9 +113,9 @@ export class SwimNetworkAdapter implements Outbox {
     const epochSeconds = runtime.epochSeconds()
     const seed = [runtime.random(), runtime.random()] as const
     // Start above the last saved incarnation even if the clock was set back, or peers would ignore
-    // this member's record as outdated. However, discard a saved incarnation that is far in the
-    // future, because it was saved while the clock was wrong and peers would reject it. If a peer
-    // did accept that incarnation, this member learns it again from that peer.
+    // this member's record as outdated. The exception is a saved incarnation that is far in the
+    // future. It was saved while the clock was wrong and peers would reject it, so it is discarded.
+    // If a peer did accept that incarnation, this member will learn it from that peer.
     const isAhead = past.incarnation > epochSeconds + SKEW_SECONDS_MAX / 2
     const incarnation = isAhead ? epochSeconds : Math.max(epochSeconds, past.incarnation + 1)
     const record = { ...own, incarnation, epochSeconds, seed }
@@ -151,8 +151,8 @@ export class SwimNetworkAdapter implements Outbox {
   }
 
   /**
-   * Serves a connection on which the peer sends the first message, regardless of which side opened
-   * it.
+   * Serves a connection on which the peer sends the first message. Either side may have opened the
+   * connection.
    */
   serve(stream: Stream): Promise<void> {
     return this.acceptor.serve(stream)

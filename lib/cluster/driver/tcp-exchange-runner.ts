@@ -26,8 +26,8 @@ interface TcpExchangeRunnerDeps {
   readonly loop: SwimEventLoop
   readonly transport: Pick<Transport, 'connect'>
   /**
-   * Asks a member, over its standby connection, to open a new connection to this member. Returns
-   * undefined if the member has no standby connection.
+   * Uses a peer's standby connection to ask the peer to open a new connection to this member.
+   * Returns undefined if the peer has no standby connection.
    */
   readonly fromStandby: (member: string) => Promise<Stream> | undefined
 }

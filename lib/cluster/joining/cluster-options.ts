@@ -142,10 +142,10 @@ export interface ClusterOptions {
    */
   readonly joinTimeoutMs?: number | undefined
   /**
-   * How long after startup a member that has `seeds` but no peers waits before it acquires slots,
-   * in milliseconds. The delay lets members that start together find each other first, so that none
-   * of them briefly owns every slot. Increase it if your members start further apart. The range is
-   * 0 to 3,600,000.
+   * How long a member that has `seeds` but no peers waits before it acquires slots, in milliseconds
+   * from startup. The delay lets members that start together find each other first, so that none of
+   * them briefly owns every slot. Increase it if your members take longer than this to all come up.
+   * The range is 0 to 3,600,000.
    * @default 5,000
    */
   readonly aloneMs?: number | undefined
@@ -170,17 +170,18 @@ export interface ClusterOptions {
    */
   readonly networks?: readonly string[] | undefined
   /**
-   * Starts a heartbeat thread that responds to pings while the event loop is blocked. A handler
-   * that computes for several seconds then delays its callers, but does not cause this member to be
-   * declared faulty. Without the thread, other members take over this member's slots after a few
-   * seconds. The thread uses about 10 MB of memory.
+   * Starts a heartbeat thread that responds to pings while the event loop is blocked. With the
+   * thread, a handler that computes for several seconds still delays its callers, but does not
+   * cause this member to be declared faulty. Without the thread, other members take over this
+   * member's slots after a few seconds. The thread uses about 10 MB of memory.
    * @default false
    */
   readonly thread?: boolean | undefined
   /**
-   * How long the heartbeat thread keeps responding for a blocked event loop, in milliseconds. After
-   * that, the member is declared faulty. This option applies only with `thread`. Slots can move
-   * earlier, as set by the `hangMs` option of each ring. The range is 100 to 3,600,000.
+   * How long the heartbeat thread keeps responding to pings while the event loop is blocked, in
+   * milliseconds. After that, the member is declared faulty. This option applies only with
+   * `thread`. Each ring has its own `hangMs` option, which can make slots move earlier. The range
+   * is 100 to 3,600,000.
    * @default 60,000
    */
   readonly hangMs?: number | undefined
@@ -209,8 +210,8 @@ export interface ClusterOptions {
   readonly keyring?: string | undefined
   /**
    * Whether a member that has `keys` also communicates in plaintext with members that have none.
-   * Use `allow` only while you enable encryption in a running cluster, because any process that can
-   * reach a member can join until every member is back to `refuse`. See
+   * Use `allow` only while you are rolling out encryption in a running cluster. Until every member
+   * is set back to `refuse`, any process that can reach a member can join. See
    * docs/operations/encryption.md.
    * @default 'refuse'
    */
@@ -218,9 +219,9 @@ export interface ClusterOptions {
   /**
    * This member's secret signing key, as 32 bytes in base64 (see `gyre keygen --identity`). The
    * member signs its own record with Ed25519 and accepts only signed records from its peers. As a
-   * result, only a member itself can announce its address, its metadata, or that it is alive or has
-   * left, and other members can only accuse it. Either all members of a cluster must have an
-   * identity, or none.
+   * result, no member can forge another member's address or metadata, or announce that it is alive
+   * or has left. Members can still accuse each other of having failed. Either all members of a
+   * cluster must have an identity, or none.
    * @default none
    */
   readonly identity?: string | undefined

@@ -3,8 +3,8 @@ import type { LogFields, Runtime, EventNotifier } from '../../runtime/index.js'
 import { isLiveMember, type Member } from './member.js'
 
 /**
- * Maximum number of log entries per second about individual members. Further events, for example
- * when much of a large cluster fails, are summarised in one entry.
+ * Maximum number of log entries per second about individual members. Further events are summarised
+ * in one entry, which keeps the log short when many members fail at once.
  */
 const MAX_ENTRIES_PER_WINDOW = 20
 /** The time window over which similar events are aggregated. */
@@ -62,7 +62,10 @@ export class ClusterEventLogger {
     this.logMemberEvent('info', fields, degraded ? 'slow' : 'no longer slow')
   }
 
-  /** Logs slots that this member has acquired or released, or that another member also claims. */
+  /**
+   * Logs that this member has acquired or released slots, or that another member has made a
+   * competing claim on them.
+   */
   slots(ring: string, what: SlotEvent, count: number, reason: string): void {
     this.count(`${ring} ${what} ${reason}`, count, (slots) => {
       const message = `ring "${ring}": ${slots} slots ${what} (${reason})`

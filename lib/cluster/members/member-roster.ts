@@ -59,8 +59,8 @@ const UNSEEN = { metAt: Infinity, runAt: Infinity }
  */
 const EARLY_MS = 5_000
 /**
- * The delay that is allowed for between the start of a process and the time this member first sees
- * it.
+ * How long a process may already have been running when this member first sees it. Restart
+ * detection allows for this delay.
  */
 const SEEN_LATE_SECONDS = 2
 

@@ -9,9 +9,9 @@ interface RingList {
 }
 
 /**
- * Caches the lists of rings that members have joined, for lists that are too long to fit into the
- * member metadata. A member with such a list announces only its hash, and peers fetch the full list
- * with `RingListFetcher`.
+ * Caches ring lists that are too long to fit into a member's metadata. A ring list names the rings
+ * that a member has joined. The member announces only the hash of a long list, and peers fetch the
+ * full list with `RingListFetcher`.
  */
 export class RingListCache {
   /** The hash that each member currently announces. */
@@ -61,8 +61,8 @@ export class RingListCache {
   }
 
   /**
-   * Removes the list of a member that has been forgotten, or whose rings fit into its metadata
-   * again.
+   * Removes a member's list from the cache. Called when the member has been forgotten, or when the
+   * list fits into its metadata again.
    */
   drop(id: string): void {
     this.announcedHashes.delete(id)

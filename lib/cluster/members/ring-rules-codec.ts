@@ -18,8 +18,8 @@ export interface RingRules {
   readonly mode: Mode
   readonly stopAfterMs: number
   /**
-   * The delay before an expired lease can be taken over in `majority` and `lease` mode. It is 0 in
-   * `available` mode.
+   * How long after an owner's last lease renewal other members may take over its slots, in
+   * `majority` and `lease` mode. It is 0 in `available` mode.
    */
   readonly takeAfterMs: number
   readonly suspectOwns: boolean
@@ -134,9 +134,9 @@ function decodeRulesData(data: string): SentRules {
 }
 
 /**
- * Formats rules exactly as the first release of gyre does. Members that run that release compare
- * this text, and include its hash in the ring name that datagrams carry. Any new rule must be added
- * here too, or those members would join the ring with different rules.
+ * Formats rules exactly as the first release of gyre does. Members running the first release
+ * compare this text, and include its hash in the ring name that is sent in datagrams. Any new rule
+ * must be added here too, or those members would join the ring with different rules.
  */
 export function rulesAsText(rules: RingRules): string {
   const { generation, slots, replicas, loadBound, vnodes, mode } = rules

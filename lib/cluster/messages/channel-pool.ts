@@ -60,7 +60,7 @@ function newOpening(id: string): Opening {
   return { channel, drop, race: (attempt) => void attempt.then(win, lose) }
 }
 
-/** Maintains one RPC channel to each peer, which is opened on the first call to that peer. */
+/** Maintains one RPC channel per peer. Each channel is opened on the first call to its peer. */
 export class ChannelPool {
   private readonly deps: ChannelPoolDeps
   private readonly channels = new Map<string, Opening>()
@@ -125,8 +125,8 @@ export class ChannelPool {
 
   /**
    * Starts another connection attempt if a channel to the member is still being opened. The pending
-   * attempt may have been refused while the member was restarting, and would otherwise have to wait
-   * for its fallback paths to time out.
+   * attempt may have been refused while the member was restarting. Without a new attempt, callers
+   * would have to wait for the fallback paths to time out.
    */
   redial(id: string): void {
     if (!this.opened.has(id)) this.channels.get(id)?.race(this.connect(id))

@@ -56,9 +56,9 @@ export class PeerTokens {
   }
 
   /**
-   * Fetches the missing tokens of all live members, provided that tokens are in use. This member
-   * needs them in advance, because it cannot fetch tokens after leaving the cluster but keeps
-   * forwarding requests until its server closes. Never rejects.
+   * Fetches the missing tokens of all live members, provided that tokens are in use. After leaving
+   * the cluster, this member can no longer fetch tokens, but it still needs them to forward
+   * requests until its server closes. Never rejects.
    */
   async learnAll(): Promise<void> {
     if (this.known.size === 0) return

@@ -45,8 +45,8 @@ const QUIET_MS = 1_000
  */
 const UNPROVEN_MS = 5_000
 /**
- * The topic of the liveness ping. It has no handler, because even an error reply proves that the
- * connection works.
+ * The topic of the liveness ping. The topic needs no handler, because even an error reply proves
+ * that the connection works.
  */
 const PING_TOPIC = 'alive'
 const NO_BYTES = new Uint8Array(0)
@@ -80,8 +80,8 @@ export interface Outgoing {
   /** The trace context to pass to the handler. Empty if the call is not traced. */
   readonly trace?: string
   /**
-   * Whether the caller can safely send the call again. Such a call fails with `CALL_LOST` as soon as its
-   * connection is unresponsive and another connection to the member works.
+   * Whether the caller can safely send the call again. If the connection becomes unresponsive, such
+   * a call fails with `CALL_LOST` as soon as another connection to the member is available.
    */
   readonly mayResend?: boolean | undefined
 }
@@ -97,8 +97,8 @@ export class RpcChannel {
   /** The time at which the channel was last used. */
   usedAt: number
   /**
-   * Whether a call or ping has timed out with nothing received since it was sent, which suggests
-   * that the connection is dead.
+   * Whether a call or ping has timed out without any data arriving in the meantime. If so, the
+   * connection is probably dead.
    */
   isSilent = false
   private lastReceivedAt: number
@@ -249,8 +249,8 @@ export class RpcChannel {
     return new GyreError('UNREACHABLE', `the connection to "${this.peer}" was closed`)
   }
   /**
-   * Whether the channel has been idle for so long that the link may have broken unnoticed. TCP does
-   * not detect a broken link while a connection is idle.
+   * Whether the channel has been idle for so long that the link may have broken without being
+   * noticed. TCP does not detect a broken link while a connection is idle.
    */
   get isUnproven(): boolean {
     return this.waiting.size === 0 && this.lastReceivedAt <= this.runtime.now() - UNPROVEN_MS

@@ -38,8 +38,8 @@ interface RingRegistryDeps extends RingDeps {
 export class RingRegistry {
   private readonly opened = new Map<string, OpenRing>()
   /**
-   * The errors that closed rings on this member, by ring name. The cause is an options mismatch or
-   * a bug.
+   * The error that caused each failed ring to close, by ring name. A ring fails because of an
+   * options mismatch or a bug.
    */
   private readonly failures = new Map<string, GyreError>()
   private readonly deps: RingRegistryDeps
@@ -52,7 +52,7 @@ export class RingRegistry {
   private isOpening = false
   /** The rings whose slots this member has temporarily given up. See `yieldSlotsIfIsolated`. */
   private yieldedRings: readonly string[] = []
-  /** The highest `latestTermMs` so far, including rings that have been closed. */
+  /** The highest `latestTermMs` of any ring so far, including the rings that have been closed. */
   private seenTermMs = 0
   private isLeavingAll = false
   private closed = false
@@ -222,7 +222,8 @@ export class RingRegistry {
   }
 
   /**
-   * Calls `publish` and emits any error as a fault, because the caller of `leave` cannot act on it.
+   * Calls `publish`. Any error is emitted as a fault instead of being thrown, because the caller of
+   * `leave` could not act on it.
    */
   private announce(): void {
     try {

@@ -2,7 +2,7 @@ import type { RingMessage } from '../../../ownership/index.js'
 
 /**
  * A `request` always gets a `response`, so a missing response indicates packet loss. A
- * `notification` may get no response.
+ * `notification` does not necessarily get a response.
  */
 type MessageRole = 'request' | 'response' | 'notification'
 
@@ -11,7 +11,10 @@ type RoleTable = {
     MessageRole | ((message: Extract<RingMessage, { kind: Kind }>) => MessageRole)
 }
 
-/** The role of each type of ring message. A new message type does not compile until it is listed here. */
+/**
+ * The role of each type of ring message. Compilation fails if a message type is missing from this
+ * table.
+ */
 const ROLES: RoleTable = {
   claims: 'notification',
   // A digest with a single hash gets a response only if the receiver's hash differs.

@@ -25,8 +25,8 @@ import { RingPathSelector } from '../../connectivity/ring-path-selector.js'
 /** The number of gossip intervals that an announcement needs to reach all members and come back. */
 const FIRST_WAIT_INTERVALS = 5
 /**
- * The grace period, in gossip intervals, during which a member may claim slots although it is not
- * yet known to be in the ring.
+ * How long a member's claims on slots are accepted before that member is known to be in the ring,
+ * in gossip intervals.
  */
 const GRACE_INTERVALS = 20
 
@@ -71,8 +71,8 @@ export interface OwnershipDriverHost {
   /** Reports that the voter list has changed, in `majority` mode. */
   votersChanged(): void
   /**
-   * Reports that the ring started without waiting for the given members, because most members
-   * receive no messages from them.
+   * Reports that the ring started without waiting for the given members. They were skipped because
+   * their messages do not reach most of the other members.
    */
   bootstrappedWithout(ids: readonly string[]): void
   /**

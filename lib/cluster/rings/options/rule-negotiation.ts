@@ -107,7 +107,10 @@ export function findEffectiveRules(
   return { other, ours: ours.rules, holds: (part) => withVoters(part).sent.key === key }
 }
 
-/** Returns the member whose rules win among `others`, ignoring this member's own rules. */
+/**
+ * Returns the member of `others` whose rules take precedence. This member's own rules are not
+ * considered.
+ */
 export function findLeadingMember(others: readonly Announcement[]): Announcement | undefined {
   const count = (key: string): number => others.filter(({ sent }) => sent.key === key).length
   const [first] = others.toSorted((one, other) => {
@@ -201,8 +204,8 @@ export function configOf(name: string, settings: RingSettings): RingConfig {
 }
 
 /**
- * Returns the configuration to use while other members still use an earlier generation of the
- * ring's options, or undefined if `next` can be used immediately.
+ * Returns the configuration to use until the other members have moved on from an earlier generation
+ * of the ring's options. Returns undefined if `next` can be used immediately.
  * @throws GyreError `RING_MISMATCH` if this member cannot use the earlier options. Stored leases
  * refer to slot numbers, so a ring in `lease` mode can change neither its number of slots nor its
  * mode.

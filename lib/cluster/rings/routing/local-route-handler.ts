@@ -132,14 +132,15 @@ export type RouteHandler<Q = RoutedRequest> = (
 /** Options of `ClusterRing.handle`. */
 export interface RouteOptions {
   /**
-   * Whether a request can safely be handled twice. An idempotent request is retried when its connection
-   * breaks, when the owner is declared dead, or when the connection is unresponsive and another path works.
+   * Whether a request can safely be handled twice. An idempotent request is retried if its
+   * connection breaks or the key's owner is declared dead. It is also retried if the connection is
+   * unresponsive and another path works.
    * @default false
    */
   readonly idempotent?: boolean | undefined
   /**
-   * Whether a request is also sent to a replica once its owner is suspect. The first response wins,
-   * and the replica handles the request without owning the slot. Requires `idempotent`.
+   * Whether a request is also sent to a replica once the key's owner is suspect. The first response
+   * wins. The replica handles the request without owning the slot. Requires `idempotent`.
    * @default false
    */
   readonly hedge?: boolean | undefined
@@ -157,15 +158,16 @@ export interface RouteOptions {
    */
   readonly exclusive?: boolean | undefined
   /**
-   * With `exclusive`, the maximum number of requests that can be queued for one key on its owner.
-   * Requests beyond this limit are retried, and fail with `BUSY` if their timeout expires. Range
+   * With `exclusive`, the maximum number of requests that an owner queues for one key. Requests
+   * beyond this limit are retried, and fail with `BUSY` if their timeout expires. Range
    * 1…1,000,000.
    * @default 128
    */
   readonly queueMax?: number | undefined
   /**
-   * Whether the owner emits a `fault` when the handler throws. Set it to false if errors are ordinary results
-   * of the route, such as a rejected payment. The caller receives `HANDLER_FAILED` in either case.
+   * Whether the owner emits a `fault` when the handler throws. Set it to false if the handler
+   * throws for expected outcomes, such as a rejected payment. The caller receives `HANDLER_FAILED`
+   * in either case.
    * @default true
    */
   readonly reportErrors?: boolean | undefined

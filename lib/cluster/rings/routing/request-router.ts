@@ -31,10 +31,7 @@ import { MAX_OWNER_RETRY_DELAY_MS, OwnerRetryPolicy } from '../../../base/owner-
 
 /** The interval at which a hedged request checks whether the key's owner has become suspect. */
 const POLL_MS = 20
-/**
- * The reply that represents a request that was not handled, with no hint about which member owns
- * the key.
- */
+/** A reply that refuses a request without saying which member owns the key. */
 const NO_HINT: envelope.ForwardReply = { refused: '' }
 
 /** Options of `ClusterRing.forward`. */
@@ -77,8 +74,8 @@ interface RequestRouterDeps extends Pick<
 }
 
 /**
- * Routes each request to the owner of its key with retries, and serves the requests that other
- * members route to this one.
+ * Routes each request to the owner of its key, retrying if necessary. Also serves the requests that
+ * other members route to this member.
  */
 export class RequestRouter {
   private readonly deps: RequestRouterDeps
@@ -95,9 +92,9 @@ export class RequestRouter {
     this.deps = deps
     this.name = name
     this.order = new RequestSequencer(deps.runtime)
-    // The prefix differs from `ring:`, which an earlier version used for an incompatible format.
-    // Colons are escaped so that ring `jobs:eu` with route `do` does not collide with ring `jobs`
-    // with route `eu:do`.
+    // The prefix is not `ring:`, because an earlier version used that prefix for an incompatible
+    // format. Colons are escaped so that ring `jobs:eu` with route `do` does not collide with ring
+    // `jobs` with route `eu:do`.
     this.topicPrefix = `${ENVELOPE_TOPIC}${name.replaceAll(/[%:]/g, encodeURIComponent)}:`
   }
 

@@ -3,8 +3,8 @@ import type { Runtime } from '../../../runtime/index.js'
 
 /**
  * How long a request waits for an earlier request that was sent to a different member. A former
- * owner rejects its queued requests within a round trip, so if the earlier request takes longer
- * than this, its handler is already running.
+ * owner rejects its queued requests within one round trip. If the earlier request is still pending
+ * after this long, its handler must already be running.
  */
 const MAX_OVERTAKE_WAIT_MS = 1_000
 

@@ -67,7 +67,10 @@ export class InFlightWorkTracker {
     return enclosingRunIds().some((name) => this.find(name) !== undefined)
   }
 
-  /** Returns the callers of this member's unfinished runs that enclose the current call, outermost first. */
+  /**
+   * Returns the caller of each unfinished local run in which the current call is nested, outermost
+   * first.
+   */
   callers(): Abortable[] {
     return enclosingRunIds()
       .map((name) => this.find(name))

@@ -29,8 +29,8 @@ interface Lock {
   /** Name of the run that holds the lock, once that run has started. */
   holder: string | undefined
   /**
-   * Cancels the timer that reports the lock holder for blocking other runs too long. Undefined
-   * until a run has to wait for the holder.
+   * Cancels the timer that reports a fault if the lock holder blocks other runs for too long.
+   * Undefined until a run has to wait for the holder.
    */
   cancelReport: (() => void) | undefined
 }
@@ -147,8 +147,8 @@ export class KeyLocks {
   }
 
   /**
-   * Schedules a fault report for a lock holder that blocks other runs for `drainMs`. Each holder is
-   * reported at most once.
+   * Schedules a fault to be reported if the lock holder is still blocking other runs after
+   * `drainMs`. Each holder is reported at most once.
    */
   private scheduleReport(lock: Lock, request: LockRequest): void {
     const { runtime, notifier } = this.deps

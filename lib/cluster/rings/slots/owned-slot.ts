@@ -27,7 +27,7 @@ export interface SlotContext {
   readonly term: Term
   /**
    * The fencing token as a decimal string, for stores and formats that lack 63-bit integers. The
-   * guards in `gyre/guards` reject a token that is lower than one they have seen. Use the same
+   * guards in `gyre/guards` reject a token if they have already seen a higher one. Use the same
    * token to read and to write, because data that was read under another token may have changed
    * since.
    */
@@ -66,7 +66,8 @@ interface OwnedSlotDeps {
 /**
  * Represents one period during which this member owns a slot. Listeners and the `acquire` hook
  * receive this object, which stays valid while the slot is owned. Runs and workers receive
- * `currentContext` instead, which also becomes invalid when a second owner is detected.
+ * `currentContext` instead. Unlike this object, that context becomes invalid when a second owner is
+ * detected.
  */
 export class OwnedSlot implements SlotContext {
   readonly slot: number
@@ -79,7 +80,7 @@ export class OwnedSlot implements SlotContext {
   isGone = false
   /**
    * The record of the previous ownership period, if the slot was acquired again after a cancelled
-   * handoff. Work that started in that period must also receive aborts and term changes.
+   * handoff. Work that started in that period must still be notified of aborts and term changes.
    */
   private readonly before: OwnedSlot | undefined
   private readonly ending = new LazyAbortSignal()

@@ -144,8 +144,8 @@ export class OwnedSlots {
   }
 
   /**
-   * Increases the term of slots above that of the competing owner `from`, and restarts all work for
-   * them.
+   * Raises the term of the slots above the term of the competing owner `from`, and restarts all
+   * work for these slots.
    */
   outbid(slots: readonly number[], term: Term, from: string | undefined): void {
     const { emitter, notifier, states } = this.deps
@@ -182,8 +182,8 @@ export class OwnedSlots {
   }
 
   /**
-   * Permanently gives up slots whose lease has expired, once they cannot be regained with their
-   * state intact.
+   * Permanently gives up slots whose lease has expired. Called when the slots can no longer be
+   * regained with their state intact.
    */
   lose(slots: readonly number[], reason: Reason): void {
     const owns = slots.map((slot) => this.lapsed.get(slot)).filter((own) => own !== undefined)

@@ -78,8 +78,8 @@ export class RingInstance implements SlotWork {
   private readonly states: StateTransfer
   private readonly drainer: SlotDrainer
   /**
-   * Maps each slot that is about to be handed off to this member to the member that is handing it
-   * off.
+   * The slots that this member is about to receive in a handoff. Each value is the id of the member
+   * that is handing off the slot.
    */
   private readonly announced = new Map<number, string>()
   private isClosed = false

@@ -8,12 +8,12 @@ import { type InFlightWorkTracker, runInside } from './in-flight-work-tracker.js
 const PARK_MS = 20
 
 /**
- * Tracks the runs of one slot, and blocks new runs during a handoff. A slot in this condition is
- * called parked.
+ * Tracks the runs of one slot, and blocks new runs during a handoff. The slot is said to be parked
+ * while new runs are blocked.
  *
- * A run that is nested in another run of this member may still start, even if the call went through
- * another member, because blocking it could deadlock. Once the slot's state is being serialised,
- * nested runs are blocked too, because their changes would be lost.
+ * A run that is nested in another run of this member may still start, because blocking it could
+ * cause a deadlock. That applies even if the call went through another member. Once the slot's
+ * state is being serialised, nested runs are blocked too, because their changes would be lost.
  */
 export class SlotAdmissionGate {
   private readonly runtime: Runtime
@@ -47,9 +47,9 @@ export class SlotAdmissionGate {
   /**
    * Runs the work immediately.
    *
-   * Set `isLeaf` if the work starts no nested runs. AsyncLocalStorage is then not used, because it
-   * slows down every promise in the process on Node.js 20 and 22. `ending.stop()` is called when
-   * the work has finished. If `caller` aborts, nested exclusive runs stop waiting for their locks.
+   * Set `isLeaf` if the work starts no nested runs. Doing so avoids AsyncLocalStorage, which slows
+   * down every promise in the process on Node.js 20 and 22. `ending.stop()` is called when the work
+   * has finished. If `caller` aborts, nested exclusive runs stop waiting for their locks.
    */
   async run<T>(
     work: () => T | Promise<T>,
@@ -85,9 +85,8 @@ export class SlotAdmissionGate {
   }
 
   /**
-   * Blocks new runs, and resolves once no run is in progress or at `endsAt`. If a run takes long to
-   * finish, new runs are temporarily allowed again, so that they are only ever delayed by short
-   * runs.
+   * Blocks new runs, and resolves when all runs have finished or `endsAt` is reached. If a run is
+   * slow to finish, the block is lifted temporarily, so that new runs never wait behind a long run.
    */
   async park(endsAt: number): Promise<void> {
     const { runtime } = this
@@ -101,7 +100,7 @@ export class SlotAdmissionGate {
     }
   }
 
-  /** Blocks new runs, and resolves once no run is in progress, or at `endsAt`. */
+  /** Blocks new runs, and resolves when all runs have finished or `endsAt` is reached. */
   async quiesce(endsAt: number): Promise<void> {
     this.parked = true
     await this.wait(endsAt, () => this.active.size === 0)

@@ -12,13 +12,13 @@ import type { StateTransfer } from './state-transfer.js'
 
 /**
  * Maximum number of slot states that a ring serialises and sends concurrently. The other slots keep
- * serving meanwhile.
+ * serving requests while they wait for their turn.
  */
 const MAX_SENDING = 8
 /**
  * How long each attempt to drain a slot blocks new runs. The attempts are short so that one long
- * run does not stall the slot's requests. If runs keep overlapping, a final attempt blocks for
- * `drainMs`.
+ * run does not stall the slot's requests. If the slot is still busy after these attempts, a final
+ * attempt blocks new runs for up to `drainMs`.
  */
 const PARK_ATTEMPTS_MS = [50, 500]
 /** How long to wait for short runs when an older run has already exceeded `drainMs`. */
@@ -35,9 +35,9 @@ interface SlotDrainerDeps extends Pick<RingDeps, 'runtime' | 'notifier'> {
 }
 
 /**
- * Stops the work for a slot before the slot moves or this member shuts down. The steps are, in
- * order: `release` listeners and workers, runs, the `release` hook, the state transfer, and the
- * finalize hooks.
+ * Stops the work for a slot before the slot moves or this member shuts down. The drainer first
+ * waits for the `release` listeners and the workers, and then for the runs. Finally, it calls the
+ * `release` hook, transfers the state and calls the finalize hooks.
  */
 export class SlotDrainer {
   private readonly deps: SlotDrainerDeps

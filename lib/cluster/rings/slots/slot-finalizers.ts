@@ -73,9 +73,9 @@ export class SlotFinalizers {
   }
 
   /**
-   * Returns a promise for the finalize hooks that are still running for a slot, if any. If the slot
-   * is acquired again, it must wait for this promise, because the hooks could otherwise free the
-   * new state.
+   * Returns a promise that resolves when a slot's finalize hooks have finished, or undefined if
+   * none are running. If this member acquires the slot again, it must wait for this promise, or the
+   * hooks could free the new state.
    */
   pendingFor(slot: number): Promise<unknown> | undefined {
     return this.pending.get(slot)

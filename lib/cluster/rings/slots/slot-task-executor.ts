@@ -24,9 +24,9 @@ export interface RunOptions {
   readonly timeoutMs?: number | undefined
   /**
    * Starts the work only after all earlier exclusive work for the same key has finished. The wait
-   * counts towards `timeoutMs`. If the call is made inside a request handler or another run that is
-   * cancelled or times out, the wait ends and the work never runs. The lock is not reentrant, so a
-   * nested run waits for the enclosing run.
+   * counts towards `timeoutMs`. If the call is nested in a request handler or another run, it is
+   * abandoned when that handler or run is cancelled or times out during the wait. The lock is not
+   * reentrant, so a nested run for the same key waits for the enclosing run.
    * @default false
    */
   readonly exclusive?: boolean | undefined
@@ -39,7 +39,7 @@ const RUN_NAMES: NamesOf<RunOptions> = { signal: true, timeoutMs: true, exclusiv
  * rejected as busy.
  */
 const MAX_WAITING_PER_SLOT = 4_096
-/** How long requests wait for a slot whose handoff to this member has been announced. */
+/** How long requests wait for a slot to arrive after another member has announced its handoff. */
 const MAX_ARRIVAL_WAIT_MS = 1_000
 
 type Work<T> = (own: SlotContext) => T | Promise<T>
@@ -136,7 +136,7 @@ export class SlotTaskExecutor {
     for (const slot of slots) this.stopExpecting(slot)
   }
 
-  /** Rejects the runs that wait for a lock in a slot that this member has given up. */
+  /** Rejects the runs that are waiting for a lock if this member has given up their slot. */
   released(): void {
     this.locks?.evict((slot) => (this.accepts(slot) ? undefined : this.notOwner(slot)))
   }
@@ -182,9 +182,9 @@ export class SlotTaskExecutor {
     lock: LockRequest | undefined,
   ): Promise<T> {
     if (lock === undefined) return this.begin(slot, work, caller, kind)
-    // Reject the work before queueing for the lock if this member does not own the slot. A run that
-    // outlasted the slot's handoff may still hold the lock, and the caller must not wait for that
-    // run.
+    // If this member does not own the slot, reject the work before it queues for the lock. A run
+    // that outlasted the slot's handoff may still hold the lock, and the caller must not wait for
+    // that run.
     if (!this.accepts(slot)) return Promise.reject(this.notOwner(slot))
     this.locks = lock.locks
     return lock.locks.hold(lock, caller, async (identify) => {

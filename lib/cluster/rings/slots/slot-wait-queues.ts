@@ -54,7 +54,8 @@ export class SlotWaitQueues {
   /** Makes another attempt for each run that waits for a slot, oldest first. */
   flush(slot: number): void {
     const queue = this.queues.get(slot)
-    // Work that starts here may start more work, which must not flush the rest of the queue recursively.
+    // Work that starts here may start more work. The `isFlushing` flag keeps that work from
+    // flushing the rest of the queue recursively.
     if (queue === undefined || this.isFlushing) return
     this.isFlushing = true
     for (const retry of queue) retry()

@@ -59,7 +59,7 @@ export class SlotWorkers {
    * was aborted.
    */
   private overdue = 0
-  /** Slots of the overdue workers that the next fault will report. */
+  /** The slots whose workers are overdue and have not been reported in a fault yet. */
   private readonly unreported = new Set<number>()
   private readonly deps: SlotWorkersDeps
 

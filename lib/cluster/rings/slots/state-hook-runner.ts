@@ -33,8 +33,8 @@ export interface StateTransferHooks {
    */
   invalidate?(own: SlotContext): unknown
   /**
-   * Retries a `release` that throws, with backoff, until `drainMs` has passed. Enable this only if a failed
-   * call leaves the state unchanged.
+   * Whether to retry the `release` hook if it throws. Retries use backoff and stop after `drainMs`.
+   * Enable this option only if a failed call leaves the state unchanged.
    * @default false
    */
   readonly retryRelease?: boolean | undefined

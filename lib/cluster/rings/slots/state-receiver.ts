@@ -19,7 +19,10 @@ const MAX_UNPACKING = 32
  * yet.
  */
 const MAX_INCOMING_BYTES = 4 * MAX_SLOT_STATE_BYTES
-/** How long a sender's request to reserve capacity waits before the sender has to repeat it. */
+/**
+ * How long the receiver holds a reservation request while it waits for free capacity. After that,
+ * the sender has to repeat the request.
+ */
 const RESERVE_WAIT_MS = 1_000
 
 /**
@@ -31,7 +34,10 @@ interface IncomingTransfer {
   /** The number of the transfer, or 0 if the sender expects no receipt. */
   readonly number: number
   lastMessageAt: number
-  /** Resolves, when the reservation is granted, with the function that frees its capacity. */
+  /**
+   * Resolves when the reservation is granted. The value is a function that frees the reserved
+   * capacity.
+   */
   reservation?: Promise<() => void>
   isGranted?: boolean
   state?: { length: number; isNone: boolean; parts: Uint8Array[]; received: number }
@@ -105,8 +111,8 @@ export class StateReceiver {
     if (incoming === undefined) return false
     if (kind === NOTICE.force) return true
     incoming.reservation ??= this.capacity.take().then(async (free) => {
-      // Queue behind the pending `acquire` hooks, so that slots that this member already owns, for
-      // example after a failover, are restored first.
+      // Queue behind the pending `acquire` hooks, so that the slots that this member already owns
+      // are restored first. Many such hooks can be pending after a failover.
       await this.unpacking.run(() => {})
       incoming.isGranted = true
       return free
@@ -235,8 +241,8 @@ export class StateReceiver {
    */
   private expire(): void {
     const { runtime, roster, isClaimed } = this.deps
-    // Allow for `drainMs` of silence, because the sender may run a hook for that long between two
-    // messages.
+    // Allow the sender to be silent for `drainMs`, because it may spend that long in a hook between
+    // two messages.
     const silentSince = runtime.now() - this.drainMs - STATE_CALL_MS
     for (const [slot, incoming] of this.incoming) {
       if (isComplete(incoming) && isClaimed(slot)) continue

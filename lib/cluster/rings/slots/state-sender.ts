@@ -15,7 +15,7 @@ import {
 const PART_BYTES = 1_024 * 1_024
 /** Maximum number of state chunks that a ring has in flight, across all slots. */
 const MAX_PARTS_IN_FLIGHT = 16
-/** Maximum number of concurrent requests to reserve capacity that a ring sends to one member. */
+/** Maximum number of reservation requests that a ring has in flight to one member. */
 const MAX_RESERVATIONS_IN_FLIGHT = 16
 /**
  * How long a transfer continues after this member has lost all its connections. Other members take

@@ -82,8 +82,8 @@ export class StateTransfer {
    */
   private readonly steps = new Map<number, Promise<unknown>>()
   /**
-   * Slots that were taken over before any hooks were registered. Their lost state is reported when
-   * hooks are registered.
+   * Slots that were taken over before any hooks were registered. The loss of their state is
+   * reported as soon as hooks are registered.
    */
   private readonly takenOver = new Set<number>()
   private isSilent = false
@@ -131,9 +131,9 @@ export class StateTransfer {
   }
 
   /**
-   * Restores the state of newly acquired slots, each once its `after` promise has resolved. `from`
-   * is the previous owner. Returns one promise per slot, or undefined if the ring has no state
-   * transfer hooks.
+   * Restores the state of newly acquired slots. Each slot is restored after its `after` promise has
+   * resolved. `from` is the previous owner. Returns one promise per slot, or undefined if the ring
+   * has no state transfer hooks.
    */
   acquire(
     owns: readonly OwnedSlot[],
@@ -171,8 +171,8 @@ export class StateTransfer {
 
   /**
    * Records that this member is about to acquire slots from a previous owner without a handoff.
-   * `isClaimed` is true if this member was already listed as their owner, either because they were
-   * handed to it or because it owned them before a restart.
+   * `isClaimed` is true if this member was already listed as their owner. That is the case if it
+   * received the slots in an earlier handoff or owned them before a restart.
    */
   takeOver(slots: readonly number[], isClaimed: boolean): void {
     const { receiver } = this.deps.exchange
@@ -184,7 +184,8 @@ export class StateTransfer {
   }
 
   /**
-   * Reports the slots recorded by `takeOver` as `STATE_LOST`, if the ring has state transfer hooks.
+   * Reports a `STATE_LOST` fault for the slots that `takeOver` recorded. Does nothing if the ring
+   * has no state transfer hooks.
    */
   reportTakeovers(): void {
     if (!this.hasHooks) return
@@ -194,9 +195,9 @@ export class StateTransfer {
   }
 
   /**
-   * Passes a slot's state to the current hooks once `after` has resolved. This restores a state
-   * that was serialised for a cancelled handoff, and moves a state from replaced hooks to their
-   * replacement.
+   * Passes a slot's state to the current hooks once `after` has resolved. This step is needed after
+   * a cancelled handoff, to restore the serialised state. It is also needed when the hooks are
+   * replaced, to move the state from the old hooks to the new ones.
    */
   adopt(own: OwnedSlot, after: Promise<unknown> | undefined): Promise<void> {
     const custody = this.custody.get(own.slot) ?? {}
@@ -301,8 +302,8 @@ export class StateTransfer {
   }
 
   /**
-   * Retrieves the state of a slot for which the state arrived but the final handoff message was
-   * lost. `takeOver` has already discarded any state that may be stale.
+   * Retrieves a slot's state if the state itself arrived but the final handoff message was lost.
+   * `takeOver` has already discarded any state that may be stale.
    */
   private collectUnannounced(slot: number): Promise<ReceivedState> | undefined {
     const { receiver } = this.deps.exchange

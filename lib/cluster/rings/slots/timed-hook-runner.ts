@@ -2,8 +2,8 @@ import { errorMessage } from '../../../base/error.js'
 import { type Runtime, waitAtMost } from '../../../runtime/index.js'
 
 /**
- * The outcome of one call of a user's hook. `problem` describes a failure, and follows the name of
- * the hook in the error message.
+ * The outcome of one call of a user's hook. If the call failed, `problem` is the text that follows
+ * the hook's name in the error message.
  */
 export type HookResult<T> =
   | { readonly status: 'done'; readonly value: T }
