@@ -78,7 +78,8 @@ export interface Check {
   readonly says: string
   readonly frequency: CheckFrequency
   /**
-   * The check is skipped in simulations with more nodes than this, because it would be too slow.
+   * The maximum number of nodes for this check. Larger simulations skip the check because it would
+   * be too slow.
    */
   readonly maxNodes?: number
   start(scene: CheckContext): RunningCheck

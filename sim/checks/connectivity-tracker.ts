@@ -24,8 +24,8 @@ const RECONNECT_MARGIN_MS = 2_000
 const MASS_FAILURE_DETECTION_MS = 40_000
 
 /**
- * Tracks how long the cluster has been stable and fully connected, according to the simulator's
- * true state. The cluster is fully connected if every pair of members can communicate directly or
+ * Uses the simulator's ground truth to track how long the cluster has been stable and fully
+ * connected. The cluster is fully connected if every pair of members can communicate directly or
  * through one relay.
  */
 export class ConnectivityTracker implements RunningCheck {

@@ -28,8 +28,8 @@ export class DatagramDecoder {
   }
 
   /**
-   * Returns the decoded packet's update about the member with this id, or undefined if there is
-   * none.
+   * Returns the update that the decoded packet contains for the given member id, or undefined if
+   * there is none.
    */
   updateOf(id: string, bytes: Uint8Array): { readonly word: number } | undefined {
     for (let i = 0; i < this.packet.updateCount; i++) {

@@ -11,8 +11,8 @@ export const falseDeathCheck: Check = {
   start({ world, report }) {
     const tracker = new NodePairHealthTracker(world)
     /**
-     * For each pair of nodes, 1 if the observer began to suspect the subject while a fault was
-     * affecting either node or their link, and 0 otherwise.
+     * For each pair of nodes, records whether a fault was affecting either node or their link when
+     * the observer began to suspect the subject. The value is 1 if so, and 0 otherwise.
      */
     const disturbed = new NodePairTable(world.nodes, 0)
     /**

@@ -8,8 +8,8 @@ export interface RunSummary {
   readonly plan: Plan
   readonly world: World
   /**
-   * For each condition, the number of milliseconds after the last fault at which it was met, or -1
-   * if it was never met.
+   * For each condition, the time in milliseconds from the last fault until the condition was met.
+   * The value is -1 if the condition was never met.
    */
   readonly restedMs: Readonly<Record<SettleCondition, number>>
   /**
@@ -25,13 +25,13 @@ export interface RunSummary {
   readonly falseSuspects: number
   readonly falseDeaths: number
   /**
-   * For each crash, the number of milliseconds until the last survivor declared the member faulty,
-   * or -1 if a survivor never did.
+   * For each crash, the time in milliseconds until all survivors had declared the member faulty.
+   * The value is -1 if any survivor failed to detect the crash.
    */
   readonly crashMs: readonly number[]
   /**
-   * The bytes per second that each node sends after the cluster has settled (`restBytes`), and the
-   * bytes per second that probing alone needs (`quietBytes`).
+   * `restBytes` is the traffic that each node sends after the cluster has settled. `quietBytes` is
+   * the traffic needed for probing alone. Both are in bytes per second.
    */
   readonly restBytes: number
   readonly quietBytes: number

@@ -3,16 +3,13 @@ import { PARTITIONING_FAULTS } from '../plans/plan.js'
 import type { Datagram, Observer } from '../world/observer.js'
 import type { CheckedWorld } from './check.js'
 
-/**
- * Tracks when the network could have delayed a member record, either behind a partition or in a
- * late datagram.
- */
+/** Tracks the times at which a partition or a late datagram could have delayed a member record. */
 export class NetworkDelayTracker implements Observer {
   private readonly world: CheckedWorld
   private openPartitions = 0
   /**
-   * The virtual time, in milliseconds, at which the last partition ended or the last delayed
-   * datagram arrives.
+   * The end of the last partition or the arrival time of the last delayed datagram, in virtual
+   * milliseconds.
    */
   private untilMs = -Infinity
 

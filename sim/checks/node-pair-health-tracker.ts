@@ -7,12 +7,15 @@ import type { CheckedWorld, RunningCheck } from './check.js'
  */
 export const AFTERMATH_MS = 3_000
 
-/** The faults that can cause false suspicions, either of the affected process or by it. */
+/**
+ * The faults that can cause the affected process to be wrongly suspected, or to wrongly suspect
+ * others.
+ */
 const DEGRADING_FAULTS = ['slow', 'cpu', 'jitter', 'drift', 'refuse', 'address']
 
 /**
- * Tracks which pairs of nodes have been healthy and able to communicate, according to the
- * simulator's true state.
+ * Uses the simulator's ground truth to track which pairs of nodes have been healthy and able to
+ * communicate.
  */
 export class NodePairHealthTracker implements RunningCheck {
   private readonly world: CheckedWorld
@@ -22,8 +25,8 @@ export class NodePairHealthTracker implements RunningCheck {
    */
   private readonly linkDisturbedAt: Float64Array
   /**
-   * For each pair of nodes, the time at which both had discovered each other, or Infinity if that
-   * has not happened yet.
+   * For each pair of nodes, the time by which each node had discovered the other. The value is
+   * Infinity until then.
    */
   private readonly metAt: Float64Array
   /** For each node, the last time at which it started or was affected by a process fault. */

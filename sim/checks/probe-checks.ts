@@ -6,8 +6,8 @@ import { textAt } from './datagram-decoder.js'
 // Safety checks of how members probe each other. These checks inspect every datagram.
 
 /**
- * Maximum number of indirect probe requests that are remembered in order to validate their
- * responses.
+ * Maximum number of indirect probe requests to remember. The check needs the requests to validate
+ * the responses.
  */
 const MAX_TRACKED_REQUESTS = 4_096
 
@@ -89,14 +89,15 @@ export const probeFairnessCheck: Check = {
   start({ world, report, decoder }) {
     const probes = new Int32Array(world.nodes)
     /**
-     * Returns how many regular, scheduled probes a node has sent. The extra probes that a closed
-     * connection triggers are not counted.
+     * Returns how many regular, scheduled probes a node has sent. Extra probes triggered by a
+     * closed connection are not counted.
      */
     const regularProbes = (index: number): number =>
       probes[index] - world.engine(index).counters.resets
     /**
-     * For each pair of nodes, how many regular probes the observer had sent when it last dealt with
-     * the subject, that is, probed the subject, was pinged by it, or changed its state.
+     * For each pair of nodes, the observer's count of regular probes at its last interaction with
+     * the subject. An interaction is a probe of the subject, a ping from the subject, or a change
+     * in the subject's state.
      */
     const last = new NodePairTable(world.nodes, 0)
     let ticking = -1

@@ -1,8 +1,8 @@
 import * as core from '../../lib/core/index.js'
 import type { Check } from './check.js'
 
-// Safety checks that verify that a node sends and stores only a bounded amount of data, and that it
-// tolerates malformed or reordered input.
+// These safety checks verify that a node sends and stores only a bounded amount of data, and that
+// it tolerates malformed or reordered input.
 
 export const sendLimitsCheck: Check = {
   name: 'S11',
@@ -107,8 +107,8 @@ export const amplificationCheck: Check = {
 /** Maximum number of scheduled events per node. Healthy runs stay far below this limit. */
 const MAX_ENTRIES_PER_NODE = 1_000
 /**
- * Number of nodes that are checked per second. Checking the nodes in rotation is sufficient,
- * because a queue that grows without bound will still be too large when its node is checked.
+ * Number of nodes to check per second. Checking the nodes in rotation is sufficient, because a
+ * queue that grows without bound will be detected when its node's turn comes.
  */
 const NODES_PER_SECOND = 1_000
 
@@ -169,7 +169,7 @@ export const stoppedProcessCheck: Check = {
 
 const noop = (): void => {}
 
-/** An outbox that discards all output, for an engine that only merges member records. */
+/** An outbox that discards all output. It is used by an engine that only merges member records. */
 const NULL_OUTBOX: core.Outbox = {
   send: noop,
   streamPing: noop,
@@ -228,8 +228,8 @@ export const mergeOrderCheck: Check = {
 }
 
 /**
- * Returns one record per member, in state alive and with the lowest incarnation that `records`
- * contains for that member.
+ * Returns one `alive` record per member. Each record has the lowest incarnation found for that
+ * member in `records`.
  */
 function introductionsOf(records: readonly core.MemberRecord[]): core.MemberRecord[] {
   const least = new Map<string, core.MemberRecord>()

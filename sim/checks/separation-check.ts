@@ -10,8 +10,8 @@ import type { CheckContext } from './check.js'
 export function separationCheck(world: World, report: CheckContext['report']): Observer {
   return {
     changed(observer, subject) {
-      // An index beyond the last process refers to a non-existent member that a corrupted packet
-      // introduced.
+      // Corrupted packets can introduce members that do not exist. Such members have an index
+      // beyond that of the last process.
       if (subject >= world.capacity || world.clusterOf(observer) === world.clusterOf(subject))
         return
       const what = `"${world.id(observer)}" has discovered "${world.id(subject)}", which belongs to another cluster (${world.clusterOf(subject)})`

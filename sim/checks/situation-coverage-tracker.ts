@@ -9,8 +9,8 @@ const PACKET_KINDS = ['gossip', 'ping', 'ack', 'ping-req', 'nack', 'message'] as
 const PACKET_FATES = ['lost', 'duplicated', 'reordered', 'corrupted'] as const
 
 /**
- * The situations that a scenario can list under `sometimes`, with their descriptions. A sweep over
- * many seeds fails if none of its runs encounters a listed situation, because the sweep has then
+ * The situations that a scenario can list under `sometimes`, with their descriptions. Each listed
+ * situation must occur in at least one run of a sweep. Otherwise the sweep fails, because it has
  * not tested that case.
  */
 export const SITUATIONS: Readonly<Record<string, string>> = {

@@ -65,8 +65,8 @@ export const refutationCheck: Check = {
 }
 
 /**
- * The number of members that must get no response to a TCP ping before the suspicion timeout of the
- * target may be shortened.
+ * A suspicion timeout may be shortened only after this many members have sent the suspect a TCP
+ * ping and received no response.
  */
 const MIN_UNANSWERED_MEMBERS = 3
 
@@ -103,8 +103,8 @@ export const suspicionTimeoutCheck: Check = {
     const since = new NodePairTable(world.nodes, -1)
     const minTimeoutMs = new NodePairTable(world.nodes, 0)
     /**
-     * For each suspicion, how many times the suspected process had been started when the suspicion
-     * began. This count identifies the process instance under suspicion.
+     * For each suspicion, the suspect's boot count when the suspicion began. This count identifies
+     * the process instance under suspicion.
      */
     const boots = new NodePairTable(world.nodes, 0)
     const unheard = new UnansweredPingTracker(world)
@@ -119,9 +119,8 @@ export const suspicionTimeoutCheck: Check = {
      */
     const declaredFaulty = new Set<string>()
     /**
-     * The nodes behind a firewall that refuses connections. A paused process behind such a firewall
-     * looks as if it had exited, so it may be declared faulty early (see
-     * docs/internals/protocol.md).
+     * The nodes whose firewall refuses connections. A paused process behind such a firewall appears
+     * to have exited, so it may be declared faulty early (see docs/internals/protocol.md).
      */
     const refusing = new Set<number>()
     /**
@@ -132,8 +131,8 @@ export const suspicionTimeoutCheck: Check = {
     let [rejects, rejectedMs] = [0, -Infinity]
     return {
       unheard: (source, target) => {
-        // Ignore connection attempts that fail after the connecting process has exited, because
-        // they are not evidence about the target.
+        // Ignore a failed connection attempt if the connecting process has already exited, because
+        // the failure says nothing about the target.
         if (world.up(source)) unheard.record(source, target)
       },
       fault(name, nodes, begins) {
@@ -221,8 +220,8 @@ class UnansweredPingTracker {
   }
 
   /**
-   * Returns true if enough members got no response from the subject's host to end a suspicion
-   * early.
+   * Returns true if there is enough evidence to end a suspicion early. The evidence is the number
+   * of members that got no response from the subject's host.
    */
   hasEnoughEvidence(observer: number, subject: number, live: number): boolean {
     const needed = Math.min(MIN_UNANSWERED_MEMBERS, Math.max(1, live - 1))
@@ -238,7 +237,10 @@ function keyOf(world: CheckedWorld, node: number, subject: number): string {
   return `${subject}/${core.incarnationOf(word)}`
 }
 
-/** How long a suspicion may remain open after its deadline, to allow for an overloaded node. */
+/**
+ * How long a suspicion may remain open after its deadline. The margin is needed because an
+ * overloaded node runs its timers late.
+ */
 const MAX_LATENESS_MS = 2_000
 
 export const suspicionDeadlineCheck: Check = {
@@ -292,8 +294,8 @@ export const suspicionDeadlineCheck: Check = {
       ends.set(observer, subject, deadline)
       const { known, accusers } = suspicion
       const { confirmations } = world.protocolOf(observer)
-      // Accusers that report an unanswered TCP ping are recorded too, up to
-      // `MIN_UNANSWERED_MEMBERS`.
+      // The list of accusers also includes up to `MIN_UNANSWERED_MEMBERS` members that report an
+      // unanswered TCP ping.
       const most = Math.max(confirmations + 1, MIN_UNANSWERED_MEMBERS)
       if (!areDistinct(accusers, known) || known > most) {
         const named = accusers.subarray(0, known).join(', ')

@@ -8,8 +8,8 @@ import { NodePairTable } from './node-pair-table.js'
 // incarnation and state packed into one number.
 
 /**
- * Marks a member whose status is not known yet. Status words are compared as unsigned numbers, so
- * -1 is lower than all of them.
+ * Marks a member whose status is not known yet. Real status words are never negative, so this value
+ * is lower than any of them.
  */
 const UNKNOWN = -1
 
@@ -136,12 +136,12 @@ export const resurrectionCheck: Check = {
     const tombstoneAtLocal = new NodePairTable(world.nodes, 0)
     const delays = new NetworkDelayTracker(world)
     /**
-     * The incarnations of removed members that reappeared because the network delivered an old
-     * record late. Gossip then spreads the old record like any other update.
+     * The incarnations of removed members that were brought back by a delayed record. Gossip
+     * spreads such a record like any other update.
      */
     const delayed = new Set<string>()
-    // A tombstone blocks stale records only for `tombstoneMs`. A record that the network delays for
-    // longer may legitimately bring the removed member back.
+    // A tombstone blocks stale records only for `tombstoneMs`. If a record is delayed for longer
+    // than that, it may legitimately bring the removed member back.
     const wasDelayed = (observer: number, subject: number, word: number): boolean => {
       const ageMs = world.clockOf(observer) - tombstoneAtLocal.get(observer, subject)
       if (ageMs < world.protocolOf(observer).tombstoneMs) return false

@@ -73,7 +73,8 @@ function measureInChildProcess({ name }: Workload): Speed {
     name,
     '--json',
   ]
-  // The child's exit code is ignored, because it prints its results even if it misses a limit.
+  // Ignore the exit code, because the child process prints its results even if a workload fails to
+  // meet a limit.
   const { stdout } = spawnSync(process.execPath, args, { encoding: 'utf8' })
   return (JSON.parse(stdout) as { results: Speed[] }).results[0]
 }

@@ -3,8 +3,8 @@ export const EXIT = {
   pass: 0,
   safety: 1,
   /**
-   * The result is inconclusive, because a sweep never reached a required situation or because the
-   * run to be shrunk did not fail.
+   * The result is inconclusive. Either a sweep never reached a required situation, or `shrink` was
+   * given a run that does not fail.
    */
   unknown: 2,
   liveness: 3,

@@ -67,8 +67,8 @@ export function mergeCommand(
 }
 
 /**
- * Expands a folder to the JSON files in it, and returns a file as it is. Folders are accepted
- * because Windows shells do not expand `*.json`.
+ * Returns the JSON files in a folder, or the path itself if it refers to a file. Folders are
+ * accepted because Windows shells do not expand `*.json`.
  */
 function filesAt(path: string): string[] {
   if (!statSync(path, { throwIfNoEntry: false })?.isDirectory()) return [path]

@@ -19,8 +19,8 @@ export interface Changes {
 }
 
 /**
- * Splits a `--set` argument of the form `path=value`. Throws a `USAGE` error if it has another
- * form.
+ * Splits a `--set` argument of the form `path=value`. Throws a `USAGE` error if the argument is
+ * malformed.
  */
 export function parseAssignment(text: string): readonly [path: string, value: string] {
   const at = text.indexOf('=')

@@ -10,7 +10,7 @@ import {
 } from '../runs/sweep.js'
 import { EXIT } from './exit-codes.js'
 
-/** Maximum number of failed runs that are printed with their replay commands. */
+/** Maximum number of failed runs to print. Each one is shown with its replay command. */
 const MAX_FAILED_RUNS_SHOWN = 10
 
 /**

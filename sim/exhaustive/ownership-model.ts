@@ -19,15 +19,15 @@ const WARM_UP_STEPS = 14
 const PLACEMENT_DELAY_STEPS = 3
 /**
  * The kinds of messages that never grant ownership of the slot. The search always delivers these
- * messages immediately, because exploring every order of delivery would need about a hundred times
- * as many states.
+ * messages immediately. Exploring every order of delivery would multiply the number of states by
+ * about 100.
  */
 const INFORMATIONAL_KINDS: readonly RingMessage['kind'][] = ['claims', 'digest', 'taken']
 
 /**
- * A model for exhaustive search with three voters and one slot, which moves from member `a` to
- * member `b`. Messages can be delayed, lost or duplicated, and a member can be partitioned or
- * crash. The model runs the production code in lib/ownership.
+ * A model of three voters and one slot, for use in an exhaustive search. The slot moves from member
+ * `a` to member `b`. Messages can be delayed, lost or duplicated, and a member can crash or be
+ * partitioned. The model runs the production code in lib/ownership.
  */
 export class OwnershipModel implements Model<State> {
   readonly start: State

@@ -9,8 +9,8 @@ export const IDS = ['a', 'b', 'c'] as const
 export type Id = (typeof IDS)[number]
 
 /**
- * Time advances in steps of one gossip interval. An owner's lease expires after two steps, and a
- * voter's promise after three.
+ * The length of one time step, which equals one gossip interval. An owner's lease expires after two
+ * steps, and a voter's promise expires after three.
  */
 export const STEP_MS = 100
 export const OPTIONS: OwnershipOptions = {

@@ -1,6 +1,6 @@
 /**
- * A state transition, consisting of a name for reports and a function that modifies the state in
- * place.
+ * A state transition. It consists of a name, which is shown in reports, and a function that
+ * modifies the state in place.
  */
 export type Move<S> = readonly [name: string, apply: (state: S) => void]
 

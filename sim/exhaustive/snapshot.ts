@@ -1,6 +1,8 @@
 import { fmix32 } from '../../lib/base/hash.js'
 
-/** Stateless objects that a copy shares with its original, and that are excluded from hashes. */
+/**
+ * Stateless objects that are shared instead of being copied. They are also excluded from hashes.
+ */
 export type Shared = WeakSet<object>
 
 /**

@@ -12,8 +12,8 @@ const SEND_UNTIL_MS = 50_000
 const REPAIR_WAIT_MS = 35_000
 
 /**
- * A send function for each of the cluster's messaging methods. Each function uses its own key in
- * this table as the topic.
+ * One send function for each of the cluster's messaging methods. The key of each entry is also the
+ * topic that its function sends to.
  */
 const SEND_METHODS: Readonly<Record<string, (from: Cluster, to: string, body: Buffer) => unknown>> =
   {
@@ -34,8 +34,8 @@ interface ProcessRecord {
 }
 
 /**
- * A workload in which members send each other numbered messages with every messaging method, and
- * count the deliveries.
+ * A workload in which members exchange numbered messages and count the deliveries. It uses every
+ * messaging method.
  */
 class MessagingWorkload {
   readonly broadcasts: { readonly body: string; readonly atMs: number }[] = []
@@ -73,8 +73,8 @@ class MessagingWorkload {
   }
 
   /**
-   * Returns the number of messages handled on a topic, and the number that the same process
-   * instance handled more than once.
+   * Counts the messages handled on a topic. `all` is the total, and `twice` is the number of
+   * messages that a single process instance handled more than once.
    */
   handled(way: string): { all: number; twice: number } {
     const counts = this.processes.flatMap(({ handled }) => [

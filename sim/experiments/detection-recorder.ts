@@ -58,8 +58,8 @@ export class DetectionRecorder implements Observer {
   }
 
   /**
-   * Returns the number of seconds from `sinceMs` until the given number of `observers` had declared
-   * the member faulty, or NaN if fewer have done so.
+   * Returns the time in seconds from `sinceMs` until `observers` nodes had declared the member
+   * faulty. Returns NaN if too few nodes have done so.
    */
   fullyFaulty(subject: number, sinceMs: number, observers: number): number {
     const times = this.faulty.get(subject) ?? []

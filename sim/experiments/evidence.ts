@@ -31,8 +31,8 @@ function killDetectionTimes(nodes: number, kills: number, loss: number, seed: nu
 }
 
 /**
- * Counts how often a live member is declared faulty while a firewall resets and refuses connections
- * to each member in turn.
+ * Puts each member in turn behind a firewall that resets and refuses connections. Returns how often
+ * a live member was declared faulty.
  */
 function falseDeathsWithFirewalls(
   nodes: number,

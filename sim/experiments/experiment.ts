@@ -22,8 +22,8 @@ export interface Experiment {
   /** The experiment's parameters, with their default values. */
   readonly takes: Parameters
   /**
-   * Reduced parameters for a smoke test that takes a second or two. The sample may be too small to
-   * meet the limits reliably.
+   * Reduced parameters for a smoke test that takes a second or two. With so few samples, the
+   * results may not always meet the limits.
    */
   readonly tiny: Parameters
   measure(parameters: Parameters, seed: number): Row[] | Promise<Row[]>

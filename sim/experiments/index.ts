@@ -16,7 +16,7 @@ import { tradeoff } from './tradeoff.js'
 
 export type { Experiment, Row } from './experiment.js'
 
-/** All built-in experiments, grouped by the paper or system that they compare gyre with. */
+/** All built-in experiments, grouped by the paper or system that serves as their baseline. */
 export const EXPERIMENTS: readonly Experiment[] = [
   Swim.load,
   Swim.firstDetection,

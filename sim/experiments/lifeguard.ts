@@ -4,8 +4,8 @@ import type { World } from '../world/world.js'
 import * as E from './experiment.js'
 import { DetectionRecorder } from './detection-recorder.js'
 
-// Reproduces the results of the Lifeguard paper (Dadgar, Phillips, Currey, arXiv 1707.00788) with
-// the `lifeguard-2018` profile.
+// Uses the `lifeguard-2018` profile to reproduce the results of the Lifeguard paper (Dadgar,
+// Phillips, Currey, arXiv 1707.00788).
 
 const PAPER = 'Lifeguard, arXiv 1707.00788'
 const profile = 'lifeguard-2018'
@@ -21,14 +21,14 @@ const LHA_SUSPICION: Protocol = { healthMax: 0, buddy: false }
 const LIFEGUARD: Protocol = {}
 
 /**
- * Maximum number of crashes in one simulated cluster. It is small so that the cluster size hardly
- * changes.
+ * Maximum number of crashes in one simulated cluster. The limit is low so that the cluster size
+ * stays nearly constant.
  */
 const MAX_CRASHES_PER_WORLD = 4
 
 /**
- * Measures the number of seconds from each crash until the crashed member is declared faulty by the
- * first survivor (`first`) and by all survivors (`full`).
+ * Measures the detection time of each crash, in seconds. `first` is the time until one survivor
+ * declares the member faulty, and `full` is the time until all survivors have done so.
  */
 export function crashLatency(
   name: core.ProfileName,
@@ -106,8 +106,7 @@ export const alpha: E.Experiment = {
 }
 
 /**
- * False positives and traffic, totalled over a run in which some members are intermittently
- * blocked.
+ * The total false positives and traffic of a run in which some members are intermittently blocked.
  */
 interface AnomalyTotals {
   falseDeaths: number

@@ -13,8 +13,8 @@ const KEYS = 4
 const SLOTS = 16
 const RESPONSE_TIMEOUT_MS = 3_000
 /**
- * Clients start at `START_MS`, once the cluster has formed, and stop `AFTER_MS` after the last
- * fault.
+ * Clients start at `START_MS`, when the cluster has formed. They keep running for `AFTER_MS` after
+ * the last fault.
  */
 const START_MS = 4_000
 const AFTER_MS = 5_000
@@ -103,8 +103,8 @@ async function ringOf(node: SimulatedNode, { mode }: CounterConfig): Promise<Clu
 }
 
 /**
- * Runs clients against a few counters under random faults, and returns the history of their
- * operations.
+ * Runs clients that update a few counters while random faults are injected. Returns the history of
+ * the clients' operations.
  */
 async function recordHistory(
   kind: CounterConfig,

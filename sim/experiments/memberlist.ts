@@ -11,8 +11,8 @@ import { DetectionRecorder } from './detection-recorder.js'
 const reference = 'memberlist-lan'
 
 /**
- * Each row has the cluster size and the median seconds until the first and the last member detect a
- * crash.
+ * Each row contains a cluster size and two median crash detection times in seconds, one for the
+ * first member to detect the crash and one for the last.
  */
 const CRASHES = [
   [8, 5.7, 5.8],
@@ -95,8 +95,8 @@ export const lossMatrix: E.Experiment = {
 }
 
 /**
- * Each row has the cluster size and the fraction of rumours that miss some member at 0, 10 and 30 %
- * packet loss.
+ * Each row contains a cluster size and the fraction of rumours that fail to reach every member. The
+ * fraction is given for 0, 10 and 30 % packet loss.
  */
 const RESIDUE = [
   [8, 0.051, 0.096, 0.267],
@@ -140,8 +140,8 @@ export const residue: E.Experiment = {
 }
 
 /**
- * Returns the fraction of rumours that fail to reach every member by gossip alone, without probes
- * or syncs.
+ * Returns the fraction of rumours that fail to reach every member. The rumours spread by gossip
+ * alone, without probes or syncs.
  */
 function missed(
   profile: core.ProfileName,

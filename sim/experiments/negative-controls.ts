@@ -40,7 +40,7 @@ export function findInjectedBug(name: string, seeds: number): FailingRun | undef
   return undefined
 }
 
-/** A failing run should shrink to at most this many faults and nodes. */
+/** The maximum numbers of faults and nodes that may remain after a failing run has been shrunk. */
 const MAX_SHRUNK_FAULTS = 5
 const MAX_SHRUNK_NODES = 8
 

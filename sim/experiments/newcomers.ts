@@ -38,8 +38,8 @@ export const newcomers: E.Experiment = {
 }
 
 /**
- * Measures the seconds from a crash to the first suspicion, for members that have just joined
- * (`young`) and for established members (`old`).
+ * Measures the time in seconds from a crash to the first suspicion. The results are reported
+ * separately for crashes of new members (`young`) and of established members (`old`).
  */
 function suspicionDelays(profile: core.ProfileName, nodes: number, crashes: number, seed: number) {
   const world = new World({ nodes: nodes + 2 * crashes, seed, profile, start: 'empty' })

@@ -122,8 +122,8 @@ export const fencing: E.Experiment = {
 interface WriteCounts {
   readonly all: number
   /**
-   * Number of stale writes, meaning writes with a lower term than an earlier write to the same
-   * slot.
+   * Number of stale writes. A write is stale if its term is lower than that of an earlier write to
+   * the same slot.
    */
   readonly late: number
   /** Number of stale writes that the fencing check accepted. It should be zero. */
@@ -134,8 +134,8 @@ const NODES = 5
 const WRITE_EVERY_US = 50_000
 
 /**
- * Counts the writes in a run in which every owner writes continuously, and node 0 pauses between
- * its ownership check and its write.
+ * Runs a cluster in which every owner writes continuously, and counts the writes. Node 0 is paused
+ * between its ownership check and its write.
  */
 function countWrites(seed: number, pauseMs: number): WriteCounts {
   const owners = settledRing(NODES, seed, { mode: 'majority', slots: 16 }, 2 * SETTLE_MS)

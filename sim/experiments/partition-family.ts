@@ -4,8 +4,8 @@ import { run } from '../runs/run.js'
 import * as E from './experiment.js'
 
 /**
- * Returns the partitions to test: ⌈log2 n⌉ + 1 two-way splits, which together separate every pair
- * of nodes, followed by each node isolated on its own.
+ * Returns the partitions to test. The list starts with ⌈log2 n⌉ + 1 two-way splits, which together
+ * separate every pair of nodes. Each remaining partition isolates a single node.
  */
 function cuts(nodes: number): number[][][] {
   const all = others(nodes, [])
@@ -47,8 +47,8 @@ function events(turn: number, nodes: number): Fault[] {
 }
 
 /**
- * Splits the cluster in half for `minutes`. Returns the seconds that the members need afterwards to
- * see each other as alive, or NaN if a check failed.
+ * Splits the cluster in half for `minutes`, and then heals the partition. Returns the time in
+ * seconds until all members see each other as alive again, or NaN if a check failed.
  */
 function longCut(nodes: number, minutes: number, seed: number): number {
   const all = others(nodes, [])
@@ -78,8 +78,8 @@ export const partitionFamily: E.Experiment = {
         const heals: number[] = []
         let turn = 0
         for (const sides of cuts(nodes)) {
-          // Choose complete, one-way and partial partitions in roughly the ratio 69 : 29 : 2, as
-          // reported by the study that this experiment cites as its source.
+          // Choose complete, one-way and partial partitions in a ratio of roughly 69 : 29 : 2. The
+          // ratio comes from the study that this experiment is based on.
           const kind = turn % 50 === 4 ? 2 : turn % 10 < 7 ? 0 : 1
           const faults = [...faultsOf(sides, kind, nodes), ...events(turn, nodes)]
           const plan: Plan = {

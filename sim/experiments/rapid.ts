@@ -4,8 +4,8 @@ import { World } from '../world/world.js'
 import * as E from './experiment.js'
 import { DetectionRecorder } from './detection-recorder.js'
 
-// Repeats the experiments of the Rapid paper (Suresh et al., USENIX ATC 2018) with the `lan`
-// profile.
+// Uses the `lan` profile to repeat the experiments of the Rapid paper (Suresh et al., USENIX ATC
+// 2018).
 
 const PAPER = 'Rapid, ATC 2018'
 

@@ -1,8 +1,8 @@
 import { World } from '../world/world.js'
 import * as E from './experiment.js'
 
-// Reproduces the rumour propagation times of the SWIM paper (Das, Gupta, Motivala, DSN 2002) with
-// the `swim-2002` profile.
+// Uses the `swim-2002` profile to reproduce the rumour propagation times of the SWIM paper (Das,
+// Gupta, Motivala, DSN 2002).
 
 const PAPER = 'SWIM, DSN 2002'
 const profile = 'swim-2002'

@@ -4,8 +4,8 @@ import { World } from '../world/world.js'
 import * as E from './experiment.js'
 import { DetectionRecorder } from './detection-recorder.js'
 
-// Reproduces the results of the SWIM paper (Das, Gupta, Motivala, DSN 2002) with the `swim-2002`
-// profile.
+// Uses the `swim-2002` profile to reproduce the results of the SWIM paper (Das, Gupta, Motivala,
+// DSN 2002).
 
 const PAPER = 'SWIM, DSN 2002'
 const profile = 'swim-2002'

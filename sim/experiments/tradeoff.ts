@@ -16,7 +16,8 @@ const PAUSES = [1_000, 1_500, 2_000, 2_500, 3_000, 4_000]
 /** Time allowed after a partition for all suspicions to clear. */
 const AFTER_CUT_MS = 10_000
 /**
- * Interval between pauses of different processes. It must be at least as long as the longest pause.
+ * Interval between the start of one process's pause and the start of the next. It must not be
+ * shorter than the longest pause.
  */
 const EVERY_MS = 4_000
 /**
@@ -81,8 +82,8 @@ function falseDeathsByPauses(
 }
 
 /**
- * Returns the longest tested duration at which no live member was declared faulty, or 0 if that
- * happened even at the shortest duration.
+ * Returns the longest tested duration that caused no live member to be declared faulty. Returns 0
+ * if even the shortest duration caused a false positive.
  */
 function longestTolerated(killed: (ms: number) => number): number {
   const first = PAUSES.findIndex((ms) => killed(ms) > 0)

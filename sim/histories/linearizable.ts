@@ -53,8 +53,8 @@ export function unexplained<S, I, O>(
 }
 
 /**
- * An operation that has been appended to the candidate order, together with the previous state for
- * backtracking.
+ * One step of the search. It holds the operation that was appended to the candidate order, and the
+ * previous state, which is needed for backtracking.
  */
 interface Step<S> {
   readonly index: number

@@ -110,8 +110,8 @@ export class DatagramPool {
 }
 
 /**
- * Returns the size class for a datagram of `length` bytes, which is the base-2 logarithm of the
- * number of blocks it needs.
+ * Returns the size class for a datagram of `length` bytes. The size class is the base-2 logarithm
+ * of the number of blocks that the datagram needs.
  */
 function sizeClassOf(length: number): number {
   const blocks = Math.ceil((HEADER + (length + 3) / 4) / BLOCK)

@@ -1,9 +1,9 @@
 import { fmix32 } from '../../lib/base/hash.js'
 
 /**
- * Returns a pseudo-random number in [0, 1) that depends only on the arguments, and not on earlier
- * calls (a counter-based generator, see Salmon et al., SC 2011). Removing one fault from a run
- * therefore does not change the random numbers that the other faults use.
+ * Returns a pseudo-random number in [0, 1). This is a counter-based generator (Salmon et al., SC
+ * 2011), so the result depends only on the arguments and not on earlier calls. Removing one fault
+ * from a run therefore does not change the random numbers that the other faults use.
  */
 export function draw(
   seed: number,

@@ -22,8 +22,8 @@ export interface Rule {
   judge(packet: Packet): Verdict
   /**
    * Returns true if the rule drops every packet from `source` to `target`, false if it leaves those
-   * packets alone, and undefined if it may affect some of them. A rule without this method is
-   * assumed to affect any packet.
+   * packets alone, and undefined if it may affect some of them. If a rule omits this method, the
+   * simulator assumes that it may affect any packet.
    */
   cuts?(source: number, target: number): boolean | undefined
   /**

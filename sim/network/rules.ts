@@ -3,8 +3,8 @@ import { latencyUs, type Latency } from './latency.js'
 import { DROP, PASS, REJECT, type Packet, type Rule, type Verdict } from './packet.js'
 
 /**
- * Selects the packets that a rule applies to by their source and target nodes. An omitted list
- * matches every node.
+ * Restricts a rule to packets with the given source and target nodes. An omitted list matches every
+ * node.
  */
 export interface Direction {
   readonly from?: readonly number[]
@@ -171,8 +171,8 @@ export function duplicate(
 }
 
 /**
- * Delays each datagram by up to `spreadMs` with the probability `rate`, so that later datagrams
- * overtake it.
+ * With probability `rate`, delays a datagram by up to `spreadMs`, so that later datagrams overtake
+ * it.
  */
 export function reorder(rate: number, spreadMs: number, direction: Direction = {}, salt = 0): Rule {
   const [matches, of] = [matcher(direction), purpose('reorder', salt)]
@@ -188,9 +188,9 @@ export function reorder(rate: number, spreadMs: number, direction: Direction = {
 }
 
 /**
- * Flips one bit in each datagram with the probability `rate`. If `checked` is true, the UDP
- * checksum detects the error and the datagram is dropped. Otherwise it is delivered, like a forged
- * datagram.
+ * With probability `rate`, flips one bit in a datagram. If `checked` is true, the UDP checksum
+ * detects the error and the datagram is dropped. Otherwise, the corrupted datagram is delivered, as
+ * a forged one would be.
  */
 export function corrupt(rate: number, checked: boolean, direction: Direction = {}, salt = 0): Rule {
   const [matches, of] = [matcher(direction), purpose('corrupt', salt)]
@@ -207,7 +207,7 @@ export function corrupt(rate: number, checked: boolean, direction: Direction = {
   }
 }
 
-/** Truncates each datagram to a random length with the probability `rate`. */
+/** With probability `rate`, truncates a datagram to a random length. */
 export function truncate(rate: number, direction: Direction = {}, salt = 0): Rule {
   const [matches, of] = [matcher(direction), purpose('truncate', salt)]
   return {
@@ -221,7 +221,7 @@ export function truncate(rate: number, direction: Direction = {}, salt = 0): Rul
   }
 }
 
-/** Delivers each datagram a second time, up to `ageMs` later, with the probability `rate`. */
+/** With probability `rate`, delivers a datagram a second time, up to `ageMs` later. */
 export function replayOld(rate: number, ageMs: number, direction: Direction = {}, salt = 0): Rule {
   return duplicate(rate, ageMs, direction, salt ^ 0x6f6c64)
 }

@@ -58,7 +58,8 @@ export type ProgramFault = 'misbehave' | 'weight'
 export type FaultKind = ProcessFault | NetworkFault | ProgramFault
 
 /**
- * The faults that can partition the cluster, so that members must find each other again afterwards.
+ * The faults that can partition the cluster. After such a fault, the members must find each other
+ * again.
  */
 export const PARTITIONING_FAULTS: ReadonlySet<string> = new Set<FaultKind>([
   'partition',
@@ -85,8 +86,8 @@ export interface Fault {
    */
   readonly forMs?: number | undefined
   /**
-   * If true, the fault lasts until no membership view has changed for three times the longest
-   * suspicion timeout.
+   * If true, the fault lasts until the membership views have settled. The views are settled once
+   * they have stayed unchanged for three times the longest suspicion timeout.
    */
   readonly untilSettled?: boolean | undefined
   /** The indexes of the affected nodes. */
@@ -163,7 +164,10 @@ export interface Plan {
   readonly prelude?: Prelude | undefined
   /** The path of a user's simulation module to run with the settings in this plan. */
   readonly module?: string | undefined
-  /** The name of a bug to inject (see `PLANTS`), in order to test that the checks detect it. */
+  /**
+   * The name of a bug to inject (see `PLANTS`). Injected bugs are used to test the checks
+   * themselves.
+   */
   readonly plant?: string | undefined
 }
 

@@ -10,7 +10,8 @@ import { AVAILABLE, CALM, MAJORITY } from './ring-plans.js'
 // ownership protocols. This layer is the same in production and in the simulator.
 
 /**
- * Partitions the cluster into two halves for long enough that only a full sync can reunite them.
+ * A plan that splits the cluster in half. The partition lasts so long that only a full sync can
+ * reunite the halves.
  */
 const SPLIT: Partial<Plan> = {
   seeds: false,

@@ -9,7 +9,8 @@ import { WIRE_PLANTS } from './wire-plants.js'
 export type { Plant } from './plant.js'
 
 /**
- * All bugs that can be injected to test that the simulator's checks detect them (mutation testing).
+ * All injectable bugs. They are used to verify that the simulator's checks detect real defects
+ * (mutation testing).
  */
 export const PLANTS: readonly Plant[] = [
   ...MEMBERSHIP_PLANTS,

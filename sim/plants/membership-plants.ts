@@ -10,7 +10,8 @@ import {
 import type { Plan } from '../plans/plan.js'
 import { replace, type Internals, type Plant } from './plant.js'
 
-// Injected bugs in merging membership updates, refuting accusations and timing suspicions.
+// Injected bugs in the code that merges membership updates, refutes accusations and times
+// suspicions.
 
 /** Overwrites a member's incarnation and state without comparing them with the current ones. */
 function overwriteStatus(membership: Internals, member: core.MemberIndex, word: number): void {
@@ -128,8 +129,8 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
     plant: () => {
       return replace(SuspicionTracker, 'isKnown', (isKnown) => {
         return function (at, known, accuser) {
-          // The injected bug skips the duplicate check while there is only one accuser, which lets
-          // that accuser confirm its own suspicion.
+          // The injected bug skips the duplicate check while there is only one accuser. That
+          // accuser can therefore confirm its own suspicion.
           return known > 1 && isKnown.call(this, at, known, accuser)
         }
       })

@@ -7,7 +7,10 @@ import type { Plan } from '../plans/plan.js'
 export interface Plant {
   readonly name: string
   readonly says: string
-  /** The names of the checks that can detect the bug. At least one of them must fail. */
+  /**
+   * The names of the checks that can detect the bug. At least one of these checks must report a
+   * violation when the bug is injected.
+   */
   readonly finds: readonly string[]
   /**
    * The plan that exposes the bug. It is needed only if the default random faults are not enough.

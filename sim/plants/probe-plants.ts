@@ -201,7 +201,7 @@ export const PROBE_PLANTS: readonly Plant[] = [
         return function (now, from, bytes, length) {
           const own = this.label
           this.label = bytes[1] | (bytes[2] << 8) | (bytes[3] << 16) | (bytes[4] << 24)
-          // Also disable the check of the receiver's id. That check would reject the same packets
+          // Also disable the check of the receiver's id, because it would reject the same packets
           // and hide the injected bug.
           Object.defineProperty(this, 'isMisdelivered', { value: false })
           receive.call(this, now, from, bytes, length)

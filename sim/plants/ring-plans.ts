@@ -33,7 +33,8 @@ export const SILENT_VOTERS: Partial<Plan> = {
   ],
 }
 /**
- * A plan in which both voters that know the latest term are killed, and only one of them restarts.
+ * A plan that kills the only two voters that know the latest term, and then restarts just one of
+ * them.
  */
 export const OLD_VOTERS: Partial<Plan> = {
   ...MAJORITY,

@@ -54,8 +54,8 @@ function overTime(
 }
 
 /**
- * Returns the detection latencies in seconds, in ascending order, with one entry for each death and
- * each survivor.
+ * Returns the detection latencies in seconds, in ascending order. There is one entry for each pair
+ * of a dead process and a survivor.
  */
 function detected({ measures }: Outcome): number[] {
   return measures.deaths.flatMap(({ seenMs }) => seenMs.map((ms) => ms / 1_000)).toSorted(byValue)
@@ -69,8 +69,8 @@ function detection(outcome: Outcome): Chart {
 }
 
 /**
- * Charts how many survivors had detected the first death over time, next to the theoretical gossip
- * curve.
+ * Plots the number of survivors that have detected the first death against time. The chart also
+ * shows the theoretical gossip curve.
  */
 function convergence({ measures, plan }: Outcome): Chart {
   const death = measures.deaths.find(({ seenMs }) => seenMs.length > 0) as {

@@ -75,10 +75,7 @@ const DIRECTIONS: Readonly<Record<string, string>> = {
   out: 'for outbound traffic',
 }
 
-/**
- * Pairs each recorded fault span with its fault in the plan, by matching the kind and the start
- * time.
- */
+/** Pairs each recorded fault span with the planned fault that has the same kind and start time. */
 export function appliedFaults(
   faultSpans: readonly FaultSpan[],
   { plan, preludeMs = 0 }: Pick<Outcome, 'plan' | 'preludeMs'>,

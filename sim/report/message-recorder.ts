@@ -24,8 +24,8 @@ export interface Message {
 }
 
 /**
- * Records the datagrams of a run as well as the events that the base class records. The HTML report
- * and the trace exports use the datagrams.
+ * Extends `RunEventRecorder` to record datagrams too. The datagrams are used in the HTML report and
+ * in exported traces.
  */
 export class MessageRecorder extends RunEventRecorder {
   readonly messages: Message[] = []
@@ -65,9 +65,9 @@ export class MessageRecorder extends RunEventRecorder {
 }
 
 /**
- * Returns a key that identifies an in-flight datagram, which is normally its position in the
- * network's buffer. If the position is unknown, the key consists of the source, target and length,
- * and only the latest datagram with that key is tracked.
+ * Returns a key that identifies an in-flight datagram. The key is normally the datagram's position
+ * in the network's buffer. If the position is unknown, the key consists of the source, target and
+ * length, and only the latest datagram with that key is tracked.
  */
 function keyOf({ place, source, target, length }: Datagram): number | string {
   return place >= 0 ? place : `${source} ${target} ${length}`

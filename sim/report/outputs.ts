@@ -20,8 +20,8 @@ export interface OutputFiles {
   readonly perfetto?: string
   readonly pcap?: string
   /**
-   * The result file of another run, against which the report compares this run. Unlike the other
-   * files, it is read rather than written.
+   * The result file of another run to compare with this run in the report. Unlike the other files,
+   * it is read rather than written.
    */
   readonly diff?: string
 }
@@ -63,8 +63,8 @@ const WRITERS: readonly (readonly [flag: keyof OutputFiles, write: Writer])[] = 
 ]
 
 /**
- * Sets up the recorders that the requested output files need. `about` describes the scenario in the
- * report.
+ * Sets up the recorders needed for the requested output files. `about` is the description of the
+ * scenario to show in the report.
  */
 export function prepareOutputs(files: OutputFiles, about: ScenarioInfo = {}): Outputs {
   const outputs: Outputs = {

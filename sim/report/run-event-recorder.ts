@@ -51,7 +51,7 @@ export class RunEventRecorder implements Observer {
   readonly falseDeaths: FalseDeath[] = []
   /**
    * The cases in which an observer currently considers a running member faulty, keyed by `observer
-   * × nodes + subject`. The value is undefined if the member did die and has since restarted.
+   * × nodes + subject`. The value is undefined if the member really died and has since restarted.
    */
   readonly heldFaulty: Map<number, FalseDeath | undefined> = new Map<
     number,

@@ -13,8 +13,8 @@ import type { RunEventRecorder, FalseDeath } from './run-event-recorder.js'
 /** The kinds of fault that pause a process temporarily. */
 const PAUSES: ReadonlySet<string> = new Set(['stall', 'suspend', 'freeze'])
 /**
- * If a running member is wrongly declared dead within this time after a fault ends, the summary
- * still blames that fault, because rumours take time to spread.
+ * Rumours take time to spread, so a member can be wrongly declared dead shortly after a fault has
+ * ended. Within this time, the summary still attributes the false positive to that fault.
  */
 const LATE_MS = 1_000
 

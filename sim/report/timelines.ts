@@ -46,8 +46,8 @@ function targetLabel({ fault: { nodes = [], groups, from, to } }: AppliedFault):
 }
 
 /**
- * Renders a timeline with one row per node, which shows how many other members considered the node
- * suspect or faulty.
+ * Renders a timeline with one row per node. Each row shows how many other members considered the
+ * node suspect or faulty.
  */
 export function stateTimeline(
   { plan, virtualMs }: Outcome,

@@ -2,10 +2,7 @@ import { EMPTY_PLAN, type Fault, type Plan } from '../plans/plan.js'
 import type { Outcome } from './outcome.js'
 import { run } from './run.js'
 
-/**
- * The number of datagrams, counted from the start of a run, that the search may drop, duplicate or
- * delay.
- */
+/** The search may drop, duplicate or delay only this many datagrams at the start of a run. */
 const DATAGRAMS = 16
 /** The times at which a process fault can be injected, in milliseconds. */
 const MOMENTS_MS = [300, 600, 900] as const
@@ -14,7 +11,7 @@ const STALL_FOR_MS = 900
 /** The result of `explore`: how many runs were executed, and the first one that failed. */
 export interface Explored {
   readonly runs: number
-  /** The first run that failed, if any. No run with fewer faults fails. */
+  /** The first run that failed, if any. All runs with fewer faults passed. */
   readonly failed?: Outcome
 }
 

@@ -38,8 +38,8 @@ export function failuresOf(violations: readonly Violation[]): Failure[] {
 }
 
 /**
- * Returns the description of the property that a check verifies, or the check's name if it is
- * unknown.
+ * Returns a description of the property that a check verifies. For an unknown check, returns the
+ * name of the check instead.
  */
 export function ruleOf(check: string): string {
   return CHECK_DESCRIPTIONS.get(check) ?? OTHER_RULES[check] ?? check

@@ -48,8 +48,8 @@ export function modulePlan(path: string, { options, faultsFor }: Simulation, see
 }
 
 /**
- * Runs the plan of a user's simulation, and returns an outcome in the same form as `run` does for
- * scenarios.
+ * Runs the plan of a user's simulation. The outcome has the same form as the one that `run` returns
+ * for a scenario.
  */
 export async function runModule(
   plan: Plan,

@@ -10,13 +10,13 @@ const RESTARTS_IN_A_ROW = 3
  */
 const STEP_PERIODS = 5
 /**
- * How long the warm-up waits after a second cluster has taken over the address of a killed member,
- * in reconnect intervals.
+ * The number of reconnect intervals to wait after a second cluster has taken over the address of a
+ * killed member.
  */
 const REUSE_RECONNECTS = 3
 /**
- * Idle time at the end of the warm-up, so that rings no longer treat the members killed during the
- * warm-up as recent failures when the scenario starts.
+ * Idle time at the end of the warm-up. By the time the scenario starts, rings must no longer treat
+ * the kills in the warm-up as recent failures.
  */
 const QUIET_MS = 15_000
 

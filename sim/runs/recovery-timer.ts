@@ -60,8 +60,8 @@ function areAlive(world: CheckedWorld): boolean {
     const { started, liveCount } = world.engine(index)
     const count = counts.get(world.clusterOf(index)) as number
     if (!started || liveCount < count) return false
-    // If the node counts more live members than are running, its count may include dead members
-    // that it has not detected yet. In that case, check each running member individually.
+    // If the node counts more live members than are running, it may have missed some deaths. In
+    // that case, check each running member individually.
     return liveCount === count || up.every((other) => isAlive(world, index, other))
   })
 }

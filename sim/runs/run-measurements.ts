@@ -44,8 +44,8 @@ export class RunMeasurements implements RunningCheck {
   readonly deaths: { readonly node: number; readonly atMs: number; readonly seenMs: number[] }[] =
     []
   /**
-   * Number of membership view changes per second. The next three series count the members wrongly
-   * declared faulty, the bytes sent and the datagrams sent.
+   * `changes` counts the membership view changes per second. `falsePositives` counts the members
+   * wrongly declared faulty, and `bytes` and `datagrams` count the traffic sent.
    */
   readonly changes: TimeSeries = new TimeSeries()
   readonly falsePositives: TimeSeries = new TimeSeries()
@@ -207,8 +207,9 @@ export class RunMeasurements implements RunningCheck {
   }
 
   /**
-   * Returns, for each dead process, the milliseconds until the last survivor declared it faulty, or
-   * -1 if some survivor has not. Returns an empty list if there are no survivors.
+   * Returns, for each dead process, the time in milliseconds until all survivors had declared it
+   * faulty. The entry is -1 if any survivor has not done so yet. The list is empty if there are no
+   * survivors.
    */
   detectionMs(): number[] {
     const alive = this.world.running().length

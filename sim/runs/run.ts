@@ -38,8 +38,8 @@ export interface RunOptions {
    */
   readonly expect?: Readonly<Record<string, number>>
   /**
-   * The names of the checks that stop the run as soon as one of them fails. The metrics of a
-   * stopped run are incomplete.
+   * The run stops as soon as one of the checks named here fails. The metrics of a stopped run are
+   * incomplete.
    */
   readonly until?: readonly string[]
 }
@@ -201,7 +201,10 @@ class ScenarioRunner {
     if (lossUntilMs !== undefined) world.at(this.startMs + lossUntilMs, () => world.network.calm())
   }
 
-  /** Calls `finish` once no view has changed for three times the maximum suspicion timeout. */
+  /**
+   * Calls `finish` once all views have stayed unchanged for three times the maximum suspicion
+   * timeout.
+   */
   private awaitSettled(finish: () => void): void {
     const { world, measures } = this
     const { periodMs, suspicionMult, suspicionMaxMult } = world.protocol
@@ -327,8 +330,8 @@ class ScenarioRunner {
     const stays = up.map((index) => world.up(index))
     const sent = count('bytesSent').reduce((sum, now, i) => sum + Math.max(0, now - bytes[i]), 0)
     const probed = count('probes').map((now, i) => now - probes[i])
-    // The expected idle traffic is one ping and one ack per period, each with two member ids and no
-    // gossip.
+    // The expected idle traffic is one ping and one ack per period. Each of these packets contains
+    // two member ids and no gossip.
     const idBytes = Math.max(...up.map((index) => world.id(index).length), 0)
     const quietBytes = (2 * (40 + 2 * idBytes) * 1_000) / world.protocol.periodMs
     // A member that is alone has no peer to probe, so do not report that it has stopped probing.

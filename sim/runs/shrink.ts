@@ -89,8 +89,8 @@ class PlanShrinker {
   }
 
   /**
-   * Returns the first line of the check's message with all numbers masked, or undefined if the
-   * check passes.
+   * Returns the first line of the check's failure message, with all numbers masked. Returns
+   * undefined if the check passes.
    */
   private async failureOf(plan: Plan): Promise<string | undefined> {
     const found =

@@ -41,7 +41,8 @@ export interface Speed {
   readonly rate: number
   /**
    * The simulation speed, normalised so that different machines can be compared. It is `rate`
-   * divided by the speed of the event queue benchmark, in millions of events per CPU second.
+   * divided by the speed of the event queue benchmark. The benchmark's speed is measured in
+   * millions of events per CPU second.
    */
   readonly relative: number
   readonly eventsPerSecond: number
@@ -56,9 +57,9 @@ const CALIBRATIONS = 10
 const CYCLES = 10
 
 /**
- * Runs a workload with the safety checks enabled and measures its speed. A reference benchmark is
- * interleaved to correct for the machine's current speed. The reported memory is the peak of the
- * whole process.
+ * Runs a workload with the safety checks enabled and measures its speed. A reference benchmark runs
+ * at intervals during the workload to correct for the machine's current speed. The reported memory
+ * use is the peak for the whole process.
  */
 export function speedOf(workload: Workload): Speed {
   const { name, nodes, crashes, seconds } = workload

@@ -38,8 +38,8 @@ export function steadyStateConditions(
 export function problemsAfterPrelude(world: World, owners: SimulatedRing | undefined): string[] {
   const unmet = Object.entries(steadyStateConditions(world, owners)).filter(([, isMet]) => !isMet)
   const ring = owners?.all() ?? []
-  // Check the `minority` flag only if all nodes started together. Otherwise a member may have had
-  // just one peer, and it cannot distinguish that peer's death from a partition.
+  // Check the `minority` flag only if all nodes started together. Otherwise, a member may have had
+  // just one peer, in which case it cannot distinguish that peer's death from a partition.
   const outvoted = ring.filter((node) => world.startedTogether && node.ringMembers.minority)
   return [
     ...unmet.map(([rest]) => `the condition "${rest}" is not met`),

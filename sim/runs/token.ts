@@ -17,9 +17,9 @@ export interface Token {
 }
 
 /**
- * The version of the token format. Increase the version whenever the same plan and seed produce a
- * different run from the one in the last release, so that old tokens are rejected. `npm run
- * released` detects such differences.
+ * The version of the token format. Increase it whenever a change makes the same plan and seed
+ * produce a different run than in the last release. Old tokens are then rejected. `npm run
+ * released` detects such changes.
  */
 const VERSION = 3
 const PREFIX = 'gyre'

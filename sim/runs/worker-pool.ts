@@ -24,8 +24,8 @@ export interface PoolOptions {
 }
 
 /**
- * Time allowed for loading a user's simulation when a time limit applies. If loading takes longer,
- * the run is reported as hung.
+ * Time allowed for loading a user's simulation. It applies only if runs have a time limit. If
+ * loading takes longer, the run is reported as hung.
  */
 const LOAD_TIMEOUT_MS = 30_000
 

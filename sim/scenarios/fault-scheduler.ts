@@ -52,8 +52,7 @@ export class FaultScheduler {
         this.awaitSettled(finish)
         return
       }
-      // A network fault ends with the fault phase at the latest, even if its own duration is
-      // longer.
+      // A network fault always ends when the fault phase ends, even if its own duration is longer.
       const isNetworks = kind === 'address' || Object.hasOwn(NETWORK_FAULTS, kind)
       if (forMs === undefined || isNetworks) this.ends.push(finish)
       if (forMs !== undefined) world.at(world.now + forMs, finish)

@@ -12,8 +12,8 @@ export interface Argument {
   readonly most: number
   readonly usual: number
   /**
-   * The type of the argument in a scenario file, which is a duration, a rate, a plain number, a
-   * node index, or a list of allowed keywords. The first keyword is the default.
+   * The type of the argument in a scenario file: a duration, a rate, a plain number, a node index,
+   * or a list of allowed keywords. For a list, the first keyword is the default.
    */
   readonly unit: 'ms' | 'rate' | 'number' | 'node' | readonly string[]
 }
@@ -51,7 +51,10 @@ export function count(says: string, least: number, most: number, usual: number):
   return { says, least, most, usual, unit: 'number' }
 }
 
-/** A fault with accessors for its arguments, which return the default for an omitted argument. */
+/**
+ * A fault with accessors for its arguments. If an argument was omitted, the accessors return its
+ * default.
+ */
 export interface ResolvedFault extends Fault {
   number(name: string): number
   word(name: string): string

@@ -47,8 +47,8 @@ export interface ScenarioOptions {
    */
   readonly settleMs?: number
   /**
-   * A history of restarts and replacements to simulate before the first fault, such as
-   * `PRELUDES.long`.
+   * A warm-up phase of restarts and replacements that runs before the first fault. For example,
+   * pass `PRELUDES.long`.
    */
   readonly prelude?: Plan['prelude']
   /** Random faults to inject in addition to those added with `at` and `every`. */

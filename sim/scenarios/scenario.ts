@@ -5,8 +5,8 @@ import type { Fault, Plan } from '../plans/plan.js'
 import { swarmFaults, type Swarm } from './swarm.js'
 
 /**
- * Selects the nodes of a fault, as a list of indexes, all nodes, or a number of nodes that the seed
- * picks at random.
+ * The nodes that a fault affects. The value is a list of indexes, `all`, or a number of nodes to
+ * pick at random.
  */
 export type NodeSet = readonly number[] | 'all' | { readonly random: number }
 
@@ -42,8 +42,8 @@ export interface Scenario {
   readonly expected: string
   readonly plan: Omit<Plan, 'faults' | 'name'>
   /**
-   * The minimum number of nodes. If this field is set, each run picks a random number of nodes
-   * between this value and `plan.nodes`.
+   * The minimum number of nodes. If this field is set, each run picks a random cluster size between
+   * this value and `plan.nodes`.
    */
   readonly nodesLeast?: number
   /** The voters of the ring in mode `majority`. */

@@ -7,7 +7,7 @@ type Remover = () => void
 
 interface ActiveFault {
   readonly fault: ResolvedFault
-  /** Functions that resume the calls blocked by this fault. They are called when the fault ends. */
+  /** A call to a user's callback, with the arguments already bound. */
   readonly resumes: (() => void)[]
 }
 

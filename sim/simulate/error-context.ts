@@ -4,9 +4,9 @@ import { SimError } from '../plans/sim-error.js'
 const annotated = new WeakSet<Error>()
 
 /**
- * Appends each member's view of the cluster to the stack of an error from a user's test, and
- * returns the same error. For a failed assertion, the text is also appended to the message, because
- * some test runners print only the message.
+ * Annotates an error from a user's test with each member's view of the cluster, and returns the
+ * same error. The text is appended to the stack. For a failed assertion, it is also appended to the
+ * message, because some test runners print only the message.
  */
 export function withContext(error: unknown, describe: () => string): unknown {
   if (!(error instanceof Error) || error instanceof SimError || annotated.has(error)) return error

@@ -3,9 +3,9 @@ import type { Cluster, ClusterOptions } from '../../lib/cluster/index.js'
 import { SimError } from '../plans/sim-error.js'
 import { currentContext, type ProcessContext } from './process-context.js'
 
-// Replacements for Node.js globals, for code that runs in a simulated process. Each factory
-// receives the real function, which the replacement falls back to when it is called from outside a
-// simulation.
+// These functions create the replacements for Node.js globals that simulated processes use. Each
+// factory receives the real function. Outside a simulation, the replacement simply calls that
+// function.
 
 /**
  * The handle returned by the virtual `setTimeout`. It has the same methods as a Node.js `Timeout`.
@@ -127,8 +127,8 @@ export function fillRandom<T extends ArrayBufferView>(view: T, context: ProcessC
 }
 
 /**
- * Returns a replacement for `process.exit` that throws, because exiting the real process would
- * abort the simulation and the rest of a sweep.
+ * Returns a replacement for `process.exit`. The replacement throws, because exiting the real
+ * process would abort the simulation and the rest of a sweep.
  */
 export function forbiddenExit(real: AnyFunction): AnyFunction {
   return (code) => {

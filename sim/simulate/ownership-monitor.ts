@@ -172,7 +172,7 @@ class MonitoredOwnershipRunner extends OwnershipProtocolRunner implements Checke
   readonly index: number
   readonly id: string
   /**
-   * Whether the member has left the ring, or the ring has been replaced by one with new options.
+   * True if the member has left the ring, or if the ring has been replaced by one with new options.
    */
   hasClosed = false
   private readonly clock: { now(): number }

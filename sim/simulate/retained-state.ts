@@ -4,8 +4,8 @@ import { UserProcess } from './user-process.js'
 import { digestOf } from './slot-state-ledger.js'
 
 /**
- * Minimum size of a serialised slot state for the leak search. A shorter state, such as `{}`, could
- * match unrelated bytes by chance.
+ * The leak search ignores serialised slot states that are shorter than this. A short state such as
+ * `{}` could match unrelated bytes by chance.
  */
 const MIN_STATE_BYTES = 8
 

@@ -31,8 +31,8 @@ export class RingCallbackMonitor {
   /** Number of run callbacks and request handlers that are still executing. */
   runningWork = 0
   /**
-   * The time since which the member has had no state transfer hooks registered, or Infinity while
-   * hooks are registered.
+   * The time at which the member last became without state transfer hooks. The value is Infinity
+   * while hooks are registered.
    */
   withoutCarrierMs: number
   private readonly report: Report
@@ -193,8 +193,8 @@ export class RingCallbackMonitor {
       cancel()
       this.runningHooks.delete(running)
       ledger.hookMs = this.nowMs
-      // A failed `acquire` is certain to be retried only in the first half of `drainMs`. After
-      // that, exponential backoff may leave no time for another attempt.
+      // If `acquire` fails in the first half of `drainMs`, a retry is guaranteed. After that,
+      // exponential backoff may leave no time for another attempt.
       const isRetried = hook === 'acquire' && this.nowMs - firstMs < ledger.drainMs / 2
       if (isOverdue || (!succeeded && !isRetried)) record.hookFailedMs = this.nowMs
       if (hook === 'acquire') this.firstAttemptMs.set(slot, succeeded ? 0 : firstMs)

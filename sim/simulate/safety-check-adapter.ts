@@ -44,8 +44,8 @@ export abstract class SafetyCheckAdapter extends SimulationKernel implements Che
 
   /**
    * Registers the member id and cluster name with which a node is about to join. Returns false if
-   * the checks could not identify the node, either because another node uses the same id, or
-   * because this node has joined before with a different id or cluster name.
+   * the checks would be unable to identify the node. That happens if another node uses the same id,
+   * or if this node has joined before with a different id or cluster name.
    */
   protected registerIdentity(index: number, id: string, cluster: string): boolean {
     const known = this.ids[index]

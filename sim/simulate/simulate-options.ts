@@ -115,7 +115,8 @@ export const DEFAULT_SWARM: Omit<Swarm, 'kinds'> = {
 const NON_FATAL_KINDS: readonly FaultKind[] = [...DISTURBING_KINDS, ...LINK_KINDS, 'store']
 
 /**
- * Faults that stop or restart processes. They are chosen by default only if there is a `program`.
+ * Faults that stop or restart processes. The default random faults include them only if the
+ * `program` option is set.
  */
 const LIFECYCLE_KINDS: readonly FaultKind[] = ['crash', 'kill', 'restart', 'leave']
 

@@ -34,8 +34,8 @@ export class SimulatedDatabaseContents {
 /** Options for reading from and writing to the simulated store. */
 export interface WriteOptions {
   /**
-   * The fencing token of the slot that the caller owns. The store rejects the call if it has
-   * already seen a higher token for the key.
+   * The fencing token of the caller's slot. The store rejects the call if it has already seen a
+   * higher token for the key.
    */
   readonly token?: string | undefined
 }

@@ -19,7 +19,8 @@ const CONNECT_MS = 10_000
 const MAX_REDIRECTS = 20
 
 /**
- * The request or status line and the headers. They are sent as one line of JSON before the body.
+ * The head of an HTTP message, which consists of the request or status line and the headers. It is
+ * sent as one line of JSON before the body.
  */
 interface Head {
   readonly url?: string
@@ -150,8 +151,8 @@ function isRedirect(status: number): boolean {
 }
 
 /**
- * Builds the request that follows a redirect. As in the Fetch standard, a 303, or a 301 or 302
- * after a POST, changes the method to GET.
+ * Builds the next request after a redirect. As in the Fetch standard, status 303 changes the method
+ * to GET. Statuses 301 and 302 do so only if the method was POST.
  */
 function redirected(
   request: Request,

@@ -25,7 +25,9 @@ export class SimulatedNode {
     this.world = world
   }
 
-  /** The node's default member id and its host name for `fetch`: `node-0`, `node-1`, and so on. */
+  /**
+   * The node's default member id, such as `node-0`. It is also the node's host name for `fetch`.
+   */
   get id(): string {
     return this.instance.name
   }

@@ -31,16 +31,16 @@ const JOIN_TIMEOUT_MS = 60_000
 /** Interval between checks of slot ownership, in virtual microseconds. */
 const RING_CHECK_INTERVAL_US = 100_000
 /**
- * How many real milliseconds to wait for real I/O when no virtual event is pending, before giving
- * up.
+ * When no virtual event is pending, the simulator waits this many real milliseconds for real I/O
+ * before it gives up.
  */
 const MAX_REAL_WAITS = 1_000
 
 /** How long `checkLeaks` waits for a leftover resource to be released, in virtual milliseconds. */
 const LEAK_MS = 120_000
 /**
- * The largest injected network delay at which handoffs must still preserve all slot state, in
- * milliseconds.
+ * Handoffs must preserve all slot state as long as the injected network delay does not exceed this
+ * many milliseconds.
  */
 const MAX_PLANNED_DELAY_MS = 50
 

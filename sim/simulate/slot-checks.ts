@@ -37,8 +37,8 @@ export class SlotChecks {
   /** For each ring, the ids of the voters that have left it at any point in the run. */
   private readonly votersGone = new Map<RingStateLedger, Set<string>>()
   /**
-   * True as long as every change has been planned and has allowed slots to be handed off without
-   * losing state.
+   * True as long as all changes have been planned, and none has prevented slots from being handed
+   * off with their state.
    */
   private isPlanned = true
 
@@ -209,8 +209,9 @@ export class SlotChecks {
   }
 
   /**
-   * Returns true if slots can be handed off without losing state. This requires a successor, state
-   * transfer hooks on every member, and a quorum of voters that have never left the ring.
+   * Returns true if slots can be handed off without losing state. There must be a successor, every
+   * member must have state transfer hooks, and a quorum of the voters must never have left the
+   * ring.
    */
   private canTransferState(ledger: RingStateLedger): boolean {
     if (ledger.packed.size === 0 && ledger.hookMs === 0) return true
@@ -230,8 +231,8 @@ export class SlotChecks {
 
   private remove(member: RingMember): void {
     const { isLeaving, instance, ledger } = member.monitor
-    // The periodic check is not enough, because a member can start and finish leaving between two
-    // of its runs.
+    // The periodic check is not enough, because an entire graceful leave can take place between two
+    // checks.
     if (!isLeaving || !instance.alive || !this.canTransferState(ledger)) this.disturb()
     member.monitor.closed()
     this.members.delete(member)

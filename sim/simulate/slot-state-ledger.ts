@@ -17,8 +17,8 @@ export interface Tenure {
 }
 
 /**
- * One copy of a slot's state, tracked from the `acquire` call that created it until the next owner
- * receives it.
+ * One copy of a slot's state. The copy is created by an `acquire` call and is tracked until the
+ * next owner receives it.
  */
 interface StateCopy {
   readonly tenure: Tenure
@@ -116,8 +116,8 @@ export class SlotStateLedger {
   }
 
   /**
-   * Returns the slot states that should have reached the next owner by now but have not, and stops
-   * tracking them. Returns an empty list if ownership changed after `quietSinceMs`.
+   * Returns the slot states that are overdue at their next owner, and stops tracking them. Returns
+   * an empty list if ownership changed after `quietSinceMs`.
    */
   losses(quietSinceMs: number): Loss[] {
     if (this.changedMs > quietSinceMs) return []
@@ -127,8 +127,8 @@ export class SlotStateLedger {
       const next = [...this.owners].find((other) => {
         return other !== tenure && (endedMs < Infinity || other.fromMs > fromMs)
       })
-      // A copy is also lost if the slot never moved, but its owner reported the state as lost or
-      // reopened the slot without the state.
+      // A copy can be lost even if the slot never moved. This happens if the owner reported the
+      // state as lost, or reopened the slot without the state.
       const isDropped =
         endedMs === Infinity &&
         (this.reportedMs >= packedMs || (digest !== undefined && this.hasNewer(copy)))

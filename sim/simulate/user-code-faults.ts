@@ -21,7 +21,7 @@ const TARGETS = 'all all acquire acquire release release finalize listeners hand
 
 /**
  * Generates the faults for one seed. The changes come in a burst, so that handoffs overlap. Two
- * thirds of the seeds contain only planned changes, and therefore must not lose any state.
+ * thirds of the seeds produce only planned changes, and those runs must not lose any state.
  */
 export function sweepFaults(mode: Mode, seed: number): Fault[] {
   let drawn = 0
@@ -32,8 +32,8 @@ export function sweepFaults(mode: Mode, seed: number): Fault[] {
   const soon = (): number => FIRST_CHANGE_MS + below(burstMs)
   const faults: Fault[] = []
 
-  // Choose the nodes that may leave or crash, which restart 5 s later. Node 0 always keeps running,
-  // and in `majority` mode so does a quorum of voters.
+  // Choose the nodes that may leave or crash. A node that stops is restarted 5 s later. Node 0
+  // always keeps running, and in `majority` mode a quorum of voters does too.
   const mayStop = all.slice(mode === 'majority' ? 2 : 1)
   const crashing = below(3) === 0 ? oneOf(mayStop) : -1
   for (const node of mayStop) {

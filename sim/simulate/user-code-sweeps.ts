@@ -6,10 +6,7 @@ import { DRAIN_MS, DURATION_MS, NODES, sweepFaults, type Mode } from './user-cod
 
 const SLOTS = 16
 const KEYS = 24
-/**
- * Timeout for a graceful leave. It must be shorter than the 5 s after which the simulator restarts
- * the process.
- */
+/** Timeout for a graceful leave. It must be shorter than the simulator's restart delay of 5 s. */
 const LEAVE_MS = 4_500
 const LEASES = { stopAfterMs: 2_000, takeAfterMs: 3_000 }
 

@@ -60,7 +60,10 @@ export abstract class UserProcessManager extends SafetyCheckAdapter {
   private readonly profile: ProfileName | undefined
   private readonly storeData = new SimulatedDatabaseContents()
   private readonly disks: Disk[] = []
-  /** A copy of each node's disk from its most recent start, for restarts with a `stale` disk. */
+  /**
+   * A copy of each node's disk, taken when the node last started. It is used for restarts with a
+   * `stale` disk.
+   */
   private readonly disksAtLastStart: ReadonlyMap<string, unknown>[] = []
 
   protected constructor(options: {

@@ -24,8 +24,8 @@ import { currentContext } from './process-context.js'
 // still gets the real functions.
 
 /**
- * Virtual duration of a `setImmediate`. It is not zero, so that time advances for code that polls
- * with it.
+ * Virtual duration of a `setImmediate`. It is not zero, so that time still advances while code
+ * polls in a `setImmediate` loop.
  */
 const IMMEDIATE_MS = 0.01
 

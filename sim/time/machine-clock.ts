@@ -17,8 +17,8 @@ export class MachineClock {
   private time = 0
   private wakesAt = 0
   /**
-   * The same clock class that production uses. It derives the process's time from the machine's
-   * monotonic, wall and uptime clocks.
+   * Derives the process's time from the machine's monotonic, wall and uptime clocks. Production
+   * code uses the same class.
    */
   private readonly steady: SteadyClock
   /**
@@ -103,7 +103,7 @@ export class MachineClock {
     this.since = this.thawsAt = sleep.from + sleep.us
   }
 
-  /** Records a pause, and returns the time span by which it extends any earlier pause. */
+  /** Records a pause, and returns the part of it that does not overlap an earlier pause. */
   private sleep(time: number, us: number): { readonly from: number; readonly us: number } {
     const from = Math.max(time, this.wakesAt)
     this.wakesAt = Math.max(from, time + us)

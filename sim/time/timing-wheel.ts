@@ -8,8 +8,8 @@ const MASK = BUCKETS - 1
 /** The time span of one level 2 bucket, in microseconds. */
 const HIGH_US = 2 ** (2 * BITS)
 /**
- * The size of one level's bitmap of non-empty buckets, in 32-bit words. The next constant is the
- * size of the summary bitmap, which has one bit per word.
+ * Each level has a bitmap of its non-empty buckets, and a summary with one bit per word of that
+ * bitmap. `WORDS` and `SUMMARY` are their sizes in 32-bit words.
  */
 const WORDS = BUCKETS >> 5
 const SUMMARY = WORDS >> 5

@@ -114,8 +114,8 @@ export class AddressTable {
   }
 
   /**
-   * Returns the node that advertises this endpoint but is unreachable there, or -1 if there is
-   * none.
+   * If this endpoint is advertised but unreachable, returns the node that advertises it. Otherwise
+   * returns -1.
    */
   hiddenAt(endpoint: Endpoint): number {
     return this.unreachable.get(endpoint) ?? -1

@@ -1,15 +1,15 @@
 import type { Datagram, Observer } from './observer.js'
 
 /**
- * The name that `World.clusterOf` returns for the second cluster, which reuses the addresses of
- * killed members during the warm-up phase.
+ * The name that `World.clusterOf` returns for the second cluster. During the warm-up phase, this
+ * cluster reuses the addresses of killed members.
  */
 export const SECOND_CLUSTER = 'the second cluster'
 
 /**
  * Wraps an observer so that it does not see the events of the temporary warm-up processes, whose
- * indexes start at `nodes`. Checks and measurements keep state for each pair of nodes, which would
- * be too expensive for hundreds of temporary processes.
+ * indexes start at `nodes`. Checks and measurements keep state for each pair of nodes. Doing so for
+ * hundreds of temporary processes would be too expensive.
  */
 export function withoutExtras(observer: Observer, nodes: number): Observer {
   const filtered: Observer = { fault: observer.fault?.bind(observer) }

@@ -13,8 +13,8 @@ export class GroundTruth {
   /** The virtual time, in microseconds, until which each process is paused. */
   readonly stalledUntil: Float64Array
   /**
-   * For each process, the virtual time until which it is excused for acting on an expired lease. A
-   * process whose clocks were all frozen cannot know that its lease has expired.
+   * For each process, the virtual time until which the checks allow it to act on an expired lease.
+   * A process whose clocks were all frozen cannot know that its lease has expired.
    */
   readonly blindUntil: Float64Array
   /** Holds 1 if the current instance of a process has announced that it is leaving. */

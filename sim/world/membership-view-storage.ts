@@ -13,8 +13,8 @@ import {
 } from '../../lib/core/index.js'
 
 /**
- * The number of members per block. Blocks store the members about which observers disagree, and one
- * observer's entries in a block fill two cache lines.
+ * The number of members per block. A member is stored in a block only while the observers disagree
+ * about it. One observer's entries in a block fill two cache lines.
  */
 const BLOCK = 16
 
@@ -135,8 +135,8 @@ export class MembershipViewStorage {
   }
 
   /**
-   * Marks an observer's table as unused. Members about which the remaining observers all agree go
-   * back to being stored only once.
+   * Marks an observer's table as unused. If the remaining observers all agree about a member, their
+   * entries for it are merged into one.
    */
   retire(observer: number): void {
     if (this.inUse[observer] !== 1) return
@@ -257,8 +257,8 @@ export class MembershipViewStorage {
   }
 
   /**
-   * Goes back to storing a member only once if all observers now hold the same status and address
-   * for it.
+   * Merges the per-observer entries for a member into one if all observers now hold the same status
+   * and address for it.
    */
   private settle(subject: number): void {
     const { active } = this
@@ -279,8 +279,7 @@ export class MembershipViewStorage {
   }
 
   /**
-   * Grows the arrays for ids that did not exist at the start, such as ids in forged or corrupted
-   * packets.
+   * Grows the arrays to make room for new member ids, such as those in forged or corrupted packets.
    */
   private grow(subject: number): void {
     const capacity = Math.max(subject + 1, 2 * this.places.length)

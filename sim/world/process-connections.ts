@@ -37,7 +37,9 @@ export class ProcessConnections implements SocketHost, Dialer {
   readonly ends: Set<VirtualSocket> = new Set()
   /** True if the host or a firewall refuses incoming connections. */
   refuses = false
-  /** Manages the TCP exchanges of the current process instance. It is created on first use. */
+  /**
+   * Manages the TCP exchanges of the current process instance. The manager is created on first use.
+   */
   private current: TcpExchangeManager | undefined
   /**
    * The sockets that were open when the host crashed. Once the host has restarted, the other end of
@@ -205,7 +207,9 @@ export class ProcessConnections implements SocketHost, Dialer {
   }
 }
 
-/** Connects a conversation (one exchange of protocol messages) to a virtual socket. */
+/**
+ * Adapts a virtual socket for use by a conversation, which is one exchange of protocol messages.
+ */
 class ExchangeSocketAdapter implements Connection, SocketListener {
   private readonly connections: ProcessConnections
   private readonly end: VirtualSocket

@@ -79,8 +79,8 @@ export abstract class ProcessScheduler extends SimulationKernel {
   }
 
   /**
-   * Returns the node that advertises this endpoint but is unreachable there, or -1 if there is
-   * none.
+   * If this endpoint is advertised but unreachable, returns the node that advertises it. Otherwise
+   * returns -1.
    */
   hiddenAt(endpoint: core.Endpoint): number {
     return this.addresses.hiddenAt(endpoint)
@@ -251,8 +251,8 @@ export abstract class ProcessScheduler extends SimulationKernel {
   }
 
   /**
-   * Resumes a paused machine. The queued inputs are processed before the overdue tick, so that an
-   * ack that is waiting in the queue is seen before its probe times out.
+   * Resumes a paused machine. The queued inputs are processed before the overdue tick. Otherwise, a
+   * probe could time out while its ack is still waiting in the queue.
    */
   private thaw(index: number): void {
     const process = this.processes[index]

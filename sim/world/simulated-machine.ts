@@ -2,8 +2,8 @@ import { draw } from '../network/draw.js'
 import { MachineClock } from '../time/machine-clock.js'
 
 /**
- * The default size of a socket receive buffer on Linux, in bytes. The next constant is the minimum
- * space that one datagram occupies in that buffer.
+ * `RECEIVE_BUFFER_BYTES` is the default size of a socket receive buffer on Linux. Each datagram
+ * occupies at least `DATAGRAM_CHARGE` bytes of that buffer.
  */
 const RECEIVE_BUFFER_BYTES = 212_992
 const DATAGRAM_CHARGE = 768

@@ -24,8 +24,8 @@ export class SimulatedSwimProcess {
   boot = 0
   endpoint: core.Endpoint
   /**
-   * The state that the process persisted when it last started. The next field holds the state that
-   * it persisted when it last exited.
+   * The state that the process persisted when it last started (`savedAtBoot`) and when it last
+   * exited (`savedAtEnd`).
    */
   savedAtBoot: SavedState | undefined
   savedAtEnd: SavedState | undefined

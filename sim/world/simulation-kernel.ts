@@ -18,17 +18,17 @@ const THAW = 2
 const ACTION = 3
 
 /**
- * The maximum number of events at a single instant of virtual time is this base value plus an
- * allowance per node. A run that exceeds the maximum is aborted, because nodes that keep responding
- * to each other with zero latency would loop forever.
+ * Limits the number of events at a single instant of virtual time. An allowance for each node is
+ * added to this base value. A run that exceeds the limit is aborted, because nodes that keep
+ * responding to each other with zero latency would loop forever.
  */
 const MAX_EVENTS_PER_INSTANT = 50_000
 const MAX_EVENTS_PER_INSTANT_AND_NODE = 1_000
 
 /**
- * The number of upcoming events whose data is prefetched in one batch. The batch is small so that
- * the data is still in the CPU cache when it is needed, and so that few newly scheduled events run
- * ahead of the prefetched ones.
+ * The number of upcoming events to prefetch in one batch. A small batch ensures that the data is
+ * still in the CPU cache when it is needed. It also means that few newly scheduled events run ahead
+ * of the prefetched ones.
  */
 const PREFETCH_EVENTS = 32
 

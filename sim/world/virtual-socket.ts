@@ -57,7 +57,7 @@ interface Segment {
   readonly arrived: () => void
   /** True if the segment is a SYN. */
   readonly opens?: boolean
-  /** Called once the segment has been sent without being lost. */
+  /** Called once the segment has been transmitted successfully. */
   readonly left?: () => void
   /** Called if a firewall answers the segment with a reset. By default, the socket is closed. */
   readonly rejected?: () => void
@@ -182,7 +182,9 @@ export class VirtualSocket {
     this.tell(() => this.peer.finish())
   }
 
-  /** Sends a reset in response to a segment for a connection that no longer exists on this host. */
+  /**
+   * Responds with a reset when a segment arrives for a connection that this host no longer knows.
+   */
   private reset(): void {
     this.abandon()
     this.tell(() => this.peer.end())

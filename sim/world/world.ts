@@ -17,8 +17,8 @@ import { EPOCH_SECONDS, type Memory, type WorldOptions } from './world-options.j
 
 /**
  * In simulations with up to this many nodes, members keep idle TCP connections open to detect
- * killed processes. To save memory, larger simulations omit the connections, and work out which
- * members to notify only when a node is killed.
+ * killed processes. Larger simulations omit the connections to save memory. Instead, when a node is
+ * killed, they work out which members would have noticed.
  */
 const MAX_WATCHING_NODES = 256
 /**
@@ -325,9 +325,8 @@ export class World extends ProcessScheduler implements FaultableEngines {
   }
 
   /**
-   * Notifies the members that would normally hold an idle connection to this node that the
-   * connection has closed. Large simulations call this method instead of keeping the connections
-   * open.
+   * Reports a closed connection to each member that would normally hold an idle connection to this
+   * node. Large simulations call this method instead of keeping the connections open.
    */
   private resetWatchers(index: number): void {
     const hash = (of: number): number => this.directory.hash(of as core.MemberIndex)

@@ -112,8 +112,8 @@ export class PlacementCheck {
     const isMinority = lists.some((list) => 2 * list.filter(sees).length <= list.length)
     const wasWrong = this.miscounts.delete(index)
     if (ringMembers.minority === isMinority) return
-    // The node may be about to process a membership change, so only a second mismatch in a row is
-    // reported.
+    // The node may be about to process a membership change, so report a mismatch only if it occurs
+    // twice in a row.
     if (!wasWrong) return void this.miscounts.add(index)
     this.report(
       'R17',
@@ -147,8 +147,8 @@ export class PlacementCheck {
   }
 
   /**
-   * Verifies that when one member joins or leaves, slots move between the other members only if the
-   * load bound requires it (R4).
+   * Verifies that a single join or leave moves no slots between the other members, unless the load
+   * bound requires the move (R4).
    */
   private checkMinimalMovement(node: SimulatedRingMember, assignment: Assignment): void {
     const { boot } = node

@@ -3,9 +3,8 @@ import { canOwn } from './can-own.js'
 
 /**
  * Returns the reason why the ring has not converged, or undefined if it has (check L10). In a
- * converged ring, every slot has exactly one active owner, that owner matches the placement, and
- * all members know it. A request sent to any member therefore reaches the owner within one hop
- * (R11).
+ * converged ring, every slot has exactly one active owner, which matches the placement and is known
+ * to all members. A request sent to any member therefore reaches the owner within one hop (R11).
  */
 export function whyNotConverged(simulatedRing: SimulatedRing): string | undefined {
   const { world, plan } = simulatedRing

@@ -11,9 +11,9 @@ import type { SimulatedRingMember } from '../../world/rings/simulated-ring-membe
 import { ownedMs, SlotOwnershipCheck, type Report } from './slot-ownership-check.js'
 
 /**
- * Runs the placement and ownership checks on a simulated ring throughout a run. The invariants that
- * hold only without failures (no gap and no overlap in ownership) are checked only if the plan
- * contains nothing but planned joins and leaves.
+ * Runs the placement and ownership checks on a simulated ring throughout a run. Failures can cause
+ * gaps and overlaps in ownership, so the strict checks for those run only if the plan consists
+ * entirely of planned joins and leaves.
  */
 export class RingInvariantCheck implements RunningCheck, RingObserver {
   private readonly simulatedRing: SimulatedRing
@@ -101,7 +101,7 @@ export class RingInvariantCheck implements RunningCheck, RingObserver {
     this.slotOwnership.end()
   }
 
-  /** Measures how long it takes until all members know the voters that were last requested. */
+  /** Measures how long all members take to learn the most recently requested set of voters. */
   private measureVoterChange(): void {
     const { requestedVoters, world } = this.simulatedRing
     if (requestedVoters === undefined) return
@@ -130,8 +130,8 @@ export class RingInvariantCheck implements RunningCheck, RingObserver {
     }
     const before = new Ring({ slots: plan.slots, replicas: 2, seed: 'ring' })
     before.update([...new Set([...node.ringMembers.participants, from])].map((id) => ({ id })))
-    // If the first replica does not take over the slots in time, the member to which the placement
-    // assigns them may take them over instead.
+    // If the first replica does not take over the slots in time, their assigned owner in the
+    // placement may take them over instead.
     if (node.ringMembers.isOverdue(world.clockOf(node.index), from)) return
     for (const slot of slots) {
       const [owner, replica] = before.ownersOfSlot(slot)

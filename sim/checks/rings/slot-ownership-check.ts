@@ -43,8 +43,8 @@ export interface CheckedRing {
    */
   readonly isFaultFree: boolean
   /**
-   * True if a prelude (a simulated history of restarts and replacements) runs first. See
-   * `endPrelude`.
+   * True if the run begins with a prelude, which is a warm-up phase of restarts and replacements.
+   * See `endPrelude`.
    */
   readonly isInPrelude?: boolean
   /**
@@ -81,11 +81,11 @@ const MAX_IN_FLIGHT_MS = 1_000
  */
 const OPENING_MS = 10_000
 /**
- * Minimum time that a failed request must have waited before the failure is reported. A request
- * that gives up sooner may simply have coincided with a handoff.
+ * Minimum waiting time for a failed request to count as a violation. A request that gives up sooner
+ * may simply have coincided with a handoff.
  */
 const MIN_LOOKUP_MS = 1_000
-/** Maximum time for which two members that were never partitioned may both own a slot. */
+/** Maximum time for which a slot may have two owners if no partition has ever separated them. */
 const MAX_OVERLAP_MS = 3_000
 
 /**
@@ -114,14 +114,16 @@ export class SlotOwnershipCheck {
   }
   /** The number of times that a member detected a competing claim on one of its slots. */
   conflicts = 0
-  /** The number of times that a slot was acquired after it had already had an owner. */
+  /**
+   * The number of times that a slot was acquired, not counting the first acquisition of each slot.
+   */
   private moves = 0
   private checkedRing: CheckedRing
   private readonly report: Report
   /**
-   * For each slot, the nodes that own it, with the time at which each node acquired it. The next
-   * three arrays record when the slot became unowned, when it gained a second owner, and whether a
-   * handoff is in progress.
+   * For each slot, `holders` maps each owner to the time at which it acquired the slot.
+   * `unownedSince` records when the slot lost its last owner, and `dualSince` records when it
+   * gained a second one. `inFlight` indicates whether a handoff is in progress.
    */
   private readonly holders: Map<number, number>[]
   private readonly unownedSince: Float64Array
@@ -139,8 +141,8 @@ export class SlotOwnershipCheck {
   private readonly neverOwned: Uint8Array
   private readonly lastTerm: Term[]
   /**
-   * For each slot, when a conflict was last reported, and when an owner last gave the slot up to a
-   * higher claim.
+   * For each slot, the last time at which a conflict was reported, and the last time at which an
+   * owner yielded to a claim with a higher term.
    */
   private readonly conflictReportedAt: Float64Array
   private readonly supersededAt: Float64Array
@@ -403,8 +405,8 @@ export class SlotOwnershipCheck {
     )
     if (epoch !== this.epoch) this.votersMs = this.now
     this.epoch = epoch
-    // A change of voters that was requested during a fault may complete after the fault has ended.
-    // Each change of voters therefore restarts the time allowed for recovery.
+    // A voter change requested during a fault may not complete until after the fault has ended.
+    // Each voter change therefore restarts the recovery timer.
     const votersMs = this.now - this.votersMs
     if (
       connectivity === undefined ||

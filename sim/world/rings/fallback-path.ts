@@ -24,8 +24,8 @@ export function detour(world: World, from: number, to: number, bytes: Uint8Array
 }
 
 /**
- * Returns the delay of the direct or relayed path between two nodes in microseconds, or -1 if there
- * is no path.
+ * Returns the delay in microseconds of the direct or relayed path between two nodes. Returns -1 if
+ * there is no path.
  */
 function pathDelayUs(world: World, from: number, to: number, length: number): number {
   const direct = linkDelayUs(world, from, to, length)
@@ -42,7 +42,7 @@ function pathDelayUs(world: World, from: number, to: number, length: number): nu
 }
 
 /**
- * Returns the delay of a TCP connection between two nodes in microseconds. Returns -1 if neither
+ * Returns the delay in microseconds of a TCP connection between two nodes. Returns -1 if neither
  * node can open the connection, or if every attempt is lost.
  */
 function linkDelayUs(world: World, from: number, to: number, length: number): number {

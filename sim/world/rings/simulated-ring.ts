@@ -111,8 +111,8 @@ export class SimulatedRing implements RingMemberEvents {
   }
 
   /**
-   * Opens the ring on a process once the process has joined the cluster. Until then, the process
-   * knows of no other members to share the slots with.
+   * Opens the ring in a process once that process has joined the cluster. Before it joins, the
+   * process knows of no other members with which to share the slots.
    */
   private begin(index: number, boot: number = this.world.process(index).boot): void {
     const { world, plan } = this
