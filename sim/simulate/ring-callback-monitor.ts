@@ -31,8 +31,8 @@ export class RingCallbackMonitor {
   /** Number of run callbacks and request handlers that are still executing. */
   runningWork = 0
   /**
-   * The time at which the member last became without state transfer hooks. The value is Infinity
-   * while hooks are registered.
+   * The start of the current period in which the member has no state transfer hooks. The value is
+   * Infinity while hooks are registered.
    */
   withoutCarrierMs: number
   private readonly report: Report
