@@ -30,9 +30,9 @@ export interface CacheOptions<T> {
    */
   readonly ttlMs?: number | undefined
   /**
-   * How long other members cache a copy of the owner's value, in milliseconds. Copies keep a hot
-   * key from overloading its owner, but may be stale for this long. Use 0 to disable copies. Range
-   * 0…60,000.
+   * How long other members cache a copy of the owner's value, in milliseconds. Copies prevent a hot
+   * key from overloading its owner, but a copy can be stale until it expires. Use 0 to disable
+   * copies. Range 0…60,000.
    * @default 1,000
    */
   readonly copyMs?: number | undefined
@@ -139,9 +139,9 @@ export function cacheOnRing<T>(ring: ClusterRing, options: CacheOptions<T>): Rin
   ring.handle(get, handleGet, { idempotent: true })
   const forget = ({ key }: { readonly key: RingKey }): void => own.delete(String(key))
   ring.handle(drop, forget, { idempotent: true })
-  // Drops the cached values of slots that change owner, because another owner may update those
-  // values. The values are also dropped when a slot is acquired, because a load may have filled the
-  // cache while the slot was being released.
+  // When a slot changes owner, drop its cached values, because the new owner may update them. Also
+  // drop them when a slot is acquired, because a load may have filled the cache during an earlier
+  // release of that slot.
   const clear = ({ slots }: { readonly slots: readonly number[] }): void => {
     const changed = new Set(slots)
     for (const key of own.keys) {
@@ -201,12 +201,12 @@ interface LoadingOptions {
   readonly timeout?: LoadTimeout
 }
 
-/** The state of a key that is being loaded, which may take several attempts. */
+/** The loading state of one key. Loading a key may take several attempts. */
 interface Load<T> {
   /** The result of the latest attempt. It is undefined if that attempt has timed out. */
   value: Promise<T> | undefined
   /**
-   * Whether the key was deleted during the load, in which case waiting callers must load it again.
+   * Whether the key was deleted during the load. If so, waiting callers must load the key again.
    */
   isOutdated: boolean
 }

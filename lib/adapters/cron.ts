@@ -28,7 +28,10 @@ const CLOCK_SKEW_MS = 2_000
 const OWNER_WAIT_MS = 10_000
 /** Interval at which a waiting run checks who owns its job. */
 const POLL_MS = 50
-/** Interval at which an owner whose clock is ahead checks again whether a run is due. */
+/**
+ * Interval at which a job's owner rechecks whether a run is due. The owner has to wait if its clock
+ * is ahead of the other members' clocks.
+ */
 const DUE_POLL_MS = 1_000
 /**
  * How long a member remembers a run: for `RUN_MEMORY_MS` after the run starts, and for
@@ -42,7 +45,7 @@ const MAX_REMEMBERED_RUNS = 10_000
 
 /** A job that has at least one run in progress in this process. */
 interface ActiveJob {
-  /** Maps the key of each run in progress to a function that releases the job's slot. */
+  /** The runs in progress, by run key. Each value is a function that releases the job's slot. */
   readonly runs: Map<string, () => void>
   /**
    * Whether runs of this job may overlap. node-cron does not pass its `noOverlap` option to the
@@ -58,7 +61,10 @@ interface ActiveJob {
  */
 class CronRunCoordinator {
   private readonly ring: ClusterRing
-  /** Maps the key of each started run to the time at which it can be forgotten, oldest first. */
+  /**
+   * The keys of the runs that have started, oldest first. Each value is the time at which the entry
+   * expires.
+   */
   private readonly started = new Map<string, number>()
   /** Jobs that have a run in progress in this process, by name. */
   private readonly active = new Map<string, ActiveJob>()
@@ -104,7 +110,10 @@ class CronRunCoordinator {
     return new Promise((resolve) => void job.runs.set(key, resolve))
   }
 
-  /** Whether a run in progress in this process must finish before the run with this key may start. */
+  /**
+   * Whether the run with this key must wait for another run that is still in progress in this
+   * process.
+   */
   private blocks(key: string): boolean {
     return this.active.get(jobNameOf(key))?.mayOverlap === false
   }
@@ -141,9 +150,9 @@ class CronRunCoordinator {
   }
 
   /**
-   * Asks the job's owner for permission to execute a run, because the owner may have acquired the
-   * job too late to schedule the run itself. If the owner does not run cron jobs, the run goes to
-   * the first member in the preference list that does.
+   * Asks the job's owner for permission to execute a run. This covers the case in which the owner
+   * acquired the job too late to schedule the run itself. If the owner has no cron coordinator, the
+   * request goes to the first member in the preference list that has one.
    */
   private async requestRun(key: string): Promise<boolean> {
     const { ring } = this
@@ -224,8 +233,8 @@ function textOf(key: Uint8Array): string {
 const TIME = /:(\d{4}-\d\d-\d\dT[\d:.]+Z)$/
 
 /**
- * Returns the job name, which is the run's key without its timestamp. Routing by this name gives
- * all runs of a job the same owner.
+ * Returns the job name by removing the timestamp from a run's key. Routing by this name gives all
+ * runs of a job the same owner.
  */
 function jobNameOf(key: string): string {
   return key.replace(TIME, '')

@@ -13,8 +13,8 @@ export interface PostgresLeasesOptions {
   readonly query: Query
   /**
    * Name of the lease table, optionally with a schema. It may contain letters, digits and
-   * underscores. A missing table is created automatically. If the database role lacks that
-   * privilege, run the `schema` statement beforehand.
+   * underscores. A missing table is created automatically. If the database role is not allowed to
+   * create tables, run the `schema` statement beforehand.
    * @default 'gyre_leases'
    */
   readonly table?: string | undefined
@@ -115,8 +115,8 @@ function acquireRows(table: string): string {
 
 /**
  * Builds the query for the highest token among the denied slots. The query also shortens any lease
- * that expires more than one lease period from now, which happens if the database's clock was set
- * back. Otherwise, no member could acquire that slot until the clock caught up.
+ * that expires more than one lease period from now. Such a lease can exist after the database's
+ * clock has been set back, and it would block its slot until the clock caught up.
  */
 function highestToken(table: string): string {
   const latest = `clock_timestamp() + $3 * interval '1 millisecond'`

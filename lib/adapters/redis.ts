@@ -62,8 +62,8 @@ return { seen, granted }
  * processed atomically.
  *
  * If the server loses recent writes in a restart or a failover, it can grant a slot to a second
- * member while the first is still working, for up to `stopAfterMs`. Use a fencing guard to protect
- * your data against this.
+ * member while the first is still working. The two members can then overlap for up to
+ * `stopAfterMs`. Use a fencing guard to protect your data against this.
  *
  * @example
  * const store = redisLeases({

@@ -66,8 +66,8 @@ interface PageStatus {
 
 /**
  * Fetches a member's status. If `includeOthers` is true, also fetches the status of every other
- * live member. `keep` extracts the fields that the caller needs from each status, because keeping a
- * thousand full statuses in memory would take 165 MB.
+ * live member. `keep` extracts the required fields from each status. The rest is discarded, because
+ * a thousand full statuses would take 165 MB of memory.
  */
 export async function fetchStatuses<T>(
   member: MemberClient,

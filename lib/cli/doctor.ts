@@ -42,8 +42,8 @@ const MAX_CHECKED_MEMBERS = 16
 /** Datagram sizes to test: the default `mtuBytes`, and a size that every network delivers. */
 const [LONG, SHORT] = [1_400, 500]
 /**
- * `gyre doctor` reports clock skew above this limit. Members do not reject each other's messages
- * until the skew reaches a day.
+ * `gyre doctor` reports any clock skew above this limit. The limit is only advisory, because
+ * members tolerate up to a day of skew before they reject each other's messages.
  */
 const MAX_CLOCK_SKEW_MS = 60_000
 

@@ -73,8 +73,8 @@ export class EventScriptRunner {
     const env = { ...process.env, GYRE_EVENT: event.event }
     const input = `${JSON.stringify(event)}\n`
     const limits = { timeout: this.timeoutMs, killSignal: 'SIGKILL' } as const
-    // `spawn` throws for some failures, such as a script that is still being written, and emits
-    // `error` for others.
+    // `spawn` reports some failures by throwing, and others by emitting `error`. For example, it
+    // throws if the script file is still being written.
     const child = spawn(this.path, { ...limits, env, stdio: ['pipe', 'ignore', 'inherit'] })
     const exited = once(child, 'exit') as Promise<[number | null]>
     // Ignore write errors, because the script may exit without reading its input. If this process

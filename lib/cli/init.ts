@@ -25,8 +25,8 @@ shutdown, health checks, a simulation test, a Dockerfile, a Kubernetes manifest 
 key. FOLDER must be a new or empty folder. The service is named after it.`
 
 /**
- * Maps the stored names of some template files to their real names. Under their real names, npm
- * would give these files special treatment when packaging gyre.
+ * Maps placeholder file names in the template to the real names. The template cannot use the real
+ * names, because npm treats such files specially when it packages gyre.
  */
 const RENAMED = {
   '_package.json': 'package.json',
@@ -113,9 +113,9 @@ function copyTemplate(folder: string, name: string, gyre: string): void {
 }
 
 /**
- * Copies a file or folder. Passing a `filter` makes Node bypass its native implementation. On
- * Windows, that implementation copies nothing or crashes if a path contains a non-ASCII letter such
- * as é (nodejs/node#54476 and #61878).
+ * Copies a file or folder. The `filter` option is passed only to make Node bypass its native copy
+ * routine. On Windows, that routine crashes or copies nothing when a path contains a non-ASCII
+ * letter such as é (nodejs/node#54476 and #61878).
  */
 function copy(from: string, to: string): void {
   cpSync(from, to, { recursive: true, filter: () => true })
@@ -131,8 +131,8 @@ function edit(file: string, change: (text: string) => string): void {
 }
 
 /**
- * Packs the given gyre installation or clone into a tarball, because its folder would not be
- * available on another machine or in a Docker build.
+ * Packs the given gyre installation or clone into a tarball. A dependency on the folder itself
+ * would not work on another machine or in a Docker build.
  */
 function pack(gyre: string, files: readonly string[], into: string): void {
   const staging = mkdtempSync(join(tmpdir(), 'gyre-init-'))

@@ -7,7 +7,10 @@ import { keyLines, parseKey } from '../encryption/index.js'
 import { type Terminal, UsageError, readText } from '../terminal/index.js'
 import { withFlagName } from './flag-errors.js'
 
-/** The warning for a cluster that any process can join because it has no encryption keys. */
+/**
+ * The warning shown when a cluster has no encryption keys, which means that any process can join
+ * it.
+ */
 export const UNAUTHENTICATED_WARNING =
   "any process that can reach a member can join the cluster; create a key with 'gyre keygen FILE' and pass it to each member with --key-file"
 
@@ -48,8 +51,8 @@ export function outsideOptions(
 }
 
 /**
- * Reads the encryption keys in a file. @throws GyreError `BAD_OPTION` with the file and line of an
- * invalid key
+ * Reads the encryption keys in a file.
+ * @throws GyreError `BAD_OPTION` with the file and line of an invalid key
  */
 export function readKeys(file: string, terminal?: Terminal): string[] {
   const found = readSecrets(file, terminal)

@@ -69,8 +69,8 @@ export async function links(args: readonly string[], terminal: Terminal): Promis
 }
 
 /**
- * Returns a label for the connection from one member to each member that has not left, indexed by
- * member id. The member's entry for itself describes how other members reach it.
+ * Labels one member's link to each of the other members, excluding those that have left. The result
+ * is indexed by member id. The entry for the member itself describes its inbound connectivity.
  */
 function pathsOf({ members, faults }: ClusterStatus): Record<string, string> {
   const present = members.filter(({ state }) => state !== 'left')

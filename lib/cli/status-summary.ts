@@ -2,9 +2,7 @@ import { hash32String } from '../base/hash.js'
 import type { ClusterStatus, Trouble } from '../cluster/index.js'
 import { formatDuration } from '../terminal/index.js'
 
-/**
- * The fields of a member's status that are needed to compare it with the statuses of other members.
- */
+/** The status fields that are used to compare members with each other. */
 export interface StatusSummary {
   readonly id: string
   /** A hash of the member's view of the membership. */

@@ -85,8 +85,8 @@ export function wrapText(text: string, columns: number): string[] {
 const NEW_MS = 300_000
 
 /**
- * Sorts unhealthy members first, followed by drained, new and other live members, and finally those
- * that have left.
+ * Orders members by urgency. Unhealthy members come first, then drained members, new members and
+ * other live members. Members that have left come last.
  */
 function byUrgency(one: MemberStatus, other: MemberStatus): number {
   return urgencyOf(other) - urgencyOf(one) || ID_ORDER.compare(one.id, other.id)

@@ -71,8 +71,8 @@ function doubleOwnershipNotes(all: readonly StatusSummary[]): string[] {
 }
 
 /**
- * Reports the members whose view differs from the first member's, and the `silent` members that did
- * not respond.
+ * Reports the members whose view differs from that of the first member. Also reports the members
+ * that did not respond, which are listed in `silent`.
  */
 export function disagreementNotes(
   all: readonly Pick<StatusSummary, 'id' | 'seen'>[],

@@ -63,8 +63,8 @@ async function resolve({ host, port, location: place }: Host): Promise<Endpoint[
   try {
     return (await resolveHost(host)).map((address) => endpointOf(address, port))
   } catch (cause) {
-    // If the seed came from a file, report its file name and line number instead of its text, in
-    // case the file contains a secret.
+    // If the seed came from a file, identify it by file name and line number. Quoting the seed
+    // could reveal a secret in that file.
     throw unresolvedError(place ?? `${host}:${port}`, cause)
   }
 }

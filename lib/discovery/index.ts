@@ -24,7 +24,10 @@ export function seedsOf(seeds: readonly Seed[]): Discovery {
   return combineSources(sources, names)
 }
 
-/** Whether a seed is looked up in DNS or Kubernetes, which can return the address of a dead process. */
+/**
+ * Whether a seed is resolved through DNS or Kubernetes. Both can return the address of a dead
+ * process.
+ */
 export function canBeStale(seed: Seed): boolean {
   if (typeof seed !== 'string' || /^(file|mdns|localhost):/.test(seed)) return false
   return /^(srv|k8s):/.test(seed) || isIP(parseHost(seed).host) === 0

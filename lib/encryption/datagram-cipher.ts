@@ -34,8 +34,8 @@ const HEADER_BYTES = 28
  */
 const MAX_AGE_SECONDS = 43_200
 /**
- * If this much time passes between two outgoing datagrams, the clock is assumed to have jumped,
- * even though the member may just have been idle.
+ * A gap of this length between two outgoing datagrams is treated as a clock jump, even though the
+ * member may just have been idle.
  */
 const CLOCK_JUMP_SECONDS = 60
 /** Number of bytes that encryption adds to a datagram. */
@@ -59,8 +59,8 @@ interface SenderKey {
 /** The randomness and the clock that encryption depends on. */
 export interface CipherRuntime {
   /**
-   * Returns 32 random bits. Salts are made from these and must never repeat within a cluster, or
-   * nonces would be reused.
+   * Returns 32 random bits, which are used to build salts. A salt must never repeat within a
+   * cluster, or nonces would be reused.
    */
   random(): number
   /** Returns the wall-clock time in seconds since 2026-01-01 UTC. */

@@ -46,8 +46,8 @@ export interface EncryptedStreamDeps {
 /**
  * Encrypts the messages of a connection. The initiator's first message uses a key derived from the
  * initiator's salt. The response and all later messages use keys derived from both sides' salts, so
- * they cannot be replayed on another connection. A captured first message can be replayed, but the
- * attacker can neither read the response nor continue.
+ * they cannot be replayed on another connection. An attacker can replay a captured first message,
+ * but cannot read the response or send further messages.
  *
  * If a plaintext fallback is configured and the peer responds that it has no keys, the initiator
  * opens a new connection and resends its messages in plaintext.
@@ -58,8 +58,8 @@ export class EncryptedStream implements Stream {
   private isClosed = false
   private readonly isInitiator: boolean
   /**
-   * Messages sent before the first response, which are kept in case they must be resent in
-   * plaintext.
+   * The messages that were sent before the first response arrived. They are kept in case they must
+   * be resent in plaintext.
    */
   private unanswered: Uint8Array[] = []
   isClear = false
@@ -182,8 +182,8 @@ export class EncryptedStream implements Stream {
   }
 
   /**
-   * Whether this inbound connection starts with a salt that was seen before, which means that it is
-   * being replayed.
+   * Whether this inbound connection is a replay. A replay is recognised by a salt that has been
+   * seen before.
    */
   private isReplay(): boolean {
     if (this.isInitiator || this.received > 1) return false
@@ -252,8 +252,8 @@ function refusal(reason: number): Uint8Array {
 }
 
 /**
- * The reason why a peer refused a connection because of its keys, as a code and as a human-readable
- * message.
+ * Describes why a peer refused a connection when the encryption keys did not match. It contains a
+ * code and a human-readable message.
  */
 export interface KeyRefusal {
   readonly reason: string

@@ -2,7 +2,7 @@ import { createHmac, randomBytes } from 'node:crypto'
 import { OptionError } from '../base/error.js'
 
 export const KEY_BYTES = 32
-/** Maximum number of keys in a keyring, which is more than a key rotation needs. */
+/** Maximum number of keys in a keyring. The limit leaves ample room for key rotation. */
 const MAX_KEYS = 8
 
 /**

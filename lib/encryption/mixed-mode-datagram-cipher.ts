@@ -8,11 +8,11 @@ import { type DecryptResult, type CipherRuntime, DatagramCipher } from './datagr
  */
 const KEY_FIELD = Buffer.of(0xa5, 0x06)
 const KEY_FIELD_BYTES = 6
-/** Maximum number of peers for which the cipher remembers whether they have keys. */
+/** Maximum number of peers whose encryption support is remembered. */
 const MAX_PEERS = 65_536
 /**
- * For this long after a peer without keys was seen, datagrams to unknown peers are sent in
- * plaintext, because those peers may not have keys either.
+ * After a peer without keys is seen, datagrams to unknown peers are sent in plaintext for this many
+ * seconds. The unknown peers may not have keys either.
  */
 const PLAINTEXT_PEER_SECONDS = 60
 

@@ -29,15 +29,15 @@ const WRITE_OPTIONS = { mode: 0o600, flush: true } as const
 const { setTimeout: realSetTimeout, clearTimeout: realClearTimeout } = timers
 
 /**
- * Maximum size of a file that can be overwritten safely on a full disk, because a disk writes a
- * single block atomically.
+ * Maximum size of a file that can safely be overwritten in place when the disk is full. The limit
+ * is one block, because a disk writes a single block atomically.
  */
 export const BLOCK_BYTES = 4_096
 
 /**
- * Error codes which mean that the platform or the user cannot open or sync a folder. Any other
- * code, such as `EIO`, is a real failure. PostgreSQL's `fsync_fname` ignores the same codes, except
- * for `EPERM`, which is how Node reports the Windows error.
+ * Error codes that mean that a folder cannot be opened or synced, because of the platform or the
+ * user's permissions. Any other code, such as `EIO`, is a real failure. The list matches the one in
+ * PostgreSQL's `fsync_fname`, with `EPERM` added because Node reports that code on Windows.
  */
 const SYNC_UNSUPPORTED_CODES: ReadonlySet<string | undefined> = new Set([
   'EACCES',

@@ -5,10 +5,10 @@ import { ThreadedUdpSocket } from './threaded-udp-socket.js'
 
 /**
  * Prevents a member from being declared faulty while its event loop is blocked. The member's UDP
- * socket lives in a worker thread, which forwards all datagrams to the main thread and responds to
- * pings when the main thread does not. After `hangMs` the worker stops responding, so that other
- * members detect the hang and take over the work. The worker does not gossip or relay probes,
- * because the rest of the cluster can do both without this member.
+ * socket lives in a worker thread. The worker forwards all datagrams to the main thread, and
+ * responds to pings when the main thread does not. After `hangMs` the worker stops responding, so
+ * that other members detect the hang and take over the work. The worker does not gossip or relay
+ * probes, because the rest of the cluster can do both without this member.
  */
 export class HeartbeatThread {
   private readonly hangMs: number

@@ -7,9 +7,9 @@ import type { ThreadDatagram } from './thread-messages.js'
 const MAX_PENDING = 8_192
 
 interface WatchdogOptions {
-  /** How long the main thread has to process a datagram before the datagram is overdue. */
+  /** Time limit for the main thread to process a datagram. After that, the datagram is overdue. */
   readonly graceMs: number
-  /** How long the main thread may go without processing a datagram before it is considered dead. */
+  /** The main thread is considered dead if it processes no datagrams for this long. */
   readonly hangMs: number
 }
 
@@ -20,8 +20,8 @@ interface WatchdogOptions {
 export class MainThreadWatchdog {
   private readonly options: WatchdogOptions
   /**
-   * The main thread is not considered dead before it has been blocked for this long, even if
-   * `hangMs` is shorter.
+   * A lower bound on `hangMs`. The main thread must be blocked for at least this long to be
+   * considered dead.
    */
   minHangMs = 0
   private readonly processed: () => number

@@ -17,8 +17,8 @@ export interface MemberIdentity {
   readonly id: string
   readonly label: number
   /**
-   * The name of the cluster. The next field lists the encryption keys, active key first. If that
-   * list is empty, traffic is not encrypted.
+   * `cluster` is the name of the cluster. `keys` lists the encryption keys, active key first, and
+   * is empty if traffic is not encrypted.
    */
   readonly cluster: string
   readonly keys: readonly Uint8Array[]

@@ -11,16 +11,16 @@ import type {
 import { StallUpdateSelector } from './stall-update-selector.js'
 import { MainThreadWatchdog } from './main-thread-watchdog.js'
 
-// Entry point of the heartbeat thread, which owns the member's UDP socket. It forwards every
-// datagram to the main thread, and responds to pings itself while the main thread is blocked. In a
-// benchmark with 8 of 48 members blocked for 5 of every 8 seconds, it reduced false failure
-// detections from 640 per minute to none (`npm run bench -- hanging`).
+// Entry point of the heartbeat thread, which owns the member's UDP socket. The thread forwards
+// every datagram to the main thread, and responds to pings itself while the main thread is blocked.
+// In one benchmark, 8 of 48 members were blocked for 5 seconds out of every 8. The thread reduced
+// false failure detections from 640 per minute to none (`npm run bench -- hanging`).
 //
 // The protocol engine stays in the main thread, because rings and messaging read the member list
-// constantly. The thread is optional because it costs 10 MB of memory and, when idle, 5 ms of CPU
-// time per second.
+// constantly. The heartbeat thread is optional because it costs 10 MB of memory, and 5 ms of CPU
+// time per second even when idle.
 
-/** How long the main thread has to process a ping before this thread responds instead. */
+/** If the main thread has not processed a ping within this time, this thread responds instead. */
 const GRACE_MS = 25
 
 const { ip, port, hangMs, processedCount } = workerData as ThreadOptions

@@ -158,8 +158,8 @@ export class OwnershipProtocol {
     const quietIsOver = this.components.reconciler.tryResume(now)
     const begins = this.components.claimSync.tryBootstrap(now)
     const isDue = now >= this.components.reconciler.dueAt
-    // Cancel handoffs to departed members here too, because a member is also treated as departed
-    // when a grace period expires, which does not trigger `membersChanged`.
+    // Cancel handoffs to departed members here too. A member can become departed when a grace
+    // period expires, and that does not trigger `membersChanged`.
     if (isDue) this.components.sender.abandon(now)
     if (this.components.leases !== undefined) this.components.sender.settle(now)
     const mayTakeOver = this.components.quorum.round(now)
@@ -286,7 +286,7 @@ export class OwnershipProtocol {
    * Records that the protocol is handling a message or a timer, and checks whether the process has
    * stalled. After a pause longer than `stopAfterMs`, other members may have taken this member's
    * slots. If the ring uses leases, the slots are released. Otherwise, the member stops working on
-   * them until a peer has confirmed its claims.
+   * them until a peer confirms that the local claims are still up to date.
    */
   private recordInput(now: number): void {
     this.components.clock.tick(now)

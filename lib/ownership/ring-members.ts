@@ -19,20 +19,20 @@ export interface RingMembersOptions {
   /** Whether suspect members keep their place in the ring. */
   readonly suspectOwns: boolean
   /**
-   * A grace period in milliseconds, which applies in three cases:
+   * A grace period in milliseconds. It applies in three cases:
    *
-   * - A slot's owner that is not yet known to have opened the ring is not treated as gone, because
-   *   its claims may arrive before its metadata.
-   * - The slots of a member that has left are not taken over, because the claims of their new
-   *   owners may still be in flight.
-   * - A successor has this long to take over a slot.
+   * - A slot's owner is not known to have opened the ring. It is not treated as gone during the
+   *   grace period, because its claims may have arrived before its metadata.
+   * - A member has left. Its slots are not taken over during the grace period, because the claims
+   *   of their new owners may still be in flight.
+   * - A successor is due to take over a slot. It must do so within the grace period.
    */
   readonly graceMs: number
 }
 
 /** How long a faulty member still counts towards the quorum size, as a multiple of `graceMs`. */
 const RETAIN_GRACES = 5
-/** How long to remember when a slot owner departed, as a multiple of `graceMs`. */
+/** How long a slot owner's departure time is remembered, as a multiple of `graceMs`. */
 const DEPARTURE_GRACES = 30
 
 /**
@@ -68,8 +68,8 @@ export class RingMembers implements RingView {
   private readonly baselineMembers: QuorumMemberSet
   private known = new Map<string, Participant>()
   /**
-   * Maps each member that has claims on slots but is not participating in the ring to the time at
-   * which its absence was first noticed.
+   * The members that have claims on slots but are not participating in the ring. Each value is the
+   * time at which the member's absence was first noticed.
    */
   private readonly missingSince = new Map<string, number>()
   /** For each departed slot owner, the time since which it has been treated as gone. */

@@ -1,6 +1,6 @@
 /**
- * Number of ticks scheduled within the stall limit, so that a busy event loop can miss a few
- * without being treated as stalled.
+ * Number of ticks that are scheduled within the stall limit. Scheduling several lets a busy event
+ * loop miss a few ticks without being treated as stalled.
  */
 const TICKS_PER_STALL_LIMIT = 4
 

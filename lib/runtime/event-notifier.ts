@@ -162,8 +162,8 @@ export class EventNotifier {
     }
     const message = `gyre: ${text}`
     const allFields = { ...this.baseFields, ...fields }
-    // Some loggers expect the message as the first argument. This makes them print the message
-    // instead of "[object Object]".
+    // Some loggers expect the message as the first argument. Defining `toString` makes them print
+    // the message instead of "[object Object]".
     Object.defineProperty(allFields, 'toString', { value: () => message })
     try {
       const result: unknown = this.inJoinContext(() => this.logger[level]?.(allFields, message))

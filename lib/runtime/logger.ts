@@ -29,8 +29,8 @@ const show = (fields: LogFields, message: string): void => {
 export const debugLogger: Required<Pick<Logger, 'debug' | 'info'>> = { debug: show, info: show }
 
 /**
- * Wraps a `Console` so that it receives only the messages, because it would print the fields over
- * many lines. Any other logger is returned unchanged.
+ * Wraps a `Console` so that it receives only the message of each log entry. The fields are omitted
+ * because a console would print them over many lines. Any other logger is returned unchanged.
  */
 export function adaptConsole(logger: Logger): Logger {
   if (!(logger instanceof Console)) return logger

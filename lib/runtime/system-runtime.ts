@@ -18,7 +18,7 @@ const SAMPLE_INTERVAL_MS = 50
 /**
  * The event loop is considered idle if it was active for less than this time between two calls of
  * `loopDelayMs`. Activity is measured in elapsed time rather than CPU time, so on a busy host even
- * an idle member shows 10 to 30 ms.
+ * an idle member appears to be active for 10 to 30 ms.
  */
 const IDLE_THRESHOLD_MS = 40
 /**

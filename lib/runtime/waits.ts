@@ -43,8 +43,9 @@ export function soonOrAfter(
 }
 
 /**
- * Polls `condition` every `intervalMs` milliseconds, starting immediately. Resolves to true as soon as the
- * condition holds, or to false at the first failed check after `timeoutMs`. Rejects if `condition` throws.
+ * Polls `condition` every `intervalMs` milliseconds, starting immediately. Resolves to true as soon
+ * as the condition holds, or to false if it still does not hold after `timeoutMs`. Rejects if
+ * `condition` throws.
  */
 export async function waitUntil(
   runtime: Runtime,

@@ -79,9 +79,9 @@ export function processTerminal(host: NodeJS.Process = process): Terminal {
 }
 
 /**
- * Calls `end` for each shutdown signal. Only a second Ctrl-C forces the process to exit. Other
- * repeated signals do not, because a host may send SIGTERM twice during shutdown, and killing an
- * agent while it is leaving would lose the state of its slots.
+ * Calls `end` for each shutdown signal. A second Ctrl-C forces the process to exit, but other
+ * repeated signals do not. A host may send SIGTERM twice during shutdown, and killing an agent
+ * while it is leaving would lose the state of its slots.
  */
 function listen(host: NodeJS.Process, end: () => void): void {
   // SIGBREAK is Ctrl-Break on Windows, which has no SIGTERM.

@@ -14,7 +14,7 @@ export type Span = number | readonly [least: number, most: number]
 const UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 }
 
 /**
- * Parses a duration with a unit into milliseconds. Returns undefined if the string is not a
+ * Converts a duration such as `2s` to milliseconds. Returns undefined if the string is not a
  * duration.
  */
 function msOf(text: string): number | undefined {
@@ -48,7 +48,7 @@ export class YamlValue {
     return this.refuse(`${this.name}: expected ${expected}, got ${shown}`)
   }
 
-  /** Throws an error with a custom message that includes the file, line and column. */
+  /** Throws an error with a custom message, and adds the file, line and column to that message. */
   refuse(message: string): never {
     return this.source.refuse(this.offset, message)
   }

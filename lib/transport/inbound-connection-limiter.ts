@@ -41,10 +41,10 @@ export class InboundConnectionLimiter {
   }
 
   /**
-   * Picks the connection to evict. The first choice is a connection that has sent nothing, then a
-   * connection that has sent a single message (which could be a replay), then an idle connection,
-   * and finally any other. Among equal candidates, it picks the address with the most connections,
-   * and then the connection that has been silent the longest.
+   * Picks the connection to evict. Connections that have sent nothing go first, followed by those
+   * that have sent only one message, which could be a replay. Idle connections come next, and all
+   * others come last. Ties are broken by choosing the address with the most connections, and then
+   * the connection that has been silent the longest.
    */
   private pickVictim(): TcpStream {
     const counts = new Map<string, number>()

@@ -13,7 +13,9 @@ import type { Stream } from './transport.js'
 const CLOSE_MS = 5_000
 /** Idle time after which the kernel sends TCP keep-alive probes to detect a broken connection. */
 const KEEP_ALIVE_MS = 60_000
-/** How long the peer has to read the remaining data after the connection is closed locally. */
+/**
+ * After the connection is closed locally, the peer must read the remaining data within this time.
+ */
 const DRAIN_MS = 30_000
 
 /**

@@ -140,17 +140,17 @@ export interface Stream {
    */
   receive(timeoutMs: number): Promise<Uint8Array | undefined>
   /**
-   * Provides backpressure. Returns a promise that resolves when at most 1 MiB remains buffered or
-   * the connection has closed, or undefined if there is no need to wait. A transport that does not
-   * buffer can omit this method.
+   * Provides backpressure. Returns undefined if there is no need to wait. Otherwise, returns a
+   * promise that resolves when at most 1 MiB remains buffered or the connection has closed. A
+   * transport that does not buffer can omit this method.
    */
   taken?(): Promise<void> | undefined
   /** The peer's IP address, if the transport knows it. */
   readonly peerIp?: string | undefined
   /**
-   * True if the peer closed the connection cleanly (FIN), which its kernel also does when the
-   * process is killed. False or undefined if the connection is still open or was broken, for
-   * example by a reset (RST) from a firewall.
+   * True if the peer closed the connection cleanly (FIN). The peer's kernel also closes it cleanly
+   * when the peer process is killed. False or undefined if the connection is still open or was
+   * broken, for example by a reset (RST) from a firewall.
    */
   readonly isFinished?: boolean
   /**
@@ -159,7 +159,7 @@ export interface Stream {
    */
   inUse?: boolean
   /**
-   * True if the connection is in plaintext although this member has keys, which means that the peer
+   * True if this member has keys but the connection uses plaintext. The peer on such a connection
    * is not authenticated.
    */
   readonly isClear?: boolean

@@ -33,8 +33,8 @@ const NO_DESCRIPTOR: ReadonlySet<string> = new Set(['EMFILE', 'ENFILE'])
 const MAX_CACHED_ENDPOINTS = 65_536
 /**
  * Maximum number of bind attempts when the OS chooses the port. Retries are needed because a port
- * that is free for TCP may be in use for UDP, or may be reserved by Windows for Hyper-V, WSL or
- * Docker (EACCES).
+ * that is free for TCP may be in use for UDP. Windows may also have reserved the port for Hyper-V,
+ * WSL or Docker (EACCES).
  */
 const PORT_ATTEMPTS = 16
 

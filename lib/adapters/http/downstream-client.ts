@@ -65,7 +65,8 @@ export class DownstreamClient {
   }
 
   /**
-   * Aborts a response that has already started, so that the client can tell that it is incomplete.
+   * Aborts a response that has already started, which signals to the client that the response is
+   * incomplete.
    */
   abortResponse(): void {
     const { stream } = this.response as Http2Message

@@ -18,12 +18,12 @@ import { OwnerSearch } from './owner-search.js'
 import { BufferedRequestBody, ParsedRequestBody, hasBody } from './request-body.js'
 
 /**
- * While a slot is being handed off, its open responses are checked at this interval to see whether
- * they are server-sent event streams.
+ * Interval at which open responses are checked during a slot handoff, in order to detect
+ * server-sent event streams.
  */
 const EVENTS_POLL_MS = 100
 
-/** How long a client may take to read the rest of an event stream that this member has ended. */
+/** After this member ends an event stream, the client has this long to read the remaining data. */
 const EVENTS_END_MS = 1_000
 
 /**

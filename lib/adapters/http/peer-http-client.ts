@@ -58,8 +58,8 @@ export const RESPONSE_LIMITS = {
 /** The interval for checking that the members with pending responses are still alive. */
 const POLL_MS = 100
 /**
- * How long to keep waiting for responses from a member that has left. It equals the default
- * termination grace period of Kubernetes.
+ * How long to keep waiting for responses from a member after it leaves the cluster. The value
+ * matches the default termination grace period in Kubernetes.
  */
 const LEAVING_MS = 30_000
 
@@ -116,8 +116,8 @@ export class PeerHttpClient {
     headers.push(HASH_HEADER, `${hashKey(key)}`)
     return {
       origin: `${this.scheme}://${address}`,
-      // Without a fixed server name, undici would open a separate connection for each `Host` header
-      // that clients send.
+      // Use a fixed server name. Otherwise, undici would open a separate connection for each
+      // distinct `Host` header.
       servername: address,
       path: originalUrl as string,
       method: request.method as Dispatcher.HttpMethod,
@@ -160,8 +160,8 @@ export class PeerHttpClient {
       this.watch(answer, owner.id)
       const whole = small?.length === 0 ? null : small
       const sent = whole === undefined ? body.stream?.(answer.accepted) : whole
-      // Mutate the options instead of copying them, because undici reads an object created by
-      // spreading more slowly.
+      // Mutate the options instead of copying them, because undici is slower with objects that were
+      // created with spread syntax.
       options.body = sent as Buffer
       this.agent.dispatch(options, answer)
     })

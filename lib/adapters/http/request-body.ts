@@ -72,8 +72,8 @@ export class BufferedRequestBody implements Body {
     this.chunks = []
     this.size = 0
     this.last = this.joined = undefined
-    // Hide the earlier reads, because some frameworks reject a request whose body has already been
-    // read.
+    // Make the request appear unread, because some frameworks reject a request whose body has
+    // already been read.
     const get = (): boolean => request.readableFlowing === true || request.readableEnded
     Object.defineProperty(request, 'readableDidRead', { get, configurable: true })
   }
@@ -173,8 +173,8 @@ interface ParsedRequest extends IncomingMessage {
 const FORM = 'application/x-www-form-urlencoded'
 
 /**
- * A request body that a parser has already consumed. It is serialised again according to its
- * content type.
+ * A request body that a parser has already consumed. For forwarding, the body is serialised again
+ * according to its content type.
  */
 export class ParsedRequestBody implements Body {
   readonly whole = true

@@ -20,7 +20,10 @@ import type { ForwardingOptions } from './peer-http-client.js'
 /** A WebSocket close frame with status 1012, "service restart" (RFC 6455, section 5.5.1). */
 export const SERVICE_RESTART: Buffer = Buffer.from([0x88, 0x02, 0x03, 0xf4])
 
-/** The response that asks a client to retry an upgrade request that has not been answered yet. */
+/**
+ * The response that tells a client to retry its upgrade request. It is used only if no other
+ * response has been sent yet.
+ */
 const RETRY_RESPONSE =
   'HTTP/1.1 503 Service Unavailable\r\nretry-after: 1\r\nconnection: close\r\n\r\n'
 const HEAD_END = '\r\n\r\n'
@@ -29,9 +32,9 @@ const STATUS_CHARS = 12
 
 /**
  * Tracks the bytes written to the client of an upgraded connection, so that the connection can be
- * closed cleanly at any time. If the handshake response has not been sent yet, the client receives
- * a 503. Between two WebSocket frames, the client receives a close frame. In the middle of a frame,
- * the socket is simply closed (RFC 6455, section 5.5).
+ * closed cleanly at any time. How it is closed depends on what has been written. Before the
+ * handshake response, the client receives a 503. Between two WebSocket frames, it receives a close
+ * frame. In the middle of a frame, the socket is simply closed (RFC 6455, section 5.5).
  */
 class UpgradedSocketTracker {
   isEnded = false
@@ -199,8 +202,9 @@ export class UpgradeRouter {
   }
 
   /**
-   * Declines an upgrade to HTTP/2, which some clients offer with every request. The request is
-   * passed back to the server without the upgrade headers, and is handled as an ordinary request.
+   * Declines an offer to upgrade to HTTP/2. Some clients include this offer in every request. The
+   * request is passed back to the server without the upgrade headers, and is handled as an ordinary
+   * request.
    */
   private decline(): void {
     const { request, socket, head } = this

@@ -12,10 +12,11 @@ const MAX_PEERS = 4_096
  * Detects two processes that use the same key pair. Such processes cannot connect to each other,
  * and they keep replacing each other's connections to the other members.
  *
- * Each process sends its peers an instance record, which is its start time authenticated with its
- * secret key. A peer replies with the previous record that it received for the same public key. If
- * that record comes from a newer process, the receiving process has been superseded. Creating a
- * record requires the secret key, so a peer cannot stop a member by forging a record.
+ * Each process sends its peers an instance record, which contains the process's start time and is
+ * authenticated with its secret key. A peer replies with the previous record that it received for
+ * the same public key. If the record in the reply comes from a newer process, this process has been
+ * superseded. Creating a record requires the secret key, so a peer cannot forge one to shut a
+ * member down.
  */
 export class DuplicateKeyDetector {
   readonly ownRecord: Buffer
@@ -31,8 +32,8 @@ export class DuplicateKeyDetector {
   }
 
   /**
-   * Stores a peer's instance record, and returns the record that was previously stored for that
-   * peer. Malformed records are ignored.
+   * Stores a peer's instance record, and returns that peer's previous record. Malformed records are
+   * ignored.
    */
   swap(address: string, record: Buffer): Buffer | undefined {
     if (record.length !== RECORD_BYTES) return undefined

@@ -1,9 +1,7 @@
 import { GyreError } from '../../base/error.js'
 import type { Hyperswarm } from './peer-connection.js'
 
-/**
- * Creates an error that explains why the swarm has no connected peers after looking up its topic.
- */
+/** Creates an error that explains why the topic lookup did not lead to any peer connections. */
 export function noPeersError({ peers, dht }: Pick<Hyperswarm, 'peers' | 'dht'>): GyreError {
   const error = (cause: string): GyreError =>
     new GyreError('SEED_UNRESOLVED', `hyperswarm: ${cause}`)

@@ -16,8 +16,8 @@ const INSTANCE = 4
 const OTHER_INSTANCE = 5
 const HEADER_BYTES = 5
 /**
- * Number of streams that each side may open on one connection. The limit is enforced only on the
- * combined total of both sides.
+ * Each side's share of the stream limit for one connection. Only the combined total of both sides
+ * is enforced.
  */
 const MAX_STREAMS_PER_SIDE = 64
 
@@ -31,8 +31,8 @@ export interface PeerEvents {
   /** Called when the peer sends its instance record, which states when its process started. */
   instance?(peer: PeerConnection, record: Buffer): void
   /**
-   * Called when the peer forwards an instance record that it received earlier from a process with
-   * this member's public key.
+   * Called when the peer passes on an instance record for this member's own public key. The peer
+   * received that record on an earlier connection.
    */
   otherInstance?(record: Buffer): void
 }

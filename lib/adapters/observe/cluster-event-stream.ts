@@ -10,7 +10,10 @@ import { MembershipHistory } from './membership-history.js'
 const MAX_READERS = 64
 /** A reader is disconnected if more than this many bytes are buffered for it. */
 const MAX_UNREAD_BYTES = 1_048_576
-/** Interval at which rings are polled for slot moves and a keep-alive comment is sent. */
+/**
+ * Interval between polls of the rings for slot moves. Each poll also sends a keep-alive comment to
+ * the readers.
+ */
 const POLL_MS = 1_000
 
 /**

@@ -241,9 +241,9 @@ export class AdminServer {
 }
 
 /**
- * Limits the number of connections by closing the one that has gone longest without a complete
- * request. Idle connections and half-sent requests therefore cannot lock out other clients, such as
- * Kubernetes probes.
+ * Limits the number of connections. When the limit is exceeded, the connection that has waited
+ * longest for a complete request is closed. Idle connections and half-sent requests therefore
+ * cannot lock out other clients, such as Kubernetes probes.
  */
 function limitConnections(server: Server): void {
   const idle = new Set<Socket>()

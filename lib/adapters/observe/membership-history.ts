@@ -10,8 +10,8 @@ export interface PastChange {
   readonly number: number
   readonly at: string
   /**
-   * The kind of change. `forgotten` means that an operator has declared a faulty member to have
-   * left.
+   * The kind of change. `forgotten` means that an operator has marked a faulty member as having
+   * left the cluster.
    */
   readonly what:
     | 'joined'
@@ -68,7 +68,8 @@ export class MembershipHistory {
     const goneAt = wasGone ? before?.goneAt : Date.now()
     this.seen.set(id, { weight, goneAt: isGone ? goneAt : undefined })
     if (was === 'absent') {
-      // A member that was already faulty when this member learned of it is not a recent failure.
+      // Do not report a failure for a member that was already faulty when it was first seen,
+      // because that failure is not recent.
       if (!isGone) this.add('joined', id)
     } else if (isGone && !wasGone) this.add(state === 'left' ? 'left' : 'missing', id)
     else if (isGone && state !== was) this.add('forgotten', id)
@@ -93,7 +94,10 @@ export class MembershipHistory {
     if (this.retained.length > MAX_CHANGES) this.since = (this.retained.shift() as PastChange).at
   }
 
-  /** Returns the changes of the last hour that follow the given sequence number, oldest first. */
+  /**
+   * Returns the changes with a sequence number above `number`, oldest first. Only changes from the
+   * last hour are included.
+   */
   after(number: number): ChangesResponse {
     const from = new Date(Date.now() - RETENTION_MS).toISOString()
     const changes = this.retained.filter((one) => one.number > number && one.at >= from)

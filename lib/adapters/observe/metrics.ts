@@ -150,8 +150,8 @@ function downMemberSamples(cluster: Cluster): Sample[] {
 }
 
 /**
- * Returns whether this member is unexpectedly alone. If all others left gracefully, the cluster was
- * simply scaled down.
+ * Returns whether this member is unexpectedly alone. Being alone is expected if all other members
+ * left gracefully, because the cluster was then simply scaled down.
  */
 function isUnexpectedlyAlone(cluster: Cluster): boolean {
   const known = historyOf(cluster)

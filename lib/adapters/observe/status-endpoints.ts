@@ -65,7 +65,7 @@ export class StatusEndpoints {
 
   /**
    * Returns the body of a successful `/healthz` response. Stuck workers are mentioned in the body
-   * but do not fail the probe, because a database outage would otherwise cause every member to be
+   * but do not fail the probe. If they did, a database outage would cause every member to be
    * restarted.
    */
   private healthyText(): string {
@@ -233,8 +233,8 @@ export function bytesToJson(
 }
 
 /**
- * Maximum number of changes in one plan request, because each is expensive to compute for a large
- * ring.
+ * Maximum number of changes in one plan request. The limit exists because planning a change is
+ * expensive for a large ring.
  */
 const MAX_PLAN_CHANGES = 16
 

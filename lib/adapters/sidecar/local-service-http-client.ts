@@ -123,8 +123,8 @@ export class LocalServiceHttpClient {
     // `OPTIONS *` refers to the server that received it, so it is not forwarded (RFC 9110, section
     // 9.3.7).
     if (request.url === '*') return void response.writeHead(200, { 'content-length': 0 }).end()
-    // The service may close a pooled connection just as it is reused, so idempotent requests are
-    // retried once.
+    // Retry idempotent requests once, because the service may close a pooled connection at the
+    // moment when that connection is reused.
     let isSent = false
     for (
       let tries = RETRYABLE_METHODS.has(request.method) ? 2 : 1;
@@ -215,9 +215,9 @@ export class LocalServiceHttpClient {
   }
 
   /**
-   * Sets the service's health. When it becomes unhealthy, in-flight requests and slot hooks are
-   * aborted and new requests are rejected, so that its slots can move to a member with a working
-   * service.
+   * Sets the service's health. When the service becomes unhealthy, in-flight requests and slot
+   * hooks are aborted, and new requests are rejected. This lets the slots move to a member with a
+   * working service.
    */
   set isHealthy(isHealthy: boolean) {
     this.isUnhealthy = !isHealthy

@@ -23,12 +23,14 @@ const SEPARATORS = /[/\\;?#\0]+/
 const INVISIBLE = /[\s\u0001-\u001f\u007f-\u009f]+/g
 
 /**
- * Recognises requests for the service paths, including subpaths, that only the agent may call.
+ * Recognises requests for reserved paths and their subpaths. Only the agent may call these paths on
+ * the service.
  *
  * Frameworks accept many spellings of a path, such as different case, percent-encoding, `//`,
- * `/x/..`, `;a=b`, `.json` or a leading host. Each framework drops segments in its own way. A path
- * that might be shortened is therefore treated as reserved if it contains all segments of a
- * reserved path in order. Routes in the query string (`/?r=slots/acquire`) are not detected.
+ * `/x/..`, `;a=b`, `.json` or a leading host. Each framework also drops segments in its own way. If
+ * a framework might drop segments from a path, the path is therefore rejected whenever it contains
+ * all segments of a reserved path in order. Routes in the query string (`/?r=slots/acquire`) are
+ * not detected.
  */
 export class PrivatePathMatcher {
   private readonly inner: readonly (readonly string[])[]

@@ -6,7 +6,10 @@ const DEFAULT_MAX_FAILURES = 3
 const CHECK_MS = 1_000
 /** Interval between health checks after a check has failed. */
 const RECHECK_MS = 250
-/** Grace period before an unresponsive service is first reported, so that it has time to start. */
+/**
+ * Grace period that gives the service time to start. An unresponsive service is not reported during
+ * this period.
+ */
 const STARTING_MS = 5_000
 const REPORT_INTERVAL_MS = 60_000
 

@@ -3,8 +3,8 @@ import { GyreError, errorMessage, type GyreErrorCode } from '../../base/error.js
 import { UsageError, readText } from '../../terminal/index.js'
 
 /**
- * The admin server that commands contact by default, as started by `gyre agent --observe
- * 127.0.0.1:9700`.
+ * The default URL of the admin server. It matches an agent that was started with `gyre agent
+ * --observe 127.0.0.1:9700`.
  */
 export const DEFAULT_ADMIN_URL = 'http://127.0.0.1:9700/'
 
@@ -17,7 +17,8 @@ export const ADDRESS_HELP: string = `\
   --at HOST:PORT        Alias for --member.`
 
 /**
- * Returns the member's address from the flags, the environment or the default. @throws UsageError
+ * Returns the member's address from the flags, the environment or the default.
+ * @throws UsageError
  */
 export function addressFrom(flags: { readonly member?: string; readonly at?: string }): string {
   const { member, at } = flags
@@ -42,7 +43,7 @@ interface ParsedResponse {
 const EVENT = /^event: (.*)\ndata: (.*)\n/gm
 
 /**
- * Default request timeout. It is longer than the timeout of any call that the member makes while
+ * Default request timeout. It exceeds the member's own timeouts for any calls that it makes while
  * serving a request.
  */
 const DEFAULT_TIMEOUT_MS = 15_000
@@ -60,7 +61,8 @@ export class AdminClient {
   private readonly timeoutMs: number
 
   /**
-   * `tokenFile` is required for actions. @throws UsageError if the URL or the token file is invalid
+   * `tokenFile` is required for actions.
+   * @throws UsageError if the URL or the token file is invalid
    */
   constructor({ url, tokenFile, timeoutMs: answerMs = DEFAULT_TIMEOUT_MS }: AdminClientOptions) {
     this.timeoutMs = answerMs
@@ -98,8 +100,8 @@ export class AdminClient {
   }
 
   /**
-   * Runs an action on the member. `operator` is the operator's signature or secret. @throws
-   * GyreError
+   * Runs an action on the member. `operator` is the operator's signature or secret.
+   * @throws GyreError
    */
   async act(action: string, body: string | Uint8Array = '', operator?: string): Promise<unknown> {
     const headers: Record<string, string> =
@@ -108,8 +110,8 @@ export class AdminClient {
   }
 
   /**
-   * Calls `onEvent` for each server-sent event until the signal aborts. @throws GyreError if the
-   * stream closes first
+   * Calls `onEvent` for each server-sent event until the signal aborts.
+   * @throws GyreError if the stream closes first
    */
   async events(
     path: string,

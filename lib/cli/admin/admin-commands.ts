@@ -269,9 +269,9 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
 }
 
 /**
- * Signs a statement that a member has left. Sending a signature keeps the operator's secret on this
- * machine. Members that run the first release of gyre do not accept signatures, so for those
- * members the secret itself is returned, provided that `isSent` is true.
+ * Signs a statement that a member has left. The signature is sent instead of the operator's secret,
+ * so the secret never leaves this machine. The first release of gyre does not accept signatures. If
+ * the contacted member runs that release and `isSent` is true, the secret itself is returned.
  * @throws UsageError
  */
 async function signLeave(
@@ -295,7 +295,8 @@ async function signLeave(
 }
 
 /**
- * URL-encodes a name. @throws UsageError for `.` and `..`, which would resolve to a different path
+ * URL-encodes a name.
+ * @throws UsageError if the name is `.` or `..`, because the URL would resolve to a different path
  */
 export function encodeSegment(name: string): string {
   if (name !== '.' && name !== '..') return encodeURIComponent(name)

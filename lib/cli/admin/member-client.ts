@@ -4,7 +4,8 @@ import type { ClusterStatus } from '../../cluster/index.js'
 import { withHost, AdminClient } from './admin-client.js'
 
 /**
- * Queries a member at an address that may be either the member's cluster port or its admin server.
+ * Queries a member through either its cluster port or its admin server. The given address may refer
+ * to either one.
  */
 export class MemberClient {
   readonly admin: AdminClient
@@ -27,8 +28,8 @@ export class MemberClient {
   }
 
   /**
-   * Resolves with the address of the member's cluster port. @throws GyreError `UNREACHABLE`,
-   * `BAD_ENDPOINT`
+   * Resolves with the address of the member's cluster port.
+   * @throws GyreError `UNREACHABLE`, `BAD_ENDPOINT`
    */
   async endpoint(): Promise<Endpoint> {
     if (this.useAdminServer) {

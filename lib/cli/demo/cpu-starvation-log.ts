@@ -1,17 +1,16 @@
 /**
- * The shortest wait for a CPU that is treated as a possible cause of a false failure detection. In
- * a test run with a load average of 26 on two cores, waits of up to this length caused no false
- * detections.
+ * If a process waits at least this long for a CPU, the wait may explain a false failure detection.
+ * Shorter waits caused no false detections in a test with a load average of 26 on two cores.
  */
 const MIN_STARVATION_MS = 1_000
 /**
- * How long a period of CPU starvation can affect the cluster after it ends. A member that was
- * suspected during the period may be declared faulty later.
+ * How long the effects of CPU starvation can last after the starvation has ended. For example, a
+ * member that was suspected during the starvation may be declared faulty later.
  */
 const AFTERMATH_MS = 10_000
 /**
- * Maximum number of recorded starvation periods, which is far more than a demo run produces. The
- * oldest periods are dropped first.
+ * Maximum number of recorded starvation periods. A demo run normally produces far fewer. The oldest
+ * periods are dropped first.
  */
 const MAX_PERIODS = 1_000
 

@@ -330,7 +330,7 @@ export interface Outcome {
   /** `unownedMs` is the longest time that a slot had no owner during the graceful leave. */
   readonly leave: { readonly unownedMs: number }
   /**
-   * `settledMs` is the time from when the new member was ready until every slot had exactly one
+   * `settledMs` is the time between the new member becoming ready and every slot having exactly one
    * owner.
    */
   readonly join: { readonly settledMs: number }

@@ -1,8 +1,6 @@
 import type { Conflict, HeldSlot, SlotWork } from '../model/host.js'
 
-/**
- * How long a slot is reported as contested after conflicting claims are seen, in gossip intervals.
- */
+/** Number of gossip intervals for which a slot is reported as contested after a conflict. */
 const CONTESTED_INTERVALS = 25
 
 /** Tracks the slots for which two members have recently made conflicting claims. */
@@ -35,9 +33,9 @@ export class ClaimConflictTracker {
   }
 
   /**
-   * Records that another member has claimed slots that this member owns. If this member loses the
-   * conflict, the conflict is always reported. If this member wins, the conflict is reported only
-   * for slots that are not already marked as contested.
+   * Records another member's claim on slots that this member owns. If this member loses, the
+   * conflict is always reported. If it wins, the conflict is reported only for slots that are not
+   * already marked as contested.
    */
   record(now: number, slots: readonly number[], met: Omit<Conflict, 'slot' | 'ours'>): void {
     const { held, work, intervalMs } = this

@@ -8,8 +8,7 @@ import { ClaimGossipQueue, pages } from './claim-gossip-queue.js'
 const DIGEST_INTERVALS = 50
 /**
  * Delay between the end of a gossip burst and the next anti-entropy exchange, in gossip intervals.
- * The delay is short because a large burst is likely to leave some members without a few of the
- * claims.
+ * The delay is short because some members are likely to have missed a few claims in a large burst.
  */
 const CHECK_INTERVALS = 5
 
@@ -50,8 +49,8 @@ export class ClaimSync {
   private requestCount = 0
   private digestAt: number
   /**
-   * The earliest time at which this member may bootstrap the ring as a new ring. The wait allows
-   * time to discover members that already have claims.
+   * The earliest time at which this member may bootstrap a new ring. Until then, it waits to
+   * discover members that already have claims.
    */
   private bootstrapAt: number
   /** Whether this member has not yet seen any other member. */
@@ -178,9 +177,9 @@ export class ClaimSync {
    * Bootstraps a new ring if no member has completed its initial sync. In that case, the member
    * with the lowest id declares itself synced. Returns true if this member has just done so.
    *
-   * Every other participant must first report that it is not synced, because it might already own
-   * slots. A participant is ignored only if a majority has not heard from it for a while and it did
-   * not open the ring before this member.
+   * Any other participant might already own slots, so this member waits until all of them have
+   * reported that they are not synced. It stops waiting for a participant that a majority considers
+   * silent, unless that participant opened the ring before this member did.
    */
   tryBootstrap(now: number): boolean {
     const { id, view } = this.deps
@@ -215,8 +214,8 @@ export class ClaimSync {
 
   /**
    * Requests a digest from another member. Successive requests alternate between the first member
-   * in `others` and a random member. Occasionally, a request goes to a member that peers have
-   * reported as silent.
+   * in `others` and a random member. Occasionally, a request goes to a member that other peers have
+   * not heard from.
    */
   private requestSync(now: number, others: readonly string[]): void {
     const turn = this.requestCount++

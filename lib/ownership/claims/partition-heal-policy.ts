@@ -15,16 +15,16 @@ const DEFEND_COOLDOWN_MS = 5_000
 const NEWCOMER_MS = 3_000
 
 /**
- * How long after a partition heals a member remembers that it was in the minority. This allows time
- * for the majority's claims to arrive.
+ * After a partition heals, a member remembers for this long that it was in the minority. This
+ * allows time for the majority's claims to arrive.
  */
 const MINORITY_MEMORY_MS = 10_000
 
 /**
- * Decides which owner keeps a slot when a partition heals in `available` mode, where each side has
- * its own owner. The side that took the slot later has the higher term, but that side is often a
- * single isolated member. An owner that stayed in the majority therefore defends its slot by
- * responding to a higher claim with an even higher one, and continues without interruption. An
+ * Decides which owner keeps a slot when a partition heals. In `available` mode, the slot has an
+ * owner on each side of the partition. The side that took the slot later has the higher term, but
+ * that side is often a single isolated member. An owner that stayed in the majority therefore
+ * defends its slot by claiming an even higher term, and keeps working without interruption. An
  * owner that was in the minority gives up the slot.
  *
  * A member that bootstrapped the ring alone also yields to a member that opened the ring earlier.

@@ -3,8 +3,8 @@ import type { RingMessage } from '../model/messages.js'
 import { NO_TERM, type Term } from '../model/term.js'
 
 /**
- * Maximum number of slots being handed off to one member at a time. This keeps each message within
- * one datagram, and prevents a large rebalance from pausing all work at once.
+ * Maximum number of slots that can be in transit to one member at a time. This keeps each message
+ * within one datagram, and prevents a large rebalance from pausing all work at once.
  */
 export const MAX_SLOTS_IN_FLIGHT = 250
 
@@ -33,8 +33,8 @@ export interface Handoff {
    */
   phase: 'preparing' | 'draining' | 'drained' | 'flipped'
   /**
-   * The term that the next owner will have, which the voters must grant first. It is used only with
-   * leases.
+   * The next owner's term, which is used only with leases. The voters must grant this term before
+   * ownership is transferred.
    */
   term: Term
   /**

@@ -1,17 +1,17 @@
 /**
- * How long to wait for a handoff to arrive when gossip already names this member as a slot's owner,
- * in gossip intervals.
+ * Number of gossip intervals to wait for a slot's handoff after gossip has named this member as the
+ * slot's owner.
  */
 const WAIT_INTERVALS = 10
 
 /**
- * Tracks slots for which gossip names this member as the owner although the member has not acquired
- * them. Usually a handoff is still in flight with the slot's state, so the member waits before
- * taking such a slot without its state. If the claim is false, the wait gives the real owner time
+ * Tracks slots that this member owns according to gossip, but has not actually acquired. Usually, a
+ * handoff that carries the slot's state is still in flight, so the member waits for it instead of
+ * taking the slot immediately. If the gossiped claim is false, the wait gives the real owner time
  * to outbid it.
  *
- * There is no wait for a claim that arrives during the initial sync, unless a handoff was
- * announced. Such a claim was made by an earlier process with the same member id.
+ * A claim that arrives during the initial sync comes from an earlier process with the same member
+ * id. The member does not wait in that case, unless a handoff was announced.
  */
 export class PendingHandoffSlots {
   private readonly until = new Map<number, number>()

@@ -19,8 +19,8 @@ interface GrantsOptions {
   readonly slots: number
   readonly takeAfterMs: number
   /**
-   * The time before which no lease is granted, because leases granted before a restart may still be
-   * valid.
+   * The earliest time at which the voter may grant a lease. Until then, leases that it granted
+   * before a restart may still be valid.
    */
   readonly opensAt: number
 }
@@ -45,8 +45,8 @@ export class LeaseGrantTable {
 
   /**
    * Grants a lease on every requested slot that is available to the requester. Returns the granted
-   * slots, and the highest term recorded for the denied slots. A new lease needs a term above
-   * `floor`, which is an upper bound on the terms that previous voters may have granted.
+   * slots, and the highest term recorded for the denied slots. `floor` is an upper bound on the
+   * terms that previous voters may have granted, so a new lease needs a term above it.
    */
   answer(
     now: number,
@@ -99,9 +99,9 @@ export function highestOf(...terms: readonly Term[]): Term {
 }
 
 /**
- * Whether a request renews an existing grant, which requires the same process and the same term. A
- * request under a different term is not a renewal, because the process may have handed off the slot
- * to a member that still relies on the existing grant.
+ * Whether a request renews an existing grant. A renewal must come from the same process and use the
+ * same term. A different term does not count, because the process may have handed off the slot to a
+ * member that still relies on the existing grant.
  */
 function isRenewal(grant: LeaseGrant, asker: RunId, term: Term): boolean {
   return grant.holder === asker && grant.term === term

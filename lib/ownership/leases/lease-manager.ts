@@ -97,9 +97,10 @@ export class LeaseManager {
   }
 
   /**
-   * Requests the lease on a slot again after it has expired, and returns the term of the request.
-   * The request uses the last term that the voters granted. A newer term may have been requested
-   * since, for example for a handoff, but the voters may never have received that request.
+   * Requests a new lease on a slot whose lease has expired, and returns the term of the request.
+   * The request uses the last term that the voters granted. This member may have asked for a newer
+   * term since then, for example for a handoff, but the voters may never have received that
+   * request.
    */
   reacquire(slot: number): Term {
     const { held, runId } = this.deps
@@ -111,9 +112,8 @@ export class LeaseManager {
   }
 
   /**
-   * Registers with the voters the term under which the slots are about to be handed off. Any later
-   * owner then gets a higher term, even if both this member and the next owner are unreachable by
-   * that time.
+   * Tells the voters which term an upcoming handoff of these slots will use. Any later owner then
+   * gets a higher term, even if both this member and the next owner are unreachable by that time.
    */
   pledge(slots: readonly number[], term: Term): void {
     for (const slot of slots) {
@@ -178,10 +178,10 @@ export class LeaseManager {
   }
 
   /**
-   * Requests higher terms for owned slots whose renewal the voters are denying. This is needed
-   * because a new or restarted voter grants only terms above any term that it may have missed. A
-   * slot's term is raised once the remaining voters cannot form a majority, or once half of the
-   * lease has elapsed. This member remains the owner in the meantime.
+   * Requests higher terms for owned slots when voters deny their renewal. A new or restarted voter
+   * may have missed earlier grants, so it accepts only terms that are higher than those grants
+   * could have been. A slot's term is raised once the remaining voters cannot form a majority, or
+   * once half of the lease has elapsed. This member remains the owner in the meantime.
    */
   raiseRefusedTerms(now: number): void {
     if (this.highestRefusal === NO_TERM) return
@@ -225,8 +225,9 @@ export class LeaseManager {
    * Retries lease requests under a higher term, and returns the affected slots. `seen` is the
    * highest term under which `voter` has granted those slots to other members.
    *
-   * A slot is not retried while the remaining voters could still form a majority, because voters
-   * that have granted the lower term would deny a new term until their grant expired.
+   * A request is not retried while the remaining voters could still form a majority. Retrying too
+   * early would cause a delay, because voters that have granted the lower term deny a new term
+   * until their grant expires.
    */
   outbid(voter: string, seen: Term): readonly number[] {
     if (seen === NO_TERM) return []

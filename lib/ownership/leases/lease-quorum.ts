@@ -6,9 +6,9 @@ import { groupByTerm, NO_TERM, type Term } from '../model/term.js'
 interface LeaseState {
   readonly term: Term
   /**
-   * The process that owned the slot before the request, which is sent in the `giver` field of `ask`
-   * messages. It is this process if the slot was already owned here, and an empty string if there
-   * was no handoff.
+   * The process that previously owned the slot. Its id is sent in the `giver` field of `ask`
+   * messages. The value is this process's own id if it already owned the slot, and an empty string
+   * if there was no handoff.
    */
   readonly giver: RunId
   /**
@@ -20,8 +20,8 @@ interface LeaseState {
   readonly refusals: Set<string>
   /**
    * The voters that have denied the request because its term is too low. `isOutbidAgain` is set
-   * when one of these voters denies the request a second time, because by then the other voters
-   * have had a chance to respond.
+   * when one of these voters denies the request a second time. By then, the other voters have had a
+   * chance to respond.
    */
   readonly outbidBy: Set<string>
   isOutbidAgain: boolean
@@ -62,8 +62,8 @@ type VotersOf = (slot: number) => readonly (readonly string[])[]
 
 /**
  * Counts the voters' grants for this member's leases. A lease is valid once a majority of the
- * slot's voters has granted it. Its duration is measured on the local clock from when the request
- * was sent, so a slow response can only shorten the lease.
+ * slot's voters has granted it. The lease period starts when the request is sent and is measured on
+ * the local clock, so a slow response can never extend the lease.
  */
 export class LeaseQuorum {
   private readonly votersOf: VotersOf
@@ -100,8 +100,8 @@ export class LeaseQuorum {
   }
 
   /**
-   * Returns the id of the process that handed off the slot, which is included in lease requests.
-   * Returns an empty string if there is no such process.
+   * Returns the id of the process that handed off the slot, or an empty string if there was no
+   * handoff. Lease requests include this id.
    */
   giver(slot: number): RunId {
     return (this.claimed.get(slot) as LeaseState).giver

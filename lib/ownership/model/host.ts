@@ -4,9 +4,9 @@ import type { ClaimTable } from './claim-table.js'
 import type { OwnershipOptions, VoterMemory } from './voters.js'
 
 /**
- * The view of the membership and the placement that the ownership protocol reads. Except for
- * results that depend on `now`, the view changes only immediately before
- * `OwnershipProtocol.membersChanged` is called.
+ * The ownership protocol's read-only view of the membership and the placement. Every change to the
+ * view is immediately followed by a call to `OwnershipProtocol.membersChanged`. Only results that
+ * depend on `now` can change at other times.
  */
 export interface RingView {
   /** The members that participate in the ring, including this member if it participates. */
@@ -39,8 +39,8 @@ export interface RingView {
   /** Whether a member has failed or left, so that its slots may be taken over without a handoff. */
   isGone(now: number, id: string): boolean
   /**
-   * Returns the next time at which the result of `isGone` or `successor` will change because a
-   * grace period expires, or Infinity if no grace period is running.
+   * Returns the time at which the next grace period expires, or Infinity if none is running. The
+   * results of `isGone` and `successor` may change at that time.
    */
   dueAt(now: number): number
   /** Whether a member has left the cluster gracefully, as opposed to having failed. */
@@ -83,9 +83,9 @@ export interface SlotWork {
    */
   raised(slots: readonly number[], term: Term): void
   /**
-   * Reports that the term of some owned slots was raised to outbid a competing owner, which may
-   * have changed the slots' data. `from` is the competing owner, or undefined if only its term is
-   * known.
+   * Reports that the term of some owned slots was raised to outbid a competing owner. That owner
+   * may have changed the slots' data. `from` is the competing owner's id, or undefined if only its
+   * term is known.
    */
   outbid(slots: readonly number[], term: Term, from: string | undefined): void
   /** Reports slots that this member no longer owns. */

@@ -2,9 +2,9 @@ import type { Claim } from './claim-table.js'
 import { NO_TERM, type Term } from './term.js'
 
 /**
- * Identifies one process instance of a member, in the form `id/incarnation` with the incarnation at
- * startup. Voters use this id to distinguish a restarted member from its previous process, which
- * may still be running.
+ * Identifies one process instance of a member. The format is `id/incarnation`, where `incarnation`
+ * is the member's incarnation at startup. Voters use this id to distinguish a restarted member from
+ * its previous process, which may still be running.
  */
 export type RunId = string
 
@@ -42,8 +42,8 @@ export function isValidMessage(
 }
 
 /**
- * Validates a voter configuration. It must have at least one voter and no duplicates, and may list
- * next voters only during a change.
+ * Validates a voter configuration. It must have at least one voter and no duplicates. The `next`
+ * list must be empty unless a voter change is in progress.
  */
 function areVoters({ epoch, ids, next }: VotersUpdate): boolean {
   const isList = (list: readonly string[]): boolean => new Set(list).size === list.length
@@ -108,8 +108,8 @@ export type RingMessage =
    */
   | { readonly kind: 'refused'; readonly move: number }
   /**
-   * Transfers ownership of the slots to the receiver under `term`. The receiver may act under the
-   * sender's lease for `remainingMs` while it obtains its own.
+   * Transfers ownership of the slots to the receiver under `term`. The receiver may use the
+   * sender's lease for `remainingMs`, which gives it time to obtain a lease of its own.
    */
   | {
       readonly kind: 'flip'
@@ -170,8 +170,8 @@ export type RingMessage =
       readonly isKept: boolean
     }
   /**
-   * A Paxos proposal for the next voters. With an empty `next` it is a prepare request, and
-   * otherwise it is an accept request.
+   * A Paxos proposal for the next set of voters. If `next` is empty, the message is a prepare
+   * request. Otherwise, it is an accept request.
    */
   | {
       readonly kind: 'propose'

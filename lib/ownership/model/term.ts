@@ -18,8 +18,8 @@ export const NO_TERM: Term = 0n
 const ID_BITS = 20n
 const HOUR_MS = 3_600_000
 /**
- * A safety margin for clock skew between members. A term that was restored after a restart is used
- * only if it is at least this far below the highest term that this member accepts.
+ * A safety margin for clock skew between members. After a restart, the restored term is used only
+ * if it is below the highest acceptable term by at least this margin.
  */
 const EARLIER_MARGIN_MS = 2 * HOUR_MS
 /**
@@ -112,8 +112,8 @@ export class OwnershipTermGenerator {
   }
 
   /**
-   * Whether `term` is so close to the highest term that this member accepts that subsequent terms
-   * might be rejected.
+   * Whether `term` is close to the upper limit that this member accepts. If so, subsequent terms
+   * might exceed the limit and be rejected.
    */
   isTooHigh(term: Term): boolean {
     return termMs(term) > this.acceptedMs - HOUR_MS

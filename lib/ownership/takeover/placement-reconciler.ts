@@ -10,8 +10,8 @@ import type { TakeoverQuorum } from './takeover-quorum.js'
 import type { TakeoverPolicy } from './takeover-policy.js'
 
 /**
- * Number of slots reconciled in one step. It is small enough that acquiring all of them takes only
- * a few milliseconds.
+ * Number of slots that are reconciled in one step. The value is small, so that a step takes only a
+ * few milliseconds even if it acquires every one of its slots.
  */
 const SLICE_SLOTS = 1_024
 /**
@@ -160,8 +160,8 @@ export class PlacementReconciler {
       else outgoing.plan(slot, target)
       return
     }
-    // Try to renew an expired lease even if the slot should move, so that its state can be handed
-    // off with it.
+    // Try to renew an expired lease even if the slot should move. After a renewal, the slot can be
+    // handed off together with its state.
     if (ownedSlots.lapsed.has(slot)) return
     const holder = claims.holder(slot)
     if (!takes || (holder === id && awaited.has(now, slot))) return

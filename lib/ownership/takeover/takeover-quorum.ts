@@ -22,9 +22,9 @@ interface Takeover {
 
 /**
  * Implements the `minorityWaitMs` option. A dead member's slots are taken over only after at least
- * half of the ring's members have replied, or after the wait has expired. The member list is not
- * sufficient evidence, because an isolated member declares its first peer dead while all other
- * peers still look alive.
+ * half of the ring's members have replied, or after the wait has expired. The member list alone
+ * cannot show that this member is in the majority. An isolated member detects failures one at a
+ * time, so most of its peers still look alive when it declares the first one dead.
  */
 export class TakeoverQuorum {
   private readonly id: string
@@ -56,8 +56,8 @@ export class TakeoverQuorum {
   }
 
   /**
-   * Returns whether the slots of `owner` may be taken over. If they may not, this starts asking the
-   * other members for the replies that form a quorum.
+   * Returns whether the slots of `owner` may be taken over. If not, this method starts polling the
+   * other members in order to reach a quorum.
    */
   allows(now: number, owner: string | undefined): boolean {
     const { id, view, options } = this
