@@ -1,6 +1,7 @@
 /**
- * Computes the delays of an exponential backoff, which double after each retry up to a maximum. The caller does
- * the waiting and adds any jitter, so this class works with both real and simulated time.
+ * Computes the delays for exponential backoff. The delay doubles after each retry, up to a maximum.
+ * The caller does the waiting and adds any jitter, so this class works with both real and simulated
+ * time.
  */
 export class Backoff {
   private readonly initialMs: number
@@ -13,7 +14,7 @@ export class Backoff {
     this.delayMs = initialMs
   }
 
-  /** Returns the delay before the next retry in milliseconds, and doubles the delay for the retry after it. */
+  /** Returns the current retry delay in milliseconds, and doubles the delay for the next call. */
   next(): number {
     const { delayMs } = this
     this.delayMs = Math.min(this.maxMs, 2 * delayMs)

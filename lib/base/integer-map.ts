@@ -75,7 +75,8 @@ export class IntegerMap<T extends {}> {
 
   /**
    * Returns the bucket at which the search for a key starts. Multiplicative hashing spreads out
-   * consecutive keys, which would otherwise form one long run that `delete` has to scan.
+   * consecutive keys. Without it, they would fill a long run of adjacent buckets that `delete`
+   * would have to scan.
    */
   private homeBucket(key: number): number {
     return Math.imul(key, 0x9e3779b1) >>> this.shift

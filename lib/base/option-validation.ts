@@ -1,6 +1,8 @@
 import { GyreError } from './error.js'
 
-/** Describes a numeric option by its inclusive range and by whether it must be an integer. */
+/**
+ * The specification of a numeric option: its inclusive range, and whether it must be an integer.
+ */
 export interface NumberOptionSpec {
   readonly range: readonly [least: number, most: number]
   readonly whole: boolean
@@ -107,8 +109,8 @@ export function checkOptionNames<Options extends object>(
 }
 
 /**
- * Returns a "did you mean" suffix for an error message that suggests the known name closest to
- * `word`. Returns an empty string if no name is close enough.
+ * Returns a "did you mean" hint to append to an error message. The hint suggests the known name
+ * that is closest to `word`, and is empty if no name is close enough.
  */
 export function didYouMean(word: string, known: readonly string[]): string {
   const [near] = known

@@ -10,10 +10,10 @@ export const MAX_OWNER_RETRY_DELAY_MS = 50
 const ATTEMPTS_PER_DELAY = 3
 
 /**
- * Decides when to retry a request that has not been accepted by the owner of its key. A redirect to
- * another member is followed immediately. Other retries back off, which gives this member time to
- * learn who the new owner is. `ClusterRing.forward` and the HTTP adapter each create one instance
- * per retried request.
+ * Decides when to retry a request that has not been accepted by the owner of its key. Redirects to
+ * another member are normally followed immediately. Other retries back off, which gives this member
+ * time to learn who the new owner is. `ClusterRing.forward` and the HTTP adapter each create one
+ * instance per retried request.
  */
 export class OwnerRetryPolicy {
   private readonly backoff = new Backoff(INITIAL_DELAY_MS, MAX_OWNER_RETRY_DELAY_MS)

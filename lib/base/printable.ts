@@ -28,8 +28,8 @@ export function jsonLine(data: unknown): string {
 const SHELL_SAFE_WORD = /^[\p{L}\p{N}_][\p{L}\p{N}_.:/+=-]*$/u
 
 /**
- * Quotes an untrusted name as one argument of a command that the user may paste into a POSIX shell
- * or PowerShell.
+ * Quotes an untrusted name for use as a single command-line argument. The result is safe to paste
+ * into a POSIX shell or PowerShell.
  */
 export function shellQuote(name: string): string {
   const shown = printable(name)

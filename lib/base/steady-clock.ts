@@ -23,7 +23,8 @@ export class SteadyClock {
   private readonly startedMs: number
   private readonly resolutionMs: number
   /**
-   * Total time for which the machine has been suspended, excluding suspensions too short to detect.
+   * Total time that the machine has spent suspended. Very short suspensions cannot be detected and
+   * are not included.
    */
   suspendedMs = 0
   /**

@@ -22,8 +22,8 @@ export function decodeTextFile(bytes: FileBytes): string {
   const text = isBigEndian
     ? pairs.swap16().toString('utf16le')
     : bytes.toString(isLittleEndian ? 'utf16le' : 'utf8')
-  // Strip the byte order mark, and convert lone carriage returns, which some editors use as line
-  // endings.
+  // Strip the byte order mark. Also convert lone carriage returns to newlines, because some editors
+  // use them as line endings.
   return text.replace(/^\ufeff/, '').replace(/\r(?!\n)/g, '\n')
 }
 

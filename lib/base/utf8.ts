@@ -117,8 +117,8 @@ export function utf8Equals(
 }
 
 /**
- * The smallest code point that needs 0, 1, 2 or 3 continuation bytes, used to detect overlong
- * encodings.
+ * The smallest code point that needs 0, 1, 2 or 3 continuation bytes. This table is used to detect
+ * overlong encodings.
  */
 const MIN_CODE_POINT = [0, 0x80, 0x800, 0x10000]
 

@@ -76,8 +76,8 @@ class CrashWatchInitiator implements Initiator {
 }
 
 /**
- * Detects crashed processes quickly by keeping idle TCP connections open to a few members, which
- * `watchedBy` selects. A closed connection is reopened within one protocol period.
+ * Detects crashed processes quickly by keeping idle TCP connections open to a few members.
+ * `watchedBy` selects those members. A closed connection is reopened within one protocol period.
  */
 export class ConnectionCrashDetector {
   /** The crash detection connection to each watched member, keyed by member id. */
@@ -103,8 +103,8 @@ export class ConnectionCrashDetector {
 
   /**
    * Schedules a new selection of the members to watch. Call this whenever the membership changes.
-   * The selection happens within one gossip interval, because even a member that has just joined
-   * can crash.
+   * The selection happens within one gossip interval, so that a crash is detected quickly even if
+   * the member has only just joined.
    */
   changed(now: number): void {
     const { watches, gossipIntervalMs } = this.protocol
@@ -150,12 +150,12 @@ export class ConnectionCrashDetector {
 }
 
 /**
- * Accepts the idle connection that another member uses to detect a crash of this process, and keeps
- * the connection open until either process exits.
+ * Accepts an idle connection from another member, and keeps it open until either process exits. The
+ * other member uses the connection to detect a crash of this process.
  */
 export class CrashWatchResponder implements Conversation {
   readonly receiveTimeoutMs: number = Infinity
-  /** Called when the watch connection closes. */
+  /** Called when the crash detection connection closes. */
   private readonly onClosed: () => void
 
   constructor(onClosed: () => void) {

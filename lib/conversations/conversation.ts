@@ -35,7 +35,10 @@ export interface Conversation {
 
 /** The side of a conversation that opens the connection. */
 export interface Initiator extends Conversation {
-  /** True for a ping, whose outcome the failure detector uses as evidence about the target. */
+  /**
+   * True if this conversation is a ping. The failure detector uses the outcome of a ping as
+   * evidence about the target.
+   */
   readonly isPing?: boolean
   /** How long to wait for the connection to be established. */
   readonly connectTimeoutMs: number

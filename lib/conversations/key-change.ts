@@ -67,9 +67,9 @@ export class KeyChangeInitiator implements Initiator {
 }
 
 /**
- * A function that applies a key change requested by a peer that holds one of our encryption keys.
- * The function must call `done` with an empty string on success, or with the reason for rejecting
- * the change.
+ * A function that applies a key change at the request of a peer. The peer is known to hold one of
+ * our encryption keys. The function must call `done` with an empty string on success, or with the
+ * reason for rejecting the change.
  */
 export type ChangeKeys = (change: KeyChange, done: (refusal: string) => void) => void
 

@@ -139,7 +139,9 @@ export interface Reply {
   readonly body: Uint8Array
 }
 
-/** A member's report of what it knows about another member, which `gyre explain` displays. */
+/**
+ * One member's report of what it knows about another member. `gyre explain` displays these reports.
+ */
 export interface Told {
   readonly id: string
   readonly state: string

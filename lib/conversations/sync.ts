@@ -30,10 +30,10 @@ interface SyncOptions {
   readonly joining: boolean
   readonly connectTimeoutMs: number
   /**
-   * The ids of the members that are expected at the address `to`. Set this for an address that was
-   * remembered from earlier rather than configured as a seed, because another cluster may have
-   * reused the address. The sync then continues only if the peer has one of these ids or belongs to
-   * this cluster.
+   * The ids of the members that are expected at the address `to`. Set this when connecting to a
+   * remembered address rather than a configured seed, because another cluster may have reused the
+   * address. The sync then continues only if the peer has one of these ids or belongs to this
+   * cluster.
    */
   readonly expectedIds?: readonly string[] | undefined
   /** Called just before this cluster merges with a separate cluster of the same name. */
@@ -59,8 +59,8 @@ export class SyncInitiator implements Initiator {
   private readonly joining: boolean
   private readonly onOtherCluster: SyncOptions['onOtherCluster']
   /**
-   * The member ids that we accept from the peer. This field is undefined if the peer is a seed or
-   * has already been verified.
+   * The member ids that the peer is allowed to have. This field is undefined if the peer is a seed
+   * or has already been verified.
    */
   private expectedIds: readonly string[] | undefined
   private pages = 0
@@ -122,9 +122,9 @@ export class SyncInitiator implements Initiator {
 
   /**
    * Calls `onOtherCluster` if the peer belongs to a separate cluster. A different cluster id
-   * (`genesis`) does not prove this, because members of one cluster can have different cluster ids.
-   * The two membership lists must also have no member in common, apart from the peer and this
-   * member.
+   * (`genesis`) is not sufficient proof, because members of the same cluster can disagree on that
+   * id. The clusters count as separate only if their membership lists also have no member in
+   * common, apart from the peer and this member.
    */
   private detectOtherCluster({ from, genesis, records }: SyncAnswer): void {
     const { node } = this

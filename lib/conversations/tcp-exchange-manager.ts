@@ -86,10 +86,10 @@ export class TcpExchangeManager {
   }
 
   /**
-   * Creates the handler for an incoming connection, based on its first message. The caller must
-   * then pass that message to the handler. Returns undefined if the message type is not handled
-   * here, if the message is addressed to another member, or if the limit on watch connections has
-   * been reached.
+   * Creates the handler for an incoming connection, based on the connection's first message. The
+   * caller must then pass that message to the handler. Returns undefined if the message type is not
+   * handled here, if the message is addressed to another member, or if too many crash detection
+   * connections are already open.
    */
   createResponder(first: StreamMessage, changeKeys: ChangeKeys): Conversation | undefined {
     const { node } = this.deps

@@ -44,9 +44,9 @@ export class GossipRounds {
   }
 
   /**
-   * Returns the next recipient in round-robin order. If most members are suspected, as happens
-   * after a mass failure, the suspects are skipped because they are probably down. Otherwise the
-   * survivors would exchange too few updates to converge.
+   * Returns the next recipient in round-robin order. After a mass failure, most members are
+   * suspected and probably down, so suspects are skipped whenever they are in the majority.
+   * Otherwise the survivors would exchange too few updates for their membership lists to converge.
    */
   private nextRecipient(): MemberIndex {
     const { liveMembers, suspicions } = this.deps.membership

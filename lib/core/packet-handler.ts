@@ -22,8 +22,8 @@ import { isLive } from './view/status-word.js'
 const sharedReader = new PacketReader()
 
 /**
- * The membership summary that a TCP ping or ack carries, so that two members can stay in sync even
- * if UDP is blocked.
+ * The membership summary that is included in a TCP ping or ack. It lets two members stay in sync
+ * even if UDP is blocked.
  */
 export interface ToldView {
   /**
@@ -147,9 +147,9 @@ export class PacketHandler {
   }
 
   /**
-   * Handles a packet whose sender has our own member id. Such a packet is either a ping or ack from
-   * another process that is checking for an id conflict, or one of our own packets that the network
-   * has reflected back to us.
+   * Handles a packet whose sender has our own member id. It may be a ping or ack from another
+   * process that is checking for an id conflict. It may also be one of our own packets, reflected
+   * back to us by the network.
    */
   private handleOwnId(now: number, from: Endpoint, bytes: Uint8Array): void {
     const { reader, idConflict, sender } = this

@@ -66,8 +66,8 @@ export class SwimNode {
   private readonly gossip: GossipScheduler
   private readonly membership: Membership
   /**
-   * The members that are waiting to be notified that they are suspected. `SuspectNotifier` fills
-   * this array.
+   * The suspected members that still need to be told of the suspicion. `SuspectNotifier` fills this
+   * array.
    */
   private readonly accused: MemberIndex[]
   private readonly sender: PacketSender
@@ -247,8 +247,9 @@ export class SwimNode {
   }
 
   /**
-   * Returns the most recent case in which a peer's membership list differed from ours although
-   * neither list was changing. Returns undefined if there has been no such case in the last minute.
+   * Returns the most recent lasting mismatch between a peer's membership list and ours. A mismatch
+   * counts only if neither list was changing. Returns undefined if there has been none in the last
+   * minute.
    */
   difference(now: number): Difference | undefined {
     return this.handler.comparator.difference(now, this.membership)
@@ -288,8 +289,8 @@ export class SwimNode {
   }
 
   /**
-   * Starts probing and gossiping. Pass false for `announce` if all members already have this
-   * member's record, so that the record does not need to be gossiped.
+   * Starts probing and gossiping. If all members already have this member's record, pass false for
+   * `announce` to avoid gossiping the record.
    */
   start(now: number, announce: boolean = true): number {
     this.running = true
@@ -378,8 +379,8 @@ export class SwimNode {
 
   /**
    * Reports that the idle crash detection connection to a member (see `watchedBy`) has closed
-   * unexpectedly. Pass true for `isFinished` if the connection was closed cleanly (FIN), which
-   * indicates that the process was killed rather than that a firewall dropped the connection.
+   * unexpectedly. Pass true for `isFinished` if the connection was closed cleanly (FIN). A clean
+   * close points to a killed process rather than a firewall.
    */
   streamReset(now: number, member: MemberIndex, isFinished: boolean = false): number {
     if (this.running) this.detector.watchClosed(now, member, isFinished)
@@ -498,8 +499,8 @@ export class SwimNode {
   }
 
   /**
-   * Returns the number of seconds by which a record's incarnation exceeds the allowed clock skew of
-   * one day. The record is acceptable if the result is zero or negative.
+   * Returns how many seconds a record's incarnation is over the limit, which is one day ahead of
+   * the local clock. The record is acceptable if the result is zero or negative.
    */
   secondsAhead(now: number, record: MemberRecord): number {
     return W.incarnationOf(record.word) - this.membership.clock.maxIncarnation(now)
@@ -561,10 +562,9 @@ export class SwimNode {
   }
 
   /**
-   * Prefetches the memory that the next input will need into the CPU cache, without changing
-   * anything. The simulator calls this for many nodes ahead of time so that their cache misses
-   * overlap. The return value is meaningless, and only prevents the reads from being optimised
-   * away.
+   * Prefetches the data needed for the next input into the CPU cache, without changing any state.
+   * The simulator calls this for many nodes ahead of time so that their cache misses overlap. The
+   * return value is meaningless, and only prevents the reads from being optimised away.
    */
   warm(): number {
     const { timers, counters, table, lagMonitor } = this
@@ -574,8 +574,8 @@ export class SwimNode {
   }
 
   /**
-   * Prefetches the objects that this node's components refer to into the CPU cache. Call this after
-   * `warm` has prefetched the components themselves.
+   * Prefetches the objects referenced by this node's components. Call this after `warm` has loaded
+   * the components themselves into the CPU cache.
    */
   warmInside(): number {
     return this.membership.warm() ^ this.gossip.warm()

@@ -1,6 +1,6 @@
 /**
- * Internal classes of the engine, which the simulator patches to verify that its checks detect
- * injected bugs. The package does not export them.
+ * Internal classes of the engine. The simulator injects bugs into them to verify that its checks
+ * detect those bugs. The package does not export these classes.
  */
 export { FailureDetector } from './probing/failure-detector.js'
 export { GossipScheduler } from './gossip/gossip-scheduler.js'

@@ -55,7 +55,10 @@ export class BoundedLoadMatcher {
     this.counts = new Int32Array(limits.length)
   }
 
-  /** Computes the owner of every slot, yielding after roughly every `slice` slots of work. */
+  /**
+   * Computes the owner of every slot. The generator yields each time it has processed about `slice`
+   * slots.
+   */
   *run(slice: number): Generator<void, Uint16Array> {
     if (this.ranking.size === 0) return this.owners
     for (let from = 0; from < this.slots; from += slice) {
@@ -92,8 +95,8 @@ export class BoundedLoadMatcher {
   }
 
   /**
-   * Removes all but the `limit` lowest-cost slots from a member. Returns the removed slots, each of
-   * which will propose to the next member in its ranking.
+   * Trims a member to its `limit` lowest-cost slots, and returns the slots that were removed. Each
+   * removed slot will propose to the next member in its ranking.
    */
   private reject(handle: Handle, limit: number): number[] {
     const held: { slot: number; cost: number }[] = []

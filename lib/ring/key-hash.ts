@@ -97,8 +97,8 @@ function mixIn(hash: number, block: number): number {
 }
 
 /**
- * Returns an integer key for which `hashKey` gives `hash`. A caller that knows only the hash of a
- * key can use the returned key instead, because both keys map to the same slot in every ring.
+ * Returns an integer key whose `hashKey` value is `hash`. Use this when only the hash of a key is
+ * known. The returned key maps to the same slot as the original key in every ring.
  */
 export function keyOfHash(hash: number): number {
   let h = unshift(hash, 16)

@@ -34,8 +34,8 @@ export class RendezvousRanking implements WatchedRanking {
   /** The precomputed `slotHash` of each slot. */
   private readonly hashes: Int32Array
   /**
-   * The element for a slot is 1 if the slot's cached members have changed, or a rank outside the
-   * cache has been read, since the last call to `takeChanged`.
+   * One flag per slot, which `takeChanged` clears. The flag is set to 1 when the slot's cached
+   * members change, or when a rank outside the cache is read.
    */
   private readonly changed: Uint8Array
   /** A cache of the most recently computed full ranking of a slot. */
@@ -135,8 +135,8 @@ export class RendezvousRanking implements WatchedRanking {
     // cached. Otherwise an uncached member may rank higher.
     if (at === length && length < this.count - 1) return
     // The cache for this slot is full, so the new member is not added. Mark the slot as changed
-    // anyway, because an earlier search for replicas may have run out of members and could now
-    // choose the new member.
+    // anyway. An earlier search may have found too few replicas, in which case the new member could
+    // now become one.
     if (at === this.maxKept) return void (this.changed[slot] = 1)
     const end = Math.min(length, this.maxKept - 1)
     // A plain loop is faster than `copyWithin` for so few elements.

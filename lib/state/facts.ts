@@ -13,8 +13,8 @@ export interface Fact {
 export interface Facts {
   readonly owner: string
   /**
-   * The incarnation with which the owning member's process started. It distinguishes a restarted
-   * process from its predecessor.
+   * The incarnation that the owner had when its process started. This value distinguishes a
+   * restarted process from its predecessor.
    */
   readonly run: number
   /**
@@ -30,12 +30,14 @@ export interface Facts {
   readonly facts: readonly Fact[]
 }
 
-/** Fixed overhead, in bytes, that each entry counts towards the size limit of shared state. */
+/**
+ * Fixed overhead per entry, in bytes. The overhead counts towards the size limit of shared state.
+ */
 const ENTRY_BYTES = 16
 
 /**
- * Returns how many bytes an entry counts towards the size limit. Each character of the key counts
- * as three bytes, which is the worst case in UTF-8.
+ * Returns the size of an entry in bytes, as counted towards the size limit. Each character of the
+ * key counts as three bytes, which is the worst case in UTF-8.
  */
 export function factBytes({ key, value }: Pick<Fact, 'key' | 'value'>): number {
   return 3 * key.length + value.length + ENTRY_BYTES

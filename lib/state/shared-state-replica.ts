@@ -83,8 +83,8 @@ export class SharedStateReplica {
       this.put(fact)
     }
     this.upto = Math.max(this.upto, upto)
-    // A full copy omits earlier deletions, so we cannot serve incremental changes from before this
-    // version.
+    // A full copy omits earlier deletions, so we can no longer send incremental changes to a peer
+    // that has an older version.
     if (since === 0) this.floor = Math.max(this.floor, upto)
     return changed
   }

@@ -22,8 +22,8 @@ const NOTHING = { run: 0, upto: 0 }
 
 /**
  * Holds this member's shared state and replicas of the other members' shared state. Each member
- * writes only its own entries, so comparing version numbers is enough to tell which of two replicas
- * is newer and which changes the older replica lacks.
+ * writes only its own entries. Version numbers alone therefore show which of two replicas is newer,
+ * and which changes the older one lacks.
  */
 export class SharedStateStore {
   private readonly own: SharedStateReplica
@@ -98,7 +98,7 @@ export class SharedStateStore {
    * - `old` if the update contains nothing new.
    * - `fits` if the update can be passed to `merge`.
    * - `gap` if some changes are missing or were only announced, and must be fetched.
-   * - `wrong` if the update breaks a limit, so that its owner cannot have written it.
+   * - `wrong` if the update exceeds a limit and therefore cannot have come from the owner.
    */
   classify(update: Facts): 'old' | 'fits' | 'gap' | 'wrong' {
     const { owner, run, since, upto, facts } = update
@@ -157,8 +157,8 @@ export class SharedStateStore {
   }
 
   /**
-   * Returns the changes that the sender of `digest` lacks. The result is limited to about
-   * `maxBytes`, but the first member's changes are always included. A member that is absent from
+   * Returns the changes that the sender of `digest` is missing. The result is limited to about
+   * `maxBytes`, but always includes the changes of the first member. A member that is absent from
    * the digest is included only if `others` returns true for its id.
    */
   missing(digest: readonly Facts[], others: (owner: string) => boolean, maxBytes: number): Facts[] {

@@ -20,8 +20,8 @@ export interface Forwarded {
   /** True if the owner is suspected of having failed, in which case a replica may respond. */
   readonly hedged: boolean
   /**
-   * If this request was made from inside other request handlers, the ids of those handler calls,
-   * outermost first.
+   * The ids of the handler calls that enclose this request, outermost first. The list is used when
+   * a request is made from inside another request's handler.
    */
   readonly runs?: readonly string[]
 }

@@ -15,8 +15,8 @@ export interface PacketDigest {
   /** The sequence number that matches a ping with its ack or nack. */
   readonly sequence?: number
   /**
-   * The subject of an application message: a topic, `broadcasts`, `state`, or a ring name and a
-   * message type.
+   * What an application message is about. The value is a topic name, `broadcasts` or `state`. For a
+   * ring message, it is the ring's name and the message type.
    */
   readonly about?: string
   /** The membership updates that are piggybacked on the packet. */

@@ -8,15 +8,16 @@ import {
 import type { gyre } from '#proto/gyre'
 
 /**
- * An ownership message and the name of the ring that it belongs to. See `RingPacket` in
- * proto/gyre.proto.
+ * An ownership message, together with the name of its ring. See `RingPacket` in proto/gyre.proto.
  */
 export interface RingPacket {
   readonly name: string
   readonly message: RingMessage
 }
 
-/** The wire encoding of `Infinity`, which is used when the previous owner's lease never expires. */
+/**
+ * The wire encoding of `Infinity`. This value means that the previous owner's lease never expires.
+ */
 const FOREVER = 0xffffffff
 const MAX_SLOTS = 65_536
 

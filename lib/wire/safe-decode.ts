@@ -23,7 +23,8 @@ export function safeDecode<T>(
 const BASE_FIELD_ALLOWANCE = 1_000
 const BYTES_PER_FIELD = 6
 /**
- * How much a numeric field counts towards the field limit, relative to a length-delimited field.
+ * The weight of a numeric field when fields are counted against the limit. A length-delimited field
+ * has a weight of 1.
  */
 const NUMERIC_FIELD_WEIGHT = 0.25
 

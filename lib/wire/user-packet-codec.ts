@@ -106,8 +106,8 @@ export function decodeBroadcasts(bytes: Uint8Array): Broadcast[] {
 }
 
 /**
- * A batch of broadcasts that is passed down the broadcast tree, together with the set of members to
- * which the receiver must forward the batch.
+ * A batch of broadcasts on its way down the broadcast tree. It also specifies the members to which
+ * the receiver must forward the batch.
  */
 export interface Branch {
   readonly broadcasts: readonly Broadcast[]

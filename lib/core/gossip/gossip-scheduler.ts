@@ -19,8 +19,8 @@ const MAX_MISFITS = 4
 
 /**
  * Number of times each member transmits a confirmation of a suspicion. Three transmissions reach
- * 94% of the members in a cluster of any size, because the fraction s of members that miss the
- * confirmation satisfies s = e^(−3·(1 − s)).
+ * 94% of the members in a cluster of any size. This follows from s = e^(−3·(1 − s)), where s is the
+ * fraction of members that miss the confirmation.
  */
 const CONFIRM_SENDS = 3
 /**
@@ -78,9 +78,9 @@ export class GossipScheduler {
   }
 
   /**
-   * Queues a rumour about a member whose state has changed. A suspicion is retransmitted fewer
-   * times than other changes. A member that misses the suspicion still learns whether it was
-   * refuted or expired, and the suspect finds it in every packet that it receives from an accuser.
+   * Queues a rumour about a member whose state has changed. Suspicions are retransmitted fewer
+   * times than other changes, because missing one is harmless. Other members still learn the
+   * outcome, and the suspect is told of the suspicion in every packet from an accuser.
    */
   spreadChange(
     now: number,
@@ -104,9 +104,9 @@ export class GossipScheduler {
   }
 
   /**
-   * Returns the send count with which a new rumour must start so that it reaches the retransmit
-   * limit after `sends` transmissions. The rumour gets more transmissions if packets are being
-   * lost.
+   * Returns the initial send count for a rumour that should be transmitted only `sends` times.
+   * Starting above 0 makes the rumour reach the retransmit limit early. The rumour gets extra
+   * transmissions if packets are being lost.
    */
   private sendsToSkip(sends: number, liveMembers: number): number {
     if (this.options.rumourBudget !== 'ln') return 0
@@ -141,8 +141,8 @@ export class GossipScheduler {
   }
 
   /**
-   * Schedules the next round after one was sent to `peers` members. If there were no peers, the
-   * queued rumours wait until a member joins.
+   * Schedules the next gossip round. `peers` is the number of members that the previous round was
+   * sent to. If it is 0, the queued rumours wait until a member joins.
    */
   finishRound(now: number, peers: number): void {
     this.pacedUntil = Math.max(now, this.pacedUntil) + PACE * this.options.gossipIntervalMs
@@ -159,8 +159,8 @@ export class GossipScheduler {
   }
 
   /**
-   * Fills the remaining space in a packet with rumours. The rumour about the member
-   * `alreadyIncluded` is skipped.
+   * Fills the remaining space in a packet with rumours. Any rumour about `alreadyIncluded` is
+   * skipped.
    */
   fill(writer: PacketWriter, liveMembers: number, alreadyIncluded: MemberIndex = NO_MEMBER): void {
     const { rumours } = this

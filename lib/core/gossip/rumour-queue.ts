@@ -68,7 +68,7 @@ export class RumourQueue {
 
   /**
    * Updates the accuser in the queued rumour about a member, if there is one. Call this when the
-   * member's state changes, so that the previous accuser is not attributed to the new state.
+   * member's state changes, so that the new state is not gossiped with the previous accuser.
    */
   setAccuser(member: MemberIndex, accuser: number): void {
     const rumour = this.find(member)
@@ -209,9 +209,9 @@ function lowestBit(bits: number): number {
  * Returns how many times each member retransmits an update in a cluster of `n` members. See
  * `ProtocolOptions.rumourBudget` for the formulas.
  *
- * With `ln`, the probability that any member misses an update is below e⁻¹⁰ for 148 or more
- * members, and below (n+1)⁻² for fewer (`gyre sim run rumour-residue`). With `memberlist`, a member
- * occasionally misses an update and has to be repaired by a sync.
+ * With `ln`, the probability that any member misses an update is below e⁻¹⁰ in clusters of 148 or
+ * more members, and below (n+1)⁻² in smaller clusters (`gyre sim run rumour-residue`). With
+ * `memberlist`, a member occasionally misses an update and receives it only in a later sync.
  */
 export function rumourBudget(formula: 'ln' | 'swim' | 'memberlist', n: number): number {
   if (formula === 'memberlist') return 4 * Math.ceil(Math.log10(n + 1))

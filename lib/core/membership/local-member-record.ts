@@ -46,8 +46,8 @@ export class LocalMemberRecord {
    */
   announced = false
   /**
-   * Another process that reportedly uses our member id. Before we shut down in favour of that
-   * process, we ping it to verify that it exists.
+   * Another process that reportedly uses our member id. We ping that process to verify that it
+   * exists before we shut down and let it take over.
    */
   rival: { readonly endpoint: Endpoint; readonly incarnation: number } | undefined
   /**
@@ -166,8 +166,8 @@ export class LocalMemberRecord {
   }
 
   /**
-   * Handles a report of another process that has our id and an equal or higher incarnation. One of
-   * the two processes must stop.
+   * Handles a report that another process is using our id with an equal or higher incarnation. One
+   * of the two processes must stop.
    */
   private handleIdConflict(now: number, word: W.Word, rival: Endpoint): void {
     // If both processes started in the same second, the process whose endpoint sorts last wins.
@@ -180,8 +180,8 @@ export class LocalMemberRecord {
   }
 
   /**
-   * Publishes a higher incarnation to override the record of another process that reportedly uses
-   * our id but did not respond to our pings.
+   * Publishes a higher incarnation to override the record of another process. Call this when a
+   * process that reportedly uses our id has not responded to our pings.
    */
   overrideRival(now: number): void {
     const { rival } = this

@@ -37,8 +37,8 @@ export interface Identity {
    */
   holds(id: Uint8Array, proof: Uint8Array, bytes: Uint8Array): boolean
   /**
-   * Returns true if the proof is a valid signature of `bytes` by the operator, who is allowed to
-   * remove members.
+   * Returns true if the proof contains the operator's signature of `bytes`. The operator is allowed
+   * to remove members.
    */
   isOperators(proof: Uint8Array, bytes: Uint8Array): boolean
 }
@@ -99,8 +99,8 @@ export class MemberSignatureVerifier {
     if (state === LEFT || update.endpointLength > 0) {
       return (this.isLastClaimVerified = this.verify(update, bytes))
     }
-    // Accusations are unsigned, so we only check that the member has signed the incarnation that is
-    // being accused. An accusation of an unknown member can be accepted here, because the caller
+    // Accusations are unsigned, so we check only that the accused member has signed the incarnation
+    // in question. An accusation against an unknown member can be accepted here, because the caller
     // ignores it.
     if (member < 0) return true
     const known = member as MemberIndex
@@ -140,8 +140,8 @@ export class MemberSignatureVerifier {
   }
 
   /**
-   * Returns true if an update would change nothing. The signature of such an update is not
-   * verified, which saves 0.1 ms.
+   * Returns true if an update would change nothing. Such an update needs no signature check, which
+   * saves 0.1 ms.
    */
   private isStale(member: MemberIndex, update: UpdateView, bytes: Uint8Array): boolean {
     const { table } = this

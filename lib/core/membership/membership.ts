@@ -25,9 +25,8 @@ import { SuspectNotifier } from './suspect-notifier.js'
 import { Tombstones } from './tombstones.js'
 
 /**
- * Tolerance for clock skew and for the time needed to detect a failure. It is used to decide
- * whether a member's higher incarnation means that the member has restarted or has refuted an
- * accusation.
+ * Allowance for clock skew and failure detection time. It is used when a member's incarnation
+ * increases, to tell a restart from a refutation.
  */
 const RESTART_SLACK_SECONDS = 5
 
@@ -209,8 +208,8 @@ export class Membership {
   }
 
   /**
-   * Confirms an existing suspicion of a member that did not respond when we pinged it on another
-   * member's behalf.
+   * Confirms an existing suspicion after we pinged the suspect on another member's behalf and got
+   * no response.
    */
   confirmUnanswered(
     now: number,
@@ -233,12 +232,12 @@ export class Membership {
 
   /**
    * Handles a peer's report that a member is faulty. The report may come from the other side of a
-   * partition, so the member is first suspected, notified, and given a short grace period in which
-   * to refute the report. The grace period is shorter if the member's process appears to have
-   * exited, and repeated reports do not extend it.
+   * partition, so we only suspect the member at first. The member is notified and has a short grace
+   * period in which to refute the report. The grace period is shorter if the member's process
+   * appears to have exited, and repeated reports do not extend it.
    *
-   * The report is accepted immediately if we already suspect the member, know an accuser, and the
-   * suspicion has lasted for the whole grace period.
+   * The report is accepted immediately if the member has a known accuser and has already been
+   * suspected for the whole grace period.
    */
   private challenge(
     now: number,
@@ -388,10 +387,10 @@ export class Membership {
   }
 
   /**
-   * Returns true if the incarnation in `word` belongs to a process that started at about the time
-   * `since`, or later. A process uses the wall-clock time in seconds as its first incarnation, and
-   * each refutation increases the incarnation by only one. The incarnation of an older process
-   * therefore lags behind the clock.
+   * Returns true if the incarnation in `word` belongs to a process that started no earlier than
+   * `since`, within a small tolerance. A process uses the wall-clock time in seconds as its first
+   * incarnation, and each refutation adds only one. The incarnation of an older process therefore
+   * lags behind the clock.
    */
   private isNewProcess(word: W.Word, since: number): boolean {
     const seconds = this.clock.maxIncarnation(since) - W.SKEW_SECONDS_MAX

@@ -9,7 +9,7 @@ import type { MemberTable } from '../view/member-table.js'
 
 /** Average number of members that notify a suspect directly. */
 const NOTIFIERS = 4
-/** Average number of members that send the final notice shortly before a suspicion expires. */
+/** Average number of members that remind a suspect of the suspicion shortly before it expires. */
 const FINAL_NOTIFIERS = 32
 const MAX_REMINDERS = 4
 /** Maximum number of our own accusations that are gossiped again in one probe period. */
@@ -26,9 +26,9 @@ interface SuspectNotifierDeps {
 }
 
 /**
- * Notifies a suspected member directly so that it can refute the suspicion, because the accusers
- * may be unable to reach the suspect. In a large cluster, each member sends a notice only with a
- * small probability, to avoid flooding the suspect.
+ * Tells suspected members that they are suspected, so that they can refute the suspicion. The
+ * accusers may be unable to reach a suspect, so other members notify it too. In a large cluster,
+ * each member does so only with a small probability, to avoid flooding the suspect.
  */
 export class SuspectNotifier {
   /** The suspected members that have not been notified yet. */
@@ -40,8 +40,8 @@ export class SuspectNotifier {
   }
 
   /**
-   * Queues a notice to a member that is suspected or reported faulty. Unless `isUnconditional` is
-   * true, the notice is sent only if this node is randomly selected as a notifier.
+   * Queues a notification for a member that is suspected or reported faulty. Unless
+   * `isUnconditional` is true, a random draw decides whether this node sends the notification.
    */
   enqueue(member: MemberIndex, isUnconditional: boolean): void {
     if ((isUnconditional || this.shouldNotify(member)) && !this.accused.includes(member))
@@ -62,7 +62,7 @@ export class SuspectNotifier {
   }
 
   /**
-   * Sends a final notice to the member whose suspicion is about to expire, which gives the member a
+   * Sends one more reminder to the member whose suspicion is about to expire. This is the member's
    * last chance to refute the suspicion.
    */
   sendFinalNotice(): void {
@@ -73,9 +73,9 @@ export class SuspectNotifier {
   /**
    * Gossips some of our own accusations again, so that other members can count them as
    * confirmations. This is necessary when most members are suspected, because the original
-   * transmissions probably went to dead members. An accusation with evidence that the process has
-   * exited is repeated even if few members are suspected, so that the last victims of a mass
-   * failure are detected quickly too.
+   * transmissions probably went to dead members. If we have evidence that a process has exited, we
+   * repeat that accusation even when few members are suspected. This speeds up the detection of the
+   * last crashes in a mass failure.
    */
   repeatAccusations(now: number): void {
     const { suspicions, liveMembers, options, rng, gossip, table, self } = this.deps

@@ -5,16 +5,16 @@ import type { MemberTable } from '../view/member-table.js'
 import { FAULTY, outranks, stateOf, type Word } from '../view/status-word.js'
 
 /**
- * Maximum number of members in the `left` state that keep their full record in the member table.
- * The limit for faulty members is at least as high.
+ * Maximum number of members in the `left` state whose full records are kept in the member table.
+ * The corresponding limit for faulty members is never lower than this.
  */
 const MAX_RECENT = 256
 
 /**
- * Tracks members that have failed or left. Members that departed recently stay in the member table,
- * because their records are needed for reconnection attempts and by rings. Older tombstones move to
- * a compact archive, which is used to reject replayed records until `tombstoneMs` has passed. The
- * table and the archive together hold at most `tombstonesMax` tombstones.
+ * Tracks members that have failed or left. Recently departed members stay in the member table,
+ * because rings and reconnection attempts need their records. Older tombstones move to a compact
+ * archive, which is used to reject replayed records until `tombstoneMs` has passed. The table and
+ * the archive together hold at most `tombstonesMax` tombstones.
  */
 export class Tombstones {
   /** Faulty members in the table, oldest first. */
@@ -124,8 +124,8 @@ export class Tombstones {
   }
 
   /**
-   * Returns false if an update about an archived member is stale. A newer update removes the member
-   * from the archive.
+   * Checks an update against the archive. Returns false if the archive has a newer state for the
+   * member. Otherwise, removes the member from the archive and returns true.
    */
   admit(id: string, claim: Word): boolean {
     if (this.findOutranking(id, claim) !== undefined) return false

@@ -132,12 +132,12 @@ export const EXPERIMENTS = {
     defaults: { lan: 3, 'memberlist-lan': 2, 'swim-2002': 0 },
   },
   /**
-   * Suspicion timeout, in gossip intervals, when there is evidence that the process has exited.
-   * This requires that three members (or all others, in a smaller cluster) get no ack and have
-   * their TCP connections refused, and that one of them saw an open connection close. In a
-   * two-member cluster, the timeout is three times as long. Range 0…100. A value of 0 ignores such
-   * evidence. A higher value detects killed processes later, but gives a live member behind a
-   * faulty firewall or proxy more time to refute the suspicion.
+   * Suspicion timeout, in gossip intervals, when there is evidence that the process has exited. It
+   * applies once three members (or all others, in a smaller cluster) have received no ack and had
+   * their TCP connections refused. One of them must also have seen an open connection close. In a
+   * two-member cluster, the timeout is three times as long. Range 0…100. With 0, such evidence is
+   * ignored. A higher value slows the detection of killed processes, but gives a live member behind
+   * a faulty firewall or proxy more time to refute the suspicion.
    * @default 2
    * @category For experiments
    */
@@ -147,12 +147,13 @@ export const EXPERIMENTS = {
     defaults: { lan: 2, 'memberlist-lan': 0, 'swim-2002': 0, 'lifeguard-2018': 0 },
   },
   /**
-   * Suspicion timeout, in periods, when the member's whole host appears to be down. This requires
-   * that three members (or all others in a smaller cluster, but at least two) get no ack, and that
-   * the host has not responded to a TCP connection attempt from any accuser. A process that is only
-   * blocked is not affected, because its host still accepts connections, so `suspicionMult` applies
-   * instead. Range 0…100. A value of 0 disables this timeout. A higher value detects dead hosts
-   * later, but gives a briefly paused or partitioned host more time to recover.
+   * Suspicion timeout, in periods, when the member's whole host appears to be down. It applies once
+   * three members have received no ack, provided that the host has not responded to any accuser's
+   * TCP connection attempt. In a smaller cluster, all other members must agree, and there must be
+   * at least two of them. If a process is merely blocked, its host still accepts connections, so
+   * `suspicionMult` applies instead. Range 0…100. A value of 0 disables this timeout. A higher
+   * value slows the detection of dead hosts, but gives a briefly paused or partitioned host more
+   * time to recover.
    * @default 4.5 (`lan`)
    * @category For experiments
    */
@@ -182,13 +183,13 @@ export const EXPERIMENTS = {
     defaults: { lan: true, 'memberlist-lan': false, 'swim-2002': false, 'lifeguard-2018': false },
   },
   /**
-   * Whether members give a suspect additional chances to refute. If enabled, members that learn of
-   * a suspicion notify the suspect directly, and notify it again one round trip before the
-   * suspicion expires. A report that a member is faulty is also treated as a short suspicion,
-   * unless the member was already suspected locally. The member then has `probeTimeoutMs +
-   * relayBudgetMs` plus three gossip intervals to refute. This prevents healthy members from being
-   * declared faulty on the word of the other side when a partition heals. If disabled, such reports
-   * are accepted immediately, and only accusers notify a suspect.
+   * Whether members give a suspect additional chances to refute the suspicion. If enabled, members
+   * that learn of a suspicion notify the suspect directly, and notify it again one round trip
+   * before the suspicion expires. A report that a member is faulty is also treated as a short
+   * suspicion, unless the member was already suspected locally. The member then has `probeTimeoutMs
+   * + relayBudgetMs` plus three gossip intervals to refute the report. When a partition heals, this
+   * prevents outdated reports from the other side from marking healthy members as faulty. If
+   * disabled, such reports are accepted immediately, and only accusers notify a suspect.
    * @default true
    * @category For experiments
    */

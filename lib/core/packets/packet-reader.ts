@@ -6,8 +6,8 @@ import { ALIVE, stateOf } from '../view/status-word.js'
 import { FIELD, MAX_DATAGRAM_BYTES, MAX_UPDATES } from './wire-constants.js'
 
 /**
- * The packet types, named after the packet's body. A `gossip` packet has no body and carries only
- * membership updates.
+ * The packet types. Each type is named after the body that the packet carries, except `gossip`,
+ * which has no body and carries only membership updates.
  */
 export const PACKET = { gossip: 0, ping: 1, ack: 2, pingReq: 3, nack: 4, message: 5 } as const
 export type PacketKind = (typeof PACKET)[keyof typeof PACKET]

@@ -112,9 +112,10 @@ export class PacketWriter {
   }
 
   /**
-   * Appends an update with a member's current state. An alive member's update includes its endpoint
-   * and metadata. The accuser is included for a suspect, and for a faulty member if the accuser has
-   * evidence. Returns false, without writing anything, if the update does not fit.
+   * Appends an update with a member's current state. If the member is alive, the update includes
+   * its endpoint and metadata. If the member is suspected, the update names the accuser. If the
+   * member is faulty, the accuser is named only if it has evidence. Returns false, without writing
+   * anything, if the update does not fit.
    */
   update(table: MemberTable, member: MemberIndex, accuser: number): boolean {
     const word = table.word(member)

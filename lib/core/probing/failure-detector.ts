@@ -25,9 +25,9 @@ import { RelaySelection } from './relay-selection.js'
 const ACK_GRACE_DIVISOR = 15
 
 /**
- * Extra time that indirect pings are given if our connection to the target was reset, in gossip
- * intervals. The extra time is needed because a firewall, rather than a crash, may have caused the
- * reset.
+ * Extra time allowed for indirect pings after our connection to the target has been reset, in
+ * gossip intervals. The extra time is needed because the reset may have come from a firewall rather
+ * than a crash.
  */
 const RESET_INTERVALS = 3
 
@@ -89,14 +89,14 @@ export class FailureDetector implements ProbeView {
   private isLagCounted = false
   /**
    * True after a target's host has refused a TCP connection, which suggests that other processes
-   * may have exited too. Until members respond again, probes run back to back and start with a TCP
-   * ping as well as a UDP ping.
+   * may have exited too. Until members respond again, probes run back to back, and each probe pings
+   * its target over both UDP and TCP from the start.
    */
   private isFastMode = false
   /**
-   * Number of connections that were refused in fast mode, minus `ACK_WEIGHT` for each ack. An ack
-   * ends fast mode only if it reduces this count to 0, so that fast probing continues past the few
-   * survivors of a mass failure.
+   * Number of connections that were refused in fast mode, minus `ACK_WEIGHT` for each ack. Fast
+   * mode ends only when this count reaches 0. After a mass failure, an occasional ack from a
+   * survivor therefore does not slow down probing.
    */
   private refusals = 0
   /** What the current probe's TCP ping has revealed about the target so far. */
@@ -182,8 +182,8 @@ export class FailureDetector implements ProbeView {
   }
 
   /**
-   * Raises the local health score because this process was slow. A higher score means worse health,
-   * and lag raises it at most once per period.
+   * Raises the local health score because this process was slow. A higher score means worse health.
+   * Lag raises the score at most once per period.
    */
   recordLag(): void {
     this.counters.lateTicks++
@@ -244,8 +244,8 @@ export class FailureDetector implements ProbeView {
   }
 
   /**
-   * Handles an ack. Returns true if the ack completes the current probe, which requires a matching
-   * sequence number from the target or from one of the selected relays.
+   * Handles an ack, and returns true if it completes the current probe. To do so, the ack must have
+   * a matching sequence number and come from the target or one of the selected relays.
    */
   ack(now: number, sequence: number, from: MemberIndex): boolean {
     if (this.stage === IDLE) return false
@@ -262,8 +262,8 @@ export class FailureDetector implements ProbeView {
   }
 
   /**
-   * Handles a ping from a member. A ping from our probe partner for this period tests both members,
-   * so we skip our own ping in that case.
+   * Handles a ping from a member. If the sender is our probe partner for this period, its ping
+   * tests both of us, so we skip our own ping.
    */
   pinged(now: number, from: MemberIndex): void {
     if (!this.awaitsPartner || from !== this.partner || !this.isSteady) return
@@ -379,8 +379,8 @@ export class FailureDetector implements ProbeView {
   }
 
   /**
-   * Asks a few other members (relays) to ping the target within `budgetMs`. A relay that receives
-   * no ack later confirms our suspicion of the target.
+   * Asks a few other members (relays) to ping the target within `budgetMs`. If a relay receives no
+   * ack, it will confirm our suspicion of the target.
    */
   private requestPings(now: number, budgetMs: number): void {
     const { relays } = this
@@ -396,9 +396,8 @@ export class FailureDetector implements ProbeView {
   }
 
   /**
-   * Returns true if the relay that most recently reached a target for us should be added to the
-   * selected relays. That relay may be the only member that can reach both sides of a partial
-   * partition.
+   * Returns true if the last successful relay should be added to the selected relays. That relay
+   * may be the only member that can reach both sides of a partial partition.
    */
   private shouldReuseRelay(relays: RelaySelection): boolean {
     const { preferredRelay, table } = this
@@ -430,9 +429,9 @@ export class FailureDetector implements ProbeView {
     if (!isValid) return
     if (this.observed !== EVIDENCE.refused) this.adjustHealth(this.relays.missingNacks())
     this.journal?.note(now, NOTE.noAnswer, this.target, 0)
-    // A firewall can also reset a connection. A reset therefore counts as evidence of a crash only
-    // if the indirect pings have failed despite their extra time, and only if the cluster has more
-    // than two members.
+    // Firewalls can reset connections too. A reset therefore counts as evidence of a crash only if
+    // the cluster has more than two members and the indirect pings have failed, even with their
+    // extended timeout.
     const isFirst = stateOf(this.table.word(this.target)) !== SUSPECT
     const evidence = this.evidenceOf(this.observed, this.target, this.incarnation)
     const isRaised = wasRelayed && others && this.wasReset && evidence === EVIDENCE.refused
@@ -524,9 +523,9 @@ export class FailureDetector implements ProbeView {
     const { partner, table } = this
     const isPlanned = partner !== NO_MEMBER && isLive(table.word(partner))
     this.awaitsPartner = false
-    // Several probes have failed, so this member may be isolated from the network. Probe
-    // unsuspected members first, in order to detect the isolation before we take over work from
-    // members that only seem dead. The suspects keep their positions in the probe order.
+    // Several probes have failed, so this member may be cut off from the network. Probe unsuspected
+    // members first. We then detect our own isolation before we take over work from members that
+    // only seem dead. The suspects keep their positions in the probe order.
     if (this.health > 1 && !(isPlanned && stateOf(table.word(partner)) === ALIVE)) {
       const untried = this.order.nextAlive()
       if (untried !== NO_MEMBER) return untried
@@ -537,8 +536,8 @@ export class FailureDetector implements ProbeView {
 
   /**
    * Chooses the time and target of the next probe. In a healthy cluster, members are paired so that
-   * one ping tests both partners. With pairing, each member is tested just as often, and at more
-   * regular intervals.
+   * one ping tests both partners. Each member is then tested as often as it would be without
+   * pairing, but at more regular intervals.
    */
   private scheduleNext(now: number): void {
     const { timers, options, pairing } = this
@@ -569,8 +568,8 @@ export class FailureDetector implements ProbeView {
 }
 
 /**
- * Minimum number of other live members that is required for probing in pairs. In a cluster of
- * three, each member would be without a partner too often.
+ * Minimum number of other live members needed to probe in pairs. In a cluster of three, each member
+ * would be without a partner too often.
  */
 const MIN_PEERS_FOR_PAIRING = 3
 

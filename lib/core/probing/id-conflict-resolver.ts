@@ -21,8 +21,8 @@ interface IdConflictResolverDeps {
 
 /**
  * Verifies a report that another process (the rival) is using our member id. The report may be
- * forged or out of date, so we ping the rival before shutting down in its favour. If the rival does
- * not respond, we override its record by publishing a higher incarnation.
+ * forged or out of date, so we ping the rival and shut down only if it responds. Otherwise we
+ * override its record by publishing a higher incarnation.
  */
 export class IdConflictResolver {
   /** The sequence number of our pings to the rival, or 0 if no check is in progress. */
@@ -65,8 +65,8 @@ export class IdConflictResolver {
   }
 
   /**
-   * Returns true if we sent the ping with this sequence number ourselves. We receive our own ping
-   * when the address of the supposedly conflicting process is another address of this process.
+   * Returns true if we sent the ping with this sequence number ourselves. Our own ping comes back
+   * to us if the reported address of the conflicting process is really one of our own addresses.
    */
   isOurs(sequence: number): boolean {
     return sequence >>> 0 === this.sequence

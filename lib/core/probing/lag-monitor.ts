@@ -15,17 +15,17 @@ const RECOVERY_PERIODS = 20
 const HEALTHY = 1
 /**
  * If the `degraded` flag is set again within this many periods of being cleared, it stays set for
- * at least this many periods. This keeps the flag from flapping, which would make an overload worse
- * because every change is gossiped to all members.
+ * at least this many periods. This keeps the flag from flapping. Every change is gossiped to all
+ * members, so flapping would make an overload worse.
  */
 const HOLD_PERIODS = 240
 /** A timestamp that is earlier than any time on the engine's clock. */
 const NEVER = -(2 ** 30)
 
 /**
- * Detects that this process is running slowly by observing late ticks and event loop delays. The
- * monitor then raises the local health score, postpones declaring other members faulty, and flags
- * this member as `degraded`.
+ * Watches for late ticks and event loop delays, which show that this process is running slowly.
+ * When that happens, the monitor raises the local health score, postpones declaring other members
+ * faulty, and flags this member as `degraded`.
  */
 export class LagMonitor {
   /** True while this member is flagged as `degraded`. */

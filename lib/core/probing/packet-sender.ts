@@ -42,8 +42,8 @@ interface PacketSenderDeps {
  * Builds and sends datagrams, and fills their spare space with rumours up to `mtuBytes`.
  *
  * If we suspect the receiver or consider it dead, the update about the receiver goes first so that
- * the receiver can refute it (Lifeguard's buddy system). An unknown sender gets an ack without
- * rumours, which is smaller than a ping and so cannot be used for traffic amplification.
+ * the receiver can refute it (Lifeguard's buddy system). An ack to an unknown sender carries no
+ * rumours. Such an ack is smaller than the ping, so it cannot be used for traffic amplification.
  */
 export class PacketSender implements PacketHeader {
   private readonly writer = sharedWriter
@@ -143,8 +143,8 @@ export class PacketSender implements PacketHeader {
   }
 
   /**
-   * True if the receiver of the next packet has accused us, so that the packet must include our own
-   * record as a refutation.
+   * True if the next packet must include our own record, in order to refute an accusation from that
+   * packet's receiver.
    */
   refuting = false
 

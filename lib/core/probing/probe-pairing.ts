@@ -4,7 +4,7 @@ import type { MemberTable } from '../view/member-table.js'
 import { isLive } from '../view/status-word.js'
 import type { ViewHash } from '../view/view-hash.js'
 
-/** A sort key is the member's id hash multiplied by this constant, plus the member's index. */
+/** The multiplier used to build sort keys. Each key is `idHash * HASH_UNIT + memberIndex`. */
 const HASH_UNIT = 2 ** 21
 
 /**
@@ -112,8 +112,8 @@ export class ProbePairing {
     const isKnown = this.period <= current + 1
     this.period = isKnown ? Math.max(this.period + 1, current) : current
     const circle = this.circle(live)
-    // With an even number of members, the last member is paired with the member that would
-    // otherwise have no partner.
+    // If the number of members is even, the last member is paired with whichever member is left
+    // over.
     const last = circle.size % 2 === 0 ? circle.size - 1 : -1
     const rounds = last === -1 ? circle.size : last
     const place = circle.positionOf(table, self)
@@ -122,8 +122,8 @@ export class ProbePairing {
       const resting = (round * ((rounds + 1) / 2)) % rounds
       let other = place === last ? resting : (round - place + rounds) % rounds
       if (place === resting) other = last
-      // The time within the period at which a member is probed changes only slightly from one
-      // period to the next, so the probes are evenly spaced.
+      // Each member is probed at nearly the same offset within consecutive periods, so its probes
+      // are evenly spaced.
       const apart = place === last ? 0 : (2 * place - round + rounds) % rounds
       const lateMs = Math.floor((Math.min(apart, rounds - apart) * periodMs) / rounds)
       this.at = now + this.period * periodMs - wallMs + lateMs

@@ -45,8 +45,8 @@ interface ProbeRelayDeps {
  *    requester ── ping-req ──► relay ── ping ──► target
  *              ◄──── ack ─────       ◄── ack ───
  *
- * If no ack arrives within 80% of the time budget, the relay sends a nack. If the target is then
- * suspected and still has not responded, the relay confirms the suspicion.
+ * If no ack arrives within 80% of the time budget, the relay sends a nack. If the target later
+ * becomes a suspect and still has not responded, the relay confirms the suspicion.
  */
 export class ProbeRelay {
   /** Created lazily, when the first ping-req arrives. */
@@ -81,8 +81,8 @@ export class ProbeRelay {
     relayed.requesterSequence = requesterSequence
     relayed.observed = EVIDENCE.silent
     relayed.nackAt = now + Math.ceil(budgetMs * NACK_FRACTION)
-    // Keep the relayed probe open until our TCP ping has finished and the requester's accusation of
-    // the target has had time to arrive, so that we can confirm the accusation.
+    // Keep the relayed probe open until our TCP ping has finished. Also allow time for the
+    // requester's accusation against the target to arrive, so that we can confirm it.
     relayed.endsAt = Math.max(
       now + budgetMs + options.gossipIntervalMs,
       relayed.nackAt + options.relayBudgetMs,

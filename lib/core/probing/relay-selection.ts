@@ -7,9 +7,7 @@ import type { MemberIndex } from '../view/member-directory.js'
 export class RelaySelection {
   size = 0
   private readonly members: MemberIndex[] = []
-  /**
-   * For each relay in `members`, the element at the same index is 1 if the relay has sent a nack.
-   */
+  /** One flag per entry in `members`. The flag is 1 if that relay has sent a nack. */
   private readonly nacked: number[] = []
 
   /** Replaces the selection with the first `count` members of `picked`. */

@@ -19,8 +19,8 @@ export interface RelayedProbe {
   /** What our TCP ping has revealed about the target. */
   observed: Evidence
   /**
-   * When the probe expires. The time is chosen so that the requester's accusation of the target can
-   * arrive first.
+   * When the probe expires. This is late enough for the requester's accusation against the target
+   * to arrive first.
    */
   endsAt: number
 }

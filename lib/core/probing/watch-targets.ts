@@ -3,9 +3,9 @@ import type { MemberTable } from '../view/member-table.js'
 import { isLive } from '../view/status-word.js'
 
 /**
- * Returns the members to which `self` should keep an idle TCP connection in order to detect crashes
- * immediately. They are the next `count` live members in circular order of id hash, so every member
- * has the same number of watchers once the membership has converged.
+ * Returns the members that `self` should watch for crashes, using one idle TCP connection each.
+ * They are the `count` live members that follow `self` on a circle ordered by id hash. Every member
+ * therefore has the same number of watchers once the membership has converged.
  */
 export function watchedBy(table: MemberTable, self: MemberIndex, count: number): MemberIndex[] {
   const nearest: MemberIndex[] = []

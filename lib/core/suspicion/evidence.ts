@@ -1,13 +1,12 @@
 import { EVIDENCE_BITS } from '../packets/wire-constants.js'
 
 /**
- * What an accuser learned from trying to connect to an unresponsive member over TCP. The value is
- * packed into the two low bits of an update's `accuser` field, so it takes no extra space.
+ * The result of an accuser's attempt to open a TCP connection to an unresponsive member. The value
+ * is packed into the two low bits of an update's `accuser` field, so it takes no extra space.
  */
 export const EVIDENCE = {
   /**
-   * The member did not respond, and either its host accepted the connection or nothing is known
-   * about the host.
+   * The member did not respond. Its host either accepted the connection or is in an unknown state.
    */
   silent: 0,
   /** The member's host is up, but refuses connections to the member's port. */
@@ -16,7 +15,7 @@ export const EVIDENCE = {
    * The host refuses connections, and an existing connection to the member has closed unexpectedly.
    */
   reset: 2,
-  /** The host did not respond either, so the connection attempt timed out. */
+  /** Neither the member nor its host responded, and the connection attempt timed out. */
   unheard: 3,
 } as const
 export type Evidence = (typeof EVIDENCE)[keyof typeof EVIDENCE]

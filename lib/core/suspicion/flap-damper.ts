@@ -15,13 +15,13 @@ interface Flapping {
 }
 
 /**
- * Dampens flapping. A member on an unreliable link can be declared faulty and return over and over,
- * and its work moves to another member and back each time.
+ * Dampens flapping. A member on an unreliable link can be declared faulty and return over and over.
+ * Each time, its work moves to another member and back.
  *
  * After the member's second return within ten minutes, its suspicion timeout is 4 times as long,
  * and after the third return it is 8 times as long. The timeout goes back to normal after ten
  * minutes without a suspicion. Evidence that the process has exited still shortens the timeout, but
- * an unresponsive host does not.
+ * evidence that the host is unreachable does not.
  */
 export class FlapDamper {
   private readonly members = new Map<MemberIndex, Flapping>()

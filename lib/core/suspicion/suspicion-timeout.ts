@@ -10,8 +10,8 @@ export interface SuspicionSpan {
   /** The timeout that applies once enough accusers have evidence that the process has exited. */
   readonly evidenceMs: number
   /**
-   * The timeout that applies once there are enough accusers and none of them could reach the
-   * suspect's host.
+   * The timeout that applies once enough members have accused the suspect, provided that none of
+   * them could reach its host.
    */
   readonly unheardMs: number
   /**
@@ -22,19 +22,20 @@ export interface SuspicionSpan {
 }
 
 /**
- * Number of accusers that must have evidence of a crash before a suspicion is shortened. The
- * required number is lower in clusters of three or fewer members.
+ * Number of accusers that must have evidence of a crash before the suspicion timeout is shortened.
+ * The required number is lower in clusters of three or fewer members.
  */
 const EVIDENCE_NEEDED = 3
 /**
- * Factor by which the shortened suspicion timeout (`evidenceMs`) is multiplied in a two-member
- * cluster, where there is only one accuser.
+ * Multiplier for the shortened suspicion timeout (`evidenceMs`) in a two-member cluster. Such a
+ * cluster has only one possible accuser, so the timeout is longer.
  */
 const PAIR_MULT = 3
 
 /**
- * Returns the suspicion timeout in whole milliseconds after C = `confirmed` of K independent
- * confirmations. The formula is max(min, max − (max − min)·ln(C+1)/ln(K+1)), from Lifeguard §IV.B.
+ * Returns the suspicion timeout in whole milliseconds. The formula, from Lifeguard §IV.B, is
+ * max(min, max − (max − min)·ln(C+1)/ln(K+1)). C is the number of independent confirmations
+ * received (`confirmed`), and K is the number needed to reach the minimum.
  */
 export function suspicionTimeoutMs(
   span: Pick<SuspicionSpan, 'minMs' | 'maxMs' | 'confirmations'>,

@@ -17,11 +17,14 @@ const AWAITED = 3
 const ACCUSERS = 4
 const MAX_ACCUSERS = 9
 /**
- * Offset of the field that holds how many accusers must have evidence before the suspicion is
- * shortened. If the field is 0, evidence is ignored.
+ * Offset of the number of accusers that must have evidence before the suspicion timeout is
+ * shortened. If that number is 0, evidence is ignored.
  */
 const NEEDED = 13
-/** Offset of the flag that is set once the suspect has been sent its final notice. */
+/**
+ * Offset of the flag that records whether the suspect was reminded shortly before the suspicion
+ * expires.
+ */
 const NOTIFIED = 14
 /**
  * Offset of the flag that is set once enough accusers have evidence that the process has exited.
@@ -29,8 +32,9 @@ const NOTIFIED = 14
 const GONE = 15
 const CELL = 16
 /**
- * A suspect is sent a final notice only if its suspicion lasts at least this many round trips. A
- * shorter suspicion needs no notice, because it is already backed by evidence of a crash.
+ * A suspect gets a last reminder only if the suspicion timeout is at least this many round trips
+ * long. A shorter timeout implies that there is already evidence of a crash, so no reminder is
+ * needed.
  */
 const MIN_ROUND_TRIPS_FOR_NOTICE = 4
 /** Offsets of the fields within a suspicion's `DeadlineHeap` entry. */
@@ -61,8 +65,8 @@ export class SuspicionTracker {
   private readonly index = new MemberHashMap(CELL)
   private readonly deadlines = new DeadlineHeap()
   /**
-   * The time of the confirmation that is being processed. A deadline is never moved to before this
-   * time.
+   * The time at which the current confirmation is being processed. A deadline is never set earlier
+   * than this time.
    */
   private now = 0
   private readonly timers: Timers
@@ -153,8 +157,8 @@ export class SuspicionTracker {
   }
 
   /**
-   * Returns the suspect whose suspicion expires next, and records that it has been sent its final
-   * notice.
+   * Returns the member whose suspicion expires next, and records that the member has been sent its
+   * last reminder.
    */
   takeFinalNotice(): MemberIndex {
     const member = this.nextMember
@@ -172,18 +176,18 @@ export class SuspicionTracker {
   }
 
   /**
-   * Adds an accuser to a suspicion. Returns true if the accuser is new and the suspicion needed
-   * another accuser, or if a known accuser has stronger evidence.
+   * Adds an accuser to a suspicion. Returns true if the accuser is new and more accusers were still
+   * needed, or if a known accuser has stronger evidence.
    *
-   * A confirmation can move the deadline earlier, but not to before `now`. If the new deadline
-   * would be far in the past, the confirmation was delayed. The suspect's refutation may have been
-   * delayed too, so the suspect gets one more round trip.
+   * A confirmation can bring the deadline forward, but never earlier than `now`. If the new
+   * deadline would be far in the past, the confirmation must have been delayed. The suspect's
+   * refutation may have been delayed too, so the suspect gets one more round trip.
    */
   confirm(member: MemberIndex, accuser: number, now: number = 0): boolean {
     this.now = now
     const at = this.index.find(member)
-    // A suspicion that we learned of through a sync has the accuser 0, which means unknown and does
-    // not count as a confirmation. The first known accuser replaces the 0.
+    // If we learn of a suspicion through a sync, its accuser is unknown and is stored as 0. An
+    // unknown accuser does not count as a confirmation, and is replaced by the first known accuser.
     if (at < 0 || accuser === 0) return false
     const { cells } = this.index
     const known = cells[at + KNOWN]
@@ -200,8 +204,8 @@ export class SuspicionTracker {
   }
 
   /**
-   * Returns the accusation, including its evidence bits, that the member with id hash `hash` has
-   * made against a suspect. Returns 0 if there is none.
+   * Returns the accusation that one member has made against a suspect, including the evidence bits.
+   * `hash` is the accuser's id hash. Returns 0 if that member has not accused the suspect.
    */
   accusationBy(member: MemberIndex, hash: number): number {
     const at = this.index.find(member)
@@ -218,9 +222,9 @@ export class SuspicionTracker {
   }
 
   /**
-   * Returns the shortened grace period in which a suspect can refute a report from `accuser` that
-   * it is faulty. The shortened period applies only if `accuser` or another known accuser saw a
-   * connection to the suspect close. Otherwise this method returns Infinity.
+   * Returns the shortened grace period for a suspect that `accuser` has reported as faulty. The
+   * shortened period applies only if `accuser` or another known accuser saw its connection to the
+   * suspect close. Otherwise this method returns Infinity.
    */
   evidenceMsOf(member: MemberIndex, accuser: number): number {
     const at = this.index.find(member)
@@ -248,8 +252,8 @@ export class SuspicionTracker {
   }
 
   /**
-   * Returns the maximum number of accusers with evidence to record for a suspicion, not counting
-   * the first accuser.
+   * Returns how many additional accusers a suspicion can record after the first, provided that they
+   * have evidence.
    */
   private wanted(at: number): number {
     const { cells } = this.index
@@ -282,7 +286,7 @@ export class SuspicionTracker {
   }
 
   /**
-   * Shortens a suspicion if enough accusers have evidence. There are two cases:
+   * Shortens the suspicion timeout if enough accusers have evidence. There are two cases:
    * - The process has exited. Its host refuses connections, and one accuser saw an open connection
    *   close.
    * - No accuser can connect at all, because the host is down or refuses every connection.

@@ -169,9 +169,9 @@ export class AntiEntropy {
   }
 
   /**
-   * Returns a `faulty` record for each of the peer's live records that is older than our archived
-   * tombstone for the same member. If that member is still running, it can then refute the record.
-   * The returned records never have the state `left`, which would require a signature.
+   * Finds members that the peer lists as live but for which we have a newer archived tombstone, and
+   * returns a `faulty` record for each. A member that is still running can then refute its record.
+   * The records never use the state `left`, because that state requires a signature.
    */
   private archivedVerdicts(records: readonly MemberRecord[]): MemberRecord[] {
     const { tombstones } = this.deps.membership

@@ -29,9 +29,9 @@ export class Reconnector {
 
   /**
    * Makes one attempt to reconnect to a faulty member. Faulty members that have probably been
-   * replaced by new members get a separate attempt halfway through each interval, so that they do
-   * not delay reconnection to the members that are still missing. On the minority side of a
-   * partition, attempts are four times as frequent.
+   * replaced are tried separately, halfway through each interval. This keeps them from delaying
+   * reconnection to the members that are still missing. On the minority side of a partition,
+   * attempts are four times as frequent.
    */
   attempt(now: number): void {
     const { timers, membership, options } = this.deps
@@ -48,10 +48,10 @@ export class Reconnector {
   }
 
   /**
-   * Syncs with one of the `count` members that precede position `end` in the list of faulty
-   * members, preferring recent failures. The sync starts only with a probability of `count` divided
-   * by the number of live members, so that the total rate of attempts does not depend on the
-   * cluster size.
+   * Syncs with a faulty member, preferring recent failures. The candidates are the `count` entries
+   * before position `end` in the list of faulty members. The probability of starting a sync is
+   * `count` divided by the number of live members, so the cluster's total rate of attempts does not
+   * depend on its size.
    */
   private attemptAmong(end: number, count: number): void {
     const { membership, outbox, rng } = this.deps

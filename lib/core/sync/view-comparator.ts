@@ -5,9 +5,9 @@ import type { ViewHash } from '../view/view-hash.js'
 
 const NEVER = -1
 /**
- * Number of distinct hash mismatches that are remembered. A small number is enough. If the cluster
- * has more distinct membership lists than this, peers rarely agree with us, and the lack of
- * agreement triggers a sync anyway.
+ * Number of distinct hash mismatches to remember. A small number is enough, because if the cluster
+ * has more distinct membership lists than this, peers rarely agree with us. That lack of agreement
+ * triggers a sync anyway.
  */
 const MAX_PAIRS = 8
 /** How long a mismatch is still reported after it was last observed, in milliseconds. */
@@ -32,11 +32,11 @@ export interface Difference {
 }
 
 /**
- * Decides when to sync, by comparing the membership hashes in incoming packets with our own. If a
- * mismatch lasts longer than gossip needs to spread an update, an update must have been lost. A
- * sync is triggered if, for that long, either
- * - no peer has had the same hash as ours, or
- * - the same pair of different hashes has kept recurring. Only this rule detects groups of members
+ * Decides when to sync by comparing the membership hashes in incoming packets with our own. If a
+ * mismatch outlasts the time that gossip needs to spread an update, an update must have been lost.
+ * A sync is triggered if either of these conditions holds for that long:
+ * - No peer has the same hash as ours.
+ * - The same pair of different hashes keeps recurring. This condition detects groups of members
  *   that agree internally but not with each other.
  */
 export class ViewComparator {

@@ -54,7 +54,7 @@ const NO_EVENTS = {
    * version.
    */
   streamsUnread: 0,
-  /** Idle watch connections to other members that closed unexpectedly. */
+  /** Idle crash detection connections that closed unexpectedly. */
   resets: 0,
   /** Ticks and event loop iterations that were late by more than a tenth of `probeTimeoutMs`. */
   lateTicks: 0,

@@ -58,8 +58,8 @@ const SIZE = 3
 
 /**
  * Records the last `capacity` protocol events in a circular buffer for `cluster.explain`, and
- * maintains histograms for metrics. Pass an instance to `SwimNode` as the `journal` option, or no
- * events or histograms are recorded.
+ * maintains histograms for metrics. Recording is off by default. To enable it, pass an instance to
+ * `SwimNode` as the `journal` option.
  */
 export class ProtocolEventLog {
   /** Round-trip times of direct pings. */

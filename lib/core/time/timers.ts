@@ -29,7 +29,7 @@ export const TIMER = {
    * happened.
    */
   superseded: 9,
-  /** When to send a suspect its final notice, shortly before its suspicion expires. */
+  /** When to send a suspect one last reminder, shortly before the suspicion expires. */
   lastCall: 10,
   /**
    * When to ping another process that reportedly uses our id, or to stop waiting for its response.
@@ -58,8 +58,8 @@ export function nextDeadline(timers: Timers, now: number): number {
   const probeAt =
     timers[TIMER.probeStage] === Infinity ? timers[TIMER.nextProbe] : timers[TIMER.probeStage]
   const verdictAt = Math.max(timers[TIMER.suspicion], timers[TIMER.verdicts])
-  // The final notice to a suspect may already be overdue, because a confirmation can shorten the
-  // suspicion at any time.
+  // A suspect's last reminder may already be overdue, because a confirmation can shorten the
+  // suspicion timeout at any time.
   const callAt = Math.max(timers[TIMER.lastCall], now)
   const probing = Math.min(probeAt, timers[TIMER.relayed], verdictAt, callAt)
   const spreading = Math.min(timers[TIMER.gossip], timers[TIMER.reconnect], timers[TIMER.forget])

@@ -7,7 +7,8 @@ import { sameBytes, utf8Equals, utf8Length, utf8Read, utf8Write } from '../../ba
  * member is removed.
  */
 export type MemberIndex = number & {
-  // The brand keeps the type's deprecated name, because it is part of the public type.
+  // The brand still uses the type's old name, because changing the brand would change the public
+  // type.
   readonly brand: 'TableSlot'
 }
 /** The `MemberIndex` value that means "no member". */

@@ -5,9 +5,8 @@ import type { State, Word } from './status-word.js'
 export const MAX_META_BYTES = 1_024
 
 /**
- * The status word (packed incarnation and state) that represents an unknown member. It cannot
- * collide with a real status word, because it would stand for an incarnation that is too high to be
- * accepted.
+ * The status word (packed incarnation and state) that represents an unknown member. No real member
+ * can have this value, because the incarnation that it encodes is too high to be accepted.
  */
 export const NO_WORD: Word = -1
 

@@ -1,12 +1,12 @@
 import { fmix32 } from '../../base/hash.js'
 
 /**
- * A keyed pseudo-random permutation of the integers from 0 to `size` − 1, in constant memory. It
- * determines the order of probes and gossip, because a shuffled list per node would need O(n²)
+ * A keyed pseudo-random permutation of the integers from 0 to `size` − 1 that uses constant memory.
+ * It determines the order of probes and gossip. A shuffled list per node would instead need O(n²)
  * memory in a simulation of n nodes.
  *
- * It applies a four-round Feistel network repeatedly until the result is below `size` (cycle
- * walking, from Black and Rogaway, CT-RSA 2002).
+ * Each element is computed by applying a four-round Feistel network repeatedly until the result is
+ * below `size` (cycle walking, from Black and Rogaway, CT-RSA 2002).
  */
 export class Permutation {
   size = 0

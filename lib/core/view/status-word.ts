@@ -2,9 +2,9 @@
  * A status word, which packs a member's incarnation and state into one integer as `incarnation << 2
  * | state`.
  *
- * When two updates about a member conflict, the greater status word wins. Values are stored as
- * int32 because V8 allocates for larger numbers. They must be compared as unsigned, because
- * incarnations reach the sign bit in 2043.
+ * When two updates about a member conflict, the greater status word wins. Status words are stored
+ * as int32, because V8 allocates larger numbers on the heap. They must be compared as unsigned
+ * integers, because incarnations will reach the sign bit in 2043.
  */
 export type Word = number
 
