@@ -1,8 +1,8 @@
-// Builds dist/ from lib/ and sim/. Type declarations are emitted per file, while the code is bundled into a few
-// files, which load three times as fast as the hundreds of source files.
+// Builds dist/ from lib/ and sim/. Type declarations are emitted per file, but the code is bundled
+// into a few files. The bundle loads three times as fast as hundreds of separate files would.
 //
-// With --check, nothing is written. The script type-checks the whole repository instead, and checks that each
-// pure layer compiles without the Node.js types.
+// With --check, nothing is written. The script type-checks the whole repository instead, and checks
+// that each pure layer compiles without the Node.js types.
 import { spawnSync } from 'node:child_process'
 import { build, buildSync } from 'esbuild'
 import {
@@ -19,10 +19,10 @@ import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { LAYERS } from './rules.js'
 
-// The `typescript` package must stay at version 6 for tap. The build uses the native compiler under an alias,
-// because it is six times as fast.
+// The `typescript` package must stay at version 6 for tap. The build uses the native TypeScript
+// compiler instead, which is six times as fast and is installed under an alias.
 const tsc = createRequire(import.meta.url).resolve('typescript-native/package.json')
-/** Bundles the status page of `gyre/observe` into one HTML file that loads nothing from other hosts. */
+/** Bundles the status page of `gyre/observe` into one self-contained HTML file. */
 const bundlePage = () => {
   const options = {
     bundle: true,
@@ -174,7 +174,8 @@ if (process.argv.includes('--check')) {
   removeUnreachableDeclarations()
   await bundle()
   for (const files of ['sim/scenarios/files', 'sim/report/page']) {
-    // Without a filter, Node.js uses a native copy that fails on Windows in paths such as C:\Users\é.
+    // The filter is a workaround. Without one, Node.js uses a native copy routine that fails on
+    // Windows for non-ASCII paths such as C:\Users\é.
     cpSync(files, `dist/${files}`, { recursive: true, filter: () => true })
   }
   chmodSync('dist/lib/cli/main.js', 0o755)

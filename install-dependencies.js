@@ -21,7 +21,9 @@ import { dirname, join, resolve } from 'node:path'
 
 const readJson = (path) => JSON.parse(readFileSync(path, 'utf8'))
 
-/** Returns the packages in a folder's lock file by their paths, such as "node_modules/yaml". */
+/**
+ * Returns the packages in a folder's lock file, keyed by path (for example, "node_modules/yaml").
+ */
 const lockedPackages = (folder) => readJson(join(folder, 'package-lock.json')).packages
 
 /** Returns the paths of the packages that a folder's package.json lists. */

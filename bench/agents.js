@@ -12,8 +12,8 @@ import { formatNumber, median, percentile, sleep, table } from './report.js'
 import { findSerfVersion, SerfProcess } from './serf-process.js'
 
 /**
- * Delay between starting one cluster and the next, so that they do not slow each other down during
- * startup.
+ * Delay between starting one cluster and the next, so that the clusters do not slow each other down
+ * during startup.
  */
 const STAGGER_MS = 3_000
 
@@ -27,8 +27,8 @@ export async function benchAgents(sizes = {}) {
   const { nodes = 32, kills = 100, earlyKills = 40, leaves = 10 } = sizes
   const { minuteSeconds = 60, profile = 'lan' } = sizes
   const settings = { nodes, kills, earlyKills, leaves, minuteSeconds, profile }
-  // memberlist and Serf get fewer trials, because each trial takes them many seconds and all trials
-  // should finish before the second idle measurement. Leaves are measured only for gyre.
+  // memberlist and Serf get fewer trials, because their trials take many seconds each and should
+  // all finish before the second idle measurement. Graceful leaves are measured only for gyre.
   const fewer = { kills: Math.min(kills, 15), earlyKills: Math.min(earlyKills, 3), leaves: 0 }
   const memberlist = await buildMemberlist()
   const serfVersion = (await canCreateNamespace()) ? await findSerfVersion() : undefined

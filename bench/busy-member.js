@@ -1,5 +1,5 @@
-// A member process for the `stopped` benchmark that blocks its event loop for 2 of every 5 seconds.
-// On SIGTERM, it prints how often it has suspected other members or declared them faulty.
+// A member process for the `stopped` benchmark. The process blocks its event loop for 2 of every 5
+// seconds. On SIGTERM, it prints how often it has suspected other members or declared them faulty.
 import { joinCluster } from 'gyre'
 
 const [seed, profile] = process.argv.slice(2)

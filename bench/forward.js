@@ -11,7 +11,7 @@ import { cpuSeconds, formatNumber, freePort, median, percentile, sleep, table } 
 
 const HAS_PEERS = existsSync(new URL('./peers/node_modules', import.meta.url))
 
-/** The systems to measure, each with a check of whether it is installed. */
+/** The systems to measure. Each entry includes a check for whether the system is installed. */
 const SYSTEMS = {
   gyre: { measure: measureGyre, isInstalled: () => true },
   moleculer: { measure: measureMoleculer, isInstalled: () => true },

@@ -1,6 +1,6 @@
-// A member process for the `hanging` benchmark that blocks its main thread for 5 of every 8
-// seconds. It prints the number of slots that it loses in two rings: `patient`, whose `hangMs` is
-// longer than the pause, and `quick`, whose `hangMs` is shorter.
+// A member process for the `hanging` benchmark. The process blocks its main thread for 5 of every 8
+// seconds, and prints how many slots it loses in each of two rings. In the `patient` ring, `hangMs`
+// is longer than the pause. In the `quick` ring, it is shorter.
 import { joinCluster } from 'gyre'
 
 const [id, seed, profile, thread] = process.argv.slice(2)

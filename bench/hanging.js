@@ -1,5 +1,6 @@
 // Measures how often members with a blocked event loop are declared faulty, and how many slots they
-// lose, with and without the heartbeat thread. Each such member blocks for 5 of every 8 seconds.
+// lose. The affected members block for 5 of every 8 seconds. The benchmark runs both with and
+// without the heartbeat thread.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'

@@ -1,6 +1,6 @@
-// Measures the CPU time that a member needs to receive and then drop or answer a datagram from
-// outside the cluster. It also measures the amplification factor, which is the number of bytes
-// returned per byte sent.
+// Measures how much CPU time a member spends on a datagram from outside the cluster, whether it
+// drops the datagram or responds to it. The benchmark also measures the amplification factor, which
+// is the number of bytes returned per byte sent.
 import { fork } from 'node:child_process'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
@@ -17,8 +17,8 @@ const label = labelOf('gyre') >>> 0
 const random = () => Math.floor(Math.random() * 2 ** 32) | 0
 
 /**
- * Returns the datagrams to test. The cluster's encryption key is needed only to build a ciphertext
- * that is then corrupted.
+ * Returns the datagrams to test. The cluster's encryption key is used only to encrypt one datagram,
+ * which is then corrupted.
  */
 function createTestDatagrams(key) {
   const packet = (body) => {

@@ -1,5 +1,6 @@
-// Measures the latency that forwarding an HTTP request to its owner adds, compared with a plain
-// proxy. The requests alternate between the routes, so that all routes see the same machine load.
+// Measures how much latency is added by forwarding an HTTP request to its owner, and compares the
+// result with a plain proxy. The requests alternate between the routes, so that all routes see the
+// same machine load.
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { Agent, request } from 'node:http'

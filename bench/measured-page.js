@@ -1,6 +1,6 @@
-// Generates the benchmarks page, its chart and the performance table in README.md from the latest run
-// of each benchmark in bench/results. `npm run docs` runs this script with --write. Without that flag,
-// the script only checks that the files are up to date.
+// Generates the benchmarks page, its chart and the performance table in README.md. The figures come
+// from the latest run of each benchmark in bench/results. `npm run docs` runs this script with
+// --write. Without that flag, the script only checks that the files are up to date.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { listSystems } from './agents.js'
 import { BENCHMARKS } from './benchmarks.js'

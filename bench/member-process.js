@@ -4,7 +4,8 @@ import { createInterface } from 'node:readline'
 
 /**
  * A child process that runs one cluster member. This class records the membership events that the
- * process prints, which must be in the format of `gyre agent --json` unless `parseLine` is overridden.
+ * process prints. It expects the format of `gyre agent --json`, unless a subclass overrides
+ * `parseLine`.
  */
 export class MemberProcess {
   constructor(id, program, args, stderr = 'inherit') {

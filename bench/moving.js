@@ -1,6 +1,6 @@
 // Measures request latency and failures during continuous rebalancing, while members join, leave
 // and change their weights. Every slot has a worker, and handoffs are deliberately slow. The
-// benchmark also counts the times that the worker of one slot runs on two members at once.
+// benchmark also counts how often two members run a worker for the same slot at once.
 import { joinCluster } from 'gyre'
 import { formatNumber, percentile, sleep, table } from './report.js'
 

@@ -1,7 +1,8 @@
 /**
- * The sections of the benchmarks page, in order, by benchmark name. `method` explains what is measured
- * with the default sizes, and `peers` lists the npm packages whose versions the section names. A
- * section appears on the page only if bench/results contains a run of its benchmark.
+ * The sections of the benchmarks page, in display order and keyed by benchmark name. `method`
+ * describes the benchmark as it runs with its default parameters. `peers` lists the npm packages
+ * whose versions are shown in the section. A section appears on the page only if bench/results
+ * contains a run of its benchmark.
  */
 export const SECTIONS = {
   agents: {

@@ -7,7 +7,7 @@ import { joinCluster } from '../dist/lib/index.js'
 import { median, sleep, table } from './report.js'
 
 const PAGE = new URL('../dist/lib/adapters/observe/page.html', import.meta.url)
-/** Interval between two frames above which a user notices a stutter. */
+/** A gap between frames that is longer than this is noticeable as a stutter. */
 const STUTTER_MS = 50
 
 /**

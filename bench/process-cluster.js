@@ -37,9 +37,9 @@ export class ProcessCluster {
   }
 
   /**
-   * Calls `remove` on random members, except the first member, which is the seed. Resolves with the
-   * time until every survivor has reported every removed member in the given state, or with Infinity
-   * if a report is still missing after a minute.
+   * Calls `remove` on random members, but never on the first member, which is the seed. Resolves
+   * with the time it takes all survivors to report the given state for every removed member.
+   * Resolves with Infinity if a report is still missing after a minute.
    */
   async #removeMembers(count, remove, state) {
     const { members } = this

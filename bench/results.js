@@ -1,12 +1,12 @@
-// Reads and writes the files in bench/results. Each file holds one run: the results of each benchmark
-// under the benchmark's name, and a description of the machine and software under `environment`.
+// Reads and writes the files in bench/results. Each file holds one run. The results are keyed by
+// benchmark name, and the `environment` key describes the machine and the software.
 import { execFileSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { availableParallelism, cpus, totalmem } from 'node:os'
 import { format, resolveConfig } from 'prettier'
 
 const FOLDER = 'bench/results'
-/** The npm packages that the benchmarks compare gyre with, by the folder that they are installed in. */
+/** The npm packages that the benchmarks compare gyre with, grouped by installation folder. */
 const PEER_PACKAGES = {
   node_modules: ['consistent-hash', 'hashring', 'http-proxy-3', 'moleculer'],
   'bench/peers/node_modules': ['@effect/cluster', '@grpc/grpc-js', 'nats', 'zeromq'],

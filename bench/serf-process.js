@@ -17,12 +17,13 @@ export class SerfProcess extends MemberProcess {
   }
 
   /**
-   * Converts a line of Serf's log to an event. The event's time is the time at which the line
-   * arrives, because the timestamps in the log have a resolution of one second.
+   * Converts a line of Serf's log to an event. The event is stamped with the line's arrival time,
+   * because the log's own timestamps have a resolution of only one second.
    */
   parseLine(line) {
     if (line.includes('Serf agent running')) return { event: 'ready', endpoint: this.address }
-    // Serf logs these lines immediately, whereas it delays the events for handlers to coalesce them.
+    // Use Serf's log rather than its event handlers. Serf writes log lines immediately, but delays
+    // handler events in order to coalesce them.
     const match = /serf: EventMember(Join|Failed|Leave): (\S+)/.exec(line)
     if (match === null) return undefined
     const t = performance.timeOrigin + performance.now()

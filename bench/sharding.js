@@ -1,6 +1,6 @@
-// Compares gyre with @effect/cluster on PostgreSQL, the closest alternative for assigning one owner
-// to each key in TypeScript. Both run the same small counter service in three processes on
-// loopback.
+// Compares gyre with @effect/cluster, which is the closest TypeScript alternative for assigning one
+// owner to each key. @effect/cluster uses PostgreSQL for storage. Both libraries run the same small
+// counter service in three processes on loopback.
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readFileSync } from 'node:fs'
@@ -111,7 +111,7 @@ async function withMembers(library, optionsOf, work) {
   }
 }
 
-/** Measures the idle cost, the throughput and the start-up time of additional members. */
+/** Measures idle resource use, throughput, and how long an additional member takes to start. */
 function measureSteadyState(library, optionsOf, { joins, seconds, idleSeconds }) {
   return withMembers(library, optionsOf, async (members) => {
     await sleep(200 * idleSeconds)
@@ -212,8 +212,8 @@ export async function benchSharding(sizes = {}) {
 }
 
 /**
- * Formats the range of some durations in seconds. A median would be misleading, because only some
- * failovers have to wait for a lock to expire.
+ * Formats the minimum and maximum of a list of durations, in seconds. A median would be misleading,
+ * because only some failovers have to wait for a lock to expire.
  */
 export function formatRange(list) {
   const [min, max] = [Math.min(...list), Math.max(...list)].map((ms) => (ms / 1_000).toFixed(1))

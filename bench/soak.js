@@ -29,7 +29,9 @@ if (![hours, count, every].every((value) => value > 0) || count < 4) {
 
 /** Number of members that run for the whole test without a restart. */
 const LONG_LIVED_MEMBERS = 2
-/** Time after a member stops during which faulty verdicts and failed requests are expected. */
+/**
+ * For this long after a member stops, failed requests and reports of faulty members are expected.
+ */
 const GRACE_MS = 30_000
 /**
  * Maximum allowed growth in memory and file descriptors between the first and the last quarter of

@@ -6,7 +6,7 @@ import { formatNumber, median, percentile, sleep, table, waitUntil } from './rep
 
 const MEMBER = fileURLToPath(new URL('./state-member.js', import.meta.url))
 
-/** A member process that also reports how many members' states it has received completely. */
+/** A member process that also reports the number of members whose state it has received in full. */
 class StateMemberProcess extends MemberProcess {
   complete = 0
 

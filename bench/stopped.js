@@ -32,7 +32,7 @@ export async function benchStopped(sizes = {}) {
     busy.stdout.on('data', (chunk) => (output += chunk))
     await waitUntil(() => agents.every((agent) => agent.states.get('busy') === 'alive'))
     // No process is paused during this first phase, so any suspicion that the busy member raises is
-    // false.
+    // a false positive.
     await sleep((seconds / 2) * 1_000)
     busy.kill('SIGTERM')
     await new Promise((resolve) => busy.once('close', resolve))

@@ -1,4 +1,5 @@
-// The data that the status page fetches from its member. See lib/cluster/diagnostics/status.ts.
+// The data that the status page fetches from the member that serves it. See
+// lib/cluster/diagnostics/status.ts.
 
 export interface MemberStatus {
   readonly id: string
@@ -63,7 +64,10 @@ export interface AgreementReport {
 /** The status page URLs of other members, by member id. */
 export type Pages = Readonly<Record<string, string>>
 
-/** Timeout for each request, so that a hung member does not keep appearing healthy. */
+/**
+ * Timeout for each request. Without a timeout, the page would keep showing a hung member as
+ * healthy.
+ */
 export const REQUEST_TIMEOUT_MS = 3_000
 
 /** Fetches JSON from the admin server that serves this page. */

@@ -1,6 +1,6 @@
 /**
- * The longest id that is shown in full, and how many leading and trailing characters of a longer id
- * are shown.
+ * Ids of up to `MAX_LENGTH` characters are shown in full. A longer id is shortened to its first
+ * `BEGIN` and last `END` characters.
  */
 const [MAX_LENGTH, BEGIN, END] = [18, 8, 9]
 

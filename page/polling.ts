@@ -7,7 +7,7 @@ import { useEffect } from 'preact/hooks'
 const HIDDEN_MS = 10_000
 
 /**
- * Calls `poll` repeatedly, each time after the delay that the previous call returned, and
+ * Calls `poll` repeatedly. Each call returns the delay until the next one. `poll` is also called
  * immediately when the tab becomes visible. While the tab is hidden, polling continues only if
  * `isForTitle` is true.
  */

@@ -16,7 +16,8 @@ const write = (...more) => {
     stdio: 'inherit',
   })
 }
-// pbjs derives the type declarations from JSDoc comments, so run it again to get code without them.
+// pbjs needs JSDoc comments to derive the type declarations. Run it a second time to generate the
+// code without those comments.
 write('--dts')
 write('--no-comments')
 freeze()

@@ -36,8 +36,8 @@ function listTypeScriptFiles(folder: string): string[] {
 }
 
 /**
- * Returns the imports of a file. Imported files are given as paths from the repository root, and
- * packages by name.
+ * Returns the imports of a file. A local import is returned as a path from the repository root, and
+ * a package import as the package name.
  */
 function parseImports(file: string): string[] {
   const matches = read(file).matchAll(
@@ -196,8 +196,8 @@ t.test('every test file is run by CI, directly or through a group file', async (
   const started = suites.flatMap(({ phases }) => phases.flatMap(({ files }) => files))
   const run = new Set([...started, ...started.flatMap(importsOf)])
   const isRun = (file: string): boolean => {
-    // A group file only imports other test files. It does not need to be in a suite if all of those
-    // files are.
+    // A group file only imports other test files. It does not need to be in a suite if every file
+    // that it imports is already in one.
     const members = importsOf(file).filter((target) => target.endsWith('.test.ts'))
     const isGroup = members.length > 0 && members.length === importsOf(file).length
     return run.has(file) || (isGroup && members.every((member) => run.has(member)))

@@ -1,6 +1,6 @@
 // Performs setup once, so that each test process does not have to repeat it. The script builds
-// tap's Test class for the plugins in package.json, and fills the cache of TypeScript files with
-// their types stripped.
+// tap's Test class for the plugins in package.json. It also strips the types from the TypeScript
+// files and caches the results.
 import { spawn } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'

@@ -8,8 +8,9 @@ import { project, run as compile, TSC } from './consumers/project.js'
 import { BLOCKS, DOCUMENTS } from './documents/blocks.js'
 import { runBlock } from './documents/run-block.js'
 
-// Checks that the code in the documentation works, by compiling each code block against the built
-// package and running it. Names that a block does not declare stand for the reader's own code.
+// Checks that the code in the documentation works. Each code block is compiled against the built
+// package and then run. A name that a block does not declare is treated as a placeholder for the
+// reader's own code.
 
 /** Type declarations for the variables that code blocks may use without declaring them. */
 const GLOBALS = `
@@ -21,12 +22,12 @@ declare global {
 }
 `
 /**
- * Matches the compiler errors that are expected, because they concern either the reader's own
- * names, such as `show`, or packages without types.
+ * Matches the compiler errors that are expected. They are caused by packages without types, or by
+ * placeholders for the reader's own code, such as `show`.
  */
 const READERS = /error TS(2304|2552|18004|7016|2307)/
 /**
- * Matches the only compiler errors that count in JavaScript blocks, which are unknown properties,
+ * Matches the only compiler errors that are reported for JavaScript blocks: unknown properties,
  * unknown exports and wrong numbers of arguments.
  */
 const MISSING = /error TS(2339|2551|2554|2305|2724|2353)/

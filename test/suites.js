@@ -33,7 +33,10 @@ const LOAD_TOLERANT_FILES = [
   'test/long/site.test.ts',
 ]
 
-/** Whether a test runs only some of its seeds or rounds, unless TEST_ROUNDS is "all". */
+/**
+ * Whether a test file uses a reduced number of seeds or rounds by default. Setting TEST_ROUNDS to
+ * "all" runs the full number.
+ */
 const hasRounds = (file) => readFileSync(file, 'utf8').includes("/base/rounds.js'")
 
 const quickFiles = filesIn('test').filter((file) => {

@@ -24,7 +24,10 @@ function hasMembers({ declarations: [first] }: ApiItem): boolean {
   return ts.isClassDeclaration(first) || ts.isInterfaceDeclaration(first)
 }
 
-/** Formats a function or type. Members of a class get headings, and fields of an interface a list. */
+/**
+ * Formats a function or type. Each member of a class gets a heading, whereas the fields of an
+ * interface are formatted as a list.
+ */
 function formatExport(item: ApiItem): string {
   const heading = `### ${item.name}`
   if (!hasMembers(item)) return blocks(heading, ...signatures(item), describe(item))

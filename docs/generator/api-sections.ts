@@ -8,7 +8,10 @@ export interface ApiSection {
   readonly items: readonly ApiItem[]
 }
 
-/** Types that have their own page, together with the types that only combine them. */
+/**
+ * Types that are documented on another page, either directly or through the types that they
+ * combine.
+ */
 const DOCUMENTED_ELSEWHERE = new Set([
   ...OPTION_GROUPS.map(({ type }) => type),
   'ProtocolOptions',
@@ -62,7 +65,9 @@ const ADAPTER_SECTIONS: readonly (readonly [title: string, entryPoint: string])[
   ['Standalone ring', 'gyre/ring'],
 ]
 
-/** Assigns the exports to sections. An export that no section names goes into the last section. */
+/**
+ * Assigns the exports to sections. Exports that are not listed in any section go into the last one.
+ */
 export function apiSections(): ApiSection[] {
   const listed = new Set<ApiItem['symbol']>()
   const section = (title: string, introduction: string, all: readonly ApiItem[]): ApiSection => {

@@ -36,7 +36,10 @@ function formatDefault({ name, comment }: ApiItem, spec: OptionSpec | undefined)
   return values.map((value, i) => `${value} (${code(PRODUCTION_PROFILES[i])})`).join(', ')
 }
 
-/** Formats one option. Its range comes from the doc comment, which a test compares with the spec. */
+/**
+ * Formats one option. The allowed range is taken from the doc comment. A test checks that this
+ * range matches the validation code.
+ */
 function formatOption(option: ApiItem, spec: OptionSpec | undefined): string {
   const isRequired = spec === undefined && !/^[^:]*\?:/.test(option.declarations[0].getText())
   const byDefault = formatDefault(option, spec).replace(/\.$/, '')

@@ -5,7 +5,10 @@ import { code, listItem } from './markdown.js'
 
 const HISTOGRAM = { atMost: [], sum: 0, count: 0 }
 
-/** A stand-in for a member that has a sample of every metric. The samples reveal the label names. */
+/**
+ * A fake cluster member that provides a sample of every metric. The label names are read from these
+ * samples.
+ */
 const SAMPLE_CLUSTER = {
   id: 'a',
   stats: {},

@@ -17,7 +17,7 @@ const { exports } = JSON.parse(readFileSync('package.json', 'utf8')) as {
   readonly exports: Readonly<Record<string, { readonly default?: string }>>
 }
 
-/** The source file of each entry point, by the name under which users import the entry point. */
+/** The source file of each entry point, keyed by import specifier. */
 export const ENTRY_POINTS: ReadonlyMap<string, string> = new Map([
   ...Object.entries(exports).flatMap(([path, entry]) => {
     const source = entry.default?.replace(/^\.\/dist\/(.*)\.js$/, '$1.ts')
@@ -27,7 +27,10 @@ export const ENTRY_POINTS: ReadonlyMap<string, string> = new Map([
   ['gyre/sim', 'sim/simulate/simulate-options.ts'],
 ])
 
-/** Loads the files in lib/ without the types of Node.js and npm packages, which are slow to parse. */
+/**
+ * Loads the files in lib/. The types of Node.js and of npm packages are skipped, because they are
+ * slow to parse.
+ */
 function loadProgram(): TypeScript.Program {
   const lib = ['lib.es5.d.ts', 'lib.esnext.disposable.d.ts']
   const options = { lib, types: [], target: ts.ScriptTarget.ES2023 }
@@ -106,7 +109,10 @@ export function isDeprecated({ comment }: ApiItem): boolean {
   return comment.tags.deprecated !== undefined
 }
 
-/** Formats the type that an alias resolves to, which is clearer than a definition that uses `typeof`. */
+/**
+ * Formats the resolved type of an alias. The result is easier to read than a definition that uses
+ * `typeof`.
+ */
 export function resolvedTypeOf(alias: TypeScript.TypeAliasDeclaration): string {
   const flags = ts.TypeFormatFlags.InTypeAlias | ts.TypeFormatFlags.NoTruncation
   return checker

@@ -17,8 +17,9 @@ const cluster = await join(options)
 const ring = cluster.ring('customers', { slots: 256 })
 
 /**
- * The carts of the slots that this process owns, as nested maps: slot, customer, item, quantity.
- * Clients choose the names, so plain objects would allow prototype pollution through `__proto__`.
+ * The carts in the slots that this process owns. The nested maps are keyed by slot, customer and
+ * item, and hold quantities. Clients choose the names, so plain objects would allow prototype
+ * pollution through `__proto__`.
  */
 const carts = new Map()
 // When a slot moves, `release` serialises its carts and `acquire` restores them on the new owner.

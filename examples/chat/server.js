@@ -54,7 +54,7 @@ const page = readPage(new URL('./page.html', import.meta.url))
 const listener = httpOnRing(
   ring,
   {
-    // A request for the HTML page names no room, so the process that receives it serves it locally.
+    // A request for the HTML page has no room name, so any process can serve it locally.
     keyOf: roomNameOf,
     addressOf: (member) => Buffer.from(member.meta).toString(),
     upgrade(request, socket, head) {

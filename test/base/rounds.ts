@@ -2,8 +2,8 @@
 export const isWhole: boolean = process.env.TEST_ROUNDS === 'all'
 
 /**
- * Returns the number of iterations for a test: `all` in `npm run test:long`, and `some` in `npm
- * test`.
+ * Returns the number of iterations for a test. The result is `all` under `npm run test:long`, and
+ * `some` otherwise.
  */
 export function rounds(all: number, some: number = Math.ceil(all / 4)): number {
   return isWhole ? all : some

@@ -1,14 +1,14 @@
 const { platform } = process
 
 /**
- * Tap options that skip a test on Windows because it relies on POSIX permissions, links or folders.
- * See docs/reference/platforms.md.
+ * Tap options for tests that rely on POSIX permissions, links or folders. Such tests are skipped on
+ * Windows. See docs/reference/platforms.md.
  */
 export const posix = { skip: platform === 'win32' && 'Windows has other modes, links and folders' }
 
 /**
- * Tap options that skip a test on macOS because it needs additional loopback addresses, such as
- * 127.0.0.2.
+ * Tap options for tests that need additional loopback addresses, such as 127.0.0.2. Such tests are
+ * skipped on macOS.
  */
 export const several = { skip: platform === 'darwin' && 'macOS has 127.0.0.1 only' }
 

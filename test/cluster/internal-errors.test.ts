@@ -6,8 +6,8 @@ import type { Cluster, ClusterRing } from '../../lib/index.js'
 import { componentsOf } from '../base/components.js'
 import { simulate } from '../../sim/index.js'
 
-// These tests cover bugs in gyre itself, by making an assertion fail in the protocol engine or in a
-// ring.
+// These tests check how gyre handles its own bugs. They force an assertion to fail in the protocol
+// engine or in a ring.
 
 const driverOf = (cluster: Cluster): SwimNetworkAdapter => componentsOf(cluster).driver
 const partOf = (ring: ClusterRing): RingInstance['ownershipDriver'] => {

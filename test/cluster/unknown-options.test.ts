@@ -12,7 +12,8 @@ import { simulate } from '../../sim/index.js'
 // be silently ignored.
 
 /**
- * Calls that each pass a misspelt option, keyed by the option name that the error should suggest.
+ * Calls that each pass a misspelt option. Each key is the correct option name, which the error
+ * should suggest.
  */
 type Calls = Readonly<Record<string, () => unknown>>
 

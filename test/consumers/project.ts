@@ -8,8 +8,8 @@ import '../base/children.js'
 export const run = promisify(execFile)
 export const bin = (name: string): string => join(process.cwd(), 'node_modules/.bin', name)
 /**
- * The compilers that users run: the newest TypeScript, and the last version that supports legacy
- * module resolution.
+ * The compilers that users are expected to have: the newest TypeScript, and the last version that
+ * supports legacy module resolution.
  */
 export const TSC = join(process.cwd(), 'node_modules/typescript-native/bin/tsc')
 export const TSC_6 = join(process.cwd(), 'node_modules/typescript/bin/tsc')

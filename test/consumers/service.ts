@@ -12,8 +12,8 @@ import { simulate } from 'gyre/sim'
 import { joinCluster, type ClusterOptions } from 'gyre'
 
 /**
- * These values may be undefined, which `exactOptionalPropertyTypes` accepts only if the option's
- * type allows it.
+ * These values may be undefined. Under `exactOptionalPropertyTypes`, they can be passed as options
+ * only if the option types include `undefined`.
  */
 const { ZONE: zone, ROLE: role, DSN } = process.env as Record<string, string | undefined>
 const options: ClusterOptions = { bind: '127.0.0.1:0', zone }

@@ -16,8 +16,8 @@ export function endpoint(n: number): core.Endpoint {
 }
 
 /**
- * Returns the endpoint of a peer that is named by a letter, where `a` is 10.0.0.1. The node under
- * test is usually `a`.
+ * Returns the endpoint for a single-letter peer name. For example, `a` maps to 10.0.0.1. The node
+ * under test is usually `a`.
  */
 export function endpointOfName(name: string): core.Endpoint {
   return endpoint(name.charCodeAt(0) - 96)

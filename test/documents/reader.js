@@ -1,5 +1,5 @@
-// Sets up the variables and servers that a documentation code block assumes the reader already has.
-// This file is preloaded into the process of each block that needs real sockets.
+// Code blocks in the documentation assume that certain variables and servers already exist. This
+// file sets them up, and is preloaded for each block that needs real sockets.
 import { createServer } from 'node:http'
 import { once } from 'node:events'
 import { joinCluster } from 'gyre'

@@ -46,7 +46,7 @@ const READERS: Readonly<Record<string, unknown>> = {
   writeReport: nothing,
 }
 
-/** The variable names by which code blocks refer to a ring without opening it. */
+/** The variable names that code blocks may use for a ring without opening that ring themselves. */
 const RINGS = ['ring', 'jobs', 'users']
 
 type Program = (names: Readonly<Record<string, unknown>>) => Promise<unknown>

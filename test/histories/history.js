@@ -421,7 +421,9 @@ async function readAll(postgres, redis) {
   return [...rows.map(({ name, ids }) => [name, ids]), ...texts]
 }
 
-/** Returns a message for each time that two processes owned the same key simultaneously. */
+/**
+ * Finds the intervals in which two processes owned the same key, and returns a message for each.
+ */
 function findOwnershipOverlaps(spans) {
   return spans.flatMap((one) => {
     const others = spans.filter(({ what, pid, from }) => {

@@ -108,8 +108,8 @@ const RINGS = {
 
 /**
  * The intervals during which this member owned each key, measured on the monotonic clock that all
- * processes share. The start time is read after calling `owns()` and the end time before calling
- * it, so an interval never overstates ownership.
+ * processes share. The start time is read after the call to `owns()`, and the end time is read
+ * before the call. An interval therefore never overstates ownership.
  */
 const spans = new Map()
 const ended = []

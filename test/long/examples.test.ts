@@ -14,8 +14,8 @@ const [, further] = /`npm i ([\w -]+)` and\s`cd node_modules\/gyre`/.exec(page)!
 const commands = [...page.matchAll(/^\| `node (examples\/[^\s`]+)([^`]*)`/gm)]
 
 /**
- * Installs gyre and the packages that the documentation lists into a new project. Returns gyre's
- * folder.
+ * Creates a new project, and installs gyre in it together with the packages that the documentation
+ * lists. Returns the folder in which gyre is installed.
  */
 function installed(t: Test): string {
   const modules = join(t.testdir(), 'node_modules')

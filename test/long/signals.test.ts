@@ -8,10 +8,10 @@ import { BLOCKS } from '../documents/blocks.js'
 import { joinCluster } from '../../lib/index.js'
 import { until } from '../net/until.js'
 
-// A process can receive several signals: a host that shuts down sends SIGTERM twice, a closing
-// terminal sends SIGHUP, and pnpm forwards Ctrl-C to a process that has already received it. If
-// such a signal killed a member before it left, its slots would have no owner until it is declared
-// faulty, and their state would be lost.
+// A process can receive several signals during one shutdown. For example, a host that shuts down
+// sends SIGTERM twice, a closing terminal sends SIGHUP, and pnpm forwards Ctrl-C to a process that
+// has already received it. These signals must not kill a member before it has left. Otherwise, the
+// member's slots would lose their state and have no owner until the member was declared faulty.
 
 const SIGNALS: readonly (readonly NodeJS.Signals[])[] = [
   ['SIGTERM', 'SIGTERM'],
@@ -20,8 +20,8 @@ const SIGNALS: readonly (readonly NodeJS.Signals[])[] = [
 ]
 
 /**
- * For each program under test, a function that returns the arguments with which it joins through
- * `seed`.
+ * The programs under test. Each function returns the command-line arguments that make the program
+ * join through `seed`.
  */
 const PROGRAMS: Record<string, (seed: string, t: Test) => readonly string[]> = {
   'gyre agent': (seed) => ['dist/lib/cli/main.js', 'agent', '--seed', seed, '--ring', 'jobs:64'],

@@ -1,5 +1,6 @@
-// One process of a service that counts requests in memory, and whose `acquire` takes 700 ms:
-// `node slow-acquire-member.js ID BIND SEEDS SLOTS`. The parent controls it through IPC messages.
+// One process of a service that counts requests in memory. Its `acquire` hook takes 700 ms. The
+// parent starts it with `node slow-acquire-member.js ID BIND SEEDS SLOTS`, and controls it through
+// IPC messages.
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { joinCluster } from 'gyre'
@@ -44,8 +45,8 @@ function request() {
 }
 
 const commands = {
-  // On a busy machine, members that open the ring at the same time may initially claim the same
-  // slots, so the test can discard those early problems.
+  // Lets the test discard problems from startup. On a busy machine, members that open the ring at
+  // the same time may initially claim the same slots.
   forgetProblems: () => problems.splice(0),
   start: () => void (timer = setInterval(request, REQUEST_INTERVAL_MS)),
   stop: () => {

@@ -24,8 +24,8 @@ const { values, positionals } = parseArgs({
 })
 
 /**
- * Timeout for one test run. A mutant can cause an infinite loop, so a timeout counts as detecting
- * the mutant.
+ * Timeout for one test run. A mutant can cause an infinite loop, so a run that times out counts as
+ * having detected the mutant.
  */
 const TIMEOUT_MS = 300_000
 

@@ -7,8 +7,8 @@ import { spentOf } from '../../sim/runs/budget.js'
 
 const [layer] = process.argv.slice(2)
 /**
- * Number of seeds per scenario. The layer's own scenarios with random faults get more seeds, to
- * find rare failures.
+ * Number of seeds per scenario. Scenarios that belong to the mutated layer and inject random faults
+ * get more seeds, so that rare failures are found.
  */
 const SEEDS = 6
 const SEEDS_OF_LAYER = 50
@@ -53,8 +53,8 @@ for (const { name, budget } of scenarios) {
 const keys = [Buffer.alloc(32, 1).toString('base64')]
 const identities = Array.from({ length: 6 }, newIdentity)
 
-// Members with encryption and signed identities are partitioned, and one is killed, diagnosed and
-// restarted. Finally, another process takes over the id of a member.
+// Partition a cluster that uses encryption and signed identities. One member is then killed,
+// diagnosed and restarted. Finally, another process takes over the id of a member.
 await simulate({ nodes: 7, seed: 1 }, async (world) => {
   const join = (i, identity = identities[i]) =>
     world.join(i, { keys, identity, id: `member-${i % 6}` })

@@ -15,8 +15,8 @@ export function ask(
   headers: Record<string, string> = {},
 ): Promise<Reply> {
   return new Promise((resolve, reject) => {
-    // Node.js uses chunked encoding for the body of a DELETE request only if the header is set
-    // explicitly.
+    // For a DELETE request, Node.js uses chunked encoding only if the Transfer-Encoding header is
+    // set explicitly.
     const isStream = typeof body === 'object' && method !== 'GET'
     const framed = isStream ? { ...headers, 'transfer-encoding': 'chunked' } : headers
     const out = request({ port, method, path, headers: framed, agent }, (answer) => {

@@ -16,8 +16,8 @@ import { replaceFile, replaceFileSync } from '../../lib/files/replace-file.js'
 import { votingNode } from './voting-nodes.js'
 import { until } from './until.js'
 
-// Tests persisted files on disks that lose power or are full, and files that are bind-mounted
-// individually.
+// Tests how persisted files behave after a power failure, on a full disk, and when a single file is
+// bind-mounted.
 
 const DISK_BYTES = 4 << 20
 

@@ -107,7 +107,7 @@ t.test('files: each file is stored twice, and is replicated again after a crash'
     const answer = await fetch(url(i, name), { method: 'PUT', body: `content of ${name}` })
     t.equal(answer.status, 201, await answer.text())
   })
-  // Pause one member for long enough to be declared faulty, so that its files are written to other
+  // Pause one member until the others declare it faulty, so that its files are written to other
   // members.
   all[2].child.kill('SIGSTOP')
   setTimeout(() => all[2].child.kill('SIGCONT'), 2_000)
@@ -177,7 +177,7 @@ t.test('carts: a rolling restart loses no in-memory state', async (t) => {
 })
 
 /**
- * Extracts the programs from README.md into a new project folder, with their ports replaced.
+ * Extracts the programs from README.md into a new project folder, and replaces their port numbers.
  * Returns the folder.
  */
 function programsOf(t: Test, ports: Readonly<Record<string, number>>): string {

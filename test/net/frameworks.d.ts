@@ -7,8 +7,8 @@ type Make = (count: (path: string) => Promise<void>) => Promise<HttpHandler>
 export const FRAMEWORKS: Readonly<Record<string, Make>>
 
 /**
- * Services that respond with 'state' to `POST /slots/acquire`, and to every path that their router
- * treats as equivalent.
+ * Services that respond with 'state' to `POST /slots/acquire`. Each also accepts any path that its
+ * router treats as equivalent.
  */
 export const ROUTED: Readonly<Record<string, () => Promise<RequestListener>>>
 

@@ -127,7 +127,7 @@ export function echo(id) {
   }
 }
 
-/** Returns an Express app that parses request bodies before `onRing`, which is mounted at /api. */
+/** Returns an Express app that mounts `onRing` at /api, behind a body parser. */
 export function mounted(onRing, answer) {
   const app = express()
   app.use(express.json())

@@ -16,8 +16,8 @@ async function* parts(count: number, bytes: number): AsyncGenerator<Buffer> {
 }
 
 /**
- * The requests that the clients send, each as its method, its body length and a function that
- * creates the body.
+ * The requests that the clients send. Each entry holds the method, the body length and a function
+ * that creates the body.
  */
 const BODIES: readonly [method: string, length: number, () => string | AsyncIterable<Buffer>][] = [
   ['GET', 0, () => ''],

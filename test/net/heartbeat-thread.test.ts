@@ -136,8 +136,8 @@ t.test('the heartbeat thread owns the UDP socket and reports its errors', severa
     const datagram = (from: string, bytes: Uint8Array): void => resolve(`${from} ${String(bytes)}`)
     bound.start({ datagram, stream: () => {} })
   })
-  // Node.js throws when sending to port 0, and a forged datagram can make a member respond to that
-  // port.
+  // Node.js throws when a datagram is sent to port 0. A member could attempt this when it responds
+  // to a forged datagram.
   bound.send(parseEndpoint('127.0.0.1:0'), Uint8Array.of(7), 1)
   bound.send(bound.endpoint, Uint8Array.of(7), 1)
   t.equal(await heard, `${bound.endpoint} 7`)

@@ -296,7 +296,7 @@ t.test('members forward requests over TLS with client certificates', { skip }, a
   const agent = new Agent({ connect: { ...tls, checkServerIdentity: () => undefined } })
   for (const [i, owner] of ['m1', 'm0'].entries()) {
     const url = `https://127.0.0.1:${ports[i]}${pathOf(all[0].ring, owner)}`
-    // A member's certificate is checked against its own address, not against the Host header.
+    // A member's certificate is checked against the member's address, not against the Host header.
     const answer = await request(url, { dispatcher: agent, headers: { host: 'shop.example' } })
     t.same([answer.statusCode, await answer.body.text()], [200, owner])
   }

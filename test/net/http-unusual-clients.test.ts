@@ -11,8 +11,8 @@ import { raw } from './raw.js'
 import { until } from './until.js'
 import { pathOf, webNodes } from './web-nodes.js'
 
-// Tests clients and owners that disconnect, offer an upgrade or reject a request at an unexpected
-// moment.
+// Tests what happens when a client or an owner disconnects, offers an upgrade or rejects a request
+// at an unexpected moment.
 
 t.test('pipelined requests are cancelled when their connection closes', async (t) => {
   const began: string[] = []

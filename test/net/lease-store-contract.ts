@@ -3,8 +3,8 @@ import type { Test } from 'tap'
 import type { LeaseStore } from '../../lib/index.js'
 
 /**
- * Checks that a lease expires on time even if the store's clock is set back. `late` is the same
- * store with its clock set back by an hour.
+ * Checks that a lease expires on time even if the store's clock is set back. `late` accesses the
+ * same store, but with a clock that is an hour behind.
  */
 export async function checkClockSetBack(
   t: Test,

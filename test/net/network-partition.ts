@@ -5,8 +5,8 @@ import { NetworkNamespace, type NamespaceAgent } from './namespace.js'
 import { until } from './until.js'
 
 /**
- * Partitions two hosts, each with half of the members, for `cutMs`, and checks that the cluster
- * heals afterwards.
+ * Runs half of the members on each of two hosts, and disconnects the hosts from each other for
+ * `cutMs`. Checks that the cluster heals afterwards.
  */
 export async function checkPartitionHeals(t: Test, nodes: number, cutMs: number): Promise<void> {
   const spaces = [new NetworkNamespace(t), new NetworkNamespace(t)]

@@ -4,8 +4,8 @@ import { NetworkNamespace } from './namespace.js'
 import { until } from './until.js'
 
 /**
- * Drops 20 % of the packets between members on one host for `forMs`, and checks that no member is
- * declared faulty.
+ * Runs the members on one host, and drops 20 % of their packets for `forMs`. Checks that no member
+ * is declared faulty.
  */
 export async function checkPacketLoss(t: Test, nodes: number, forMs: number): Promise<void> {
   const space = new NetworkNamespace(t)

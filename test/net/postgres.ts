@@ -153,7 +153,7 @@ export async function startBouncer(
 }
 
 /**
- * Returns the ids of Debian's `postgres` user when running as root, because PostgreSQL and
+ * If the tests run as root, returns the uid and gid of Debian's `postgres` user. PostgreSQL and
  * PgBouncer refuse to run as root.
  */
 function asPostgres(): { readonly uid?: number; readonly gid?: number } {

@@ -12,8 +12,8 @@ import { readKeyring } from '../../lib/encryption/index.js'
 import { componentsOf } from '../base/components.js'
 import { until } from './until.js'
 
-// Tests processes that are killed at arbitrary moments, or that run out of file descriptors or disk
-// space.
+// Tests what happens when a process is killed at an arbitrary moment, or runs out of file
+// descriptors or disk space.
 
 const WRITER = `
 import { SnapshotFile, readSnapshot } from './lib/cluster/joining/snapshot-file.js'

@@ -1,8 +1,8 @@
 import { connect } from 'node:net'
 
 /**
- * Sends raw bytes on a new connection to a local port or a Unix socket. Resolves with everything
- * received when the connection closes.
+ * Sends raw bytes on a new connection to a local port or a Unix socket. When the connection closes,
+ * resolves with all the data that was received.
  */
 export function raw(to: number | string, bytes: string): Promise<string> {
   return new Promise((resolve, reject) => {

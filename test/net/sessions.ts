@@ -9,8 +9,8 @@ async function start(id: string, seed?: string): Promise<ExampleProcess> {
 }
 
 /**
- * Runs the sessions example in four processes, and checks that visit counts stay correct while
- * `restarts` processes are restarted in turn and one is killed.
+ * Runs the sessions example in four processes. It restarts `restarts` of them in turn, kills one,
+ * and checks that the visit counts stay correct throughout.
  */
 export async function sessions(t: Test, restarts: number): Promise<void> {
   const running: ExampleProcess[] = []

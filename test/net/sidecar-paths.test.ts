@@ -73,8 +73,8 @@ t.test(
 )
 
 /**
- * Starts an agent and a service that records each request together with the names of its gyre
- * headers.
+ * Starts an agent and a service. The service records each request, together with the names of the
+ * request's gyre headers.
  */
 async function agentOf(t: Test, id: string, more: Partial<ServiceSettings>, seeds: string[] = []) {
   const asked: string[] = []

@@ -13,12 +13,12 @@ import { noBouncer, noPostgres, startBouncer, startPostgres } from './postgres.j
 import { noRedis, startRedis } from './redis.js'
 import { until } from './until.js'
 
-// Runs the code from docs/guides/lease-stores.md unchanged while the store restarts, fails over,
-// stops responding and rejects writes.
+// Runs the code from docs/guides/lease-stores.md unchanged. Meanwhile, the store restarts, fails
+// over, stops responding and rejects writes.
 
 /**
- * The default of `stopAfterMs`. A member that writes later than this after an outage must have
- * renewed its lease.
+ * The default of `stopAfterMs`. If a member is still writing this long after an outage, it must
+ * have renewed its lease.
  */
 const LEASE_MS = 2_000
 /**
@@ -99,8 +99,8 @@ class Member {
   constructor(t: Test, driver: string, env: NodeJS.ProcessEnv, name: string = driver) {
     this.name = name
     const guarded = recipe('docs/guides/fencing.md', driver === 'pg' ? 'sqlGuard()' : 'redisGuard(')
-    // Split the code into the part that creates the guard once and the part that runs for each
-    // write.
+    // Split the code into two parts: the setup that creates the guard, and the code that runs for
+    // each write.
     const [, once, each] = /^([^]*?)(const client = [^]*|await guard[^]*)$/.exec(
       guarded.replaceAll(IMPORTS, ''),
     ) as unknown as [string, string, string]

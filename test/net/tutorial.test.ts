@@ -27,7 +27,7 @@ const INSTRUCTION = new RegExp(
   'g',
 )
 
-/** Returns a port number for which the following two ports are free. */
+/** Returns a base port such that the ports `base + 1` and `base + 2` are both free. */
 async function basePort(): Promise<number> {
   for (;;) {
     const [first, second] = [await freePort(), await freePort()]
@@ -100,7 +100,10 @@ class TutorialReader {
     for (const line of expected) await this.expectLine(args[1], line)
   }
 
-  /** Waits for the slot to reach its documented owner, because a test types faster than a person. */
+  /**
+   * Waits for the slot to reach its documented owner, because the test issues commands faster than
+   * a reader would.
+   */
   private async post(url: string, expected: string): Promise<void> {
     const send = async (to: string): Promise<string> => (await fetch(to, { method: 'POST' })).text()
     const probe = url.replace('/carol/', `/${neighbourOf('carol')}/`)

@@ -6,9 +6,9 @@ import { until } from './until.js'
 
 /**
  * Connects several hosts to one bridge and unplugs the first host twice. The first outage lasts 2 s
- * and must not cause any member to be declared faulty. The second lasts `cutMs`. During that
- * outage, the connected hosts must declare only the unplugged host faulty, and it must rejoin
- * afterwards.
+ * and must not cause any member to be declared faulty. The second outage lasts `cutMs`, during
+ * which the connected hosts must declare the unplugged host faulty, and no other. The unplugged
+ * host must rejoin afterwards.
  */
 export async function checkUnpluggedHost(t: Test, nodes: number, cutMs: number): Promise<void> {
   const hub = new NetworkNamespace(t)

@@ -21,9 +21,9 @@ export const MAJORITY_OPTIONS = {
 } as const
 
 /**
- * Creates a folder for snapshots, which is removed after the members that write to it have stopped.
- * The folder is in memory if possible, because a write to a disk that other tests keep busy can
- * take longer than an owner is allowed to wait for new voters.
+ * Creates a folder for snapshots, and removes it after the members that use it have stopped. The
+ * folder is in memory if possible. On a disk that other tests keep busy, a write can take longer
+ * than an owner is allowed to wait for new voters.
  */
 export function directory(t: Test): string {
   const parent = existsSync('/dev/shm') ? '/dev/shm' : tmpdir()

@@ -39,8 +39,8 @@ t.test('the status page shows a crash, a partition and the recovery', { skip }, 
   const guide = { width: 720, height: 640 }
   const page = await browser.newPage({ viewport: guide, locale: 'en-GB' })
   /**
-   * Saves a screenshot of the given size if PICTURES is set, cropped below the element that `upTo`
-   * selects.
+   * Saves a screenshot of the given size if PICTURES is set. The screenshot ends at the bottom of
+   * the element that `upTo` selects.
    */
   const picture = async (name: string, size = guide, upTo = 'html'): Promise<void> => {
     const to = process.env.PICTURES

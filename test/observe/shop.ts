@@ -88,8 +88,8 @@ class Shop {
   }
 
   /**
-   * Performs a rolling restart with one member every `everyMs`, and expects the alerts in `firing`
-   * after each restart.
+   * Performs a rolling restart, in which one member restarts every `everyMs`. After each restart,
+   * the alerts in `firing` must be firing.
    */
   async roll(indexes: readonly number[], everyMs: number, firing: Firing): Promise<void> {
     for (const index of indexes) {
@@ -193,7 +193,7 @@ class Shop {
     this.present.set(index, now)
   }
 
-  /** Marks the series that a target has stopped exporting as stale, as Prometheus does. */
+  /** Marks a series as stale when its target stops exporting it, as Prometheus does. */
   private lose(index: number, now: ReadonlySet<string> = new Set()): void {
     for (const series of this.present.get(index) ?? []) {
       if (!now.has(series)) this.put(series, 'stale')

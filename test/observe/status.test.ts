@@ -119,7 +119,7 @@ t.test('gyre status and gyre links report network faults and slots with two owne
     out: /\d+ slots of ring "jobs" have two owners/,
   })
 
-  // If the CLI gets no status from a member directly, it requests the status through another
+  // If the CLI cannot get a member's status directly, it requests the status through another
   // member.
   const { inbound } = componentsOf(all[2])
   const statusAsJson = inbound.statusAsJson.bind(inbound)

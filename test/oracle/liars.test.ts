@@ -26,7 +26,7 @@ const guestOf = (world: SimulatedWorld, index: number): UserProcess => {
 }
 
 /**
- * The honest members, together with a record of any damage that the malicious member has caused
+ * The honest members, together with a record of any damage that the malicious member has done to
  * them.
  */
 class Team {
@@ -114,8 +114,8 @@ class Team {
       }
     }
     for (const ledger of this.ledgers) {
-      // Any member of a ring may change its voters, even to members that do not exist (see
-      // SECURITY.md).
+      // Any member of a ring may change the ring's voters, and may even name voters that do not
+      // exist (see SECURITY.md).
       const isChanged = ledger.electorate?.epoch !== 0
       if (!isChanged && !ledger.status.settled)
         this.note(`the slots of ledger have not come to rest`)
@@ -192,8 +192,8 @@ class Outsider {
   }
 
   /**
-   * Replays captured traffic to its original receiver and to other members, either intact or
-   * truncated, corrupted or spliced.
+   * Replays captured traffic to its original receiver and to other members. The traffic may be
+   * intact, truncated, corrupted or spliced.
    */
   async attack(): Promise<void> {
     const { twister, world } = this

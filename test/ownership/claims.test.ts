@@ -105,8 +105,8 @@ t.test('a member that returns from isolation takes no slots from the majority', 
       after,
       'each slot has its loop',
     )
-    // If a slot reaches its next owner from both sides of the partition, the event names the second
-    // sender.
+    // If members on both sides of the partition hand the same slot to its next owner, the event
+    // names the member whose handoff arrived second.
     const fromOthers = [...changed.values()].filter((from) => from !== 'node-0')
     t.ok(fromOthers.length <= 2, `${fromOthers}`)
     t.ok(

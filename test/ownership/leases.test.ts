@@ -37,8 +37,9 @@ t.test('an owner that new voters deny immediately requests a higher term', async
   })
   leases.inherit([1], 5n, 'b/1', 1_000)
   /**
-   * Delivers each voter's response. A voter mapped to `true` grants every slot, a voter mapped to a
-   * term denies all requests up to that term, and any other voter does not respond.
+   * Delivers each voter's response. If a voter's entry is `true`, the voter grants every slot. If
+   * the entry is a term, the voter denies all requests up to that term. Voters without an entry do
+   * not respond.
    */
   const poll = (now: number, answers: Record<string, true | bigint>): bigint => {
     let asked = 0n
@@ -65,8 +66,8 @@ t.test('an owner that new voters deny immediately requests a higher term', async
 })
 
 /**
- * Creates the voter `v` with the given voter list. Requests are made 2 s after the voter starts, by
- * which time it is allowed to grant leases.
+ * Creates the voter `v` with the given voter list. Requests are made 2 s after startup, when the
+ * voter is already allowed to grant leases.
  */
 function voting(voters: readonly string[]) {
   const sent: (readonly [how: string, message: RingMessage])[] = []

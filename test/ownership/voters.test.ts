@@ -142,8 +142,8 @@ t.test(
     a.want(['a', 'd', 'e'])
     all.pass(3 * TAKE_MS)
     t.same(a.voters, { epoch: 0, ids: ['a', 'b', 'c'], next: [] })
-    // Keep the new voters unreachable until the ballot to which they have already responded has
-    // expired.
+    // The new voters have already responded to a ballot. Keep them unreachable until that ballot
+    // has expired.
     all.away.add('d').add('e')
     all.pass(TAKE_MS)
     all.away.delete('b')
@@ -215,14 +215,14 @@ t.test('a vote is persisted before it is sent, and still counts after a restart'
 })
 
 /**
- * Simulates members that concurrently request different voters while their machines lose power,
- * over a network that drops, delays and duplicates messages. Disk writes take time, so messages
- * that depend on a write are delayed, and a power failure discards unfinished writes.
+ * Simulates members that concurrently request different voter sets. Their machines lose power, and
+ * the network drops, delays and duplicates messages. Disk writes take time, so a message that
+ * depends on a write is delayed. A power failure discards unfinished writes.
  */
 class Storm {
   /**
-   * For each epoch, the set of voters that was chosen to succeed it, as reported by the first
-   * member to learn of the decision.
+   * Maps each epoch to the voters that were chosen for the next epoch. The value comes from the
+   * first member that learns of the decision.
    */
   readonly decided = new Map<number, string>()
   violation: string | undefined

@@ -9,8 +9,8 @@ import { freePort } from '../net/free-port.js'
 import { until } from '../net/until.js'
 import { built, nameOf, RELEASES } from './releases.js'
 
-// Performs a rolling upgrade of a service from a release to the current build while clients send
-// requests.
+// Performs a rolling upgrade of a service while clients send requests. The service is upgraded from
+// an earlier release to the current build.
 
 interface Member {
   readonly child: ChildProcess

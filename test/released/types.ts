@@ -1,9 +1,9 @@
 import ts from 'typescript'
 import { MADE_BY_GYRE } from './releases.js'
 
-// Finds type changes that would break a program that compiled against an older build. TypeScript's
-// assignability check is unsuitable, because it rejects changed private fields and new error codes,
-// but accepts the removal of an option.
+// Finds type changes that would break programs written for an older build. TypeScript's
+// assignability check is unsuitable for this purpose. It rejects harmless changes, such as
+// different private fields or new error codes, but accepts the removal of an option.
 
 /**
  * Whether a user program reads or writes values of a type. A type that programs read may gain
@@ -36,8 +36,8 @@ class TypeComparison {
   }
 
   /**
-   * Returns the differences in `now` that would break a program that uses `old`, each prefixed with
-   * its path.
+   * Compares `now` with `old`, and returns the differences that would break an existing program.
+   * Each difference is prefixed with its path.
    */
   compare(path: string, old: ts.Type, now: ts.Type, side: Side): string[] {
     if (old === now) return []
@@ -294,9 +294,7 @@ export interface EntryPoint {
   readonly now: string
 }
 
-/**
- * Returns a message for each change that would break a program that compiled against the old types.
- */
+/** Returns a message for each change that would break a program written against the old types. */
 export function missingIn(entries: readonly EntryPoint[]): string[] {
   const files = entries.flatMap(({ old, now }) => [old, now])
   const program = ts.createProgram(files, OPTIONS)
@@ -325,8 +323,8 @@ export function missingIn(entries: readonly EntryPoint[]): string[] {
 }
 
 /**
- * Whether the export exists at run time. Type-only exports are compared only where the type of a
- * value refers to them.
+ * Whether the export exists at run time. A type-only export is compared only if a run-time export
+ * refers to it.
  */
 function isValue(exported: ts.Symbol, target: ts.Symbol): boolean {
   const isTyped = exported.declarations?.some((one) => ts.isTypeOnlyExportDeclaration(one))

@@ -5,8 +5,9 @@ import { joinCluster } from 'gyre'
 import { Ring } from 'gyre/ring'
 
 /**
- * Measures the bytes allocated per lookup up to ten times, because the JIT compiler allocates
- * intermittently. Returns the lowest measurement, and stops early if one shows no allocation.
+ * Measures the bytes allocated per lookup. The JIT compiler allocates intermittently, so this
+ * function takes up to ten measurements and returns the lowest. It stops early if a measurement
+ * shows no allocation.
  */
 function bytesPerCall(lookUp, keys) {
   let least = Infinity

@@ -85,8 +85,8 @@ t.test('the portable logarithm agrees with Math.log to nearly full precision', a
   for (const h of [0, 1, 2, 3, 1_000, 2 ** 16, 2 ** 30, 2 ** 31, 2 ** 32 - 2, 2 ** 32 - 1]) {
     const expected = -Math.log((h + 0.5) / 2 ** 32)
     const relative = Math.abs(negativeLog(h | 0) - expected) / expected
-    // The subtraction loses precision near u = 1, where only the monotonicity checked below
-    // matters.
+    // The subtraction loses precision near u = 1. In that range, only monotonicity matters, and it
+    // is checked below.
     t.ok(relative < 1e-9 || h > 2 ** 32 - 10, `${h}: ${relative}`)
   }
   let last = Infinity

@@ -26,8 +26,8 @@ const IDS = [...'abcdefghijklmnopqrst']
 const text = (bytes?: Uint8Array | null): string => Buffer.from(bytes ?? []).toString()
 
 /**
- * The protocol events that add information beyond the lines for datagrams and state changes. Each
- * event maps to its text in the transcript.
+ * The protocol events to show in the transcript, each mapped to its text. An event is listed only
+ * if it adds information that the lines for datagrams and state changes do not give.
  */
 const TOLD = new Map<string, string>([
   ['streams refused', 'has a host that refuses streams'],
@@ -183,7 +183,7 @@ class Writer {
     return `${IDS[source]} ${arrow} ${IDS[target]}`
   }
 
-  /** Formats an incarnation relative to the one with which the member started. */
+  /** Formats an incarnation as an offset from the member's initial incarnation. */
   private raised(id: string, word: number): string {
     const incarnation = incarnationOf(word)
     const first = this.first.get(id) ?? incarnation

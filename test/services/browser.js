@@ -39,7 +39,7 @@ const inPage = (run) => (places) => {
 }
 
 /**
- * Sends requests and keeps a WebSocket open from a browser page until the signal aborts. Resolves
+ * Makes a browser page send requests and keep a WebSocket open until the signal aborts. Resolves
  * with the failures.
  */
 export function visitInPage(place, signal) {

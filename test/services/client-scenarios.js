@@ -9,8 +9,8 @@ const connections = new Agent({ keepAlive: true })
 /** Interval between two server-sent events. */
 const EVENT_MS = 200
 /**
- * Headers that are not compared, because they depend on the connection or the time, or are set by
- * the agent (`key: session`).
+ * Headers that are not compared. They either depend on the connection or the time, or are set by
+ * the agent when it uses `key: session`.
  */
 const IGNORED_HEADERS = /^(connection|keep-alive|date|transfer-encoding|set-cookie: gyre-key=)/
 
@@ -29,8 +29,9 @@ export class SessionClient {
   }
 
   /**
-   * Sends a request. Resolves with the `status`, the status and header `lines`, and the body
-   * `parts` with their arrival times in milliseconds.
+   * Sends a request, and resolves with three fields. `status` is the status code, `lines` holds the
+   * status and header lines, and `parts` holds the body chunks with their arrival times in
+   * milliseconds.
    */
   async ask(method, path, { headers = {}, body } = {}) {
     const place = this.#place
@@ -135,7 +136,10 @@ async function upload(places) {
   return seen.map(textOf).join('\n')
 }
 
-/** Reads a stream of server-sent events, and records the interval in which each event arrives. */
+/**
+ * Reads a stream of server-sent events, and records the arrival time of each event as a multiple of
+ * `EVENT_MS`.
+ */
 async function stream(places) {
   const client = new SessionClient(places)
   await client.login()

@@ -92,8 +92,8 @@ function start([command, ...args]) {
 }
 
 /**
- * Sends SIGTERM and waits for the program to exit. Throws if the program has to be killed after 30
- * seconds.
+ * Sends SIGTERM and waits for the program to exit. If it is still running after 30 seconds, kills
+ * it and throws.
  */
 async function stop({ child, ended }) {
   child.kill('SIGTERM')
@@ -166,8 +166,8 @@ class ServiceInstance {
 }
 
 /**
- * Creates instances of a service that either join the cluster themselves with `httpOnRing` or each
- * run beside an agent.
+ * Creates instances of a service. Each instance either joins the cluster itself with `httpOnRing`,
+ * or runs beside an agent.
  */
 export async function copiesOf(service, { count, folder, hasAgents }) {
   const ports = []

@@ -34,8 +34,8 @@ const LATE_MS = 20_000
 const PART = 'part'
 const PART_HASH = createHash('sha256').update(PART).digest('hex')
 /**
- * Number of attempts at the streaming scenario, because a busy machine can also shift the timing of
- * its events.
+ * Maximum number of attempts for the streaming scenario. It may be retried because a busy machine
+ * can delay its events.
  */
 const TRIES = 3
 
@@ -98,8 +98,8 @@ async function visit(copies, { home, isAtOwner, signal, failures }) {
 }
 
 /**
- * Runs clients until the signal aborts, half of them on each route. Resolves with the failures for
- * each route.
+ * Runs clients until the signal aborts. Each of the two routes gets half of the clients. Resolves
+ * with the failures for each route.
  */
 async function visitAll(copies, signal) {
   const noticed = [[], []]

@@ -2,9 +2,8 @@ import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
 import { PLANTS } from '../../sim/index.js'
 
-// Injected bugs use private members, which the compiler does not check. Without this test, a rename
-// would go unnoticed until `npm run test:long`, which runs every injected bug and expects a check
-// to detect it.
+// Injected bugs use private members, and the compiler does not check those uses. Without this test,
+// a renamed member would go unnoticed until `npm run test:long` ran every injected bug.
 
 const sources = (readdirSync('lib', { recursive: true }) as string[])
   .filter((file) => file.endsWith('.ts'))

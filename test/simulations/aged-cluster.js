@@ -59,9 +59,9 @@ await simulate({ nodes: 5, seed: 1, checks: false, limitMs: 8e7 }, async (world)
   const heal = async (phase) => {
     const reconnect = world.partition([[0], [1, 2]])
     await untilSizes(1, 2, 2)
-    // The healing time depends on the time until the next reconnect attempt. The samples are spread
-    // evenly over that interval, because random phases would need hundreds of samples for the mean
-    // to settle within 20 %.
+    // The healing time depends on how soon the next reconnect attempt is due. The samples are
+    // therefore spread evenly over the reconnect interval. With random timing, it would take
+    // hundreds of samples for the mean to settle within 20 %.
     await world.sleep(10_000)
     seen.attempt = false
     while (!seen.attempt) await world.sleep(25)

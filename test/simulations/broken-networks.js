@@ -35,8 +35,8 @@ const WATCHED_MS = 40_000
 const LOOK_MS = 100
 const REQUEST_MS = 5_000
 /**
- * In a rolling restart, the time that a member may take to leave, and the pause before the next
- * member leaves.
+ * Duration of two steps in a rolling restart: the maximum time for a member to leave, and the pause
+ * before the next member leaves.
  */
 const LEAVE_MS = 10_000
 const BETWEEN_MS = 4_000
@@ -51,8 +51,8 @@ const everyone = Array.from({ length: NODES }, (_, i) => i)
  */
 function networksOf(seed) {
   const pairs = everyone.flatMap((a) => everyone.slice(a + 1).map((b) => [a, b]))
-  // The default seed selects the link between the first and the fourth member, because only the
-  // links of the member with the lowest id can prevent a ring from starting.
+  // The default seed selects the link between the first and the fourth member. A broken link can
+  // prevent a ring from starting only if it involves the member with the lowest id.
   const [a, b] = pairs[(seed + 1) % pairs.length]
   const one = (seed + 2) % NODES
   const joint = (seed + 1) % NODES

@@ -11,7 +11,7 @@ const shown = (states: SharedStateStore, owner: string): Record<string, string> 
   )
 }
 /**
- * Returns the update that would be sent to a peer that has the owner's shared state up to version
+ * Returns the update to send to a peer whose copy of the owner's shared state is at version
  * `since`.
  */
 const news = (states: SharedStateStore, owner: string, since = 0): Facts =>

@@ -87,8 +87,8 @@ t.test('agree() groups members by their view of the cluster', async (t) => {
   const self = { ...members[0], isSelf: true } as Member
   const live = [self, ...members.slice(1)]
   const seenBy = (at: number): Member[] => {
-    // The first three members share one view, and each other member sees a different suspect.
-    // Members that have left must not affect the comparison.
+    // The first three members share one view, and each of the remaining members sees a different
+    // suspect. Members that have left must not affect the comparison.
     const gone = { ...member(`gone-${at}`, 90), state: 'left' } as Member
     return [
       gone,

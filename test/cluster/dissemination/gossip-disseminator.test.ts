@@ -255,8 +255,8 @@ t.test('shared state', async (t) => {
         const knowsAll = ({ state }: Cluster): boolean => {
           return clusters.every(({ id }) => state.of(id).size === 60)
         }
-        // Convergence usually takes 2.4 s. It takes longer if gossip misses an update, which the
-        // hash comparison then repairs.
+        // Convergence usually takes 2.4 s. It takes longer if gossip misses an update, because the
+        // members must then find the gap by comparing hashes.
         await world.until(() => clusters.every(knowsAll), 12_000)
       })
     }

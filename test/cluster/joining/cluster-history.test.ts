@@ -33,8 +33,8 @@ for (const pauseMs of [0, 5_000]) {
       world.crash(1)
       await world.sleep(pauseMs)
       await join(1, 'staging-2', [3])
-      // Unless the crash has already been detected, gossip about this join is sent to the crashed
-      // member's address, which the other cluster has reused.
+      // The other cluster has reused the crashed member's address. If the crash has not been
+      // detected yet, gossip about this join is therefore sent to the other cluster.
       await join(2, 'prod-3', [0])
       await world.sleep(25_000)
       t.same([ids(prod), ids(staging)], ['prod-1 prod-3', 'staging-1 staging-2'])

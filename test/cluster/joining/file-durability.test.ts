@@ -34,8 +34,8 @@ import { onWindows, posix } from '../../base/systems.js'
 type Call = 'sync of a file' | 'sync of the folder' | 'rename'
 
 /**
- * Records the fsync and rename calls that are made while `work` runs, in order. `fail` runs before
- * each call, and can throw to simulate an error or return a promise to simulate a slow disk.
+ * Runs `work` and records its fsync and rename calls in order. `fail` runs before each call. It can
+ * throw to simulate an error, or return a promise to simulate a slow disk.
  */
 async function callsDuring(
   work: () => unknown,

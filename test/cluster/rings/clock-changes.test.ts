@@ -8,9 +8,9 @@ import { simulate, type SimulatedWorld } from '../../../sim/index.js'
 import t from 'tap'
 import { counts } from './with-rings.js'
 
-// Tests the table in docs/reference/guarantees.md that describes how a ring behaves when clocks are
-// changed or frozen. Throughout, the simulator checks that terms increase and that a slot never has
-// two owners in `majority` or `lease` mode.
+// Tests how a ring behaves when clocks are changed or frozen, as specified by the table in
+// docs/reference/guarantees.md. Throughout, the simulator checks that terms increase and that a
+// slot never has two owners in `majority` or `lease` mode.
 
 const HOUR = 3_600
 const STEPS = [3, HOUR, 30 * HOUR, 48 * HOUR].flatMap((seconds) => [seconds, -seconds])

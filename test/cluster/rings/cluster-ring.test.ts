@@ -195,7 +195,8 @@ t.test(
         30_000,
       )
       t.same(lost, ['minority'])
-      // Two members need a long time to declare three others faulty at the same time.
+      // When three members become unreachable at once, the remaining two take a long time to
+      // declare them faulty.
       await world.until(() => rings[0].owner('a')?.confidence === 'minority', 20_000)
       for (const ring of rings) ring.handle('do', () => {})
       await t.rejects(rings[0].forward('do', 'a', new Uint8Array(0), { timeoutMs: 100 }), {

@@ -153,8 +153,8 @@ t.test(
       const owner = all.findIndex(({ ring }) => ring.owns('node-cron:report:12'))
       const others = all.filter((_, i) => i !== owner)
       const asked = others.map(({ shouldRun }) => shouldRun(keyAt(3)))
-      // The owner never requests the run, as if its clock were behind, so the other members contact
-      // the owner after two seconds.
+      // Simulate an owner whose clock is behind by never requesting the run on it. The other
+      // members then contact the owner after two seconds.
       await world.sleep(1_999)
       world.kill(owner)
       t.equal((await Promise.all(asked)).filter(Boolean).length, 1)

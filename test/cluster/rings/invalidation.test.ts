@@ -5,10 +5,10 @@ import type { ClusterRing, Invalidation, SlotContext } from '../../../lib/index.
 import { countersOf } from '../../../sim/experiments/linearizability.js'
 import { withRings } from './with-rings.js'
 
-// Tests the case in which a slot temporarily had two owners, and the original owner keeps the slot
-// under a higher fencing token.
+// Tests what happens after a slot has temporarily had two owners, when the original owner keeps the
+// slot under a higher fencing token.
 
-/** Extracts the function `change` from a file, without types and comments. */
+/** Extracts the source of the function `change` from a file, and strips its types and comments. */
 function recipeOf(file: string): string {
   const [code] = /^( *)async function change\([^]*?^\1\}$/m.exec(readFileSync(file, 'utf8')) ?? ['']
   const compilerOptions = { target: ts.ScriptTarget.ES2022, removeComments: true }

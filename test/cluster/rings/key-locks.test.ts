@@ -172,8 +172,8 @@ t.test('a key with a full queue is busy, and other keys are served', async (t) =
 
 t.test('a run whose caller gives up just as it gets the lock does not start', async (t) => {
   await withRings(1, {}, async (_world, _clusters, [ring]) => {
-    // Try the abort in each of the microtasks just before and after the lock passes to the next
-    // waiter.
+    // Vary the timing of the abort, to cover every microtask just before and after the lock passes
+    // to the next waiter.
     for (let ticks = 0; ticks < 15; ticks++) {
       const control = new AbortController()
       const { signal } = control

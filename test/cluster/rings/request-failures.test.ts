@@ -153,8 +153,8 @@ t.test('a request is not resent if its connection recovers first', async (t) => 
     })
     const [key] = keysOf(rings[0], 'node-1', 1)
     const slow = rings[0].forward('slow', key, NOTHING, IDEMPOTENT)
-    // The owner is paused just long enough to miss the ping that is sent after one second without
-    // traffic.
+    // A ping is sent after one second without traffic. The owner is paused just long enough to miss
+    // that ping.
     await world.sleep(900)
     world.stall(1, 1_300)
     await slow

@@ -24,8 +24,8 @@ import {
 } from '../../../lib/cluster/rings/options/ring-settings.js'
 import type { ClusterRingOptions } from '../../../lib/index.js'
 
-// Tests the options that all members of a ring must agree on: their wire encoding, and which
-// members take part when they differ.
+// Tests the options that all members of a ring must agree on. The tests cover how these options are
+// encoded, and which members stay in the ring when their options differ.
 
 const voters = ['a', 'b', 'c']
 const leases = { acquire: () => Promise.reject(new Error('down')) }

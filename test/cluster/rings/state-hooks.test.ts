@@ -4,8 +4,8 @@ import { simulate } from '../../../sim/index.js'
 import { withRings } from './with-rings.js'
 
 /**
- * Counts calls per key in the memory of each key's owner. `slowly` sets how long the state transfer
- * hooks take.
+ * Counts the calls for each key, and keeps each count in memory on the key's owner. `slowly` sets
+ * how long the state transfer hooks take.
  */
 function counting(
   ring: ClusterRing,

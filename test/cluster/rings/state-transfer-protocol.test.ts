@@ -10,7 +10,7 @@ import {
 } from '../../../lib/wire/index.js'
 import { type StatefulMember, forever, withState } from './stateful-members.js'
 
-// Tests state transfer when its internal calls are malformed, fail, or reach a member that runs an
+// Tests how state transfer handles malformed internal calls, failed calls, and members that run an
 // earlier release.
 
 type Call = (to: string, topic: string, body: Uint8Array) => Promise<Uint8Array> | undefined

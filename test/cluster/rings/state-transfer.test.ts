@@ -4,7 +4,8 @@ import { simulate } from '../../../sim/index.js'
 import { StatefulMember, forever, withState } from './stateful-members.js'
 import { withRings } from './with-rings.js'
 
-// Tests state transfer with hooks that are slow, throw, hang, or are registered late.
+// Tests how state transfer handles hooks that run slowly, throw or hang, and hooks that are
+// registered late.
 
 t.test('slots move only as fast as the receiver unpacks them', async (t) => {
   await withState(2, { slots: 512 }, async (world, [a, b]) => {

@@ -109,8 +109,8 @@ t.test('a few members remind a suspect once per period, unless it is degraded', 
     let times = 0
     while (rig.standing('c') === SUSPECT && rig.now < 10_000) rig.runTo(rig.now + 100)
     for (const { packet, to } of rig.take()) {
-      // Count only direct notices, and not the regular gossip rounds that go to three members at a
-      // time.
+      // Count only the packets that notify the suspect directly. Ignore the regular gossip rounds,
+      // which go to three members at a time.
       if (packet.body === undefined && packet.updates.length === 1 && nameOf(to) === 'c') times++
     }
     return times

@@ -27,7 +27,7 @@ function signed(names: readonly string[] = NAMES): Map<string, Rig> {
   return rigs
 }
 
-/** Returns the update about a member from the packets that a node has recently sent. */
+/** Returns the latest update that the node has sent about the given member. */
 function toldOf(rig: Rig, id: string): gyre.Update.$Properties | undefined {
   const updates = rig.sent.flatMap(({ packet: { updates: all } }) => all)
   return updates.findLast((update) => Buffer.from(update.id ?? []).toString() === id)

@@ -164,8 +164,8 @@ t.test('refuting accusations', async (t) => {
       t.match(asked, [{ packet: { ping: { target: Buffer.from('a') } } }])
       t.equal(rig.supersededBy, undefined)
       const sequence = asked[0].packet.ping!.sequence!
-      // Neither an unrelated ack that carries the local member's id nor an echo of its own ping
-      // counts as a response.
+      // Two packets must not count as a response: an unrelated ack that carries the local member's
+      // id, and an echo of the local member's own ping.
       rig.receive('a', { ack: { sequence: sequence ^ 2 } })
       rig.receive('a', { ping: { sequence, target: Buffer.from('a') } })
       t.same([rig.supersededBy, rig.of('ack')], [undefined, []])
@@ -200,8 +200,8 @@ t.test('refuting accusations', async (t) => {
     // An ack that arrives after the last attempt is ignored.
     rig.receive('a', { ack: { sequence: rig.of('ping')[0].packet.ping!.sequence } })
     t.ok(rig.node.started)
-    // The conflict also ends if the local incarnation has meanwhile risen above the reported
-    // incarnation for another reason.
+    // The conflict also ends if something else has meanwhile raised the local incarnation above the
+    // reported one.
     rig.receive('b', { updates: [{ ...alive('a', 103), endpoint: bytesOfName('x') }] })
     rig.receive('b', { updates: [claim('a', 110, SUSPECT, 5)] })
     rig.runTo(rig.now + 10_000)

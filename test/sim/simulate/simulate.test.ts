@@ -107,7 +107,8 @@ t.test('simulated connections retransmit, time out and can be refused', async (t
     cut()
     await t.rejects(zero.connect(world.processAt(2).endpoint, 500), { message: /refused/ })
     zero.send('9.9.9.9:1' as never, new Uint8Array(1), 1)
-    // The peer does not respond on a connection that sends nothing, so `receive` times out.
+    // Nothing has been sent on this connection, so the peer does not respond and `receive` times
+    // out.
     const stream = await zero.connect(world.processAt(3).endpoint, 5_000)
     t.equal(await stream.receive(100), undefined)
     stream.send(new Uint8Array([1]))

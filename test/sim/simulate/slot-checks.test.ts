@@ -3,8 +3,8 @@ import type { StateTransferHooks, Cluster } from '../../../lib/cluster/index.js'
 import { ClusterRing } from '../../../lib/cluster/rings/cluster-ring.js'
 import { simulate, type SimulatedWorld, type SimulateOptions } from '../../../sim/index.js'
 
-// Each test proves that a check can fail, by injecting a bug into `ClusterRing` below the wrappers
-// that the checks install.
+// Each test proves that a check can fail. The checks wrap the methods of `ClusterRing`, and each
+// test injects a bug into the underlying methods.
 
 const RING = { slots: 8, drainMs: 200 }
 
@@ -127,8 +127,8 @@ t.test('R23 finds connections that stay open', async (t) => {
   const leaking = run(async (world, [, second]) => {
     const guest = world.processAt(1)
     await second.leave()
-    // A peer would close a connection on which nothing is sent, so this connection is registered
-    // without a peer.
+    // Register a fake connection that has no peer. A real peer would close the connection, because
+    // nothing is sent on it.
     guest.ends.add({} as never)
   })
   await t.rejects(leaking, {

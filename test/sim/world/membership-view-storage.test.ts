@@ -76,8 +76,8 @@ t.test('shared member tables behave like separate tables', async (t) => {
   two.setWord(b, 56)
   two.setWord(b, 53)
   t.equal(two.word(b), 53)
-  // When the only observer that knew these members retires, the remaining observers agree that they
-  // are unknown.
+  // Only one observer knew these members. When it retires, the remaining observers agree that the
+  // members are unknown.
   views.retire(1)
   t.notOk(three.has(b))
   t.equal(views.disputes, 0)
