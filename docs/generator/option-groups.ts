@@ -44,7 +44,7 @@ function ownOnly(all: OptionGroup): OptionGroup {
   return { ...all, options }
 }
 
-/** Creates a group for one table of protocol options, whose default profile is `lan`. */
+/** Creates a group for one table of protocol options. The defaults come from the `lan` profile. */
 function protocolGroup(
   title: string,
   introduction: string,

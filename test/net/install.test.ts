@@ -55,8 +55,8 @@ function project(name: string): string {
 }
 
 /**
- * Checks an installation. It runs a small demo, and then runs the README's first program in two
- * processes.
+ * Checks that an installation works. Runs a small demo, and then runs the README's first program in
+ * two processes.
  */
 async function works(t: Test, cwd: string): Promise<void> {
   t.match(await run(cwd, 'npx', 'gyre', 'demo', '--nodes', '3', '--slots', '64'), /all well/)
