@@ -21,7 +21,7 @@ export default defineConfig({
   cleanUrls: true,
   markdown: { theme: { light: 'github-light-high-contrast', dark: 'github-dark-high-contrast' } },
   // These files are served unchanged, so VitePress does not know them as pages.
-  ignoreDeadLinks: [/proto\/gyre\.proto$/, /LICENSE$/],
+  ignoreDeadLinks: [/proto\/gyre\.proto$/, /LICENSE$/, /deploy\/(Dockerfile|gyre\.(service|lua))$/],
   themeConfig: {
     search: { provider: 'local' },
     nav: [

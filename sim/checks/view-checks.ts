@@ -49,7 +49,7 @@ export const incarnationBoundCheck: Check = {
 
 export const monotonicStatusCheck: Check = {
   name: 'S2',
-  says: 'a node never replaces its record of a member with an older record, unless the node has forgotten that member',
+  says: 'a stored member record never reverts to an older version, unless the node forgets the member and rediscovers it',
   frequency: 'change',
   start({ world, report }) {
     const words = createStatusHistory(world)

@@ -289,7 +289,10 @@ t.test('An upgrade request', async (t) => {
         // Compare only the bodies, because a forwarding member rewrites the response headers.
         t.equal(other.split('\r\n\r\n').at(-1), owner.split('\r\n\r\n').at(-1), name)
       }
-      t.same(new Set(dropped), new Set(['the connection was closed so that the client reconnects']))
+      t.same(
+        new Set(dropped),
+        new Set(['the connection was closed to force the client to reconnect']),
+      )
     },
   )
 

@@ -136,7 +136,9 @@ t.test('the page handles many members with long ids, and unowned slots', { skip 
     const [self] = status.members
     const members = Array.from({ length: 200 }, (_, i): MemberStatus => {
       const state = i === 150 ? 'faulty' : 'alive'
-      return { ...self, id: `checkout-7d9f8b6c5d-${i}`, zone: `zone-${i % 3}`, state }
+      // On a busy machine the real member may be degraded, which would change the order of the rows.
+      const member = { ...self, degraded: false, state } as const
+      return { ...member, id: `checkout-7d9f8b6c5d-${i}`, zone: `zone-${i % 3}` }
     })
     const lost = {
       help: 'gyre forget checkout-7d9f8b6c5d-150',
