@@ -72,7 +72,7 @@ function renderSection([name, { heading, method, peers }]) {
     `## ${heading}`,
     ...(name === 'agents' ? [chart] : []),
     wrap(method),
-    `\`\`\`sh\nnpm run bench -- ${name}\n\`\`\``,
+    `\`\`\`sh\nnpm run bench ${name}\n\`\`\``,
     ...tables.flatMap(({ title, rows }) => [`**${title}**`, markdownTable(rows)]),
     wrap(describeRun(run, peers)),
   ]

@@ -201,7 +201,7 @@ t.test('no lock file pins a registry host', async (t) => {
 })
 
 /** Maximum unpacked size of the npm package, without its dependencies. */
-const MAX_PACKAGE_BYTES = 4_500_000
+const MAX_PACKAGE_BYTES = 4_000_000
 
 /** The files and folders at the top level of the npm package. */
 const PACKAGE_ENTRIES = [

@@ -75,8 +75,12 @@ export function exportsOf(entryPoint: string): ApiItem[] {
     .getExportsOfModule(checker.getSymbolAtLocation(file) as TypeScript.Symbol)
     .filter((symbol) => !isInternal(symbol))
     .map((symbol) => {
-      const isAlias = (symbol.flags & ts.SymbolFlags.Alias) !== 0
-      return itemOf(symbol.name, isAlias ? checker.getAliasedSymbol(symbol) : symbol)
+      if ((symbol.flags & ts.SymbolFlags.Alias) === 0) return itemOf(symbol.name, symbol)
+      const item = itemOf(symbol.name, checker.getAliasedSymbol(symbol))
+      // A deprecated alias has its own comment, in the export list.
+      const [specifier] = symbol.declarations as TypeScript.Declaration[]
+      const alias = { ...item, comment: docCommentOf(specifier) }
+      return isDeprecated(alias) ? alias : item
     })
     .toSorted((a, b) => a.name.localeCompare(b.name, 'en'))
 }

@@ -56,7 +56,7 @@ function scriptFails(script, mutant, args) {
 }
 
 function testsOf(layer) {
-  return readdirSync(`test/${layer}`)
+  return readdirSync(`test/${layer}`, { recursive: true })
     .filter((name) => name.endsWith('.test.ts'))
     .map((name) => `test/${layer}/${name}`)
 }

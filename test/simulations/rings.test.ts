@@ -118,7 +118,7 @@ const partsOf = (owner: ReturnType<SimulatedRing['node']>): any => {
 t.test('the convergence check explains why a ring has not converged', async (t) => {
   const spoil: [(owners: SimulatedRing) => void, RegExp][] = [
     [
-      (o) => partsOf(o.node(0)).outgoing.want(first(o, 0), 'node-1'),
+      (o) => partsOf(o.node(0)).outgoing.plan(first(o, 0), 'node-1'),
       /handoffs are still in progress/,
     ],
     [(o) => partsOf(o.node(0)).held.delete(first(o, 0)), /has 0 owners/],

@@ -186,8 +186,8 @@ export const EXPERIMENTS = {
    * Whether members give a suspect additional chances to refute the suspicion. If enabled, members
    * that learn of a suspicion notify the suspect directly, and notify it again one round trip
    * before the suspicion expires. A report that a member is faulty is also treated as a short
-   * suspicion, unless the member was already suspected locally. The member then has `probeTimeoutMs
-   * + relayBudgetMs` plus three gossip intervals to refute the report. When a partition heals, this
+   * suspicion, unless the member was already suspected locally. The member then has
+   * `probeTimeoutMs + relayBudgetMs` plus three gossip intervals to refute the report. When a partition heals, this
    * prevents outdated reports from the other side from marking healthy members as faulty. If
    * disabled, such reports are accepted immediately, and only accusers notify a suspect.
    * @default true

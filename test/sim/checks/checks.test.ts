@@ -105,7 +105,7 @@ t.test('each check reports a deliberately caused violation', async (t) => {
   for (let sequence = 1; sequence < 4_200; sequence++) ask(sequence)
   t.same(reports, [])
   ask(4_199)
-  t.match(reports, [/S8 1 2 sent the same indirect probe request to one relay twice/])
+  t.match(reports, [/S8 1 2 the node sent the same indirect probe request to one relay twice/])
   reports.length = 0
   const crowded = { rumours: { size: 99 }, suspicions: { size: 99 } }
   const full = Object.create(world, {
