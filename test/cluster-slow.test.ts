@@ -1,4 +1,4 @@
-// This group contains the slowest cluster tests, and runs them in one process. It is part of
+// This group contains the slowest tests of lib/, and runs them in one process. It is part of
 // `npm run test:long`, not of `npm test`.
 import './cluster/connectivity/blocked-connections.test.js'
 import './cluster/rings/cron.test.js'
@@ -18,3 +18,12 @@ import './cluster/rings/request-order.test.js'
 import './cluster/rings/state-hooks.test.js'
 import './cluster/rings/state-transfer.test.js'
 import './cluster/edge-cases.test.js'
+import './cluster/internal-errors.test.js'
+import './cluster/rings/cluster-ring.test.js'
+import './ring/placement.test.js'
+import './cluster/rings/state-transfer-protocol.test.js'
+import './cluster/rings/request-router.test.js'
+import './core/sync/anti-entropy.test.js'
+import './cluster/joining/file-durability.test.js'
+import './cluster/rings/runs-and-workers.test.js'
+import './cluster/connectivity/fallback-paths.test.js'

@@ -1,9 +1,6 @@
 // This group runs several test files in one process, which saves the startup cost of each file.
-import './cluster/internal-errors.test.js'
 import './cluster/messages/rpc-channel.test.js'
-import './cluster/connectivity/fallback-paths.test.js'
 import './cluster/driver/swim-network-adapter.test.js'
-import './cluster/joining/file-durability.test.js'
 import './cluster/joining/cluster-history.test.js'
 import './cluster/joining/cluster-joiner.test.js'
 import './cluster/members/cluster-event-logger.test.js'

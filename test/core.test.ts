@@ -1,5 +1,4 @@
 // This group runs several test files in one process, which saves the startup cost of each file.
-import './core/sync/anti-entropy.test.js'
 import './core/allocation.test.js'
 import './core/suspicion/flap-damper.test.js'
 import './core/gossip/gossip.test.js'

@@ -1,5 +1,4 @@
 // This group runs several test files in one process, which saves the startup cost of each file.
-import './ownership/voters.test.js'
 import './ownership/handoff.test.js'
 import './ownership/takeover.test.js'
 import './ownership/model.test.js'
@@ -7,7 +6,6 @@ import './ownership/term.test.js'
 import './ownership/leases.test.js'
 import './ownership/ring-members.test.js'
 import './ring/allocation.test.js'
-import './ring/placement.test.js'
 import './ring/ring.test.js'
 import './conversations/conversations.test.js'
 import './scripts/transcripts.test.js'

@@ -135,7 +135,7 @@ export class OwnershipProtocol {
     return this.finishInput(now)
   }
 
-  /** Runs the periodic work that is due, and returns when to call `tick` next. */
+  /** Runs the periodic work that is due, and returns the time of the next `tick`. */
   tick(now: number): number {
     if (this.closed) return Infinity
     this.recordInput(now)

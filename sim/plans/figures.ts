@@ -96,7 +96,7 @@ export const FIGURES: Readonly<Record<string, Figure>> = {
     unit: 'ms',
   },
   inFlightMaxMs: {
-    says: 'the longest time during a handoff between one owner releasing a slot and the next owner acquiring it',
+    says: 'the longest gap in any handoff, from when the old owner releases the slot until the new owner acquires it',
     label: 'longest gap in a handoff',
     unit: 'ms',
   },

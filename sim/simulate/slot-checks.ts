@@ -37,8 +37,8 @@ export class SlotChecks {
   /** For each ring, the ids of the voters that have left it at any point in the run. */
   private readonly votersGone = new Map<RingStateLedger, Set<string>>()
   /**
-   * True as long as all changes have been planned, and none has prevented slots from being handed
-   * off with their state.
+   * True until an unplanned event, such as a crash, occurs, or until a planned change prevents
+   * slots from being handed off with their state.
    */
   private isPlanned = true
 

@@ -19,7 +19,7 @@ t.test('gyre', async (t) => {
       [['help', 'help'], /^gyre help \[COMMAND\] — /],
       [['help', 'version'], /^gyre version — /],
       [['help', 'sim'], /^gyre sim/],
-      [['sim', 'list'], /^scenarios: faults/],
+      [['sim', 'list'], /^scenarios: tests of how/],
     ] as const) {
       const terminal = new FakeTerminal()
       t.equal(await run(args, terminal), 0)

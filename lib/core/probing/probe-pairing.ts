@@ -70,11 +70,12 @@ const circlesOf = new WeakMap<MemberDirectory, HashOrderedMembers[]>()
 /**
  * Pairs up the members in each probe period, so that a single ping tests both partners. Members
  * with the same membership list compute the same pairs, using a round-robin tournament over the
- * members sorted by id hash:
+ * members sorted by id hash. With n members, position p is paired with (period − p) mod (n − 1).
+ * The position that would be paired with itself is paired with the last position instead. For
+ * example, six members form these pairs:
  *
- *    positions   0  1  2  3  4  5
- *    period 3    0–3   1–2   4–5      Position p is paired with (period − p) mod 5. The position
- *    period 4    0–4   1–3   2–5      that would be paired with itself gets the last member.
+ *    period 3:   0–3   1–2   4–5
+ *    period 4:   0–4   1–3   2–5
  *
  * Each member is paired with every other member once before any pair repeats. Periods are aligned
  * to the wall clock, and the pings are spread over the first half of each period. If the number of

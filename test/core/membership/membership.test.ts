@@ -164,7 +164,7 @@ t.test('refuting accusations', async (t) => {
       t.match(asked, [{ packet: { ping: { target: Buffer.from('a') } } }])
       t.equal(rig.supersededBy, undefined)
       const sequence = asked[0].packet.ping!.sequence!
-      // Two packets must not count as a response: an unrelated ack that carries the local member's
+      // Neither of these packets counts as a response: an unrelated ack that carries the local member's
       // id, and an echo of the local member's own ping.
       rig.receive('a', { ack: { sequence: sequence ^ 2 } })
       rig.receive('a', { ping: { sequence, target: Buffer.from('a') } })

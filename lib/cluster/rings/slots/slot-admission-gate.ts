@@ -48,8 +48,10 @@ export class SlotAdmissionGate {
    * Runs the work immediately.
    *
    * Set `isLeaf` if the work starts no nested runs. Doing so avoids AsyncLocalStorage, which slows
-   * down every promise in the process on Node.js 20 and 22. `ending.stop()` is called when the work
-   * has finished. If `caller` aborts, nested exclusive runs stop waiting for their locks.
+   * down every promise in the process on Node.js 20 and 22.
+   *
+   * `ending.stop()` is called when the work has finished. Aborting `caller` cancels any nested
+   * exclusive work that is still waiting for a lock.
    */
   async run<T>(
     work: () => T | Promise<T>,
