@@ -20,7 +20,7 @@ const INTRODUCTION = `The benchmarks on this page run on a single machine whose 
 systems within one table, which were measured in the same run, rather than relying on the absolute values. A dash means that a value was
 not measured. "p99" is the 99th percentile, which equals the slowest trial if there are 100 trials or fewer.
 
-To repeat a benchmark, run its command in a clone of the repository on Linux. To update this page, add \`--save\` to the command and
+To repeat a benchmark, run its command in a clone of the repository on Linux. To update this page, run \`npm run bench -- NAME --save\` and
 then run \`npm run docs\`, which generates the tables from the files in bench/results.`
 
 const runs = readRuns()

@@ -66,6 +66,15 @@ function itemOf(name: string, symbol: TypeScript.Symbol): ApiItem {
   return { name, declarations, comment: docCommentOf(statementOf(declarations[0])), symbol }
 }
 
+function exportedItem(symbol: TypeScript.Symbol): ApiItem {
+  if ((symbol.flags & ts.SymbolFlags.Alias) === 0) return itemOf(symbol.name, symbol)
+  const item = itemOf(symbol.name, checker.getAliasedSymbol(symbol))
+  // A deprecated alias has its own comment in the export list.
+  const [specifier] = symbol.declarations as TypeScript.Declaration[]
+  const alias = { ...item, comment: docCommentOf(specifier) }
+  return isDeprecated(alias) ? alias : item
+}
+
 /** Lists the exports of an entry point such as `gyre/http`, sorted by name. */
 export function exportsOf(entryPoint: string): ApiItem[] {
   const file = program.getSourceFile(
@@ -74,14 +83,7 @@ export function exportsOf(entryPoint: string): ApiItem[] {
   return checker
     .getExportsOfModule(checker.getSymbolAtLocation(file) as TypeScript.Symbol)
     .filter((symbol) => !isInternal(symbol))
-    .map((symbol) => {
-      if ((symbol.flags & ts.SymbolFlags.Alias) === 0) return itemOf(symbol.name, symbol)
-      const item = itemOf(symbol.name, checker.getAliasedSymbol(symbol))
-      // A deprecated alias has its own comment, in the export list.
-      const [specifier] = symbol.declarations as TypeScript.Declaration[]
-      const alias = { ...item, comment: docCommentOf(specifier) }
-      return isDeprecated(alias) ? alias : item
-    })
+    .map(exportedItem)
     .toSorted((a, b) => a.name.localeCompare(b.name, 'en'))
 }
 

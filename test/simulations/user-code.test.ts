@@ -17,7 +17,10 @@ for (const [name, simulation] of USER_CODE_SWEEPS) {
 }
 
 t.test('the command lists and sweeps the shipped simulations', async (t) => {
-  t.match((await call(['list'])).out.join('\n'), /user-code-lease +callbacks misbehave/)
+  t.match(
+    (await call(['list'])).out.join('\n'),
+    /user-code-lease +in lease mode, application callbacks misbehave/,
+  )
   const swept = await call(['sweep', 'user-code-available', '--seeds', '3..3', '--jobs', '1'])
   t.equal(swept.code, 0)
   t.match(swept.out.join('\n'), /1 of 1 runs/)

@@ -32,7 +32,7 @@ export class SimulatedRing implements RingMemberEvents {
   readonly plan: RingPlan
   private readonly nodes = new Map<number, SimulatedRingMember>()
   private readonly observers: RingObserver[] = []
-  private readonly parts: RingMemberDeps
+  private readonly memberDeps: RingMemberDeps
   /** The voters in the most recent change request, and the time of that request. */
   requestedVoters: { readonly ids: readonly string[]; readonly atUs: number } | undefined
 
@@ -41,7 +41,14 @@ export class SimulatedRing implements RingMemberEvents {
     this.plan = plan
     const leases = new FakeLeaseStore(world, plan.slots, plan.takeAfterMs)
     const disks = Array.from({ length: world.capacity }, () => new VoterDisk())
-    this.parts = { world, plan, settings: settingsOf(world, plan), leases, disks, events: this }
+    this.memberDeps = {
+      world,
+      plan,
+      settings: settingsOf(world, plan),
+      leases,
+      disks,
+      events: this,
+    }
     world.observeAll({
       changed: (observer) => this.nodes.get(observer)?.refreshSoon(),
       booted: (index) => this.begin(index),
@@ -120,7 +127,7 @@ export class SimulatedRing implements RingMemberEvents {
     if (world.clusterOf(index) === SECOND_CLUSTER) return
     if (plan.participants?.includes(index) === false) return
     if (world.engine(index).started)
-      this.nodes.set(index, new SimulatedRingMember(this.parts, index))
+      this.nodes.set(index, new SimulatedRingMember(this.memberDeps, index))
     else world.after(JOIN_POLL_US, () => this.begin(index, boot))
   }
 
