@@ -40,7 +40,7 @@ for (const block of BLOCKS.filter(({ savedAs, code }) => savedAs && code.include
 }
 
 t.test('the programs that handle signals are found in the documentation', async (t) => {
-  t.ok(Object.keys(PROGRAMS).length > 5, Object.keys(PROGRAMS).join())
+  t.match(Object.keys(PROGRAMS).join(), /README\.md.*jobs\.mjs.*tutorial\.md.*server\.mjs/)
 })
 
 t.jobs = 3

@@ -222,7 +222,7 @@ t.test('redisGuard and redisLeases', { skip: noRedis }, async (t) => {
     async (t) => {
       const args = (count: number): string[] => Array.from({ length: count }, String)
       t.equal(await guard.run('long', '5', 'RPUSH', ...args(7_990)), 7_990)
-      const many = { code: 'BAD_OPTION', message: /^too many arguments .* key "long" .*unpack/ }
+      const many = { code: 'BAD_OPTION', message: /^key "long": too many arguments .*unpack/ }
       await t.rejects(guard.run('long', '5', 'RPUSH', ...args(8_000)), many)
     },
   )
@@ -252,7 +252,7 @@ t.test('redisGuard and redisLeases', { skip: noRedis }, async (t) => {
       for (const key of ['a}b', '{}bar', 'foo{}{bar}']) {
         const refused = {
           code: 'BAD_OPTION',
-          message: /^on Redis Cluster, a guarded key must contain a hash tag.*CROSSSLOT/,
+          message: /^key ".*": on Redis Cluster, a guarded key must contain a hash tag.*CROSSSLOT/,
         }
         await t.rejects(guard.run(key, '5', 'SET', 'x'), refused, key)
       }
