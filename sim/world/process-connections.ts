@@ -189,9 +189,14 @@ export class ProcessConnections implements SocketHost, Dialer {
     const missing = processes.everyNode.filter(isMissing)
     if (missing.length === 0 || !started) return
     const part = draw(processes.seed, SEEDS, process.index, 0, Math.floor(processes.now))
-    const to = processes.endpointOf(missing[Math.floor(part * missing.length)])
+    // A real member that is alone tries all of its seeds. That matters once its tombstones have
+    // expired, because the seeds are then its only way back into the cluster.
+    const hasNoPeers = table.size === 1
     const connectTimeoutMs = 2 * processes.protocol.periodMs
-    this.dial(to, new SyncInitiator(process.running, { to, joining: false, connectTimeoutMs }))
+    for (const node of hasNoPeers ? missing : [missing[Math.floor(part * missing.length)]]) {
+      const to = processes.endpointOf(node)
+      this.dial(to, new SyncInitiator(process.running, { to, joining: false, connectTimeoutMs }))
+    }
   }
 
   get now(): number {

@@ -8,6 +8,7 @@ const RUNS = [
   ['a replayed datagram outlasts the tombstone', 'short-memory', [224, 2635]],
   ['a suspect has forgotten its accuser', 'short-memory', [507, 2513, 3982]],
   ['a verdict concerns the process before a restart', 'short-memory', [1586]],
+  ['the last two members have forgotten each other', 'short-memory', [2365]],
   ['invented members raise the rumour budget', 'liars', [126]],
 ] as const
 
