@@ -218,9 +218,10 @@ t.test('a member that has left still forwards requests', async (t) => {
 })
 
 t.test('a forwarded request fails with 502 once its owner is declared faulty', async (t) => {
-  const all = await webNodes(t, 2, () => () => {})
+  let received = 0
+  const all = await webNodes(t, 2, () => () => void received++)
   const asked = ask(all[0].port, 'POST', pathOf(all[0].ring, 'm1'), '{}')
-  await sleep(100)
+  await until(() => received === 1)
   // The HTTP server keeps the connection open, as the kernel does for a frozen process.
   await all[1].cluster.close()
   t.match(await asked, { status: 502 })
@@ -243,7 +244,9 @@ t.test(
 )
 
 t.test('an event stream ends when its slot moves', async (t) => {
+  let received = 0
   const all = await webNodes(t, 2, (id) => (_incoming, response) => {
+    received++
     response.writeHead(200, { 'content-type': 'text/event-stream' })
     response.write(`data: ${id}\n\n`)
   })
@@ -251,7 +254,8 @@ t.test('an event stream ends when its slot moves', async (t) => {
   const streams = Promise.all(
     all.map(({ port }) => ask(port, 'GET', path, undefined, { accept: 'text/event-stream' })),
   )
-  await sleep(100)
+  // A request that arrived after the handoff would open a stream on m0, which would never end.
+  await until(() => received === 2)
   await all[1].cluster.leave()
   t.same(
     await streams,
