@@ -157,7 +157,7 @@ const removeUnreachableDeclarations = () => {
     }
   }
   for (const name of readdirSync('dist', { recursive: true })) {
-    const file = join('dist', name.replaceAll('\\', '/'))
+    const file = join('dist', toUrlPath(name))
     const isKept = reachable.has(file) || dirname(file) === join('dist/lib/base')
     if (file.endsWith('.d.ts') && !isKept) rmSync(file)
   }

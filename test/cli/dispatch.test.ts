@@ -35,6 +35,7 @@ t.test('gyre', async (t) => {
       [['agent', '--json', '--id=-a', '--zone', '-', 'surplus', '-x'], /unknown flag "-x"/],
       [['toString'], /unknown command/],
       [['agent', '--bogus'], /unknown flag "--bogus"/],
+      [['agent', '--profle'], /unknown flag "--profle".*did you mean "?--profile/],
       [['agent', '--id'], /--id: expected a value \(/],
       [['agent', '--weight', '-1'], /^gyre: --weight: expected a value; .*--weight=VALUE \(see/],
       [['agent', '--weight', 'x'], /--weight: expected a number, got "x"/],
