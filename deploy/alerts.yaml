@@ -172,6 +172,20 @@ groups:
             Calls to these entities fail, because their slots wait for other members. Run gyre
             status --all to find out which members are missing.
           runbook: docs/operations/runbooks.md#gyreslotswaiting
+      - alert: GyreDatabaseUnreachable
+        expr: >
+          max by (namespace, job, cluster, exported_cluster, member) (
+            gyre_trouble{code="DATABASE_UNREACHABLE"}
+            * ignoring (code, member, id, version) group_left (member) label_replace(gyre_info, "member", "$1", "id", "(.+)")
+          )
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Member "{{ $labels.member }}" cannot reach the database of its entities'
+          description: >-
+            Calls to the member's entities fail unless other members have taken over its slots. Run
+            gyre status --all, and check the database and the member's connection to it.
+          runbook: docs/operations/runbooks.md#gyredatabaseunreachable
       - alert: GyreEntitiesLost
         # The second condition covers a member that reports a loss before its first scrape.
         expr: >

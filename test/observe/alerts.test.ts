@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import t from 'tap'
+import { Entity, entities } from '../../lib/adapters/entities/index.js'
 import type { Cluster } from '../../lib/index.js'
 import type { Fault } from '../../sim/index.js'
 import { fired, type Firing, RULES, tell } from './shop.js'
@@ -235,6 +236,10 @@ t.test('GyreViewsDiffer fires if a member never learns of another member', { ski
 
 const CARTS = { type: 'carts' }
 
+class Cart extends Entity {
+  state = []
+}
+
 t.test('the alerts of the memory store follow its members', { skip }, async (t) => {
   await tell(t, 3, async (shop) => {
     shop.hasEntities = true
@@ -247,6 +252,22 @@ t.test('the alerts of the memory store follow its members', { skip }, async (t) 
     await shop.run(4 * MINUTE, [])
     await shop.run(2 * MINUTE, [['GyreBackupsMissing', CARTS]])
     await shop.start(1)
+    await shop.run(MINUTE, [])
+  })
+})
+
+t.test('GyreDatabaseUnreachable fires for a member without its database', { skip }, async (t) => {
+  await tell(t, 3, async (shop) => {
+    await shop.startAll(3)
+    for (const [index, cluster] of shop.running) {
+      const node = shop.world.node(index)
+      const options = { store: node.store.entities, ring: { slots: 16 } }
+      node.run(() => entities(cluster, 'carts', Cart, options))
+    }
+    await shop.run(MINUTE, [])
+    const restore = shop.world.storeTrouble.trouble([1], Infinity)
+    await shop.run(2 * MINUTE, [['GyreDatabaseUnreachable', { member: 'shop-1' }]])
+    restore()
     await shop.run(MINUTE, [])
   })
 })

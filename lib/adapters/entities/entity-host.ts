@@ -54,6 +54,7 @@ interface EntityHostDeps {
   readonly table: EntityTable
   readonly deadlines: Deadlines
   readonly deliver: Deliver
+  readonly storeResponded: () => void
   /** Called about once per second. */
   readonly tick: () => void
 }
@@ -64,6 +65,7 @@ export class EntityHost implements LaneHost {
   readonly deadlines: Deadlines
   readonly table: EntityTable
   readonly deliver: Deliver
+  readonly storeResponded: () => void
   readonly sequence: DurableSequence = new DurableSequence()
   readonly sockets: SocketRegistry = new SocketRegistry()
   readonly commitMs: Histogram = new Histogram()
@@ -86,12 +88,13 @@ export class EntityHost implements LaneHost {
   private isClosed = false
 
   constructor(deps: EntityHostDeps) {
-    const { definition, ring, table, deadlines, tick } = deps
+    const { definition, ring, table, deadlines, tick, storeResponded } = deps
     const clock = ring.peers.clock
     this.definition = definition
     this.deadlines = deadlines
     this.table = table
     this.deliver = deps.deliver
+    this.storeResponded = storeResponded
     this.ring = ring
     this.clock = clock
     this.openedAt = clock.now()
@@ -102,7 +105,7 @@ export class EntityHost implements LaneHost {
       return new Promise((settle) => this.admit(call, { settle }, true))
     }
     const failed = (error: GyreError): void => this.retrying(error)
-    this.wakes = new WakeScheduler({ ring, table, deadlines, wake, tick, failed })
+    this.wakes = new WakeScheduler({ ring, table, deadlines, wake, tick, failed, storeResponded })
     ring.on('acquire', ({ slots }) => {
       for (const slot of slots) this.acquiredAt.set(slot, clock.now())
     })

@@ -77,6 +77,8 @@ export interface LaneHost {
   /** Calls `lane.commit` in a microtask, so that calls that have arrived together share a commit. */
   commitSoon(lane: EntityLane): void
   expectAlarm(key: string, at: number): void
+  /** Reports that an operation of the store has succeeded, even if it was too late. */
+  storeResponded(): void
   fault(error: GyreError): void
   /** Reports a problem that is retried in the background. Frequent reports are dropped. */
   retrying(error: GyreError): void
@@ -435,7 +437,10 @@ export class EntityLane implements TurnOwner {
     } catch (error) {
       result = Promise.reject(error)
     }
-    result.then((value) => this.deadlines.delete(wait) && end(() => succeed(value)), fail)
+    result.then((value) => {
+      this.host.storeResponded()
+      return this.deadlines.delete(wait) && end(() => succeed(value))
+    }, fail)
   }
 
   /** Discards the working copy and the cached row, and makes all callers try again. */

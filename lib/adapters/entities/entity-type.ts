@@ -9,6 +9,7 @@ import { EntityHost } from './entity-host.js'
 import type { EntityTable } from './store/entity-store.js'
 import type { Deliver } from './outbox.js'
 import { StoreCheck } from './store-check.js'
+import { StoreMonitor } from './store-monitor.js'
 import { type Invoke, stubFactory } from './stub-factory.js'
 import { type Receiver, currentTurn } from './turn.js'
 
@@ -37,6 +38,7 @@ export class EntityType implements Receiver {
   private readonly cluster: Cluster
   private readonly deadlines: Deadlines
   private readonly client: EntityClient
+  private readonly monitor: StoreMonitor
 
   constructor(cluster: Cluster, ring: ClusterRing, definition: EntityDefinition) {
     const deadlines = new Deadlines(ring.peers.clock)
@@ -48,12 +50,14 @@ export class EntityType implements Receiver {
     this.deadlines = deadlines
     this.createStub = stubFactory(definition.methods)
     const storeCheck = new StoreCheck(ring, definition.store)
+    this.monitor = new StoreMonitor({ cluster, ring, table, deadlines })
     this.host = new EntityHost({
       definition,
       ring,
       table,
       deadlines,
       deliver: this.deliver,
+      storeResponded: this.monitor.responded,
       tick: () => {
         this.client.forgetDeparted()
         void storeCheck.update()
@@ -67,6 +71,7 @@ export class EntityType implements Receiver {
     ring.once('closed', () => {
       stopServing()
       storeCheck.close()
+      this.monitor.close()
       stopReporting()
       return this.close()
     })
@@ -93,6 +98,7 @@ export class EntityType implements Receiver {
       gauges: { active: host.size },
       counters: { ...client.counters, commits: commitMs.count, conflicts: host.conflicts },
       histograms: { commitMs },
+      problems: this.monitor.problems(),
     }
   }
 

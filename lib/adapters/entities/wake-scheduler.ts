@@ -25,6 +25,7 @@ interface WakeSchedulerDeps {
   /** Called before each poll. */
   readonly tick: () => void
   readonly failed: (error: GyreError) => void
+  readonly storeResponded: () => void
 }
 
 /**
@@ -103,6 +104,7 @@ export class WakeScheduler {
     let cursor: string | undefined
     do {
       const page = await this.list(until, cursor)
+      this.deps.storeResponded()
       for (const key of page.keys) {
         if (this.deps.ring.owns(key) && !this.timers.has(key)) void this.wake(key, false)
       }

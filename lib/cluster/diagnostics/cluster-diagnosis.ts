@@ -32,6 +32,7 @@ export interface Trouble {
     | 'VOTERS_FEW'
     | 'WORKERS_STUCK'
     | 'BACKUPS_MISSING'
+    | 'DATABASE_UNREACHABLE'
     | 'ENTITIES_LOST'
     | 'SLOTS_WAITING'
   /**

@@ -236,13 +236,15 @@ export class RingRegistry {
 
   /**
    * Calls `publish`. Any error is emitted as a fault instead of being thrown, because the caller of
-   * `leave` could not act on it.
+   * `leave` could not act on it. Returns false after an error.
    */
-  private announce(names: readonly string[]): void {
+  private announce(names: readonly string[]): boolean {
     try {
       if (!this.closed) this.publish(names)
+      return true
     } catch (error) {
       this.deps.notifier.fault(error)
+      return false
     }
   }
 
@@ -273,8 +275,13 @@ export class RingRegistry {
     const failed = (error: unknown): void =>
       this.closeWithError(name, internalError(`ring "${name}"`, error))
     const leave = (): Promise<void> => this.leave(name, opened)
-    const votersChanged = (): void => this.announce([name])
-    const ring = new ClusterRing(this.deps, { failed, votersChanged, leave }, name, config)
+    const votersChanged = (): void => void this.announce([name])
+    const setWithdrawn = (isWithdrawn: boolean): boolean => {
+      opened.isWithdrawn = isWithdrawn
+      return this.announce([name])
+    }
+    const callbacks = { failed, votersChanged, leave, setWithdrawn }
+    const ring = new ClusterRing(this.deps, callbacks, name, config)
     this.deps.notifier.trackContexts(ring)
     const later = before === undefined ? undefined : next
     const opened: OpenRing = {
@@ -428,6 +435,8 @@ interface OpenRing {
    * member has left.
    */
   leaving?: Promise<void>
+  /** Whether an adapter has given up this member's slots. See `ClusterRing.setWithdrawn`. */
+  isWithdrawn?: boolean
 }
 
 /** Builds the entry for a ring that this member publishes in its metadata. */
@@ -443,7 +452,7 @@ function partOf(name: string, opened: OpenRing, isYielded: boolean): RingPart {
     leaving: opened.leaving !== undefined,
     next: next?.rules ?? '',
     nextData: next?.rulesData,
-    hanging: isYielded || undefined,
+    hanging: isYielded || opened.isWithdrawn || undefined,
   }
 }
 
