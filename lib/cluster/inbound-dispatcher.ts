@@ -175,6 +175,14 @@ export class InboundDispatcher implements DriverListener {
     notifier.enqueue(() => driver.loop.input((now) => watches.reportAgain(now, id)))
   }
 
+  closed(id: string): void {
+    this.deps.processes.sawClose(id)
+  }
+
+  hasEnded(id: string): boolean {
+    return this.deps.processes.hasEnded(id)
+  }
+
   exited(id: string, incarnation: number): void {
     this.deps.processes.sawExit(id, incarnation)
   }

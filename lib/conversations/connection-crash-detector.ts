@@ -1,8 +1,10 @@
 import { utf8Bytes } from '../base/utf8.js'
 import {
+  FAULTY,
   isLive,
   LEFT,
   NO_MEMBER,
+  stateOf,
   watchedBy,
   type MemberIndex,
   type ProtocolOptions,
@@ -15,6 +17,7 @@ import {
   type Dialer,
   type Initiator,
 } from './conversation.js'
+import { type ExitObserver, ExitVerifier } from './exit-verifier.js'
 import type { StreamMessage } from './messages.js'
 
 /** The delay of a new selection of watched members, as a multiple of `SwimNode.backoffMs`. */
@@ -64,7 +67,7 @@ class CrashWatchInitiator implements Initiator {
     const hasEnded = this.open && this.wanted && message === undefined
     const member = hasEnded ? findLiveMember(this.node, this.id) : NO_MEMBER
     if (member !== NO_MEMBER) this.node.streamReset(now, member, connection.isFinished)
-    if (member !== NO_MEMBER && connection.isFinished) this.onFinished(now)
+    if (hasEnded && connection.isFinished) this.onFinished(now)
     this.end()
     connection.close()
   }
@@ -102,8 +105,11 @@ export class ConnectionCrashDetector {
   private readonly node: SwimNode
   private readonly dialer: Dialer
   private readonly protocol: ProtocolOptions
+  /** Undefined if nothing is interested in the exits of faulty members. */
+  private readonly verifier: ExitVerifier | undefined
 
-  constructor(node: SwimNode, dialer: Dialer, protocol: ProtocolOptions) {
+  constructor(node: SwimNode, dialer: Dialer, protocol: ProtocolOptions, exits?: ExitObserver) {
+    this.verifier = exits && new ExitVerifier(node, dialer, protocol.periodMs, exits)
     this.node = node
     this.dialer = dialer
     this.protocol = protocol
@@ -133,6 +139,7 @@ export class ConnectionCrashDetector {
    * connection never closes, and it would hide the exit of the new process.
    */
   restarted(id: string): void {
+    this.verifier?.forget(id)
     this.drop(id)
   }
 
@@ -169,6 +176,7 @@ export class ConnectionCrashDetector {
     if (now >= this.chooseAt) this.choose()
     this.retryAt = now + this.protocol.periodMs
     for (const [id, initiator] of this.initiators) if (initiator.isDone) this.dial(id)
+    this.verifier?.retry(now)
   }
 
   stop(): void {
@@ -182,8 +190,17 @@ export class ConnectionCrashDetector {
     this.chooseAt = Infinity
     const chosen = watchedBy(node.table, node.self, this.protocol.watches)
     const ids = new Set(chosen.map((member) => node.table.id(member)))
-    for (const id of this.initiators.keys()) if (!ids.has(id)) this.drop(id)
+    for (const [id, { open }] of this.initiators) {
+      if (!ids.has(id) && !(open && this.awaitsExit(id))) this.drop(id)
+    }
     for (const id of ids) if (!this.initiators.has(id)) this.dial(id)
+  }
+
+  /** The connection to a faulty member stays open, because the member may exit later. */
+  private awaitsExit(id: string): boolean {
+    const { table } = this.node
+    const member = this.verifier ? table.findId(id) : NO_MEMBER
+    return member !== NO_MEMBER && stateOf(table.word(member)) === FAULTY
   }
 
   private drop(id: string): void {
@@ -196,7 +213,10 @@ export class ConnectionCrashDetector {
     const { node, dialer } = this
     const member = findLiveMember(node, id)
     if (member === NO_MEMBER) return
-    const initiator = new CrashWatchInitiator(node, id, (now) => void this.finishedAt.set(id, now))
+    const initiator = new CrashWatchInitiator(node, id, (now) => {
+      this.finishedAt.set(id, now)
+      this.verifier?.closed(now, id)
+    })
     this.initiators.set(id, initiator)
     dialer.dial(node.table.endpoint(member), initiator)
   }

@@ -10,6 +10,7 @@ export {
   type Connection,
   type Initiator,
 } from './conversation.js'
+export type { ExitObserver } from './exit-verifier.js'
 export { TcpExchangeManager } from './tcp-exchange-manager.js'
 export { KeyChangeInitiator, type ChangeKeys } from './key-change.js'
 export type {

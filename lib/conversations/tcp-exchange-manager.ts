@@ -3,6 +3,7 @@ import { utf8Bytes } from '../base/utf8.js'
 import type { MemberIndex, ProtocolOptions, SwimNode } from '../core/index.js'
 import { isAddressedToUs, type Conversation, type Dialer } from './conversation.js'
 import { ConnectionCrashDetector, CrashWatchResponder } from './connection-crash-detector.js'
+import type { ExitObserver } from './exit-verifier.js'
 import { KeyChangeResponder, type ChangeKeys } from './key-change.js'
 import type { StreamMessage } from './messages.js'
 import { PingInitiator, PingResponder } from './ping.js'
@@ -22,6 +23,7 @@ const MAX_WATCHERS = 64
 interface ConversationDeps {
   readonly node: SwimNode
   readonly dialer: Dialer
+  readonly exits?: ExitObserver
   /**
    * Called just before this cluster merges with a separate cluster of the same name. The arguments
    * are the peer's address and the id of the other cluster's oldest member.
@@ -49,7 +51,7 @@ export class TcpExchangeManager {
   constructor(deps: ConversationDeps, protocol: ProtocolOptions) {
     this.deps = deps
     this.protocol = protocol
-    this.watches = new ConnectionCrashDetector(deps.node, deps.dialer, protocol)
+    this.watches = new ConnectionCrashDetector(deps.node, deps.dialer, protocol, deps.exits)
   }
 
   /** Pings a member over TCP. This implements `Outbox.streamPing`. */

@@ -7,8 +7,8 @@ import type { Messenger } from '../messages/messenger.js'
  * What is known about one process instance of a member.
  *
  * - `live`: The process is alive or suspect.
- * - `exited`: The process was declared faulty after its host closed a connection cleanly (FIN) and
- *   then refused a new one, or another member took over its address. A firewall that resets or
+ * - `exited`: The process is faulty, and its host has closed a connection cleanly (FIN) and then
+ *   refused a new one, or another member has then taken over its address. A firewall that resets or
  *   rejects connections does not have this effect.
  * - `left`: The process has left the cluster, or an operator has forgotten the member.
  * - `restarted`: Another process has taken over the member's id.
@@ -59,6 +59,8 @@ export class ProcessTracker {
   private readonly exits = new Map<string, number>()
   /** The incarnation at which each member fell silent after a clean close, by member id. */
   private readonly disconnects = new Map<string, number>()
+  /** When the host of each process last closed a connection cleanly, by instance id. */
+  private readonly closes = new Map<string, number>()
   /** The member id of each process to include in the next request, by instance id. */
   private readonly wanted = new Map<string, string>()
   /** The member id of each process that `stateOf` has reported as unknown, by instance id. */
@@ -84,6 +86,23 @@ export class ProcessTracker {
     return 'unknown'
   }
 
+  /** Returns whether a member's latest process is known to have ended, or cannot be identified. */
+  hasEnded(id: string): boolean {
+    const instance = this.deps.roster.get(id)?.instance
+    return instance === undefined || this.ended.has(instance)
+  }
+
+  /** See `Cluster.closedAt`. */
+  closedAt(instance: string): number | undefined {
+    return this.closes.get(instance)
+  }
+
+  /** Records that a member's host has closed a connection cleanly. */
+  sawClose(id: string): void {
+    const instance = this.deps.roster.get(id)?.instance
+    if (instance !== undefined) remember(this.closes, instance, this.deps.runtime.now())
+  }
+
   /** Returns the instances of a member that `stateOf` has reported as unknown. */
   missedInstances(id: string): string[] {
     return [...this.missed].filter(([, of]) => of === id).map(([instance]) => instance)
@@ -104,7 +123,11 @@ export class ProcessTracker {
    * then refutes the suspicion under a higher incarnation.
    */
   sawExit(id: string, incarnation: number): void {
-    this.exits.set(id, incarnation)
+    const member = this.deps.roster.get(id)
+    if (member?.state !== 'faulty') this.exits.set(id, incarnation)
+    else if (member.incarnation === incarnation) {
+      this.end([id, member.instance as string], ['exited', incarnation])
+    }
   }
 
   /**
@@ -114,6 +137,8 @@ export class ProcessTracker {
    */
   sawDisconnect(id: string, incarnation: number): void {
     this.disconnects.set(id, incarnation)
+    const member = this.deps.roster.get(id)
+    if (member?.state === 'faulty') this.endReplaced(member)
   }
 
   /** Handles a change of a member's record. Returns true if the member has a new process. */

@@ -3,6 +3,7 @@ import {
   TcpExchangeManager,
   KeyChangeInitiator,
   SyncInitiator,
+  type ExitObserver,
   type KeyChange,
 } from '../../conversations/index.js'
 import {
@@ -32,13 +33,9 @@ import { StreamAcceptor, type StreamServices } from './stream-acceptor.js'
 const JOURNAL_CAPACITY = 16_384
 
 /** The callbacks through which `SwimNetworkAdapter` reports events to the cluster. */
-export interface DriverListener extends StreamServices {
+export interface DriverListener extends StreamServices, ExitObserver {
   changed(member: MemberIndex, from: Standing, to: Standing): void
   superseded(by: Endpoint): void
-  /** Called when a member's process appears to have exited. See `Outbox.exited`. */
-  exited(id: string, incarnation: number): void
-  /** Called when a member is silent after a clean close. See `Outbox.disconnected`. */
-  disconnected(id: string, incarnation: number): void
   /**
    * Uses a peer's standby connection to ask the peer to open a new connection to this member.
    * Returns undefined if the peer has no standby connection.
@@ -133,8 +130,14 @@ export class SwimNetworkAdapter implements Outbox {
     const fromStandby = (member: string) => this.listener.fromStandby(member)
     this.lines = new TcpExchangeRunner({ loop: this.loop, transport, fromStandby })
     const { node, lines: dialer, metOtherCluster } = this
+    const exits: ExitObserver = {
+      closed: (id) => this.listener.closed(id),
+      disconnected: (id, incarnation) => this.listener.disconnected(id, incarnation),
+      exited: (id, incarnation) => this.listener.exited(id, incarnation),
+      hasEnded: (id) => this.listener.hasEnded(id),
+    }
     this.conversations = new TcpExchangeManager(
-      { node, dialer, onOtherCluster: metOtherCluster },
+      { node, dialer, exits, onOtherCluster: metOtherCluster },
       protocol,
     )
   }

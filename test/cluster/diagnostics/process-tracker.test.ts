@@ -94,6 +94,23 @@ for (const joinsAfterMs of [0, 10_000]) {
   )
 }
 
+for (const hasSuccessor of [false, true]) {
+  const proof = hasSuccessor ? 'another member at its address' : 'a refused connection'
+  t.test(`${proof} proves the exit of a process that is already faulty`, async (t) => {
+    await simulate({ nodes: 2, seed: 1 }, async (world) => {
+      const [a, b] = await world.joinAll()
+      await world.sleep(1_000)
+      world.stall(1, 60_000)
+      await world.sleep(30_000)
+      t.same([a.member(b.id)?.state, stateOf(a, b)], ['faulty', 'unknown'])
+      world.kill(1)
+      if (hasSuccessor) await world.join(1, { id: 'successor' })
+      await world.sleep(1_000)
+      t.equal(stateOf(a, b), 'exited')
+    })
+  })
+}
+
 t.test('a member that takes over the address of a lost host proves no exit', async (t) => {
   await simulate({ nodes: 2, seed: 1 }, async (world) => {
     const [a, b] = await world.joinAll()

@@ -84,6 +84,8 @@ function setUp() {
   driver.listen({
     changed: (slot, from, to) => void changes.push(`${driver.node.table.id(slot)} ${from}→${to}`),
     superseded: () => {},
+    closed: () => {},
+    hasEnded: () => false,
     exited: () => {},
     disconnected: () => {},
     settled: () => {},
