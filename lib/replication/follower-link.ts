@@ -29,21 +29,27 @@ export class FollowerLink {
   readonly slotsToCopy: Set<number> = new Set()
   /** The slots whose copy the follower has confirmed completely. */
   readonly copiedSlots: Set<number> = new Set()
+  /** The number of the latest batch. */
+  sequence = 0
   /** The slot that is being copied, with the keys that have not been queued yet. */
   private copy: { readonly slot: number; readonly keys: string[] } | undefined
   private queue: PendingEntry[] = []
   private queueSize = 0
   private inFlight: PendingEntry[] = []
-  private sequence = 0
   private isSent = false
 
   get isFull(): boolean {
     return this.queueSize > MAX_QUEUE_SIZE
   }
 
+  /** Whether a batch is in flight. */
+  get isWaiting(): boolean {
+    return this.inFlight.length > 0
+  }
+
   /** Whether `nextBatch` would return a batch. */
   get hasBatch(): boolean {
-    if (this.inFlight.length > 0) return !this.isSent
+    if (this.isWaiting) return !this.isSent
     return this.queue.length > 0 || this.isCopying
   }
 
@@ -60,7 +66,7 @@ export class FollowerLink {
   /** Queues the next chunk of the copies if one is due. Returns the slots whose copy started. */
   queueChunk(rows: readonly SlotRows[]): number[] {
     const started: number[] = []
-    if (this.inFlight.length > 0 || !this.isCopying) return started
+    if (this.isWaiting || !this.isCopying) return started
     if (this.queue.some(({ operation }) => operation === undefined)) return started
     for (const limit = this.queueSize + CHUNK_SIZE; this.isCopying && this.queueSize < limit;) {
       let entry: Entry
@@ -84,7 +90,7 @@ export class FollowerLink {
 
   /** Returns the batch to send now. Call this method only if `hasBatch` is true. */
   nextBatch(): Batch {
-    if (this.inFlight.length === 0) {
+    if (!this.isWaiting) {
       let size = sizeOf(this.queue[0].entry)
       let count = 1
       for (; count < this.queue.length; count++) {

@@ -7,6 +7,14 @@
  */
 export type { Ballot, Body, Entry, Message, Row } from './messages.js'
 export { newOperation, type Operation, type Outcome } from './operation.js'
+export { isMajority } from './quorum-rule.js'
 export { type Loss, Replica } from './replica.js'
-export { MAX_EVICTIONS } from './view-planner.js'
-export { type Assignment, type Membership, namesIn, type View } from './view.js'
+export {
+  type Assignment,
+  MAX_EVICTIONS,
+  MAX_STALLS,
+  type Membership,
+  namesIn,
+  NO_MEMBERSHIP,
+  type View,
+} from './view.js'

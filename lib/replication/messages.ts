@@ -54,13 +54,21 @@ export interface Confirmation {
   readonly mismatches: readonly number[]
 }
 
+/** Announces the sender's view id, and the state of the sender's followers. */
+export interface Report {
+  readonly type: 'report'
+  /** The slots whose learners have received a complete copy. */
+  readonly copied: readonly number[]
+  /** The followers that do not confirm batches. Omitted if there are none. */
+  readonly stalled?: readonly string[]
+}
+
 /** The content of a message. */
 export type Body =
   | AgreementMessage
   | Batch
   | Confirmation
-  /** Announces the sender's view id, and the slots whose learners it has finished copying to. */
-  | { readonly type: 'report'; readonly copied: readonly number[] }
+  | Report
   /** Requests the receiver's view, because the sender's view is older. */
   | { readonly type: 'outdated' }
   /** Contains the sender's view. */

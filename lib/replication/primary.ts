@@ -29,6 +29,12 @@ export class Primary {
     return false
   }
 
+  /** The sequence number of the batch that each follower has yet to confirm. */
+  get unconfirmed(): Map<string, number> {
+    const waiting = [...this.links].filter(([, link]) => link.isWaiting)
+    return new Map(waiting.map(([name, link]) => [name, link.sequence]))
+  }
+
   execute(operation: Operation): void {
     const { slot, key } = operation
     const followers = this.followers.get(slot)

@@ -1,11 +1,21 @@
 import { Follower } from './follower.js'
-import type { Addressed, Ballot, Body, Message } from './messages.js'
+import { LINEAGE } from './lineage.js'
+import type { Addressed, Ballot, Body, Message, Report } from './messages.js'
 import type { Operation } from './operation.js'
 import { Primary } from './primary.js'
+import { isMajority, QUORUM_RULE } from './quorum-rule.js'
 import { SlotRows } from './slot-rows.js'
+import { StallReports } from './stall-reports.js'
 import { ViewAgreement } from './view-agreement.js'
 import { type Plan, ViewPlanner } from './view-planner.js'
-import { type Assignment, isAssigned, isSameHistory, type Membership, type View } from './view.js'
+import {
+  type Assignment,
+  isAssigned,
+  isSameHistory,
+  type Membership,
+  NO_MEMBERSHIP,
+  type View,
+} from './view.js'
 
 /** A response from another view needs no reaction, because its request is repeated or obsolete. */
 const RESPONSE_TYPES: readonly Body['type'][] = ['confirm', 'promise', 'accepted', 'rejected']
@@ -23,11 +33,14 @@ export interface ReplicaOptions {
 /** Reports slots whose confirmed writes may have been lost. */
 export interface Loss {
   readonly slots: readonly number[]
+  /** The voters that were given up, if the reason is `uncertain`. */
+  readonly voters?: readonly string[]
   /**
    * `emptied` if the slots restarted empty because all their holders were gone. `diverged` if the
    * local copies belonged to a second history, or to a branch of the history, which was discarded.
+   * `uncertain` if the table continues without voters that may have confirmed writes on their own.
    */
-  readonly reason: 'emptied' | 'diverged'
+  readonly reason: 'emptied' | 'diverged' | 'uncertain'
 }
 
 /** The output of a replica. The driver removes the items after each input. */
@@ -52,6 +65,8 @@ export class Replica {
   private agreement: ViewAgreement
   /** The slots that primaries have reported as copied in the current view. */
   private readonly copied = new Set<number>()
+  private readonly stallReports: StallReports
+  private readonly backups: number
   private readonly planner: ViewPlanner
   private readonly primary: Primary
   private readonly follower: Follower
@@ -59,31 +74,37 @@ export class Replica {
   constructor({ name, slots, backups, minMembers }: ReplicaOptions) {
     this.name = name
     this.rows = Array.from({ length: slots }, () => new SlotRows())
-    this.membership = {
-      live: [name],
-      hosts: [],
-      leaving: [],
-      ended: [],
-      abandoned: [],
-      targets: this.rows.map(() => []),
-      startedAt: undefined,
-    }
+    this.membership = { ...NO_MEMBERSHIP, live: [name], targets: this.rows.map(() => []) }
+    this.stallReports = new StallReports(name)
+    this.backups = backups
     this.agreement = new ViewAgreement(name)
     this.planner = new ViewPlanner(backups, minMembers)
     this.primary = new Primary(name, this.rows, this.outbox.finished)
     this.follower = new Follower(name, this.rows)
   }
 
-  /** The replica that should propose views: the longest-serving live voter, if there is one. */
+  /**
+   * The replica that should propose views. It is the longest-serving live voter, unless more
+   * primaries have reported it as stalled than some other voter.
+   */
   get coordinator(): string {
-    const { live } = this.membership
-    return this.view?.voters.find(({ name }) => live.includes(name))?.name ?? live.toSorted()[0]
+    const { view, membership } = this
+    const stalls = this.stallReports.current(view, membership)
+    const count = (name: string): number => stalls.filter((one) => one.follower === name).length
+    const voters = (view?.voters ?? []).map(({ name }) => name)
+    const candidates = voters.filter((name) => membership.live.includes(name))
+    return candidates.sort((a, b) => count(a) - count(b))[0] ?? membership.live.toSorted()[0]
   }
 
   /** Whether the live replicas could decide a successor of the current view. */
   get hasQuorum(): boolean {
     const { view, membership } = this
-    return view !== undefined && this.agreement.isQuorum(view, membership.live, membership)
+    return view !== undefined && QUORUM_RULE.judge(view, membership.live, membership) !== undefined
+  }
+
+  /** The sequence number of the batch that each follower has yet to confirm. */
+  get unconfirmed(): Map<string, number> {
+    return this.primary.unconfirmed
   }
 
   /** The ballot with which this replica is trying to decide a view, if it is doing so. */
@@ -129,6 +150,21 @@ export class Replica {
     this.propose()
   }
 
+  /**
+   * Requests a response from the other voters, if they could evict this replica and could then all
+   * crash without the loss of a slot. The responses later prove that they did not evict it. Returns
+   * whether the current view needs such requests.
+   */
+  probe(): boolean {
+    const { view, name, membership } = this
+    if (view === undefined || view.voters.length > 2 * Math.max(1, this.backups)) return false
+    const others = view.voters.map((voter) => voter.name).filter((one) => one !== name)
+    if (!isMajority(view, others)) return false
+    const body = this.agreement.probe()
+    this.send(others.filter((to) => membership.live.includes(to)).map((to) => ({ to, body })))
+    return true
+  }
+
   /** Handles a message, and returns the response to its sender, if there is one. */
   receive(from: string, message: Message): Message | undefined {
     const response = this.respond(from, message)
@@ -167,7 +203,7 @@ export class Replica {
         if (this.primary.confirm(from, body)) this.report()
         return undefined
       case 'report':
-        this.noteCopies(from, body.copied)
+        this.noteReport(from, body)
         return undefined
       case 'outdated':
       case 'view':
@@ -182,18 +218,22 @@ export class Replica {
 
   private report(): void {
     const { view, coordinator, name } = this
-    const copied = view ? this.primary.copiedSlots(view) : []
+    const body = this.reportOf(view ? this.primary.copiedSlots(view) : [])
     // Without a view, this replica does not know which of the others might have one.
     const receivers = view ? [coordinator] : this.membership.live
-    const others = receivers.filter((to) => to !== name)
-    this.send(others.map((to) => ({ to, body: { type: 'report', copied } })))
-    if (coordinator === name) this.noteCopies(name, copied)
+    this.send(receivers.filter((to) => to !== name).map((to) => ({ to, body })))
+    if (coordinator === name) this.noteReport(name, body)
   }
 
-  private noteCopies(from: string, slots: readonly number[]): void {
-    const led = slots.filter((slot) => this.view?.slots[slot].holders[0] === from)
+  private reportOf(copied: readonly number[]): Report {
+    const { stalled } = this.membership
+    return { type: 'report', copied, ...(stalled.length > 0 && { stalled }) }
+  }
+
+  private noteReport(from: string, { copied, stalled = [] }: Report): void {
+    const led = copied.filter((slot) => this.view?.slots[slot].holders[0] === from)
     for (const slot of led) this.copied.add(slot)
-    if (led.length > 0) this.propose()
+    if (this.stallReports.note(from, stalled, this.view) || led.length > 0) this.propose()
   }
 
   /** Starts an attempt if this replica is the coordinator and the view needs to change. */
@@ -207,7 +247,8 @@ export class Replica {
 
   private plan(responders: readonly string[]): Plan | undefined {
     const { view, membership, copied } = this
-    if (view !== undefined) return this.planner.next(view, { membership, copied, responders })
+    const stalls = this.stallReports.current(view, membership)
+    if (view) return this.planner.next(view, { membership, copied, responders, stalls })
     const haveHostsResponded = membership.hosts.every((name) => responders.includes(name))
     return haveHostsResponded ? this.planner.first(this.name, membership) : undefined
   }
@@ -222,32 +263,17 @@ export class Replica {
     }
     const { requests, decided } = this.agreement.advance({ view, membership, isOverdue, plan })
     this.send(requests)
-    if (decided !== undefined) this.adopt(decided, true)
-  }
-
-  /**
-   * Safety rule: a replica only moves forward in its history. If the table has split, the older
-   * history wins, and within a history the side that evicted the other side wins.
-   */
-  shouldAdopt(other: View): boolean {
-    const { view } = this
-    if (view === undefined) return true
-    if (!isSameHistory(view, other)) {
-      const [mine, theirs] = [view.history, other.history]
-      if (mine.startedAt === theirs.startedAt) return theirs.founder < mine.founder
-      return theirs.startedAt < mine.startedAt
+    if (decided === undefined) return
+    if (decided.quorum === 'uncertain') {
+      const names = (view as View).voters.map(({ name }) => name)
+      const voters = names.filter((name) => !membership.live.includes(name))
+      this.reportLoss({ reason: 'uncertain', slots: [...this.rows.keys()], voters })
     }
-    const isBranch = this.isBranchOf(view, other)
-    if (isBranch !== this.isBranchOf(other, view)) return isBranch
-    return other.number === view.number ? other.id < view.id : other.number > view.number
+    this.adopt(decided.view, true)
   }
 
-  /** Safety rule: a view that still has a voter after `other` evicted it has branched off. */
-  isBranchOf(view: View, other: View): boolean {
-    return other.evictions.some(({ name, removedIn }) => {
-      const voter = view.voters.find((one) => one.name === name)
-      return voter !== undefined && voter.addedIn < removedIn && view.number >= removedIn
-    })
+  private shouldAdopt(other: View): boolean {
+    return this.view === undefined || LINEAGE.supersedes(other, this.view)
   }
 
   private adopt(view: View, shouldAnnounce: boolean = false): void {
@@ -255,10 +281,11 @@ export class Replica {
     this.view = view
     this.agreement = new ViewAgreement(this.name)
     this.forgetCopies()
+    this.stallReports.clear()
     this.follower.reset()
     this.primary.adopt(view, changed)
     const others = shouldAnnounce ? this.membership.live.filter((to) => to !== this.name) : []
-    this.send(others.map((to) => ({ to, body: { type: 'report', copied: [] } })))
+    this.send(others.map((to) => ({ to, body: this.reportOf([]) })))
     if (this.primary.copiedSlots(view).length > 0) this.report()
     this.propose()
   }
@@ -273,13 +300,16 @@ export class Replica {
     const all = [...view.slots.keys()]
     if (old === undefined) return new Set(all)
     const isForeign = !isSameHistory(old, view)
-    const hasDiverged = isForeign || view.number <= old.number || this.isBranchOf(old, view)
+    const hasDiverged = LINEAGE.haveDiverged(old, view)
     const emptied = all.filter((slot) => !isForeign && view.slots[slot].emptiedIn > old.number)
-    this.reportLoss('emptied', emptied)
+    this.reportLoss({ reason: 'emptied', slots: emptied })
     if (hasDiverged) {
-      const isHeld = (slot: number): boolean => old.slots[slot].holders.includes(this.name)
+      // The winning branch may rely on a copy that this replica has dropped on the losing branch.
+      const isHeld = (slot: number): boolean => {
+        return [old, view].some(({ slots }) => slots[slot].holders.includes(this.name))
+      }
       const hasData = (slot: number): boolean => !isForeign || this.rows[slot].size > 0
-      this.reportLoss('diverged', all.filter(isHeld).filter(hasData))
+      this.reportLoss({ reason: 'diverged', slots: all.filter(isHeld).filter(hasData) })
     }
     const changed = all.filter((slot) => hasDiverged || view.slots[slot].changedIn > old.number)
     for (const slot of changed) {
@@ -294,8 +324,8 @@ export class Replica {
   }
 
   /** Safety rule: every loss that this replica learns of is reported. */
-  reportLoss(reason: Loss['reason'], slots: readonly number[]): void {
-    if (slots.length > 0) this.outbox.losses.push({ slots, reason })
+  reportLoss(loss: Loss): void {
+    if (loss.slots.length > 0) this.outbox.losses.push(loss)
   }
 
   private send(messages: readonly Addressed[]): void {

@@ -1,4 +1,5 @@
 import type { Addressed, AgreementMessage, Ballot, Proposal } from './messages.js'
+import { type Quorum, QUORUM_RULE } from './quorum-rule.js'
 import type { Membership, View } from './view.js'
 
 /** The local replica's attempt to decide the next view. */
@@ -23,6 +24,12 @@ export interface AgreementContext {
   readonly isOverdue: boolean
   /** Returns the view to propose if no other view may have been decided. */
   plan(ballot: Ballot, responders: readonly string[]): View | undefined
+}
+
+/** The result of an attempt's step. */
+interface Progress {
+  readonly requests: Addressed[]
+  readonly decided?: { readonly view: View; readonly quorum: Quorum }
 }
 
 /**
@@ -57,6 +64,14 @@ export class ViewAgreement {
     return this.ask({ type: 'prepare', ballot }, live)
   }
 
+  /**
+   * Returns a request to which every replica in the same view responds, and that has no effect on
+   * any attempt, because attempts start with round 1.
+   */
+  probe(): AgreementMessage {
+    return { type: 'prepare', ballot: { round: 0, proposer: this.name } }
+  }
+
   /** Returns the request of the current phase again, if `peer` has yet to respond to it. */
   repeat(peer: string): Addressed[] {
     const { attempt } = this
@@ -88,7 +103,7 @@ export class ViewAgreement {
    * Moves the attempt forward if enough replicas have responded. Returns the requests of the second
    * phase, or the view once it is decided.
    */
-  advance(context: AgreementContext): { requests: Addressed[]; decided?: View } {
+  advance(context: AgreementContext): Progress {
     const { attempt } = this
     if (attempt === undefined) return { requests: [] }
     const { view, membership, isOverdue } = context
@@ -99,9 +114,10 @@ export class ViewAgreement {
     }
     this.attempt = undefined
     // The first view has no voters to decide it, so it needs the consent of every replica.
-    const hasQuorum = view ? this.isQuorum(view, responders, membership) : !asked.some(isAwaited)
-    if (!hasQuorum) return { requests: [] }
-    if (proposed !== undefined) return { requests: [], decided: proposed }
+    if (view === undefined && asked.some(isAwaited)) return { requests: [] }
+    const quorum = view ? QUORUM_RULE.judge(view, responders, membership) : 'majority'
+    if (quorum === undefined) return { requests: [] }
+    if (proposed !== undefined) return { requests: [], decided: { view: proposed, quorum } }
     const next = this.inheritedView(attempt.highest) ?? context.plan(ballot, responders)
     if (next === undefined) return { requests: [] }
     this.attempt = { ...attempt, responders: [], proposed: next }
@@ -113,18 +129,6 @@ export class ViewAgreement {
   /** Safety rule: a view that may already have been decided is proposed again. */
   inheritedView(highest: Proposal | undefined): View | undefined {
     return highest?.view
-  }
-
-  /**
-   * Safety rule: any two sets of running voters that can decide have a voter in common. A quorum is
-   * a majority, or exactly half including the lowest name, or all voters that have not ended.
-   */
-  isQuorum({ voters }: View, present: readonly string[], { ended }: Membership): boolean {
-    const names = voters.map(({ name }) => name).toSorted()
-    const absent = names.filter((name) => !present.includes(name))
-    if (absent.length * 2 < names.length) return true
-    if (absent.length * 2 === names.length && absent[0] !== names[0]) return true
-    return absent.every((name) => ended.includes(name))
   }
 
   private promise(ballot: Ballot): void {

@@ -1,14 +1,15 @@
+import { isMajority } from './quorum-rule.js'
+import { followersOf } from './stall-reports.js'
 import {
   type Assignment,
   type Eviction,
   isAssigned,
+  MAX_EVICTIONS,
   type Membership,
+  type Stall,
   type View,
   type Voter,
 } from './view.js'
-
-/** The number of evictions that a view remembers. */
-export const MAX_EVICTIONS = 32
 
 /** The inputs from which the next view is computed. */
 export interface PlanInputs {
@@ -17,6 +18,7 @@ export interface PlanInputs {
   readonly copied: ReadonlySet<number>
   /** The replicas that have just proved to be running. */
   readonly responders: readonly string[]
+  readonly stalls: readonly Stall[]
 }
 
 /** A view that has no id yet. */
@@ -36,7 +38,7 @@ export class ViewPlanner {
   /** Returns the first view of a new history, or undefined if none may be created. */
   first(founder: string, membership: Membership): Plan | undefined {
     const { hosts, targets, startedAt } = membership
-    if (startedAt === undefined || !this.mayFound(hosts)) return undefined
+    if (!this.mayFound(membership)) return undefined
     const assign = memoize((holders: readonly string[]): Assignment => {
       return { holders, learners: [], changedIn: 1, emptiedIn: 0 }
     })
@@ -49,9 +51,12 @@ export class ViewPlanner {
     }
   }
 
-  /** Safety rule: a process that restarts in isolation does not start a second history. */
-  mayFound(hosts: readonly string[]): boolean {
-    return hosts.length >= this.minMembers
+  /**
+   * Safety rule: a second history is not started by a process that restarts in isolation, or while a
+   * live member might know the first history.
+   */
+  mayFound({ hosts, strangers }: Membership): boolean {
+    return hosts.length >= this.minMembers && strangers.length === 0
   }
 
   /** Returns the successor of `view`, or undefined if nothing needs to change. */
@@ -70,35 +75,43 @@ export class ViewPlanner {
       return (inputs.copied.has(slot) ? assignCopied : assignOthers)(old)(targets[slot])
     })
     const voters = nextVoters(view, slots, inputs.membership)
+    const { stalls } = inputs
     const isUnchanged =
-      slots.every(({ changedIn }) => changedIn !== number) && isSameList<Voter>(voters, view.voters)
+      slots.every(({ changedIn }) => changedIn !== number) &&
+      isSameList<Voter>(voters, view.voters) &&
+      JSON.stringify(stalls) === JSON.stringify(view.stalls ?? [])
     if (isUnchanged || voters.length === 0) return undefined
     const evicted = view.voters.filter(({ name }) => !live.includes(name))
-    const evictions: Eviction[] = evicted.map(({ name }) => ({ name, removedIn: number }))
+    const mark = isMajority(view, live) ? {} : ({ byMinority: true } as const)
+    const evictions = evicted.map(({ name }): Eviction => ({ name, removedIn: number, ...mark }))
     return {
       history: view.history,
       number,
       voters,
       evictions: [...view.evictions, ...evictions].slice(-MAX_EVICTIONS),
       slots,
+      ...(stalls.length > 0 && { stalls }),
     }
   }
 
   private assign(
     old: Assignment,
-    targets: readonly string[],
+    preferred: readonly string[],
     isCopied: boolean,
     number: number,
-    { membership, responders }: PlanInputs,
+    { membership, responders, stalls }: PlanInputs,
   ): Assignment {
     const complete = this.completeCopies(old, isCopied)
     const available = complete.filter((name) => membership.live.includes(name))
-    if (available.length === 0 && targets.length > 0 && this.isLost(complete, membership)) {
-      return { holders: targets, learners: [], changedIn: number, emptiedIn: number }
+    if (available.length === 0 && preferred.length > 0 && this.isLost(complete, membership)) {
+      return { holders: preferred, learners: [], changedIn: number, emptiedIn: number }
     }
+    const stalled = followersOf(stalls, available[0])
+    const hosts = membership.hosts.filter((name) => !stalled.includes(name))
+    const targets = replaceStalled(preferred, stalled, complete, hosts)
     const holders = this.chooseHolders(available, targets, membership.leaving)
     if (!this.hasSurvivor(holders, responders)) return old
-    const learners = this.chooseLearners(holders, targets, membership.hosts)
+    const learners = this.chooseLearners(holders, targets, hosts)
     if (isSameList(holders, old.holders) && isSameList(learners, old.learners)) return old
     return { holders, learners, changedIn: number, emptiedIn: old.emptiedIn }
   }
@@ -149,6 +162,23 @@ export class ViewPlanner {
     if (placed.length < targets.length) return [...placed, ...others]
     return [...placed, ...others.filter((name) => !leaving.includes(name))].slice(0, this.copies)
   }
+}
+
+/**
+ * Replaces the stalled targets with other hosts, preferring those that have a copy. A stalled holder
+ * keeps its copy until the replacement has confirmed one, which proves that the primary's own link
+ * works. A primary that can reach no host therefore loses no backup.
+ */
+function replaceStalled(
+  targets: readonly string[],
+  stalled: readonly string[],
+  complete: readonly string[],
+  hosts: readonly string[],
+): readonly string[] {
+  if (stalled.length === 0) return targets
+  const working = targets.filter((name) => !stalled.includes(name))
+  const ranked = new Set([...working, ...complete.filter((name) => hosts.includes(name)), ...hosts])
+  return [...ranked].slice(0, targets.length)
 }
 
 /** The voters are the hosts, and the other live replicas for as long as they store a slot. */

@@ -1,3 +1,8 @@
+/** The number of evictions that a view remembers. */
+export const MAX_EVICTIONS = 32
+/** The number of stalls that a view records. */
+export const MAX_STALLS = 256
+
 /**
  * The replicas that store one slot. A replica is identified by its name, which a restarted process
  * never reuses.
@@ -25,6 +30,14 @@ export interface Eviction {
   readonly name: string
   /** The number of the view that removed the voter. */
   readonly removedIn: number
+  /** Set if the voters that remained were not a majority. */
+  readonly byMinority?: true
+}
+
+/** Records that a follower is alive, but does not confirm the batches of a primary. */
+export interface Stall {
+  readonly primary: string
+  readonly follower: string
 }
 
 /** Identifies a sequence of views that started with an empty table. */
@@ -44,13 +57,15 @@ export interface View {
   readonly number: number
   /** The voters, in the order in which they were added. */
   readonly voters: readonly Voter[]
-  /** The most recent evictions, which reveal an evicted replica that has continued on its own. */
+  /** The most recent evictions, which reveal whether two views are on different branches. */
   readonly evictions: readonly Eviction[]
+  /** The followers that their primaries avoid. Omitted if there are none. */
+  readonly stalls?: readonly Stall[]
   /** The assignment of each slot. Slots with equal assignments usually share one object. */
   readonly slots: readonly Assignment[]
 }
 
-/** What one replica currently believes about the others. Safety depends only on `ended`. */
+/** What one replica has observed about the others. `QuorumRule` draws the conclusions. */
 export interface Membership {
   /** The replicas that appear to be running, including the local replica. */
   readonly live: readonly string[]
@@ -60,6 +75,24 @@ export interface Membership {
   readonly leaving: readonly string[]
   /** The replicas that are known to have exited, left or restarted. */
   readonly ended: readonly string[]
+  /** The ended replicas that had been out of contact for long enough to evict the local replica. */
+  readonly unheard: readonly string[]
+  /** The ids of the live members that have not revealed yet whether they have a replica. */
+  readonly strangers: readonly string[]
+  /**
+   * The ids of the members that have appeared since the live replicas lost their majority, and that
+   * are now unreachable.
+   */
+  readonly missing: readonly string[]
+  /** Whether an unheard replica has ended so recently that its successors may still be unknown. */
+  readonly isDiscovering: boolean
+  /**
+   * The number of the view in which the live replicas have lacked a majority for longer than the
+   * user wants to wait, or 0 if there is none.
+   */
+  readonly overdueIn: number
+  /** The live followers of the local replica that do not confirm its batches, in sorted order. */
+  readonly stalled: readonly string[]
   /** The replicas whose copies are given up because they have been unreachable for too long. */
   readonly abandoned: readonly string[]
   /**
@@ -67,11 +100,25 @@ export interface Membership {
    * faster if equal lists are the same array.
    */
   readonly targets: readonly (readonly string[])[]
-  /**
-   * The `startedAt` for a new history. Undefined if a history must not be created yet, because some
-   * member that might know an existing history has not responded.
-   */
-  readonly startedAt: number | undefined
+  /** The `startedAt` for a new history. */
+  readonly startedAt: number
+}
+
+/** The membership of a replica that has observed nothing. */
+export const NO_MEMBERSHIP: Membership = {
+  live: [],
+  hosts: [],
+  leaving: [],
+  ended: [],
+  unheard: [],
+  strangers: [],
+  missing: [],
+  isDiscovering: false,
+  overdueIn: 0,
+  stalled: [],
+  abandoned: [],
+  targets: [],
+  startedAt: 0,
 }
 
 /** Returns whether two views belong to the same history. */

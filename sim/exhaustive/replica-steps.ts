@@ -33,6 +33,7 @@ export type Input =
 
 /** A replica's change from one view to another. */
 export interface Adoption {
+  readonly name: string
   readonly old: View | undefined
   readonly view: View
   /** Whether this replica has decided the view, instead of learning it from another replica. */
@@ -110,9 +111,11 @@ function recordAdoptions(replica: Replica, act: () => void): Adoption[] {
   internals.adopt = (view: View, isDecision: boolean = false): void => {
     const old = replica.view
     const isHolder = old?.slots[0].holders.includes(replica.name) === true
+    // A possible loss is reported just before the view that causes it is adopted.
+    const earlier = losses.length - Number(losses.at(-1)?.reason === 'uncertain')
     const reported: Loss['reason'][] = []
-    const earlier = losses.length
     adoptions.push({
+      name: replica.name,
       old,
       view,
       isDecision,

@@ -32,7 +32,13 @@ export interface Ledger {
   readonly parents: Readonly<Record<string, string>>
   /** The holders in the view that was decided last. */
   readonly holders: readonly string[]
-  /** Whether the history has split in one of the two ways that the guarantees exclude. */
+  /** The id of each replica's view. */
+  readonly views: Readonly<Record<string, string>>
+  /** The ids of the views that majorities have decided, and whose ancestors they have decided too. */
+  readonly byMajority: readonly string[]
+  /** Whether some replica has reported a possible loss. */
+  readonly isUncertain: boolean
+  /** Whether the history has split in a way that the guarantees permit. */
   readonly hasSplit: boolean
 }
 
@@ -41,6 +47,11 @@ export interface Processes {
   readonly ended: readonly string[]
   /** The number of processes that have started after the first view. */
   readonly starts: number
+  /** Whether gossip fails to report the processes that are out of reach. */
+  readonly isConcealed: boolean
+  /** Whether `quorumWaitMs` has expired. */
+  readonly isOverdue: boolean
+  readonly pastCuts: readonly string[]
 }
 
 export const EMPTY_LEDGER: Ledger = {
@@ -51,6 +62,9 @@ export const EMPTY_LEDGER: Ledger = {
   calls: [],
   parents: {},
   holders: [],
+  views: {},
+  byMajority: [],
+  isUncertain: false,
   hasSplit: false,
 }
 
@@ -107,11 +121,22 @@ export function finishCall(ledger: Ledger, operation: NumberedOperation): Ledger
 
 /** @throws Error if the replica must not adopt the view, or has failed to report a loss */
 export function adoptView(ledger: Ledger, adoption: Adoption, processes: Processes): Ledger {
-  const { old, view, isDecision, hadRow, reported } = adoption
-  const next = isDecision ? decideView(ledger, adoption, processes) : ledger
+  const { name, old, view, isDecision, hadRow, reported } = adoption
+  const decided = isDecision ? decideView(ledger, adoption, processes) : ledger
+  const views = Object.entries({ ...ledger.views, [name]: view.id }).toSorted()
+  const next = { ...decided, views: Object.fromEntries(views) }
   if (old === undefined) return next
-  forbid(descends(next, old, view), `a replica returned from view ${old.id} to view ${view.id}`)
-  const isSuccessor = descends(next, view, old)
+  forbid(
+    descends(next, old.id, view.id),
+    `a replica returned from view ${old.id} to view ${view.id}`,
+  )
+  const isSuccessor = descends(next, view.id, old.id)
+  const isMinority =
+    !next.byMajority.includes(view.id) && old.history.founder === view.history.founder
+  forbid(
+    !isSuccessor && isMinority && next.byMajority.includes(old.id),
+    `the majority's view ${old.id} was abandoned for the minority's view ${view.id}`,
+  )
   const isEmptied = isSuccessor && view.slots[0].emptiedIn > old.number
   forbid(isEmptied && !reported.includes('emptied'), 'the slot restarted empty without a report')
   const isSilent = !isSuccessor && hadRow && reported.length === 0
@@ -130,17 +155,24 @@ export function findLoss(ledger: Ledger, name: string, stored: string): string |
   return `the holder ${name} stores "${stored}", so it has lost the confirmed "${confirmed}"`
 }
 
-function decideView(ledger: Ledger, { old, view }: Adoption, processes: Processes): Ledger {
-  if (view.id in ledger.parents) return ledger
+function decideView(before: Ledger, adoption: Adoption, processes: Processes): Ledger {
+  const { old, view, reported } = adoption
+  if (view.id in before.parents) return before
   const parent = old?.id ?? ''
   const { holders, emptiedIn } = view.slots[0]
   forbid(holders.length === 0, `view ${view.id} has given up every copy of the slot`)
+  const isEvicted = (name: string): boolean => !view.voters.some((one) => one.name === name)
+  const hasMajority = !old || (before.byMajority.includes(parent) && !maySplit(old, isEvicted))
+  const ledger = {
+    ...before,
+    byMajority: hasMajority ? [...before.byMajority, view.id] : before.byMajority,
+    isUncertain: before.isUncertain || reported.includes('uncertain'),
+  }
   const parents = { ...ledger.parents, [view.id]: parent }
   if (Object.values(ledger.parents).includes(parent)) {
-    const hasEnded = (name: string): boolean => processes.ended.includes(name)
-    const isPermitted = old ? maySplit(old, hasEnded) : processes.starts >= MIN_MEMBERS
-    forbid(!isPermitted, `two different views were decided as view ${view.number}`)
-    return { ...ledger, parents, hasSplit: true }
+    checkSplit(ledger, adoption, processes)
+    // Without a report, the new branch must have every confirmed write.
+    if (old === undefined || ledger.isUncertain) return { ...ledger, parents, hasSplit: true }
   }
   if (emptiedIn !== view.number) return { ...ledger, parents, holders }
   const survivor = (old as View).slots[0].holders.find((name) => !processes.ended.includes(name))
@@ -151,8 +183,22 @@ function decideView(ledger: Ledger, { old, view }: Adoption, processes: Processe
   return { ...ledger, parents, holders, confirmed: '', erased: ledger.started, calls: [] }
 }
 
-function descends({ parents }: Ledger, view: View, ancestor: View): boolean {
-  let id = parents[view.id]
-  while (id && id !== ancestor.id) id = parents[id]
-  return id === ancestor.id
+/** @throws Error unless the guarantees permit a second successor of a view */
+function checkSplit(ledger: Ledger, { old, view }: Adoption, processes: Processes): void {
+  const { ended, starts, pastCuts, isConcealed, isOverdue } = processes
+  const hasEnded = (name: string): boolean => ended.includes(name)
+  const twice = `two different views were decided as view ${view.number}`
+  if (old !== undefined && isOverdue) return
+  forbid(old ? !maySplit(old, hasEnded) : starts < MIN_MEMBERS, twice)
+  const witness = Object.keys(ledger.views).find((name) => {
+    return !hasEnded(name) && descends(ledger, ledger.views[name], old?.id ?? '')
+  })
+  const isHidden = old ? isConcealed : pastCuts.length > 0
+  forbid(witness !== undefined && !isHidden, `${twice}, although ${witness} could have been asked`)
+}
+
+function descends({ parents }: Ledger, id: string, ancestor: string): boolean {
+  let parent = parents[id]
+  while (parent && parent !== ancestor) parent = parents[parent]
+  return parent === ancestor
 }

@@ -9,6 +9,7 @@ import {
   type Conditions,
   MEMBERS,
   membershipOf,
+  strangersOf,
 } from './replication-conditions.js'
 import * as Ledgers from './replication-ledger.js'
 import type { Model, Move } from './search.js'
@@ -40,7 +41,9 @@ export class ReplicationModel implements Model<State> {
   constructor(bounds: ReplicationBounds) {
     const { members = MEMBERS, delays = 0, timers = 0 } = bounds
     const running = [...members].map((member) => `${member}1`)
-    const conditions = { running, ended: [], starts: 0, cuts: [], preference: MEMBERS, leaving: [] }
+    const processes = { running, founders: running, ended: [], starts: 0, leaving: [] }
+    const network = { cuts: [], pastCuts: [], isConcealed: false, isOverdue: false }
+    const conditions = { ...processes, ...network, preference: MEMBERS }
     this.bounds = bounds
     const state: State = {
       replicas: [],
@@ -83,6 +86,7 @@ export class ReplicationModel implements Model<State> {
     for (const { value: replica } of state.replicas) {
       const { name } = replica
       moves.push(this.noticeMove(state, name))
+      if (this.bounds.hasStrangers) this.addStrangers(state, replica, moves)
       if (replica.view?.slots[0].holders[0] === name) this.addOperations(state, replica, moves)
       if (state.timers > 0) moves.push(...this.timerMoves(state, name))
     }
@@ -150,20 +154,35 @@ export class ReplicationModel implements Model<State> {
     return [`${name} ${verb} ${operation.kind} ${operation.id}`, execute]
   }
 
-  private noticeMove(state: State, name: string): Move<State> {
-    return this.cached(`notice ${state.conditions.id} ${name}`, () => {
-      const input = this.noticeOf(state, name)
+  /** Lets a replica learn of processes from gossip before it has greeted them. */
+  private addStrangers(state: State, replica: Replica, moves: Move<State>[]): void {
+    const strangers = strangersOf(state.conditions.value, replica.name)
+    const isNew = strangers.every((name) => !replica['membership'].live.includes(name))
+    if (isNew && strangers.length > 0) moves.push(this.noticeMove(state, replica.name, strangers))
+  }
+
+  private noticeMove(state: State, name: string, strangers: string[] = []): Move<State> {
+    return this.cached(`notice ${state.conditions.id} ${name} ${strangers}`, () => {
+      const input = this.noticeOf(state, name, strangers)
       const notice = (next: State): void => {
         const { value } = next.replicas.find((one) => one.value.name === name) as Interned<Replica>
         // The driver passes a membership on only if it has changed.
         if (value['membership'] !== input.value.membership) this.input(next, name, input)
       }
-      return [`${name} sees ${input.value.membership.live.join(', ')}`, notice]
+      const seen = [
+        ...input.value.membership.live,
+        ...strangers.map((one) => `the stranger ${one}`),
+      ]
+      return [`${name} sees ${seen.join(', ')}`, notice]
     })
   }
 
-  private noticeOf({ conditions }: State, name: string): Interned<{ membership: Membership }> {
-    return this.interner.intern({ membership: membershipOf(conditions.value, name) })
+  private noticeOf(
+    { conditions }: State,
+    name: string,
+    strangers?: string[],
+  ): Interned<{ membership: Membership }> {
+    return this.interner.intern({ membership: membershipOf(conditions.value, name, strangers) })
   }
 
   private timerMoves({ conditions }: State, name: string): Move<State>[] {

@@ -1,6 +1,7 @@
 import { boundsOf, type ReplicationBounds } from '../plans/replication-bounds.js'
 
 const ORDERED = { isOrdered: true }
+const PAIR = { ...ORDERED, members: 'ab' }
 
 /**
  * The searches that each value of `--depth` adds. Every change, operation, late message and timer
@@ -20,6 +21,8 @@ export const REPLICATION_SEARCHES: readonly (readonly ReplicationBounds[])[] = [
     boundsOf('crash, crash', 'write, read'),
     boundsOf('crash, start', 'write, read', { members: 'ab' }),
     boundsOf('partition, heal', 'write, read', { members: 'ab' }),
+    boundsOf('partition b, crash a', 'write, read', { members: 'ab' }),
+    boundsOf('partition b, start c, crash a', 'write', PAIR),
   ],
   [
     boundsOf('crash', 'write, read', { delays: 1 }),
@@ -30,7 +33,10 @@ export const REPLICATION_SEARCHES: readonly (readonly ReplicationBounds[])[] = [
     boundsOf('drain', 'write, read', ORDERED),
     boundsOf('drain, crash', 'write, read', { members: 'ab', timers: 1 }),
     boundsOf('crash a, start a, partition b', '', ORDERED),
-    boundsOf('partition b, start c, crash a, heal', 'write', { ...ORDERED, members: 'ab' }),
+    boundsOf('partition b, start c, crash a, heal', 'write', { ...PAIR, hasStrangers: true }),
+    boundsOf('conceal, partition b, start c, crash a, heal', 'write', PAIR),
+    boundsOf('partition b, expire, heal', 'write, read', PAIR),
+    boundsOf('partition a, expire, heal', '', ORDERED),
   ],
   [
     boundsOf('crash a, start a', 'write'),
@@ -44,5 +50,10 @@ export const REPLICATION_SEARCHES: readonly (readonly ReplicationBounds[])[] = [
     boundsOf('prefer c', 'write, write', { ...ORDERED, delays: 1, timers: 1 }),
     boundsOf('prefer c, crash c', 'write', { ...ORDERED, delays: 1 }),
     boundsOf('partition a, crash b, start b', 'write', { ...ORDERED, delays: 1 }),
+    boundsOf('partition c, crash b, start b, crash a, heal', '', {
+      ...ORDERED,
+      hasStrangers: true,
+    }),
+    boundsOf('partition b, start c, crash a, heal', '', { ...PAIR, timers: 1 }),
   ],
 ]

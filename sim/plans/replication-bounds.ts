@@ -4,6 +4,8 @@ export interface ReplicationBounds {
    * The changes, which happen in this order at any time: `crash`, `start`, `drain`, `prefer`,
    * `partition` and `heal`. A change such as `crash a` applies to one member. Without a member,
    * every possibility is tried. A partition either isolates a member or cuts one link (`ab`).
+   * After `conceal`, gossip no longer reports the processes that are out of reach, and after
+   * `expire`, a minority of the first view no longer waits for a quorum.
    */
   readonly changes: readonly string[]
   /** The operations, which start in this order at any time, on any replica that acts as primary. */
@@ -17,6 +19,8 @@ export interface ReplicationBounds {
    * fewer orders of messages, and can afford more changes.
    */
   readonly isOrdered?: boolean
+  /** If true, a replica can learn of a new process from gossip before it has greeted the process. */
+  readonly hasStrangers?: boolean
   /** The members that run at first. By default, all three do. */
   readonly members?: string
 }

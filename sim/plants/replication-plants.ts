@@ -1,7 +1,9 @@
 import {
   Follower,
   FollowerLink,
+  Lineage,
   Primary,
+  QuorumRule,
   Replica,
   ViewAgreement,
   ViewPlanner,
@@ -19,6 +21,10 @@ export interface BrokenRule extends Pick<Plant, 'name' | 'says'> {
 
 const ORDERED = { isOrdered: true }
 const DELAYED = { isOrdered: true, delays: 1 }
+
+/** The successor `c1` receives the data of `a1` while `b1` is cut off, and `a1` then ends. */
+const SUCCESSION = 'partition b, start c, crash a'
+const PAIR = { ...ORDERED, members: 'ab' }
 
 const BROKEN_RULES: readonly BrokenRule[] = [
   {
@@ -39,12 +45,40 @@ const BROKEN_RULES: readonly BrokenRule[] = [
     name: 'either-half-decides',
     says: 'either half of the voters is a quorum',
     bounds: boundsOf('partition a', '', { members: 'ab' }),
-    breaks: [ViewAgreement, 'isQuorum'],
-    with: ({ voters }, present, { ended }) => {
-      const counted = [...present, ...ended]
-      const absent = voters.filter(({ name }: Internals) => !counted.includes(name))
-      return 2 * absent.length <= voters.length
+    breaks: [QuorumRule, 'hasMajority'],
+    with: ({ voters }, present) => {
+      return (
+        2 * voters.filter(({ name }: Internals) => present.includes(name)).length >= voters.length
+      )
     },
+  },
+  {
+    name: 'discounts-running-voters',
+    says: 'unreachable voters are treated as if they had ended',
+    bounds: boundsOf('partition a', '', { members: 'ab' }),
+    breaks: [QuorumRule, 'haveOthersEnded'],
+    with: () => true,
+  },
+  {
+    name: 'ignores-strangers',
+    says: 'ended voters are discounted before their successors have been greeted',
+    bounds: boundsOf(`${SUCCESSION}, heal`, '', { ...PAIR, hasStrangers: true }),
+    breaks: [QuorumRule, 'hasAskedEveryone'],
+    with: (present, { live }) => live.every((name: string) => present.includes(name)),
+  },
+  {
+    name: 'ignores-hidden-successors',
+    says: 'ended voters are discounted while their successors are out of reach',
+    bounds: boundsOf(SUCCESSION, '', PAIR),
+    breaks: [QuorumRule, 'mayHaveHiddenSuccessors'],
+    with: () => false,
+  },
+  {
+    name: 'trusts-unheard-voters',
+    says: 'a member that was out of contact continues without reporting a possible loss',
+    bounds: boundsOf('partition b, crash a', 'write', PAIR),
+    breaks: [QuorumRule, 'mayHaveContinued'],
+    with: () => false,
   },
   {
     name: 'counts-old-votes',
@@ -161,17 +195,22 @@ const BROKEN_RULES: readonly BrokenRule[] = [
     name: 'adopts-any-view',
     says: 'a replica adopts an older view',
     bounds: boundsOf('prefer c', '', { ...DELAYED, timers: 1 }),
-    breaks: [Replica, 'shouldAdopt'],
-    with: function ({ id }) {
-      return id !== this.view?.id
-    },
+    breaks: [Lineage, 'supersedes'],
+    with: (other, view) => other.id !== view.id,
   },
   {
     name: 'overlooks-branches',
     says: 'a branch of the history is mistaken for a later view',
-    bounds: boundsOf('partition b, start c, crash a, heal', 'write', { ...ORDERED, members: 'ab' }),
-    breaks: [Replica, 'isBranchOf'],
-    with: () => false,
+    bounds: boundsOf(`conceal, ${SUCCESSION}, heal`, 'write', PAIR),
+    breaks: [Lineage, 'forkOf'],
+    with: () => Infinity,
+  },
+  {
+    name: 'lets-minorities-win',
+    says: 'the branch of a minority can replace the branch of the majority',
+    bounds: boundsOf('partition a, expire, heal', '', ORDERED),
+    breaks: [Lineage, 'majorityLostIn'],
+    with: () => Infinity,
   },
   {
     name: 'remembers-old-copies',

@@ -49,10 +49,10 @@ export class Tables {
   }
 
   open(index: number, cluster: Cluster): Host {
-    const { backups, minMembers, lossAfterMs } = this.options
+    const { backups, minMembers, lossAfterMs, quorumWaitMs } = this.options
     return (this.hosts[index] = this.world.node(index).run(() => {
       const ring = cluster.ring('carts', { slots: 16, ...this.options.ring })
-      const store = memoryStore({ backups, minMembers, lossAfterMs })
+      const store = memoryStore({ backups, minMembers, lossAfterMs, quorumWaitMs })
       return { cluster, ring, table: store.open({ type: 'carts', cluster, ring }) }
     }))
   }

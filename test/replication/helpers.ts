@@ -3,6 +3,7 @@ import {
   type Membership,
   type Message,
   newOperation,
+  NO_MEMBERSHIP,
   type Operation,
   Replica,
   type Row,
@@ -72,9 +73,9 @@ export class Group {
     const targets = Array.from({ length: slots }, (_, slot) => {
       return hosts.map((_name, rank) => hosts[(slot + rank) % hosts.length]).slice(0, backups + 1)
     })
-    const defaults = { leaving: [], ended: [], abandoned: [], startedAt: 1 }
+    const defaults = { ...NO_MEMBERSHIP, startedAt: 1 }
     for (const name of observers) {
-      this.at(name).setMembership({ live: [...live], hosts, targets, ...defaults, ...changes })
+      this.at(name).setMembership({ ...defaults, live: [...live], hosts, targets, ...changes })
     }
     return this
   }

@@ -17,8 +17,8 @@ function withRow(names: string, backups = 1): Group {
 t.test('a history is created only by minMembers replicas that all respond', async (t) => {
   const group = new Group('ab').see('a').see('b').sync()
   t.equal(group.read('a'), 'retry', 'one replica does not serve')
-  group.see('ab', { startedAt: undefined }).sync()
-  t.equal(group.at('a').view, undefined, 'the driver can delay the creation')
+  group.see('ab', { strangers: ['c'] }).sync()
+  t.equal(group.at('a').view, undefined, 'a member that has not been greeted may know a history')
   group.partition('a').see('ab').run().at('a').timeout()
   t.equal(group.at('a').view, undefined, 'a timeout does not replace a response')
   t.equal(group.heal().sync().assignment('b'), 'ab')

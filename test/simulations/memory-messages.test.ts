@@ -25,6 +25,9 @@ const BODIES: Body[] = [
   { type: 'accepted', ballot: BALLOT },
   { type: 'rejected', ballot: BALLOT },
   { type: 'report', copied: [0] },
+  { type: 'report', copied: [], stalled: [B] },
+  { type: 'view', view: { ...VIEW, stalls: [{ primary: A, follower: B }] } },
+  { type: 'view', view: { ...VIEW, evictions: [{ name: B, removedIn: 2, byMinority: true }] } },
   { type: 'outdated' },
   { type: 'view', view: VIEW },
   { type: 'confirm', sequence: 1, mismatches: [2] },
@@ -49,9 +52,9 @@ const envelopeOf = (body: Body) => ({
 const decode = (frame: Uint8Array) => decodeEnvelope(new FrameReader(frame, 1))
 const frameOf = (header: object): Uint8Array => new FrameWriter().finish(header)
 
-/** Returns copies of a JSON value, in each of which one leaf has been replaced by `true`. */
+/** Returns copies of a JSON value, in each of which one leaf has been replaced by a boolean. */
 function corruptions(value: unknown): unknown[] {
-  if (typeof value !== 'object' || value === null) return [true]
+  if (typeof value !== 'object' || value === null) return [value !== true]
   return Object.entries(value).flatMap(([name, item]) => {
     return corruptions(item).map((bad) => Object.assign(structuredClone(value), { [name]: bad }))
   })

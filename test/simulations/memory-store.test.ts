@@ -34,7 +34,13 @@ function increment(tables: Tables, index: number) {
 }
 
 t.test('memoryStore rejects invalid options', async (t) => {
-  const invalid = [{ backups: -1 }, { minMembers: 0 }, { lossAfterMs: 5 }, { backup: 1 }]
+  const invalid = [
+    { backups: -1 },
+    { minMembers: 0 },
+    { lossAfterMs: 5 },
+    { quorumWaitMs: 5 },
+    { backup: 1 },
+  ]
   for (const options of invalid) t.throws(() => memoryStore(options), { code: 'BAD_OPTION' })
 })
 
@@ -196,21 +202,6 @@ t.test('behind a rejecting firewall only one half acknowledges writes', async (t
   })
 })
 
-t.test('a member that outlives a partition alone warns that it may lack writes', async (t) => {
-  await withTables({ nodes: 2 }, async (tables, world) => {
-    await tables.fill(0, 1)
-    const heal = world.partition([[0], [1]])
-    await world.sleep(15_000)
-    t.ok(await tables.on(0, (table) => table.commit('k0', '1', ROW)))
-    world.kill(0)
-    heal()
-    await tables.start(0)
-    await tables.settled()
-    t.same(await tables.survey(1, 1), { 1: 1 }, 'the write that only one member had is lost')
-    t.match(tables.logs.join(), /continues without the members "node-0", which ended while/)
-  })
-})
-
 t.test('a partition alone never erases data', async (t) => {
   await withTables({ nodes: 5 }, async (tables, world) => {
     await tables.fill(0, 100)
@@ -256,7 +247,7 @@ t.test('two backups survive two simultaneous crashes', async (t) => {
     await tables.fill(0, 50)
     world.kill(0)
     world.kill(1)
-    t.same([await tables.survey(2, 50), tables.losses], [{ 1: 50 }, []])
+    t.same([await tables.survey(2, 50), tables.faults], [{ 1: 50 }, []])
   })
 })
 

@@ -32,13 +32,22 @@ export interface MemoryStoreOptions {
    * @default the slot waits until its members return, exit, restart or are forgotten
    */
   readonly lossAfterMs?: number | undefined
+  /**
+   * How long the store waits for a quorum when most of its members are unreachable, in
+   * milliseconds. The remaining members then continue with the copies that they have, and emit a
+   * `POSSIBLE_LOSS` fault. Set this option if hosts often vanish, as spot instances do. If a network
+   * partition lasts longer than this time, both sides accept writes, and the writes of the minority
+   * are discarded when the partition heals. Range 1,000…86,400,000.
+   * @default the store waits until the members return, exit, restart or are forgotten
+   */
+  readonly quorumWaitMs?: number | undefined
 }
 
 const SPECS: OptionSpecs<'backups' | 'minMembers'> = {
   backups: { range: [0, 4], whole: true, default: 1 },
   minMembers: { range: [1, 1_000], whole: true, default: 2 },
 }
-const NAMES: NamesOf<MemoryStoreOptions> = { ...SPECS, lossAfterMs: true }
+const NAMES: NamesOf<MemoryStoreOptions> = { ...SPECS, lossAfterMs: true, quorumWaitMs: true }
 
 /**
  * Creates a store that keeps entities in the members' memory, and replicates each commit to backup
@@ -56,19 +65,17 @@ export function memoryStore(options: MemoryStoreOptions = {}): EntityStore {
   checkOptionNames(NAMES, options, 'memoryStore')
   const resolved = resolveOptions(SPECS, options, 'memoryStore')
   const { backups, minMembers } = resolved as Record<keyof typeof SPECS, number>
-  const { lossAfterMs = Infinity } = options
-  if (lossAfterMs !== Infinity) {
-    checkOption(
-      'memoryStore: lossAfterMs',
-      { range: [1_000, 86_400_000], whole: true },
-      lossAfterMs,
-    )
+  const { lossAfterMs = Infinity, quorumWaitMs = Infinity } = options
+  const waits = { lossAfterMs, quorumWaitMs }
+  for (const [name, ms] of Object.entries(waits)) {
+    if (ms === Infinity) continue
+    checkOption(`memoryStore: ${name}`, { range: [1_000, 86_400_000], whole: true }, ms)
   }
   return {
     description: 'the memory store',
     open: (context) => {
       const required = context.cluster.standalone ? 1 : minMembers
-      return new MemoryTable({ ...context, backups, minMembers: required, lossAfterMs })
+      return new MemoryTable({ ...context, ...waits, backups, minMembers: required })
     },
   }
 }

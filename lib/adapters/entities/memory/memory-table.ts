@@ -3,6 +3,7 @@ import { newOperation, type Operation } from '../../../replication/index.js'
 import type { EntityRow, EntityTable, KeyPage, KeyPageRequest } from '../store/entity-store.js'
 import { MAX_DATA_BYTES, MAX_ETAG_LENGTH, MAX_KEY_LENGTH } from './frame.js'
 import { KeyLister } from './key-lister.js'
+import { LossReporter } from './loss-reporter.js'
 import { OperationRouter, type Result } from './operation-router.js'
 import { ReplicaDriver } from './replica-driver.js'
 import { TableHealth } from './table-health.js'
@@ -15,6 +16,7 @@ export class MemoryTable implements EntityTable {
   private readonly peers: TablePeers
   private readonly driver: ReplicaDriver
   private readonly health: TableHealth
+  private readonly losses: LossReporter
   private readonly router: OperationRouter
   private readonly lister: KeyLister
   private readonly removers: (() => void)[]
@@ -26,9 +28,10 @@ export class MemoryTable implements EntityTable {
     const { cluster, ring } = settings
     this.settings = settings
     this.peers = new TablePeers(ring)
+    this.losses = new LossReporter(settings)
     this.driver = new ReplicaDriver(settings, this.peers, {
       finished: (operation) => this.router.finished(operation),
-      lost: (loss) => this.health.reportLoss(loss),
+      lost: (loss) => this.losses.report(loss),
       changed: () => {
         this.health.update()
         this.router.retry()
@@ -47,6 +50,7 @@ export class MemoryTable implements EntityTable {
       ring.beforeLeave(({ signal }) => this.handOver(signal)),
       cluster.addReadinessCheck(() => this.health.readiness()),
       cluster.addStatus(() => this.health.status()),
+      cluster.addStatus(() => this.losses.status()),
     ]
     ring.once('closed', () => this.close())
   }
@@ -74,6 +78,7 @@ export class MemoryTable implements EntityTable {
     if (this.isClosed) return
     this.isClosed = true
     for (const remove of this.removers) remove()
+    if (this.settings.cluster.isSuperseded) this.losses.reportSuperseded(this.driver.replica)
     this.peers.close()
     this.driver.close()
     this.router.close()

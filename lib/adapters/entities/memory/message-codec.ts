@@ -3,6 +3,7 @@ import {
   type Body,
   type Entry,
   MAX_EVICTIONS,
+  MAX_STALLS,
   type Message,
   namesIn,
   type View,
@@ -68,8 +69,11 @@ function decodeBody(body: Record<string, unknown>, reader: FrameReader): Body {
       const mismatches = list(body.mismatches).map((index) => integer(index))
       return { type, sequence: integer(body.sequence), mismatches }
     }
-    case 'report':
-      return { type, copied: list(body.copied).map((slot) => reader.slot(slot)) }
+    case 'report': {
+      const copied = list(body.copied).map((slot) => reader.slot(slot))
+      const stalled = optional(body.stalled, (value) => list(value).map(name))
+      return { type, copied, ...(stalled && { stalled }) }
+    }
     case 'outdated':
       return { type }
     case 'view':
@@ -141,7 +145,15 @@ function decodeView(value: unknown, reader: FrameReader): View {
     return { name: name(record(voter).name), addedIn: integer(record(voter).addedIn, number) }
   })
   const evictions = list(view.evictions, MAX_EVICTIONS).map((one) => {
-    return { name: name(record(one).name), removedIn: integer(record(one).removedIn, number) }
+    const { name: evicted, removedIn, byMinority } = record(one)
+    expect(byMinority === undefined || byMinority === true)
+    const eviction = { name: name(evicted), removedIn: integer(removedIn, number) }
+    return byMinority ? { ...eviction, byMinority: true as const } : eviction
+  })
+  const stalls = optional(view.stalls, (all) => {
+    return list(all, MAX_STALLS).map((one) => {
+      return { primary: name(record(one).primary), follower: name(record(one).follower) }
+    })
   })
   const assignments = list(view.assignments).map((fields) => {
     const [holders, learners, changedIn, emptiedIn] = list(fields)
@@ -160,6 +172,7 @@ function decodeView(value: unknown, reader: FrameReader): View {
     number,
     voters,
     evictions,
+    ...(stalls && { stalls }),
     slots: reader.perSlot(view.slots).map((at) => assignments[integer(at, assignments.length - 1)]),
   }
 }

@@ -1,5 +1,6 @@
 import type { Cluster, Member, RingPart } from '../../../index.js'
 import { type Membership, namesIn, type View } from '../../../replication/index.js'
+import type { ContactHistory } from './contact-history.js'
 import { formatName, parseName } from './replica-name.js'
 import type { TableSettings } from './table-settings.js'
 
@@ -34,6 +35,7 @@ export class ReplicaDirectory {
   /** The name of the local replica. */
   readonly name: string
   private readonly settings: TableSettings
+  private readonly history: ContactHistory
   private readonly slots: number
   /** The contacts by member id. A contact is removed when its process is no longer live. */
   private readonly contacts = new Map<string, Contact>()
@@ -45,11 +47,12 @@ export class ReplicaDirectory {
   private repairAt = 0
   private latest: { readonly summary: string; readonly membership: Membership } | undefined
 
-  constructor(settings: TableSettings) {
+  constructor(settings: TableSettings, history: ContactHistory) {
     const { cluster, ring } = settings
     const opening = (openings.get(cluster) ?? 0) + 1
     openings.set(cluster, opening)
     this.settings = settings
+    this.history = history
     this.slots = ring.slots
     this.placement = this.readPlacement()
     this.name = formatName({ id: cluster.id, instance: cluster.instance, opening })
@@ -107,7 +110,7 @@ export class ReplicaDirectory {
   }
 
   /** Returns the current membership, which is the same object for as long as nothing changes. */
-  membership(view: View | undefined): Membership {
+  membership(view: View | undefined, stalled: readonly string[]): Membership {
     const { ring } = this.settings
     for (const [id, { instance }] of this.contacts) {
       if (ring.peers.live(id)?.instance !== instance) this.contacts.delete(id)
@@ -117,8 +120,10 @@ export class ReplicaDirectory {
     const ended = names.filter((name) => this.stateOf(name) === 'ended')
     const abandoned = this.abandoned(names.filter((name) => this.stateOf(name) === 'unreachable'))
     const leaving = live.filter((name) => this.partOf(parseName(name).id)?.leaving)
-    const mayFound = view === undefined && this.strangers.length === 0
-    const summary = JSON.stringify([live, ended, abandoned, leaving, mayFound])
+    const strangers = this.strangers.map(({ id }) => id)
+    const doubts = this.history.doubts(view, live, ended)
+    const facts = { live, leaving, ended, abandoned, strangers, stalled, ...doubts }
+    const summary = JSON.stringify(facts)
     const isPlacementNew = this.updatePlacement(live)
     if (!isPlacementNew && this.latest?.summary === summary) return this.latest.membership
     const { lists, listOfSlot, ids } = this.placement
@@ -130,8 +135,7 @@ export class ReplicaDirectory {
       return found.length > 0 ? found : hosts.slice(0, 1)
     })
     const targets = listOfSlot.map((index) => targetLists[index])
-    const startedAt = mayFound ? ring.peers.clock.wallMs() : undefined
-    const membership = { live, hosts, leaving, ended, abandoned, targets, startedAt }
+    const membership = { ...facts, hosts, targets, startedAt: ring.peers.clock.wallMs() }
     this.latest = { summary, membership }
     return membership
   }

@@ -9,9 +9,11 @@ import {
   Replica,
   type View,
 } from '../../../replication/index.js'
+import { ContactHistory } from './contact-history.js'
 import { decodeEnvelope, encodeEnvelope, type Envelope } from './message-codec.js'
 import { ReplicaDirectory } from './replica-directory.js'
 import { parseName } from './replica-name.js'
+import { StallDetector } from './stall-detector.js'
 import type { TablePeers } from './table-peers.js'
 import type { TableSettings } from './table-settings.js'
 
@@ -63,6 +65,8 @@ export class ReplicaDriver {
   private readonly peers: TablePeers
   private readonly clock: PeerClock
   private readonly listener: DriverListener
+  private readonly history: ContactHistory
+  private readonly stalls: StallDetector
   /** The ids of the members that are being asked for the name of their replica. */
   private readonly greeting = new Set<string>()
   /** The functions that cancel the scheduled repetitions, by the name of the receiver. */
@@ -76,6 +80,7 @@ export class ReplicaDriver {
   private syncedAt: number
   private isIdle = false
   private cancelTick: () => void
+  private cancelProbe: (() => void) | undefined
   private isFlushScheduled = false
   private isRefreshScheduled = false
   private isClosed = false
@@ -86,14 +91,16 @@ export class ReplicaDriver {
     this.peers = peers
     this.clock = ring.peers.clock
     this.listener = listener
-    this.directory = new ReplicaDirectory(settings)
+    this.history = new ContactHistory(settings)
+    this.stalls = new StallDetector((name, bytes) => this.testLink(name, bytes))
+    this.directory = new ReplicaDirectory(settings, this.history)
     this.replica = new Replica({
       name: this.directory.name,
       slots: ring.slots,
       backups,
       minMembers,
     })
-    this.membership = this.directory.membership(undefined)
+    this.membership = this.directory.membership(undefined, [])
     this.directory.invalidatePlacement()
     this.placementHash = ring.viewHash
     this.changedAt = this.syncedAt = this.clock.now()
@@ -125,7 +132,7 @@ export class ReplicaDriver {
     if (viewHash !== this.placementHash) directory.invalidatePlacement()
     this.placementHash = viewHash
     for (const { id } of directory.strangers) void this.greet(id)
-    const membership = directory.membership(replica.view)
+    const membership = directory.membership(replica.view, this.stalls.stalled)
     if (membership === this.membership) return
     this.membership = membership
     replica.setMembership(membership)
@@ -139,6 +146,7 @@ export class ReplicaDriver {
     this.isClosed = true
     this.isIdle = false
     this.cancelTick()
+    this.cancelProbe?.()
     for (const cancel of this.resends.values()) cancel()
     membershipListenersOf(cluster).delete(this.scheduleRefresh)
     ring.off('change', this.followRing)
@@ -167,6 +175,7 @@ export class ReplicaDriver {
     const now = this.clock.now()
     this.isIdle = true
     this.cancelTick = this.clock.after(IDLE_SYNC_MS, this.tick)
+    this.stalls.update(replica.unconfirmed, this.membership.live, now)
     this.refresh()
     this.greetDeparted()
     if (this.ballot && now - this.phaseStartedAt >= this.ballotTimeoutMs) {
@@ -181,7 +190,14 @@ export class ReplicaDriver {
       replica.sync()
     }
     this.drain()
-    if (this.listener.tick(now) || !isSettled) this.wake()
+    if (this.listener.tick(now) || !isSettled || this.stalls.isBusy) this.wake()
+  }
+
+  private readonly probe = (): void => {
+    this.cancelProbe?.()
+    if (!this.replica.probe()) return
+    this.cancelProbe = this.clock.after(this.history.probeIntervalMs, this.probe)
+    this.drain()
   }
 
   /** Whether this replica has a view in which all replicas are live and no copy is in progress. */
@@ -215,6 +231,7 @@ export class ReplicaDriver {
       for (const loss of losses.splice(0)) listener.lost(loss)
       this.refresh()
       this.noteChange()
+      if (!this.isClosed) this.probe()
     }
     if (finished.length > 0)
       for (const operation of finished.splice(0)) listener.finished(operation)
@@ -248,11 +265,13 @@ export class ReplicaDriver {
 
   private async send(to: string, message: Message): Promise<void> {
     const { id } = parseName(to)
+    const sentAt = this.clock.now()
     const response = await this.request(id, { from: this.replica.name, to, message }).catch(
       () => {},
     )
     if (this.isClosed) return
     if (response?.from !== to) this.scheduleResend(to)
+    else if (response.message?.viewId === message.viewId) this.history.heard(to, sentAt)
     if (response) this.accept(response, id)
   }
 
@@ -283,6 +302,16 @@ export class ReplicaDriver {
     })
     this.greeting.delete(id)
     if (response && !this.isClosed) this.accept(response, id)
+  }
+
+  /** Resolves with whether a replica responds to an introduction that is padded to `bytes`. */
+  private testLink(name: string, bytes: number): Promise<boolean> {
+    const frame = Buffer.alloc(bytes)
+    frame.set(encodeEnvelope({ from: this.replica.name }))
+    return this.peers.request(parseName(name).id, TOPIC, frame, decodeEnvelope).then(
+      () => true,
+      () => false,
+    )
   }
 
   private request(id: string, envelope: Envelope): Promise<Envelope> {

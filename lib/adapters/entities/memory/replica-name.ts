@@ -8,6 +8,8 @@ export interface ReplicaName {
   readonly opening: number
 }
 
+/** The maximum number of member ids in a message. */
+const MAX_LISTED_IDS = 20
 const NAME_PATTERN = /^(.+) ([0-9a-f]{1,64}) ([0-9]{1,15})$/s
 
 export function formatName({ id, instance, opening }: ReplicaName): string {
@@ -22,4 +24,17 @@ export function isName(name: string): boolean {
 export function parseName(name: string): ReplicaName {
   const [, id, instance, opening] = NAME_PATTERN.exec(name) as RegExpExecArray
   return { id, instance, opening: Number(opening) }
+}
+
+/** Formats member ids for a message. */
+export function quoteIds(ids: readonly string[]): string {
+  return ids
+    .slice(0, MAX_LISTED_IDS)
+    .map((id) => `"${id}"`)
+    .join(', ')
+}
+
+/** Formats the member ids of replicas for a message. */
+export function listIds(names: readonly string[]): string {
+  return quoteIds(names.map((name) => parseName(name).id))
 }

@@ -1,22 +1,13 @@
-import { GyreError } from '../../../base/error.js'
 import type { AdapterProblem, AdapterStatus } from '../../../index.js'
-import type { Assignment, Loss, View } from '../../../replication/index.js'
+import type { Assignment, View } from '../../../replication/index.js'
 import type { ReplicaDriver } from './replica-driver.js'
-import { parseName } from './replica-name.js'
+import { listIds, parseName, quoteIds } from './replica-name.js'
 import type { TableSettings } from './table-settings.js'
 
 /** An obstacle is reported once it has lasted this long. Starts and failovers take less time. */
 const LASTING_MS = 500
-/** How long a loss is listed among the member's problems. */
-const LOSS_PROBLEM_MS = 3_600_000
-/** The maximum number of member ids in a message. */
-const MAX_LISTED_IDS = 20
-
-const LOSS_REASONS: Readonly<Record<Loss['reason'], string>> = {
-  emptied: 'all members that held a copy are gone, and the slots have restarted empty',
-  diverged:
-    'this member served them while it was separated from the rest of the store, and the writes of that period were discarded',
-}
+const UNREACHABLE =
+  'cannot be reached; restore the connection, or make sure that their processes have stopped, and then restart them or run `gyre forget`'
 
 /** Explains why slots cannot be served, and reports the table's state to operators. */
 export class TableHealth {
@@ -25,10 +16,7 @@ export class TableHealth {
   /** When the view was first found to be missing or to contain an unreachable replica. */
   private disruptedAt: number | undefined
   private loggedObstacle: string | undefined
-  /** The view in which this member last lacked a quorum, and the voters that it could not reach. */
-  private isolation: { readonly view: View; readonly missing: readonly string[] } | undefined
-  private slotsLost = 0
-  private latestLoss: { readonly message: string; readonly at: number } | undefined
+  private loggedStalls = ''
 
   constructor(settings: TableSettings, driver: ReplicaDriver) {
     this.settings = settings
@@ -50,25 +38,7 @@ export class TableHealth {
     const names = directory.namesOf(replica.view)
     const isIntact = names.length > 0 && names.every((name) => membership.live.includes(name))
     this.disruptedAt = isIntact ? undefined : (this.disruptedAt ?? this.now())
-    this.logUncertainTakeover()
-  }
-
-  /**
-   * Warns if this member continues because the voters that it could not reach have ended. Those
-   * voters were a quorum, and this member cannot know whether they acknowledged writes without it.
-   */
-  private logUncertainTakeover(): void {
-    const { cluster, type } = this.settings
-    const { view, name } = this.driver.replica
-    if (this.isolation === undefined || view === undefined || view === this.isolation.view) return
-    const { missing, view: before } = this.isolation
-    this.isolation = undefined
-    const wasEvicted = (voter: string): boolean => {
-      return view.evictions.some((one) => one.name === voter && one.removedIn > before.number)
-    }
-    if (wasEvicted(name) || !missing.every(wasEvicted)) return
-    const message = `the memory store of "${type}" continues without the members ${listIds(missing)}, which ended while they were unreachable; any writes that they acknowledged during that time are lost`
-    cluster.log('warn', { event: 'entities-takeover', type }, message)
+    this.logStalls()
   }
 
   /** Returns why a slot cannot be served, unless a normal start or failover could explain it. */
@@ -76,15 +46,21 @@ export class TableHealth {
     return this.isLasting() ? this.obstacle(this.driver.replica.view?.slots[slot]) : undefined
   }
 
+  /** Logs when a backup stalls or recovers. */
+  private logStalls(): void {
+    const { cluster, type } = this.settings
+    const ids = listIds(this.driver.membership.stalled)
+    if (ids === this.loggedStalls) return
+    this.loggedStalls = ids
+    const fields = { event: 'entities-stalled', type }
+    const store = `the memory store of "${type}"`
+    if (ids === '') cluster.log('info', fields, `${store} no longer has a stalled backup`)
+    else cluster.log('warn', fields, `${store} receives no confirmations from the members ${ids}`)
+  }
+
   /** Logs when this member's slots start and stop waiting. */
   logWaiting(): void {
     const { cluster, type } = this.settings
-    const { replica, membership } = this.driver
-    const { view } = replica
-    if (view !== undefined && !replica.hasQuorum && this.isLasting()) {
-      const voters = view.voters.map(({ name }) => name)
-      this.isolation = { view, missing: voters.filter((name) => !membership.live.includes(name)) }
-    }
     const [obstacle] = this.waitingReasons()
     if (obstacle === this.loggedObstacle) return
     this.loggedObstacle = obstacle
@@ -107,14 +83,6 @@ export class TableHealth {
     cluster.log('warn', { event: 'entities-discarded', type }, message)
   }
 
-  reportLoss({ slots, reason }: Loss): void {
-    const { ring, type } = this.settings
-    const message = `the memory store of "${type}" has lost data in ${slots.length} of ${ring.slots} slots: ${LOSS_REASONS[reason]}`
-    this.slotsLost += slots.length
-    this.latestLoss = { message, at: this.now() }
-    ring.peers.fault(new GyreError('STATE_LOST', message, { ring: ring.name, slots }))
-  }
-
   /** Returns why a starting member is not ready yet, or undefined if it is ready. */
   readiness(): string | undefined {
     const { ring, type, minMembers } = this.settings
@@ -129,6 +97,9 @@ export class TableHealth {
     if (view === undefined)
       return hosts.length < minMembers && this.isLasting() ? undefined : joining
     if (!view.voters.some((voter) => voter.name === name)) return joining
+    if (view.stalls?.some(({ follower }) => follower === name)) {
+      return `the memory store of "${type}" does not receive the writes of the other members`
+    }
     const missing = view.slots.filter(({ learners }) => learners.includes(name)).length
     return missing === 0 ? undefined : `the memory store of "${type}" is copying ${missing} slots`
   }
@@ -144,15 +115,18 @@ export class TableHealth {
     return {
       adapter: 'entities',
       name: type,
-      gauges: { slotsWithoutBackup, slotsWaiting: reasons.length, records: this.countRows(isLed) },
-      counters: { slotsLost: this.slotsLost },
+      gauges: {
+        slotsWithoutBackup,
+        slotsWaiting: reasons.length,
+        stalledBackups: membership.stalled.length,
+        records: this.countRows(isLed),
+      },
       problems: this.problems(slotsWithoutBackup, reasons),
     }
   }
 
   private problems(slotsWithoutBackup: number, reasons: readonly string[]): AdapterProblem[] {
     const { cluster, type } = this.settings
-    const { latestLoss } = this
     const problems: AdapterProblem[] = []
     if (slotsWithoutBackup > 0 && !(cluster.standalone && cluster.members.length === 1)) {
       problems.push({
@@ -174,14 +148,16 @@ export class TableHealth {
         alert: 'GyreSlotsWaiting',
       })
     }
-    if (latestLoss !== undefined && this.now() - latestLoss.at < LOSS_PROBLEM_MS) {
+    const { stalled } = this.driver.membership
+    if (stalled.length > 0) {
       problems.push({
-        code: 'ENTITIES_LOST',
-        message: latestLoss.message,
-        effect: 'Acknowledged changes to the entities in these slots are gone.',
-        help: 'Import the latest export. Increase `backups`, or use a database, to prevent a recurrence.',
+        code: 'BACKUP_STALLED',
+        message: `the members ${listIds(stalled)} respond to probes, but do not confirm this member's writes to "${type}"`,
+        effect:
+          'Calls to the affected slots time out until another member has replaced the backup.',
+        help: 'Check the network for dropped packets, especially large ones. If every member is named, check the link of this member.',
         urgent: true,
-        alert: 'GyreEntitiesLost',
+        alert: 'GyreBackupStalled',
       })
     }
     return problems
@@ -205,16 +181,28 @@ export class TableHealth {
     const isLive = (name: string): boolean => membership.live.includes(name)
     const { holders, learners } = assignment
     if (holders.every(isLive) && learners.every(isLive)) return undefined
-    const advice = (names: readonly string[]): string => {
-      const missing = names.filter((name) => !isLive(name) && !membership.ended.includes(name))
-      return `${listIds(missing)} cannot be reached; restore the connection, restart them, or run \`gyre forget\` if they will not return`
-    }
-    if (!replica.hasQuorum) {
-      return `it has no quorum, because the members ${advice(view.voters.map(({ name }) => name))}`
-    }
-    const isPossiblyAlive = holders.some((name) => !membership.ended.includes(name))
-    if (holders.some(isLive) || !isPossiblyAlive) return undefined
-    return `no copy is available, because the members ${advice(holders)}`
+    if (!replica.hasQuorum) return this.quorumObstacle(view)
+    const silent = this.silentOf(holders)
+    if (holders.some(isLive) || silent.length === 0) return undefined
+    return `no copy is available, because the members ${listIds(silent)} ${UNREACHABLE}`
+  }
+
+  private quorumObstacle({ voters }: View): string {
+    const { missing, strangers } = this.driver.membership
+    const silent = this.silentOf(voters.map(({ name }) => name))
+    const ids = [...new Set([...silent.map((name) => parseName(name).id), ...missing])]
+    if (ids.length > 0)
+      return `it has no quorum, because the members ${quoteIds(ids)} ${UNREACHABLE}`
+    const waiting = 'it has no quorum, and is looking for members that have newer data'
+    return strangers.length === 0
+      ? waiting
+      : `${waiting}; ${quoteIds(strangers)} have not responded`
+  }
+
+  /** Returns the replicas that are unreachable, but may still be running. */
+  private silentOf(names: readonly string[]): string[] {
+    const { live, ended } = this.driver.membership
+    return names.filter((name) => !live.includes(name) && !ended.includes(name))
   }
 
   private foundingObstacle(): string | undefined {
@@ -238,9 +226,4 @@ export class TableHealth {
   private now(): number {
     return this.settings.ring.peers.clock.now()
   }
-}
-
-function listIds(names: readonly string[]): string {
-  const ids = names.slice(0, MAX_LISTED_IDS).map((name) => `"${parseName(name).id}"`)
-  return ids.join(', ')
 }

@@ -5,4 +5,5 @@ export interface TableSettings extends EntityStoreContext {
   readonly backups: number
   readonly minMembers: number
   readonly lossAfterMs: number
+  readonly quorumWaitMs: number
 }
