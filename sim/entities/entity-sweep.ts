@@ -1,11 +1,10 @@
-import type { AdapterStatus } from '../../lib/cluster/index.js'
 import { forbid } from '../histories/forbid.js'
 import { others } from '../plans/plan.js'
 import type { SimulatedWorld } from '../simulate/simulated-world.js'
-import { Journal } from './journal.js'
+import { FinalAudit, RECOVERY_MS } from './final-audit.js'
 import { JournalService } from './journal-service.js'
 import { MAX_MEMBERS, type SweepPlan } from './sweep-plan.js'
-import { findUnsettled, KEYS, oneOf } from './workload.js'
+import { oneOf } from './workload.js'
 
 /** The number of kills, restarts and changes of size in a run within the guarantee. */
 const STEPS = 3
@@ -14,8 +13,8 @@ const BURST_CALLS = 8
 const BURST_MS = 6
 /** The ways in which a process is killed. A crash also takes down the host. */
 const ENDINGS = ['crash', 'kill', 'kill', 'kill', 'kill', 'kill'] as const
-/** The time that the cluster gets for a repair, and for its recovery from all faults. */
-const RECOVERY_MS = 60_000
+/** The faults after which the members can still communicate. */
+const HARMLESS_KINDS: readonly string[] = ['misbehave', 'kill', 'restart', 'leave', 'withdraw']
 /** A time beyond every alarm, even if faults have set its owner's clock forward. */
 const LATEST_CLOCK_SECONDS = 40_000
 
@@ -29,6 +28,11 @@ export class EntitySweep {
     this.world = world
     this.plan = plan
     this.service = new JournalService(world, plan)
+    if (plan.isGuaranteed) return
+    for (const { kind, atMs, forMs } of plan.faults) {
+      if (HARMLESS_KINDS.includes(kind)) continue
+      this.service.disturbances.begin(atMs, true)(atMs + (forMs as number))
+    }
   }
 
   /** @throws Error if a guarantee is violated */
@@ -45,12 +49,15 @@ export class EntitySweep {
     if (plan.isGuaranteed) for (let step = 0; step < STEPS; step++) await this.step()
     else this.loadDuringFaults(endMs)
     await world.sleep(Math.max(0, endMs + 1 - world.now))
-    const problem = await this.recover()
-    const { workload, lostSlots, processes } = service
-    const mayLose = !plan.isGuaranteed && processes.some((one) => !one.isRunning())
-    forbid(!mayLose && lostSlots.size > 0, `data was lost in the slots ${[...lostSlots]}`)
-    const violation = workload.findViolation(this.isLost) ?? problem
-    forbid(violation !== undefined, String(violation))
+    if (plan.faults.some(({ kind }) => kind === 'step')) {
+      for (const index of service.wanted) {
+        world.processAt(index).machine.clock.wallOffsetSeconds = LATEST_CLOCK_SECONDS
+      }
+    }
+    const { workload, losses, processes } = service
+    const hasLostHost = processes.some(({ hasVanished }) => hasVanished)
+    await new FinalAudit(world, service).run(plan.isGuaranteed && !hasLostHost)
+    forbid(plan.isGuaranteed && losses.hasReportedLoss, 'data was lost within the guarantee')
     forbid(
       plan.isGuaranteed && workload.failures.length > 0,
       `a call failed: ${workload.failures[0]}`,
@@ -63,7 +70,7 @@ export class EntitySweep {
 
   /**
    * Whether a slow replacement has run into faults beyond the guarantee, and those have ended. The
-   * cluster may then need the operator, so `recover` takes over the wait.
+   * cluster may then need the operator, so the audit takes over the wait.
    */
   private get isOvertaken(): boolean {
     return !this.plan.isGuaranteed && this.world.now > this.faultsEndMs
@@ -137,71 +144,6 @@ export class EntitySweep {
   }
 
   private repaired(): Promise<void> {
-    return this.world.until(() => this.isRepaired || this.isOvertaken, RECOVERY_MS)
-  }
-
-  private get isRepaired(): boolean {
-    return this.service.isReady && this.service.views.isRepaired
-  }
-
-  /** Waits until calls succeed, and messages and alarms have run. Describes what remains undone. */
-  private async recover(): Promise<string | undefined> {
-    const { world, plan, service } = this
-    if (plan.faults.some(({ kind }) => kind === 'step')) {
-      for (const index of service.wanted) {
-        world.processAt(index).machine.clock.wallOffsetSeconds = LATEST_CLOCK_SECONDS
-      }
-    }
-    const endMs = world.now + RECOVERY_MS
-    for (;;) {
-      if (!plan.isGuaranteed) this.forgetEnded()
-      const problem = await this.findProblem().catch(String)
-      if (problem === undefined || world.now >= endMs) return problem
-      await world.sleep(1_000)
-    }
-  }
-
-  private async findProblem(): Promise<string | undefined> {
-    const { serving, workload } = this.service
-    if (!this.isRepaired)
-      return 'the members have not become ready, or have not restored all backups'
-    const { node, journals, table } = oneOf(serving)
-    return node.run(async () => {
-      // The rows are read directly, because a call would wake an entity that has been overlooked.
-      const rows = await Promise.all(KEYS.map((key) => table.load(key)))
-      const states = rows.map((row) => JSON.parse(row?.data ?? '{}').state ?? new Journal().state)
-      const unsettled = findUnsettled(states, this.isLost)
-      if (unsettled !== undefined) return unsettled
-      const isServing = await workload.writeAll(journals)
-      forbid(
-        !isServing,
-        `calls still fail after the faults have ended: ${workload.failures.at(-1)}`,
-      )
-      return undefined
-    })
-  }
-
-  /** Acts as the operator, who must confirm that a member on a lost host will not return. */
-  private forgetEnded(): void {
-    const { serving, processes } = this.service
-    const ids = new Set(processes.map(({ cluster }) => cluster.id))
-    // A leaving member no longer serves, but it still holds copies and must not be forgotten.
-    for (const { cluster } of processes.filter((one) => one.isRunning())) ids.delete(cluster.id)
-    for (const { node, cluster } of serving) {
-      const faulty = [...ids].filter((id) => cluster.member(id)?.state === 'faulty')
-      node.run(() => faulty.forEach((id) => cluster.forget(id)))
-      // If no member has a record of an id, the operator finds the id in the store's problems.
-      const unlisted = [...ids].filter((id) => serving.every((one) => !one.cluster.member(id)))
-      const isAwaited = (id: string): boolean => {
-        const reports = cluster.status().adapters as readonly AdapterStatus[]
-        return reports.some(({ problems }) => JSON.stringify([problems]).includes(id))
-      }
-      node.run(() => unlisted.filter(isAwaited).forEach((id) => cluster.forget(id)))
-    }
-  }
-
-  private readonly isLost = (key: string): boolean => {
-    const { views, lostSlots, processes } = this.service
-    return views.hasSplit || lostSlots.has(processes[0].journals.ring.slotOf(key))
+    return this.world.until(() => this.service.isRepaired || this.isOvertaken, RECOVERY_MS)
   }
 }

@@ -1,8 +1,12 @@
+import type { Fault } from '../plans/plan.js'
+import type { SimulateOptions } from '../simulate/simulate-options.js'
 import type { SimulatedNode } from '../simulate/simulated-node.js'
 import type { SimulatedWorld } from '../simulate/simulated-world.js'
 import type { ShippedSimulation } from '../simulate/user-code-sweeps.js'
 import { EntitySweep } from './entity-sweep.js'
 import type { JournalService } from './journal-service.js'
+import { PAIRS, sequencePlan } from './sequence-plan.js'
+import { SEQUENCE_NODES, SequenceRun } from './sequence-run.js'
 import { durationOf, MAX_MEMBERS, type SweepKind, sweepPlan } from './sweep-plan.js'
 
 const DESCRIPTIONS: Readonly<Record<SweepKind, string>> = {
@@ -15,26 +19,43 @@ const DESCRIPTIONS: Readonly<Record<SweepKind, string>> = {
 /** The service of the run to which a node belongs. */
 const services = new WeakMap<SimulatedNode, JournalService>()
 
-/** The built-in simulations that check the histories of entities, by name. */
-export const ENTITY_SWEEPS: ReadonlyMap<string, ShippedSimulation> = new Map(
-  (Object.keys(DESCRIPTIONS) as SweepKind[]).map((kind) => [
-    `entities-${kind}`,
-    {
-      says: DESCRIPTIONS[kind],
-      options: {
-        nodes: MAX_MEMBERS,
-        durationMs: durationOf(kind),
-        // Other sweeps check membership and ownership, and those checks require stable ids.
-        checks: false,
-        program: (node: SimulatedNode) => (services.get(node) as JournalService).serve(node),
-      },
-      faultsFor: (seed: number) => sweepPlan(kind, seed).faults,
-      main: (world: SimulatedWorld) => {
-        const sweep = new EntitySweep(world, sweepPlan(kind, world.seed))
-        for (let index = 0; index < world.nodes; index++)
-          services.set(world.node(index), sweep.service)
-        return sweep.run()
-      },
-    },
-  ]),
+/** A run that disturbs a service and audits it. */
+type Run = EntitySweep | SequenceRun
+
+function shipped(
+  says: string,
+  options: Pick<SimulateOptions, 'nodes' | 'durationMs'>,
+  runOf: (world: SimulatedWorld) => Run,
+): ShippedSimulation {
+  const program = (node: SimulatedNode): Promise<void> => {
+    return (services.get(node) as JournalService).serve(node)
+  }
+  const main = (world: SimulatedWorld): Promise<void> => {
+    const run = runOf(world)
+    for (let index = 0; index < world.nodes; index++) services.set(world.node(index), run.service)
+    return run.run()
+  }
+  // Other sweeps check membership and ownership, and those checks require stable ids.
+  return { says, options: { ...options, checks: false, program }, main }
+}
+
+function sweepOf(kind: SweepKind): ShippedSimulation {
+  const options = { nodes: MAX_MEMBERS, durationMs: durationOf(kind) }
+  const runOf = (world: SimulatedWorld): Run => new EntitySweep(world, sweepPlan(kind, world.seed))
+  const faultsFor = (seed: number): readonly Fault[] => sweepPlan(kind, seed).faults
+  return { ...shipped(DESCRIPTIONS[kind], options, runOf), faultsFor }
+}
+
+const SEQUENCES = shipped(
+  `entities in memory survive each pair of ordinary events (seeds 1 to ${PAIRS}), and random triples`,
+  { nodes: SEQUENCE_NODES },
+  (world) => new SequenceRun(world, sequencePlan(world.seed)),
 )
+
+/** The built-in simulations that check the histories of entities, by name. */
+export const ENTITY_SWEEPS: ReadonlyMap<string, ShippedSimulation> = new Map([
+  ...(Object.keys(DESCRIPTIONS) as SweepKind[]).map((kind) => {
+    return [`entities-${kind}`, sweepOf(kind)] as const
+  }),
+  ['entities-sequences', SEQUENCES],
+])

@@ -4,27 +4,36 @@ import {
   entities,
   memoryStore,
 } from '../../lib/adapters/entities/index.js'
-import type { GyreError } from '../../lib/base/error.js'
 import type { Cluster } from '../../lib/cluster/index.js'
 import { others } from '../plans/plan.js'
+import { intercept } from '../simulate/interception.js'
 import type { SimulatedNode } from '../simulate/simulated-node.js'
 import type { SimulatedWorld } from '../simulate/simulated-world.js'
+import { Disturbances } from './disturbances.js'
 import { Journal, type JournalEnv } from './journal.js'
-import { MAX_MEMBERS, type SweepPlan } from './sweep-plan.js'
-import { ViewMonitor } from './view-monitor.js'
+import { LossAudit } from './loss-audit.js'
+import { Operator } from './operator.js'
+import type { SweepPlan } from './sweep-plan.js'
+import { type ReplicaHost, ViewMonitor } from './view-monitor.js'
 import { Workload } from './workload.js'
 
 const SLOTS = 8
 /** The timeout of a call outside the guarantee. It is short, so that some calls time out. */
 const SHORT_TIMEOUT_MS = 3_000
 
+/** How the processes of a run are configured. */
+type ServicePlan = Pick<SweepPlan, 'store' | 'members' | 'backups' | 'isGuaranteed' | 'hasFreshIds'>
+
 /** A process that has opened the entity type. */
-export interface JournalProcess {
+export interface JournalProcess extends ReplicaHost {
   readonly node: SimulatedNode
   readonly cluster: Cluster
-  readonly journals: Entities<Journal>
-  readonly table: EntityTable
-  isRunning(): boolean
+  readonly startedAtMs: number
+  journals: Entities<Journal>
+  table: EntityTable
+  endedAtMs?: number
+  /** Whether the process ended because its host failed. */
+  hasVanished: boolean
 }
 
 /** The processes of one run, which host the journals and also call them. */
@@ -33,19 +42,23 @@ export class JournalService {
   readonly views: ViewMonitor
   /** The indexes of the nodes that should run a member. */
   readonly wanted: Set<number>
-  /** The slots for which some member has reported `STATE_LOST`. */
-  readonly lostSlots: Set<number> = new Set()
+  /** The id of each node's member, if the run chooses the ids. */
+  readonly ids: Map<number, string> = new Map()
+  readonly losses: LossAudit
+  readonly disturbances: Disturbances = new Disturbances()
+  readonly operator: Operator = new Operator(this)
   /** All processes so far, including those that have ended. */
   readonly processes: JournalProcess[] = []
   private readonly world: SimulatedWorld
-  private readonly plan: SweepPlan
+  private readonly plan: ServicePlan
   private starts = 0
 
-  constructor(world: SimulatedWorld, plan: SweepPlan) {
+  constructor(world: SimulatedWorld, plan: ServicePlan) {
     this.world = world
     this.plan = plan
     this.wanted = new Set(others(plan.members, []))
     this.views = new ViewMonitor((violation) => world.fail(new Error(violation)))
+    this.losses = new LossAudit(this.views)
   }
 
   /** The processes that accept requests from users. */
@@ -57,6 +70,11 @@ export class JournalService {
   get isReady(): boolean {
     const ready = this.serving.filter(({ cluster }) => cluster.readiness().ready)
     return ready.length === this.wanted.size
+  }
+
+  /** Whether every wanted member is ready, and every slot has all its copies. */
+  get isRepaired(): boolean {
+    return this.isReady && this.views.isRepaired
   }
 
   /** Whether every wanted member runs and has discovered the ring's other members. */
@@ -73,13 +91,25 @@ export class JournalService {
     const { world, plan, views } = this
     if (!this.wanted.has(node.index)) return
     const instance = world.processAt(node.index)
-    const id = plan.hasFreshIds ? `${crypto.randomUUID().slice(0, 4)}-${++this.starts}` : node.id
-    const seeds = others(MAX_MEMBERS, [node.index]).map((index) => world.node(index).endpoint)
+    const fresh = (): string => `${crypto.randomUUID().slice(0, 4)}-${++this.starts}`
+    const id = this.ids.get(node.index) ?? (plan.hasFreshIds ? fresh() : node.id)
+    const seeds = others(world.nodes, [node.index]).map((index) => world.node(index).endpoint)
     const cluster = await node.join({ id, seeds })
-    const isRunning = (): boolean => instance.alive && !journals.ring.closed
-    cluster.on('fault', (error) => {
-      const { code, slots } = error as GyreError
-      if (code === 'STATE_LOST') for (const slot of slots as number[]) this.lostSlots.add(slot)
+    cluster.on('fault', (error) => this.losses.note(error))
+    const host = {
+      node,
+      cluster,
+      startedAtMs: world.now,
+      hasVanished: false,
+      isRunning: () => instance.alive && !journals.ring.closed,
+      canFind: (other) => {
+        const known = cluster.members.some((one) => one.instance === other.cluster.instance)
+        return known || this.disturbances.isCalm(world.now)
+      },
+    } as JournalProcess
+    intercept(instance, 'end', (end, hostIsGone) => {
+      if (instance.alive) Object.assign(host, { endedAtMs: world.now, hasVanished: hostIsGone })
+      end(hostIsGone)
     })
     const injector = world.callbackFaults[node.index]
     const env = {
@@ -87,17 +117,16 @@ export class JournalService {
     }
     const store =
       plan.store === 'memory'
-        ? views.observe(memoryStore({ backups: plan.backups }), isRunning)
+        ? views.observe(memoryStore({ backups: plan.backups }), host)
         : node.store.entities
-    let table!: EntityTable
     const journals: Entities<Journal> = entities(cluster, 'journals', Journal, {
-      store: { open: (context) => (table = store.open(context)) },
+      store: { open: (context) => (host.table = store.open(context)) },
       env: env as JournalEnv,
       timeoutMs: plan.isGuaranteed ? undefined : SHORT_TIMEOUT_MS,
       ring: { slots: SLOTS },
     })
     Object.assign(env, { journals })
-    this.processes.push({ node, cluster, journals, table, isRunning })
+    this.processes.push(Object.assign(host, { journals }))
   }
 
   /** Makes `count` random calls from random processes, at random times within `withinMs`. */

@@ -4,17 +4,30 @@ import { maySplit } from '../histories/permitted-split.js'
 import type { Internals } from '../plants/plant.js'
 import { intercept } from '../simulate/interception.js'
 
+/** The true state of the process in which a replica runs. */
+export interface ReplicaHost {
+  isRunning(): boolean
+  /** Returns whether this process knows the other process, or has had the time to find it. */
+  canFind(other: this): boolean
+}
+
 /**
  * Observes the views that the replicas of a memory store decide. Only the true state of the
  * processes can tell a loss that the guarantees permit from a loss that is a bug.
  */
 export class ViewMonitor {
-  /** Whether the history has split in one of the two ways that the guarantees exclude. */
-  hasSplit = false
+  /** The number of views that have been decided. */
+  decisions = 0
+  /** Whether survivors have continued without a view that the ended voters had decided. */
+  hasForked = false
+  /** The slots that restarted empty after all their holders had ended. */
+  readonly emptiedSlots: Set<number> = new Set()
   private readonly fail: (violation: string) => void
-  private readonly replicas = new Map<string, { replica: Replica; isRunning(): boolean }>()
-  /** The id of each view's successor. The first view succeeds the empty string. */
-  private readonly successors = new Map<string, string>()
+  private readonly replicas = new Map<string, { replica: Replica; host: ReplicaHost }>()
+  /** The ids of each view's successors. The first views succeed the empty string. */
+  private readonly successors = new Map<string, Set<string>>()
+  /** The founders of the histories that a holder of each slot has given up for another history. */
+  private readonly yielded = new Map<number, Set<string>>()
 
   constructor(fail: (violation: string) => void) {
     this.fail = fail
@@ -22,22 +35,45 @@ export class ViewMonitor {
 
   /** Whether all running replicas have a view in which every copy is complete and running. */
   get isRepaired(): boolean {
-    const running = [...this.replicas.keys()].filter((name) => !this.hasEnded(name))
-    return running.every((name) => {
-      const { view } = this.replicas.get(name)!.replica
+    const running = this.running.map(({ name }) => name).toSorted()
+    return this.running.every(({ view }) => {
       if (view === undefined || view.slots.some(({ learners }) => learners.length > 0)) return false
-      return String([...namesIn(view)].toSorted()) === String(running.toSorted())
+      return String([...namesIn(view)].toSorted()) === String(running)
     })
   }
 
+  /** Whether some running replica knows a history. */
+  get hasView(): boolean {
+    return this.running.some(({ view }) => view !== undefined)
+  }
+
+  /** Whether a running replica's view needs ended processes for a majority or for a copy. */
+  get dependsOnEnded(): boolean {
+    return this.running.some(({ view }) => {
+      const isOrphaned = view?.slots.some(({ holders }) => holders.every(this.hasEnded))
+      return view !== undefined && (isOrphaned || maySplit(view, this.hasEnded))
+    })
+  }
+
+  /** The number of times that an empty store has been started. */
+  get histories(): number {
+    return this.successors.get('')?.size ?? 0
+  }
+
+  /** Returns whether all holders of a slot in some history ended before they met another history. */
+  hasVanished(slot: number): boolean {
+    return this.histories > 1 + (this.yielded.get(slot)?.size ?? 0)
+  }
+
   /** Returns a store that behaves like `store`, which must be a memory store, and is observed. */
-  observe(store: EntityStore, isRunning: () => boolean): EntityStore {
+  observe(store: EntityStore, host: ReplicaHost): EntityStore {
     const open: EntityStore['open'] = (context) => {
       const table = store.open(context)
       const replica: Replica = (table as Internals).driver.replica
-      this.replicas.set(replica.name, { replica, isRunning })
+      this.replicas.set(replica.name, { replica, host })
       intercept(replica, 'adopt', (adopt, view, isDecision) => {
-        if (isDecision) this.checkDecision(replica.view, view)
+        if (isDecision) this.checkDecision(replica.view, view, host)
+        else if (replica.view !== undefined) this.noteYield(replica.name, replica.view, view)
         adopt(view, isDecision)
       })
       return table
@@ -45,21 +81,52 @@ export class ViewMonitor {
     return { open }
   }
 
-  private checkDecision(old: View | undefined, view: View): void {
-    const rival = this.successors.get(old?.id ?? '') ?? view.id
-    this.successors.set(old?.id ?? '', view.id)
-    if (rival !== view.id) {
-      // A second history needs at least two processes that have replaced others.
-      const ended = [...this.replicas.keys()].filter(this.hasEnded)
-      this.hasSplit ||= old === undefined ? ended.length >= 2 : maySplit(old, this.hasEnded)
-      if (!this.hasSplit) this.fail(`the views ${rival} and ${view.id} were both decided`)
-    }
+  private get running(): Replica[] {
+    const all = [...this.replicas.values()]
+    return all.filter(({ host }) => host.isRunning()).map(({ replica }) => replica)
+  }
+
+  private checkDecision(old: View | undefined, view: View, decider: ReplicaHost): void {
+    const rivals = this.successors.get(old?.id ?? '') ?? new Set()
+    if (rivals.has(view.id)) return
+    this.decisions++
+    if (rivals.size > 0) this.checkSplit(old, [...rivals], view, decider)
+    this.successors.set(old?.id ?? '', rivals.add(view.id))
     view.slots.forEach(({ emptiedIn }, slot) => {
-      if (emptiedIn !== view.number || (old as View).slots[slot].holders.every(this.hasEnded))
-        return
-      this.fail(`slot ${slot} restarted empty in view ${view.id}, although a holder was running`)
+      if (emptiedIn !== view.number) return
+      if ((old as View).slots[slot].holders.every(this.hasEnded)) this.emptiedSlots.add(slot)
+      else
+        this.fail(`slot ${slot} restarted empty in view ${view.id}, although a holder was running`)
     })
   }
 
-  private readonly hasEnded = (name: string): boolean => !this.replicas.get(name)!.isRunning()
+  /** A split is permitted only if no replica of the other side could have been asked. */
+  private checkSplit(
+    old: View | undefined,
+    rivals: readonly string[],
+    view: View,
+    decider: ReplicaHost,
+  ): void {
+    const both = `the views ${rivals[0]} and ${view.id} were both decided`
+    // A second history needs at least two processes that have replaced others or are out of reach.
+    const newcomers = this.replicas.size - 2
+    if (old === undefined ? newcomers < 2 : !maySplit(old, this.hasEnded)) return this.fail(both)
+    const branch = new Set(rivals)
+    for (const id of branch) for (const next of this.successors.get(id) ?? []) branch.add(next)
+    const witness = this.running.find(({ name, view: own }) => {
+      return own && branch.has(own.id) && decider.canFind(this.replicas.get(name)!.host)
+    })
+    if (witness) this.fail(`${both}, although "${witness.name}" could have been asked`)
+    this.hasForked ||= old !== undefined
+  }
+
+  private noteYield(name: string, { history, slots }: View, next: View): void {
+    if (history.founder === next.history.founder) return
+    slots.forEach(({ holders }, slot) => {
+      if (!holders.includes(name)) return
+      this.yielded.set(slot, (this.yielded.get(slot) ?? new Set<string>()).add(history.founder))
+    })
+  }
+
+  private readonly hasEnded = (name: string): boolean => !this.replicas.get(name)!.host.isRunning()
 }

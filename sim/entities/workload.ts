@@ -1,8 +1,9 @@
 import type { Entities } from '../../lib/adapters/entities/index.js'
-import { findDisorder, findForeignItem } from '../histories/append-log.js'
+import { findDisorder, findForeignItem, findLostItem } from '../histories/append-log.js'
 import { History } from '../histories/history.js'
 import { type Model, unexplained } from '../histories/linearizable.js'
 import type { Journal, JournalState } from './journal.js'
+import type { Expectation } from './loss-audit.js'
 
 /** The keys of the journals that are appended to. */
 export const KEYS: readonly string[] = ['ann', 'bob', 'cyd']
@@ -66,16 +67,19 @@ export class Workload {
     return !(await Promise.all([swapped, ...appends])).includes(undefined)
   }
 
-  /** Describes the first violation in the histories. A key that `isLost` may have lost writes. */
-  findViolation(isLost: (key: string) => boolean): string | undefined {
+  /** Describes the first violation in the histories. Call this method after `writeAll`. */
+  findViolation(expectationFor: (key: string) => Expectation): string | undefined {
     for (const key of KEYS) {
       const operations = this.lists.operations.filter((one) => one.key === key)
-      const found = isLost(key)
-        ? undefined
-        : (findForeignItem(operations) ?? findDisorder(operations))
+      const expected = expectationFor(key)
+      const lost = expected === 'durable' ? findLostItem(operations) : undefined
+      if (lost !== undefined) return `"${key}" has lost a write without a report: ${lost}`
+      if (expected !== 'linearizable') continue
+      const found = findForeignItem(operations) ?? findDisorder(operations)
       if (found !== undefined) return `the history of "${key}" is not linearizable: ${found}`
     }
-    const odd = isLost(SWAPPED_KEY) ? undefined : unexplained(this.swaps.operations, SWAP)?.odd
+    const isChecked = expectationFor(SWAPPED_KEY) === 'linearizable'
+    const odd = isChecked ? unexplained(this.swaps.operations, SWAP)?.odd : undefined
     const swap = odd && `swapping in "${odd.input}" cannot have returned "${odd.output}"`
     return swap && `the history of "${SWAPPED_KEY}" is not linearizable: ${swap}`
   }

@@ -43,3 +43,13 @@ export function findDisorder(operations: readonly LogOperation[]): string | unde
   }
   return undefined
 }
+
+/** Describes an acknowledged item that is missing from the result of the last operation. */
+export function findLostItem(operations: readonly LogOperation[]): string | undefined {
+  const ended = operations.filter(({ output }) => output !== undefined)
+  const last = ended.at(-1) as LogOperation
+  const lost = ended.find(({ input, end }) => {
+    return input !== undefined && end < last.begin && !last.output?.includes(input)
+  })
+  return lost && `${lost.input} is missing from [${last.output}]`
+}

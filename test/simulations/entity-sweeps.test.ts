@@ -3,7 +3,6 @@ import { Entity, entities } from '../../lib/adapters/entities/index.js'
 import { ENTITY_SWEEPS } from '../../sim/entities/entity-sweeps.js'
 import { Journal } from '../../sim/entities/journal.js'
 import { sweepPlan } from '../../sim/entities/sweep-plan.js'
-import { ViewMonitor } from '../../sim/entities/view-monitor.js'
 import { findUnsettled, KEYS } from '../../sim/entities/workload.js'
 import { simulate } from '../../sim/index.js'
 import { ENTITY_PLANTS } from '../../sim/plants/entity-plants.js'
@@ -26,8 +25,8 @@ async function violationOf(
 }
 
 for (const [name, { says }] of ENTITY_SWEEPS) {
-  // One seed of this sweep takes several seconds, so only the soak test runs it.
-  if (name === 'entities-aged') continue
+  // A seed of the aged sweep takes several seconds, and the sequences have their own test file.
+  if (name === 'entities-aged' || name === 'entities-sequences') continue
   t.test(says, async (t) => {
     for (let seed = 1; seed <= rounds(6, 1); seed++) {
       t.equal(await violationOf(name, seed), undefined, `${name}, seed ${seed}`)
@@ -121,22 +120,6 @@ t.test('an alarm that was committed twice is reported, unless its slot was lost'
     findUnsettled(states, (key) => key !== 'ann'),
     undefined,
   )
-})
-
-t.test('a second history is a violation unless two processes have ended', async (t) => {
-  for (const ended of [1, 2]) {
-    const violations: string[] = []
-    const monitor = new ViewMonitor((violation) => void violations.push(violation))
-    const replicas = ['a', 'b', 'c', 'd'].map((name, index) => {
-      const replica = { name, adopt: (_view: object, _isDecision: boolean) => {} }
-      const store = { open: () => ({ driver: { replica } }) } as never
-      monitor.observe(store, () => index >= ended).open(undefined as never)
-      return replica
-    })
-    for (const replica of replicas.slice(2)) replica.adopt({ id: replica.name, slots: [] }, true)
-    const expected = ended === 2 ? [] : ['the views c and d were both decided']
-    t.same([violations, monitor.hasSplit], [expected, ended === 2])
-  }
 })
 
 class Counter extends Entity {
