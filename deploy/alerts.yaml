@@ -186,6 +186,33 @@ groups:
             Calls to the member's entities fail unless other members have taken over its slots. Run
             gyre status --all, and check the database and the member's connection to it.
           runbook: docs/operations/runbooks.md#gyredatabaseunreachable
+      - alert: GyreBackupStalled
+        expr: >
+          max by (namespace, job, cluster, exported_cluster, member) (
+            gyre_trouble{code="BACKUP_STALLED"}
+            * ignoring (code, member, id, version) group_left (member) label_replace(gyre_info, "member", "$1", "id", "(.+)")
+          )
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'A backup of member "{{ $labels.member }}" confirms no writes'
+          description: >-
+            The backup responds to probes, but large messages may not reach it. Run gyre status --all
+            to find out which member is affected, and check its network.
+          runbook: docs/operations/runbooks.md#gyrebackupstalled
+      - alert: GyrePossibleLoss
+        expr: >
+          max by (namespace, job, cluster, exported_cluster, member) (
+            gyre_trouble{code="POSSIBLE_LOSS"}
+            * ignoring (code, member, id, version) group_left (member) label_replace(gyre_info, "member", "$1", "id", "(.+)")
+          )
+        labels: { severity: critical }
+        annotations:
+          summary: 'Member "{{ $labels.member }}" may lack acknowledged writes to entities'
+          description: >-
+            The memory store has continued without members that were out of contact. Find out whether
+            those members served calls before they stopped.
+          runbook: docs/operations/runbooks.md#gyrepossibleloss
       - alert: GyreEntitiesLost
         # The second condition covers a member that reports a loss before its first scrape.
         expr: >

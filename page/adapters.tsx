@@ -2,7 +2,13 @@ import type { AdapterStatus, Status } from './data.ts'
 import { Id } from './id.tsx'
 
 /** The measurements that indicate a problem unless they are 0. */
-const WARNINGS = ['slotsWithoutBackup', 'slotsWaiting', 'slotsLost']
+const WARNINGS = [
+  'slotsWithoutBackup',
+  'slotsWaiting',
+  'slotsLost',
+  'possibleLosses',
+  'stalledBackups',
+]
 
 /** Converts `slotsWithoutBackup` to `Slots without backup`. */
 function labelOf(name: string): string {

@@ -37,6 +37,8 @@ const CHECKS = {
   'entities-restarts': sweep('entities-restarts', 2_000),
   'entities-faults': sweep('entities-faults', 2_000),
   'entities-database': sweep('entities-database', 2_000),
+  // The first 2,904 seeds are all pairs of events, and the remaining seeds are triples.
+  'entities-sequences': sweep('entities-sequences', 3_500),
   'entities-aged': sweep('entities-aged', 20),
   replication: ['dist/lib/cli/main.js', 'sim', 'explore', 'replication', '--depth', '3'],
   'slow-acquire': ['--import=./test/typescript.mjs', 'test/long/slow-acquire.test.ts', '1024'],

@@ -286,6 +286,52 @@ t.test('GyreEntitiesLost fires after both copies of a slot are lost', { skip }, 
   })
 })
 
+class Notes extends Entity {
+  state = ''
+  set(text: string): void {
+    this.state = text
+  }
+}
+
+t.test('GyrePossibleLoss fires if a member hangs and then exits', { skip }, async (t) => {
+  await tell(t, 2, async (shop) => {
+    shop.hasEntities = true
+    await shop.startAll(2)
+    await shop.run(MINUTE, [])
+    shop.world.stall(0, 20_000)
+    await shop.run(10_000)
+    shop.kill(0)
+    await shop.start(0)
+    await shop.run(MINUTE, [['GyrePossibleLoss', { member: 'shop-1' }]])
+  })
+})
+
+t.test('GyreBackupStalled fires while a backup confirms no writes', { skip }, async (t) => {
+  await tell(t, 2, async (shop) => {
+    await shop.startAll(2)
+    const [first] = [...shop.running].map(([index, cluster]) => {
+      const options = { ring: { slots: 16 }, timeoutMs: 1_000 }
+      return shop.world.node(index).run(() => entities(cluster, 'carts', Notes, options))
+    })
+    await shop.run(MINUTE, [])
+    const { peers } = first.ring
+    const { request } = peers
+    peers.request = (...args) => {
+      return args[2].length > 1_400 ? Promise.reject(new Error('lost')) : request.apply(peers, args)
+    }
+    const key = [...'abcdefghij'].find((one) => first.ring.owns(one)) as string
+    void shop.world.node(0).run(() =>
+      first
+        .get(key)
+        .set('x'.repeat(2_000))
+        .catch(() => {}),
+    )
+    await shop.run(2 * MINUTE, [['GyreBackupStalled', { member: 'shop-0' }]])
+    peers.request = request
+    await shop.run(MINUTE, [])
+  })
+})
+
 t.test('the dashboard shows one cluster and labels members by id', { skip }, async (t) => {
   const text = readFileSync('deploy/grafana.json', 'utf8')
   const { panels, templating } = JSON.parse(text)

@@ -32,8 +32,10 @@ export interface Trouble {
     | 'VOTERS_FEW'
     | 'WORKERS_STUCK'
     | 'BACKUPS_MISSING'
+    | 'BACKUP_STALLED'
     | 'DATABASE_UNREACHABLE'
     | 'ENTITIES_LOST'
+    | 'POSSIBLE_LOSS'
     | 'SLOTS_WAITING'
   /**
    * Whether an operator needs to act. A problem is not urgent if it does not interrupt work, or if

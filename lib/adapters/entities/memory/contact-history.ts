@@ -86,8 +86,11 @@ export class ContactHistory {
     const ids: string[] = []
     for (const [instance, id] of this.appeared) {
       const state = cluster.processState(id, instance)
-      if (state === 'unknown') ids.push(id)
-      else if (state !== 'live') this.appeared.delete(instance)
+      const isHanging = cluster
+        .member(id)
+        ?.rings.some((one) => one.name === ring.name && one.hanging)
+      if (state !== 'live' && state !== 'unknown') this.appeared.delete(instance)
+      else if (state === 'unknown' || isHanging) ids.push(id)
     }
     return ids
   }
