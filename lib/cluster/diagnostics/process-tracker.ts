@@ -27,6 +27,8 @@ type Process = readonly [id: string, instance: string]
 /** The internal topic on which a member asks a peer how some processes have ended. */
 const PROCESSES_TOPIC = 'processes'
 const ENDS: readonly unknown[] = ['exited', 'left', 'restarted'] satisfies ProcessEnd[]
+/** The incarnation of a forgotten member of which the forgetting member had no record. */
+const UNKNOWN_INCARNATION = 0
 /** The number of ended or missed processes that are remembered. Beyond it, the oldest are dropped. */
 const MAX_REMEMBERED = 4_096
 /** The maximum number of processes in one request. */
@@ -110,10 +112,11 @@ export class ProcessTracker {
 
   /**
    * Records that an operator has forgotten a member of which this member has no record. The peers
-   * learn of it when they ask. The incarnation is 0, so a peer that has a record ignores the news.
+   * learn of it when they ask, and accept it unless they see the process as live.
    */
   forget(id: string): void {
-    for (const instance of this.missedInstances(id)) this.end([id, instance], ['left', 0])
+    for (const instance of this.missedInstances(id))
+      this.end([id, instance], ['left', UNKNOWN_INCARNATION])
     this.deps.notifier.flush(() => {})
   }
 
@@ -224,8 +227,9 @@ export class ProcessTracker {
       const ending = endings[index]
       const member = roster.get(id)
       if (!ending) continue
+      const endedIn = ending[1] === UNKNOWN_INCARNATION ? Infinity : ending[1]
       const isOutdated =
-        member?.instance === instance && (isLiveMember(member) || member.incarnation > ending[1])
+        member?.instance === instance && (isLiveMember(member) || member.incarnation > endedIn)
       if (!isOutdated) this.end([id, instance], ending)
     }
     notifier.flush(() => {})

@@ -57,6 +57,19 @@ t.test('a process that no member has met can be forgotten once it is missed', as
   })
 })
 
+t.test('a member that a newcomer has forgotten has left for the older members too', async (t) => {
+  await simulate({ nodes: 3, seed: 1 }, async (world) => {
+    const [a, b] = [await world.join(0), await world.join(1)]
+    await world.sleep(1_000)
+    world.crash(1)
+    await world.sleep(10_000)
+    const newcomer = await world.join(2)
+    t.same([newcomer.member(b.id), stateOf(newcomer, b)], [undefined, 'unknown'])
+    newcomer.forget(b.id)
+    await world.until(() => stateOf(a, b) === 'left', 10_000)
+  })
+})
+
 for (const victim of [0, 1]) {
   t.test(`member ${victim} of two is known to have exited even just after a join`, async (t) => {
     await simulate({ nodes: 2, seed: 1 }, async (world) => {
