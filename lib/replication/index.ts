@@ -11,6 +11,7 @@ export { isMajority } from './quorum-rule.js'
 export { type Loss, Replica } from './replica.js'
 export {
   type Assignment,
+  type Eviction,
   MAX_EVICTIONS,
   MAX_STALLS,
   type Membership,

@@ -82,8 +82,10 @@ export class ViewPlanner {
       JSON.stringify(stalls) === JSON.stringify(view.stalls ?? [])
     if (isUnchanged || voters.length === 0) return undefined
     const evicted = view.voters.filter(({ name }) => !live.includes(name))
-    const mark = isMajority(view, live) ? {} : ({ byMinority: true } as const)
-    const evictions = evicted.map(({ name }): Eviction => ({ name, removedIn: number, ...mark }))
+    const byMinority = !isMajority(view, live)
+    const evictions = evicted.map(({ name }): Eviction => {
+      return byMinority ? { name, removedIn: number, byMinority } : { name, removedIn: number }
+    })
     return {
       history: view.history,
       number,

@@ -125,6 +125,18 @@ t.test(
   },
 )
 
+t.test('voters that a member has never heard from count as out of contact', async (t) => {
+  await withTables({ nodes: 3 }, async (tables, world) => {
+    await world.sleep(5_000)
+    ;(tables.hosts[2].table as any).driver.history.heardAt.clear()
+    for (const index of [0, 1]) world.crash(index)
+    await world.until(() => tables.hosts[2].cluster.members.length === 1, 30_000)
+    for (const index of [0, 1]) tables.hosts[2].cluster.forget(world.node(index).id)
+    await world.sleep(7_000)
+    t.ok(codesOf(tables).includes('POSSIBLE_LOSS'))
+  })
+})
+
 for (const quorumWaitMs of [undefined, 5_000]) {
   const verb = quorumWaitMs ? 'continues' : 'waits'
   t.test(`the last of three hosts ${verb} with quorumWaitMs: ${quorumWaitMs}`, async (t) => {

@@ -132,8 +132,8 @@ export class SwimNetworkAdapter implements Outbox {
     const { node, lines: dialer, metOtherCluster } = this
     const exits: ExitObserver = {
       closed: (id) => this.listener.closed(id),
-      disconnected: (id, incarnation) => this.listener.disconnected(id, incarnation),
-      exited: (id, incarnation) => this.listener.exited(id, incarnation),
+      disconnected: (...args) => this.listener.disconnected(...args),
+      exited: (...args) => this.listener.exited(...args),
       hasEnded: (id) => this.listener.hasEnded(id),
     }
     this.conversations = new TcpExchangeManager(

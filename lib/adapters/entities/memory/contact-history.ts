@@ -69,7 +69,8 @@ export class ContactHistory {
 
   /** Returns whether a replica was out of contact for long enough to evict this member. */
   private wasSilentUntil(name: string, endedAt: number): boolean {
-    const heardAt = this.heardAt.get(name) ?? -Infinity
+    const heardAt = this.heardAt.get(name)
+    if (heardAt === undefined) return true
     // An exit can be confirmed seconds after the kernel has closed the connections of the process.
     const closedAt = this.settings.cluster.closedAt(parseName(name).instance) ?? -Infinity
     return (closedAt >= heardAt ? Math.min(closedAt, endedAt) : endedAt) - heardAt > this.evictionMs

@@ -2,6 +2,7 @@ import {
   type Ballot,
   type Body,
   type Entry,
+  type Eviction,
   MAX_EVICTIONS,
   MAX_STALLS,
   type Message,
@@ -144,12 +145,7 @@ function decodeView(value: unknown, reader: FrameReader): View {
   const voters = list(view.voters).map((voter) => {
     return { name: name(record(voter).name), addedIn: integer(record(voter).addedIn, number) }
   })
-  const evictions = list(view.evictions, MAX_EVICTIONS).map((one) => {
-    const { name: evicted, removedIn, byMinority } = record(one)
-    expect(byMinority === undefined || byMinority === true)
-    const eviction = { name: name(evicted), removedIn: integer(removedIn, number) }
-    return byMinority ? { ...eviction, byMinority: true as const } : eviction
-  })
+  const evictions = list(view.evictions, MAX_EVICTIONS).map((one) => decodeEviction(one, number))
   const stalls = optional(view.stalls, (all) => {
     return list(all, MAX_STALLS).map((one) => {
       return { primary: name(record(one).primary), follower: name(record(one).follower) }
@@ -175,6 +171,13 @@ function decodeView(value: unknown, reader: FrameReader): View {
     ...(stalls && { stalls }),
     slots: reader.perSlot(view.slots).map((at) => assignments[integer(at, assignments.length - 1)]),
   }
+}
+
+function decodeEviction(value: unknown, viewNumber: number): Eviction {
+  const { name: evicted, removedIn, byMinority } = record(value)
+  expect(byMinority === undefined || byMinority === true)
+  const eviction = { name: name(evicted), removedIn: integer(removedIn, viewNumber) }
+  return byMinority ? { ...eviction, byMinority } : eviction
 }
 
 function name(value: unknown): string {
