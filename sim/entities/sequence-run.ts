@@ -54,14 +54,15 @@ export class SequenceRun {
     await world.until(() => service.isWhole && service.isRepaired, RECOVERY_MS)
     service.load(2 * BURST_CALLS, WARM_UP_MS)
     await world.sleep(WARM_UP_MS)
-    let isOver = false
-    const load = async (): Promise<void> => {
-      for (; !isOver; await world.sleep(CALL_INTERVAL_MS)) service.load(1, CALL_INTERVAL_MS)
+    let stopLoad!: () => void
+    const load = (): void => {
+      service.load(1, CALL_INTERVAL_MS)
+      stopLoad = world.after(1_000 * CALL_INTERVAL_MS, load)
     }
-    void load()
+    load()
     await this.play(0)
     await world.sleep(BURST_MS)
-    isOver = true
+    stopLoad()
     // A new store needs two members, and the events may have stopped every member that had a copy.
     await events.grow(service.views.hasView ? 0 : Math.max(0, 2 - service.wanted.size))
     const isHarmless = service.disturbances.isEmpty && events.abruptEnds <= 1 && !this.losesHost

@@ -35,7 +35,7 @@ function foundTwice(canFind: boolean, count = 4) {
   const violations: string[] = []
   const monitor = new ViewMonitor((violation) => void violations.push(violation))
   const host: ReplicaHost = { isRunning: () => true, canFind: () => canFind }
-  const replicas = [...'abcd'.slice(0, count)].map((name) => {
+  const replicas = [...'abcd'].slice(0, count).map((name) => {
     const replica = {
       name,
       view: undefined as object | undefined,
