@@ -77,6 +77,7 @@ export async function startPostgres(primary?: PostgresServer): Promise<PostgresS
     for (let i = 0; i < 200 && !isReady(bin, port); i++) await sleep(50)
   }
   const end = async (signal: NodeJS.Signals): Promise<void> => {
+    if (server.exitCode !== null || server.signalCode !== null) return
     const ended = new Promise((resolve) => void server.once('exit', resolve))
     server.kill(signal)
     await ended

@@ -43,6 +43,7 @@ const WAKE_CALL: Omit<Call, 'key' | 'leftMs'> = {
 class EntityActivation extends Activation implements CachedEntity {
   row: EntityRow | null | undefined = undefined
   record: EntityRecord | undefined = undefined
+  isConfirmed = false
   /** The term of the slot under which the row was cached. */
   term: Term | undefined = undefined
   lane: EntityLane | undefined = undefined

@@ -52,6 +52,8 @@ export interface CachedEntity {
   row: EntityRow | null | undefined
   /** The parsed form of the row, which only recently used entities retain. */
   record: EntityRecord | undefined
+  /** Whether a commit has succeeded since the row was loaded. Until then, a failover may lose the row. */
+  isConfirmed: boolean
 }
 
 /** The services that all lanes of a type share. */
@@ -113,6 +115,8 @@ export class EntityLane implements TurnOwner {
   private outbox: Outbox | undefined
   /** The ticket of the running alarm, if the alarm has made a nested call. */
   private alarmTicket: Ticket | undefined
+  /** Whether the alarm at the head of the queue is waiting for a commit, or has finished waiting. */
+  private alarmGate: 'waiting' | 'open' | undefined
   private isOver = false
 
   constructor(host: LaneHost, entity: CachedEntity) {
@@ -139,7 +143,8 @@ export class EntityLane implements TurnOwner {
     const { queue, host } = this
     while (queue.length > 0 && this.running === undefined) {
       const record = this.record ?? this.open()
-      if (record === undefined || !host.mayRunTurn(this)) break
+      if (record === undefined || this.holdsAlarm(queue[0], record) || !host.mayRunTurn(this)) break
+      this.alarmGate = undefined
       this.start(queue.shift() as Job, record)
     }
     if (this.isUsingStore || this.isOver) return
@@ -185,6 +190,23 @@ export class EntityLane implements TurnOwner {
     }
   }
 
+  /**
+   * Delays an alarm until the store has confirmed its record. An alarm often acts on other systems,
+   * and must not do so for a call that is never acknowledged.
+   */
+  private holdsAlarm({ isWake }: Job, record: EntityRecord): boolean {
+    if (!isWake || this.alarmGate !== undefined) return this.alarmGate === 'waiting'
+    const isSettled = this.entity.isConfirmed && !this.isDirty && !this.isUsingStore
+    if (isSettled || !this.isAlarmDue(record)) return false
+    this.alarmGate = 'waiting'
+    this.release({ outcome: '', resolve: () => void (this.alarmGate = 'open') }, record)
+    return true
+  }
+
+  private isAlarmDue({ alarm }: EntityRecord): boolean {
+    return alarm !== undefined && alarm.at <= this.host.wallMs()
+  }
+
   private start(job: Job, record: EntityRecord): void {
     const { host } = this
     const refusal = this.refusalOf(job, record)
@@ -192,6 +214,8 @@ export class EntityLane implements TurnOwner {
     const known = job.isWake ? this.wake(record) : findOutcome(record, job.call)
     if (known !== undefined) {
       job.outcome = known
+      // The receipt may stem from a commit that failed, and a custom store may confirm only writes.
+      this.isDirty ||= !job.isWake && !this.entity.isConfirmed
       return this.release(job, record)
     }
     this.running = { job, record }
@@ -215,7 +239,7 @@ export class EntityLane implements TurnOwner {
 
   /** Returns undefined if the alarm must run. Otherwise, deletes what has expired. */
   private wake(record: EntityRecord): Outcome | undefined {
-    if (record.alarm !== undefined && record.alarm.at <= this.host.wallMs()) return undefined
+    if (this.isAlarmDue(record)) return undefined
     if (this.removeExpired(record)) this.isDirty = true
     return ''
   }
@@ -376,7 +400,10 @@ export class EntityLane implements TurnOwner {
     const { host, entity } = this
     this.useStore(
       () => host.table.load(entity.key),
-      (row) => void (entity.row = row ?? null),
+      (row) => {
+        entity.row = row ?? null
+        entity.isConfirmed = false
+      },
     )
   }
 
@@ -395,6 +422,7 @@ export class EntityLane implements TurnOwner {
         host.conflicts++
         return this.reset('another member has changed the entity')
       }
+      entity.isConfirmed = true
       if (row !== undefined) {
         entity.row = row
         host.commitMs.add(host.now() - startedAt)
@@ -452,5 +480,6 @@ export class EntityLane implements TurnOwner {
     const unconfirmed = [...this.committing.splice(0), ...this.waiting.splice(0)]
     for (const waiter of unconfirmed) waiter.resolve({ retry, mayHaveRun: true })
     for (const job of this.queue.splice(0)) job.resolve({ retry })
+    this.alarmGate = undefined
   }
 }

@@ -70,6 +70,12 @@ end $$`,
  *
  * Comparisons use this statement too. The statement fails on a standby, which could otherwise
  * confirm an outdated etag.
+ *
+ * A row can be visible before a synchronous standby has it, if the primary restarted or the session
+ * ended while the commit was waiting. Only a transaction that writes to the log waits for the
+ * standby, which then also has every earlier commit. If `$9` is true, a batch that changes nothing
+ * therefore locks the layout row, which is logged but blocks no other batch. If that row is missing,
+ * the batch inserts it instead.
  */
 function commitStatement(table: string, layout: string): string {
   const insert = `insert into ${table} (type, key, long_key, etag, data, wake_at)
@@ -97,8 +103,21 @@ function commitStatement(table: string, layout: string): string {
         set etag = excluded.etag, data = excluded.data, wake_at = excluded.wake_at),
     deleted as (
       delete from ${table}
-        where type = $1 and key = any (array(select key from locked where action = 'delete')))
+        where type = $1 and key = any (array(select key from locked where action = 'delete'))),
+    unlogged as (
+      select from version
+        where $9::boolean and layout = '${LAYOUT}' and current_setting('synchronous_standby_names') <> ''
+          and not exists (select from inserted) and not exists (select from locked)),
+    barrier as (
+      select from ${table} where type = '' and key = 'layout' and exists (select from unlogged)
+      for key share),
+    restored as (
+      insert into ${table} (type, key, etag, data)
+        select '', 'layout', '', '${LAYOUT}' from unlogged where not exists (select from barrier)
+      on conflict do nothing returning key)
     select layout, case
+        when exists (select from unlogged)
+          and not exists (select from barrier) and not exists (select from restored) then 'retry'
         when not matches then 'conflict'
         when action = 'compare' or (action = 'delete' and expected = '') then 'done'
         when key in (select key from inserted) or key in (select key from locked) then 'done'

@@ -31,6 +31,9 @@ export class PostgresRows implements RowServer {
   private readonly query: Query
   private readonly statements: EntityStatements
   private readonly type: string
+  /** The number of finished loads, and how many of them are known to have read only durable rows. */
+  private loads = 0
+  private durableLoads = 0
 
   constructor(query: Query, statements: EntityStatements, type: string) {
     this.query = query
@@ -41,6 +44,7 @@ export class PostgresRows implements RowServer {
   load(keys: readonly string[]): Promise<Outcome<EntityRow | undefined>[]> {
     return isolateBadRows(keys, async (part) => {
       const rows = await this.run(this.statements.load, [part.map(indexed)])
+      this.loads++
       return rows.map(({ etag, data, wake_at: wakeAt }) => {
         if (etag === null) return undefined
         if (data === null) return RETRY
@@ -53,6 +57,9 @@ export class PostgresRows implements RowServer {
 
   commit(changes: readonly Change[]): Promise<Outcome<boolean>[]> {
     return isolateBadRows(changes, async (part) => {
+      const { loads } = this
+      // Unlike an etag, the absence of a row can recur through a deletion that is not durable.
+      const needsStandby = loads > this.durableLoads || part.some(({ expected }) => expected === '')
       const rows = await this.run(this.statements.commit, [
         part.map(({ action }) => action),
         part.map(({ key }) => indexed(key)),
@@ -61,8 +68,11 @@ export class PostgresRows implements RowServer {
         part.map(({ row }) => row.etag),
         part.map(({ row }) => row.data),
         part.map(({ row }) => row.wakeAt ?? null),
+        needsStandby,
       ])
-      return rows.map(({ outcome }) => (outcome === 'retry' ? RETRY : outcome === 'done'))
+      const outcomes = rows.map(({ outcome }) => (outcome === 'retry' ? RETRY : outcome === 'done'))
+      if (!outcomes.includes(RETRY)) this.durableLoads = Math.max(this.durableLoads, loads)
+      return outcomes
     })
   }
 

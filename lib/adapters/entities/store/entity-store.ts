@@ -35,7 +35,8 @@ export interface EntityTable {
    * etag is only compared.
    *
    * Resolves with true once the change is safely stored, and with false if the etag differs. A
-   * rejection means that the outcome is unknown.
+   * rejection means that the outcome is unknown. If `load` can return a row that is not safely stored
+   * yet, a comparison must wait until it is.
    */
   commit(key: string, etag: string | undefined, row?: EntityRow | null): Promise<boolean>
   /** Lists the keys whose `wakeAt` is at most `now`. Includes at least the keys of this member. */
