@@ -15,7 +15,7 @@ const STORED = [
 ]
 
 const call = (seq: number, floor: number): Call => {
-  const rest = { step: '', rootFloor: 0, flags: 0, chain: [], leftMs: 1_000 }
+  const rest = { step: '', rootFloor: 0, flags: 0, chain: [], leftMs: 1_000, startedAt: 0 }
   return { key: 'a', method: 'add', args: [], caller: 'm5Zt0q1Xb8Ka', seq, floor, ...rest }
 }
 
@@ -51,8 +51,8 @@ t.test('the receipts of one caller are bounded', async (t) => {
   for (let seq = 1; seq <= 8_192; seq++) addReceipt(record, call(seq, 1), '', 0)
   t.match(findOutcome(record, call(9_000, 1)), { retry: /8192 receipts/ })
   t.equal(findOutcome(record, call(9_000, 2)), undefined)
-  addReceipt(record, { ...call(1, 1), caller: 'older' }, 'x'.repeat(2 ** 20), -1)
-  addReceipt(record, call(9_000, 9_000), { name: 'Error', message: 'kept' }, 0)
+  addReceipt(record, { ...call(1, 1), caller: 'older' }, 'x'.repeat(2 ** 20), 0)
+  addReceipt(record, call(9_000, 9_000), { name: 'Error', message: 'kept' }, 1)
   limitOutcomes(record)
   limitOutcomes(record)
   t.match(
@@ -78,6 +78,7 @@ t.test('a damaged record and a record of a newer format are never overwritten', 
     const cases = [
       ['{"format":2}', /has format 2, but this release of gyre reads 1/],
       ['{"format":1,"version":"x"}', /the record is damaged/],
+      ['{"format":1,"version":1,"receipts":[],"expiredUpTo":"x"}', /the record is damaged/],
       ['{"format"', /cannot be read/],
     ] as const
     for (const [data, message] of cases) {
@@ -108,24 +109,26 @@ t.test('malformed requests and responses are counted, and change nothing', async
       batch(packed, 1),
       batch(packed.with(0, '')),
       batch(packed.with(2, [1])),
+      batch([...packed, Number.MAX_SAFE_INTEGER]),
     ]
     for (const text of malformed) t.equal(await request(text), 'null')
     t.same([members.clusters[1].stats.messagesMalformed, members.writes], [malformed.length, 0])
     t.equal(await request('["unknown",1,1,[]]'), 'null')
-    t.equal(await request(batch([...packed, 'a later field'])), '[[0,"1"]]')
+    t.equal(await request(batch([...packed, 0, 'a later field'])), '[[0,"1"]]')
 
     const responses = [
       'x',
       '[null]',
       '[[0,7]]',
       '[[0,{"retry":1}]]',
+      '[[0,{"retry":"","startedAt":-1}]]',
       '[[0,{"name":"Error"}]]',
       'null',
       '[[9,""],[0,"42"]]',
     ]
     counters[1].ring.peers.handle('entity-calls', () => Buffer.from(responses.shift()!))
     t.equal(await counters[0].get(key).add(), 42)
-    t.equal(members.clusters[0].stats.messagesMalformed, 5)
+    t.equal(members.clusters[0].stats.messagesMalformed, 6)
   })
 })
 

@@ -1,6 +1,8 @@
 import { GyreError, type GyreErrorCode, errorMessage } from '../../base/error.js'
 import { formatValue } from '../../base/option-validation.js'
 
+/** The highest time that a `Date` can represent. */
+export const MAX_TIME_MS = 8.64e15
 const MAX_KEY_BYTES = 1_024
 const MAX_ERROR_TEXT_LENGTH = 8_192
 
@@ -12,6 +14,8 @@ export const FLAG = {
   message: 2,
   /** The call's identity is stored in a record, so it can be repeated long after its deadline. */
   durable: 4,
+  /** An attempt of this call, or of a call in which it is nested, is known to have had no outcome. */
+  inDoubt: 8,
 } as const
 
 /** One attempt to call a method of an entity. `caller`, `seq` and `step` identify the call. */
@@ -34,6 +38,11 @@ export interface Call {
   readonly chain: readonly string[]
   /** The time until the deadline. A duration is sent because the members' clocks differ. */
   readonly leftMs: number
+  /**
+   * The time since the Unix epoch from which the call's receipt must be retained. It is 0 if the call
+   * is durable, or comes from a socket or an earlier release.
+   */
+  readonly startedAt: number
 }
 
 /** An error that a turn has thrown. */
@@ -52,6 +61,8 @@ export interface Retry {
   readonly mayHaveRun?: boolean | undefined
   /** The member that is believed to own the key. */
   readonly owner?: string | undefined
+  /** A later `startedAt` for the next attempt, because the caller's clock seems to be behind. */
+  readonly startedAt?: number | undefined
 }
 
 /** The outcome of an attempt. A string is the encoded result. */
@@ -111,6 +122,16 @@ export function errorOf({ name, message, code, stack }: Failure): Error {
   return code === undefined ? error : Object.assign(error, { code })
 }
 
+/** Returns a nested call to its turn, which must verify its record before it uses a later `startedAt`. */
+export class EarlyStartError extends Error {
+  readonly startedAt: number
+
+  constructor(startedAt: number) {
+    super('the nested call must be sent again')
+    this.startedAt = startedAt
+  }
+}
+
 const unfinishedCallErrors = new WeakSet<Error>()
 
 /** Creates the error of a call for which this member has received no outcome. */
@@ -121,34 +142,54 @@ export function unfinishedCallError(code: GyreErrorCode, message: string): GyreE
 }
 
 /** Tells such errors from the outcomes of methods, which can have the same codes. */
-export function isUnfinishedCallError(error: unknown): boolean {
+export function isUnfinishedCallError(error: unknown): error is GyreError {
   return unfinishedCallErrors.has(error as Error)
 }
 
 /** Converts a call to the array that represents it on the wire. New fields can be appended. */
 export function packCall(call: Call): unknown[] {
   const { key, method, args, caller, seq, step, floor, rootFloor, flags, chain, leftMs } = call
-  return [key, method, args, caller, seq, step, floor, rootFloor, flags, chain, leftMs]
+  return [
+    key,
+    method,
+    args,
+    caller,
+    seq,
+    step,
+    floor,
+    rootFloor,
+    flags,
+    chain,
+    leftMs,
+    call.startedAt,
+  ]
 }
 
 /** Reverses `packCall`. Returns undefined if the value is malformed. */
 export function unpackCall(packed: unknown): Call | undefined {
   if (!Array.isArray(packed)) return undefined
   const [key, method, args, caller, seq, step, floor, rootFloor, flags, chain, leftMs] = packed
+  const startedAt = packed[11] ?? 0
   const isValid =
     isKey(key) &&
     [method, caller, step].every(isString) &&
     [seq, floor, rootFloor, flags, leftMs].every(isCount) &&
-    [args, chain].every(isStrings)
+    [args, chain].every(isStrings) &&
+    isTime(startedAt)
   if (!isValid) return undefined
-  return { key, method, args, caller, seq, step, floor, rootFloor, flags, chain, leftMs }
+  return { key, method, args, caller, seq, step, floor, rootFloor, flags, chain, leftMs, startedAt }
 }
 
 export function isOutcome(value: unknown): value is Outcome {
   if (isString(value)) return true
   if (typeof value !== 'object' || value === null) return false
-  const { name, message } = value as Partial<Failure>
-  return 'retry' in value ? isString(value.retry) : isString(name) && isString(message)
+  const { name, message, startedAt = 0 } = value as Partial<Failure & Retry>
+  if ('retry' in value) return isString(value.retry) && isTime(startedAt)
+  return isString(name) && isString(message)
+}
+
+function isTime(value: unknown): boolean {
+  return isCount(value) && value <= MAX_TIME_MS
 }
 
 export function isString(value: unknown): value is string {

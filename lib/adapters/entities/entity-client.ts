@@ -4,6 +4,7 @@ import { OwnerRetryPolicy } from '../../base/owner-retry-policy.js'
 import type { ClusterRing, PeerClock } from '../../index.js'
 import {
   type Call,
+  EarlyStartError,
   FLAG,
   type Failure,
   type Outcome,
@@ -30,7 +31,7 @@ const NO_CHAIN: readonly string[] = []
 /** The identity and deadline of a call that a turn or an outbox makes. */
 export interface CallOrigin extends Pick<
   Call,
-  'caller' | 'seq' | 'step' | 'floor' | 'rootFloor' | 'flags' | 'chain'
+  'caller' | 'seq' | 'step' | 'floor' | 'rootFloor' | 'flags' | 'chain' | 'startedAt'
 > {
   readonly endsAt: number
 }
@@ -58,6 +59,7 @@ class OutgoingCall implements Call, Attempt {
   flags = 0
   chain: readonly string[] = NO_CHAIN
   leftMs = 0
+  startedAt = 0
   endsAt = 0
   position = 0
   /** Whether the client numbers the call, which it does unless the call has an origin. */
@@ -133,8 +135,10 @@ export class EntityClient {
         this.counters.callsFailed++
         throw this.notSentError(call)
       }
-      if (origin === undefined) call.endsAt = this.clock.now() + definition.timeoutMs
-      else Object.assign(call, origin, { isRoot: false })
+      if (origin === undefined) {
+        call.endsAt = this.clock.now() + definition.timeoutMs
+        call.startedAt = this.clock.wallMs()
+      } else Object.assign(call, origin, { isRoot: false })
       call.resolve = resolve
       call.reject = reject
       this.size++
@@ -201,8 +205,13 @@ export class EntityClient {
   }
 
   private retry(call: OutgoingCall, outcome: Retry): void {
-    const { owner, mayHaveRun } = outcome
-    if (mayHaveRun) call.flags |= FLAG.repeated
+    const { owner, mayHaveRun, startedAt } = outcome
+    if (startedAt !== undefined && !call.isRoot) {
+      this.finish(call)
+      return call.reject(new EarlyStartError(startedAt))
+    }
+    if (mayHaveRun) call.flags |= FLAG.repeated | FLAG.inDoubt
+    call.startedAt = startedAt ?? call.startedAt
     // A call that has not run gets a new number later, so that it does not hold back the floors.
     if (!(call.flags & FLAG.repeated)) {
       call.ticket?.finish()

@@ -37,6 +37,7 @@ const WAKE_CALL: Omit<Call, 'key' | 'leftMs'> = {
   rootFloor: 0,
   flags: FLAG.message,
   chain: [],
+  startedAt: 0,
 }
 
 /** An idle entity takes little memory, because only its row is retained. */
@@ -163,6 +164,11 @@ export class EntityHost implements LaneHost {
 
   owns(key: string): boolean {
     return this.ring.owns(key)
+  }
+
+  isLeaving(): boolean {
+    const { name, peers } = this.ring
+    return !peers.self.rings.some((part) => part.name === name && !part.leaving)
   }
 
   mayExpireReceipts(slot: number): boolean {

@@ -17,7 +17,14 @@ import type { EntityDefinition } from './entity-definition.js'
 import { type EntityRecord, emptyRecord, parseRecord, rowOf } from './entity-record.js'
 import type { EntityRow, EntityTable } from './store/entity-store.js'
 import { type Deliver, Outbox, fitsOutbox, outboxLimitError } from './outbox.js'
-import { addReceipt, findOutcome, hasExpired, limitOutcomes, removeExpired } from './receipts.js'
+import {
+  addReceipt,
+  findOutcome,
+  hasExpired,
+  limitOutcomes,
+  refuseIfTooOld,
+  removeExpired,
+} from './receipts.js'
 import type { SocketEvent, SocketRegistry } from './socket-registry.js'
 import { type Identity, Turn, type TurnOwner } from './turn.js'
 
@@ -72,6 +79,8 @@ export interface LaneHost {
   wallMs(): number
   newEtag(): string
   owns(key: string): boolean
+  /** Whether this member is leaving the type's ring, or has left it. */
+  isLeaving(): boolean
   /** Whether the expiry times of the slot's receipts can be trusted. */
   mayExpireReceipts(slot: number): boolean
   /** Returns false if the event loop needs a break, in which case `lane.resume` is called later. */
@@ -218,6 +227,10 @@ export class EntityLane implements TurnOwner {
       this.isDirty ||= !job.isWake && !this.entity.isConfirmed
       return this.release(job, record)
     }
+    // A deleted row leaves no trace of its receipts, so only the clock limits what has expired.
+    const expiredUpTo = this.entity.row === null ? host.wallMs() : record.expiredUpTo
+    const tooOld = refuseIfTooOld(job.call, expiredUpTo)
+    if (tooOld !== undefined) return job.resolve(tooOld)
     this.running = { job, record }
     const endsAt = job.isWake ? host.now() + this.definition.timeoutMs : job.endsAt
     const turn = new Turn(this, job.call, endsAt, job.isWake ? undefined : record.alarm?.at)
@@ -283,6 +296,10 @@ export class EntityLane implements TurnOwner {
     const { call, messages, name } = turn
     const outcome = turn.outcome as string | Failure
     const isDurable = (call.flags & FLAG.durable) !== 0
+    // The next owner can finish the nested call, so even a method that handled the error is repeated.
+    if (turn.isInterrupted && this.host.isLeaving()) {
+      return { retry: 'the owner left during a nested call', mayHaveRun: true }
+    }
     if (typeof outcome !== 'string') {
       // Only the method itself may drop a message, and not a shutdown or a faulty `migrate`.
       return isDurable && turn.isHindered ? { retry: outcome.message, mayHaveRun: true } : outcome
@@ -310,7 +327,11 @@ export class EntityLane implements TurnOwner {
       const problem = `${name} threw an error and was rolled back${next}: ${outcome.message}`
       this.host.fault(new GyreError('HANDLER_FAILED', problem, { cause }))
     }
-    if (isWake) return hasSucceeded ? undefined : this.postponeAlarm(record)
+    if (isWake) {
+      return hasSucceeded
+        ? undefined
+        : this.postponeAlarm(record, isRetry(outcome) || turn.isHindered)
+    }
     // A call without effects needs a receipt only to stop another attempt from having effects.
     if (isRetry(outcome) || !(isChanged || turn.steps || call.flags & FLAG.repeated)) return
     addReceipt(record, call, outcome, this.host.wallMs())
@@ -335,17 +356,20 @@ export class EntityLane implements TurnOwner {
     return (this.isDirty = true)
   }
 
-  private postponeAlarm(record: EntityRecord): void {
+  /** Unless the method itself has failed, the retry finds the receipts of the nested calls. */
+  private postponeAlarm(record: EntityRecord, keepsIdentity: boolean): void {
     const failures = record.alarm?.failures ?? 0
     const delayMs = Math.min(MAX_ALARM_RETRY_MS, ALARM_RETRY_MS * 2 ** failures)
-    record.alarm = { at: this.host.wallMs() + delayMs, failures: failures + 1 }
+    const kept = keepsIdentity ? record.alarm : undefined
+    record.alarm = { ...kept, at: this.host.wallMs() + delayMs, failures: failures + 1 }
     this.isDirty = true
   }
 
   private releaseAlarmTicket(ticket: Ticket, record: EntityRecord): void {
     this.alarmTicket = undefined
+    const isKept = record.alarm?.caller !== undefined
     const resolve = (outcome: Outcome): void => {
-      if (isRetry(outcome)) this.host.sequence.abandon(ticket)
+      if (isKept || isRetry(outcome)) this.host.sequence.abandon(ticket)
       else ticket.finish()
     }
     this.release({ outcome: '', resolve }, record)

@@ -50,17 +50,19 @@ export interface EntityRecord {
   version: number
   alarm: Alarm | undefined
   receipts: CallerReceipts[]
+  /** The highest `expiresAt` of the receipts that have been removed, or 0. */
+  expiredUpTo: number
   /** The array is replaced instead of modified, so that a commit can remember its contents. */
   outbox: readonly OutboxMessage[]
 }
 
 export function emptyRecord(): EntityRecord {
-  return { state: '', version: 1, alarm: undefined, receipts: [], outbox: [] }
+  return { state: '', version: 1, alarm: undefined, receipts: [], expiredUpTo: 0, outbox: [] }
 }
 
 /** Converts a record to a row, or to null if there is nothing to store. */
 export function rowOf(record: EntityRecord, etag: string): EntityRow | null {
-  const { state, version, alarm, receipts, outbox } = record
+  const { state, version, alarm, receipts, expiredUpTo, outbox } = record
   const wakeAt = wakeTimeOf(record)
   if (state === '' && wakeAt === undefined) return null
   const parts = [`{"format":${FORMAT},"version":${version},"receipts":[`]
@@ -69,6 +71,7 @@ export function rowOf(record: EntityRecord, etag: string): EntityRow | null {
     parts.push((entry.json ??= encodeReceipts(entry)))
   }
   parts.push(']')
+  if (expiredUpTo > 0) parts.push(`,"expiredUpTo":${expiredUpTo}`)
   if (alarm !== undefined) parts.push(',"alarm":', JSON.stringify(alarm))
   if (outbox.length > 0) parts.push(',"outbox":', JSON.stringify(outbox))
   if (state.startsWith(CODEC_MARK)) parts.push(',"encoded":', JSON.stringify(state.slice(1)))
@@ -103,19 +106,20 @@ export function parseRecord(data: string): EntityRecord {
   // The other members contain users' text only inside strings, where quotes are escaped.
   const stateAt = data.indexOf(STATE_MEMBER)
   const header = JSON.parse(stateAt < 0 ? data : `${data.slice(0, stateAt)}}`)
-  const { format, version, alarm, receipts, outbox = [], encoded } = header
+  const { format, version, alarm, receipts, expiredUpTo = 0, outbox = [], encoded } = header
   if (format !== FORMAT) {
     throw new Error(`the record has format ${format}, but this release of gyre reads ${FORMAT}`)
   }
   const isValid =
     isCount(version) &&
+    isCount(expiredUpTo) &&
     (alarm === undefined || isCount(alarm.at)) &&
     receipts.every(isStoredReceipts) &&
     outbox.every(isMessage)
   if (!isValid) throw new Error('the record is damaged')
   const json = stateAt < 0 ? '' : data.slice(stateAt + STATE_MEMBER.length, -1)
   const state = encoded === undefined ? json : `${CODEC_MARK}${encoded}`
-  return { state, version, alarm, receipts: receipts.map(decodeReceipts), outbox }
+  return { state, version, alarm, receipts: receipts.map(decodeReceipts), expiredUpTo, outbox }
 }
 
 function isStoredReceipts([caller, floor, expiresAt, receipts]: StoredReceipts): boolean {

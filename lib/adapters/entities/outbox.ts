@@ -118,6 +118,7 @@ export class Outbox {
         rootFloor,
         flags,
         chain: [],
+        startedAt: 0,
       })
     } catch (cause) {
       const problem = `the message ${receiver}.${method}() could not be delivered, and will be retried`

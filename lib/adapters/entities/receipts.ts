@@ -22,6 +22,12 @@ const RESULT_DISCARDED: Failure = {
   message:
     'the call has run, but its response was lost, and the entity could not retain so many large results; return smaller results from methods that change the state',
 }
+const RECEIPT_EXPIRED: Failure = {
+  name: 'GyreError',
+  code: 'CALL_LOST',
+  message:
+    'the call may or may not have taken effect, and was not retried because its receipt may have expired; check whether the calling process was paused for several minutes, or whether the clocks of the members differ',
+}
 
 /** Returns the outcome of a call that must not run now, or undefined if the call may run. */
 export function findOutcome({ receipts }: EntityRecord, call: Call): Outcome | undefined {
@@ -35,10 +41,26 @@ export function findOutcome({ receipts }: EntityRecord, call: Call): Outcome | u
   return { retry: `the entity holds ${ofCaller.length} receipts for unfinished calls` }
 }
 
+/**
+ * Returns an outcome if a call without a receipt is so old that its receipt may have been removed. A
+ * deadline does not rule this out, because all clocks stop while a virtual machine is paused.
+ *
+ * A receipt expires no earlier than `RETENTION_MS` after the call's `startedAt`, so the test is safe
+ * however the clocks differ. If the caller knows that the call has not run, it retries with a later time.
+ */
+export function refuseIfTooOld(
+  { startedAt, flags }: Call,
+  expiredUpTo: number,
+): Outcome | undefined {
+  if (startedAt === 0 || expiredUpTo < startedAt + RETENTION_MS) return undefined
+  if (flags & FLAG.inDoubt) return RECEIPT_EXPIRED
+  return { retry: "the caller's clock is behind", startedAt: expiredUpTo }
+}
+
 /** Records the outcome of a call, and discards the receipts that its caller no longer needs. */
 export function addReceipt(
   { receipts }: EntityRecord,
-  { caller, seq, step, floor, flags }: Call,
+  { caller, seq, step, floor, flags, startedAt }: Call,
   outcome: string | Failure,
   wallMs: number,
 ): void {
@@ -52,7 +74,7 @@ export function addReceipt(
     discardBelow(entry.list, floor)
   }
   const retentionMs = flags & FLAG.durable ? DURABLE_RETENTION_MS : RETENTION_MS
-  entry.expiresAt = Math.max(entry.expiresAt, wallMs + retentionMs)
+  entry.expiresAt = Math.max(entry.expiresAt, Math.max(wallMs, startedAt) + retentionMs)
   const kept = typeof outcome === 'string' ? outcome : { ...outcome, stack: undefined }
   entry.list.push([seq, step, flags & FLAG.message ? '' : kept])
   entry.json = undefined
@@ -71,6 +93,9 @@ export function hasExpired({ receipts }: EntityRecord, wallMs: number): boolean 
 }
 
 export function removeExpired(record: EntityRecord, wallMs: number): void {
+  for (const { expiresAt } of record.receipts) {
+    if (expiresAt <= wallMs) record.expiredUpTo = Math.max(record.expiredUpTo, expiresAt)
+  }
   record.receipts = record.receipts.filter(({ expiresAt }) => expiresAt > wallMs)
 }
 

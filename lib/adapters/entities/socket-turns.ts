@@ -38,7 +38,7 @@ export class SocketTurns {
     const endsAt = clock.now() + this.timeoutMs
     const ticket = this.sequence.take(key)
     const { caller, seq, floor, rootFloor } = ticket
-    const identity = { caller, seq, step: '', floor, rootFloor, flags: FLAG.message }
+    const identity = { caller, seq, step: '', floor, rootFloor, flags: FLAG.message, startedAt: 0 }
     let retries: OwnerRetryPolicy | undefined
     for (;;) {
       const leftMs = endsAt - clock.now()

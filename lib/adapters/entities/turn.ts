@@ -4,8 +4,10 @@ import { GyreError, badOption } from '../../base/error.js'
 import { formatValue } from '../../base/option-validation.js'
 import {
   type Call,
+  EarlyStartError,
   FLAG,
   type Failure,
+  MAX_TIME_MS,
   checkKey,
   entityName,
   failureOf,
@@ -25,8 +27,6 @@ import {
 import type { Invoke } from './stub-factory.js'
 
 const MAX_CALL_DEPTH = 32
-/** The highest time that a `Date` can represent. */
-const MAX_TIME_MS = 8.64e15
 
 /** The turn in which the current code runs. Ordinary stubs use it to recognise nested calls. */
 const turns = new AsyncLocalStorage<Turn>()
@@ -85,6 +85,8 @@ export class Turn implements TurnContext {
   isAbandoned = false
   /** Whether the method could not be started, or one of its nested calls had no outcome. */
   isHindered = false
+  /** Whether a nested call had no outcome because its type has closed on this member. */
+  isInterrupted = false
   private readonly owner: TurnOwner
   private entity!: Entity
   /** The encoded state that the method received. */
@@ -199,23 +201,37 @@ export class Turn implements TurnContext {
     const step = createHash('sha256').update(path).digest('base64url').slice(0, 16)
     this.nestedCalls++
     try {
-      const { caller, seq, rootFloor, flags } = await this.owner.beforeNestedCall(this)
-      return await send({
-        caller: this.call.step === '' ? `${caller}>` : caller,
-        seq,
-        step,
-        floor: rootFloor,
-        rootFloor,
-        flags: FLAG.repeated | (flags & FLAG.durable),
-        chain,
-        endsAt: this.endsAt,
-      }).catch((error: unknown) => {
-        if (isUnfinishedCallError(error)) this.isHindered = true
-        throw error
-      })
+      return await this.sendNested(send, { step, chain, startedAt: this.call.startedAt })
     } finally {
       this.nestedCalls--
       this.endIfDone()
+    }
+  }
+
+  private async sendNested(
+    send: (origin: CallOrigin) => Promise<unknown>,
+    origin: Pick<CallOrigin, 'step' | 'chain' | 'startedAt'>,
+  ): Promise<unknown> {
+    const { caller, seq, rootFloor, flags } = await this.owner.beforeNestedCall(this)
+    try {
+      return await send({
+        ...origin,
+        caller: this.call.step === '' ? `${caller}>` : caller,
+        seq,
+        floor: rootFloor,
+        rootFloor,
+        flags: FLAG.repeated | (flags & (FLAG.durable | FLAG.inDoubt)),
+        endsAt: this.endsAt,
+      })
+    } catch (error) {
+      // If this member was paused, another member may have finished the turn, and the check then fails.
+      if (error instanceof EarlyStartError && !this.isAbandoned) {
+        return this.sendNested(send, { ...origin, startedAt: error.startedAt })
+      }
+      if (!isUnfinishedCallError(error)) throw error
+      this.isHindered = true
+      this.isInterrupted ||= error.code === 'CLOSED'
+      throw error
     }
   }
 
