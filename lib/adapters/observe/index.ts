@@ -110,8 +110,9 @@ export class AdminServer {
   }
 
   /**
-   * Starts an HTTP server on `ip:port` and resolves with its URL. Port 0 selects a free port. The
-   * port belongs to this process alone, even under `node:cluster` or PM2.
+   * Starts an HTTP server on `ip:port` and resolves with its URL. Port 0 selects a free port,
+   * which belongs to this process alone. Workers of `node:cluster` or PM2 that listen on the same
+   * fixed port share it, and an arbitrary worker then responds to each connection.
    * @throws GyreError `BAD_ENDPOINT`, `BIND_FAILED`
    */
   async listen(address: string = '127.0.0.1:0'): Promise<string> {
@@ -124,8 +125,9 @@ export class AdminServer {
         reject(new GyreError('BIND_FAILED', message, { cause }))
       }
       server.once('error', fail)
-      // Without `exclusive`, the workers of `node:cluster` would share one port and answer in turn.
-      server.listen({ port, host: ip, exclusive: true }, () => resolve())
+      // Without `exclusive`, port 0 would select the same port in all workers of `node:cluster`. A
+      // fixed port must stay shared, because otherwise only the first worker could start.
+      server.listen({ port, host: ip, exclusive: port === 0 }, () => resolve())
     })
     this.server = server
     const { port: bound } = server.address() as AddressInfo
