@@ -48,6 +48,11 @@ interface ActiveJob {
   /** The runs in progress, by run key. Each value is a function that releases the job's slot. */
   readonly runs: Map<string, () => void>
   /**
+   * The key of the latest run whose caller may never report its completion. Such a run neither
+   * holds the slot nor blocks the next owner, because it might appear to be in progress forever.
+   */
+  unmonitoredRun: string | undefined
+  /**
    * Whether runs of this job may overlap. node-cron does not pass its `noOverlap` option to the
    * coordinator, so this flag is set when node-cron requests a run while an earlier run is still in
    * progress.
@@ -68,6 +73,8 @@ class CronRunCoordinator {
   private readonly started = new Map<string, number>()
   /** Jobs that have a run in progress in this process, by name. */
   private readonly active = new Map<string, ActiveJob>()
+  /** Whether a caller other than node-cron has shown that it reports the completion of its runs. */
+  private doDirectCallersReport = false
 
   constructor(ring: ClusterRing) {
     this.ring = ring
@@ -77,16 +84,20 @@ class CronRunCoordinator {
     ring.peers.handle(RUN_BLOCKED, (key) => (this.blocks(textOf(key)) ? YES : NO))
   }
 
-  /** Resolves with whether this process should execute the run with this key. */
-  async shouldRunHere(key: string): Promise<boolean> {
+  /**
+   * Resolves with whether this process should execute the run with this key. `willReport` is true
+   * if the caller is certain to report the run's completion.
+   */
+  async shouldRunHere(key: string, willReport: boolean): Promise<boolean> {
+    const track = (): Promise<void> => this.track(key, willReport || this.doDirectCallersReport)
     const { clock } = this.ring.peers
     const since = clock.now()
     const job = this.active.get(jobNameOf(key))
     if (job !== undefined) job.mayOverlap = true
     while (!this.started.has(key) && clock.now() < since + OWNER_WAIT_MS) {
-      if (await this.tryStart(key, 'here')) return true
+      if (await this.tryStart(key, track)) return true
       if (clock.now() > since + CLOCK_SKEW_MS && (await this.requestRun(key))) {
-        void this.track(key)
+        void track()
         return true
       }
       await this.sleep(this.ring.owns(jobNameOf(key)) ? DUE_POLL_MS : POLL_MS)
@@ -100,14 +111,20 @@ class CronRunCoordinator {
     if (job === undefined) return
     job.runs.get(key)?.()
     job.runs.delete(key)
-    if (job.runs.size === 0) this.active.delete(jobNameOf(key))
+    if (job.unmonitoredRun === key) {
+      job.unmonitoredRun = undefined
+      this.doDirectCallersReport = true
+    }
+    if (job.runs.size === 0 && job.unmonitoredRun === undefined) this.active.delete(jobNameOf(key))
   }
 
-  /** Records that a run starts in this process. Resolves when node-cron reports its completion. */
-  private track(key: string): Promise<void> {
-    const job = this.active.get(jobNameOf(key)) ?? { runs: new Map(), mayOverlap: false }
+  /** Records that a run starts in this process. Resolves when the run no longer needs its slot. */
+  private async track(key: string, isMonitored: boolean): Promise<void> {
+    const idle: ActiveJob = { runs: new Map(), unmonitoredRun: undefined, mayOverlap: false }
+    const job = this.active.get(jobNameOf(key)) ?? idle
     this.active.set(jobNameOf(key), job)
-    return new Promise((resolve) => void job.runs.set(key, resolve))
+    if (isMonitored) await new Promise<void>((resolve) => void job.runs.set(key, resolve))
+    else job.unmonitoredRun = key
   }
 
   /**
@@ -115,7 +132,8 @@ class CronRunCoordinator {
    * process.
    */
   private blocks(key: string): boolean {
-    return this.active.get(jobNameOf(key))?.mayOverlap === false
+    const job = this.active.get(jobNameOf(key))
+    return job !== undefined && job.runs.size > 0 && !job.mayOverlap
   }
 
   /**
@@ -141,7 +159,7 @@ class CronRunCoordinator {
 
   /** Decides whether another member may execute a run of a job that this member owns. */
   private async grantRun(key: string): Promise<boolean> {
-    if (!this.active.has(jobNameOf(key))) return this.tryStart(key, 'elsewhere')
+    if (!this.active.has(jobNameOf(key))) return this.tryStart(key)
     // The job is still running on this member. If the run is overdue and the local node-cron has
     // not requested it, `noOverlap` must have skipped it. Mark the run as started so that no other
     // member executes it.
@@ -173,9 +191,10 @@ class CronRunCoordinator {
   /**
    * Starts a run if this member owns the job and no other member has already started the run.
    * Resolves with the decision as soon as it is made. The job's slot is held until the run has been
-   * announced to the other members. If `where` is `here`, the slot is held until the run completes.
+   * announced to the other members. A run that executes in this process passes `track`, and the slot
+   * is then held until the promise that `track` returns has resolved.
    */
-  private async tryStart(key: string, where: 'here' | 'elsewhere'): Promise<boolean> {
+  private async tryStart(key: string, track?: () => Promise<void>): Promise<boolean> {
     if (!this.ring.owns(jobNameOf(key))) return false
     try {
       return await new Promise<boolean>((decide, fail) => {
@@ -184,7 +203,7 @@ class CronRunCoordinator {
             (await this.isDueForMajority(key)) &&
             (await this.isUnblocked(key)) &&
             (await this.announceRun(key))
-          const completed = starts && where === 'here' ? this.track(key) : undefined
+          const completed = starts ? track?.() : undefined
           decide(starts)
           await completed
         }
@@ -257,9 +276,16 @@ const known = new WeakMap<ClusterRing, CronRunCoordinator>()
 
 /** A `RunCoordinator` for node-cron. */
 export interface RunsOnRing {
-  /** Resolves with whether this process should execute the run with this key. */
-  shouldRun(key: string): Promise<boolean>
-  /** Releases the run's slot. node-cron calls this when a run finishes; any other caller must do so too. */
+  /**
+   * Resolves with whether this process should execute the run with this key. node-cron also passes
+   * `ttlMs`. gyre ignores its value, but expects `onComplete` from a caller that passes it.
+   */
+  shouldRun(key: string, ttlMs?: number): Promise<boolean>
+  /**
+   * Reports that a run has finished, and releases its slot. node-cron calls this method after each
+   * run. Runs that are requested without `ttlMs` hold their slots only after this method has been
+   * called for one such run.
+   */
   onComplete?(key: string): void
 }
 
@@ -287,5 +313,11 @@ export interface RunsOnRing {
 export function runsOnRing(ring: ClusterRing): RunsOnRing {
   const runs = known.get(ring) ?? new CronRunCoordinator(ring)
   known.set(ring, runs)
-  return { shouldRun: (key) => runs.shouldRunHere(key), onComplete: (key) => runs.complete(key) }
+  return {
+    shouldRun(this: RunsOnRing | undefined, key, ttlMs) {
+      // node-cron passes `ttlMs`, and reports completion if its coordinator has `onComplete`.
+      return runs.shouldRunHere(key, ttlMs !== undefined && this?.onComplete !== undefined)
+    },
+    onComplete: (key) => runs.complete(key),
+  }
 }

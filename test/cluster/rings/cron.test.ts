@@ -14,6 +14,8 @@ const coordinators = (
     return { ring, ...runsOnRing(ring) }
   })
 }
+/** node-cron passes this second argument to `shouldRun`. */
+const TTL_MS = 30_000
 const keyAt = (second: number): string => {
   return `node-cron:report:12:2025-11-22T10:00:${String(second).padStart(2, '0')}.000Z`
 }
@@ -213,7 +215,7 @@ for (const noOverlap of [true, false]) {
         await Promise.all(all.map(({ ring }) => ring.settled()))
         const at = all.findIndex(({ ring }) => ring.owns('node-cron:report:12'))
         const [old, next] = [all[at], all[1 - at]]
-        t.ok(await old.shouldRun(keyAt(0)))
+        t.ok(await old.shouldRun(keyAt(0), TTL_MS))
         clusters[at].setTraits({ weight: 0 })
         await world.sleep(4_000)
         t.notOk(next.ring.owns('node-cron:report:12'), 'the handoff waits for the run')
@@ -227,3 +229,61 @@ for (const noOverlap of [true, false]) {
     },
   )
 }
+
+type Caller = (runs: RunsOnRing) => Promise<boolean>
+
+/** Ways to start a run that is never reported as complete, and whether the run holds its slot. */
+const CALLERS: Readonly<Record<string, readonly [start: Caller, holdsSlot: boolean]>> = {
+  'a direct caller that never calls onComplete': [(runs) => runs.shouldRun(keyAt(1)), false],
+  'a detached shouldRun': [({ shouldRun }) => shouldRun(keyAt(1), TTL_MS), false],
+  'node-cron with a coordinator that lacks onComplete': [
+    ({ shouldRun }) => ({ shouldRun }).shouldRun(keyAt(1), TTL_MS),
+    false,
+  ],
+  'a direct caller that shares the coordinator with node-cron': [
+    async (runs) => {
+      await runs.shouldRun(keyAt(0), TTL_MS)
+      runs.onComplete?.(keyAt(0))
+      return runs.shouldRun(keyAt(1))
+    },
+    false,
+  ],
+  'node-cron': [(runs) => runs.shouldRun(keyAt(1), TTL_MS), true],
+  'a direct caller that has called onComplete before': [
+    async (runs) => {
+      await runs.shouldRun(keyAt(0))
+      runs.onComplete?.(keyAt(0))
+      return runs.shouldRun(keyAt(1))
+    },
+    true,
+  ],
+}
+
+for (const [caller, [start, holdsSlot]] of Object.entries(CALLERS)) {
+  t.test(`leave() ${holdsSlot ? 'waits' : 'does not wait'} for a run of ${caller}`, async (t) => {
+    await simulate({ nodes: 2, seed: 3 }, async (world) => {
+      const clusters = await world.joinAll()
+      const all = coordinators(clusters, { drainMs: 10_000 })
+      await Promise.all(all.map(({ ring }) => ring.settled()))
+      const at = all.findIndex(({ ring }) => ring.owns('node-cron:report:12'))
+      t.ok(await start(all[at]))
+      const from = world.now
+      await clusters[at].leave()
+      const leaveMs = world.now - from
+      t.ok(holdsSlot ? leaveMs >= 10_000 : leaveMs < 2_000, `leave() took ${leaveMs} ms`)
+    })
+  })
+}
+
+t.test('a run that is never reported as complete does not block the next owner', async (t) => {
+  await simulate({ nodes: 2, seed: 3 }, async (world) => {
+    const clusters = await world.joinAll()
+    const all = coordinators(clusters)
+    await Promise.all(all.map(({ ring }) => ring.settled()))
+    const at = all.findIndex(({ ring }) => ring.owns('node-cron:report:12'))
+    t.ok(await all[at].shouldRun(keyAt(0)))
+    clusters[at].setTraits({ weight: 0 })
+    await world.until(() => all[1 - at].ring.owns('node-cron:report:12'), 20_000)
+    t.ok(await all[1 - at].shouldRun(keyAt(1)))
+  })
+})
