@@ -6,9 +6,9 @@ import { resolve } from 'node:path'
 /** The commit of the release that the benchmarks compare with. */
 export const BASELINE = 'eb36b06'
 
-/** Returns the folder of the baseline release. The first call builds the release, which takes a minute. */
-export function baselineFolder() {
-  const folder = resolve('.released', BASELINE)
+/** Returns the folder of a release. The first call builds the release, which takes a minute. */
+export function baselineFolder(release = BASELINE) {
+  const folder = resolve('.released', release)
   if (!existsSync(folder)) {
     const args = ['--import=./test/typescript.mjs', 'test/released/build.ts']
     execFileSync(process.execPath, args, { stdio: ['ignore', 2, 2] })

@@ -1,4 +1,5 @@
 // The parts of the entities benchmark that kill or restart processes under load.
+import { baselineFolder } from '../baseline.js'
 import { median, sleep } from '../report.js'
 import { now, slowestCall } from './history.js'
 import { withServers } from './servers.js'
@@ -74,6 +75,27 @@ export function measureRollingRestarts({ stores, rollouts }) {
   })
 }
 
+/**
+ * Kills the oldest member under load, and replaces it when the survivors have repaired their backups.
+ * Returns the periods of the failover and of the rejoin.
+ */
+async function killAndRejoin(service, keys) {
+  await service.prepareReplacement()
+  // A random delay keeps the kills out of step with the members' timers.
+  await sleep(300 + 300 * Math.random())
+  const [victim] = service.members
+  const killedAt = now()
+  await service.kill(victim)
+  await service.stabilise()
+  // Let the delayed calls finish, so that they do not count towards the rejoin.
+  await service.callAll('stopLoad')
+  const repairedAt = now()
+  await service.startLoad(keys)
+  await service.replace(victim, { keepsIdentity: true })
+  await service.stabilise()
+  return { failover: { from: killedAt, to: repairedAt }, rejoin: { from: repairedAt, to: now() } }
+}
+
 /** Measures the slowest call from each kill until the survivors have repaired their backups. */
 export async function measurePauses({ pauseKills, manyEntities }) {
   const measure = (system, count) => {
@@ -82,21 +104,9 @@ export async function measurePauses({ pauseKills, manyEntities }) {
       await service.startLoad(count)
       const [failovers, rejoins] = [[], []]
       for (let trial = 0; trial < pauseKills; trial++) {
-        await service.prepareReplacement()
-        // A random delay keeps the kills out of step with the members' timers.
-        await sleep(300 + 300 * Math.random())
-        const [victim] = service.members
-        const killedAt = now()
-        await service.kill(victim)
-        await service.stabilise()
-        // Let the delayed calls finish, so that they do not count towards the rejoin.
-        await service.callAll('stopLoad')
-        const repairedAt = now()
-        await service.startLoad(count)
-        await service.replace(victim, { keepsIdentity: true })
-        await service.stabilise()
-        failovers.push({ from: killedAt, to: repairedAt })
-        rejoins.push({ from: repairedAt, to: now() })
+        const { failover, rejoin } = await killAndRejoin(service, count)
+        failovers.push(failover)
+        rejoins.push(rejoin)
       }
       await service.callAll('stopLoad')
       const slowest = (window) => slowestCall(service.operations, window)
@@ -115,6 +125,41 @@ export async function measurePauses({ pauseKills, manyEntities }) {
     few: await measure('memory', KEYS),
     many: await measure('memory', manyEntities),
   }
+}
+
+/**
+ * Compares the slowest call per kill with that of an earlier release. Each build has a cluster of its
+ * own. The clusters take turns, so that a change in the machine's load affects both builds.
+ */
+export function measureAgainstRelease({ stores, release, releaseKills }) {
+  const build = baselineFolder(release)
+  const alternate = async (services) => {
+    const slowestMs = services.map(() => [])
+    for (const service of services) await service.share('fill', KEYS, { bytes: 1_000 })
+    for (let trial = 0; trial < releaseKills; trial++) {
+      for (const at of trial % 2 === 0 ? [0, 1] : [1, 0]) {
+        const service = services[at]
+        await service.startLoad(KEYS)
+        const { failover } = await killAndRejoin(service, KEYS)
+        await service.callAll('stopLoad')
+        slowestMs[at].push(Math.round(slowestCall(service.operations, failover)))
+      }
+    }
+    const [current, earlier] = await Promise.all(services.map((service) => service.check()))
+    return {
+      current: { slowestMs: slowestMs[0], ...current },
+      earlier: { slowestMs: slowestMs[1], ...earlier },
+    }
+  }
+  return withServers(stores, async (systems) => {
+    const results = {}
+    for (const system of systems) {
+      results[system.system] = await withService(system, 3, (current) => {
+        return withService({ ...system, build }, 3, (earlier) => alternate([current, earlier]))
+      })
+    }
+    return { release, kills: releaseKills, stores: results }
+  })
 }
 
 /** Kills one of three members that hold very many entities, and watches the event loops. */

@@ -1,11 +1,18 @@
 // Measures entities with real processes: crashes, restarts, throughput and memory.
 //
 //     npm run bench -- entities --set parts=kills,rolling --set stores=memory --set kills=8
+//     npm run bench -- entities --set parts=release --set stores=memory
 //
 // `DEFAULTS` lists the settings. The exit code is 1 if a part fails or a guarantee is violated.
 import { formatNumber, median, table } from '../report.js'
 import { measureHeap, measureThroughput, WORKLOADS } from './costs.js'
-import { measureKills, measurePauses, measureRollingRestarts, measureScale } from './crashes.js'
+import {
+  measureAgainstRelease,
+  measureKills,
+  measurePauses,
+  measureRollingRestarts,
+  measureScale,
+} from './crashes.js'
 
 const LABELS = {
   memory: 'Entities, memory store',
@@ -61,6 +68,24 @@ function describePauses({ forward, few, many }) {
     row('Idempotent `forward`, without state', forward),
     row(withEntities(few), few, forward),
     row(withEntities(many), many, few),
+  ])
+}
+
+function describeAgainstRelease({ release, kills, stores }) {
+  const rows = Object.entries(stores).map(([store, { current, earlier }]) => {
+    const [now, then] = [current.slowestMs, earlier.slowestMs]
+    return [
+      label(store),
+      formatNumber(median(now)),
+      formatNumber(median(then)),
+      formatNumber(median(now) / median(then), 2),
+      formatNumber(Math.max(...now)),
+      formatNumber(Math.max(...then)),
+    ]
+  })
+  return table(`Slowest call per kill, over ${kills} kills of each build (ms)`, [
+    ['System', 'Median', `Median of ${release}`, 'Ratio', 'Maximum', `Maximum of ${release}`],
+    ...rows,
   ])
 }
 
@@ -137,6 +162,7 @@ const PARTS = {
   kills: [measureKills, describeKills],
   rolling: [measureRollingRestarts, describeRollingRestarts],
   pauses: [measurePauses, describePauses],
+  release: [measureAgainstRelease, describeAgainstRelease],
   throughput: [measureThroughput, describeThroughput],
   heap: [measureHeap, describeHeap],
   scale: [measureScale, describeScale],
@@ -146,12 +172,15 @@ const PARTS = {
 export const ENTITY_PARTS = Object.keys(PARTS)
 
 const DEFAULTS = {
-  parts: ENTITY_PARTS,
+  // The comparison with a release runs only on request, because it has to build that release.
+  parts: ENTITY_PARTS.filter((part) => part !== 'release'),
   stores: ['memory', 'redis', 'postgres'],
   peers: ['redlock', 'redlock-tuned', 'workerd'],
   kills: 100,
   rollouts: 2,
   pauseKills: 11,
+  release: '79058e3',
+  releaseKills: 21,
   manyEntities: 100_000,
   rounds: 3,
   seconds: 1,

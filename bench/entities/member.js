@@ -1,14 +1,14 @@
 // One application process of the entities benchmark. The process loads its modules and then waits
-// for commands from its parent, so that a replacement can be prepared before it is needed.
+// for commands from its parent, so that a replacement can be prepared before it is needed. Its
+// argument is the folder of the gyre build that it uses.
 import { openSync, readSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { joinCluster } from 'gyre'
-import { Entity, entities } from 'gyre/entities'
-import { postgresStore } from 'gyre/postgres'
-import { redisStore } from 'gyre/redis'
+import { loadBuild } from './build.js'
 import { now } from './history.js'
 
+const { joinCluster, Entity, entities, exportEntities, postgresStore, redisStore } =
+  await loadBuild(process.argv[2])
 const require = createRequire(import.meta.url)
 // If the parent has disconnected, this process is about to exit, so a failed send does not matter.
 const send = (message) => process.send(message, () => {})
@@ -208,12 +208,12 @@ const COMMANDS = {
     }
   },
 
-  startLoad({ keys }) {
+  startLoad({ keys, callers }) {
     Object.assign(load, { keys, isRunning: true })
     const caller = async () => {
       for (; load.isRunning; await sleep(pick(60))) await load.call()
     }
-    for (let count = 0; count < 8; count++) load.callers.push(caller())
+    for (let count = 0; count < callers; count++) load.callers.push(caller())
   },
 
   /** Adds callers that never pause, so that many calls are in flight when a process is killed. */
@@ -245,6 +245,8 @@ const COMMANDS = {
     })
     return logs
   },
+
+  exportLogs: ({ file }) => exportEntities(cluster, ring.name, file),
 
   fill: ({ bytes, ...range }) => forEachNumber(range, (at) => getLog(`k${at}`).fill(bytes)),
 

@@ -1,10 +1,12 @@
 import { fork } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
+import { fileURLToPath } from 'node:url'
 import { freePort, sleep } from '../report.js'
 import { checkHistory } from './history.js'
 
 const MEMBER = new URL('./member.js', import.meta.url)
+const CURRENT_BUILD = fileURLToPath(new URL('../..', import.meta.url))
 const STABLE_WITHIN_MS = 240_000
 const COMMAND_TIMEOUT_MS = 600_000
 
@@ -13,11 +15,14 @@ class AppProcess {
   #pending = new Map()
   #nextId = 0
 
-  constructor(onOperations) {
+  constructor(build, onOperations) {
     // If ENTITY_PROFILES names a folder, each process that is not killed writes a CPU profile there.
     const folder = process.env.ENTITY_PROFILES
     const profile = folder === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${folder}`]
-    this.child = fork(MEMBER, { execArgv: ['--expose-gc', ...profile], stdio: [0, 2, 2, 'ipc'] })
+    this.child = fork(MEMBER, [build], {
+      execArgv: ['--expose-gc', ...profile],
+      stdio: [0, 2, 2, 'ipc'],
+    })
     this.exited = once(this.child, 'exit')
     this.child.on('message', ({ id, result, error, operations }) => {
       if (operations !== undefined) onOperations(operations)
@@ -58,14 +63,17 @@ export class Service {
   members = []
   operations = []
   faults = []
+  /** The folder of the gyre build that the next processes use. */
+  build
   #processes = []
   #spare
-  #loadKeys
+  #load
   #options
   #nextMember = 0
 
   /** `system` names a store or a peer in member.js, and `address` is the address of its server. */
-  constructor({ system, address, workload = 'log' }) {
+  constructor({ system, address, workload = 'log', build = CURRENT_BUILD }) {
+    this.build = build
     const name = `bench-${randomUUID().slice(0, 8)}`
     this.#options = { system, address, workload, cluster: name, type: name }
   }
@@ -79,7 +87,7 @@ export class Service {
   }
 
   #spawn() {
-    const process = new AppProcess((operations) => this.operations.push(...operations))
+    const process = new AppProcess(this.build, (operations) => this.operations.push(...operations))
     this.#processes.push(process)
     return process
   }
@@ -108,9 +116,9 @@ export class Service {
     )
   }
 
-  async startLoad(keys) {
-    this.#loadKeys = keys
-    await this.callAll('startLoad', { keys })
+  async startLoad(keys, callers = 8) {
+    this.#load = { keys, callers }
+    await this.callAll('startLoad', this.#load)
   }
 
   /** Starts the next replacement process, which joins the cluster when `replace` is called. */
@@ -139,7 +147,7 @@ export class Service {
     const seeds = this.members.map(({ identity }) => identity.bind)
     await this.#join(member, keepsIdentity ? ended.identity : await this.#newIdentity(), seeds)
     await this.#until('the new member to become ready', (states) => states.at(-1).isReady)
-    if (this.#loadKeys !== undefined) await member.call('startLoad', { keys: this.#loadKeys })
+    if (this.#load !== undefined) await member.call('startLoad', this.#load)
   }
 
   /** Waits until the members know each other, all of them own slots, and all backups are complete. */
