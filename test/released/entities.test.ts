@@ -1,0 +1,144 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t, { type Test } from 'tap'
+import { parseRecord } from '../../lib/adapters/entities/entity-record.js'
+import { FrameReader } from '../../lib/adapters/entities/memory/frame.js'
+import { decodeEnvelope } from '../../lib/adapters/entities/memory/message-codec.js'
+import { noPostgres, startPostgres } from '../net/postgres.js'
+import { noRedis, startRedis } from '../net/redis.js'
+import {
+  BANK_CONTENTS,
+  callRemotely,
+  exportBank,
+  fillBank,
+  fixturesOf,
+  importBank,
+  inMemory,
+  inPostgres,
+  inRedis,
+  readBank,
+  require,
+  SLOTS,
+  type StoreFactory,
+  withBank,
+} from './entity-programs.js'
+import { built, nameOf, RELEASES_WITH_ENTITIES } from './releases.js'
+
+// Checks that the current build reads the entity messages and the stored entities that record.ts has
+// recorded from a release, and that the release reads what the current build stores.
+
+const today = process.cwd()
+const bytesOf = (text: string): Buffer => Buffer.from(text, 'latin1')
+
+/** Parses a message, so that a comparison can allow for fields that a later build has added. */
+function parseMessage(topic: string, bytes: Uint8Array): unknown {
+  const message = Buffer.from(bytes)
+  if (topic === 'entity-calls') return JSON.parse(String(message))
+  const rows = message.toString('utf8', 5 + message.readUInt32BE(1))
+  return { header: new FrameReader(message, SLOTS).header, rows }
+}
+
+async function connectPostgres(t: Test): Promise<any> {
+  const server = await startPostgres()
+  const pool = new (require('pg').Pool)({ connectionString: server.url })
+  t.teardown(() => pool.end().then(() => server.stop()))
+  return pool
+}
+
+async function connectRedis(t: Test): Promise<any> {
+  const server = await startRedis()
+  const client = new (require('ioredis').Redis)({ path: server.path })
+  t.teardown(() => client.quit().then(() => server.stop()))
+  return client
+}
+
+for (const commit of RELEASES_WITH_ENTITIES) {
+  const name = nameOf(commit)
+  const old = built(commit)
+  const read = (file: string): string => readFileSync(join(fixturesOf(name), file), 'utf8')
+
+  t.test(`the replication messages of ${name} keep their meaning`, async (t) => {
+    for (const { kind, bytes, means } of JSON.parse(read('replication.json'))) {
+      t.hasStrict(decodeEnvelope(new FrameReader(bytesOf(bytes), SLOTS)), means, kind)
+    }
+  })
+
+  t.test(
+    `the calls and store operations of ${name}, and their responses, are understood`,
+    async (t) => {
+      const { exchanges, results } = JSON.parse(read('calls.json'))
+      const remaining = [...exchanges]
+      // The owner receives the release's requests, and the caller receives the release's responses.
+      const got = await callRemotely(today, async (topic, _request, send) => {
+        const [{ request, response }] = remaining.splice(
+          remaining.findIndex((one) => one.topic === topic),
+          1,
+        )
+        const [now, then] = [await send(bytesOf(request)), bytesOf(response)]
+        t.hasStrict(parseMessage(topic, now), parseMessage(topic, then), topic)
+        return then
+      })
+      t.strictSame(got, results)
+      t.same(remaining, [], 'every recorded request was sent')
+    },
+  )
+
+  t.test(`the entity records of ${name} keep their meaning`, async (t) => {
+    for (const { data, means } of JSON.parse(read('records.json'))) {
+      t.hasStrict(parseRecord(data), means)
+    }
+  })
+
+  const checkRollback = async (t: Test, store: StoreFactory): Promise<void> => {
+    await withBank(today, store, 'writer', fillBank)
+    t.strictSame(await withBank(old, store, 'reader', readBank), BANK_CONTENTS, 'after a rollback')
+  }
+
+  t.test(
+    `entities in PostgreSQL survive an update from ${name} and a rollback`,
+    { skip: noPostgres },
+    async (t) => {
+      const pool = await connectPostgres(t)
+      await pool.query(read('postgres.sql'))
+      t.strictSame(
+        await withBank(today, inPostgres(pool), 'reader', readBank),
+        BANK_CONTENTS,
+        'after an update',
+      )
+      await pool.query('drop table gyre_entities')
+      await checkRollback(t, inPostgres(pool))
+    },
+  )
+
+  t.test(
+    `entities in Redis survive an update from ${name} and a rollback`,
+    { skip: noRedis },
+    async (t) => {
+      const client = await connectRedis(t)
+      for (const command of JSON.parse(read('redis.json'))) await client.call(...command)
+      t.strictSame(
+        await withBank(today, inRedis(client), 'reader', readBank),
+        BANK_CONTENTS,
+        'after an update',
+      )
+      await client.flushall()
+      await checkRollback(t, inRedis(client))
+    },
+  )
+
+  t.test(`exports can be imported after an update from ${name} and after a rollback`, async (t) => {
+    const restore = (build: string, folder: string): Promise<object> => {
+      return withBank(build, inMemory, 'reader', async (bank) => {
+        await importBank(bank, folder)
+        return readBank(bank)
+      })
+    }
+    t.strictSame(await restore(today, fixturesOf(name)), BANK_CONTENTS, 'after an update')
+    const folder = t.testdir()
+    await withBank(today, inMemory, 'writer', async (bank) => {
+      await fillBank(bank)
+      await exportBank(bank, folder)
+    })
+    t.strictSame(await restore(old, folder), BANK_CONTENTS, 'after a rollback')
+  })
+}

@@ -1,0 +1,253 @@
+import { createRequire } from 'node:module'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+// @ts-expect-error -- The benchmarks have no type declarations.
+import { loadBuild } from '../../bench/entities/build.js'
+import type { Entity } from '../../lib/adapters/entities/index.js'
+import { until } from '../net/until.js'
+
+// Programs that use entities, and that run with any build. record.ts runs them with a release to
+// record its fixtures, and entities.test.ts runs them against those fixtures.
+
+export const require: NodeJS.Require = createRequire(import.meta.url)
+
+export const fixturesOf = (name: string): string => join('test/released/fixtures', name)
+
+/** Imports a module of the build in `folder`. */
+export function loadModule(folder: string, path: string): Promise<any> {
+  return import(pathToFileURL(join(folder, path)).href)
+}
+
+/** Creates an entity store with the exports of a build. */
+export type StoreFactory = (gyre: any) => object
+
+export const inMemory: StoreFactory = (gyre) => gyre.memoryStore()
+
+export function inPostgres(client: any): StoreFactory {
+  const query = (text: string, values: unknown[]): unknown => client.query(text, values)
+  return (gyre) => gyre.postgresStore({ query })
+}
+
+export function inRedis(client: any): StoreFactory {
+  const evaluate = (script: string, keys: string[], args: string[]): unknown => {
+    return client.eval(script, keys.length, ...keys, ...args)
+  }
+  return (gyre) => gyre.redisStore({ evaluate })
+}
+
+export const TYPES: readonly string[] = ['accounts', 'tallies']
+/** The databases hash a long key, and quote a key that starts with a double quote. */
+const KEYS = ['ann', 'zoë\n🛒', '"quoted"', 'long-'.repeat(60)]
+const FAR_FUTURE = Date.UTC(2200, 0)
+
+/** A member that hosts the entity types of the stored fixtures. */
+export interface Bank {
+  readonly gyre: any
+  readonly cluster: any
+  readonly accounts: any
+  readonly tallies: any
+}
+
+/**
+ * Starts a member with the build in `folder`, and passes it to `use`. A `writer` never finishes an
+ * alarm or a message, so both remain in the store for the `reader`.
+ */
+export async function withBank<T>(
+  folder: string,
+  createStore: StoreFactory,
+  role: 'writer' | 'reader',
+  use: (bank: Bank) => Promise<T>,
+): Promise<T> {
+  const gyre = await loadBuild(folder)
+  const mayFinish = role === 'reader' ? undefined : new Promise(() => {})
+
+  class Account extends (gyre.Entity as typeof Entity) {
+    state = { balance: 0 }
+    deposit(amount: number): number {
+      return (this.state.balance += amount)
+    }
+    pay(to: string, amount: number): void {
+      this.state.balance -= amount
+      this.send<Account>(accounts, to).receive(amount)
+    }
+    async receive(amount: number): Promise<void> {
+      await mayFinish
+      this.state.balance += amount
+    }
+    remind(at: number): void {
+      this.setAlarm(at)
+    }
+    async alarm(): Promise<void> {
+      await mayFinish
+      this.state.balance += 1_000
+    }
+    remove(): void {
+      this.destroy()
+    }
+    read(): object {
+      return { ...this.state, alarmAt: this.alarmAt }
+    }
+  }
+
+  class Tally extends gyre.Entity {
+    state = 0n
+    add(amount: bigint): bigint {
+      return (this.state += amount)
+    }
+  }
+
+  const cluster = await gyre.joinCluster({ bind: '127.0.0.1:0' })
+  const store = createStore(gyre)
+  const migrate = (): never => {
+    throw new Error('the version of the state was not read')
+  }
+  const accounts = gyre.entities(cluster, 'accounts', Account, { store, version: 2, migrate })
+  const codec = { stringify: String, parse: BigInt }
+  const tallies = gyre.entities(cluster, 'tallies', Tally, { store, codec })
+  try {
+    return await use({ gyre, cluster, accounts, tallies })
+  } finally {
+    await cluster.close()
+  }
+}
+
+/** Creates records with every optional member of the format. */
+export async function fillBank({ accounts, tallies }: Bank): Promise<void> {
+  for (const [at, key] of KEYS.entries()) await accounts.get(key).deposit(at + 1)
+  await accounts.get('payer').deposit(50)
+  await accounts.get('payer').pay('payee', 20)
+  await accounts.get('later').remind(FAR_FUTURE)
+  await accounts.get('overdue').remind(1_000)
+  await accounts.get('removed').deposit(5)
+  await accounts.get('removed').remove()
+  await tallies.get('large').add(2n ** 70n)
+}
+
+/** What `readBank` must find after `fillBank`. */
+export const BANK_CONTENTS: object = {
+  deposits: [11, 12, 13, 14],
+  payee: { balance: 20 },
+  overdue: { balance: 1_000 },
+  payer: { balance: 30 },
+  later: { balance: 0, alarmAt: FAR_FUTURE },
+  removed: { balance: 0 },
+  large: 2n ** 70n + 1n,
+}
+
+/** Waits for the stored message and the overdue alarm, and then reads and changes the entities. */
+export async function readBank({ accounts, tallies }: Bank): Promise<object> {
+  const read = (key: string): Promise<any> => accounts.get(key).read()
+  // Nothing has called the payer yet, so only its stored wake time can deliver the message.
+  await until(async () => (await read('payee')).balance > 0 && (await read('overdue')).balance > 0)
+  return {
+    deposits: await Promise.all(KEYS.map((key) => accounts.get(key).deposit(10))),
+    payee: await read('payee'),
+    overdue: await read('overdue'),
+    payer: await read('payer'),
+    later: await read('later'),
+    removed: await read('removed'),
+    large: await tallies.get('large').add(1n),
+  }
+}
+
+const exportOf = (folder: string, type: string): string => join(folder, `${type}.jsonl`)
+
+export async function exportBank({ gyre, cluster }: Bank, folder: string): Promise<void> {
+  for (const type of TYPES) await gyre.exportEntities(cluster, type, exportOf(folder, type))
+}
+
+export async function importBank({ gyre, cluster }: Bank, folder: string): Promise<void> {
+  await gyre.importEntities(
+    cluster,
+    TYPES.map((type) => exportOf(folder, type)),
+  )
+}
+
+/** The number of slots in the rings whose messages are recorded. */
+export const SLOTS = 4
+
+/** Stands between a member and the network. `send` sends a request, and returns the response. */
+export type Interceptor = (
+  topic: string,
+  request: Uint8Array,
+  send: (request: Uint8Array) => Promise<Uint8Array>,
+) => Promise<Uint8Array>
+
+/** Passes the requests that an adapter sends on the given topics through `interceptor`. */
+export function intercept(ring: any, topics: readonly string[], interceptor: Interceptor): void {
+  const { peers } = ring
+  const original = peers.request.bind(peers)
+  peers.request = (id: string, topic: string, body: Uint8Array, options?: object) => {
+    const send = (request: Uint8Array): Promise<Uint8Array> => original(id, topic, request, options)
+    return topics.includes(topic) ? interceptor(topic, body, send) : send(body)
+  }
+}
+
+/**
+ * Lets a simulated member that owns nothing call entities and use a table of the memory store, so
+ * that every operation becomes one request to the other member. Returns the results.
+ */
+export async function callRemotely(folder: string, interceptor: Interceptor): Promise<unknown[]> {
+  const gyre = await loadBuild(folder)
+  const { simulate } = await loadModule(folder, 'dist/sim/index.js')
+
+  class Cart extends gyre.Entity {
+    state = { items: [] as string[] }
+    add(...items: string[]): object {
+      this.state.items.push(...items)
+      return this.state
+    }
+    clear(): void {
+      this.state.items = []
+    }
+    pay(): never {
+      throw Object.assign(new RangeError('the cart is empty'), { code: 'EMPTY', stack: 'at pay' })
+    }
+  }
+
+  const results: unknown[] = []
+  await simulate({ nodes: 2, seed: 1 }, async (world: any) => {
+    const clusters = await world.joinAll()
+    clusters[1].setTraits({ weight: 0 })
+    await world.sleep(2_000)
+    const [, { carts, table }] = clusters.map((cluster: any, at: number) => {
+      return world.node(at).run(() => {
+        const store = gyre.memoryStore({ backups: 0, minMembers: 1 })
+        const ring = cluster.ring('rows', { slots: SLOTS })
+        // A member lists the slots that it owns, even if their rows are still on another member.
+        const owned = { value: Array.from({ length: SLOTS }, (_, slot) => slot) }
+        const table = store.open({ type: 'rows', cluster, ring: Object.create(ring, { owned }) })
+        const carts = gyre.entities(cluster, 'carts', Cart, { store, ring: { slots: SLOTS } })
+        return { carts, table }
+      })
+    })
+    await world.sleep(10_000)
+    intercept(carts.ring, ['entity-calls'], interceptor)
+    intercept(
+      clusters[1].ring('rows', { slots: SLOTS }),
+      ['memory.execute', 'memory.list'],
+      interceptor,
+    )
+    const operations = [
+      () => carts.get('ann').add('tea', 'crème'),
+      () => Promise.all([carts.get('ann').add('jam'), carts.get('bob').add()]),
+      () => carts.get('ann').clear(),
+      () =>
+        carts
+          .get('ann')
+          .pay()
+          .catch(({ name, message, code }: any) => ({ name, message, code })),
+      () => table.commit('a', undefined, { etag: 'first', data: 'crème', wakeAt: 1_000 }),
+      () => table.commit('b', undefined, { etag: 'second', data: '' }),
+      () => table.commit('a', 'outdated'),
+      () => table.load('a'),
+      () => table.due(2_000, { limit: 10 }),
+      () => table.due(2_000, { limit: 1, cursor: '0:' }),
+      () => table.keys({ limit: 10 }),
+      () => table.commit('a', 'first', null),
+      () => table.load('a'),
+    ]
+    for (const operation of operations) results.push((await world.node(1).run(operation)) ?? null)
+  })
+  return results
+}
