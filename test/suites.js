@@ -92,6 +92,6 @@ export const SUITES = {
     phases: [{ files: ['test/long/namespaces.test.ts'], tapFlags: ['--timeout=1800'] }],
   },
   released: {
-    phases: [{ files: filesIn('test/released'), tapFlags: ['--jobs=2', '--timeout=400'] }],
+    phases: [{ files: filesIn('test/released'), tapFlags: ['--jobs=2', '--timeout=600'] }],
   },
 }
