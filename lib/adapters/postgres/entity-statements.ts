@@ -13,6 +13,8 @@ export interface EntityStatements {
   readonly layout: string
   readonly load: string
   readonly commit: string
+  /** Like `commit`, but also makes all earlier commits durable. It takes longer to plan. */
+  readonly commitWithBarrier: string
   readonly due: string
   readonly keys: string
 }
@@ -55,7 +57,8 @@ end $$`,
           select etag, data, wake_at from ${table} where type = $1 and key = request.key limit 1
         ) as stored on true
         order by position`,
-    commit: commitStatement(table, layout),
+    commit: commitStatement(table, layout, { steps: '', outcome: '' }),
+    commitWithBarrier: commitStatement(table, layout, standbyBarrier(table)),
     due: page('wake_at <= $3 and (wake_at, key) > ($4, $5)', 'wake_at, key'),
     keys: page('key > $3', 'key'),
   }
@@ -70,14 +73,8 @@ end $$`,
  *
  * Comparisons use this statement too. The statement fails on a standby, which could otherwise
  * confirm an outdated etag.
- *
- * A row can be visible before a synchronous standby has it, if the primary restarted or the session
- * ended while the commit was waiting. Only a transaction that writes to the log waits for the
- * standby, which then also has every earlier commit. If `$9` is true, a batch that changes nothing
- * therefore locks the layout row, which is logged but blocks no other batch. If that row is missing,
- * the batch inserts it instead.
  */
-function commitStatement(table: string, layout: string): string {
+function commitStatement(table: string, layout: string, barrier: Barrier): string {
   const insert = `insert into ${table} (type, key, long_key, etag, data, wake_at)
     select $1, key, long_key, etag, data, wake_at`
   return `
@@ -103,10 +100,35 @@ function commitStatement(table: string, layout: string): string {
         set etag = excluded.etag, data = excluded.data, wake_at = excluded.wake_at),
     deleted as (
       delete from ${table}
-        where type = $1 and key = any (array(select key from locked where action = 'delete'))),
+        where type = $1 and key = any (array(select key from locked where action = 'delete')))${barrier.steps}
+    select layout, case ${barrier.outcome}
+        when not matches then 'conflict'
+        when action = 'compare' or (action = 'delete' and expected = '') then 'done'
+        when key in (select key from inserted) or key in (select key from locked) then 'done'
+        else 'retry' end as outcome
+      from request order by position`
+}
+
+/** The parts that a barrier adds to the commit statement. */
+interface Barrier {
+  readonly steps: string
+  readonly outcome: string
+}
+
+/**
+ * Makes a commit statement wait for the synchronous standby even if its batch changes nothing.
+ *
+ * A row can be visible before the standby has it, if the primary restarted or the session ended while
+ * the commit was waiting. Only a transaction that writes to the log waits for the standby, which then
+ * also has every earlier commit. The barrier therefore locks the layout row, which is logged but
+ * blocks no other batch. If that row is missing, the barrier inserts it instead.
+ */
+function standbyBarrier(table: string): Barrier {
+  return {
+    steps: `,
     unlogged as (
       select from version
-        where $9::boolean and layout = '${LAYOUT}' and current_setting('synchronous_standby_names') <> ''
+        where layout = '${LAYOUT}' and current_setting('synchronous_standby_names') <> ''
           and not exists (select from inserted) and not exists (select from locked)),
     barrier as (
       select from ${table} where type = '' and key = 'layout' and exists (select from unlogged)
@@ -114,13 +136,8 @@ function commitStatement(table: string, layout: string): string {
     restored as (
       insert into ${table} (type, key, etag, data)
         select '', 'layout', '', '${LAYOUT}' from unlogged where not exists (select from barrier)
-      on conflict do nothing returning key)
-    select layout, case
-        when exists (select from unlogged)
-          and not exists (select from barrier) and not exists (select from restored) then 'retry'
-        when not matches then 'conflict'
-        when action = 'compare' or (action = 'delete' and expected = '') then 'done'
-        when key in (select key from inserted) or key in (select key from locked) then 'done'
-        else 'retry' end as outcome
-      from request order by position`
+      on conflict do nothing returning key)`,
+    outcome: `when exists (select from unlogged)
+          and not exists (select from barrier) and not exists (select from restored) then 'retry'`,
+  }
 }

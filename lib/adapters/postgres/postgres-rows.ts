@@ -59,8 +59,9 @@ export class PostgresRows implements RowServer {
     return isolateBadRows(changes, async (part) => {
       const { loads } = this
       // Unlike an etag, the absence of a row can recur through a deletion that is not durable.
-      const needsStandby = loads > this.durableLoads || part.some(({ expected }) => expected === '')
-      const rows = await this.run(this.statements.commit, [
+      const needsBarrier = loads > this.durableLoads || part.some(({ expected }) => expected === '')
+      const { commit, commitWithBarrier } = this.statements
+      const rows = await this.run(needsBarrier ? commitWithBarrier : commit, [
         part.map(({ action }) => action),
         part.map(({ key }) => indexed(key)),
         part.map(({ key }) => (key.length > MAX_INDEXED_LENGTH ? key : null)),
@@ -68,7 +69,6 @@ export class PostgresRows implements RowServer {
         part.map(({ row }) => row.etag),
         part.map(({ row }) => row.data),
         part.map(({ row }) => row.wakeAt ?? null),
-        needsStandby,
       ])
       const outcomes = rows.map(({ outcome }) => (outcome === 'retry' ? RETRY : outcome === 'done'))
       if (!outcomes.includes(RETRY)) this.durableLoads = Math.max(this.durableLoads, loads)
