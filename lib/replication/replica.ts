@@ -65,6 +65,8 @@ export class Replica {
   private agreement: ViewAgreement
   /** The slots that primaries have reported as copied in the current view. */
   private readonly copied = new Set<number>()
+  /** The replicas that have reported that they have no view, while this replica has none either. */
+  private readonly viewless = new Set<string>()
   private readonly stallReports: StallReports
   private readonly backups: number
   private readonly planner: ViewPlanner
@@ -209,11 +211,21 @@ export class Replica {
       case 'view':
         return undefined
       default: {
+        if (body.type === 'accept' && this.view === undefined && !this.consentsTo(body.view)) {
+          return { type: 'rejected', ballot: { round: body.ballot.round + 1, proposer: this.name } }
+        }
         const response = this.agreement.receive(from, body)
         this.advance(false)
         return response
       }
     }
+  }
+
+  /** A member that the founder has not asked may know an existing history. */
+  private consentsTo({ voters }: View): boolean {
+    const { hosts, strangers } = this.membership
+    const asked = [...voters.map(({ name }) => name), this.name, ...this.viewless]
+    return strangers.length === 0 && hosts.every((host) => asked.includes(host))
   }
 
   private report(): void {
@@ -231,6 +243,7 @@ export class Replica {
   }
 
   private noteReport(from: string, { copied, stalled = [] }: Report): void {
+    if (this.view === undefined) this.viewless.add(from)
     const led = copied.filter((slot) => this.view?.slots[slot].holders[0] === from)
     for (const slot of led) this.copied.add(slot)
     if (this.stallReports.note(from, stalled, this.view) || led.length > 0) this.propose()
@@ -281,6 +294,7 @@ export class Replica {
     this.view = view
     this.agreement = new ViewAgreement(this.name)
     this.forgetCopies()
+    this.viewless.clear()
     this.stallReports.clear()
     this.follower.reset()
     this.primary.adopt(view, changed)

@@ -31,6 +31,23 @@ t.test('a host that appears during the first phase delays the first view', async
   t.equal(group.at('c').view?.voters.length, 3)
 })
 
+t.test(
+  'a replica rejects a first view if it knows members that the founder has not asked',
+  async (t) => {
+    for (const known of [{ strangers: ['c'] }, { hosts: ['a', 'b', 'c'] }]) {
+      const group = new Group('ab').see('ab', known, 'b').see('ab', {}, 'a').sync()
+      t.same([group.at('a').view, group.at('a').ballot], [undefined, undefined])
+      t.equal(group.see('ab').sync().assignment('b'), 'ab')
+    }
+  },
+)
+
+t.test('a first view that omits a host is accepted once that host reports no view', async (t) => {
+  const group = new Group('abc').see('abc', {}, 'b').see('ab', {}, 'a').run()
+  t.equal(group.at('a').view, undefined)
+  t.equal(group.see('abc').sync().sync().at('c').view?.voters.length, 3)
+})
+
 t.test('a commit is a compare-and-set that finishes when the backup has the row', async (t) => {
   const group = Group.started('ab').partition('a')
   const create = group.commit('a', undefined, rowOf('1'))
