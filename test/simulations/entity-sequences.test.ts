@@ -1,4 +1,5 @@
 import t from 'tap'
+import { ExitVerifier } from '../../lib/conversations/exit-verifier.js'
 import { LossAudit } from '../../sim/entities/loss-audit.js'
 import { PAIRS, sequencePlan } from '../../sim/entities/sequence-plan.js'
 import { type ReplicaHost, ViewMonitor } from '../../sim/entities/view-monitor.js'
@@ -28,6 +29,26 @@ t.test('no pair of ordinary events loses a write silently or leaves the store st
     t.equal(await violationOf(seed), undefined, `seed ${seed}`)
   }
   t.equal(await violationOf(PAIRS + 1), undefined, 'a triple')
+})
+
+/** Returns the violation of the first pair that consists of two kinds of events and has one. */
+async function findViolation(kinds: string, members: number, plant?: string): Promise<string> {
+  for (let seed = 1; seed <= PAIRS; seed++) {
+    const plan = sequencePlan(seed)
+    if (plan.members !== members || String(plan.events.map(({ kind }) => kind)) !== kinds) continue
+    const violation = await violationOf(seed, plant)
+    if (violation !== undefined) return violation
+  }
+  return 'no violation'
+}
+
+t.test('the pairs find a loss that is not reported', async (t) => {
+  t.match(await findViolation('pause,kill', 2, 'trusts-unheard-voters'), /not linearizable/)
+})
+
+t.test('the pairs find a store that waits although it has seen the exit', async (t) => {
+  t.capture(ExitVerifier.prototype, 'closed')
+  t.match(await findViolation('hang and exit,scale up', 2), /have not become ready.*no quorum/)
 })
 
 /** Observes four replicas, of which the first two decide rival first views. */
