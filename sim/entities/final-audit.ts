@@ -3,6 +3,7 @@ import type { SimulatedWorld } from '../simulate/simulated-world.js'
 import { Journal } from './journal.js'
 import type { JournalService } from './journal-service.js'
 import type { Expectation } from './loss-audit.js'
+import { Operator } from './operator.js'
 import { findUnsettled, KEYS, oneOf } from './workload.js'
 
 /** The time in which every key must be served after the faults, or after the operator has acted. */
@@ -36,9 +37,10 @@ export class FinalAudit {
   /** Waits until calls succeed, and messages and alarms have run. Describes what remains undone. */
   private async recover(): Promise<string | undefined> {
     const { world, service } = this
+    const operator = new Operator(service)
     const startMs = world.now
     for (;;) {
-      if (world.now >= startMs + PATIENCE_MS) service.operator.intervene()
+      if (world.now >= startMs + PATIENCE_MS) operator.intervene()
       const problem = await this.findProblem().catch(String)
       if (problem === undefined || world.now >= startMs + RECOVERY_MS) return problem
       await world.sleep(POLL_MS)

@@ -12,7 +12,6 @@ import type { SimulatedWorld } from '../simulate/simulated-world.js'
 import { Disturbances } from './disturbances.js'
 import { Journal, type JournalEnv } from './journal.js'
 import { LossAudit } from './loss-audit.js'
-import { Operator } from './operator.js'
 import type { SweepPlan } from './sweep-plan.js'
 import { type ReplicaHost, ViewMonitor } from './view-monitor.js'
 import { Workload } from './workload.js'
@@ -46,7 +45,6 @@ export class JournalService {
   readonly ids: Map<number, string> = new Map()
   readonly losses: LossAudit
   readonly disturbances: Disturbances = new Disturbances()
-  readonly operator: Operator = new Operator(this)
   /** All processes so far, including those that have ended. */
   readonly processes: JournalProcess[] = []
   private readonly world: SimulatedWorld

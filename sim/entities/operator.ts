@@ -9,8 +9,6 @@ const WATCH_MS = 1_500
  * where the documentation says that the store waits, so every other wait fails the progress check.
  */
 export class Operator {
-  /** The ids that the operator has forgotten. */
-  readonly forgotten: Set<string> = new Set()
   private readonly service: JournalService
 
   constructor(service: JournalService) {
@@ -31,7 +29,6 @@ export class Operator {
         (one) => (cluster.member(one)?.state ?? 'faulty') === 'faulty',
       )) {
         node.run(() => cluster.forget(id))
-        this.forgotten.add(id)
       }
     }
   }
