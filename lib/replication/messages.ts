@@ -61,6 +61,8 @@ export interface Report {
   readonly copied: readonly number[]
   /** The followers that do not confirm batches. Omitted if there are none. */
   readonly stalled?: readonly string[]
+  /** The slots that the sender should hold, but dropped during a split. Omitted if there are none. */
+  readonly dropped?: readonly number[]
 }
 
 /** The content of a message. */

@@ -167,7 +167,8 @@ export class Primary {
     }
   }
 
-  private interrupt(operation: Operation): void {
+  /** Finishes an operation without a result, so that it is executed again. */
+  interrupt(operation: Operation): void {
     operation.outcome = 'retry'
     this.finished.push(operation)
   }

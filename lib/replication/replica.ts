@@ -5,9 +5,9 @@ import type { Operation } from './operation.js'
 import { Primary } from './primary.js'
 import { isMajority, QUORUM_RULE } from './quorum-rule.js'
 import { SlotRows } from './slot-rows.js'
-import { StallReports } from './stall-reports.js'
 import { ViewAgreement } from './view-agreement.js'
 import { type Plan, ViewPlanner } from './view-planner.js'
+import { ViewReports } from './view-reports.js'
 import {
   type Assignment,
   isAssigned,
@@ -63,11 +63,12 @@ export class Replica {
   view: View | undefined
   private membership: Membership
   private agreement: ViewAgreement
-  /** The slots that primaries have reported as copied in the current view. */
-  private readonly copied = new Set<number>()
-  /** The replicas that have reported that they have no view, while this replica has none either. */
-  private readonly viewless = new Set<string>()
-  private readonly stallReports: StallReports
+  private reports: ViewReports
+  /**
+   * The slots of which the view makes this replica a holder, although it has dropped its copy on the
+   * losing branch of a split.
+   */
+  private readonly dropped = new Set<number>()
   private readonly backups: number
   private readonly planner: ViewPlanner
   private readonly primary: Primary
@@ -77,7 +78,7 @@ export class Replica {
     this.name = name
     this.rows = Array.from({ length: slots }, () => new SlotRows())
     this.membership = { ...NO_MEMBERSHIP, live: [name], targets: this.rows.map(() => []) }
-    this.stallReports = new StallReports(name)
+    this.reports = new ViewReports(name)
     this.backups = backups
     this.agreement = new ViewAgreement(name)
     this.planner = new ViewPlanner(backups, minMembers)
@@ -91,7 +92,7 @@ export class Replica {
    */
   get coordinator(): string {
     const { view, membership } = this
-    const stalls = this.stallReports.current(view, membership)
+    const stalls = this.reports.stalls(view, membership)
     const count = (name: string): number => stalls.filter((one) => one.follower === name).length
     const voters = (view?.voters ?? []).map(({ name }) => name)
     const candidates = voters.filter((name) => membership.live.includes(name))
@@ -127,7 +128,8 @@ export class Replica {
 
   /** Starts an operation, which later appears in `outbox.finished`. */
   execute(operation: Operation): void {
-    this.primary.execute(operation)
+    if (this.dropped.has(operation.slot)) this.primary.interrupt(operation)
+    else this.primary.execute(operation)
   }
 
   /** Sends the queued entries. Calling this method less often produces larger batches. */
@@ -224,7 +226,7 @@ export class Replica {
   /** A member that the founder has not asked may know an existing history. */
   private consentsTo({ voters }: View): boolean {
     const { hosts, strangers } = this.membership
-    const asked = [...voters.map(({ name }) => name), this.name, ...this.viewless]
+    const asked = [...voters.map(({ name }) => name), this.name, ...this.reports.viewless]
     return strangers.length === 0 && hosts.every((host) => asked.includes(host))
   }
 
@@ -239,14 +241,17 @@ export class Replica {
 
   private reportOf(copied: readonly number[]): Report {
     const { stalled } = this.membership
-    return { type: 'report', copied, ...(stalled.length > 0 && { stalled }) }
+    const dropped = [...this.dropped]
+    return {
+      type: 'report',
+      copied,
+      ...(stalled.length > 0 && { stalled }),
+      ...(dropped.length > 0 && { dropped }),
+    }
   }
 
-  private noteReport(from: string, { copied, stalled = [] }: Report): void {
-    if (this.view === undefined) this.viewless.add(from)
-    const led = copied.filter((slot) => this.view?.slots[slot].holders[0] === from)
-    for (const slot of led) this.copied.add(slot)
-    if (this.stallReports.note(from, stalled, this.view) || led.length > 0) this.propose()
+  private noteReport(from: string, report: Report): void {
+    if (this.reports.note(from, report, this.view)) this.propose()
   }
 
   /** Starts an attempt if this replica is the coordinator and the view needs to change. */
@@ -259,9 +264,10 @@ export class Replica {
   }
 
   private plan(responders: readonly string[]): Plan | undefined {
-    const { view, membership, copied } = this
-    const stalls = this.stallReports.current(view, membership)
-    if (view) return this.planner.next(view, { membership, copied, responders, stalls })
+    const { view, membership, reports } = this
+    const { copied, droppedBy } = reports
+    const stalls = reports.stalls(view, membership)
+    if (view) return this.planner.next(view, { membership, copied, droppedBy, responders, stalls })
     const haveHostsResponded = membership.hosts.every((name) => responders.includes(name))
     return haveHostsResponded ? this.planner.first(this.name, membership) : undefined
   }
@@ -294,19 +300,17 @@ export class Replica {
     this.view = view
     this.agreement = new ViewAgreement(this.name)
     this.forgetCopies()
-    this.viewless.clear()
-    this.stallReports.clear()
     this.follower.reset()
     this.primary.adopt(view, changed)
     const others = shouldAnnounce ? this.membership.live.filter((to) => to !== this.name) : []
     this.send(others.map((to) => ({ to, body: this.reportOf([]) })))
-    if (this.primary.copiedSlots(view).length > 0) this.report()
+    if (this.primary.copiedSlots(view).length + this.dropped.size > 0) this.report()
     this.propose()
   }
 
   /** Safety rule: a report of a complete copy is valid only in the view in which it was made. */
   forgetCopies(): void {
-    this.copied.clear()
+    this.reports = new ViewReports(this.name)
   }
 
   /** Drops obsolete copies and reports losses. Returns the slots whose assignment has changed. */
@@ -315,8 +319,10 @@ export class Replica {
     if (old === undefined) return new Set(all)
     const isForeign = !isSameHistory(old, view)
     const hasDiverged = LINEAGE.haveDiverged(old, view)
-    const emptied = all.filter((slot) => !isForeign && view.slots[slot].emptiedIn > old.number)
-    this.reportLoss({ reason: 'emptied', slots: emptied })
+    const emptied = new Set(
+      all.filter((slot) => !isForeign && view.slots[slot].emptiedIn > old.number),
+    )
+    this.reportLoss({ reason: 'emptied', slots: [...emptied] })
     if (hasDiverged) {
       // The winning branch may rely on a copy that this replica has dropped on the losing branch.
       const isHeld = (slot: number): boolean => {
@@ -327,7 +333,11 @@ export class Replica {
     }
     const changed = all.filter((slot) => hasDiverged || view.slots[slot].changedIn > old.number)
     for (const slot of changed) {
-      if (isForeign || this.isObsolete(view.slots[slot], old)) this.rows[slot].clear()
+      const [before, after] = [old.slots[slot], view.slots[slot]]
+      if (isForeign || this.isObsolete(after, old)) this.rows[slot].clear()
+      const isIntact = before.holders.includes(this.name) && before.emptiedIn <= after.emptiedIn
+      if (!after.holders.includes(this.name) || emptied.has(slot)) this.dropped.delete(slot)
+      else if (hasDiverged && (isForeign || !isIntact)) this.dropped.add(slot)
     }
     return new Set(changed)
   }

@@ -1,5 +1,5 @@
 import { isMajority } from './quorum-rule.js'
-import { followersOf } from './stall-reports.js'
+import { followersOf } from './view-reports.js'
 import {
   type Assignment,
   type Eviction,
@@ -16,6 +16,8 @@ export interface PlanInputs {
   readonly membership: Membership
   /** The slots whose learners have received a complete copy in the current view. */
   readonly copied: ReadonlySet<number>
+  /** The holders that have no copy of each slot, because they dropped it during a split. */
+  readonly droppedBy: ReadonlyMap<number, readonly string[]>
   /** The replicas that have just proved to be running. */
   readonly responders: readonly string[]
   readonly stalls: readonly Stall[]
@@ -72,6 +74,8 @@ export class ViewPlanner {
       })
     })
     const slots = view.slots.map((old, slot) => {
+      const dropped = inputs.droppedBy.get(slot)
+      if (dropped !== undefined) return removeHolders(old, dropped, number)
       return (inputs.copied.has(slot) ? assignCopied : assignOthers)(old)(targets[slot])
     })
     const voters = nextVoters(view, slots, inputs.membership)
@@ -164,6 +168,13 @@ export class ViewPlanner {
     if (placed.length < targets.length) return [...placed, ...others]
     return [...placed, ...others.filter((name) => !leaving.includes(name))].slice(0, this.copies)
   }
+}
+
+/** Removes the holders that have no copy. If no other holder remains, the slot restarts empty. */
+function removeHolders(old: Assignment, names: readonly string[], number: number): Assignment {
+  const holders = old.holders.filter((name) => !names.includes(name))
+  if (holders.length === 0) return { ...old, changedIn: number, emptiedIn: number }
+  return { holders, learners: [], changedIn: number, emptiedIn: old.emptiedIn }
 }
 
 /**

@@ -94,7 +94,9 @@ export class ViewMonitor {
     this.successors.set(old?.id ?? '', rivals.add(view.id))
     view.slots.forEach(({ emptiedIn }, slot) => {
       if (emptiedIn !== view.number) return
-      if ((old as View).slots[slot].holders.every(this.hasEnded)) this.emptiedSlots.add(slot)
+      // After a split, running holders may have dropped their copies on the losing branch.
+      if (this.hasForked || (old as View).slots[slot].holders.every(this.hasEnded))
+        this.emptiedSlots.add(slot)
       else
         this.fail(`slot ${slot} restarted empty in view ${view.id}, although a holder was running`)
     })

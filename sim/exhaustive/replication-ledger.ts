@@ -177,7 +177,7 @@ function decideView(before: Ledger, adoption: Adoption, processes: Processes): L
   if (emptiedIn !== view.number) return { ...ledger, parents, holders }
   const survivor = (old as View).slots[0].holders.find((name) => !processes.ended.includes(name))
   forbid(
-    survivor !== undefined,
+    survivor !== undefined && !ledger.hasSplit,
     `the slot restarted empty while its holder ${survivor} was running`,
   )
   return { ...ledger, parents, holders, confirmed: '', erased: ledger.started, calls: [] }

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { Group, rowOf } from './helpers.js'
+import { Group, type Packet, rowOf } from './helpers.js'
 
 /** Returns a group in which `b` was cut off, while `a` passed the row `2` to `c` and then ended. */
 function afterSuccession(): Group {
@@ -90,6 +90,54 @@ for (const replacements of ['', 'd', 'defghijk']) {
     t.same(reports, ['a uncertain', `${last} diverged`])
   })
 }
+
+/** Cuts off both holders of the slot from the majority `cde`, and from each other. */
+function isolateHolders(preference = 'abcde'): Group {
+  const group = Group.started('abcde')
+  group.commit('a', undefined, rowOf('1'))
+  group.run().see(preference).run().isHeld = ({ from, to }) =>
+    [from, to].some((name) => 'ab'.includes(name))
+  for (const name of 'ab') group.see(name, { overdueIn: group.at(name).view?.number })
+  return group.see('cde').run()
+}
+
+t.test(
+  'a holder that has dropped its copy in a minority does not erase the other copy',
+  async (t) => {
+    // The minority of `a` wins a tie, so `b` drops its copy. Either replica can be the primary.
+    for (const preference of ['abcde', 'bacde']) {
+      const group = isolateHolders(preference)
+      group.packets = []
+      const isHeld = (types: string[]) => (packet: Packet) =>
+        types.includes(packet.message.body.type)
+      group.isHeld = (packet) => isHeld(['batch'])(packet) || /[cde]/.test(packet.from + packet.to)
+      group.see('ab').sync().packets = []
+      t.same([group.assignment('b'), group.at('b').rows[0].size], ['a+b', 0])
+      group.isHeld = isHeld(['accept'])
+      group.see(preference).sync().sync()
+      const [primary] = preference
+      t.equal(
+        group.read(primary),
+        primary === 'a' ? '1' : 'retry',
+        'a primary without a copy waits',
+      )
+      t.equal(group.heal().sync().read(primary), '1')
+      t.same([group.assignment('c'), group.at('b').rows[0].size], [preference.slice(0, 2), 1])
+    }
+  },
+)
+
+t.test('a slot whose holders have all dropped it restarts empty, and is reported', async (t) => {
+  const group = isolateHolders()
+  group.add('x').packets = []
+  group.partition('abx').see('abx').sync().sync()
+  group
+    .see('abx', { leaving: ['a', 'b'] })
+    .sync()
+    .kill('x').packets = []
+  t.equal(group.heal().see('abcde').sync().sync().read('a'), undefined)
+  t.ok(group.losses.some(({ by, reason }) => by === 'c' && reason === 'emptied'))
+})
 
 t.test('a split is recognised even if its evictions have been forgotten', async (t) => {
   const { group } = splitOff('')

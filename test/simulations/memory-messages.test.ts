@@ -25,7 +25,7 @@ const BODIES: Body[] = [
   { type: 'accepted', ballot: BALLOT },
   { type: 'rejected', ballot: BALLOT },
   { type: 'report', copied: [0] },
-  { type: 'report', copied: [], stalled: [B] },
+  { type: 'report', copied: [], stalled: [B], dropped: [0] },
   { type: 'view', view: { ...VIEW, stalls: [{ primary: A, follower: B }] } },
   { type: 'view', view: { ...VIEW, evictions: [{ name: B, removedIn: 2, byMinority: true }] } },
   { type: 'outdated' },

@@ -73,7 +73,10 @@ function decodeBody(body: Record<string, unknown>, reader: FrameReader): Body {
     case 'report': {
       const copied = list(body.copied).map((slot) => reader.slot(slot))
       const stalled = optional(body.stalled, (value) => list(value).map(name))
-      return { type, copied, ...(stalled && { stalled }) }
+      const dropped = optional(body.dropped, (value) =>
+        list(value).map((slot) => reader.slot(slot)),
+      )
+      return { type, copied, ...(stalled && { stalled }), ...(dropped && { dropped }) }
     }
     case 'outdated':
       return { type }
