@@ -54,7 +54,7 @@ export class LossReporter {
       code: 'ENTITIES_LOST',
       message: `the memory store of "${type}" has lost data in ${slots.length} of ${ring.slots} slots: ${reason}`,
       effect: 'Acknowledged changes to the entities in these slots are gone.',
-      help: 'Import the latest export. Increase `backups`, or use a database, to prevent a recurrence.',
+      help: 'Restore the entities from the latest export, or repeat the lost calls. The runbook explains how to prevent a recurrence.',
       urgent: true,
       alert: 'GyreEntitiesLost',
     })
@@ -69,7 +69,7 @@ export class LossReporter {
       code: 'POSSIBLE_LOSS',
       message,
       effect: 'Entities may have returned to an earlier state.',
-      help: 'Find out whether those members served calls after the contact was lost. If they did not, nothing is lost.',
+      help: 'Find out whether those members served calls after the contact was lost. If they are still running, reconnect them.',
       urgent: true,
       alert: 'GyrePossibleLoss',
     })

@@ -143,7 +143,7 @@ export class TableHealth {
         code: 'SLOTS_WAITING',
         message: `${reasons.length} slots of "${type}" are waiting: ${reasons[0]}`,
         effect: 'Calls to the entities in these slots time out.',
-        help: 'Start or reconnect the missing members. Run `gyre forget ID` for a member that will not return.',
+        help: 'Start or reconnect the missing members. Never restart or forget a member whose process may still be running.',
         urgent: true,
         alert: 'GyreSlotsWaiting',
       })
