@@ -55,6 +55,11 @@ const CHECKS = {
     '--set=parts=kills,rolling',
     '--set=rollouts=10',
   ],
+  'overlapping-faults': [
+    '--import=./test/typescript.mjs',
+    'test/long/overlapping-faults.test.ts',
+    '100',
+  ],
   pm2: ['--import=./test/typescript.mjs', 'test/platforms/pm2.ts'],
   memory: ['bench/soak.js'],
   services: ['--import=./test/typescript.mjs', 'test/services/compare.js'],
