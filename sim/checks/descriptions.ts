@@ -11,6 +11,9 @@ const OTHER_CHECKS = {
   S24: 'changing the member ids does not affect the membership views (with --twins)',
   S27: 'two clusters without a common seed never merge (checked only in runs with a warm-up phase)',
   L15: 'after the warm-up phase, the cluster reaches a steady state and no member believes that it has lost quorum',
+  L16: 'every member detects a killed process within the guaranteed time (only with a random shape)',
+  L17: 'every member detects a lost host within the guaranteed time (only with a random shape)',
+  L18: 'the slots of a dead member have a new owner within the guaranteed time (only with a random shape)',
   R1: 'slot placement depends only on the current ring members, not on the membership history',
   R2: 'every slot is assigned to a member',
   R3: 'no slots are assigned to a member that has left or is considered faulty',
@@ -34,6 +37,7 @@ const OTHER_CHECKS = {
   R22: 'a worker is running for every owned slot, unless a problem has been reported for that slot (only with slotChecks)',
   R23: 'once the cluster has settled, no transferred state, queued task or connection is leaked (only with slotChecks)',
   R24: 'a state transfer hook is never called for a slot while the previous call for that slot is still running (only with slotChecks)',
+  R25: 'a healthy owner keeps its slots while it can reach a quorum (only with a random shape)',
 }
 
 /**

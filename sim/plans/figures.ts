@@ -75,6 +75,11 @@ export const FIGURES: Readonly<Record<string, Figure>> = {
     label: 'slots changed owner',
     unit: 'times',
   },
+  failoverMs: {
+    says: 'the time from the death of a member until all its slots had a new owner (only with a random shape)',
+    label: 'failed over within',
+    unit: 'ms',
+  },
   unownedMs: {
     says: 'the total time that slots had no owner; a delay of up to 10 s after the ring is opened is ignored',
     label: 'total time that slots had no owner',

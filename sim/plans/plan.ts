@@ -1,4 +1,5 @@
 import type { ProfileName, ProtocolOptions } from '../../lib/core/index.js'
+import type { NodeTraits } from './node-traits.js'
 import type { Prelude } from './prelude.js'
 import type { RingPlan } from './ring-plan.js'
 import type { NetworkOptions } from '../network/network.js'
@@ -155,6 +156,13 @@ export interface Plan {
   readonly faults: readonly Fault[]
   /** The names of the `SITUATIONS` that must occur in at least one run of a sweep. */
   readonly sometimes: readonly string[]
+  /** The zone, host, roles and weight of each node, by index. By default, nodes have no traits. */
+  readonly members?: readonly NodeTraits[] | undefined
+  /**
+   * If true, the run must meet the timing guarantees. The plan must then have at most one death and
+   * one slow peer. `shape: random` in a scenario file produces such plans.
+   */
+  readonly checksTiming?: boolean | undefined
   /** The ring that the nodes open. By default, they open no ring. */
   readonly ring?: RingPlan | undefined
   /**

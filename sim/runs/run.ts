@@ -12,6 +12,7 @@ import { FaultScheduler } from '../scenarios/fault-scheduler.js'
 import { checkEngineFault } from '../scenarios/program-faults.js'
 import { SimulatedRing } from '../world/rings/simulated-ring.js'
 import { RingInvariantCheck } from '../checks/rings/ring-invariant-check.js'
+import type { Report } from '../checks/rings/slot-ownership-check.js'
 import type { Plan } from '../plans/plan.js'
 import { injectBug } from '../plants/index.js'
 import type { Observer } from '../world/observer.js'
@@ -23,6 +24,7 @@ import { extrasOf, playPrelude } from './play-prelude.js'
 import type { Prelude } from '../plans/prelude.js'
 import { separationCheck } from '../checks/separation-check.js'
 import { problemsAfterPrelude, steadyStateConditions } from './steady-state.js'
+import { TimingCheck } from '../checks/timing-check.js'
 import { whyNotConverged } from '../checks/rings/ring-convergence.js'
 
 /** Options for `run`. */
@@ -95,6 +97,7 @@ class ScenarioRunner {
   private readonly checks: SafetyCheckRunner
   private readonly owners: SimulatedRing | undefined
   private readonly ringCheck: RingInvariantCheck | undefined
+  private readonly timing: TimingCheck | undefined
   private readonly measures: RunMeasurements
   private readonly sometimes: SituationCoverageTracker
   private readonly faults: FaultScheduler
@@ -133,13 +136,19 @@ class ScenarioRunner {
     })
     this.faults = new FaultScheduler(this.world, (finish) => this.awaitSettled(finish))
     this.checks = new SafetyCheckRunner(this.world, corruptsDatagrams(plan))
-    if (plan.ring) {
-      this.owners = new SimulatedRing(this.world, plan.ring)
+    this.owners = plan.ring && new SimulatedRing(this.world, plan.ring, plan.members)
+    if (plan.checksTiming) {
+      this.timing = new TimingCheck(this.world, plan, this.owners, this.reportLiveness)
+      this.world.observe(this.timing)
+      this.owners?.observe(this.timing)
+    }
+    if (this.owners) {
       this.ringCheck = new RingInvariantCheck(
         this.owners,
         this.checks.report,
         hasOnlyPlannedChanges(plan),
         !!plan.prelude,
+        this.timing?.keepsSlots,
       )
       this.owners.observe(this.ringCheck)
     }
@@ -159,6 +168,7 @@ class ScenarioRunner {
       })
       this.advance(plan.durationMs)
       if (this.hasFound()) return this.outcome()
+      this.timing?.end()
       this.heal()
       this.checkLiveness()
     } catch (error) {
@@ -232,6 +242,7 @@ class ScenarioRunner {
       this.checks.second()
       this.owners?.second()
       this.ringCheck?.second()
+      this.timing?.second()
       if (this.isInPrelude) continue
       this.measures.second()
       if (world.nodes <= 256) this.sometimes.second()
@@ -269,8 +280,10 @@ class ScenarioRunner {
       well: -1,
       owned: -1,
     }
+    // A ring whose leases are too short to be renewed in time never settles.
+    const owners = this.timing?.keepsSlots === false ? undefined : this.owners
     const look = (): boolean => {
-      const now = steadyStateConditions(world, this.owners)
+      const now = steadyStateConditions(world, owners)
       for (const rest of Object.keys(now) as SettleCondition[]) {
         if (!now[rest]) restedMs[rest] = -1
         else if (restedMs[rest] < 0) restedMs[rest] = world.now - healedMs
@@ -299,9 +312,7 @@ class ScenarioRunner {
     }
     this.checks.end()
     this.ringCheck?.end()
-    const report = (check: string, observer: number, subject: number, what: string): void => {
-      this.liveness.push({ check, atMs: world.now, observer, subject, what })
-    }
+    const report = this.reportLiveness
     if (!corruptsDatagrams(plan))
       for (const check of LIVENESS)
         check.evaluate(aftermath, { world, report, decoder: this.checks.decoder })
@@ -312,6 +323,10 @@ class ScenarioRunner {
   }
 
   private readonly figures: Record<string, number> = {}
+
+  private readonly reportLiveness: Report = (check, observer, subject, what) => {
+    this.liveness.push({ check, atMs: this.world.now, observer, subject, what })
+  }
 
   /**
    * Runs the idle cluster for a few probe periods, measures its traffic, and finds any nodes that
@@ -349,6 +364,7 @@ class ScenarioRunner {
       ...this.figures,
       ...measures.figures,
       ...this.ringCheck?.figures,
+      ...this.timing?.figures,
     }
     const gates = gateViolations(figures, this.expect, world.now)
     return {

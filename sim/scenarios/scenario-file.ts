@@ -11,6 +11,7 @@ import { expectedPowerOfTwo, readDocument, type YamlValue } from '../../lib/term
 import { SimError } from '../plans/sim-error.js'
 import { DEFAULT_RING, type RingPlan } from '../plans/ring-plan.js'
 import { MAX_PRELUDE_COUNT, PRELUDES, type Prelude } from '../plans/prelude.js'
+import type { NodeTraits } from '../plans/node-traits.js'
 import { FIGURES } from '../plans/figures.js'
 import { readEntry, KINDS, nodeList, nodesOf } from './timeline-entries.js'
 import { EMPTY_PLAN } from '../plans/plan.js'
@@ -40,6 +41,8 @@ export function readScenario(text: string, file: string): Scenario {
     'nodes',
     'clusters',
     'hosts',
+    'members',
+    'shape',
     'profile',
     'options',
     'network',
@@ -67,6 +70,9 @@ export function readScenario(text: string, file: string): Scenario {
   const prelude = fields.get('prelude')
   const ring = fields.get('ring')
   const voters = ring?.fields(...RING_FIELDS).get('voters')
+  const members = fields.get('members')
+  const shape = fields.get('shape')?.oneOf(['random'])
+  if (shape !== undefined) checkNothingIsDrawn(fields)
   return {
     name: fields.get('name')?.text() ?? file.replace(/^.*\/|\.ya?ml$/gi, ''),
     says: fields.get('says')?.text() ?? '',
@@ -79,6 +85,7 @@ export function readScenario(text: string, file: string): Scenario {
       seeds: fields.get('seeds')?.oneOf(['all', 'none']) !== 'none',
       ...(prelude && { prelude: preludeOf(prelude) }),
       hosts: fields.get('hosts')?.whole(1, 1_000) ?? 0,
+      ...(members && { members: membersOf(members, least) }),
       profile,
       protocol: optionsOf(fields.get('options'), profile),
       network: networkOf(fields.get('network')),
@@ -88,12 +95,60 @@ export function readScenario(text: string, file: string): Scenario {
       sometimes: sometimes.map((value) => value.oneOf(Object.keys(SITUATIONS))),
     },
     nodesLeast: least,
+    ...(shape && { shape }),
     voters: voters && nodesOf(voters, { nodes: least }),
     timeline: entries.map((entry) => readEntry(entry, { nodes: least, durationMs })),
     swarm: swarmOf(fields.get('swarm'), durationMs),
     expect: expectOf(fields.get('expect')),
     budget: budgetOf(fields.get('budget')),
   }
+}
+
+/** Rejects the keys that a random shape would override, or that its guarantees do not cover. */
+function checkNothingIsDrawn(fields: ReadonlyMap<string, YamlValue>): void {
+  const ring = fields.get('ring')?.fields(...RING_FIELDS) ?? []
+  for (const [name, value] of [...fields, ...ring]) {
+    if (!SHAPE_FIELDS.has(name))
+      value.refuse(`${name}: cannot be combined with "shape: random"; remove one of the two keys`)
+  }
+}
+
+/** The keys, at the top level or in `ring`, that can be combined with a random shape. */
+const SHAPE_FIELDS = new Set([
+  'name',
+  'says',
+  'source',
+  'expected',
+  'nodes',
+  'shape',
+  'options',
+  'expect',
+  'budget',
+  'ring',
+  'mode',
+  'slots',
+  'replicas',
+])
+
+/** Parses the `members` section. A later entry overrides the traits that it names. */
+function membersOf(value: YamlValue, nodes: number): NodeTraits[] {
+  const members = Array.from({ length: nodes }, (): NodeTraits => ({}))
+  for (const entry of value.list()) {
+    const fields = entry.fields('nodes', 'zone', 'host', 'roles', 'weight')
+    const [zone, host, roles, weight] = ['zone', 'host', 'roles', 'weight'].map((name) =>
+      fields.get(name),
+    )
+    const traits = {
+      ...(zone && { zone: zone.text() }),
+      ...(host && { host: host.text() }),
+      ...(roles && { roles: roles.list().map((role) => role.text()) }),
+      ...(weight && { weight: weight.number(0.001, 1_000_000) }),
+    }
+    const selected = fields.get('nodes') ?? entry.fail('a mapping with the key nodes')
+    for (const node of nodeList(selected, { nodes }))
+      members[node] = { ...members[node], ...traits }
+  }
+  return members
 }
 
 /** Parses a prelude, which is `short`, `long`, or a mapping of counts that default to 0. */
@@ -114,6 +169,7 @@ const RING_FIELDS = [
   'stopAfter',
   'takeAfter',
   'participants',
+  'role',
   'voters',
   'prepare',
   'drain',
@@ -124,6 +180,7 @@ function ringOf(value: YamlValue | undefined, nodes: number): RingPlan | undefin
   if (value === undefined) return undefined
   const fields = value.fields(...RING_FIELDS)
   const participants = fields.get('participants')
+  const role = fields.get('role')?.text()
   return {
     mode: fields.get('mode')?.oneOf(['available', 'majority', 'lease']) ?? DEFAULT_RING.mode,
     slots: powerOfTwo(fields.get('slots')) ?? DEFAULT_RING.slots,
@@ -132,6 +189,7 @@ function ringOf(value: YamlValue | undefined, nodes: number): RingPlan | undefin
     takeAfterMs: fields.get('takeAfter')?.ms() ?? DEFAULT_RING.takeAfterMs,
     prepareMs: fields.get('prepare')?.ms() ?? DEFAULT_RING.prepareMs,
     drainMs: fields.get('drain')?.ms() ?? DEFAULT_RING.drainMs,
+    ...(role !== undefined && { role }),
     ...(participants && { participants: nodeList(participants, { nodes }) }),
   }
 }

@@ -2,6 +2,7 @@ import type { Span } from '../../lib/terminal/index.js'
 import { draw } from '../network/draw.js'
 import { SimError } from '../plans/sim-error.js'
 import type { Fault, Plan } from '../plans/plan.js'
+import { withRandomShape } from './random-shape.js'
 import { swarmFaults, type Swarm } from './swarm.js'
 
 /**
@@ -46,6 +47,8 @@ export interface Scenario {
    * this value and `plan.nodes`.
    */
   readonly nodesLeast?: number
+  /** With `random`, each run draws its own deployment and faults. */
+  readonly shape?: 'random'
   /** The voters of the ring in mode `majority`. */
   readonly voters?: NodeSet
   readonly timeline: readonly Entry[]
@@ -74,6 +77,10 @@ const SIZE = 0x73697a65
  * const outcome = run(planOf(myScenario, 42), 42)
  */
 export function planOf(scenario: Scenario, seed: number): Plan {
+  if (scenario.shape === 'random') {
+    const { plan, name, nodesLeast = plan.nodes } = scenario
+    return withRandomShape({ ...plan, name, faults: [] }, nodesLeast, seed)
+  }
   const { durationMs, ring } = scenario.plan
   const nodes = sizeOf(scenario, seed)
   const timed = scenario.timeline.flatMap((entry, i) => {

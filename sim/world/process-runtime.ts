@@ -35,7 +35,8 @@ export class ProcessRuntime implements Omit<Runtime, 'epochSeconds'> {
     const { process, processes } = this
     const due = process.machine?.clock.timeOf(this.now() + ms) ?? processes.time + ms * 1_000
     const waitUs = Math.max(0, Math.round(due - processes.time))
-    return processes.after(waitUs, () => this.run(callback))
+    const lateUs = process.machine?.lateUs(processes.seed, process.index, this.now() + ms) ?? 0
+    return processes.after(waitUs + lateUs, () => this.run(callback))
   }
 
   soon(callback: () => void): void {

@@ -88,13 +88,15 @@ export class PlacementCheck {
         `the slot placement covers only ${total} of ${node.ring.slots} slots`,
       )
     }
-    const most = maxLoad(node.ring.slots, participants.length)
-    if (Math.max(0, ...loads) > most)
+    const limits = this.maxLoads(participants)
+    const [id] =
+      [...node.ring.loads()].find(([one, load]) => load > (limits.get(one) as number)) ?? []
+    if (id !== undefined)
       this.report(
         'R5',
         node.index,
         -1,
-        `a member exceeds the load bound of ${most} slots; the loads are ${loads}`,
+        `"${id}" exceeds the load bound of ${limits.get(id)} slots; the loads are ${loads}`,
       )
   }
 
@@ -133,7 +135,7 @@ export class PlacementCheck {
     let expected = this.fresh.get(key)
     if (expected === undefined) {
       const ring = new Ring({ slots: node.ring.slots, replicas: node.ring.replicas, seed: 'ring' })
-      ring.update(participants.map((id) => ({ id })))
+      ring.update(this.simulatedRing.withTraits(participants))
       expected = ring.assignment().owners.join()
       this.fresh.set(key, expected)
     }
@@ -159,28 +161,32 @@ export class PlacementCheck {
     const joined = participants.filter((id) => !before.participants.includes(id))
     const left = before.participants.filter((id) => !participants.includes(id))
     if (joined.length + left.length !== 1) return
-    const slots = assignment.owners.length
     const full = (
       owners: Assignment['owners'],
       id: string | undefined,
-      members: number,
+      members: readonly string[],
     ): boolean => {
-      return owners.filter((owner) => owner === id).length === maxLoad(slots, members)
+      return owners.filter((owner) => owner === id).length === this.maxLoads(members).get(id)
     }
     for (const { slot, from, to } of diff(before.assignment, assignment)) {
       if (to === joined[0] || from === left[0]) continue
       // A move is forced by the load bound if the old owner is now at capacity, or if the new owner
       // was at capacity before the change.
       const forced =
-        full(assignment.owners, from, participants.length) ||
-        full(before.assignment.owners, to, before.participants.length)
+        full(assignment.owners, from, participants) ||
+        full(before.assignment.owners, to, before.participants)
       const mover = [...joined, ...left].join()
       const what = `slot ${slot} moved needlessly from "${from}" to "${to}" when "${mover}" joined or left`
       if (!forced) this.report('R4', node.index, -1, what)
     }
   }
-}
 
-function maxLoad(slots: number, members: number): number {
-  return Math.ceil((LOAD_BOUND * slots) / Math.max(1, members))
+  /** Returns the largest number of slots that the load bound allows for each participant. */
+  private maxLoads(participants: readonly string[]): Map<string | undefined, number> {
+    const { slots } = this.simulatedRing.plan
+    const weights = this.simulatedRing.withTraits(participants).map(({ weight = 1 }) => weight)
+    const total = weights.reduce((sum, weight) => sum + weight, 0)
+    const limits = weights.map((weight) => Math.ceil((LOAD_BOUND * weight * slots) / total))
+    return new Map(participants.map((id, i) => [id, limits[i]]))
+  }
 }

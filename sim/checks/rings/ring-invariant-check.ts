@@ -26,12 +26,16 @@ export class RingInvariantCheck implements RunningCheck, RingObserver {
    */
   private votersMs = 0
 
-  /** Set `isFaultFree` if the plan contains only planned joins and leaves. */
+  /**
+   * Set `isFaultFree` if the plan contains only planned joins and leaves. Clear `keepsSlots` if the
+   * leases are too short to be renewed in time, so that slots need not have an owner.
+   */
   constructor(
     simulatedRing: SimulatedRing,
     report: Report,
     isFaultFree: boolean,
     isInPrelude: boolean = false,
+    keepsSlots: boolean = true,
   ) {
     const { world, plan } = simulatedRing
     this.simulatedRing = simulatedRing
@@ -44,7 +48,7 @@ export class RingInvariantCheck implements RunningCheck, RingObserver {
       isExclusive,
       isFaultFree: isFaultFree && !isInPrelude,
       isInPrelude,
-      ownedMs: ownedMs(plan.takeAfterMs),
+      ownedMs: keepsSlots ? ownedMs(plan.takeAfterMs) : Infinity,
       members: () => simulatedRing.all(),
     }
     this.slotOwnership = new SlotOwnershipCheck(checkedRing, report)
@@ -129,7 +133,9 @@ export class RingInvariantCheck implements RunningCheck, RingObserver {
       )
     }
     const before = new Ring({ slots: plan.slots, replicas: 2, seed: 'ring' })
-    before.update([...new Set([...node.ringMembers.participants, from])].map((id) => ({ id })))
+    before.update(
+      this.simulatedRing.withTraits([...new Set([...node.ringMembers.participants, from])]),
+    )
     // If the first replica does not take over the slots in time, their assigned owner in the
     // placement may take them over instead.
     if (node.ringMembers.isOverdue(world.clockOf(node.index), from)) return

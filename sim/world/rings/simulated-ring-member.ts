@@ -19,6 +19,7 @@ import type {
 } from '../../../lib/ownership/index.js'
 import type { Ring } from '../../../lib/ring/index.js'
 import { decodeUserPacket } from '../../../lib/wire/index.js'
+import type { NodeTraits } from '../../plans/node-traits.js'
 import type { RingPlan } from '../../plans/ring-plan.js'
 import type { SimulatedSwimProcess } from '../simulated-swim-process.js'
 import { ProcessRuntime } from '../process-runtime.js'
@@ -33,6 +34,7 @@ import { VoterDiskWriter } from './voter-disk-writer.js'
 export interface RingMemberDeps {
   readonly world: World
   readonly plan: RingPlan
+  readonly traits: readonly NodeTraits[]
   readonly settings: RingSettings
   readonly leases: FakeLeaseStore
   readonly disks: readonly VoterDisk[]
@@ -268,13 +270,16 @@ export class SimulatedRingMember implements OwnershipDriverHost, SlotWork {
 
   private listParticipants(): Participant[] {
     const { table } = this.process.running
-    const { participants } = this.deps.plan
+    const { participants, role } = this.deps.plan
     const all: Participant[] = []
     for (let member = 0 as core.MemberIndex; member < table.bound; member++) {
       if (!table.has(member)) continue
-      const opened = participants?.includes(member) === false ? 'out' : 'in'
+      const { zone, host, weight, roles = [] } = this.deps.traits[member] ?? {}
+      const hasRole = role === undefined || roles.includes(role)
+      const opened = hasRole && participants?.includes(member) !== false ? 'in' : 'out'
       const part = isLeaving(table.meta(member)) ? 'leaving' : opened
-      all.push({ id: table.id(member), state: STATES[core.stateOf(table.word(member))], part })
+      const state = STATES[core.stateOf(table.word(member))]
+      all.push({ id: table.id(member), state, part, zone, host, weight })
     }
     return all
   }

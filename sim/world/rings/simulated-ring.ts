@@ -1,5 +1,7 @@
 import { ringSettings, type LeaseStore, type RingSettings } from '../../../lib/cluster/index.js'
 import * as core from '../../../lib/core/index.js'
+import type { RingMember } from '../../../lib/ring/index.js'
+import type { NodeTraits } from '../../plans/node-traits.js'
 import type { RingPlan } from '../../plans/ring-plan.js'
 import { SECOND_CLUSTER } from '../extras.js'
 import type { World } from '../world.js'
@@ -30,20 +32,23 @@ const JOIN_POLL_US = 10_000
 export class SimulatedRing implements RingMemberEvents {
   readonly world: World
   readonly plan: RingPlan
+  private readonly traits: readonly NodeTraits[]
   private readonly nodes = new Map<number, SimulatedRingMember>()
   private readonly observers: RingObserver[] = []
   private readonly memberDeps: RingMemberDeps
   /** The voters in the most recent change request, and the time of that request. */
   requestedVoters: { readonly ids: readonly string[]; readonly atUs: number } | undefined
 
-  constructor(world: World, plan: RingPlan) {
+  constructor(world: World, plan: RingPlan, traits: readonly NodeTraits[] = []) {
     this.world = world
     this.plan = plan
+    this.traits = traits
     const leases = new FakeLeaseStore(world, plan.slots, plan.takeAfterMs)
     const disks = Array.from({ length: world.capacity }, () => new VoterDisk())
     this.memberDeps = {
       world,
       plan,
+      traits,
       settings: settingsOf(world, plan),
       leases,
       disks,
@@ -71,6 +76,12 @@ export class SimulatedRing implements RingMemberEvents {
    */
   node(index: number): SimulatedRingMember | undefined {
     return this.nodes.get(index)
+  }
+
+  /** Returns the members with these ids, together with their zones, hosts and weights. */
+  withTraits(ids: readonly string[]): RingMember[] {
+    const traits = new Map(this.traits.map((one, index) => [this.world.id(index), one]))
+    return ids.map((id) => ({ id, ...traits.get(id) }))
   }
 
   all(): SimulatedRingMember[] {
