@@ -358,7 +358,7 @@ function createComponents(config: OwnershipConfig) {
       : undefined
   const voter = voterConfig && new LeaseVoter({ options, claims, clock, host, voterConfig }, now)
   const leases = hasLeases
-    ? new LeaseManager({ id, runId, options, clock, held, voterConfig })
+    ? new LeaseManager({ runId, options, clock, held, voterConfig })
     : undefined
   claimSync.votersHash = voterConfig?.hash ?? 0
 

@@ -9,8 +9,8 @@ const STOP_AFTER_MS = 2_000
 const TAKE_AFTER_MS = 3_000
 
 /** An owner and its voters. The voters in `listing` behave like a build without bulk renewals. */
-function setUp(slots: number, listing: readonly string[] = [], lists = [VOTERS]) {
-  const quorum = new LeaseQuorum(() => lists, STOP_AFTER_MS)
+function setUp(slots: number, listing: readonly string[] = []) {
+  const quorum = new LeaseQuorum(() => [VOTERS], STOP_AFTER_MS)
   const newTable = () => new LeaseGrantTable({ slots, takeAfterMs: TAKE_AFTER_MS, opensAt: 0 })
   const tables = Object.fromEntries(VOTERS.map((voter) => [voter, newTable()]))
   const answer = (now: number, { voter, round, renews, ...request }: OutgoingAsk) => {
@@ -19,8 +19,8 @@ function setUp(slots: number, listing: readonly string[] = [], lists = [VOTERS])
     if (digest !== undefined && digest === renews) tables[voter].renewAll(now, 'owner/1')
     return { round, slots: granted.slots, digest }
   }
-  const renew = (now: number, reachable = VOTERS, self?: string): OutgoingAsk[] => {
-    const requests = quorum.buildRequests(now, self)
+  const renew = (now: number, reachable = VOTERS): OutgoingAsk[] => {
+    const requests = quorum.buildRequests(now)
     for (const request of requests.filter(({ voter }) => reachable.includes(voter))) {
       quorum.granted(now, request.voter, answer(now, request), true)
     }
@@ -45,36 +45,6 @@ t.test('an idle owner sends one request to each voter, however many slots it has
   quorum.drop(1)
   t.same([quorum.until(0), quorum.until(1)], [1_200 + STOP_AFTER_MS, -Infinity])
   t.ok(quorum.isGranted(3_000, 0), 'the other leases keep their renewals')
-})
-
-t.test('an owner asks only a majority while every request is granted', async (t) => {
-  /** Returns a function that runs one round, after enough rounds for the renewals to be stable. */
-  const stabilise = ({ quorum, renew }: ReturnType<typeof setUp>, self?: string) => {
-    let now = 0
-    const round = (reachable = VOTERS) => {
-      const asked = renew((now += 400), reachable, self).map(({ voter }) => voter)
-      return { asked: asked.toSorted().join(''), leaseMs: quorum.until(1) - now }
-    }
-    quorum.want(1, 5n)
-    for (let i = 0; i <= 20; i++) t.equal(round().asked, 'abc')
-    return round
-  }
-  const full = (asked: string) => ({ asked, leaseMs: STOP_AFTER_MS })
-
-  const round = stabilise(setUp(8), 'c')
-  t.same([round(), round(), round()], ['ac', 'bc', 'ac'].map(full), 'a voter includes itself')
-  t.same(round(['a', 'c']), { asked: 'bc', leaseMs: STOP_AFTER_MS - 400 })
-  for (let i = 0; i < 30; i++) t.same(round(['a', 'c']), full('abc'), 'a crash costs one round')
-
-  const other = stabilise(setUp(8))
-  const asked = Array.from({ length: 6 }, () => other())
-  t.ok(asked.every((one) => one.asked.length === 2 && one.leaseMs === STOP_AFTER_MS))
-  for (let i = 1; i < asked.length; i++) {
-    t.equal(new Set(asked[i - 1].asked + asked[i].asked).size, 3, 'no voter misses two rounds')
-  }
-
-  t.same(stabilise(setUp(8, ['a']))(), full('abc'), 'a voter of an older build')
-  t.same(stabilise(setUp(8, [], [VOTERS, ['b', 'c']]))(), full('abc'), 'a change of voters')
 })
 
 t.test('a quorum can combine a bulk renewal with a voter of an older build', async (t) => {
@@ -120,8 +90,6 @@ t.test('a lease never lasts longer on the owner than on a majority of the voters
     const inFlight: (() => void)[] = []
     let [now, term] = [0, 1n]
     for (let each = 0; each < 3; each++) quorum.want(each, term)
-    // Half of the runs start from stable renewals, in which only a majority is asked.
-    for (let i = 0; i < 25 * (steps.length % 2); i++) renew((now += 400))
     for (const one of steps) {
       now += one.ms ?? 0
       if (one.kind === 'round') bulkRounds += renew(now).filter(({ renews }) => renews).length

@@ -13,7 +13,7 @@ t.test('a handoff proceeds only after the voters have granted its term', async (
   const options = ONE_VOTER
   const of = { id: 'a', claims: new ClaimTable(4), options, host: deaf, clock }
   const voterConfig = new VoterConfig(of)
-  const leases = new LeaseManager({ id: 'a', runId: 'a/1', options, voterConfig, clock, held })
+  const leases = new LeaseManager({ runId: 'a/1', options, voterConfig, clock, held })
   t.equal(leases.grantOf(0, 1, 7n), 'none')
   leases.pledge([1], 7n)
   const [{ ask }] = leases.dueRequests(0)
@@ -29,7 +29,6 @@ t.test('an owner that new voters deny immediately requests a higher term', async
   const options = { ...ONE_VOTER, voters: ['v', 'w', 'x'] }
   const of = { id: 'a', claims: new ClaimTable(4), options, host: deaf, clock }
   const leases = new LeaseManager({
-    id: 'a',
     runId: 'a/1',
     options,
     voterConfig: new VoterConfig(of),

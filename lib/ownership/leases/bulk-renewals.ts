@@ -8,12 +8,6 @@ import { LeaseDigest } from './lease-digest.js'
  */
 export type VotersOf = (slot: number) => readonly (readonly string[])[]
 
-/**
- * The number of consecutive rounds in which every request must have been granted before a round is
- * sent to only a majority of the voters. A network that loses packets rarely gets this far.
- */
-const STABLE_ROUNDS = 20
-
 /** All leases that this member requests from one voter. */
 export interface LeaseSet {
   readonly digest: bigint
@@ -45,9 +39,6 @@ export class BulkRenewals {
   renewedAt: number = -Infinity
   private readonly lists = new Map<string, readonly string[]>()
   private readonly sentAt = new Map<string, number>()
-  private lastRound: { readonly at: number; readonly voters: readonly string[] } | undefined
-  /** The number of consecutive rounds in which every request was granted. */
-  private grantedRounds = 0
 
   constructor(leases: ReadonlyMap<number, { readonly term: Term }>, votersOf: VotersOf) {
     const slotsByVoter = new Map<string, number[]>()
@@ -76,25 +67,6 @@ export class BulkRenewals {
   /** Returns when the latest bulk renewal that the voter has granted was sent. */
   sentAtOf(voter: string): number {
     return this.sentAt.get(voter) ?? -Infinity
-  }
-
-  /**
-   * Returns the voters to ask in the round that starts at `now`. While every request is granted, a
-   * majority is enough. It consists of `self`, which needs no datagram, and of the voters that were
-   * asked least recently, so that no voter misses two rounds in a row.
-   */
-  startRound(now: number, self: string | undefined): readonly string[] {
-    const last = this.lastRound
-    const wasGranted = last?.voters.every((voter) => this.sentAtOf(voter) >= last.at)
-    this.grantedRounds = wasGranted ? this.grantedRounds + 1 : 0
-    const voters = [...this.sets.keys()]
-    if (this.grantedRounds >= STABLE_ROUNDS && this.lists.size === 1) {
-      const rank = (voter: string): number => (voter === self ? -Infinity : this.sentAtOf(voter))
-      voters.sort((one, other) => rank(one) - rank(other))
-      voters.length = Math.floor(voters.length / 2) + 1
-    }
-    this.lastRound = { at: now, voters }
-    return voters
   }
 
   record(voter: string, sentAt: number): void {

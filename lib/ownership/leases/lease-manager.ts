@@ -32,7 +32,7 @@ const EXPIRY_RETRY_MS = 30
 /** Limits the cost of those retries in a large ring. */
 const MAX_RETRIED_SLOTS_PER_MS = 50
 
-interface LeaseManagerDeps extends Pick<OwnershipContext, 'id' | 'runId' | 'clock' | 'held'> {
+interface LeaseManagerDeps extends Pick<OwnershipContext, 'runId' | 'clock' | 'held'> {
   readonly options: Pick<OwnershipOptions, 'stopAfterMs' | 'takeAfterMs'>
   /**
    * The voter configuration, or undefined in `lease` mode, where an external store grants the
@@ -198,7 +198,7 @@ export class LeaseManager {
     if (now < this.askAt) return
     this.askAt = this.nextRoundAt(now)
     const voters = this.deps.voterConfig?.hash ?? 0
-    for (const { voter, ...asking } of this.quorum.buildRequests(now, this.deps.id)) {
+    for (const { voter, ...asking } of this.quorum.buildRequests(now)) {
       yield { voter, ask: { kind: 'ask', asker: this.deps.runId, voters, ...asking } }
     }
   }

@@ -146,13 +146,12 @@ export class LeaseQuorum {
   /**
    * Builds the lease requests for all slots that this member owns or wants. Renewals are sent
    * separately from new requests, because a voter persists a new term before granting it and a slow
-   * disk must not delay renewals. `self` is the id of this member.
+   * disk must not delay renewals.
    */
-  buildRequests(now: number, self?: string): OutgoingAsk[] {
+  buildRequests(now: number): OutgoingAsk[] {
     this.bulk ??= new BulkRenewals(this.claimed, this.votersOf)
     const requests: OutgoingAsk[] = []
-    for (const voter of this.bulk.startRound(now, self)) {
-      const set = this.bulk.sets.get(voter) as LeaseSet
+    for (const [voter, set] of this.bulk.sets) {
       const isBulk = this.reportedDigests.get(voter) === set.digest
       for (const { giver, wants } of isBulk ? [BULK_REQUEST] : this.listSlots(voter, set)) {
         const round = ++this.round
