@@ -14,6 +14,13 @@ const MAX_JITTER = 1.5
 const SURPRISE = 2
 /** Number of recent measurements from which the estimate for unmeasured members is taken. */
 const RECENT = 16
+/**
+ * The estimate for unmeasured members ignores the slowest of the recently measured members, up to
+ * this share. A few slow peers say nothing about the other members.
+ */
+const OUTLIER_SHARE = 0.25
+/** Scratch space for sorting the recent estimates. All tables in the process share it. */
+const sorted = new Int32Array(RECENT)
 
 /** The minimum length of each timeout, in round trips. */
 const ROUND_TRIPS: Readonly<Record<AdaptiveTimeout, number>> = {
@@ -56,8 +63,11 @@ export class RoundTripTable {
   isRecovering = false
   private hasMeasured = false
   /** Created when the first distant member is found, and discarded with the last one. */
-  private known:
-    { peers: Map<MemberIndex, Peer>; distant: Set<MemberIndex>; recent: MemberIndex[] } | undefined
+  private known: { peers: Map<MemberIndex, Peer>; distant: Set<MemberIndex> } | undefined
+  /** The most recently measured members. One that has no entry in `known` was near. */
+  private readonly recent: MemberIndex[] = Array<MemberIndex>(RECENT).fill(NO_MEMBER)
+  /** The estimate for a member that has not been measured. */
+  private assumedMs = 0
   private next = 0
   private readonly nearMs: number
   private readonly options: ProtocolOptions
@@ -69,10 +79,14 @@ export class RoundTripTable {
 
   /**
    * Returns the estimated round-trip time to a member in whole milliseconds. A member that has not
-   * been measured is assumed to be as distant as the farthest recently measured member.
+   * been measured is assumed to be as distant as the recently measured members, apart from outliers.
+   * For `NO_MEMBER`, the result is `farthestMs`.
    */
   of(member: MemberIndex): number {
-    return this.known?.peers.get(member)?.estimateMs ?? this.farthestMs
+    if (this.known === undefined || member === NO_MEMBER) return this.farthestMs
+    const peer = this.known.peers.get(member)
+    if (peer !== undefined) return peer.estimateMs
+    return this.recent.includes(member) ? 0 : this.assumedMs
   }
 
   isDistant(member: MemberIndex): boolean {
@@ -96,12 +110,8 @@ export class RoundTripTable {
     // other members without confirmation.
     const isFirst = !this.hasMeasured
     this.hasMeasured = true
-    if (this.known === undefined && ms <= this.nearMs) return
-    const { peers, distant, recent } = (this.known ??= {
-      peers: new Map(),
-      distant: new Set(),
-      recent: [],
-    })
+    if (this.known === undefined && ms <= this.nearMs) return this.remember(member)
+    const { peers, distant } = (this.known ??= { peers: new Map(), distant: new Set() })
     const assumedMs = this.of(member)
     let peer = peers.get(member)
     // A single pause delays the responses to all requests that were sent before it ended.
@@ -121,32 +131,40 @@ export class RoundTripTable {
     this.isRecovering = assumedMs > 0 && ms <= this.nearMs
     if (peer.estimateMs > 0) distant.add(member)
     else distant.delete(member)
-    recent[this.next] = member
-    this.next = (this.next + 1) % RECENT
+    this.remember(member)
     this.update()
     this.recheck()
   }
 
   forget(member: MemberIndex): void {
     if (this.doubted === member) this.doubted = NO_MEMBER
+    const { recent } = this
+    for (let i = 0; i < RECENT; i++) if (recent[i] === member) recent[i] = NO_MEMBER
     if (this.known === undefined) return
     this.known.peers.delete(member)
     this.known.distant.delete(member)
     this.update()
   }
 
+  private remember(member: MemberIndex): void {
+    this.recent[this.next] = member
+    this.next = (this.next + 1) % RECENT
+  }
+
   private update(): void {
-    const { peers, distant, recent } = this.known as NonNullable<typeof this.known>
-    this.farthestMs = 0
-    if (distant.size === 0) {
-      this.known = undefined
-      this.next = 0
-      return
-    }
-    for (let i = 0; i < recent.length; i++) {
+    const { recent } = this
+    const { peers, distant } = this.known as NonNullable<typeof this.known>
+    if (distant.size === 0) this.known = undefined
+    let measured = 0
+    sorted.fill(0)
+    for (let i = 0; i < RECENT; i++) {
+      if (recent[i] === NO_MEMBER || recent.indexOf(recent[i]) < i) continue
       const peer = peers.get(recent[i])
-      if (peer?.isConfirmed) this.farthestMs = Math.max(this.farthestMs, peer.estimateMs)
+      sorted[measured++] = peer?.isConfirmed ? peer.estimateMs : 0
     }
+    sorted.sort()
+    this.farthestMs = sorted[RECENT - 1]
+    this.assumedMs = sorted[RECENT - 1 - Math.floor(OUTLIER_SHARE * measured)]
   }
 
   /**

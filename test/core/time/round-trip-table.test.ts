@@ -30,6 +30,15 @@ t.test('a long round trip applies to other members only after it has been confir
   t.equal(measure(B, 1), 0, 'a measured member has its own estimate')
 })
 
+t.test('one slow peer changes the estimate of no other member', async (t) => {
+  const { table, measure } = tableOf()
+  const [unmeasured, ...others] = [4, 5, 6, 7] as core.MemberIndex[]
+  measure(A, 800, 800)
+  t.same([table.of(C), table.of(unmeasured)], [0, 800], 'half of the measured members are distant')
+  for (const member of others) measure(member, 50, 50)
+  t.same([table.of(C), table.of(unmeasured), table.of(core.NO_MEMBER)], [0, 50, 800])
+})
+
 t.test('the first round trip of a new process applies to all members', async (t) => {
   const table = new RoundTripTable(core.PROFILES.lan)
   table.record(300, A, 0)
@@ -65,9 +74,9 @@ t.test('distant members are measured again when all recent round trips are short
   measure(C, ...Array<number>(15).fill(1))
   t.same([table.doubted, table.farthestMs], [core.NO_MEMBER, 200])
   measure(C, 1)
-  t.same([table.doubted, table.farthestMs], [B, 0])
+  t.same([table.doubted, table.farthestMs], [A, 0])
   measure(C, 1)
-  t.equal(table.doubted, A)
+  t.equal(table.doubted, B)
 })
 
 t.test('each estimate that proves too high causes the next one to be checked', async (t) => {
