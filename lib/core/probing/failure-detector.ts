@@ -42,6 +42,9 @@ const RESET_INTERVALS = 3
 const ACK_WEIGHT = 2
 const MAX_REFUSALS = 8
 
+/** The highest local health score that late timers cause while probes still succeed. */
+const MAX_HEALTH_FROM_LAG = 2
+
 const IDLE = 0
 const DIRECT = 1
 const INDIRECT = 2
@@ -385,7 +388,7 @@ export class FailureDetector implements ProbeView {
     const timeoutMs = pingTimeoutMs(this.options, this.maxRtt, this.isFastMode)
     const roundTripMs = this.roundTrips.of(this.target)
     const extraMs = this.roundTrips.extraMs('probeTimeoutMs', timeoutMs, roundTripMs)
-    this.timers[TIMER.probeStage] = now + timeoutMs * this.scale + extraMs + this.gossip.backoffMs
+    this.timers[TIMER.probeStage] = now + timeoutMs * this.scale + extraMs + this.backoffMs
     this.directSequence = this.nextSequence()
     this.journal?.note(now, NOTE.probed, this.target, 0)
     if (this.isFastMode) this.sender.pingWithoutRumours(this.target, this.directSequence)
@@ -416,7 +419,7 @@ export class FailureDetector implements ProbeView {
     const relayTripMs = this.chooseRelays()
     const longestMs = Math.max(relayTripMs, roundTrips.of(this.target))
     const extraMs = roundTrips.extraMs('relayBudgetMs', relayBudgetMs, longestMs)
-    const budgetMs = relayBudgetMs * this.scale + extraMs + this.gossip.backoffMs
+    const budgetMs = relayBudgetMs * this.scale + extraMs + this.backoffMs
     const graceMs = this.wasReset ? RESET_INTERVALS * gossipIntervalMs : 0
     this.stage = INDIRECT
     this.timers[TIMER.probeStage] = now + budgetMs + graceMs
@@ -581,6 +584,14 @@ export class FailureDetector implements ProbeView {
    */
   private get scale(): number {
     return this.health + 1
+  }
+
+  /**
+   * The time that is added to each stage of a probe in an overloaded process. Late timers alone add
+   * nothing, because `scale` already allows for them.
+   */
+  private get backoffMs(): number {
+    return this.health > MAX_HEALTH_FROM_LAG ? this.gossip.backoffMs : 0
   }
 
   isRelay(member: MemberIndex): boolean {

@@ -40,6 +40,8 @@ t.test('a small cluster, or a profile without local health, does not back off', 
 t.test('the gossip about a new member waits for the backoff', async (t) => {
   const rig = lagging(50)
   const startMs = rig.now
+  const [{ to, packet }] = rig.of('ping')
+  rig.receive(nameOf(to), { ack: { sequence: packet.ping?.sequence } }).answering = true
   rig.receive('b', { updates: [alive('z', 10)] })
   t.equal(countGossip(rig.runTo(startMs + 799)), 0)
   t.equal(countGossip(rig.runTo(startMs + 800)), 3)
@@ -54,12 +56,18 @@ t.test('a change of state is forwarded immediately, and repeated after the backo
   t.equal(countGossip(rig.runTo(startMs + 400)), 3)
 })
 
-t.test('both stages of a probe are longer by the backoff', async (t) => {
+t.test('a probe is longer by the backoff only if the local health is bad', async (t) => {
   const rig = lagging(50)
+  t.equal(rig.runTo(rig.now + 300).of('pingReq')[0].packet.pingReq?.budgetMs, 2 * 100)
+  while (rig.node.health < 3 || rig.node.inside.probe.pending) rig.runTo(rig.deadline)
+  const tickLate = (): void => void (rig.deadline = rig.node.tick((rig.now = rig.deadline + 50)))
+  rig.take()
+  while (rig.of('ping').length === 0) tickLate()
   const startMs = rig.now
-  t.same(rig.runTo(startMs + 800).of('pingReq'), [])
-  rig.runTo(startMs + 1_100)
-  t.equal(rig.of('pingReq')[0].packet.pingReq?.budgetMs, 2 * 100 + 400)
+  while (rig.of('pingReq').length === 0) tickLate()
+  const scale = rig.node.health + 1
+  t.ok(rig.now - startMs >= (scale - 1) * 100 + 800, 'the direct ping waits for the backoff')
+  t.equal(rig.of('pingReq')[0].packet.pingReq?.budgetMs, scale * 100 + 800)
 })
 
 t.test('the backoff delays crash detection connections only above 64 members', async (t) => {
