@@ -1,7 +1,6 @@
 import type { Rng } from '../../base/rng.js'
 import type { GossipScheduler } from '../gossip/gossip-scheduler.js'
 import type { ProtocolOptions } from '../options/protocol-options.js'
-import { evidenceOf, indicatesProcessExit } from '../suspicion/evidence.js'
 import type { SuspicionTracker } from '../suspicion/suspicion-tracker.js'
 import type { MemberIndex } from '../view/member-directory.js'
 import type { LiveMembers } from '../view/live-members.js'
@@ -71,11 +70,9 @@ export class SuspectNotifier {
   }
 
   /**
-   * Gossips some of our own accusations again, so that other members can count them as
-   * confirmations. This is necessary when most members are suspected, because the original
-   * transmissions probably went to dead members. If we have evidence that a process has exited, we
-   * repeat that accusation even when few members are suspected. This speeds up the detection of the
-   * last crashes in a mass failure.
+   * Gossips some of our own accusations again, because the original transmissions may have gone to
+   * dead members or over links that are cut. Other members can then count the accusations as
+   * confirmations, and a suspect that we cannot reach can learn of its suspicion from them.
    */
   repeatAccusations(now: number): void {
     const { suspicions, liveMembers, options, rng, gossip, table, self } = this.deps
@@ -85,8 +82,7 @@ export class SuspectNotifier {
     for (let i = 0; i < count; i++) {
       const member = suspicions.memberAt(isMajoritySuspected ? rng.below(suspicions.size) : i)
       const ours = suspicions.accusationBy(member, table.hash(self))
-      const isRepeated = isMajoritySuspected || indicatesProcessExit(evidenceOf(ours))
-      if (ours !== 0 && isRepeated) gossip.confirm(now, member, ours, liveMembers.size + 1)
+      if (ours !== 0) gossip.confirm(now, member, ours, liveMembers.size + 1)
     }
   }
 
