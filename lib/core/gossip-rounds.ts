@@ -57,6 +57,25 @@ export class GossipRounds {
   }
 
   /**
+   * Tells a random member which members we have considered faulty since `time` or earlier. If one
+   * of them has left or has been forgotten, the recipient gossips that again. Membership hashes
+   * exclude tombstones, so a member that missed such an update has no other way to learn of it.
+   */
+  repeatVerdicts(time: number): void {
+    const { options, membership, sender, rng } = this.deps
+    const { tombstones, liveMembers } = membership
+    if (!options.sync || tombstones.faulty.length === 0) return
+    const old = tombstones.faulty.filter((member) => tombstones.timeOf(member) <= time)
+    if (old.length === 0 || liveMembers.sample(1, rng) === 0) return
+    // Start at a random position, because the list may not fit into one datagram.
+    const first = rng.below(old.length)
+    sender.updates(liveMembers.picked[0] as MemberIndex, [
+      ...old.slice(first),
+      ...old.slice(0, first),
+    ])
+  }
+
+  /**
    * Returns the next recipient in round-robin order. After a mass failure, most members are
    * suspected and probably down, so suspects are skipped whenever they are in the majority.
    * Otherwise the survivors would exchange too few updates for their membership lists to converge.

@@ -360,6 +360,7 @@ export class SwimNode {
     if (now >= timers[TIMER.rival]) this.idConflict.tick(now)
     if (now >= timers[TIMER.forget]) {
       this.membership.expireTombstones(now)
+      if (!this.hasLeft) this.rounds.repeatVerdicts(now - FORGET_INTERVAL_MS)
       timers[TIMER.forget] = now + this.forgetIntervalMs
     }
     return this.schedule(now)
@@ -395,8 +396,7 @@ export class SwimNode {
 
   /**
    * Returns the estimated round-trip time to a member in milliseconds, or 0 if the member is so near
-   * that no timeout needs to grow. For `NO_MEMBER` or a member that has not been measured, returns
-   * the longest recent estimate.
+   * that no timeout needs to grow. For `NO_MEMBER`, returns the longest recent estimate.
    */
   roundTripMs(member: MemberIndex): number {
     return this.membership.roundTrips.of(member)

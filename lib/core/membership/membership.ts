@@ -196,6 +196,9 @@ export class Membership {
         else this.transition(now, member, update.word, update.accuser, source)
       } else if (update.word === word && W.stateOf(word) === W.SUSPECT) {
         this.confirm(now, member, update.accuser, source)
+      } else if (W.stateOf(update.word) === W.FAULTY && W.stateOf(word) === W.LEFT) {
+        // The sender has missed the leave or the `forget`, and no sync would notice the difference.
+        if (source === FROM_GOSSIP) this.gossip.spread(now, member, 0)
       }
     }
   }

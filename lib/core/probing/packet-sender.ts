@@ -4,6 +4,7 @@ import type { Membership } from '../membership/membership.js'
 import type { ProtocolOptions } from '../options/protocol-options.js'
 import type { Outbox } from '../packets/outbox.js'
 import { PacketWriter, RECEIVER_BYTES, type PacketHeader } from '../packets/packet-writer.js'
+import { MAX_UPDATES } from '../packets/wire-constants.js'
 import type { Counters } from '../telemetry/counters.js'
 import { NO_MEMBER, type MemberIndex } from '../view/member-directory.js'
 import type { MemberTable } from '../view/member-table.js'
@@ -158,6 +159,15 @@ export class PacketSender implements PacketHeader {
       this.send(table.endpoint(to))
     }
     return true
+  }
+
+  /** Sends a member the updates about as many of the `subjects` as fit into one datagram. */
+  updates(to: MemberIndex, subjects: readonly MemberIndex[]): void {
+    const { table, writer } = this
+    writer.begin(this, 0, 0)
+    writer.addressTo(table.hash(to))
+    for (const subject of subjects.slice(0, MAX_UPDATES)) writer.update(table, subject, 0)
+    this.send(table.endpoint(to))
   }
 
   /**
