@@ -42,6 +42,7 @@ interface WireRingPacket {
     readonly voters: number
     readonly silent: string[]
     readonly termSeconds: number
+    readonly members: number
   }
   readonly prepare?: WireTerm & { readonly move: number; readonly slots: number[] }
   readonly ready?: number
@@ -100,8 +101,8 @@ export function toWireRing({ name, message }: RingPacket): object {
     case 'claims':
       return { name, claims: { claims: message.claims.map(toWireClaim) } }
     case 'digest': {
-      const { informed, asks, parts, voters, silent = [], termSeconds = 0 } = message
-      const hashes = { parts: parts.map((part) => part >>> 0), voters: voters >>> 0 }
+      const { informed, asks, parts, voters, silent = [], termSeconds = 0, members = 0 } = message
+      const hashes = { parts: parts.map((part) => part >>> 0), voters: voters >>> 0, members }
       return { name, digest: { informed, asks, ...hashes, silent: [...silent], termSeconds } }
     }
     case 'prepare': {
@@ -170,11 +171,19 @@ function messageOf(packet: WireRingPacket): RingMessage | undefined {
   const { voters, propose, vote, refused } = packet
   if (claims) return { kind: 'claims', claims: claims.claims.map(fromWireClaim) }
   if (digest) {
-    const { informed, asks, parts, silent, termSeconds } = digest
+    const { informed, asks, parts, silent, termSeconds, members } = digest
     const hashes = { parts: parts.map((part) => part | 0), voters: digest.voters | 0 }
     const said = silent.length > 0 ? { silent } : {}
     const time = termSeconds > 0 ? { termSeconds } : {}
-    return { kind: 'digest', informed, asks, ...hashes, ...time, ...said }
+    return {
+      kind: 'digest',
+      informed,
+      asks,
+      ...hashes,
+      ...time,
+      ...said,
+      ...(members > 0 && { members }),
+    }
   }
   if (prepare) {
     const { move, slots } = prepare

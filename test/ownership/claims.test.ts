@@ -288,3 +288,33 @@ t.test('a ring bootstraps without a live member that is silent to the majority',
   t.ok(alone.atMs > 10_000 && alone.atMs < 15_000, `${alone.atMs} ms`)
   t.same(begin(['a', 'b']), { without: [], atMs: Infinity }, 'the others hear it: it may own slots')
 })
+
+t.test('a new member waits for the participants that its synced peer knows', async (t) => {
+  const syncsAt = (peerKnows: readonly string[], isAllOwned = false): number => {
+    const options = { ...ONE_VOTER, mode: 'available', voters: [] } as const
+    const queue: [OwnershipProtocol, string, RingMessage][] = []
+    const create = (id: string, ids: readonly string[], peer: () => OwnershipProtocol) => {
+      const send = (_to: string, message: RingMessage) => void queue.push([peer(), id, message])
+      const host: Host = { ...deaf, send }
+      const view = rollOf(ids.map((one) => enrolled(one)))
+      const own = { id, incarnation: 1, slots: 16, options, now: 0 }
+      return { view, machine: new OwnershipProtocol({ host, work: host, view, ...own }) }
+    }
+    const a = create('a', ['a'], () => b)
+    const b: OwnershipProtocol = create('b', ['a', 'b'], () => a.machine).machine
+    a.machine.membersChanged(0)
+    if (!isAllOwned) a.machine.claims.merge(0, undefined, a.machine.claims.term(0) + 1n)
+    for (const _ of a.view.change(peerKnows.map((one) => enrolled(one))));
+    let now = 0
+    for (; !b.hasSyncedClaims; now += 10) {
+      b.tick(now)
+      for (const [to, from, message] of queue) to.receive(now, from, message)
+      queue.length = 0
+    }
+    return now
+  }
+  t.ok(syncsAt(['a', 'b']) <= 20, 'equal lists need no wait')
+  t.ok(syncsAt(['a', 'b', 'c'], true) <= 20, 'neither does a ring in which every slot is owned')
+  const ms = syncsAt(['a', 'b', 'c'])
+  t.ok(ms > 100 && ms <= 120, `the wait for a missing member ends after ${ms} ms`)
+})

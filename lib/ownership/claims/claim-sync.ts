@@ -1,3 +1,4 @@
+import { hash32String } from '../../base/hash.js'
 import type { OwnershipContext } from '../model/host.js'
 import type { RingMessage } from '../model/messages.js'
 import type { Term } from '../model/term.js'
@@ -11,6 +12,12 @@ const DIGEST_INTERVALS = 50
  * The delay is short because some members are likely to have missed a few claims in a large burst.
  */
 const CHECK_INTERVALS = 5
+
+/**
+ * Maximum time for which a new member waits for its list of participants to match that of a synced
+ * peer, in gossip intervals. The lists may never match while members keep joining.
+ */
+const MAX_MEMBER_WAIT_INTERVALS = 10
 
 /** Maximum number of datagrams with new claims that are sent to one member per gossip round. */
 const MAX_PAGES_PER_ROUND = 8
@@ -47,12 +54,16 @@ export class ClaimSync {
   private readonly unsyncedPeers = new Set<string>()
   private readonly silence = new SilentPeerTracker()
   private requestCount = 0
+  /** When this member stops waiting for its participants to match those of a synced peer. */
+  private memberWaitEndsAt = Infinity
   private digestAt: number
   /**
    * The earliest time at which this member may bootstrap a new ring. Until then, it waits to
    * discover members that already have claims.
    */
   private bootstrapAt: number
+  /** The time before which the arrival of a peer does not move `bootstrapAt`. */
+  private readonly foundingAt: number
   /** Whether this member has not yet seen any other member. */
   private hasMetNoPeer = true
 
@@ -60,6 +71,7 @@ export class ClaimSync {
     this.deps = deps
     this.gossip = new ClaimGossipQueue(deps.claims)
     this.bootstrapAt = now + deps.options.aloneWaitMs
+    this.foundingAt = now + (deps.options.foundingWaitMs ?? 0)
     this.digestAt = now
   }
 
@@ -163,14 +175,40 @@ export class ClaimSync {
     // If more slots differ than the limit allows, the next digest repairs the rest.
     const slots = this.deps.claims.differingSlots(parts, MAX_SLOTS_PER_DIGEST)
     if (asks || informed) this.sendClaims(from, slots)
-    if (asks) this.sendDigest(from, false)
+    if (asks)
+      this.sendDigest(
+        from,
+        false,
+        undefined,
+        this.hasSyncedClaims && !informed ? { members: this.membersHash } : {},
+      )
     if (informed && slots.length === 0) this.needsConfirmation = false
     if (this.hasSyncedClaims) return false
     if (!informed) this.unsyncedPeers.add(from)
     // A peer sends its claims before its digest. If the hashes now match, all of those claims have
     // arrived and the sync is complete. If not, the next round tries again.
-    else if (slots.length === 0 && !asks) this.markSynced()
+    else if (slots.length === 0 && !asks && !this.awaitsMembers(now, message.members))
+      this.markSynced()
     return this.hasSyncedClaims || this.tryBootstrap(now)
+  }
+
+  /**
+   * Returns true if the initial sync must wait, because a synced peer knows different participants.
+   * This member could otherwise take an unowned slot that a member unknown to it takes as well.
+   */
+  private awaitsMembers(now: number, theirs: number | undefined): boolean {
+    const { claims, options } = this.deps
+    if (theirs === undefined || theirs === this.membersHash) return false
+    let slot = 0
+    while (slot < claims.slots && claims.holder(slot) !== undefined) slot++
+    if (slot === claims.slots) return false
+    const endsAt = now + MAX_MEMBER_WAIT_INTERVALS * options.intervalMs
+    this.memberWaitEndsAt = Math.min(this.memberWaitEndsAt, endsAt)
+    return now < this.memberWaitEndsAt
+  }
+
+  private get membersHash(): number {
+    return hash32String(this.deps.view.participants.join('\n'), 0) >>> 0
   }
 
   /**
@@ -186,7 +224,7 @@ export class ClaimSync {
     const { participants, alone } = view
     if (this.hasMetNoPeer && !alone) {
       this.hasMetNoPeer = false
-      this.bootstrapAt = now + this.deps.options.firstWaitMs
+      this.bootstrapAt = Math.max(this.foundingAt, now + this.deps.options.firstWaitMs)
     }
     const isIn = participants.includes(id)
     if (this.hasSyncedClaims || !isIn || now < this.bootstrapAt) return false
@@ -222,24 +260,19 @@ export class ClaimSync {
     const missed = turn % 4 === 1 ? this.silence.nextReported(turn, others) : undefined
     const [to] = turn % 2 === 0 ? others : missed === undefined ? this.sample(1) : [missed]
     if (to === undefined) return
-    this.sendDigest(
-      to,
-      true,
-      undefined,
-      this.hasSyncedClaims ? [] : this.silence.silentAmong(now, others),
-    )
+    const silent = this.hasSyncedClaims ? [] : this.silence.silentAmong(now, others)
+    this.sendDigest(to, true, undefined, silent.length > 0 ? { silent } : {})
   }
 
   private sendDigest(
     to: string,
     asks: boolean,
     parts: readonly number[] = this.deps.claims.digest(),
-    silent: readonly string[] = [],
+    extra: { readonly silent?: readonly string[]; readonly members?: number } = {},
   ): void {
     const { hasSyncedClaims: informed, votersHash: voters } = this
-    const said = silent.length > 0 ? { silent } : {}
     const termSeconds = Math.floor(this.deps.clock.timeMs / 1_000)
-    const told = { informed, asks, parts, voters, termSeconds, ...said }
+    const told = { informed, asks, parts, voters, termSeconds, ...extra }
     this.deps.host.send(to, { kind: 'digest', ...told })
   }
 

@@ -85,6 +85,11 @@ export type RingMessage =
        * Older versions omit this field.
        */
       readonly termSeconds?: number
+      /**
+       * An unsigned 32-bit hash of the sender's participants. It is sent only in a response to a
+       * member that is still syncing, and older versions omit it.
+       */
+      readonly members?: number
     }
   /**
    * Announces a handoff. The receiver responds with `ready` once it is prepared, or with `refused`.
