@@ -338,10 +338,20 @@ t.test('a handoff is accepted even if its claim arrives first', async (t) => {
   const machine = withOneVoter(host, rollOf([enrolled('a'), enrolled('b')]))
   const term = new OwnershipTermGenerator('b', () => 1_800_000_000_000, 0).mint()
   machine.receive(0, 'b', { kind: 'claims', claims: [{ holder: 'a', term, slots: [3] }] })
-  const gift = { move: 1, prepared: 1, slots: [3], term, remainingMs: 500, giver: 'b/1' } as const
+  const gift = { move: 1, prepared: 1, slots: [3], term, remainingMs: 800, giver: 'b/1' } as const
   machine.prepared(0, 'b', 1)
   machine.receive(0, 'b', { kind: 'flip', ...gift })
   t.same(acquired, [3])
+  machine.prepared(0, 'b', 2)
+  machine.receive(0, 'b', {
+    kind: 'flip',
+    ...gift,
+    move: 2,
+    prepared: 2,
+    slots: [4],
+    remainingMs: 5,
+  })
+  t.same(acquired, [3], 'a lease that would expire before its renewal is not used')
 })
 
 t.test('a handoff that was meant for another member is ignored', async (t) => {

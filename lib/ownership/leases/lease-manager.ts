@@ -32,8 +32,11 @@ const EXPIRY_RETRY_MS = 30
 /** Limits the cost of those retries in a large ring. */
 const MAX_RETRIED_SLOTS_PER_MS = 50
 
+/** The longest round trip to the voters that an inherited lease must leave time for. */
+const MAX_ROUND_TRIP_MS = 1_000
+
 interface LeaseManagerDeps extends Pick<OwnershipContext, 'runId' | 'clock' | 'held'> {
-  readonly options: Pick<OwnershipOptions, 'stopAfterMs' | 'takeAfterMs'>
+  readonly options: Pick<OwnershipOptions, 'stopAfterMs' | 'takeAfterMs' | 'intervalMs'>
   /**
    * The voter configuration, or undefined in `lease` mode, where an external store grants the
    * leases.
@@ -119,6 +122,16 @@ export class LeaseManager {
   inherit(slots: readonly number[], term: Term, giver: RunId, until: number): void {
     for (const slot of slots) this.quorum.want(slot, term, giver, until)
     this.askAt = -Infinity
+  }
+
+  /**
+   * Whether a lease that expires at `until` leaves enough time to obtain the next one. If it does
+   * not, the new owner of a slot should wait for its own lease instead of losing the slot again.
+   */
+  canRenewBy(now: number, until: number): boolean {
+    const { stopAfterMs, intervalMs } = this.deps.options
+    const usualMs = stopAfterMs - stopAfterMs / RENEWALS_PER_LEASE
+    return until - now >= Math.min(usualMs, intervalMs + MAX_ROUND_TRIP_MS)
   }
 
   /**
