@@ -185,6 +185,12 @@ export function createComponents(
     if (!joiner.expectsOthers) return -Infinity
     return startedAt + (joiner.isFirstSeed ? settings.firstSeedAloneMs : settings.aloneMs)
   }
+  const foundingWaitMs = (): number => {
+    if (!settings.isAloneMsSet) return 0
+    // A peer that started earlier has already done a part of the waiting, or all of it.
+    const waitedMs = 1_000 * (runtime.epochSeconds() - roster.oldestIncarnation - 1)
+    return Math.max(0, Math.min(aloneUntil() - runtime.now(), settings.aloneMs - waitedMs))
+  }
   const keep = path ? (): Promise<boolean> => (snapshot as SnapshotFile).keep() : undefined
   const voterMemories = new VoterStateStore(past.voters, keep)
   const rings = new RingRegistry({
@@ -195,6 +201,7 @@ export function createComponents(
     latestTermMs: past.termMs,
     leaveMs: settings.leaveMs,
     aloneUntil,
+    foundingWaitMs,
     node,
     runtime,
     roster,

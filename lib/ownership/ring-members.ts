@@ -25,9 +25,12 @@ export interface RingMembersOptions {
    *   grace period, because its claims may have arrived before its metadata.
    * - A member has left. Its slots are not taken over during the grace period, because the claims
    *   of their new owners may still be in flight.
-   * - A successor is due to take over a slot. It must do so within the grace period.
+   * - A successor is due to take over a slot. It must do so within the grace period, which starts
+   *   once `leaseMs` has passed.
    */
   readonly graceMs: number
+  /** How long the lease of a departed owner can remain valid, or 0 if the ring has no leases. */
+  readonly leaseMs: number
 }
 
 /** How long a faulty member still counts towards the quorum size, as a multiple of `graceMs`. */
@@ -95,7 +98,7 @@ export class RingMembers implements RingView {
     if (this.baselineMembers.prune(now, self)) this.count()
     // It is safe to delete old records. If a departed owner still has claims, `isGone` creates a
     // new record for it.
-    const expiredAt = now - DEPARTURE_GRACES * this.options.graceMs
+    const expiredAt = now - DEPARTURE_GRACES * this.options.graceMs - this.options.leaseMs
     for (const [id, since] of this.missingSince) {
       if (since > expiredAt) break
       this.missingSince.delete(id)
@@ -149,8 +152,8 @@ export class RingMembers implements RingView {
 
   /**
    * Returns the member that should take over a slot from `gone`, an owner that has failed or left.
-   * This is normally the slot's first replica. If the replica has not taken the slot within
-   * `graceMs`, the slot's target owner is returned instead.
+   * This is normally the slot's first replica. If the replica is overdue, the slot's target
+   * owner is returned instead.
    */
   successor(now: number, slot: number, gone: string): string | undefined {
     if (this.changing) return undefined
@@ -159,11 +162,12 @@ export class RingMembers implements RingView {
   }
 
   /**
-   * Whether a member has been gone for `graceMs`, by which time its successors should have taken
-   * its slots.
+   * Whether a member has been gone for so long that its successors should have taken its slots.
+   * They cannot do so before the member's leases have expired. If another member started to request
+   * a slot around that time, the two would split the votes and wait for a second lease period.
    */
   isOverdue(now: number, gone: string): boolean {
-    return now - (this.goneSince.get(gone) ?? now) >= this.options.graceMs
+    return now - (this.goneSince.get(gone) ?? now) >= this.successionMs
   }
 
   isGone(now: number, id: string): boolean {
@@ -177,14 +181,10 @@ export class RingMembers implements RingView {
   }
 
   dueAt(now: number): number {
-    const { graceMs } = this.options
-    let due = Infinity
-    for (const waits of [this.missingSince, this.goneSince]) {
-      for (const since of waits.values()) {
-        if (since + graceMs > now) due = Math.min(due, since + graceMs)
-      }
-    }
-    return due
+    return Math.min(
+      nextExpiry(this.missingSince, this.options.graceMs, now),
+      nextExpiry(this.goneSince, this.successionMs, now),
+    )
   }
 
   hasLeft(id: string): boolean {
@@ -212,6 +212,10 @@ export class RingMembers implements RingView {
     return `${live} of ${all} ${this.voters.length > 0 ? 'voters' : 'members'}`
   }
 
+  private get successionMs(): number {
+    return this.options.leaseMs + this.options.graceMs
+  }
+
   private count(): void {
     this.minority = this.isMinority(isLive)
     this.cutOff = this.isMinority((state) => state === 'alive')
@@ -236,6 +240,13 @@ export class RingMembers implements RingView {
       return { live: list.filter((id) => counts(stateOf(id))).length, all: list.length }
     })
   }
+}
+
+/** Returns the earliest time after `now` at which one of the waits has lasted for `waitMs`. */
+function nextExpiry(waits: ReadonlyMap<string, number>, waitMs: number, now: number): number {
+  let due = Infinity
+  for (const since of waits.values()) if (since + waitMs > now) due = Math.min(due, since + waitMs)
+  return due
 }
 
 function isLive(state: Participant['state']): boolean {

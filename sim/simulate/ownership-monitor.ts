@@ -94,7 +94,7 @@ export class OwnershipMonitor {
           slots: settings.ring.slots,
           isExclusive: settings.mode !== 'available',
           isFaultFree: false,
-          ownedMs: ownedMs(settings.takeAfterMs) + settings.batchMs,
+          ownedMs: ownedMs(settings.takeAfterMs) + settings.batchMs + surroundings.foundingWaitMs,
           members: () => [...actors.values()].filter(({ hasClosed }) => !hasClosed),
         },
         this.report,

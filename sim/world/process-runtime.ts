@@ -33,9 +33,11 @@ export class ProcessRuntime implements Omit<Runtime, 'epochSeconds'> {
 
   after(ms: number, callback: () => void): () => void {
     const { process, processes } = this
-    const due = process.machine?.clock.timeOf(this.now() + ms) ?? processes.time + ms * 1_000
+    // The clock counts whole milliseconds, so it would not have reached a fractional deadline.
+    const deadline = Math.ceil(this.now() + ms)
+    const due = process.machine?.clock.timeOf(deadline) ?? processes.time + ms * 1_000
     const waitUs = Math.max(0, Math.round(due - processes.time))
-    const lateUs = process.machine?.lateUs(processes.seed, process.index, this.now() + ms) ?? 0
+    const lateUs = process.machine?.lateUs(processes.seed, process.index, deadline) ?? 0
     return processes.after(waitUs + lateUs, () => this.run(callback))
   }
 

@@ -48,7 +48,7 @@ export function rollOf(
   voters: readonly string[] = [],
 ): RingMembers {
   const ring = new Ring({ slots: 16 })
-  const ringMembers = new RingMembers(ring, { suspectOwns: false, graceMs: 100 })
+  const ringMembers = new RingMembers(ring, { suspectOwns: false, graceMs: 100, leaseMs: 0 })
   if (voters.length > 0) ringMembers.setVoters([voters])
   for (const _ of ringMembers.change(members));
   return ringMembers

@@ -44,7 +44,11 @@ t.test('the view reports which members participate and which are gone', async (t
   const suspecting = rollOf([enrolled('a'), ...silent])
   t.same([suspecting.minority, suspecting.cutOff], [false, true], 'suspects do not answer')
   const changing = ringMembers.change([enrolled('x')])
-  const large = new RingMembers(new Ring({ slots: 65_536 }), { suspectOwns: true, graceMs: 1 })
+  const large = new RingMembers(new Ring({ slots: 65_536 }), {
+    suspectOwns: true,
+    graceMs: 1,
+    leaseMs: 0,
+  })
   const slices = large.change([enrolled('x')])
   slices.next()
   t.equal(large.successor(1, 1, 'y'), undefined, 'nobody inherits while it is being worked out')
@@ -53,6 +57,19 @@ t.test('the view reports which members participate and which are gone', async (t
   t.equal(large.successor(1, 1, 'y'), 'x')
   for (let i = 0; i < 66_000; i++) large.isGone(5, `stranger-${i}`)
   t.equal(large.isGone(5, 'stranger-1'), false)
+})
+
+t.test('an heir keeps its right to a slot until the old lease has expired', async (t) => {
+  const options = { suspectOwns: true, graceMs: 100, leaseMs: 60_000 }
+  const ringMembers = new RingMembers(new Ring({ slots: 16 }), options)
+  for (const _ of ringMembers.change([enrolled('a'), enrolled('b', { state: 'faulty' })]));
+  t.ok(ringMembers.isGone(0, 'b'))
+  ringMembers.prune(60_000, 'a')
+  t.equal(ringMembers.dueAt(1_000), 60_100)
+  t.same(
+    [60_099, 60_100].map((now) => ringMembers.isOverdue(now, 'b')),
+    [false, true],
+  )
 })
 
 t.test('the slots of a member that has left are taken over with the reason "leave"', async (t) => {

@@ -153,8 +153,10 @@ export interface ClusterOptions {
    * How long a member that has `seeds` but no peers waits before it acquires slots, in milliseconds
    * from startup. The delay lets members that start together find each other first, so that none of
    * them briefly owns every slot. Increase it if your members take longer than this to all come up.
-   * If you do not set this option, a member that is one of its own seeds waits only 750 ms if all
-   * other seeds refuse connections. The range is 0 to 3,600,000.
+   * If you do not set this option, the first peer ends the wait, and a member that is one of its
+   * own seeds waits only 750 ms if all other seeds refuse connections. If you set it, peers that
+   * have only just started do not end the wait, so a new cluster takes this long to serve its
+   * slots. The range is 0 to 3,600,000.
    * @default 5,000
    */
   readonly aloneMs?: number | undefined
@@ -289,6 +291,8 @@ export interface Settings extends GivenOptions, Readonly<Record<JoinNumbers, num
   readonly hasLocalSeed: boolean
   /** Replaces `aloneMs` if this member is the only seed that is running. */
   readonly firstSeedAloneMs: number
+  /** Whether the application has set `aloneMs`, in which case new peers do not end the wait. */
+  readonly isAloneMsSet: boolean
   readonly cluster: string
   readonly protocol: ProtocolOptions
   readonly traits: Traits
@@ -388,6 +392,7 @@ export function resolveSettings(options: ClusterOptions): Settings {
       options.aloneMs === undefined && protocol.foreignGenesis === 'merge'
         ? COLD_START_ALONE_MS
         : waiting.aloneMs,
+    isAloneMsSet: options.aloneMs !== undefined,
     transport: options.transport,
     networks: options.networks && new NetworkAllowlist(options.networks),
     heartbeatThread: options.thread ? new HeartbeatThread(waiting.hangMs) : undefined,

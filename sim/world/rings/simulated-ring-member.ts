@@ -73,6 +73,7 @@ export class SimulatedRingMember implements OwnershipDriverHost, SlotWork {
   readonly boot: number
   readonly incarnation: number
   readonly aloneWaitMs = 0
+  readonly foundingWaitMs = 0
   readonly latestTermMs = 0
   readonly protocol: core.ProtocolOptions
   readonly runtime: ProcessRuntime

@@ -214,7 +214,7 @@ t.test('the placement of a large ring is computed in several steps', async (t) =
     const rings = clusters.map((one) => one.ring('large', { slots: 32_768, batchMs: 5 }))
     await Promise.all(rings.map((ring) => ring.settled({ timeoutMs: 120_000 })))
     const plain = new Ring({ slots: 32_768 })
-    const ringMembers = new RingMembers(plain, { suspectOwns: true, graceMs: 1 })
+    const ringMembers = new RingMembers(plain, { suspectOwns: true, graceMs: 1, leaseMs: 0 })
     const waiting: (() => void)[] = []
     const runtime = {
       ...systemRuntime,

@@ -44,6 +44,8 @@ export interface OwnershipDriverHost {
   readonly protocol: { readonly gossipIntervalMs: number; readonly fanout: number }
   /** How long this member waits for its first peer before it acquires slots on its own. */
   readonly aloneWaitMs: number
+  /** How long this member waits for existing claims even if it has peers. */
+  readonly foundingWaitMs: number
   readonly runtime: Omit<Runtime, 'epochSeconds'>
   /** The voter state that this member persisted before it restarted, if any. */
   readonly voterMemory: VoterMemory | undefined
@@ -119,7 +121,7 @@ export class OwnershipProtocolRunner implements OwnershipHost {
 
   constructor(host: OwnershipDriverHost, of: OwnershipProtocolRunnerOptions) {
     const { runtime, protocol, aloneWaitMs, id, incarnation, latestTermMs } = host
-    const { voterMemory } = host
+    const { voterMemory, foundingWaitMs } = host
     const { name, wireName, settings } = of
     const { voters, mode, takeAfterMs, suspectOwns, batchMs, movesMax, hangMs } = settings
     // If this process is blocked for longer than `hangMs`, other members may have taken over its
@@ -131,9 +133,15 @@ export class OwnershipProtocolRunner implements OwnershipHost {
     this.ring = new Ring({ ...settings.ring, seed: name })
     const { ring } = this
     const graceMs = GRACE_INTERVALS * intervalMs
-    this.ringMembers = new RingMembers(ring, { suspectOwns, graceMs })
+    const leaseMs = mode === 'available' ? 0 : takeAfterMs
+    this.ringMembers = new RingMembers(ring, { suspectOwns, graceMs, leaseMs })
     const firstWaitMs = FIRST_WAIT_INTERVALS * intervalMs
-    const waits = { aloneWaitMs, firstWaitMs, minorityWaitMs: settings.minorityWaitMs }
+    const waits = {
+      aloneWaitMs,
+      foundingWaitMs,
+      firstWaitMs,
+      minorityWaitMs: settings.minorityWaitMs,
+    }
     const rules = { mode, voters, stopAfterMs, takeAfterMs, intervalMs, movesMax, ...waits }
     this.ownership = new OwnershipProtocol({
       host: this,
@@ -305,7 +313,8 @@ export class OwnershipProtocolRunner implements OwnershipHost {
     if (deadline >= this.tickAt || this.closed) return
     this.cancelTick()
     this.tickAt = deadline
-    const waitMs = Math.max(0, deadline - this.now)
+    // A timer for a fraction of a millisecond would fire early, and then again and again.
+    const waitMs = Math.max(0, Math.ceil(deadline - this.now))
     this.cancelTick = soonOrAfter(this.host.runtime, waitMs, () => {
       this.tickAt = Infinity
       this.ringMembers.prune(this.now, this.host.id)

@@ -32,6 +32,8 @@ export interface RingDeps {
    * -Infinity if it expects no peers.
    */
   aloneUntil(): number
+  /** Returns how long a ring must wait for a member that knows its owners, even if peers appear. */
+  foundingWaitMs(): number
   readonly node: SwimNode
   readonly runtime: Runtime
   /** The runtime of the ownership protocol, whose timers may be delayed if there are many rings. */

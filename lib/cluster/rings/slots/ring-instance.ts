@@ -27,6 +27,7 @@ import { StateTransferEndpoint } from './state-transfer-endpoint.js'
 import { StateTransfer } from './state-transfer.js'
 import { LeaseClient } from '../driver/lease-client.js'
 import { type RingChange, withJsonSupport } from './ring-events.js'
+import { ShortLeaseWarning } from '../options/short-lease-warning.js'
 import type { RingDeps } from './ring-deps.js'
 
 export interface GenerationOptions
@@ -83,6 +84,7 @@ export class RingInstance implements SlotWork {
    * that is handing off the slot.
    */
   private readonly announced = new Map<number, string>()
+  private readonly shortLease: ShortLeaseWarning
   private isClosed = false
 
   constructor(deps: RingDeps, options: GenerationOptions) {
@@ -94,6 +96,15 @@ export class RingInstance implements SlotWork {
     this.emitter = emitter
     this.moveCounter = options.moveCounter
     this.settings = settings
+    this.shortLease = new ShortLeaseWarning(
+      name,
+      settings,
+      protocol.gossipIntervalMs,
+      (message) => {
+        notifier.log('warn', { event: 'timing', ring: name }, message)
+      },
+    )
+    this.shortLease.check([])
 
     // Create the ownership state machine, and connect it to the cluster's clock and network.
     this.leases = createLeaseClient(deps, options)
@@ -106,6 +117,7 @@ export class RingInstance implements SlotWork {
       votersChanged,
       latestTermMs,
       aloneWaitMs: Math.max(0, deps.aloneUntil() - runtime.now()),
+      foundingWaitMs: deps.foundingWaitMs(),
       voterMemory: voterMemories.of(name),
       persistVoterState: (memory) => voterMemories.remember(name, memory),
       hasPendingWrite: () => voterMemories.hasPendingWrite,
@@ -116,7 +128,7 @@ export class RingInstance implements SlotWork {
       sendViaFallback: (to, bytes) => {
         if (roster.isLive(to)) messenger.detour(to, bytes)
       },
-      roundTripMs: (to) => driver.roundTripMs(to),
+      roundTripMs: (to) => this.roundTripMs(to),
       requestLeases: (ask, answer) => this.leases?.ask(ask, answer),
       work: this,
       placementChanged: (moves) => this.emitChange({ moves }),
@@ -230,6 +242,16 @@ export class RingInstance implements SlotWork {
     this.ownSlots.release(gone, reason, to)
     this.ownSlots.runner.released()
     this.emitChange({ lost: gone.map(({ slot }) => slot) })
+  }
+
+  /** Returns the round-trip time to a member, and warns if the voters prove to be too distant. */
+  private roundTripMs(to: string): number {
+    const { id, driver } = this.deps
+    const ms = driver.roundTripMs(to)
+    const voters = this.shortLease.wouldWarn(ms) && this.ownership.voterConfig?.voters.ids
+    if (voters)
+      this.shortLease.check(voters.map((one) => (one === id ? 0 : driver.roundTripMs(one))))
+    return ms
   }
 
   lost(slots: readonly number[], reason: Reason): void {
