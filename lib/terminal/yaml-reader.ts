@@ -18,6 +18,7 @@ const UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h:
  * duration.
  */
 function msOf(text: string): number | undefined {
+  if (text === '0') return 0
   const [, digits, unit] = /^(\d+(?:\.\d+)?)\s*(ms|s|m|h)$/.exec(text) ?? []
   return unit === undefined ? undefined : Number(digits) * UNITS[unit]
 }
@@ -146,7 +147,7 @@ export class YamlValue {
     return this.fail(`an integer from ${min} to ${max}`)
   }
 
-  /** Reads a duration with a unit, such as `2s`, and returns it in milliseconds. */
+  /** Reads a duration such as `2s` or `0`, and returns it in milliseconds. */
   ms(min: number = 0, max: number = Infinity): number {
     const ms = msOf(String(this.scalar()))
     if (ms === undefined) return this.fail('a duration with a unit, such as 500ms, 2s or 5m')

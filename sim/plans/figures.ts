@@ -9,6 +9,8 @@ export interface Figure {
    * by `formatTime`.
    */
   readonly unit: string
+  /** True for a duration that is added up over all slots, and can therefore exceed the whole run. */
+  readonly isSummedOverSlots?: boolean
 }
 
 /**
@@ -36,7 +38,7 @@ export const FIGURES: Readonly<Record<string, Figure>> = {
     unit: 'times',
   },
   falselyDead: {
-    says: 'the number of distinct running members that were declared faulty',
+    says: 'the number of distinct running members that were declared faulty, not counting members that a partition had cut off',
     label: 'distinct members wrongly declared faulty',
     unit: 'members',
   },
@@ -81,9 +83,10 @@ export const FIGURES: Readonly<Record<string, Figure>> = {
     unit: 'ms',
   },
   unownedMs: {
-    says: 'the total time that slots had no owner; a delay of up to 10 s after the ring is opened is ignored',
+    says: 'the time that slots had no owner, summed over all slots; a delay of up to 10 s after the ring is opened is ignored',
     label: 'total time that slots had no owner',
     unit: 'ms',
+    isSummedOverSlots: true,
   },
   unownedMaxMs: {
     says: 'the longest time that a slot had no owner',
@@ -94,6 +97,7 @@ export const FIGURES: Readonly<Record<string, Figure>> = {
     says: 'the total time that slots had two owners, summed over all slots',
     label: 'total time that slots had two owners',
     unit: 'ms',
+    isSummedOverSlots: true,
   },
   dualMaxMs: {
     says: 'the longest time that a slot had two owners',
@@ -122,7 +126,8 @@ export const FIGURES: Readonly<Record<string, Figure>> = {
  * "never".
  */
 export function formatFigure(name: string, value: number): string {
-  const { unit } = FIGURES[name] ?? { unit: '' }
+  const { unit, isSummedOverSlots } = FIGURES[name] ?? { unit: '' }
+  if (isSummedOverSlots && value > 0) return `${formatTime(value)} summed over slots`
   if (unit === 'ms') return value < 0 ? 'never' : formatTime(value)
   return `${formatNumber(value)} ${value === 1 ? unit.replace(/^(time|member)s$/, '$1') : unit}`.trimEnd()
 }

@@ -16,6 +16,8 @@ export class RecoveryTimer {
    */
   private endedMs: number | undefined
   private healedMs: number | undefined
+  /** When a member last saw another member return. */
+  private returnedMs = 0
 
   constructor(world: CheckedWorld) {
     this.world = world
@@ -28,9 +30,14 @@ export class RecoveryTimer {
     this.healedMs = undefined
   }
 
+  changed(from: core.Standing, to: core.Standing): void {
+    if (to === core.ALIVE && from !== core.ALIVE && from !== core.SUSPECT)
+      this.returnedMs = this.world.now
+  }
+
   second(): void {
     if (this.endedMs === undefined || this.healedMs !== undefined) return
-    if (areAlive(this.world)) this.healedMs = this.world.now
+    if (areAlive(this.world)) this.healedMs = Math.max(this.endedMs, this.returnedMs)
   }
 
   /** Whether the partitions have ended but the cluster has not yet recovered. */

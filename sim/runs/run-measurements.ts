@@ -64,7 +64,9 @@ export class RunMeasurements implements RunningCheck {
    * node faulty.
    */
   private readonly hangs = new Map<number, { readonly atMs: number; readonly seenMs: number[] }>()
-  /** The members that were declared faulty while they were running. */
+  /** For each member that a partition has cut off, the incarnation that was accused at the time. */
+  private readonly cutOff = new Map<number, number>()
+  /** The members that were declared faulty while they were running and not cut off. */
   private readonly falselyDead = new Set<number>()
   private changesThisSecond = 0
   private falseDeathsThisSecond = 0
@@ -84,13 +86,18 @@ export class RunMeasurements implements RunningCheck {
     this.changesThisSecond++
     this.changedAtMs = now
     if (observer === subject || subject >= nodes) return
+    this.recovery.changed(from, to)
     if (isGone(world, observer, subject)) {
       if (to === core.FAULTY) this.recordDetection(subject)
-    } else if (from !== to && to === core.SUSPECT) this.falseSuspects++
-    else if (from !== to && to === core.FAULTY) {
+    } else if (from !== to && to === core.SUSPECT) {
+      this.falseSuspects++
+      this.noteIfCutOff(observer, subject)
+    } else if (from !== to && to === core.FAULTY) {
       this.falseDeaths++
-      this.falseDeathsThisSecond++
-      this.falselyDead.add(subject)
+      if (!this.noteIfCutOff(observer, subject)) {
+        this.falseDeathsThisSecond++
+        this.falselyDead.add(subject)
+      }
       const hang = this.hangs.get(subject)
       hang?.seenMs.push(now - hang.atMs)
       if (!network.parts(observer, subject) && !network.parts(subject, observer)) {
@@ -219,10 +226,30 @@ export class RunMeasurements implements RunningCheck {
       .map(({ seenMs }) => (seenMs.length < alive ? -1 : Math.max(...seenMs)))
   }
 
+  /**
+   * Returns true if a partition explains an accusation. The result is remembered for the accused
+   * incarnation, because a suspicion can expire just after the partition has healed.
+   */
+  private noteIfCutOff(observer: number, subject: number): boolean {
+    const { world, cutOff } = this
+    const word = world.engine(observer).table.word(subject as core.MemberIndex)
+    if (cutOff.get(subject) === core.incarnationOf(word)) return true
+    if (hasPath(world, observer, subject) && hasPath(world, subject, observer)) return false
+    cutOff.set(subject, core.incarnationOf(word))
+    return true
+  }
+
   private recordDetection(subject: number): void {
     const death = this.openDeaths.get(subject)
     death?.seenMs.push(this.world.now - death.atMs)
   }
+}
+
+/** Returns true if packets can travel from one node to another, directly or via a third node. */
+function hasPath(world: MeasuredWorld, from: number, to: number): boolean {
+  const { network } = world
+  if (!network.parts(from, to)) return true
+  return world.running().some((via) => !network.parts(from, via) && !network.parts(via, to))
 }
 
 /**

@@ -116,6 +116,7 @@ sometimes: [refuted in time]
     t.match(usual, { swarm: { faults: 6, fromMs: 2_000, untilMs: 60_000, forMs: 15_000 } })
     t.equal(usual.timeline[0].atMs, 0)
     t.same(readScenario('expect: { falseDeaths: 1 }', 'x.yaml').expect, { falseDeaths: 1 })
+    t.same(readScenario('expect: { dualMs: 0 }', 'x.yaml').expect, { dualMs: 0 })
     const refused: [string, RegExp][] = [
       ['nodes: many', /x.yaml:1:8: nodes: expected an integer from 2 to 100000, got "many"/],
       ['nodes: 1.5', /expected an integer/],

@@ -2,6 +2,7 @@ import t from 'tap'
 import { outcomeLines } from '../../../sim/command/outcome-lines.js'
 import { EMPTY_PLAN, run, World, type Fault, type Outcome, type Plan } from '../../../sim/index.js'
 import { formatFigure } from '../../../sim/plans/figures.js'
+import { formatDuration } from '../../../sim/report/fault-descriptions.js'
 import { prepareOutputs, type OutputFiles } from '../../../sim/report/outputs.js'
 import { RunEventRecorder, type FalseDeath } from '../../../sim/report/run-event-recorder.js'
 import { summaryOf } from '../../../sim/report/summary.js'
@@ -327,4 +328,44 @@ t.test('figures are formatted with their units', async (t) => {
   t.equal(formatFigure('falselyDead', 1), '1 member')
   t.equal(formatFigure('moves', 2), '2 times')
   t.equal(formatFigure('of another build', 2), '2')
+})
+
+t.test('a verdict on a member that a partition has cut off is not called wrong', async (t) => {
+  const figuresOf = (fault: Fault) => {
+    return run({ ...EMPTY_PLAN, nodes: 4, durationMs: 20_000, faults: [fault] }, 1).figures
+  }
+  const groups = [
+    [0, 1],
+    [2, 3],
+  ]
+  t.match(figuresOf({ kind: 'partition', atMs: 2_000, forMs: 12_000, groups }), {
+    falseDeaths: 8,
+    falselyDead: 0,
+  })
+  t.match(figuresOf({ kind: 'isolate', atMs: 2_000, nodes: [0], with: { way: 'in' } }), {
+    falselyDead: 0,
+  })
+  t.match(figuresOf({ kind: 'stall', atMs: 2_000, forMs: 12_000, nodes: [0] }), { falselyDead: 1 })
+})
+
+t.test('the summary and healMs give the same time for healing', async (t) => {
+  const faults: Fault[] = [
+    {
+      kind: 'partition',
+      atMs: 2_000,
+      forMs: 12_300,
+      groups: [
+        [0, 1],
+        [2, 3],
+      ],
+    },
+  ]
+  const { healMs } = run({ ...EMPTY_PLAN, nodes: 4, durationMs: 20_000, faults }, 1).figures
+  t.match(told({ faults }), `Within ${formatDuration(healMs)} after the partition heals`)
+})
+
+t.test('a figure that is summed over slots says so', async (t) => {
+  t.equal(formatFigure('unownedMs', 105_100), '105.1 s summed over slots')
+  t.equal(formatFigure('dualMs', 340), '340 ms summed over slots')
+  t.equal(formatFigure('unownedMaxMs', 340), '340 ms')
 })

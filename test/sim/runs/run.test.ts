@@ -160,7 +160,7 @@ t.test('a replay token survives encoding, and invalid tokens are rejected', asyn
   t.throws(() => decodeToken('gyre0.AAAA'), {
     message: /from an older version of gyre/,
   })
-  t.throws(() => decodeToken('gyre3.AAAA'), { message: /corrupted/ })
+  t.throws(() => decodeToken('gyre4.AAAA'), { message: /corrupted/ })
 })
 
 t.test('explore tries fewer faults first, and finds a minimal counterexample', async (t) => {
