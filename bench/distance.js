@@ -12,6 +12,9 @@ const WARM_UP_MS = 5_000
 /** The defaults of a ring's `takeAfterMs`, and of the interval between its lease renewals. */
 const TAKE_AFTER_MS = 3_000
 const RENEWAL_MS = 400
+const PERIOD_MS = 500
+/** A count of suspicions covers a minute of probes, so it needs this many times fewer seeds. */
+const SEEDS_PER_COUNT = 10
 
 const MEASURES = {
   'Kill detected on a LAN (ms)': (sim, seed) => killMs(sim, seed, 1, 0),
@@ -26,18 +29,20 @@ const MEASURES = {
 }
 
 /** @param {{ seeds?: number, compare?: boolean }} sizes */
-export async function benchDistance({ seeds = 20, compare = true } = {}) {
+export async function benchDistance({ seeds = 200, compare = true } = {}) {
   const baseline =
     compare && (await import(pathToFileURL(resolve(baselineFolder(), 'dist/sim/index.js')).href))
-  const worst = async (sim, measure) => {
+  const worst = async (sim, measure, count) => {
     const results = []
-    for (let seed = 1; seed <= seeds; seed++) results.push(await measure(sim, seed))
+    for (let seed = 1; seed <= count; seed++) results.push(await measure(sim, seed))
     return Math.max(...results)
   }
   const rows = []
   for (const [name, measure] of Object.entries(MEASURES)) {
-    const gyre = await worst(current, measure)
-    rows.push({ name, gyre, ...(baseline && { baseline: await worst(baseline, measure) }) })
+    const count = name.endsWith('(ms)') ? seeds : Math.ceil(seeds / SEEDS_PER_COUNT)
+    const gyre = await worst(current, measure, count)
+    const before = baseline && { baseline: await worst(baseline, measure, count) }
+    rows.push({ name, seeds: count, gyre, ...before })
   }
   return { seeds, rows }
 }
@@ -53,6 +58,8 @@ function withRegions({ simulate }, seed, sites, oneWayMs, measure) {
 
 function killMs(sim, seed, sites, oneWayMs) {
   return withRegions(sim, seed, sites, oneWayMs, async (world, clusters) => {
+    // The worst case is a kill just after a witness has started a probe, so the moment must vary.
+    await world.sleep((seed * 61) % PERIOD_MS)
     const [killedAt, victim] = [world.now, seed % MEMBERS]
     const survivors = clusters.toSpliced(victim, 1)
     world.kill(victim)
@@ -94,10 +101,11 @@ function excessMs({ simulate }, seed, mode) {
 }
 
 export function describeDistance({ seeds, rows }) {
-  return table(`Simulated clusters with default options: the worst of ${seeds} seeds`, [
-    ['Measure', 'gyre', BASELINE, 'Ratio'],
-    ...rows.map(({ name, gyre, baseline }) => [
+  return table('Simulated clusters with default options: the worst result of all seeds', [
+    ['Measure', 'Seeds', 'gyre', BASELINE, 'Ratio'],
+    ...rows.map(({ name, seeds: count = seeds, gyre, baseline }) => [
       name,
+      formatNumber(count),
       formatNumber(gyre),
       formatNumber(baseline),
       formatNumber(baseline > 0 && gyre >= 0 ? gyre / baseline : undefined, 2),
