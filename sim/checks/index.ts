@@ -2,6 +2,7 @@ export type { CheckedWorld, CheckContext, Violation } from './check.js'
 export {
   isLoaded,
   LIVENESS,
+  hasBusyRing,
   settleBoundMs,
   type RunSummary,
   type SettleCondition,

@@ -1,5 +1,6 @@
 import * as core from '../../lib/core/index.js'
 import { nodesOf, type Plan } from '../plans/plan.js'
+import { conditionsOf, keepsSlots } from '../plans/timing-bounds.js'
 import type { World } from '../world/world.js'
 import type { CheckContext } from './check.js'
 
@@ -120,6 +121,18 @@ function requireSettled(
 /** Returns true if the nodes send at least 50 % more bytes than probing alone needs. */
 export function isLoaded(sent: Pick<RunSummary, 'restBytes' | 'quietBytes'>): boolean {
   return sent.restBytes > 1.5 * sent.quietBytes
+}
+
+/**
+ * Returns true if a ring keeps the traffic above that of probing alone. Its owners either renew
+ * leases, or keep confirming their slots because `stopAfterMs` is shorter than their ticks.
+ */
+export function hasBusyRing(plan: Plan): boolean {
+  const { ring, checksTiming } = plan
+  if (ring === undefined) return false
+  return (
+    ring.mode !== 'available' || (checksTiming === true && !keepsSlots(conditionsOf(plan), ring))
+  )
 }
 
 export const LIVENESS: readonly LivenessCheck[] = [
@@ -253,9 +266,7 @@ export const LIVENESS: readonly LivenessCheck[] = [
     name: 'L14',
     says: 'traffic returns to its idle level after an overload',
     evaluate({ plan, restBytes, quietBytes, restedMs }, { report }) {
-      // Skip rings that are not in `available` mode. Their owners renew leases continuously, so the
-      // traffic never drops to the level of probing alone.
-      if (plan.ring !== undefined && plan.ring.mode !== 'available') return
+      if (hasBusyRing(plan)) return
       if (restedMs.quiet >= 0 && isLoaded({ restBytes, quietBytes })) {
         const figures = `each node still sends ${Math.round(restBytes)} bytes per second, but probing needs only ${Math.round(quietBytes)} bytes per second`
         report('L14', -1, -1, figures)

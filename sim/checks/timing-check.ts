@@ -68,8 +68,9 @@ export class TimingCheck implements RunningCheck, RingObserver {
 
   acquired(member: SimulatedRingMember, slots: readonly number[]): void {
     const { death } = this
-    const [slot] = slots.filter((one) => death?.slots.delete(one))
+    const slot = slots.find((one) => death?.slots.has(one))
     if (death === undefined || slot === undefined) return
+    for (const one of slots) death.slots.delete(one)
     this.figures.failoverMs = this.world.now - death.atMs
     this.checkFailover(death, member.index, slot)
   }

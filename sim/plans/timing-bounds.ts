@@ -10,6 +10,8 @@ export interface Conditions {
   readonly members: number
   /** The longest one-way delay between two members. */
   readonly oneWayMs: number
+  /** The same, but for a slow peer if `oneWayMs` leaves that peer out. */
+  readonly slowestMs: number
   /** The longest time by which a timer fires late. */
   readonly lateMs: number
 }
@@ -29,18 +31,22 @@ export function conditionsOf(plan: Plan): Conditions {
     const faults = plan.faults.filter((fault) => fault.kind === kind)
     return Math.max(0, ...faults.map((fault) => Number(fault.with?.ms)))
   }
+  const oneWayMs = Math.max(longestMs(latency), longestMs(siteLatency)) + mostMs('delay')
   return {
     protocol: protocolOptions(plan.profile, plan.protocol),
     members: plan.nodes,
-    oneWayMs: Math.max(longestMs(latency), longestMs(siteLatency)) + mostMs('delay'),
+    oneWayMs,
+    slowestMs: oneWayMs,
     lateMs: mostMs('jitter'),
   }
 }
 
 /** Returns the conditions for the members other than the slow peer. */
 export function conditionsWithoutSlowPeer(plan: Plan): Conditions {
-  if (plan.nodes < MIN_MEMBERS_WITHOUT_SLOW_PEER) return conditionsOf(plan)
-  return conditionsOf({ ...plan, faults: plan.faults.filter(({ kind }) => kind !== 'delay') })
+  const conditions = conditionsOf(plan)
+  if (plan.nodes < MIN_MEMBERS_WITHOUT_SLOW_PEER) return conditions
+  const faults = plan.faults.filter(({ kind }) => kind !== 'delay')
+  return { ...conditions, oneWayMs: conditionsOf({ ...plan, faults }).oneWayMs }
 }
 
 function longestMs(latency: Latency): number {
@@ -56,11 +62,15 @@ export function detectionMs(death: Death, conditions: Conditions): number {
 function killDetectionMs(conditions: Conditions): number {
   const { protocol, members, oneWayMs, lateMs } = conditions
   const roundTripMs = 2 * oneWayMs
-  // The FIN arrives, a new connection is refused, and the UDP ack fails to arrive.
+  // The FIN arrives, a probe in flight finishes, a new connection is refused, and no ack arrives.
   const ackMs = Math.max((slowdownOf(conditions) * protocol.probeTimeoutMs) / 15, roundTripMs / 8)
-  const witnessMs = oneWayMs + roundTripMs + ackMs + 2 * lateMs
+  const witnessMs = oneWayMs + 2 * roundTripMs + ackMs + 2 * lateMs
   const evidenceMs = protocol.evidenceMult * protocol.gossipIntervalMs * (members < 3 ? 3 : 1)
-  return witnessMs + spreadMs(conditions) + Math.max(evidenceMs, 1.25 * roundTripMs) + lateMs
+  // If a slow peer is one of the three witnesses, a relay replaces it after its own TCP ping.
+  const hasSlowPeer = conditions.slowestMs > oneWayMs
+  const relayMs = hasSlowPeer ? ackMs + Math.max(protocol.relayBudgetMs, 2.5 * roundTripMs) : 0
+  const suspicionMs = Math.max(evidenceMs, 1.25 * roundTripMs, relayMs)
+  return witnessMs + spreadMs(conditions) + suspicionMs + lateMs
 }
 
 function hostDetectionMs(conditions: Conditions): number {
@@ -68,9 +78,15 @@ function hostDetectionMs(conditions: Conditions): number {
   const { periodMs, probeTimeoutMs, relayBudgetMs, suspicionMult } = protocol
   const roundTripMs = 2 * oneWayMs
   const slowdown = slowdownOf(conditions)
-  // A member can sit out one period of the pairing, and is probed in the first half of the next.
-  const waitMs = 2.5 * slowdown * periodMs + oneWayMs + lateMs
-  const probeMs = slowdown * (probeTimeoutMs + relayBudgetMs) + 4 * roundTripMs + 2 * lateMs
+  // A member can sit out one period, and its probe can move from the start of a period to the end.
+  const pairingMs = 3 * slowdown * periodMs + oneWayMs + lateMs
+  // A slow peer can miss its own turn, and can keep another member waiting for its ack.
+  const { slowestMs } = conditions
+  const waitMs = pairingMs + (slowestMs > oneWayMs ? periodMs + 2 * slowestMs : 0)
+  const directMs = Math.max(slowdown * probeTimeoutMs, 1.5 * roundTripMs) + lateMs
+  // The slow peer can be one of the relays.
+  const indirectMs = Math.max(slowdown * relayBudgetMs, 5 * slowestMs) + lateMs
+  const probeMs = directMs + indirectMs
   const suspicionMs = suspicionMult * Math.max(1, Math.log10(members)) * periodMs
   return waitMs + probeMs + spreadMs(conditions) + Math.max(suspicionMs, 4 * roundTripMs) + lateMs
 }
@@ -104,7 +120,8 @@ export function failoverMs(death: Death, conditions: Conditions, ring: RingPlan)
 /** Returns true if a healthy owner keeps its slots for as long as it can reach a quorum. */
 export function keepsSlots(conditions: Conditions, ring: RingPlan): boolean {
   const neededMs = renewalMs(conditions, ring) + conditions.lateMs
-  return neededMs + leaseRoundTripMs(conditions, ring) < ring.stopAfterMs
+  // A handoff starts a new term, which discards a renewal that is in flight.
+  return neededMs + 2 * leaseRoundTripMs(conditions, ring) < ring.stopAfterMs
 }
 
 /** A renewal is due five times per lease, and is sent at the next gossip interval. */

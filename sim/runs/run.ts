@@ -2,6 +2,7 @@ import {
   SafetyCheckRunner,
   isLoaded,
   LIVENESS,
+  hasBusyRing,
   settleBoundMs,
   SituationCoverageTracker,
   type RunSummary,
@@ -296,7 +297,8 @@ class ScenarioRunner {
     let quiet = this.quiet()
     // Measure again if traffic is still high, because members may still be reconciling slot
     // ownership after a recent fault.
-    for (let i = 1; i < MAX_IDLE_MEASUREMENTS && isLoaded(quiet); i++) quiet = this.quiet()
+    const attempts = hasBusyRing(plan) ? 1 : MAX_IDLE_MEASUREMENTS
+    for (let i = 1; i < attempts && isLoaded(quiet); i++) quiet = this.quiet()
     const { falseSuspects, falseDeaths } = this.measures
     const aftermath: RunSummary = {
       plan,
