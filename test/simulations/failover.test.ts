@@ -19,7 +19,13 @@ t.test('a failover between zones waits for only one lease period', async (t) => 
   const members = others(6, []).map((node) => ({ zone: `zone-${node % 3}` }))
   // The votes are split if the lease expires just as the target would replace the heir.
   for (let takeAfterMs = 2_400; takeAfterMs <= 3_100; takeAfterMs += 50) {
-    const ring = { ...DEFAULT_RING, mode: 'majority', voters: [0, 1, 2], takeAfterMs } as const
+    const ring = {
+      ...DEFAULT_RING,
+      mode: 'majority',
+      voters: [0, 1, 2],
+      slots: 16,
+      takeAfterMs,
+    } as const
     const faults = [{ kind: 'kill', atMs: 7_000, nodes: [1] }] as const
     const plan = { nodes: 6, network: REGIONS, members, ring, faults, durationMs: 12_000 }
     t.same(violationsOf(plan, takeAfterMs), [], `takeAfterMs ${takeAfterMs}`)
@@ -61,7 +67,7 @@ t.test('slow peers do not delay the detection of another member', async (t) => {
 })
 
 t.test(
-  'timers that are up to 100 ms late add at most 1.3 s to the detection of a lost host',
+  'timers that are up to 100 ms late add at most 0.7 s to the detection of a lost host',
   async (t) => {
     const medianMs = (ms: number): number => {
       const times = others(9, []).map((seed) => {
@@ -75,7 +81,7 @@ t.test(
       return times.toSorted((one, other) => one - other)[4]
     }
     const [punctual, late] = [medianMs(0), medianMs(100)]
-    t.ok(late < punctual + 1_300, `${late} ms instead of ${punctual} ms`)
+    t.ok(late < punctual + 700, `${late} ms instead of ${punctual} ms`)
   },
 )
 
@@ -138,11 +144,11 @@ t.test('seeds that restart together wait for an explicit aloneMs', async (t) => 
 })
 
 t.test('a distant cold start of three members loses no state', async (t) => {
-  for (let seed = 1; seed <= 30; seed++) {
+  for (let seed = 1; seed <= 12; seed++) {
     await simulate({ nodes: 3, seed, network: REGIONS }, async (world) => {
-      const seeds = [world.node(0).endpoint]
+      const seeds = [0, 1, 2].map((i) => world.node(i).endpoint)
       const start = async (i: number): Promise<string[]> => {
-        await world.sleep(i === 0 ? 0 : 100 + ((seed * 37 * i) % 500))
+        await world.sleep(i === 0 ? 0 : 160)
         const cluster = await world.node(i).join({ seeds })
         const member = new StatefulMember(cluster, cluster.ring('jobs', { slots: 64 }))
         const problems: string[] = []

@@ -73,6 +73,8 @@ export class GossipScheduler {
    */
   backoffMs = 0
   private budget = 0
+  /** True while the local health score is above 0. */
+  private isUnwell = false
   private budgetMembers = 0
   /**
    * The fraction of probes whose ping or ack was lost, scaled by 2¹⁶. It is a moving average over
@@ -167,7 +169,10 @@ export class GossipScheduler {
    */
   private sendsToSkip(sends: number, liveMembers: number): number {
     if (this.options.rumourBudget !== 'ln') return 0
-    return Math.max(0, this.budgetFor(liveMembers) - Math.ceil(sends * this.lossFactor))
+    return Math.max(
+      0,
+      this.budgetFor(liveMembers) - Math.ceil(sends * this.lossFactor(liveMembers)),
+    )
   }
 
   /**
@@ -177,6 +182,12 @@ export class GossipScheduler {
   recordProbe(lost: boolean): void {
     if (!lost && this.lost === 0) return
     this.lost += ((lost ? LOSS_SCALE : 0) - this.lost) >> 4
+    this.budgetMembers = 0
+  }
+
+  recordHealth(health: number): void {
+    if (this.isUnwell === health > 0) return
+    this.isUnwell = health > 0
     this.budgetMembers = 0
   }
 
@@ -259,7 +270,7 @@ export class GossipScheduler {
     if (this.budgetMembers !== liveMembers) {
       this.budgetMembers = liveMembers
       const { rumourBudget: formula } = this.options
-      const lossFactor = formula === 'ln' ? this.lossFactor : 1
+      const lossFactor = formula === 'ln' ? this.lossFactor(liveMembers) : 1
       this.budget = Math.ceil(lossFactor * rumourBudget(formula, liveMembers))
     }
     return this.budget
@@ -269,8 +280,12 @@ export class GossipScheduler {
    * The factor 1 / (1 − p) by which retransmissions are increased to compensate for a packet loss
    * rate of p. The square root is needed because `lost` measures round trips, which succeed with
    * probability (1 − p)².
+   *
+   * A link that is cut does not show in `lost`, but it does show in the local health score. In a
+   * small cluster, this member may then be the only one that can pass a refutation to an accuser.
    */
-  private get lossFactor(): number {
+  private lossFactor(liveMembers: number): number {
+    if (this.isUnwell && liveMembers < LARGE_CLUSTER_MEMBERS) return MAX_LOSS_FACTOR
     return Math.min(MAX_LOSS_FACTOR, 1 / Math.sqrt(1 - this.lost / LOSS_SCALE))
   }
 }

@@ -576,6 +576,7 @@ export class FailureDetector implements ProbeView {
 
   private adjustHealth(points: number): void {
     this.health = Math.min(this.options.healthMax, healthAfter(this.health, points))
+    this.gossip.recordHealth(this.health)
   }
 
   /**

@@ -172,3 +172,23 @@ t.test(
     t.ok(rumours.sendsOf(c) >= 0, 'the news goes on')
   },
 )
+
+t.test(
+  'a member of a small cluster gossips twice as much while its local health is bad',
+  async (t) => {
+    const sendsOf = (peers: string, isAccused: boolean): number => {
+      const rig = new Rig().start(...peers).quiet()
+      if (isAccused) {
+        for (const incarnation of [100, 101, 102]) {
+          rig.receive('b', { updates: [claim('a', incarnation, core.SUSPECT)] }).runTo(rig.now)
+        }
+      }
+      rig.take()
+      rig.receive('b', { updates: [alive('c', 11)] }).runTo(rig.now + 1_000)
+      const updates = rig.take().flatMap(({ packet }) => packet.updates)
+      return updates.filter(({ id }) => String(Buffer.from(id!)) === 'c').length
+    }
+    t.equal(sendsOf('bcde', true), 2 * sendsOf('bcde', false))
+    t.equal(sendsOf('bcdefghijklmnop', true), sendsOf('bcdefghijklmnop', false))
+  },
+)
