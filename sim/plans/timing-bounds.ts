@@ -1,4 +1,4 @@
-// The formulas of docs/reference/guarantees.md#timing. All times are in milliseconds.
+// The formulas of the timing guarantees in docs/reference/guarantees.md. All times are in milliseconds.
 import { protocolOptions, type ProtocolOptions } from '../../lib/core/index.js'
 import { SITE_LATENCY, type Latency } from '../network/latency.js'
 import type { Plan } from './plan.js'
