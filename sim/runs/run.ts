@@ -25,7 +25,7 @@ import { extrasOf, playPrelude } from './play-prelude.js'
 import type { Prelude } from '../plans/prelude.js'
 import { separationCheck } from '../checks/separation-check.js'
 import { problemsAfterPrelude, steadyStateConditions } from './steady-state.js'
-import { TimingCheck } from '../checks/timing-check.js'
+import { TimingCheck } from '../checks/rings/timing-check.js'
 import { whyNotConverged } from '../checks/rings/ring-convergence.js'
 
 /** Options for `run`. */

@@ -1,12 +1,12 @@
-import * as core from '../../lib/core/index.js'
-import type { HeldSlot, Reason } from '../../lib/ownership/index.js'
-import type { Plan } from '../plans/plan.js'
-import type { RingPlan } from '../plans/ring-plan.js'
-import * as bounds from '../plans/timing-bounds.js'
-import type { SimulatedRingMember } from '../world/rings/simulated-ring-member.js'
-import type { RingObserver, SimulatedRing } from '../world/rings/simulated-ring.js'
-import type { CheckedWorld, RunningCheck } from './check.js'
-import type { Report } from './rings/slot-ownership-check.js'
+import * as core from '../../../lib/core/index.js'
+import type { HeldSlot, Reason } from '../../../lib/ownership/index.js'
+import type { Plan } from '../../plans/plan.js'
+import type { RingPlan } from '../../plans/ring-plan.js'
+import * as bounds from '../../plans/timing-bounds.js'
+import type { SimulatedRingMember } from '../../world/rings/simulated-ring-member.js'
+import type { RingObserver, SimulatedRing } from '../../world/rings/simulated-ring.js'
+import type { CheckedWorld, RunningCheck } from '../check.js'
+import type { Report } from './slot-ownership-check.js'
 
 /** The death of a member, and what still has to happen because of it. */
 interface PendingDeath {
