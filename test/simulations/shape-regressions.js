@@ -24,11 +24,19 @@ const builds = await Promise.all(
   folders.map((folder) => import(pathToFileURL(resolve(folder, 'dist/sim/index.js')).href)),
 )
 const results = [[], []]
+const failedRuns = [0, 0]
 const scenarios = shippedScenarios().filter(({ shape }) => shape !== undefined)
 // Each mode gets its own seeds, because the same seed would repeat the detection of the same death.
 for (let seed = 1; seed <= scenarios.length * Number(values.seeds); seed++) {
   const plan = planOf(scenarios[seed % scenarios.length], seed)
-  for (const side of [0, 1]) results[side].push(await measure(builds[side], plan, seed))
+  for (const side of [0, 1]) {
+    const skip = ({ message }) => {
+      console.log(`Seed ${seed} of ${plan.name} failed on ${folders[side]}: ${message}`)
+      failedRuns[side]++
+      return {}
+    }
+    results[side].push(await measure(builds[side], plan, seed).catch(skip))
+  }
 }
 console.log(`Times in ms, and numbers of runs, of ${folders[0]} and of ${folders[1]}`)
 printRow('Measure', ['Runs', 'Build', 'Baseline'])
@@ -36,6 +44,8 @@ for (const { name, runs, ours, theirs, isWorse } of compare(...results)) {
   printRow(name, [runs, ours, theirs, isWorse ? 'WORSE' : ''])
   if (isWorse) process.exitCode = 1
 }
+// An earlier release may fail some runs outright, but enough runs must remain for a comparison.
+if (failedRuns[0] > 0 || 2 * failedRuns[1] > results[1].length) process.exitCode = 1
 
 /** Returns the folder of the last release, and builds the release if necessary. */
 function lastRelease() {
