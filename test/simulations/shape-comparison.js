@@ -8,6 +8,10 @@ const MAX_STANDARD_ERRORS = 3
 const MIN_RUNS = 5
 /** Short times are rounded up to this, because a millisecond would otherwise be a large factor. */
 const MIN_MS = 50
+/** A single run is much slower if it takes this many times as long. */
+const MUCH_SLOWER = 1.3
+/** From this size, members announce updates and back off. */
+const LARGE_CLUSTER = 16
 const COUNTS = ['false deaths', 'lost slots']
 
 /** Returns the measurements of one plan by name. A time that never ends counts as the whole run. */
@@ -23,14 +27,17 @@ export function measure({ simulate }, plan, seed) {
     const [victim] = death.nodes
     await world.sleep(Math.max(0, death.atMs - 1 - world.now))
     const orphans = new Set(rings[victim].owned)
-    const observers = new Set(clusters.toSpliced(victim, 1))
+    const observers = clusters.toSpliced(victim, 1)
+    // A slow peer is always the last to detect a death, which would hide the time of the others.
+    const slowPeer = faults.find(({ kind, to }) => kind === 'delay' && to)?.to[0]
+    const waiting = new Set(observers.filter((one) => nodes === 2 || one !== clusters[slowPeer]))
     const hasFailover = orphans.size > 0
     let [detectedAt, ownedAt, hasFalseDeath, hasLostSlot] = [durationMs, durationMs, false, false]
     for (const cluster of observers) {
       cluster.on('member', (member) => {
         if (member.state !== 'faulty') return
         if (member.id !== clusters[victim].id) hasFalseDeath = true
-        else if (observers.delete(cluster) && observers.size === 0) detectedAt = world.now
+        else if (waiting.delete(cluster) && waiting.size === 0) detectedAt = world.now
       })
     }
     for (const ring of rings.toSpliced(victim, 1)) {
@@ -43,8 +50,9 @@ export function measure({ simulate }, plan, seed) {
     await world.sleep(durationMs - world.now)
     const what = death.kind === 'kill' ? 'a kill' : 'a lost host'
     return {
-      [`detection of ${what}${hardshipOf(plan)}`]: detectedAt - death.atMs,
-      ...(hasFailover && { [`failover in ${plan.ring.mode} mode`]: ownedAt - death.atMs }),
+      [`detection of ${what}${hardshipOf(plan)}${nodes >= LARGE_CLUSTER ? ', large' : ''}`]:
+        detectedAt - death.atMs,
+      ...(hasFailover && { [`failover after ${what}, ${plan.ring.mode}`]: ownedAt - death.atMs }),
       'false deaths': Number(hasFalseDeath),
       'lost slots': Number(hasLostSlot),
     }
@@ -93,7 +101,13 @@ function compareTimes(pairs) {
   const growth = ours - theirs
   const variance = meanOf(logs.map(([one, other]) => (one - other - growth) ** 2))
   const noise = MAX_STANDARD_ERRORS * Math.sqrt(variance / (pairs.length - 1))
-  const isWorse = pairs.length >= MIN_RUNS && growth > Math.max(noise, Math.log(MAX_GROWTH))
+  const hasGrown = pairs.length >= MIN_RUNS && growth > Math.max(noise, Math.log(MAX_GROWTH))
+  // A regression that doubles a few runs hardly moves the mean.
+  const limit = Math.log(MUCH_SLOWER)
+  const outliers = logs.map(([one, other]) =>
+    [one - other > limit, other - one > limit].map(Number),
+  )
+  const isWorse = hasGrown || compareCounts(outliers).isWorse
   return { ours: Math.round(Math.exp(ours)), theirs: Math.round(Math.exp(theirs)), isWorse }
 }
 

@@ -55,5 +55,5 @@ function lastRelease() {
 }
 
 function printRow(name, cells) {
-  console.log([name.padEnd(40), ...cells.map((cell) => `${cell}`.padStart(9))].join('').trimEnd())
+  console.log([name.padEnd(46), ...cells.map((cell) => `${cell}`.padStart(9))].join('').trimEnd())
 }

@@ -126,11 +126,15 @@ t.test('the comparison of two builds reports what is clearly worse', async (t) =
     worseOf((_, value) => value / 2),
     [],
   )
-  const slower = 'failover in available mode'
-  t.same(
-    worseOf((name, ms) => (name === slower ? 1.2 * ms : ms)),
-    [slower],
+  const isFailover = (name: string): boolean => name.startsWith('failover after a lost host')
+  const slower = worseOf((name, ms) => (isFailover(name) ? 1.2 * ms : ms))
+  t.ok(slower.length > 0 && slower.every(isFailover), `${slower}`)
+  const usual = Array.from({ length: 500 }, () => ({ failover: 3_000 }))
+  const [{ isWorse }] = compare(
+    usual.map((one, i) => (i < 15 ? { failover: 6_000 } : one)),
+    usual,
   )
+  t.ok(isWorse, 'a few runs that take twice as long are enough')
   t.same(
     worseOf((name, count) => (name === 'false deaths' ? 1 : count)),
     ['false deaths'],
