@@ -320,6 +320,27 @@ t.test('a withdrawal that cannot be announced is announced later', async (t) => 
   })
 })
 
+for (const mode of ['lease', 'majority'] as const) {
+  t.test(`slots move away and back in ${mode} mode`, async (t) => {
+    const faults = [{ kind: 'store', nodes: [0], atMs: 20_000, forMs: 30_000 }] as const
+    await simulate({ nodes: 3, seed: 1, faults, durationMs: 50_000 }, async (world) => {
+      const outage = new Outage()
+      const voters = [0, 1, 2].map((voter) => world.node(voter).id)
+      await outage.start(world, 3, (index) => {
+        const { leases } = world.node(index).store
+        return { ring: { slots: 16, mode, ...(mode === 'lease' ? { leases } : { voters }) } }
+      })
+      await world.sleep(19_000 - world.now)
+      const key = keyOn(outage.types[0])
+      await world.sleep(1_100)
+      t.equal(await outage.types[1].get(key).add(), 1)
+      t.ok(world.now < 50_000)
+      await world.healed()
+      t.ok((await outage.secondsUntil(0, true)) < 30)
+    })
+  })
+}
+
 t.test('a member never withdraws from the memory store, even if it is wrapped', async (t) => {
   const body = async (outage: Outage, world: World): Promise<void> => {
     outage.links[0] = rejecting

@@ -23,7 +23,7 @@ export interface CheckedMember {
   readonly id: string
   readonly ownership: OwnershipProtocol
   /** The slot placement that this member has computed. */
-  readonly ring: Pick<Ring, 'ownerOfSlot'>
+  readonly ring: Pick<Ring, 'ownerOfSlot' | 'loads'>
   /** Returns true if the member believes that it may act as the owner of the slot right now. */
   acts(slot: number): boolean
 }
@@ -367,6 +367,9 @@ export class SlotOwnershipCheck {
     if (!this.checkedRing.world.up(member.index)) return
     const subject = this.checkedRing.world.engine(member.index).table.findId(from)
     if (subject < 0 || this.disturbances?.wasNeverDisturbed(member.index, subject) !== true) return
+    // A member that has removed itself from the placement, for lack of a database, is not healthy.
+    const former = [...this.checkedRing.members()].find(({ id }) => id === from)
+    if (former?.ring.loads().has(from) === false) return
     const what = `the node took over ${slots.length} slots from "${from}", although that member was healthy and reachable`
     this.report('R14', member.index, subject, what)
   }

@@ -13,7 +13,7 @@ function actor(index: number, slots: readonly number[], term = 1n): CheckedMembe
   const heldSlots = new Map(slots.map((slot) => [slot, { slot, term }]))
   const claims = { holder: () => `node-${index}` }
   const ownership = { heldSlots, claims } as unknown as OwnershipProtocol
-  const ring = { ownerOfSlot: () => 'node-0' }
+  const ring = { ownerOfSlot: () => 'node-0', loads: () => new Map([['node-0', 4]]) }
   return { index, id: `node-${index}`, ownership, ring, acts: (slot) => heldSlots.has(slot) }
 }
 
