@@ -1,4 +1,4 @@
-import type { AdapterProblem, AdapterStatus, Cluster, ClusterRing } from '../../index.js'
+import type { AdapterProblem, AdapterStatus, Cluster, ClusterRing, LogFields } from '../../index.js'
 import type { Deadlines } from './deadlines.js'
 import type { EntityTable } from './store/entity-store.js'
 import { StoreProbe } from './store-probe.js'
@@ -124,13 +124,13 @@ export class StoreMonitor {
       const doubled = Math.min(2 * this.recoveryProbes, MAX_RECOVERY_PROBES)
       this.recoveryProbes = isRelapse ? doubled : MIN_RECOVERY_PROBES
       this.setWithdrawn(true)
-      this.log('warn', 'entities-withdrawn', this.describe())
+      this.log('warn', { event: 'entities-withdrawn' }, this.describe())
     } else if (isOutage && !this.isOutageLogged) {
-      this.log('warn', 'entities-database-unreachable', this.describe())
+      this.log('warn', { event: 'entities-database-unreachable' }, this.describe())
     } else if (!isOutage && this.isOutageLogged) {
       this.log(
         'info',
-        'entities-database-reachable',
+        { event: 'entities-database-reachable' },
         `the outage of ${this.database} no longer affects this member`,
       )
     }
@@ -148,7 +148,7 @@ export class StoreMonitor {
     this.returnedAt = this.ring.peers.clock.now()
     successors.length = 0
     this.setWithdrawn(false)
-    this.log('info', 'entities-returned', message)
+    this.log('info', { event: 'entities-returned' }, message)
   }
 
   private setWithdrawn(isWithdrawn: boolean): void {
@@ -167,8 +167,8 @@ export class StoreMonitor {
     return `the database of the entities "${this.ring.name}"`
   }
 
-  private log(level: 'info' | 'warn', event: string, message: string): void {
-    this.cluster.log(level, { event, type: this.ring.name }, message)
+  private log(level: 'info' | 'warn', fields: LogFields, message: string): void {
+    this.cluster.log(level, { ...fields, type: this.ring.name }, message)
   }
 }
 
