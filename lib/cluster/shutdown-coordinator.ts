@@ -61,13 +61,13 @@ interface ShutdownCoordinatorDeps {
 export class ShutdownCoordinator {
   /** Whether the member is closed or closing. */
   over = false
-  /** The address of the process that has taken over this member's id. */
-  successor: Endpoint | undefined
   private readonly deps: ShutdownCoordinatorDeps
   /** Whether the rings are handing off their slots. Messages can still be sent during that time. */
   private draining = false
   private leaving: Promise<void> | undefined
   private closing: Promise<void> | undefined
+  /** The address of the process that has taken over this member's id. */
+  private successor: Endpoint | undefined
 
   constructor(deps: ShutdownCoordinatorDeps) {
     this.deps = deps

@@ -320,6 +320,13 @@ t.test('a withdrawal that cannot be announced is announced later', async (t) => 
   })
 })
 
+t.test('setWithdrawn rejects an argument that is not a boolean', async (t) => {
+  await simulate({ nodes: 1, seed: 1 }, async (world) => {
+    const ring = (await world.join(0)).ring('jobs')
+    t.throws(() => ring.setWithdrawn('yes' as never), { code: 'BAD_OPTION' })
+  })
+})
+
 for (const mode of ['lease', 'majority'] as const) {
   t.test(`slots move away and back in ${mode} mode`, async (t) => {
     const faults = [{ kind: 'store', nodes: [0], atMs: 20_000, forMs: 30_000 }] as const

@@ -94,7 +94,7 @@ export class ProcessTracker {
     return instance === undefined || this.ended.has(instance)
   }
 
-  /** See `Cluster.closedAt`. */
+  /** See `Cluster.disconnectedAt`. */
   closedAt(instance: string): number | undefined {
     return this.closes.get(instance)
   }

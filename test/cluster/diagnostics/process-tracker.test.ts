@@ -116,10 +116,13 @@ for (const hasSuccessor of [false, true]) {
       world.stall(1, 60_000)
       await world.sleep(30_000)
       t.same([a.member(b.id)?.state, stateOf(a, b)], ['faulty', 'unknown'])
+      t.equal(a.disconnectedAt(b.instance), undefined)
+      const killedAt = world.clockOf(0)
       world.kill(1)
       if (hasSuccessor) await world.join(1, { id: 'successor' })
       await world.sleep(1_000)
       t.equal(stateOf(a, b), 'exited')
+      t.ok(Math.abs((a.disconnectedAt(b.instance) as number) - killedAt) < 10)
     })
   })
 }

@@ -72,7 +72,7 @@ export class ContactHistory {
     const heardAt = this.heardAt.get(name)
     if (heardAt === undefined) return true
     // An exit can be confirmed seconds after the kernel has closed the connections of the process.
-    const closedAt = this.settings.cluster.closedAt(parseName(name).instance) ?? -Infinity
+    const closedAt = this.settings.cluster.disconnectedAt(parseName(name).instance) ?? -Infinity
     return (closedAt >= heardAt ? Math.min(closedAt, endedAt) : endedAt) - heardAt > this.evictionMs
   }
 

@@ -1,5 +1,5 @@
 import { GyreError } from '../../../base/error.js'
-import type { AdapterProblem, AdapterStatus } from '../../../index.js'
+import type { AdapterProblem, AdapterStatus, Cluster } from '../../../index.js'
 import type { Loss, Replica } from '../../../replication/index.js'
 import { listIds } from './replica-name.js'
 import type { TableSettings } from './table-settings.js'
@@ -14,6 +14,16 @@ const REASONS = {
   superseded:
     "another process has taken over this member's id, and the writes that no other member has are discarded",
 } as const
+
+const pendingReports = new WeakMap<Cluster, Set<() => void>>()
+
+/** All tables of a member share one event listener, because Node.js warns of more than ten. */
+function pendingReportsOf(cluster: Cluster): Set<() => void> {
+  const reports = pendingReports.get(cluster) ?? new Set<() => void>()
+  if (!pendingReports.has(cluster)) cluster.on('superseded', () => reports.forEach((one) => one()))
+  pendingReports.set(cluster, reports)
+  return reports
+}
 
 /** Reports certain and possible losses as faults, counters and status problems. */
 export class LossReporter {
@@ -31,12 +41,19 @@ export class LossReporter {
     else this.reportLoss(slots, REASONS[reason])
   }
 
-  /** Reports the slots whose only copy closes, because this member has been superseded. */
-  reportSuperseded({ view, name }: Replica): void {
+  /**
+   * Reports the slots whose only copy is closing, if the reason is that this member has been
+   * superseded. A member emits that event immediately after it has closed its rings.
+   */
+  reportIfSuperseded({ view, name }: Replica): void {
+    const { cluster, ring } = this.settings
     const slots = (view?.slots ?? []).flatMap(({ holders }, slot) => {
       return holders.every((holder) => holder === name) ? [slot] : []
     })
-    if (slots.length > 0) this.reportLoss(slots, REASONS.superseded)
+    if (slots.length === 0) return
+    const report = (): void => this.reportLoss(slots, REASONS.superseded)
+    const reports = pendingReportsOf(cluster).add(report)
+    ring.peers.clock.soon(() => reports.delete(report))
   }
 
   status(): AdapterStatus {

@@ -78,7 +78,7 @@ export class MemoryTable implements EntityTable {
     if (this.isClosed) return
     this.isClosed = true
     for (const remove of this.removers) remove()
-    if (this.settings.cluster.isSuperseded) this.losses.reportSuperseded(this.driver.replica)
+    this.losses.reportIfSuperseded(this.driver.replica)
     this.peers.close()
     this.driver.close()
     this.router.close()
