@@ -40,7 +40,8 @@ export class ClusterEvents {
       case 'hang and exit': {
         const hung = world.processAt(first)
         await this.pause(first, 1)
-        return world.processAt(first) === hung ? this.end(first, 'kill') : undefined
+        if (world.processAt(first) === hung) this.end(first, 'kill')
+        return
       }
       case 'partition':
         return this.disturb(world.partition([few, rest]), hold)
@@ -84,9 +85,9 @@ export class ClusterEvents {
       await this.stop(index)
       const isMoved = hasNewIds && Math.random() < 0.5
       const node = (side[position] = isMoved ? this.idleNodes[0] : index)
+      const id = hasNewIds ? this.newId() : (this.service.ids.get(index) as string)
       // Another event may have started a process on this host in the meantime.
-      if (this.service.wanted.has(node)) continue
-      await this.start(node, hasNewIds ? this.newId() : (this.service.ids.get(index) as string))
+      if (!this.service.wanted.has(node)) await this.start(node, id)
     }
   }
 

@@ -87,11 +87,11 @@ export class ViewMonitor {
   }
 
   private checkDecision(old: View | undefined, view: View, decider: ReplicaHost): void {
-    const rivals = this.successors.get(old?.id ?? '') ?? new Set()
-    if (rivals.has(view.id)) return
+    const decided = this.successors.get(old?.id ?? '') ?? new Set()
+    const rivals = [...decided].filter((id) => id !== view.id)
     this.decisions++
-    if (rivals.size > 0) this.checkSplit(old, [...rivals], view, decider)
-    this.successors.set(old?.id ?? '', rivals.add(view.id))
+    if (rivals.length > 0) this.checkSplit(old, rivals, view, decider)
+    this.successors.set(old?.id ?? '', decided.add(view.id))
     view.slots.forEach(({ emptiedIn }, slot) => {
       if (emptiedIn !== view.number) return
       // After a split, running holders may have dropped their copies on the losing branch.

@@ -23,6 +23,7 @@ export const REPLICATION_SEARCHES: readonly (readonly ReplicationBounds[])[] = [
     boundsOf('partition, heal', 'write, read', { members: 'ab' }),
     boundsOf('partition b, crash a', 'write, read', { members: 'ab' }),
     boundsOf('partition b, start c, crash a', 'write', PAIR),
+    boundsOf('partition b, crash a, start a, start c', '', PAIR),
   ],
   [
     boundsOf('crash', 'write, read', { delays: 1 }),

@@ -1,9 +1,11 @@
 import t from 'tap'
 import { ExitVerifier } from '../../lib/conversations/exit-verifier.js'
+import { JournalService } from '../../sim/entities/journal-service.js'
 import { LossAudit } from '../../sim/entities/loss-audit.js'
 import { PAIRS, sequencePlan } from '../../sim/entities/sequence-plan.js'
 import { type ReplicaHost, ViewMonitor } from '../../sim/entities/view-monitor.js'
 import { Workload } from '../../sim/entities/workload.js'
+import { simulate } from '../../sim/index.js'
 import { modulePlan, simulationOf } from '../../sim/runs/module-run.js'
 import { perform } from '../../sim/runs/perform.js'
 import { rounds } from '../base/rounds.js'
@@ -49,6 +51,24 @@ t.test('the pairs find a loss that is not reported', async (t) => {
 t.test('the pairs find a store that waits although it has seen the exit', async (t) => {
   t.capture(ExitVerifier.prototype, 'closed')
   t.match(await findViolation('hang and exit,scale up', 2), /have not become ready.*no quorum/)
+})
+
+t.test('a process can find another if it knows it, or if the network has been calm', async (t) => {
+  await simulate({ nodes: 2, checks: false }, async (world) => {
+    const plan = { members: 2, backups: 1, isGuaranteed: false, hasFreshIds: false }
+    const service = new JournalService(world, { ...plan, store: 'memory' })
+    for (const index of [0, 1]) await world.node(index).run(() => service.serve(world.node(index)))
+    await world.until(() => service.isRepaired, 10_000)
+    const [first, second] = service.processes
+    const end = service.disturbances.begin(world.now, true)
+    t.ok(first.canFind(second), 'the other process is a known member')
+    world.partition([[0], [1]])
+    await world.sleep(10_000)
+    end(world.now)
+    t.notOk(first.canFind(second), 'the disturbance has only just ended')
+    await world.sleep(7_000)
+    t.ok(first.canFind(second), 'the members have had the time to meet')
+  })
 })
 
 /** Observes four replicas, of which the first two decide rival first views. */

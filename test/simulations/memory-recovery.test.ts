@@ -207,6 +207,13 @@ t.test('a superseded member whose copies exist elsewhere reports no loss', async
   })
 })
 
+t.test('a member that closes before the store has started reports no loss', async (t) => {
+  await withTables({ nodes: 2, started: 1 }, async (tables) => {
+    await tables.hosts[0].cluster.close()
+    t.same(tables.faults, [])
+  })
+})
+
 /** Drops the large packets to a node, as a tunnel with the wrong MTU does. */
 const dropLarge = (node: number): Rule => ({
   judge: ({ target, length }) => (target === node && length > 1_400 ? DROP : PASS),
