@@ -294,7 +294,7 @@ class Notes extends Entity {
 }
 
 t.test('GyrePossibleLoss fires if a member hangs and then exits', { skip }, async (t) => {
-  await tell(t, 2, async (shop) => {
+  await tell(t, 3, async (shop) => {
     shop.hasEntities = true
     await shop.startAll(2)
     await shop.run(MINUTE, [])
@@ -307,9 +307,10 @@ t.test('GyrePossibleLoss fires if a member hangs and then exits', { skip }, asyn
 })
 
 t.test('GyreBackupStalled fires while a backup confirms no writes', { skip }, async (t) => {
-  await tell(t, 2, async (shop) => {
+  await tell(t, 3, async (shop) => {
     await shop.startAll(2)
-    const [first] = [...shop.running].map(([index, cluster]) => {
+    const [first] = [0, 1].map((index) => {
+      const cluster = shop.running.get(index) as Cluster
       const options = { ring: { slots: 16 }, timeoutMs: 1_000 }
       return shop.world.node(index).run(() => entities(cluster, 'carts', Notes, options))
     })
