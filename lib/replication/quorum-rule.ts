@@ -54,9 +54,12 @@ export class QuorumRule {
     return strangers.length === 0 && live.every((name) => present.includes(name))
   }
 
-  /** Safety rule: voters that were out of contact may have continued, if they were a majority. */
-  mayHaveContinued(view: View, { unheard }: Membership): boolean {
-    return isMajority(view, unheard)
+  /**
+   * Safety rule: voters that were out of contact may have continued, if they were a majority. They
+   * can drop the copy of a leaving voter without evicting it, so its recent contact proves nothing.
+   */
+  mayHaveContinued(view: View, { unheard, leaving }: Membership): boolean {
+    return isMajority(view, unheard) || view.voters.some(({ name }) => leaving.includes(name))
   }
 
   /** Safety rule: a process that may have received the data of the ended voters is awaited. */

@@ -65,7 +65,10 @@ export class SequenceRun {
     stopLoad()
     // A new store needs two members, and the events may have stopped every member that had a copy.
     await events.grow(service.views.hasView ? 0 : Math.max(0, 2 - service.wanted.size))
-    const isHarmless = service.disturbances.isEmpty && events.abruptEnds <= 1 && !this.losesHost
+    // A kill is a single kill only if no other event overlaps it.
+    const maxKills = Number(plan.events.every(({ timing }) => timing === 'after'))
+    const isHarmless =
+      service.disturbances.isEmpty && events.abruptEnds <= maxKills && !this.losesHost
     await new FinalAudit(world, service).run(isHarmless).catch(({ message }: Error) => {
       throw new Error(`${message} (${describeSequence(plan)})`)
     })

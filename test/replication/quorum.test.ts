@@ -42,6 +42,17 @@ t.test('a survivor reports a possible loss only if it was out of contact', async
   }
 })
 
+t.test('a leaving survivor reports a possible loss, although it was in contact', async (t) => {
+  const group = Group.started('ab')
+    .partition('b')
+    .see('ab', { leaving: ['b'] }, 'a')
+  for (let phase = 0; phase < 2; phase++) group.run().at('a').timeout()
+  t.equal(group.outcome(group.commit('a', undefined, rowOf('1'))), 'done', 'a has dropped b')
+  group.kill('a').add('c').heal().packets = []
+  group.see('bc', { ended: ['a'], leaving: ['b'] }).sync()
+  t.match(group.losses, [{ by: 'b', reason: 'uncertain' }])
+})
+
 t.test('only a replica that the other voters could evict probes them', async (t) => {
   const probing = (names: string, backups: number): string => {
     const group = Group.started(names, { backups })
