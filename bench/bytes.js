@@ -2,7 +2,7 @@
 // `lan` profile.
 //
 //     node --import=./test/typescript.mjs bench/bytes.js
-import { PacketReader } from '../lib/core/packets/packet-reader.js'
+import { PacketReader } from '../lib/membership/core/packets/packet-reader.js'
 import { World } from '../sim/index.js'
 import { printTables, table } from './report.js'
 

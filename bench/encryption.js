@@ -1,6 +1,6 @@
 // Measures the CPU time to encrypt a datagram on one member and to decrypt it on another.
-import { parseKey, Keyring, newKey } from '../lib/encryption/index.js'
-import { DatagramCipher } from '../lib/encryption/datagram-cipher.js'
+import { parseKey, Keyring, newKey } from '../lib/network/encryption/index.js'
+import { DatagramCipher } from '../lib/network/encryption/datagram-cipher.js'
 import { cpuSeconds, formatNumber, median, table } from './report.js'
 
 const SIZES = [64, 256, 1_356]

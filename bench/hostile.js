@@ -7,9 +7,9 @@ import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
 import { crc32 } from 'node:zlib'
 import { gyre } from '../proto/gyre.js'
-import { labelOf } from '../lib/core/index.js'
-import { parseKey, Keyring, newKey } from '../lib/encryption/index.js'
-import { DatagramCipher } from '../lib/encryption/datagram-cipher.js'
+import { labelOf } from '../lib/membership/core/index.js'
+import { parseKey, Keyring, newKey } from '../lib/network/encryption/index.js'
+import { DatagramCipher } from '../lib/network/encryption/datagram-cipher.js'
 import { sleep, table } from './report.js'
 
 const MEMBER = fileURLToPath(new URL('./hostile-member.js', import.meta.url))

@@ -24,7 +24,7 @@ export const bundlePage = () => {
 /** Bundles the heartbeat thread into one CommonJS script that requires only Node.js modules. */
 const bundleThread = async () => {
   const { outputFiles } = await build({
-    entryPoints: ['lib/heartbeat/thread.ts'],
+    entryPoints: ['lib/membership/heartbeat/thread.ts'],
     bundle: true,
     format: 'cjs',
     platform: 'node',

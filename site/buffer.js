@@ -1,4 +1,4 @@
-/** A minimal browser replacement for Node's `Buffer`, with only the methods that lib/wire uses. */
+/** A minimal browser replacement for Node's `Buffer`, with only the methods that lib/network/wire uses. */
 export class Buffer extends Uint8Array {
   static from(source) {
     const bytes = typeof source === 'string' ? new TextEncoder().encode(source) : source

@@ -1,5 +1,5 @@
 import { OwnerLookup } from '../lib/cluster/rings/slots/owner-lookup.js'
-import { isLive } from '../lib/core/index.js'
+import { isLive } from '../lib/membership/core/index.js'
 import { whyNotConverged } from '../sim/checks/rings/ring-convergence.js'
 import { partition } from '../sim/network/partitions.js'
 import { DEFAULT_RING } from '../sim/plans/ring-plan.js'

@@ -17,15 +17,23 @@ interface Layer {
   readonly pure?: boolean
   readonly indexOnly?: boolean
 }
-const { LAYERS, PUBLIC_LAYERS, FOLDER_ORDER, TESTING_ENTRY_POINTS, IMPORTED_BY, IMPURE_GLOBALS } =
-  untypedRules as {
-    readonly LAYERS: readonly Layer[]
-    readonly PUBLIC_LAYERS: readonly string[]
-    readonly FOLDER_ORDER: Readonly<Record<string, readonly string[]>>
-    readonly TESTING_ENTRY_POINTS: Readonly<Record<string, string>>
-    readonly IMPORTED_BY: Readonly<Record<string, readonly string[]>>
-    readonly IMPURE_GLOBALS: readonly string[]
-  }
+const {
+  LAYERS,
+  EXTENSIONS,
+  PUBLIC_LAYERS,
+  FOLDER_ORDER,
+  TESTING_ENTRY_POINTS,
+  IMPORTED_BY,
+  IMPURE_GLOBALS,
+} = untypedRules as {
+  readonly LAYERS: readonly Layer[]
+  readonly EXTENSIONS: readonly Layer[]
+  readonly PUBLIC_LAYERS: readonly string[]
+  readonly FOLDER_ORDER: Readonly<Record<string, readonly string[]>>
+  readonly TESTING_ENTRY_POINTS: Readonly<Record<string, string>>
+  readonly IMPORTED_BY: Readonly<Record<string, readonly string[]>>
+  readonly IMPURE_GLOBALS: readonly string[]
+}
 
 const read = (file: string): string => readFileSync(file, 'utf8')
 const isInside = (file: string, folder: string): boolean => file.startsWith(`${folder}/`)
@@ -53,7 +61,8 @@ function parseImports(file: string): string[] {
 }
 
 function layerOf(file: string): Layer {
-  const layer = LAYERS.find(({ path }) => file === path || isInside(file, path))
+  const innerFirst = LAYERS.toSorted((a, b) => b.path.length - a.path.length)
+  const layer = innerFirst.find(({ path }) => file === path || isInside(file, path))
   if (layer === undefined) throw new Error(`"${file}" belongs to no layer; add one to rules.js`)
   return layer
 }
@@ -115,12 +124,11 @@ t.test('a layer may depend only on layers that are listed before it', async (t) 
   t.same(offenders, [])
 })
 
-t.test('adapters may depend only on the public API and on other adapters', async (t) => {
-  const adapters = LAYERS.filter(({ path }) => isInside(path, 'lib/adapters'))
-  // A pure layer that imports nothing gives an adapter no access to gyre's internals.
+t.test('extensions may depend only on the public API and on other extensions', async (t) => {
+  // A pure layer that imports nothing gives an extension no access to gyre's internals.
   const selfContained = LAYERS.filter(({ pure, imports }) => pure && imports.length === 0)
-  const allowed = [...PUBLIC_LAYERS, ...[...adapters, ...selfContained].map(({ name }) => name)]
-  const offenders = adapters.flatMap(({ name, imports }) => {
+  const allowed = [...PUBLIC_LAYERS, ...[...EXTENSIONS, ...selfContained].map(({ name }) => name)]
+  const offenders = EXTENSIONS.flatMap(({ name, imports }) => {
     return imports.filter((other) => !allowed.includes(other)).map((other) => `${name} → ${other}`)
   })
   t.same(offenders, [])
@@ -142,6 +150,7 @@ t.test('within a layer, a folder imports only the folders that are listed before
     const folders = readdirSync(root, { withFileTypes: true })
       .filter((entry) => entry.isDirectory())
       .map(({ name }) => name)
+      .filter((name) => LAYERS.every(({ path }) => path !== `${root}/${name}`))
     const unlisted = folders
       .filter((name) => !order.includes(name))
       .map((name) => `${root}/${name} is not listed in rules.js`)
@@ -155,7 +164,8 @@ t.test('within a layer, a folder imports only the folders that are listed before
       return index === -1 ? order.length : index
     }
     const backward = findImports(({ file, target }) => {
-      return isInside(file, root) && isInside(target, root) && rankOf(target) > rankOf(file)
+      if (!isInside(file, root) || !isInside(target, root)) return false
+      return layerOf(file) === layerOf(target) && rankOf(target) > rankOf(file)
     })
     return unlisted.concat(missing, backward)
   })
@@ -214,7 +224,7 @@ t.test('every source file is imported by a test, directly or indirectly', async 
   // These files are started as a process or as a worker thread, and are never imported.
   const entryPoints = [
     'lib/cli/main.ts',
-    'lib/heartbeat/thread.ts',
+    'lib/membership/heartbeat/thread.ts',
     'sim/command/wall-worker.ts',
     'sim/runs/sweep-worker.ts',
   ]

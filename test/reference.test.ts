@@ -10,7 +10,7 @@ import {
   isDeprecated,
   membersOf,
 } from '../docs/generator/public-api.js'
-import { FAMILIES } from '../lib/adapters/observe/metrics.js'
+import { FAMILIES } from '../lib/observe/metrics.js'
 import { ADMIN_COMMANDS } from '../lib/cli/admin/admin-commands.js'
 
 // These tests check that the pages in docs/reference are complete and up to date. Each test takes a
@@ -195,9 +195,7 @@ t.test('every command is on the command line page', async (t) => {
 })
 
 t.test('every read-only route is on the admin API page', async (t) => {
-  const source = ['index', 'status-endpoints'].map((name) =>
-    read(`lib/adapters/observe/${name}.ts`),
-  )
+  const source = ['index', 'status-endpoints'].map((name) => read(`lib/observe/${name}.ts`))
   const comparison = /\b(?:path|pathname|first|what) [!=]== '\/?(\w*)'/g
   const segments = findAll(source.join('\n'), comparison).filter((name) => name !== 'actions')
   const documented = findAll(page('admin-api'), /^### `GET \/(?:rings\/NAME\/)?([a-z]*)/gm)
@@ -205,14 +203,14 @@ t.test('every read-only route is on the admin API page', async (t) => {
 })
 
 t.test('every action is on the admin API page', async (t) => {
-  const source = read('lib/adapters/observe/operator-actions.ts')
+  const source = read('lib/observe/operator-actions.ts')
   const [table] = findAll(source, /^const ACTIONS\b.*\n([^]*?)^\}/gm)
   const actions = findAll(table, /^ {2}(?:async )?'?([\w-]+)'?[:(]/gm)
   t.same(differences(actions, findAll(page('admin-api'), /^### `POST \/actions\/([\w-]+)/gm)), [])
 })
 
 t.test('every server-sent event is on the admin API page', async (t) => {
-  const source = read('lib/adapters/observe/cluster-event-stream.ts')
+  const source = read('lib/observe/cluster-event-stream.ts')
   const events = findAll(source, /\.publish\w*\(\s*'(\w+)'/g)
   t.same(differences(events, findAll(page('admin-api'), /^\| `(\w+)`/gm)), [])
 })

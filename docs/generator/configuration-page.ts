@@ -1,4 +1,4 @@
-import { PROFILES } from '../../lib/core/index.js'
+import { PROFILES } from '../../lib/membership/core/index.js'
 import { blocks, code, contents, listItem } from './markdown.js'
 import { OPTION_GROUPS, type OptionGroup, type OptionSpec } from './option-groups.js'
 import type { ApiItem } from './public-api.js'

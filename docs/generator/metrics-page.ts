@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { FAMILIES, type Family } from '../../lib/adapters/observe/metrics.js'
+import { FAMILIES, type Family } from '../../lib/observe/metrics.js'
 import type { Cluster } from '../../lib/index.js'
 import { code, listItem } from './markdown.js'
 

@@ -1,14 +1,14 @@
-import { OBJECT_OPTION_SPECS } from '../../lib/adapters/objects/object-options.js'
+import { OBJECT_OPTION_SPECS } from '../../lib/rings/objects/object-options.js'
 import { HTTP_OPTION_SPECS } from '../../lib/adapters/http/listener-options.js'
 import type { ChoiceOptionSpec, NumberOptionSpec } from '../../lib/base/option-validation.js'
 import { JOIN_ROWS } from '../../lib/cluster/joining/cluster-options.js'
 import { CALL_ROWS } from '../../lib/cluster/messages/message.js'
 import { RING_OPTION_SPECS } from '../../lib/cluster/rings/options/ring-settings.js'
 import { ROUTE_OPTION_SPECS } from '../../lib/cluster/rings/routing/local-route-handler.js'
-import { EXPERIMENTS } from '../../lib/core/options/experiment-options.js'
-import { OPERATION, type OptionRow } from '../../lib/core/options/protocol-options.js'
+import { EXPERIMENTS } from '../../lib/membership/core/options/experiment-options.js'
+import { OPERATION, type OptionRow } from '../../lib/membership/core/options/protocol-options.js'
 import { ORDERED_SENDER_ROWS } from '../../lib/cluster/messages/ordered-queue.js'
-import { PLACEMENT_ROWS } from '../../lib/ring/index.js'
+import { PLACEMENT_ROWS } from '../../lib/rings/placement/index.js'
 import { type ApiItem, exportNamed, isDeprecated, membersOf } from './public-api.js'
 
 /** The allowed values and the default of an option, as the validation code defines them. */

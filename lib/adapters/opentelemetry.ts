@@ -12,7 +12,7 @@ import {
   trace,
 } from '@opentelemetry/api'
 import type { Cluster, TracedCall, Tracing } from '../index.js'
-import { FAMILIES, type Family } from './observe/index.js'
+import { FAMILIES, type Family } from '../observe/index.js'
 import { errorMessage } from '../base/error.js'
 
 /**

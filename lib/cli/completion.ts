@@ -1,5 +1,5 @@
 import type { ClusterStatus } from '../cluster/index.js'
-import { PROFILES } from '../core/index.js'
+import { PROFILES } from '../membership/core/index.js'
 import { UsageError, parse, type Terminal } from '../terminal/index.js'
 import { AdminClient, addressFrom } from './admin/admin-client.js'
 

@@ -13,9 +13,9 @@ import {
   parseAddressOption,
 } from '../cluster/index.js'
 import { ownAddresses, systemRuntime } from '../runtime/index.js'
-import { type Discovery, seedsOf, withDefaultPort } from '../discovery/index.js'
+import { type Discovery, seedsOf, withDefaultPort } from '../membership/discovery/index.js'
 import { parseFlags, type Terminal } from '../terminal/index.js'
-import { bindUdp } from '../transport/index.js'
+import { bindUdp } from '../network/transport/index.js'
 import { withHost } from './admin/admin-client.js'
 import { messageWithFlag } from './flag-errors.js'
 import { UNAUTHENTICATED_WARNING, outsideOptions } from './key-files.js'

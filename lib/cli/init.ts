@@ -14,7 +14,7 @@ import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join, resolve } from 'node:path'
 import { GyreError } from '../base/error.js'
-import { newKey } from '../encryption/index.js'
+import { newKey } from '../network/encryption/index.js'
 import { parse, UsageError, type Terminal } from '../terminal/index.js'
 import { writeSecret } from './key-files.js'
 

@@ -1,7 +1,7 @@
 import { type Stats, fstatSync } from 'node:fs'
 import { permissiveMode } from '../base/text-file.js'
 import { newIdentity, newKey } from '../index.js'
-import { SigningIdentity } from '../encryption/index.js'
+import { SigningIdentity } from '../network/encryption/index.js'
 import { type Terminal, rejectPositionals, parse } from '../terminal/index.js'
 import { writeSecret } from './key-files.js'
 

@@ -1,6 +1,6 @@
 import { jsonLine, printable } from '../base/printable.js'
 import { type ClusterStatus, type KeyDeed, askKeyChange } from '../cluster/index.js'
-import { parseKey } from '../encryption/index.js'
+import { parseKey } from '../network/encryption/index.js'
 import { type Terminal, UsageError, rejectPositionals, parse, table } from '../terminal/index.js'
 import { MemberClient } from './admin/member-client.js'
 import { ADDRESS_HELP, addressFrom } from './admin/admin-client.js'

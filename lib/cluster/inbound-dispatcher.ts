@@ -5,11 +5,16 @@ import {
   type Endpoint,
   type Standing,
   type MemberIndex,
-} from '../core/index.js'
+} from '../membership/core/index.js'
 import type { EventNotifier, LogFields, LogLevel, Runtime } from '../runtime/index.js'
-import type { Stream } from '../transport/index.js'
-import type { ChannelOpen, KeyChange, PathMessage, Told } from '../conversations/index.js'
-import { decodePosted, decodeUserPacket } from '../wire/index.js'
+import type { Stream } from '../network/transport/index.js'
+import type {
+  ChannelOpen,
+  KeyChange,
+  PathMessage,
+  Told,
+} from '../membership/conversations/index.js'
+import { decodePosted, decodeUserPacket } from '../network/wire/index.js'
 import type { SwimNetworkAdapter, DriverListener } from './driver/swim-network-adapter.js'
 import type { ShutdownCoordinator } from './shutdown-coordinator.js'
 import { type Member, isLiveMember } from './members/member.js'
@@ -26,7 +31,7 @@ import {
 } from './diagnostics/cluster-diagnosis.js'
 import { type ClusterStatus, STATUS_TOPIC, statsOf, statusOf } from './diagnostics/status.js'
 import type { AdapterReports } from './diagnostics/adapter-reports.js'
-import type { ProcessTracker } from './diagnostics/process-tracker.js'
+import type { ProcessTracker } from './members/process-tracker.js'
 import type { RelayServer } from './connectivity/relay-server.js'
 import type { PeerDialer } from './connectivity/peer-dialer.js'
 import type { ClusterJoiner } from './joining/cluster-joiner.js'

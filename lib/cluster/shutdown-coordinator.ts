@@ -1,5 +1,5 @@
 import { GyreError } from '../base/error.js'
-import type { Endpoint, ProtocolOptions } from '../core/index.js'
+import type { Endpoint, ProtocolOptions } from '../membership/core/index.js'
 import {
   internalError,
   type EventNotifier,
@@ -18,7 +18,7 @@ import type { Messenger } from './messages/messenger.js'
 import type { RingRegistry } from './rings/ring-registry.js'
 import type { RingListFetcher } from './dissemination/ring-list-fetcher.js'
 import type { GossipDisseminator } from './dissemination/gossip-disseminator.js'
-import type { ProcessTracker } from './diagnostics/process-tracker.js'
+import type { ProcessTracker } from './members/process-tracker.js'
 import type { SwimEventLoop } from './driver/swim-event-loop.js'
 
 /**

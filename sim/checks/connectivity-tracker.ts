@@ -1,5 +1,5 @@
 import { fmix32 } from '../../lib/base/hash.js'
-import * as core from '../../lib/core/index.js'
+import * as core from '../../lib/membership/core/index.js'
 import type { CheckedWorld, RunningCheck } from './check.js'
 
 /**

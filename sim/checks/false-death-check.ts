@@ -1,4 +1,4 @@
-import * as core from '../../lib/core/index.js'
+import * as core from '../../lib/membership/core/index.js'
 import type { Check } from './check.js'
 import { AFTERMATH_MS, NodePairHealthTracker } from './node-pair-health-tracker.js'
 import { NodePairTable } from './node-pair-table.js'

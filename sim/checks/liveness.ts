@@ -1,4 +1,4 @@
-import * as core from '../../lib/core/index.js'
+import * as core from '../../lib/membership/core/index.js'
 import { nodesOf, type Plan } from '../plans/plan.js'
 import { conditionsOf, keepsSlots } from '../plans/timing-bounds.js'
 import type { World } from '../world/world.js'

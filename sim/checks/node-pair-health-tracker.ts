@@ -1,4 +1,4 @@
-import * as core from '../../lib/core/index.js'
+import * as core from '../../lib/membership/core/index.js'
 import type { CheckedWorld, RunningCheck } from './check.js'
 
 /**

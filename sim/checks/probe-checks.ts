@@ -1,4 +1,4 @@
-import * as core from '../../lib/core/index.js'
+import * as core from '../../lib/membership/core/index.js'
 import type { Check, CheckedWorld, RunningCheck } from './check.js'
 import { NodePairTable } from './node-pair-table.js'
 import { textAt } from './datagram-decoder.js'

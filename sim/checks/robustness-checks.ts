@@ -1,4 +1,4 @@
-import * as core from '../../lib/core/index.js'
+import * as core from '../../lib/membership/core/index.js'
 import type { Check } from './check.js'
 
 // These safety checks verify that a node sends and stores only a bounded amount of data, and that

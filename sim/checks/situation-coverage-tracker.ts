@@ -1,4 +1,4 @@
-import * as core from '../../lib/core/index.js'
+import * as core from '../../lib/membership/core/index.js'
 import type { Packet } from '../network/packet.js'
 import type { Datagram } from '../world/observer.js'
 import type { World } from '../world/world.js'

@@ -1,4 +1,4 @@
-import * as core from '../../lib/core/index.js'
+import * as core from '../../lib/membership/core/index.js'
 import type { Check, CheckedWorld } from './check.js'
 import { NodePairTable } from './node-pair-table.js'
 import { textAt, type DatagramDecoder } from './datagram-decoder.js'

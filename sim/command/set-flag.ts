@@ -1,4 +1,4 @@
-import { PROFILES } from '../../lib/core/index.js'
+import { PROFILES } from '../../lib/membership/core/index.js'
 import { ALL_PLANTS } from '../plants/index.js'
 import { SimError } from '../plans/sim-error.js'
 

@@ -1,9 +1,4 @@
-import {
-  type Entities,
-  type EntityTable,
-  entities,
-  memoryStore,
-} from '../../lib/adapters/entities/index.js'
+import { type Entities, type EntityTable, entities, memoryStore } from '../../lib/entities/index.js'
 import type { Cluster } from '../../lib/cluster/index.js'
 import { others } from '../plans/plan.js'
 import { intercept } from '../simulate/interception.js'

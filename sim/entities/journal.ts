@@ -1,4 +1,4 @@
-import { type Entities, Entity } from '../../lib/adapters/entities/index.js'
+import { type Entities, Entity } from '../../lib/entities/index.js'
 
 /** What a journal needs from its process. */
 export interface JournalEnv {

@@ -1,5 +1,5 @@
-import type { EntityStore } from '../../lib/adapters/entities/index.js'
-import { namesIn, type Replica, type View } from '../../lib/replication/index.js'
+import type { EntityStore } from '../../lib/entities/index.js'
+import { namesIn, type Replica, type View } from '../../lib/entities/stores/replication/index.js'
 import { maySplit } from '../histories/permitted-split.js'
 import type { Internals } from '../plants/plant.js'
 import { intercept } from '../simulate/interception.js'

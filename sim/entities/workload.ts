@@ -1,4 +1,4 @@
-import type { Entities } from '../../lib/adapters/entities/index.js'
+import type { Entities } from '../../lib/entities/index.js'
 import { findDisorder, findForeignItem, findLostItem } from '../histories/append-log.js'
 import { History } from '../histories/history.js'
 import { type Model, unexplained } from '../histories/linearizable.js'

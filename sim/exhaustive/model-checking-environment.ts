@@ -1,4 +1,9 @@
-import type { OwnershipHost, RingMessage, RingView, SlotWork } from '../../lib/ownership/index.js'
+import type {
+  OwnershipHost,
+  RingMessage,
+  RingView,
+  SlotWork,
+} from '../../lib/rings/ownership/index.js'
 import { IDS, type PendingHook, type Id, type State } from './ownership-state.js'
 
 /**

@@ -4,7 +4,7 @@ import {
   type RingMessage,
   type RingView,
   type SlotWork,
-} from '../../lib/ownership/index.js'
+} from '../../lib/rings/ownership/index.js'
 import { IDS, OPTIONS, STEP_MS, type Bounds, type Id, type State } from './ownership-state.js'
 import type { Model, Move } from './search.js'
 import { copyOf, hashOf, type Shared } from './snapshot.js'
@@ -33,7 +33,7 @@ const INERT_FIELDS: ReadonlySet<string> = new Set(['lastRound', 'grantedRounds']
 /**
  * A model of three voters and one slot, for use in an exhaustive search. The slot moves from member
  * `a` to member `b`. Messages can be delayed, lost or duplicated, and a member can crash or be
- * partitioned. The model runs the production code in lib/ownership.
+ * partitioned. The model runs the production code in lib/rings/ownership.
  */
 export class OwnershipModel implements Model<State> {
   readonly start: State

@@ -3,7 +3,7 @@ import type {
   OwnershipOptions,
   RingMessage,
   Term,
-} from '../../lib/ownership/index.js'
+} from '../../lib/rings/ownership/index.js'
 
 export const IDS = ['a', 'b', 'c'] as const
 export type Id = (typeof IDS)[number]

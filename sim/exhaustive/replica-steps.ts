@@ -5,7 +5,7 @@ import {
   type Operation,
   Replica,
   type View,
-} from '../../lib/replication/index.js'
+} from '../../lib/entities/stores/replication/index.js'
 import type { Internals } from '../plants/plant.js'
 import type { Interned, Interner } from './interner.js'
 import { copyOf, type Shared } from './snapshot.js'

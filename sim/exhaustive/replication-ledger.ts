@@ -1,4 +1,4 @@
-import { newOperation, type View } from '../../lib/replication/index.js'
+import { newOperation, type View } from '../../lib/entities/stores/replication/index.js'
 import { forbid } from '../histories/forbid.js'
 import { maySplit } from '../histories/permitted-split.js'
 import { type Adoption, KEY, type NumberedOperation } from './replica-steps.js'

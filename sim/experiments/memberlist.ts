@@ -1,4 +1,4 @@
-import type * as core from '../../lib/core/index.js'
+import type * as core from '../../lib/membership/core/index.js'
 import { draw } from '../network/draw.js'
 import { World } from '../world/world.js'
 import * as E from './experiment.js'

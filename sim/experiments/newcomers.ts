@@ -1,4 +1,4 @@
-import * as core from '../../lib/core/index.js'
+import * as core from '../../lib/membership/core/index.js'
 import { World } from '../world/world.js'
 import * as E from './experiment.js'
 

@@ -1,4 +1,4 @@
-import type { Term } from '../../lib/ownership/index.js'
+import type { Term } from '../../lib/rings/ownership/index.js'
 import { SimulatedRing } from '../world/rings/simulated-ring.js'
 import { RingInvariantCheck } from '../checks/rings/ring-invariant-check.js'
 import type { SimulatedRingMember } from '../world/rings/simulated-ring-member.js'

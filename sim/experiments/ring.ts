@@ -1,4 +1,4 @@
-import { Ring } from '../../lib/ring/index.js'
+import { Ring } from '../../lib/rings/placement/index.js'
 import { draw } from '../network/draw.js'
 import * as E from './experiment.js'
 

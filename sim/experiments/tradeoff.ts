@@ -1,4 +1,4 @@
-import type * as core from '../../lib/core/index.js'
+import type * as core from '../../lib/membership/core/index.js'
 import type { World } from '../world/world.js'
 import { partition } from '../network/partitions.js'
 import { others } from '../plans/plan.js'

@@ -1,4 +1,4 @@
-import type { View } from '../../lib/replication/index.js'
+import type { View } from '../../lib/entities/stores/replication/index.js'
 
 /**
  * Returns whether the memory store's guarantees permit two different successors of a view. They do

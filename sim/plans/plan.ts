@@ -1,4 +1,4 @@
-import type { ProfileName, ProtocolOptions } from '../../lib/core/index.js'
+import type { ProfileName, ProtocolOptions } from '../../lib/membership/core/index.js'
 import type { NodeTraits } from './node-traits.js'
 import type { Prelude } from './prelude.js'
 import type { RingPlan } from './ring-plan.js'

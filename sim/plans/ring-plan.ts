@@ -1,4 +1,4 @@
-import type { Mode } from '../../lib/ownership/index.js'
+import type { Mode } from '../../lib/rings/ownership/index.js'
 
 /**
  * The options of a simulated ring. Most of them correspond to the options of `cluster.ring()`, and

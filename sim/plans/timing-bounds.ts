@@ -1,5 +1,5 @@
 // The formulas of the timing guarantees in docs/reference/guarantees.md. All times are in milliseconds.
-import { protocolOptions, type ProtocolOptions } from '../../lib/core/index.js'
+import { protocolOptions, type ProtocolOptions } from '../../lib/membership/core/index.js'
 import { SITE_LATENCY, type Latency } from '../network/latency.js'
 import type { Plan } from './plan.js'
 import type { RingPlan } from './ring-plan.js'

@@ -1,6 +1,14 @@
 import { OwnershipProtocolRunner } from '../../lib/cluster/index.js'
-import { QuorumMemberSet, OwnershipProtocol, VoterConfig } from '../../lib/ownership/testing.js'
-import { PingInitiator, SyncResponder, SyncInitiator } from '../../lib/conversations/testing.js'
+import {
+  QuorumMemberSet,
+  OwnershipProtocol,
+  VoterConfig,
+} from '../../lib/rings/ownership/testing.js'
+import {
+  PingInitiator,
+  SyncResponder,
+  SyncInitiator,
+} from '../../lib/membership/conversations/testing.js'
 import type { Plan } from '../plans/plan.js'
 import { DEFAULT_RING } from '../plans/ring-plan.js'
 import { replace, type Plant } from './plant.js'

@@ -1,10 +1,4 @@
-import {
-  EntityHost,
-  EntityLane,
-  Outbox,
-  Turn,
-  WakeScheduler,
-} from '../../lib/adapters/entities/testing.js'
+import { EntityHost, EntityLane, Outbox, Turn, WakeScheduler } from '../../lib/entities/testing.js'
 import { type Plant, replace } from './plant.js'
 
 /** One bug for each main rule of the entity runtime. `finds` names a sweep that finds the bug. */

@@ -1,4 +1,4 @@
-import * as core from '../../lib/core/index.js'
+import * as core from '../../lib/membership/core/index.js'
 import {
   DeadlineHeap,
   PacketHandler,
@@ -6,7 +6,7 @@ import {
   LocalMemberRecord,
   SuspicionTracker,
   SwimNode,
-} from '../../lib/core/testing.js'
+} from '../../lib/membership/core/testing.js'
 import type { Plan } from '../plans/plan.js'
 import { replace, type Internals, type Plant } from './plant.js'
 

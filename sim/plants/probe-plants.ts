@@ -1,4 +1,4 @@
-import * as core from '../../lib/core/index.js'
+import * as core from '../../lib/membership/core/index.js'
 import {
   FailureDetector,
   GossipScheduler,
@@ -8,7 +8,7 @@ import {
   PacketHandler,
   RumourQueue,
   PacketSender,
-} from '../../lib/core/testing.js'
+} from '../../lib/membership/core/testing.js'
 import { replace, type Plant } from './plant.js'
 
 // Injected bugs in probing, gossip and partition healing.

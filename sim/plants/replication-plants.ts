@@ -7,7 +7,7 @@ import {
   Replica,
   ViewAgreement,
   ViewPlanner,
-} from '../../lib/replication/testing.js'
+} from '../../lib/entities/stores/replication/testing.js'
 import { boundsOf, type ReplicationBounds } from '../plans/replication-bounds.js'
 import { type Internals, type Plant, replace } from './plant.js'
 
@@ -235,7 +235,7 @@ const BROKEN_RULES: readonly BrokenRule[] = [
   },
 ]
 
-/** A bug for each safety rule of lib/replication. `gyre sim explore replication` finds them. */
+/** A bug for each safety rule of lib/entities/stores/replication. `gyre sim explore replication` finds them. */
 export const REPLICATION_PLANTS: readonly (Plant & BrokenRule)[] = BROKEN_RULES.map((rule) => {
   const plant = (): (() => void) => replace(...rule.breaks, () => rule.with)
   return Object.assign({ finds: ['replication'], plant }, rule)

@@ -1,4 +1,4 @@
-import { PacketSender, SwimNode } from '../../lib/core/testing.js'
+import { PacketSender, SwimNode } from '../../lib/membership/core/testing.js'
 import { replace, type Plant } from './plant.js'
 
 // Injected bugs in sending and receiving datagrams.

@@ -1,4 +1,4 @@
-import { STATE_NAMES } from '../../lib/core/index.js'
+import { STATE_NAMES } from '../../lib/membership/core/index.js'
 import { failuresOf, formatFinding } from '../runs/failures.js'
 import { tokenOf, type Outcome } from '../runs/outcome.js'
 import type { Message, MessageRecorder } from './message-recorder.js'

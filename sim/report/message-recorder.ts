@@ -1,4 +1,4 @@
-import * as core from '../../lib/core/index.js'
+import * as core from '../../lib/membership/core/index.js'
 import type { Datagram } from '../world/observer.js'
 import { type MeasuredWorld } from '../runs/run-measurements.js'
 import { RunEventRecorder } from './run-event-recorder.js'

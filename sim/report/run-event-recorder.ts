@@ -1,4 +1,4 @@
-import * as core from '../../lib/core/index.js'
+import * as core from '../../lib/membership/core/index.js'
 import type { Observer } from '../world/observer.js'
 import { isGone, type MeasuredWorld } from '../runs/run-measurements.js'
 

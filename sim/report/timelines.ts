@@ -1,4 +1,4 @@
-import { FAULTY, STATE_NAMES, SUSPECT } from '../../lib/core/index.js'
+import { FAULTY, STATE_NAMES, SUSPECT } from '../../lib/membership/core/index.js'
 import type { Outcome } from '../runs/outcome.js'
 import { escapeXml } from './escape-xml.js'
 import { formatNodeList, appliedFaults, type AppliedFault } from './fault-descriptions.js'

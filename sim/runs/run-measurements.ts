@@ -1,4 +1,4 @@
-import * as core from '../../lib/core/index.js'
+import * as core from '../../lib/membership/core/index.js'
 import type { RunningCheck } from '../checks/check.js'
 import type { CheckedWorld } from '../checks/index.js'
 import type { World } from '../world/world.js'

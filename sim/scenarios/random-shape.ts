@@ -1,4 +1,4 @@
-import { PROFILES } from '../../lib/core/index.js'
+import { PROFILES } from '../../lib/membership/core/index.js'
 import { draw } from '../network/draw.js'
 import type { NodeTraits } from '../plans/node-traits.js'
 import { others, type Fault, type Plan } from '../plans/plan.js'

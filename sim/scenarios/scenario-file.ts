@@ -3,7 +3,7 @@ import {
   protocolOptions,
   type ProfileName,
   type ProtocolOptions,
-} from '../../lib/core/index.js'
+} from '../../lib/membership/core/index.js'
 import { SITUATIONS } from '../checks/index.js'
 import type { Latency } from '../network/latency.js'
 import type { NetworkOptions } from '../network/network.js'

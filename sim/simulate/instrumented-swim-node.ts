@@ -5,7 +5,7 @@ import {
   type Standing,
   type SwimNodeOptions,
   type MemberIndex,
-} from '../../lib/core/index.js'
+} from '../../lib/membership/core/index.js'
 import type { Datagram } from '../world/observer.js'
 import type { SafetyCheckAdapter } from './safety-check-adapter.js'
 

@@ -3,7 +3,7 @@ import {
   type Cluster,
   type OwnershipDriverFactory,
 } from '../../lib/cluster/index.js'
-import type { SlotWork } from '../../lib/ownership/index.js'
+import type { SlotWork } from '../../lib/rings/ownership/index.js'
 import {
   ownedMs,
   SlotOwnershipCheck,

@@ -1,5 +1,5 @@
 import type { ClusterRing, SlotContext } from '../../lib/cluster/index.js'
-import type { Reason } from '../../lib/ownership/index.js'
+import type { Reason } from '../../lib/rings/ownership/index.js'
 import type { Report } from '../checks/rings/slot-ownership-check.js'
 import type { UserProcess } from './user-process.js'
 import type { AnyFunction } from './global-replacements.js'

@@ -10,7 +10,7 @@ import {
   type SwimNode,
   type SwimNodeOptions,
   type MemberIndex,
-} from '../../lib/core/index.js'
+} from '../../lib/membership/core/index.js'
 import type { CheckedWorld } from '../checks/index.js'
 import { AddressTable, endpointAt } from '../world/address-table.js'
 import { SimulationKernel } from '../world/simulation-kernel.js'

@@ -1,5 +1,5 @@
 import type { NamesOf } from '../../lib/base/option-validation.js'
-import type { ProfileName } from '../../lib/core/index.js'
+import type { ProfileName } from '../../lib/membership/core/index.js'
 import type { NetworkOptions } from '../network/network.js'
 import type { Fault, FaultKind } from '../plans/plan.js'
 import { DISTURBING_KINDS, LINK_KINDS, type Swarm } from '../scenarios/swarm.js'

@@ -1,7 +1,7 @@
-import type { EntityStore } from '../../lib/adapters/entities/index.js'
+import type { EntityStore } from '../../lib/entities/index.js'
 import { GyreError } from '../../lib/base/error.js'
 import type { LeaseGrant, LeaseRequest, LeaseStore } from '../../lib/cluster/index.js'
-import { LeaseGrantTable } from '../../lib/ownership/index.js'
+import { LeaseGrantTable } from '../../lib/rings/ownership/index.js'
 import type { LeaseStoreFaults } from '../world/lease-store-faults.js'
 import { type EntityRows, simulatedEntityStore } from './simulated-entity-store.js'
 

@@ -1,9 +1,4 @@
-import type {
-  EntityRow,
-  EntityStore,
-  KeyPage,
-  KeyPageRequest,
-} from '../../lib/adapters/entities/index.js'
+import type { EntityRow, EntityStore, KeyPage, KeyPageRequest } from '../../lib/entities/index.js'
 
 /** The rows of the simulated database, by entity type and key. */
 export type EntityRows = Map<string, Map<string, EntityRow>>

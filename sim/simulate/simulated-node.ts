@@ -1,5 +1,5 @@
 import type { Cluster, ClusterOptions } from '../../lib/cluster/index.js'
-import type { Endpoint } from '../../lib/core/index.js'
+import type { Endpoint } from '../../lib/membership/core/index.js'
 import type { UserProcess } from './user-process.js'
 import type { Disk, UserProcessManager } from './user-process-manager.js'
 import { NEVER, type SimulatedDatabase } from './simulated-database.js'

@@ -5,7 +5,7 @@ import type {
   OwnershipProtocolRunner,
   OwnershipDriverFactory,
 } from '../../lib/cluster/index.js'
-import type { SlotWork } from '../../lib/ownership/index.js'
+import type { SlotWork } from '../../lib/rings/ownership/index.js'
 import type { Report } from '../checks/rings/slot-ownership-check.js'
 import type { SafetyCheckAdapter } from './safety-check-adapter.js'
 import type { UserProcess } from './user-process.js'

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import type { Reason } from '../../lib/ownership/index.js'
+import type { Reason } from '../../lib/rings/ownership/index.js'
 
 /**
  * A continuous period in which one process owns a slot. A cancelled handoff does not end the

@@ -4,7 +4,11 @@ import {
   type ClusterOptions,
   type ClusterRing,
 } from '../../lib/cluster/index.js'
-import { SwimNode, type ProfileName, type SwimNodeOptions } from '../../lib/core/index.js'
+import {
+  SwimNode,
+  type ProfileName,
+  type SwimNodeOptions,
+} from '../../lib/membership/core/index.js'
 import type { SafetyCheckRunner } from '../checks/index.js'
 import type { NetworkOptions } from '../network/network.js'
 import { SimError } from '../plans/sim-error.js'

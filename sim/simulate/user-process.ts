@@ -1,12 +1,12 @@
 import type { Cluster, ClusterOptions, Runtime } from '../../lib/cluster/index.js'
-import type { Endpoint } from '../../lib/core/index.js'
+import type { Endpoint } from '../../lib/membership/core/index.js'
 import {
   noFailures,
   type Receiver,
   type Stream,
   type Transport,
   type TransportFailures,
-} from '../../lib/transport/index.js'
+} from '../../lib/network/transport/index.js'
 import { draw } from '../network/draw.js'
 import type { SimulatedMachine } from '../world/simulated-machine.js'
 import { EPOCH_SECONDS } from '../world/world-options.js'

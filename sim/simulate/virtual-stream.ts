@@ -1,4 +1,4 @@
-import { StreamRefused, StreamUnanswered, type Stream } from '../../lib/transport/index.js'
+import { StreamRefused, StreamUnanswered, type Stream } from '../../lib/network/transport/index.js'
 import type { SimulationKernel } from '../world/simulation-kernel.js'
 import { VirtualSocket, type SocketHost, type SocketListener } from '../world/virtual-socket.js'
 

@@ -1,4 +1,4 @@
-import type { Endpoint } from '../../lib/core/index.js'
+import type { Endpoint } from '../../lib/membership/core/index.js'
 
 const PREFIX = '10.'
 const SUFFIX = ':7946'

@@ -1,4 +1,4 @@
-import type { MemberDirectory, SwimNode, MemberIndex } from '../../lib/core/index.js'
+import type { MemberDirectory, SwimNode, MemberIndex } from '../../lib/membership/core/index.js'
 import type { SimulatedSwimProcess } from './simulated-swim-process.js'
 
 /**

@@ -1,5 +1,5 @@
 import { sameBytes } from '../../lib/base/utf8.js'
-import type * as core from '../../lib/core/index.js'
+import type * as core from '../../lib/membership/core/index.js'
 
 /**
  * Deduplicates the member records in the persisted states of processes. In a large simulation,

@@ -10,7 +10,7 @@ import {
   type KnownView,
   type MemberIndex,
   type Word,
-} from '../../lib/core/index.js'
+} from '../../lib/membership/core/index.js'
 
 /**
  * The number of members per block. A member is stored in a block only while the observers disagree

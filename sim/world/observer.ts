@@ -1,5 +1,5 @@
 import type { Packet } from '../network/packet.js'
-import type { Standing, MemberIndex } from '../../lib/core/index.js'
+import type { Standing, MemberIndex } from '../../lib/membership/core/index.js'
 
 /**
  * A datagram in flight. The object is reused, so an observer must copy any data that it wants to

@@ -6,15 +6,15 @@ import {
   type Connection,
   type Initiator,
   type StreamMessage,
-} from '../../lib/conversations/index.js'
+} from '../../lib/membership/conversations/index.js'
 import {
   EVIDENCE,
   isLive,
   type Endpoint,
   type Evidence,
   type MemberIndex,
-} from '../../lib/core/index.js'
-import { decodeStream, encodeStream } from '../../lib/wire/index.js'
+} from '../../lib/membership/core/index.js'
+import { decodeStream, encodeStream } from '../../lib/network/wire/index.js'
 import { draw } from '../network/draw.js'
 import type { SimulatedSwimProcess } from './simulated-swim-process.js'
 import type { ProcessScheduler } from './process-scheduler.js'
@@ -31,7 +31,7 @@ const SEEDS = 0x73656564
 
 /**
  * Manages the TCP connections of one simulated process. It runs the production code in
- * `lib/conversations` on virtual sockets.
+ * `lib/membership/conversations` on virtual sockets.
  */
 export class ProcessConnections implements SocketHost, Dialer {
   readonly ends: Set<VirtualSocket> = new Set()

@@ -1,4 +1,4 @@
-import * as core from '../../lib/core/index.js'
+import * as core from '../../lib/membership/core/index.js'
 import type { SimulatedSwimProcess } from './simulated-swim-process.js'
 import type { ProcessConnections } from './process-connections.js'
 import type { ProcessScheduler } from './process-scheduler.js'

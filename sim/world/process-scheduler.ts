@@ -1,4 +1,4 @@
-import * as core from '../../lib/core/index.js'
+import * as core from '../../lib/membership/core/index.js'
 import { AddressTable } from './address-table.js'
 import { SimulationKernel, type KernelOptions } from './simulation-kernel.js'
 import { CachePrefetcher, MIN_NODES_FOR_PREFETCH } from './cache-prefetcher.js'

@@ -8,7 +8,7 @@ import {
   type MemberTable,
   type MemberIndex,
   type Word,
-} from '../../lib/core/index.js'
+} from '../../lib/membership/core/index.js'
 import type { MembershipViewStorage } from './membership-view-storage.js'
 
 /** The member table of one engine, backed by the `MembershipViewStorage` that all engines share. */

@@ -1,4 +1,4 @@
-import * as core from '../../lib/core/index.js'
+import * as core from '../../lib/membership/core/index.js'
 import type { SimulatedMachine } from './simulated-machine.js'
 import type { MemberRecordCache } from './member-record-cache.js'
 import { EPOCH_SECONDS, type Memory } from './world-options.js'

@@ -1,4 +1,4 @@
-import type * as core from '../../lib/core/index.js'
+import type * as core from '../../lib/membership/core/index.js'
 import type { NetworkOptions } from '../network/network.js'
 import type { Observer } from './observer.js'
 

@@ -1,5 +1,5 @@
-import type { ConnectionCrashDetector } from '../../lib/conversations/index.js'
-import * as core from '../../lib/core/index.js'
+import type { ConnectionCrashDetector } from '../../lib/membership/conversations/index.js'
+import * as core from '../../lib/membership/core/index.js'
 import { endpointAt, endpointOn } from './address-table.js'
 import { SECOND_CLUSTER, withoutExtras } from './extras.js'
 import type { Observer } from './observer.js'

@@ -4,7 +4,7 @@ import {
   BackupEncoder,
   type SavedEntity,
   decodeBackup,
-} from '../../lib/adapters/backups/backup-format.js'
+} from '../../lib/entities/backups/backup-format.js'
 
 const FIXTURE = readFileSync('test/fixtures/entity-backup-1.jsonl', 'utf8').replaceAll('\r', '')
 const LINES = FIXTURE.trimEnd().split('\n')

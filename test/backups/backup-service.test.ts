@@ -1,5 +1,5 @@
 import t from 'tap'
-import { type BackupEndpoint, backupServiceOf } from '../../lib/adapters/backups/index.js'
+import { type BackupEndpoint, backupServiceOf } from '../../lib/entities/backups/index.js'
 import { type SimulatedWorld, simulate } from '../../sim/index.js'
 import { SharedStore, register } from './shop.js'
 

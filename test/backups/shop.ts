@@ -6,7 +6,7 @@ import {
   type EntityStore,
   type EntityTable,
   entities,
-} from '../../lib/adapters/entities/index.js'
+} from '../../lib/entities/index.js'
 import type { Cluster } from '../../lib/index.js'
 
 /** The entity types that a member has registered, by name. */

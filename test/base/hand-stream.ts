@@ -1,4 +1,4 @@
-import type { Stream } from '../../lib/transport/index.js'
+import type { Stream } from '../../lib/network/transport/index.js'
 
 /** A fake connection that records what is sent and receives what the test passes to `give()`. */
 export class HandStream implements Stream {

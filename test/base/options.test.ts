@@ -3,7 +3,7 @@ import {
   PROFILES,
   type ProfileName,
   protocolOptions,
-} from '../../lib/core/options/protocol-options.js'
+} from '../../lib/membership/core/options/protocol-options.js'
 import t from 'tap'
 
 t.test('each profile is complete and valid, and invalid overrides are rejected', async (t) => {

@@ -2,7 +2,7 @@ import { chmodSync, cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:
 import { join } from 'node:path'
 import t from 'tap'
 import { init } from '../../lib/cli/init.js'
-import { parseKey } from '../../lib/encryption/index.js'
+import { parseKey } from '../../lib/network/encryption/index.js'
 import { posix } from '../base/systems.js'
 import { FakeTerminal } from './terminal.js'
 

@@ -1,5 +1,5 @@
 import t from 'tap'
-import * as core from '../../lib/core/index.js'
+import * as core from '../../lib/membership/core/index.js'
 import { httpOnRing } from '../../lib/adapters/http/index.js'
 import { joinCluster } from '../../lib/index.js'
 import {

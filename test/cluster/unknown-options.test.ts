@@ -5,7 +5,7 @@ import { fetchOnRing, httpOnRing } from '../../lib/adapters/http/index.js'
 import { openSwarm } from '../../lib/adapters/hyperswarm/index.js'
 import { joinCluster } from '../../lib/index.js'
 import { postgresLeases } from '../../lib/adapters/postgres/index.js'
-import { Ring } from '../../lib/ring/index.js'
+import { Ring } from '../../lib/rings/placement/index.js'
 import { simulate } from '../../sim/index.js'
 
 // Every function that takes options rejects unknown ones, because a misspelt option would otherwise

@@ -1,8 +1,8 @@
 import t from 'tap'
 import { parseEndpoint } from '../../lib/base/endpoint.js'
-import { combineSources } from '../../lib/discovery/discovery.js'
+import { combineSources } from '../../lib/membership/discovery/discovery.js'
 import { type Discovery, type Tracing, joinCluster } from '../../lib/index.js'
-import { bindUdp } from '../../lib/transport/index.js'
+import { bindUdp } from '../../lib/network/transport/index.js'
 
 const found = { endpoints: [parseEndpoint('127.0.0.1:1')], failures: [] }
 

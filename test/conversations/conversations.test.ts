@@ -3,7 +3,7 @@ import {
   TcpExchangeManager,
   KeyChangeInitiator,
   SyncInitiator,
-} from '../../lib/conversations/index.js'
+} from '../../lib/membership/conversations/index.js'
 import type {
   ChangeKeys,
   Conversation,
@@ -12,8 +12,8 @@ import type {
   Connection,
   Initiator,
   StreamMessage,
-} from '../../lib/conversations/index.js'
-import { EVIDENCE, PROFILES, type Endpoint } from '../../lib/core/index.js'
+} from '../../lib/membership/conversations/index.js'
+import { EVIDENCE, PROFILES, type Endpoint } from '../../lib/membership/core/index.js'
 import { dead, endpointOfName, nameOf, Rig } from '../core/rig.js'
 
 /** A fake connection whose remote end is controlled by the test. */

@@ -1,7 +1,7 @@
 import t from 'tap'
-import { ExitVerifier } from '../../lib/conversations/exit-verifier.js'
-import type { Initiator } from '../../lib/conversations/index.js'
-import { EVIDENCE } from '../../lib/core/index.js'
+import { ExitVerifier } from '../../lib/membership/conversations/exit-verifier.js'
+import type { Initiator } from '../../lib/membership/conversations/index.js'
+import { EVIDENCE } from '../../lib/membership/core/index.js'
 import { dead, Rig } from '../core/rig.js'
 
 const PERIOD_MS = 500

@@ -1,7 +1,7 @@
 import { gyre } from '#proto/gyre'
 import { hash32 } from '../../lib/base/hash.js'
-import * as core from '../../lib/core/index.js'
-import { labelOf } from '../../lib/core/packets/wire-constants.js'
+import * as core from '../../lib/membership/core/index.js'
+import { labelOf } from '../../lib/membership/core/packets/wire-constants.js'
 
 export const CLUSTER = 'test'
 export const LABEL = labelOf(CLUSTER) >>> 0

@@ -1,5 +1,5 @@
 import { hash32 } from '../../lib/base/hash.js'
-import * as core from '../../lib/core/index.js'
+import * as core from '../../lib/membership/core/index.js'
 
 import { dead, alive, claim, endpointOfName, nameOf, packet, Rig } from './rig.js'
 import t from 'tap'

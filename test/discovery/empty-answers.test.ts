@@ -1,8 +1,8 @@
 import t from 'tap'
 import { openSwarm } from '../../lib/adapters/hyperswarm/index.js'
 import { noPeersError } from '../../lib/adapters/hyperswarm/no-peers-error.js'
-import { fileSeeds } from '../../lib/discovery/file.js'
-import { canBeStale } from '../../lib/discovery/index.js'
+import { fileSeeds } from '../../lib/membership/discovery/file.js'
+import { canBeStale } from '../../lib/membership/discovery/index.js'
 
 t.test('only seeds from DNS and Kubernetes can be stale', async (t) => {
   const lookedUp = ['api:7946', 'srv:_gyre._udp.api', 'k8s:api:7946']

@@ -6,8 +6,8 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join as pathTo } from 'node:path'
 import t from 'tap'
-import { seedsOf } from '../../lib/discovery/index.js'
-import { kubernetesSeeds } from '../../lib/discovery/kubernetes.js'
+import { seedsOf } from '../../lib/membership/discovery/index.js'
+import { kubernetesSeeds } from '../../lib/membership/discovery/kubernetes.js'
 
 const noOpenssl = spawnSync('openssl', ['version']).status !== 0 && 'no openssl'
 

@@ -1,9 +1,9 @@
 import fc from 'fast-check'
 import t from 'tap'
-import { DatagramCipher } from '../../lib/encryption/datagram-cipher.js'
-import { MixedModeDatagramCipher } from '../../lib/encryption/mixed-mode-datagram-cipher.js'
-import { ReplayWindow, WINDOW_SIZE } from '../../lib/encryption/replay-window.js'
-import { halfSipHash } from '../../lib/encryption/half-siphash.js'
+import { DatagramCipher } from '../../lib/network/encryption/datagram-cipher.js'
+import { MixedModeDatagramCipher } from '../../lib/network/encryption/mixed-mode-datagram-cipher.js'
+import { ReplayWindow, WINDOW_SIZE } from '../../lib/network/encryption/replay-window.js'
+import { halfSipHash } from '../../lib/network/encryption/half-siphash.js'
 import {
   parseKey,
   Keyring,
@@ -11,13 +11,13 @@ import {
   NO_KEYS_REFUSAL,
   readRefusal,
   ENCRYPTION_OVERHEAD_BYTES,
-} from '../../lib/encryption/index.js'
+} from '../../lib/network/encryption/index.js'
 import {
   type PlaintextFallback,
   EncryptedStream,
   type EncryptedStreamDeps,
-} from '../../lib/encryption/encrypted-stream.js'
-import { type Stream, withChecksum, withoutChecksum } from '../../lib/transport/index.js'
+} from '../../lib/network/encryption/encrypted-stream.js'
+import { type Stream, withChecksum, withoutChecksum } from '../../lib/network/transport/index.js'
 
 const [one, two] = [parseKey(newKey()), parseKey(newKey())]
 let last = 0

@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import t from 'tap'
-import { BatchQueue, RETRY, type Outcome } from '../../lib/adapters/batching/batch-queue.js'
+import { BatchQueue, RETRY, type Outcome } from '../../lib/entities/stores/batching/batch-queue.js'
 import { postgresStore } from '../../lib/adapters/postgres/index.js'
 import { redisStore } from '../../lib/adapters/redis/index.js'
 import { until } from '../net/until.js'

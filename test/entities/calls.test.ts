@@ -1,6 +1,6 @@
 import t from 'tap'
-import { openTypes } from '../../lib/adapters/entities/entity-type.js'
-import { Entity, type EntityStore } from '../../lib/adapters/entities/index.js'
+import { openTypes } from '../../lib/entities/entity-type.js'
+import { Entity, type EntityStore } from '../../lib/entities/index.js'
 import { type Interceptors, errorOf, keyOn, never, sleep, withMembers } from './members.js'
 
 class List extends Entity<{ id: number }> {

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { Entity } from '../../lib/adapters/entities/index.js'
+import { Entity } from '../../lib/entities/index.js'
 import { sleep, withMembers } from './members.js'
 
 // Tests that nothing depends on a row that the store has returned but has not confirmed.

@@ -6,7 +6,7 @@ import {
   type EntityStore,
   type EntityTable,
   entities,
-} from '../../lib/adapters/entities/index.js'
+} from '../../lib/entities/index.js'
 import type { Cluster, GyreError } from '../../lib/index.js'
 import { simulate } from '../../sim/index.js'
 

@@ -1,5 +1,5 @@
-import type { EntityTable } from '../../lib/adapters/entities/index.js'
-import { memoryStore, type MemoryStoreOptions } from '../../lib/adapters/entities/index.js'
+import type { EntityTable } from '../../lib/entities/index.js'
+import { memoryStore, type MemoryStoreOptions } from '../../lib/entities/index.js'
 import type {
   AdapterStatus,
   Cluster,

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { type Entities, Entity } from '../../lib/adapters/entities/index.js'
+import { type Entities, Entity } from '../../lib/entities/index.js'
 import { simulate } from '../../sim/index.js'
 import { Members, type World, errorOf, keyOn, sleep, withMembers } from './members.js'
 

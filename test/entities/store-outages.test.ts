@@ -5,7 +5,7 @@ import {
   type EntityOptions,
   type EntityStore,
   memoryStore,
-} from '../../lib/adapters/entities/index.js'
+} from '../../lib/entities/index.js'
 import type { Cluster } from '../../lib/index.js'
 import { simulate } from '../../sim/index.js'
 import { Members, type World, keyOn, never, sleep } from './members.js'

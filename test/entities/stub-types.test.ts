@@ -1,9 +1,4 @@
-import {
-  type Entities,
-  Entity,
-  type EntitySocket,
-  entities,
-} from '../../lib/adapters/entities/index.js'
+import { type Entities, Entity, type EntitySocket, entities } from '../../lib/entities/index.js'
 import type { Cluster } from '../../lib/index.js'
 
 // `npm run typecheck` checks this file. The function is never called.

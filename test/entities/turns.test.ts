@@ -2,7 +2,7 @@ import assert from 'node:assert'
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { deserialize, serialize } from 'node:v8'
 import t from 'tap'
-import { Entity, entities } from '../../lib/adapters/entities/index.js'
+import { Entity, entities } from '../../lib/entities/index.js'
 import { GyreError } from '../../lib/index.js'
 import { errorOf, keyOn, sleep, withMembers } from './members.js'
 

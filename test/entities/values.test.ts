@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { runInNewContext } from 'node:vm'
 import fc from 'fast-check'
 import t from 'tap'
-import { ValueCodec } from '../../lib/adapters/entities/value-codec.js'
+import { ValueCodec } from '../../lib/entities/records/value-codec.js'
 
 const json = new ValueCodec('carts', undefined)
 const encode = (value: unknown, codec = json): string => codec.encode(value, 'add', 'state')

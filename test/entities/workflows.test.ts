@@ -1,5 +1,5 @@
 import t from 'tap'
-import { type Entities, Entity } from '../../lib/adapters/entities/index.js'
+import { type Entities, Entity } from '../../lib/entities/index.js'
 import { GyreError } from '../../lib/index.js'
 import { type Members, keyOn, never, sleep, withMembers } from './members.js'
 

@@ -13,15 +13,18 @@ import {
   SUSPECT,
   wordOf,
   type Endpoint,
-} from '../../lib/core/index.js'
+} from '../../lib/membership/core/index.js'
 import { StallAnnouncer } from '../../lib/cluster/members/stall-announcer.js'
-import { PingResponder } from '../../lib/heartbeat/ping-responder.js'
-import type { ThreadDatagram, BlockedStage } from '../../lib/heartbeat/thread-messages.js'
-import { StallUpdateSelector } from '../../lib/heartbeat/stall-update-selector.js'
-import { MainThreadWatchdog } from '../../lib/heartbeat/main-thread-watchdog.js'
-import { parseKey, Keyring, newKey } from '../../lib/encryption/index.js'
-import { DatagramCipher } from '../../lib/encryption/datagram-cipher.js'
-import { withChecksum, withoutChecksum } from '../../lib/transport/index.js'
+import { PingResponder } from '../../lib/membership/heartbeat/ping-responder.js'
+import type {
+  ThreadDatagram,
+  BlockedStage,
+} from '../../lib/membership/heartbeat/thread-messages.js'
+import { StallUpdateSelector } from '../../lib/membership/heartbeat/stall-update-selector.js'
+import { MainThreadWatchdog } from '../../lib/membership/heartbeat/main-thread-watchdog.js'
+import { parseKey, Keyring, newKey } from '../../lib/network/encryption/index.js'
+import { DatagramCipher } from '../../lib/network/encryption/datagram-cipher.js'
+import { withChecksum, withoutChecksum } from '../../lib/network/transport/index.js'
 import { Rig } from '../core/rig.js'
 
 // Unit tests for the components of the heartbeat thread. The tests in test/net run the real thread.

@@ -4,6 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import t from 'tap'
+// @ts-expect-error -- rules.js is plain JavaScript, because the linter's configuration imports it too.
+import { EXTENSIONS } from '../../rules.js'
 import '../base/children.js'
 import { complaints, TSC, TSC_6 } from '../consumers/project.js'
 
@@ -49,17 +51,16 @@ t.test('the package is small and passes publint and attw', async (t) => {
   t.match(stdout, /All good/)
 })
 
-t.test('the adapters use only the published types of gyre', async (t) => {
+t.test('the extensions use only the published types of gyre', async (t) => {
   const dir = t.testdir()
-  // Compile the adapters' sources against the published declarations of all other modules.
+  // Compile the extensions' sources against the published declarations of all other modules.
   const isType = (file: string): boolean => statSync(file).isDirectory() || file.endsWith('.d.ts')
   cpSync('dist/lib', join(dir, 'lib'), { recursive: true, filter: isType })
-  cpSync('lib/adapters', join(dir, 'lib/adapters'), { recursive: true })
-  // The memory store's protocol belongs to that adapter, and imports nothing from the rest of gyre.
-  cpSync('lib/replication', join(dir, 'lib/replication'), { recursive: true })
+  const include = EXTENSIONS.map(({ path }: { path: string }) => path)
+  for (const path of include) cpSync(path, join(dir, path), { recursive: true })
   cpSync('tsconfig.json', join(dir, 'base.json'))
   symlinkSync(join(process.cwd(), 'node_modules'), join(dir, 'node_modules'))
-  const own = { extends: './base.json', include: ['lib/adapters'], exclude: ['**/*.d.ts'] }
+  const own = { extends: './base.json', include, exclude: ['**/*.d.ts'] }
   writeFileSync(join(dir, 'tsconfig.json'), JSON.stringify(own))
   writeFileSync(join(dir, 'package.json'), '{"type":"module"}')
   const compile = (): Promise<string> =>
@@ -69,7 +70,7 @@ t.test('the adapters use only the published types of gyre', async (t) => {
     )
   t.equal(await compile(), '')
   writeFileSync(
-    join(dir, 'lib/adapters/bad.ts'),
+    join(dir, 'lib/entities/bad.ts'),
     "import type { ClusterRing } from '../index.js'\nexport const bad = (ring: ClusterRing): void => ring.end(true)\n",
   )
   t.match(await compile(), /'end' does not exist/, 'and inner methods are found')

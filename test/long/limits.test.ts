@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { type Entities, Entity, entities } from '../../lib/adapters/entities/index.js'
+import { type Entities, Entity, entities } from '../../lib/entities/index.js'
 import type { Cluster, ClusterOptions, GyreError } from '../../lib/index.js'
 import { simulate, type SimulatedWorld } from '../../sim/index.js'
 

@@ -1,4 +1,4 @@
-// Mutation testing for the pure layers: `npm run mutate -- lib/core/suspicion`. Applies one small
+// Mutation testing for the pure layers: `npm run mutate -- lib/membership/core/suspicion`. Applies one small
 // mutation at a time, runs the layer's unit tests and then the simulator sweeps, and reports the
 // mutants that survive.
 import { spawn } from 'node:child_process'
@@ -75,7 +75,9 @@ async function verdictOf(mutant) {
 }
 
 const paths =
-  positionals.length > 0 ? positionals : ['lib/core', 'lib/ownership', 'lib/ring', 'lib/state']
+  positionals.length > 0
+    ? positionals
+    : ['lib/membership/core', 'lib/rings/ownership', 'lib/rings/placement', 'lib/state']
 const all = paths.flatMap(filesIn).flatMap((file) => mutantsOf(file))
 const before =
   values.again === undefined

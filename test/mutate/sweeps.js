@@ -1,7 +1,7 @@
 // Runs the built-in scenarios with several seeds, starting with the scenarios of the given layer.
 // It then simulates clusters of user processes and malicious members. Exits with 1 as soon as a run
 // fails or a scenario exceeds its budget.
-import { newIdentity } from '../../lib/encryption/index.js'
+import { newIdentity } from '../../lib/network/encryption/index.js'
 import { planOf, run, shippedScenarios, simulate } from '../../sim/index.js'
 import { spentOf } from '../../sim/runs/budget.js'
 

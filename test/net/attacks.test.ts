@@ -7,8 +7,14 @@ import { crc32 } from 'node:zlib'
 import t, { type Test } from 'tap'
 import { splitEndpoint } from '../../lib/base/endpoint.js'
 import { systemRuntime } from '../../lib/runtime/index.js'
-import { decodeStream, encodeStream } from '../../lib/wire/stream-codec.js'
-import { FAULTY, LEFT, labelOf, parseEndpoint, type Endpoint } from '../../lib/core/index.js'
+import { decodeStream, encodeStream } from '../../lib/network/wire/stream-codec.js'
+import {
+  FAULTY,
+  LEFT,
+  labelOf,
+  parseEndpoint,
+  type Endpoint,
+} from '../../lib/membership/core/index.js'
 import {
   joinCluster,
   newIdentity,
@@ -16,8 +22,8 @@ import {
   type Cluster,
   type ClusterOptions,
 } from '../../lib/index.js'
-import { parseKey, Keyring, EncryptedTransport } from '../../lib/encryption/index.js'
-import { bindUdp, type Transport } from '../../lib/transport/index.js'
+import { parseKey, Keyring, EncryptedTransport } from '../../lib/network/encryption/index.js'
+import { bindUdp, type Transport } from '../../lib/network/transport/index.js'
 import { componentsOf } from '../base/components.js'
 import { until } from './until.js'
 

@@ -6,7 +6,7 @@ import {
   type EntityTable,
   type KeyPage,
   type KeyPageRequest,
-} from '../../lib/adapters/entities/index.js'
+} from '../../lib/entities/index.js'
 
 // Shows that the conformance suite accepts a correct store, and that each of its tests detects a bug.
 

@@ -10,7 +10,7 @@ import {
   type EntityTable,
   type KeyPage,
   type KeyPageRequest,
-} from '../../lib/adapters/entities/index.js'
+} from '../../lib/entities/index.js'
 import { postgresStore, type Query } from '../../lib/adapters/postgres/index.js'
 import { redisStore, type Evaluate } from '../../lib/adapters/redis/index.js'
 import { freePort } from './free-port.js'

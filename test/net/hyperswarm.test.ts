@@ -12,7 +12,7 @@ import {
   openSwarm,
 } from '../../lib/adapters/hyperswarm/index.js'
 import { joinCluster, type Cluster, type ClusterOptions, type Stream } from '../../lib/index.js'
-import { frame } from '../../lib/transport/index.js'
+import { frame } from '../../lib/network/transport/index.js'
 import { until } from './until.js'
 
 const require = createRequire(import.meta.url)

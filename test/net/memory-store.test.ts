@@ -1,5 +1,5 @@
 import t from 'tap'
-import { entityStoreTests, memoryStore } from '../../lib/adapters/entities/index.js'
+import { entityStoreTests, memoryStore } from '../../lib/entities/index.js'
 import { joinCluster } from '../../lib/index.js'
 
 // The suite's members have no seeds and listen on loopback, so each serves without a second member.

@@ -8,7 +8,7 @@ import t from 'tap'
 import '../base/children.js'
 import { readSnapshot, type SnapshotFile } from '../../lib/cluster/joining/snapshot-file.js'
 import { joinCluster } from '../../lib/index.js'
-import { readKeyring } from '../../lib/encryption/index.js'
+import { readKeyring } from '../../lib/network/encryption/index.js'
 import { componentsOf } from '../base/components.js'
 import { until } from './until.js'
 
@@ -18,7 +18,7 @@ import { until } from './until.js'
 const WRITER = `
 import { SnapshotFile, readSnapshot } from './lib/cluster/joining/snapshot-file.js'
 import { systemRuntime as runtime } from './lib/runtime/index.js'
-import { parseKey, newKey, writeKeyring } from './lib/encryption/index.js'
+import { parseKey, newKey, writeKeyring } from './lib/network/encryption/index.js'
 const [folder] = process.argv.slice(1)
 const path = folder + '/snapshot'
 const notifier = { fault: (error) => { throw error } }

@@ -1,8 +1,8 @@
 import { parseEndpoint } from '../../lib/base/endpoint.js'
 import { joinCluster } from '../../lib/index.js'
-import { frame } from '../../lib/transport/frames.js'
-import { bindUdp } from '../../lib/transport/index.js'
-import { decodeStream, encodeStream } from '../../lib/wire/stream-codec.js'
+import { frame } from '../../lib/network/transport/frames.js'
+import { bindUdp } from '../../lib/network/transport/index.js'
+import { decodeStream, encodeStream } from '../../lib/network/wire/stream-codec.js'
 import { until } from './until.js'
 import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -168,7 +168,7 @@ t.test('Rejected options and joins', async (t) => {
       buckets: new Uint8Array(2_048),
       genesis: 0,
     }
-    const { labelOf } = await import('../../lib/core/packets/wire-constants.js')
+    const { labelOf } = await import('../../lib/membership/core/packets/wire-constants.js')
     stream.send(encodeStream({ offer: { ...offer, label: labelOf('gyre') >>> 0 } }))
     const reply = decodeStream((await stream.receive(1_000)) as Uint8Array)
     t.match(reply, { answer: { refusal: 'CLOCK_SKEW', reason: /36\d days ahead/ } })

@@ -1,6 +1,6 @@
 import pg from 'pg'
 import t from 'tap'
-import { type Entities, Entity, entities } from '../../lib/adapters/entities/index.js'
+import { type Entities, Entity, entities } from '../../lib/entities/index.js'
 import { postgresStore, type Query } from '../../lib/adapters/postgres/index.js'
 import { type Cluster, joinCluster } from '../../lib/index.js'
 import { type PostgresServer, noPostgres, startPostgres } from './postgres.js'

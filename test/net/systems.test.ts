@@ -11,7 +11,7 @@ import {
   StreamRefused,
   StreamUnanswered,
   type Transport,
-} from '../../lib/transport/index.js'
+} from '../../lib/network/transport/index.js'
 import { simulate } from '../../sim/index.js'
 import { until } from './until.js'
 
@@ -36,8 +36,7 @@ syncBuiltinESMExports()
 t.test('the build and gyre init work with Windows paths', async (t) => {
   const cwd = join(t.testdir(), 'é', 'gyre')
   mkdirSync(cwd, { recursive: true })
-  const sources =
-    'lib sim page proto examples build build.js rules.js package.json README.md LICENSE'
+  const sources = 'lib sim page proto examples build rules.js package.json README.md LICENSE'
   for (const name of `${sources} tsconfig.json tsconfig.build.json`.split(' ')) {
     cpSync(name, join(cwd, name), { recursive: true })
   }
@@ -46,7 +45,7 @@ t.test('the build and gyre init work with Windows paths', async (t) => {
   const node = (...args: string[]) => {
     return run(process.execPath, ['--import=./windows.mjs', ...args], { cwd })
   }
-  await node('build.js')
+  await node('build/main.js')
   t.match((await node('dist/lib/cli/main.js', 'sim', 'list')).stdout, /^ +partition /m)
   writeFileSync(join(cwd, 'dist/published'), '')
   await node('dist/lib/cli/main.js', 'init', '../shop')

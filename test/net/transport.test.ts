@@ -6,8 +6,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import { endpointOf, parseEndpoint, splitEndpoint, type Endpoint } from '../../lib/base/endpoint.js'
 import { GyreError } from '../../lib/base/error.js'
-import { InboundConnectionLimiter } from '../../lib/transport/inbound-connection-limiter.js'
-import { frame, FrameReader } from '../../lib/transport/frames.js'
+import { InboundConnectionLimiter } from '../../lib/network/transport/inbound-connection-limiter.js'
+import { frame, FrameReader } from '../../lib/network/transport/frames.js'
 import {
   bindUdp,
   NetworkAllowlist,
@@ -15,9 +15,9 @@ import {
   StreamUnanswered,
   type Stream,
   type Transport,
-} from '../../lib/transport/index.js'
-import { SendBufferPool } from '../../lib/transport/send-buffer-pool.js'
-import { openServer } from '../../lib/transport/udp-transport.js'
+} from '../../lib/network/transport/index.js'
+import { SendBufferPool } from '../../lib/network/transport/send-buffer-pool.js'
+import { openServer } from '../../lib/network/transport/udp-transport.js'
 import '../base/children.js'
 import { onWindows, several } from '../base/systems.js'
 import { until } from './until.js'

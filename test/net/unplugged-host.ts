@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Test } from 'tap'
-import { PROFILES } from '../../lib/core/index.js'
+import { PROFILES } from '../../lib/membership/core/index.js'
 import { NetworkNamespace, type NamespaceAgent } from './namespace.js'
 import { until } from './until.js'
 

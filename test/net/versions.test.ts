@@ -1,10 +1,10 @@
 import { connect } from 'node:net'
 import t, { type Test } from 'tap'
 import { joinIn } from '../../lib/cluster/join.js'
-import { labelOf, type WireVersions } from '../../lib/core/index.js'
+import { labelOf, type WireVersions } from '../../lib/membership/core/index.js'
 import type { Cluster, ClusterOptions } from '../../lib/index.js'
 import { systemRuntime } from '../../lib/runtime/index.js'
-import { bindUdp, CheckedTransport } from '../../lib/transport/index.js'
+import { bindUdp, CheckedTransport } from '../../lib/network/transport/index.js'
 import { splitEndpoint } from '../../lib/base/endpoint.js'
 import { until } from './until.js'
 

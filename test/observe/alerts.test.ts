@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { Entity, entities } from '../../lib/adapters/entities/index.js'
+import { Entity, entities } from '../../lib/entities/index.js'
 import type { Cluster } from '../../lib/index.js'
 import type { Fault } from '../../sim/index.js'
 import { fired, type Firing, RULES, tell } from './shop.js'

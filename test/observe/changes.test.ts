@@ -1,9 +1,9 @@
 import { EventEmitter } from 'node:events'
 import t from 'tap'
-import { ClusterEventStream } from '../../lib/adapters/observe/cluster-event-stream.js'
-import type { PastChange } from '../../lib/adapters/observe/membership-history.js'
-import { observe } from '../../lib/adapters/observe/index.js'
-import { StatusEndpoints } from '../../lib/adapters/observe/status-endpoints.js'
+import { ClusterEventStream } from '../../lib/observe/cluster-event-stream.js'
+import type { PastChange } from '../../lib/observe/membership-history.js'
+import { observe } from '../../lib/observe/index.js'
+import { StatusEndpoints } from '../../lib/observe/status-endpoints.js'
 import type { Cluster, Member } from '../../lib/index.js'
 import { cluster } from '../net/real-cluster.js'
 

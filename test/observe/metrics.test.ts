@@ -1,5 +1,5 @@
 import t from 'tap'
-import { FAMILIES, type Sample } from '../../lib/adapters/observe/index.js'
+import { FAMILIES, type Sample } from '../../lib/observe/index.js'
 import type { Cluster } from '../../lib/index.js'
 
 // These tests check how the metrics about other members change from one scrape to the next.

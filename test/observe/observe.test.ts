@@ -5,13 +5,13 @@ import { connect, type AddressInfo } from 'node:net'
 import { join as pathTo } from 'node:path'
 import { Registry } from 'prom-client'
 import t, { type Test } from 'tap'
-import type { ClusterEventStream } from '../../lib/adapters/observe/cluster-event-stream.js'
+import type { ClusterEventStream } from '../../lib/observe/cluster-event-stream.js'
 import {
   exportMetrics,
   observe,
   type AdminServer,
   type ObserveOptions,
-} from '../../lib/adapters/observe/index.js'
+} from '../../lib/observe/index.js'
 import { readStatus } from '../../lib/cluster/diagnostics/status.js'
 import type { Cluster } from '../../lib/index.js'
 import { under } from '../net/frameworks.js'

@@ -17,7 +17,7 @@ import {
   SimpleSpanProcessor,
 } from '@opentelemetry/sdk-trace-base'
 import t from 'tap'
-import { observe } from '../../lib/adapters/observe/index.js'
+import { observe } from '../../lib/observe/index.js'
 import { meterCluster, traceMessages } from '../../lib/adapters/opentelemetry.js'
 import { cluster } from '../net/real-cluster.js'
 

@@ -1,6 +1,6 @@
 import { AggregatorRegistry, Registry } from 'prom-client'
 import t from 'tap'
-import { exportMetrics, observe } from '../../lib/adapters/observe/index.js'
+import { exportMetrics, observe } from '../../lib/observe/index.js'
 import { cluster, join } from '../net/real-cluster.js'
 
 t.test("prom-client's aggregation adds up shares, but not views of the cluster", async (t) => {

@@ -1,8 +1,8 @@
 import { gyre } from '#proto/gyre'
 import { readFileSync } from 'node:fs'
 import protobuf from 'protobufjs'
-import type { Endpoint } from '../../lib/core/index.js'
-import type { Receiver, Stream, Transport } from '../../lib/transport/index.js'
+import type { Endpoint } from '../../lib/membership/core/index.js'
+import type { Receiver, Stream, Transport } from '../../lib/network/transport/index.js'
 
 // Simulates a malicious member that has the cluster's encryption key. Its transport corrupts the
 // messages that an honest member would send.

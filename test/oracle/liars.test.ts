@@ -1,9 +1,16 @@
 import t from 'tap'
 import { newIdentity, newKey, type Cluster, type ClusterOptions } from '../../lib/index.js'
 import type { ClusterRing } from '../../lib/index.js'
-import { ALIVE, type Endpoint, FAULTY, labelOf, LEFT, SUSPECT } from '../../lib/core/index.js'
+import {
+  ALIVE,
+  type Endpoint,
+  FAULTY,
+  labelOf,
+  LEFT,
+  SUSPECT,
+} from '../../lib/membership/core/index.js'
 import { claim, packet } from '../core/rig.js'
-import type { Stream } from '../../lib/transport/index.js'
+import type { Stream } from '../../lib/network/transport/index.js'
 import { draw } from '../../sim/network/draw.js'
 import { simulate, type SimulatedWorld } from '../../sim/index.js'
 import type { UserProcess } from '../../sim/simulate/user-process.js'

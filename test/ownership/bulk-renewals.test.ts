@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import t from 'tap'
-import { LeaseGrantTable } from '../../lib/ownership/leases/lease-grant-table.js'
-import { LeaseQuorum, type OutgoingAsk } from '../../lib/ownership/leases/lease-quorum.js'
+import { LeaseGrantTable } from '../../lib/rings/ownership/leases/lease-grant-table.js'
+import { LeaseQuorum, type OutgoingAsk } from '../../lib/rings/ownership/leases/lease-quorum.js'
 import { rounds } from '../base/rounds.js'
 
 const VOTERS = ['a', 'b', 'c']

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { OwnershipProtocol, type RingMessage, type Term } from '../../lib/ownership/index.js'
+import { OwnershipProtocol, type RingMessage, type Term } from '../../lib/rings/ownership/index.js'
 import { simulate } from '../../sim/index.js'
 import { isWhole } from '../base/rounds.js'
 import { deaf, enrolled, ONE_VOTER, rollOf, type Host } from './helpers.js'

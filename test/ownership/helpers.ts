@@ -4,8 +4,8 @@ import {
   type OwnershipHost,
   RingMembers,
   type SlotWork,
-} from '../../lib/ownership/index.js'
-import { Ring } from '../../lib/ring/index.js'
+} from '../../lib/rings/ownership/index.js'
+import { Ring } from '../../lib/rings/placement/index.js'
 
 export const nothing = (): void => {}
 

@@ -1,10 +1,10 @@
 import t from 'tap'
-import { VoterConfig } from '../../lib/ownership/voters/voter-config.js'
-import { LeaseManager } from '../../lib/ownership/leases/lease-manager.js'
-import { OwnershipTermGenerator } from '../../lib/ownership/model/term.js'
-import { ClaimTable } from '../../lib/ownership/model/claim-table.js'
-import { LeaseVoter } from '../../lib/ownership/leases/lease-voter.js'
-import type { Ask, Grant, RingMessage } from '../../lib/ownership/model/messages.js'
+import { VoterConfig } from '../../lib/rings/ownership/voters/voter-config.js'
+import { LeaseManager } from '../../lib/rings/ownership/leases/lease-manager.js'
+import { OwnershipTermGenerator } from '../../lib/rings/ownership/model/term.js'
+import { ClaimTable } from '../../lib/rings/ownership/model/claim-table.js'
+import { LeaseVoter } from '../../lib/rings/ownership/leases/lease-voter.js'
+import type { Ask, Grant, RingMessage } from '../../lib/rings/ownership/model/messages.js'
 import { deaf, enrolled, ONE_VOTER, rollOf, withOneVoter, type Host } from './helpers.js'
 
 t.test('a handoff proceeds only after the voters have granted its term', async (t) => {

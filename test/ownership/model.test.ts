@@ -1,16 +1,16 @@
-import { ClaimTable } from '../../lib/ownership/model/claim-table.js'
+import { ClaimTable } from '../../lib/rings/ownership/model/claim-table.js'
 import {
   LeaseGrantTable,
   type Participant,
   OwnershipProtocol,
   type RingMessage,
-} from '../../lib/ownership/index.js'
-import { ClaimGossipQueue, pages } from '../../lib/ownership/claims/claim-gossip-queue.js'
-import { LeaseQuorum } from '../../lib/ownership/leases/lease-quorum.js'
-import { OwnershipTermGenerator } from '../../lib/ownership/model/term.js'
-import { encodeUserPacket } from '../../lib/wire/user-packet-codec.js'
+} from '../../lib/rings/ownership/index.js'
+import { ClaimGossipQueue, pages } from '../../lib/rings/ownership/claims/claim-gossip-queue.js'
+import { LeaseQuorum } from '../../lib/rings/ownership/leases/lease-quorum.js'
+import { OwnershipTermGenerator } from '../../lib/rings/ownership/model/term.js'
+import { encodeUserPacket } from '../../lib/network/wire/user-packet-codec.js'
 import t from 'tap'
-import { OutgoingHandoffs } from '../../lib/ownership/handoff/outgoing-handoffs.js'
+import { OutgoingHandoffs } from '../../lib/rings/ownership/handoff/outgoing-handoffs.js'
 import { deaf, enrolled, ONE_VOTER, rollOf, withOneVoter, type Host } from './helpers.js'
 
 t.test('the claim with the higher term wins regardless of arrival order', async (t) => {

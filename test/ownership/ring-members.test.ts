@@ -1,8 +1,8 @@
 import t from 'tap'
-import { ClaimTable } from '../../lib/ownership/model/claim-table.js'
-import { RingMembers } from '../../lib/ownership/index.js'
-import { TakeoverPolicy } from '../../lib/ownership/takeover/takeover-policy.js'
-import { Ring } from '../../lib/ring/index.js'
+import { ClaimTable } from '../../lib/rings/ownership/model/claim-table.js'
+import { RingMembers } from '../../lib/rings/ownership/index.js'
+import { TakeoverPolicy } from '../../lib/rings/ownership/takeover/takeover-policy.js'
+import { Ring } from '../../lib/rings/placement/index.js'
 import { enrolled, rollOf } from './helpers.js'
 
 // These tests cover which members participate in a ring, when a member is considered gone, and

@@ -1,6 +1,6 @@
 import t from 'tap'
-import { termMs } from '../../lib/ownership/index.js'
-import { OwnershipTermGenerator } from '../../lib/ownership/model/term.js'
+import { termMs } from '../../lib/rings/ownership/index.js'
+import { OwnershipTermGenerator } from '../../lib/rings/ownership/model/term.js'
 
 t.test('terms increase regardless of the wall clock, and differ between members', async (t) => {
   let wallMs = 1_800_000_000_000

@@ -1,8 +1,8 @@
-import { ClaimTable } from '../../lib/ownership/model/claim-table.js'
+import { ClaimTable } from '../../lib/rings/ownership/model/claim-table.js'
 import t from 'tap'
-import { VoterConfig } from '../../lib/ownership/voters/voter-config.js'
-import type { RingMessage, VoterMemory } from '../../lib/ownership/index.js'
-import { OwnershipTermGenerator } from '../../lib/ownership/model/term.js'
+import { VoterConfig } from '../../lib/rings/ownership/voters/voter-config.js'
+import type { RingMessage, VoterMemory } from '../../lib/rings/ownership/index.js'
+import { OwnershipTermGenerator } from '../../lib/rings/ownership/model/term.js'
 import { rounds } from '../base/rounds.js'
 import { deaf } from './helpers.js'
 

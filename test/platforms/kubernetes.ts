@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { kubernetesSeeds } from '../../lib/discovery/kubernetes.js'
+import { kubernetesSeeds } from '../../lib/membership/discovery/kubernetes.js'
 import { until } from '../net/until.js'
 import { ControlPlane } from './control-plane.js'
 import { documentsIn, filesWith } from './files.js'

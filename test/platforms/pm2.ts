@@ -7,7 +7,7 @@ import { WorkerService } from './workers.js'
 
 // Runs the files of docs/operations/platforms/pm2.md under PM2: npm run test:soak pm2
 
-execFileSync(process.execPath, ['install-dependencies.js', 'pm2'], { stdio: 'inherit' })
+execFileSync(process.execPath, ['build/install-dependencies.js', 'pm2'], { stdio: 'inherit' })
 const PM2 = resolve('extras/pm2/node_modules/pm2/bin/pm2')
 
 t.setTimeout(600_000)

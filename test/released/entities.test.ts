@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
-import { parseRecord } from '../../lib/adapters/entities/entity-record.js'
-import { FrameReader } from '../../lib/adapters/entities/memory/frame.js'
-import { decodeEnvelope } from '../../lib/adapters/entities/memory/message-codec.js'
+import { parseRecord } from '../../lib/entities/records/entity-record.js'
+import { FrameReader } from '../../lib/entities/stores/memory/frame.js'
+import { decodeEnvelope } from '../../lib/entities/stores/memory/message-codec.js'
 import { noPostgres, startPostgres } from '../net/postgres.js'
 import { noRedis, startRedis } from '../net/redis.js'
 import {

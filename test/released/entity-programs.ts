@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 // @ts-expect-error -- The benchmarks have no type declarations.
 import { loadBuild } from '../../bench/entities/build.js'
-import type { Entity } from '../../lib/adapters/entities/index.js'
+import type { Entity } from '../../lib/entities/index.js'
 import { until } from '../net/until.js'
 
 // Programs that use entities, and that run with any build. record.ts runs them with a release to

@@ -73,7 +73,7 @@ async function recordReplication(): Promise<void> {
   const { memoryStore } = await loadBuild(release)
   const { simulate } = await loadModule(release, 'dist/sim/index.js')
   // The build does not export its decoders, so they are loaded from the release's sources.
-  const codec = 'lib/adapters/entities/memory'
+  const codec = 'lib/entities/stores/memory'
   const { FrameReader } = await loadModule(release, `${codec}/frame.ts`)
   const { decodeEnvelope } = await loadModule(release, `${codec}/message-codec.ts`)
   const samples = new Map<string, object>()
@@ -124,7 +124,7 @@ async function recordReplication(): Promise<void> {
 }
 
 async function recordPostgres(): Promise<void> {
-  const { parseRecord } = await loadModule(release, 'lib/adapters/entities/entity-record.ts')
+  const { parseRecord } = await loadModule(release, 'lib/entities/records/entity-record.ts')
   const server = await startPostgres()
   const pool = new (require('pg').Pool)({ connectionString: server.url })
   try {

@@ -7,7 +7,7 @@ import {
   type Operation,
   Replica,
   type Row,
-} from '../../lib/replication/index.js'
+} from '../../lib/entities/stores/replication/index.js'
 
 export interface Packet {
   readonly from: string

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { type Body, newOperation } from '../../lib/replication/index.js'
+import { type Body, newOperation } from '../../lib/entities/stores/replication/index.js'
 import { Group, type Packet, rowOf } from './helpers.js'
 
 const ofType =

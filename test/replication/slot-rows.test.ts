@@ -1,6 +1,6 @@
 import t from 'tap'
 import { Rng } from '../../lib/base/rng.js'
-import { SlotRows } from '../../lib/replication/slot-rows.js'
+import { SlotRows } from '../../lib/entities/stores/replication/slot-rows.js'
 import { rowOf } from './helpers.js'
 
 t.test('the index on wakeAt agrees with a scan of the rows', async (t) => {

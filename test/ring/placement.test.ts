@@ -1,5 +1,5 @@
 import t from 'tap'
-import { diff, Ring, type RingMember, type RingOptions } from '../../lib/ring/index.js'
+import { diff, Ring, type RingMember, type RingOptions } from '../../lib/rings/placement/index.js'
 
 // These tests cover the properties that every placement algorithm must have.
 

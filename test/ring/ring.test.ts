@@ -1,8 +1,14 @@
 import fc from 'fast-check'
 import t from 'tap'
-import { keyOfHash } from '../../lib/ring/key-hash.js'
-import { diff, hashKey, Ring, type RingKey, type RingMember } from '../../lib/ring/index.js'
-import { BoundedLoadMatcher } from '../../lib/ring/bounded-load-matcher.js'
+import { keyOfHash } from '../../lib/rings/placement/key-hash.js'
+import {
+  diff,
+  hashKey,
+  Ring,
+  type RingKey,
+  type RingMember,
+} from '../../lib/rings/placement/index.js'
+import { BoundedLoadMatcher } from '../../lib/rings/placement/bounded-load-matcher.js'
 import {
   beats,
   cost,
@@ -11,7 +17,7 @@ import {
   negativeLog,
   ringSeed,
   slotHash,
-} from '../../lib/ring/score.js'
+} from '../../lib/rings/placement/score.js'
 
 const named = (...ids: string[]): { id: string }[] => ids.map((id) => ({ id }))
 const many = (n: number): { id: string }[] => named(...Array.from({ length: n }, (_, i) => `m${i}`))

@@ -1,15 +1,15 @@
 import { gyre } from '#proto/gyre'
 import type { Cluster, ClusterOptions } from '../../lib/cluster/index.js'
-import type { StreamMessage } from '../../lib/conversations/index.js'
+import type { StreamMessage } from '../../lib/membership/conversations/index.js'
 import {
   incarnationOf,
   NOTES,
   STATE_NAMES,
   stateOf,
   type ProtocolEventLog,
-} from '../../lib/core/index.js'
-import type { RingMessage } from '../../lib/ownership/index.js'
-import { decodeStream, decodeUserPacket } from '../../lib/wire/index.js'
+} from '../../lib/membership/core/index.js'
+import type { RingMessage } from '../../lib/rings/ownership/index.js'
+import { decodeStream, decodeUserPacket } from '../../lib/network/wire/index.js'
 import { componentsOf } from '../base/components.js'
 import { simulate, type SimulatedWorld } from '../../sim/index.js'
 

@@ -5,7 +5,7 @@ import { DROP, Packet, PASS, REJECT, type Rule } from '../../sim/network/packet.
 import * as Partitions from '../../sim/network/partitions.js'
 import * as Rules from '../../sim/network/rules.js'
 import { World } from '../../sim/index.js'
-import type { Endpoint } from '../../lib/core/index.js'
+import type { Endpoint } from '../../lib/membership/core/index.js'
 import t from 'tap'
 
 function judged(rule: Rule, packets: number, of: Partial<Packet> = {}): Packet[] {

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { ExitVerifier } from '../../lib/conversations/exit-verifier.js'
+import { ExitVerifier } from '../../lib/membership/conversations/exit-verifier.js'
 import { JournalService } from '../../sim/entities/journal-service.js'
 import { LossAudit } from '../../sim/entities/loss-audit.js'
 import { PAIRS, sequencePlan } from '../../sim/entities/sequence-plan.js'

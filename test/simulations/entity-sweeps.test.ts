@@ -1,5 +1,5 @@
 import t from 'tap'
-import { Entity, entities } from '../../lib/adapters/entities/index.js'
+import { Entity, entities } from '../../lib/entities/index.js'
 import { ENTITY_SWEEPS } from '../../sim/entities/entity-sweeps.js'
 import { Journal } from '../../sim/entities/journal.js'
 import { sweepPlan } from '../../sim/entities/sweep-plan.js'

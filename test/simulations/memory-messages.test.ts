@@ -1,9 +1,9 @@
 import t from 'tap'
-import type { EntityTable, KeyPage } from '../../lib/adapters/entities/index.js'
-import { FrameReader, FrameWriter } from '../../lib/adapters/entities/memory/frame.js'
-import { decodeEnvelope, encodeEnvelope } from '../../lib/adapters/entities/memory/message-codec.js'
+import type { EntityTable, KeyPage } from '../../lib/entities/index.js'
+import { FrameReader, FrameWriter } from '../../lib/entities/stores/memory/frame.js'
+import { decodeEnvelope, encodeEnvelope } from '../../lib/entities/stores/memory/message-codec.js'
 import { GyreError, type Member } from '../../lib/index.js'
-import type { Body, View } from '../../lib/replication/index.js'
+import type { Body, View } from '../../lib/entities/stores/replication/index.js'
 import { errorOf } from '../entities/members.js'
 import { type Host, keysUpTo, type Tables, withTables } from '../entities/memory-tables.js'
 

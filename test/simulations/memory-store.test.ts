@@ -1,5 +1,5 @@
 import t from 'tap'
-import { Entity, entities, memoryStore } from '../../lib/adapters/entities/index.js'
+import { Entity, entities, memoryStore } from '../../lib/entities/index.js'
 import { simulate } from '../../sim/index.js'
 import { blockUdp, reject } from '../../sim/network/rules.js'
 import { errorOf } from '../entities/members.js'

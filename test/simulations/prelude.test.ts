@@ -1,5 +1,5 @@
 import t from 'tap'
-import { ABSENT, FAULTY, LEFT } from '../../lib/core/index.js'
+import { ABSENT, FAULTY, LEFT } from '../../lib/membership/core/index.js'
 import { planOf, PRELUDES, readScenario, run, scenario, shippedScenarios } from '../../sim/index.js'
 import { findInjectedBug } from '../../sim/experiments/negative-controls.js'
 import { tokenOf, type Outcome } from '../../sim/runs/outcome.js'

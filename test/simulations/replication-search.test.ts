@@ -39,8 +39,8 @@ t.test('the ledger rejects a stale read and a divergent write', async (t) => {
 })
 
 t.test('every safety rule of the protocol has an injected bug', async (t) => {
-  const rules = readdirSync('lib/replication').flatMap((file) => {
-    const text = readFileSync(`lib/replication/${file}`, 'utf8')
+  const rules = readdirSync('lib/entities/stores/replication').flatMap((file) => {
+    const text = readFileSync(`lib/entities/stores/replication/${file}`, 'utf8')
     return [...text.matchAll(/Safety rule:[^]*?\*\/\s+(?:private )?(\w+)\(/g)].map(
       ([, name]) => name,
     )

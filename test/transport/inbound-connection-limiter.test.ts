@@ -1,8 +1,8 @@
 import { EventEmitter, once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import t from 'tap'
-import { InboundConnectionLimiter } from '../../lib/transport/inbound-connection-limiter.js'
-import { TcpStream } from '../../lib/transport/tcp-stream.js'
+import { InboundConnectionLimiter } from '../../lib/network/transport/inbound-connection-limiter.js'
+import { TcpStream } from '../../lib/network/transport/tcp-stream.js'
 
 const PLACES = 100
 

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { joinCluster } from '../../lib/index.js'
-import { NetworkAllowlist } from '../../lib/transport/index.js'
+import { NetworkAllowlist } from '../../lib/network/transport/index.js'
 import { simulate } from '../../sim/index.js'
 
 t.test('an address matches a network by its prefix', async (t) => {

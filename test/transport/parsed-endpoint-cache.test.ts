@@ -1,6 +1,6 @@
 import t from 'tap'
 import { parseEndpoint } from '../../lib/base/endpoint.js'
-import { ParsedEndpointCache } from '../../lib/transport/parsed-endpoint-cache.js'
+import { ParsedEndpointCache } from '../../lib/network/transport/parsed-endpoint-cache.js'
 
 t.test('parsed endpoints are cached up to a limit', async (t) => {
   const targets = new ParsedEndpointCache(2)

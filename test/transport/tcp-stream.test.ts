@@ -3,8 +3,8 @@ import { performance } from 'node:perf_hooks'
 import { Duplex } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import t from 'tap'
-import { frame } from '../../lib/transport/frames.js'
-import { TcpStream } from '../../lib/transport/tcp-stream.js'
+import { frame } from '../../lib/network/transport/frames.js'
+import { TcpStream } from '../../lib/network/transport/tcp-stream.js'
 
 const MESSAGE = Uint8Array.of(7)
 

@@ -2,7 +2,7 @@ import { clearTimeout, setInterval, setTimeout } from 'node:timers'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { GyreError, errorMessage } from '../../base/error.js'
 import type { Member, SlotContext, RingKey } from '../../index.js'
-import { keyOfHash } from '../../ring/index.js'
+import { keyOfHash } from '../../rings/placement/index.js'
 import { DownstreamClient } from './downstream-client.js'
 import {
   type Body,

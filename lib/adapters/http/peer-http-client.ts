@@ -17,7 +17,7 @@ import {
   forwardedRequestHeaders,
 } from './headers.js'
 import { PeerAddresses, isAddress } from './peer-addresses.js'
-import { hashKey } from '../../ring/index.js'
+import { hashKey } from '../../rings/placement/index.js'
 
 /** A request that is being forwarded to another member. */
 export interface ForwardedRequest {

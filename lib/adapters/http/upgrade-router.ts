@@ -6,7 +6,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Dispatcher } from 'undici'
 import { withdrawUpgrade } from '../../base/upgrade-withdrawal.js'
 import type { Member, SlotContext, RingKey } from '../../index.js'
-import { keyOfHash } from '../../ring/index.js'
+import { keyOfHash } from '../../rings/placement/index.js'
 import {
   relayedResponseHeaders,
   MISDIRECTED,

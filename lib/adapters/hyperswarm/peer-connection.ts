@@ -1,5 +1,5 @@
 import type { Endpoint } from '../../base/endpoint.js'
-import { ReceiveQueue, FrameReader, type Stream, frame } from '../../transport/index.js'
+import { ReceiveQueue, FrameReader, type Stream, frame } from '../../network/transport/index.js'
 import { createRequire } from 'node:module'
 import { GyreError } from '../../base/error.js'
 

@@ -3,5 +3,9 @@ export {
   type PostgresLeases,
   type PostgresLeasesOptions,
 } from './postgres-leases.js'
-export { postgresStore, type PostgresStore, type PostgresStoreOptions } from './postgres-store.js'
-export type { Query } from './query.js'
+export {
+  postgresStore,
+  type PostgresStore,
+  type PostgresStoreOptions,
+} from '../../entities/stores/postgres/index.js'
+export type { Query } from '../../entities/stores/postgres/index.js'

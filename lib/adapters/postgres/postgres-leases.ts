@@ -1,6 +1,10 @@
 import { checkOptionNames } from '../../base/option-validation.js'
 import type { LeaseGrant, LeaseRequest, LeaseStore } from '../../index.js'
-import { checkTableName, queryCreatingTable, type Query } from './query.js'
+import {
+  checkTableName,
+  queryCreatingTable,
+  type Query,
+} from '../../entities/stores/postgres/index.js'
 
 export interface PostgresLeasesOptions {
   /** Runs one parameterised SQL statement, like the `query` method of a `pg` pool. */

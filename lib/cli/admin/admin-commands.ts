@@ -3,8 +3,8 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { errorMessage, describeSystemError } from '../../base/error.js'
 import { jsonLine, printable } from '../../base/printable.js'
 import type { ClusterStatus, MemberStatus, RingStatus } from '../../cluster/index.js'
-import { leaveText } from '../../core/index.js'
-import { SigningIdentity } from '../../encryption/index.js'
+import { leaveText } from '../../membership/core/index.js'
+import { SigningIdentity } from '../../network/encryption/index.js'
 import {
   parse,
   readText,

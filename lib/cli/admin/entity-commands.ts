@@ -1,4 +1,4 @@
-import { type BackupEndpoint, exportToFile, importFromFiles } from '../../adapters/backups/index.js'
+import { type BackupEndpoint, exportToFile, importFromFiles } from '../../entities/backups/index.js'
 import { jsonLine, printable } from '../../base/printable.js'
 import { type Terminal, UsageError, parse } from '../../terminal/index.js'
 import { ADDRESS_FLAGS, type AdminClient, DEFAULT_ADMIN_URL } from './admin-client.js'

@@ -7,7 +7,7 @@ import type { DemoReport, MemberHandle, SpawnMember } from './member-process.js'
 import type { Row, DemoDisplay } from './demo-display.js'
 import type { WriteAudit } from './demo-writer.js'
 import { WriteLedger, type WriteTotals } from './write-ledger.js'
-import type { ProfileName } from '../../core/index.js'
+import type { ProfileName } from '../../membership/core/index.js'
 
 /** Ownership is considered settled once it has not changed for this long. */
 const QUIET_MS = 400

@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises'
-import { type Entities, Entity, entities } from '../../adapters/entities/index.js'
+import { type Entities, Entity, entities } from '../../entities/index.js'
 import type { Cluster } from '../../index.js'
 
 /** The number of entities to which every member writes in turn. */

@@ -1,6 +1,6 @@
 import { GyreError } from '../../base/error.js'
-import { parseKey, type Keyring } from '../../encryption/index.js'
-import type { KeyChange } from '../../conversations/index.js'
+import { parseKey, type Keyring } from '../../network/encryption/index.js'
+import type { KeyChange } from '../../membership/conversations/index.js'
 import { sleep, type Runtime, type EventNotifier } from '../../runtime/index.js'
 import type { SwimNetworkAdapter } from '../driver/swim-network-adapter.js'
 import { isLiveMember, isOther, type Member } from '../members/member.js'

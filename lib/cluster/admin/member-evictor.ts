@@ -1,9 +1,9 @@
-import { leaveText, PROOF_BYTES } from '../../core/index.js'
-import type { ProcessTracker } from '../diagnostics/process-tracker.js'
+import { leaveText, PROOF_BYTES } from '../../membership/core/index.js'
+import type { ProcessTracker } from '../members/process-tracker.js'
 import type { SwimNetworkAdapter } from '../driver/swim-network-adapter.js'
 import type { MemberRoster } from '../members/member-roster.js'
 import { GyreError, badOption } from '../../base/error.js'
-import { SigningIdentity, type TrustedKeys } from '../../encryption/index.js'
+import { SigningIdentity, type TrustedKeys } from '../../network/encryption/index.js'
 
 interface MemberEvictorDeps {
   /** The name of the cluster. */

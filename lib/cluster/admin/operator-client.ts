@@ -1,7 +1,7 @@
 // Client functions for querying and administering a member from outside the cluster. The gyre
 // command-line tool uses them.
 import { GyreError } from '../../base/error.js'
-import { KeyChangeInitiator, type StreamMessage } from '../../conversations/index.js'
+import { KeyChangeInitiator, type StreamMessage } from '../../membership/conversations/index.js'
 import {
   type Endpoint,
   PACKET,
@@ -10,11 +10,21 @@ import {
   endpointOf,
   labelOf,
   splitEndpoint,
-} from '../../core/index.js'
-import { Keyring, EncryptedTransport, parseKey, readRefusal } from '../../encryption/index.js'
-import { CheckedTransport, type Stream, type Transport, bindUdp } from '../../transport/index.js'
+} from '../../membership/core/index.js'
+import {
+  Keyring,
+  EncryptedTransport,
+  parseKey,
+  readRefusal,
+} from '../../network/encryption/index.js'
+import {
+  CheckedTransport,
+  type Stream,
+  type Transport,
+  bindUdp,
+} from '../../network/transport/index.js'
 import { systemRuntime } from '../../runtime/index.js'
-import { decodeStream, encodeStream } from '../../wire/index.js'
+import { decodeStream, encodeStream } from '../../network/wire/index.js'
 import { open } from '../driver/tcp-exchange-runner.js'
 import type { Reached } from '../connectivity/peer-dialer.js'
 import { type Explanation, decodeExplanation } from '../diagnostics/explain-member.js'

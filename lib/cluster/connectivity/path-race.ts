@@ -1,6 +1,6 @@
 import { GyreError } from '../../base/error.js'
 import { type Runtime, waitAtMost } from '../../runtime/index.js'
-import type { Stream } from '../../transport/index.js'
+import type { Stream } from '../../network/transport/index.js'
 
 /** A connection attempt in progress, and the time to wait before starting the next attempt. */
 export type PathAttempt = readonly [opening: Promise<Stream>, headStartMs: number]

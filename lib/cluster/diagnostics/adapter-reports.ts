@@ -1,5 +1,5 @@
 import { badOption, errorMessage } from '../../base/error.js'
-import type { HistogramView } from '../../core/index.js'
+import type { HistogramView } from '../../membership/core/index.js'
 import type { EventNotifier } from '../../runtime/index.js'
 
 /**

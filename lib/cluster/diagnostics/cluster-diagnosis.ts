@@ -1,6 +1,11 @@
 import { hash32String } from '../../base/hash.js'
 import { shellQuote } from '../../base/printable.js'
-import { type Endpoint, STATE_NAMES, type StateName, type SwimNode } from '../../core/index.js'
+import {
+  type Endpoint,
+  STATE_NAMES,
+  type StateName,
+  type SwimNode,
+} from '../../membership/core/index.js'
 import type { Runtime } from '../../runtime/index.js'
 import type { Member } from '../members/member.js'
 import type { MemberRoster } from '../members/member-roster.js'

@@ -6,8 +6,8 @@ import {
   type Note,
   type NoteName,
   type StateName,
-} from '../../core/index.js'
-import type { Told } from '../../conversations/index.js'
+} from '../../membership/core/index.js'
+import type { Told } from '../../membership/conversations/index.js'
 import type { SwimNetworkAdapter } from '../driver/swim-network-adapter.js'
 import type { Member } from '../members/member.js'
 

@@ -1,5 +1,5 @@
 import { GyreError } from '../../base/error.js'
-import { type Endpoint, type SwimNode, parseEndpoint } from '../../core/index.js'
+import { type Endpoint, type SwimNode, parseEndpoint } from '../../membership/core/index.js'
 import { type EventNotifier, CoalescingTimer, type Runtime } from '../../runtime/index.js'
 import type { SwimNetworkAdapter } from '../driver/swim-network-adapter.js'
 import type { Member } from '../members/member.js'

@@ -1,6 +1,6 @@
 import { isLoopback } from '../../base/endpoint.js'
 import { GyreError } from '../../base/error.js'
-import { type Endpoint, endpointOf, splitEndpoint } from '../../core/index.js'
+import { type Endpoint, endpointOf, splitEndpoint } from '../../membership/core/index.js'
 import type { EventNotifier, Runtime } from '../../runtime/index.js'
 import type { SwimNetworkAdapter } from '../driver/swim-network-adapter.js'
 import { isClockSkewed, type ReachabilityMonitor } from '../connectivity/reachability-monitor.js'
@@ -48,7 +48,7 @@ const PATH_TEST_TTL_MS = 30_000
 const MAX_CONCURRENCY = 8
 /**
  * The clock difference above which members drop each other's encrypted datagrams. See
- * lib/encryption.
+ * lib/network/encryption.
  */
 const MAX_ENCRYPTED_SKEW_SECONDS = 43_200
 

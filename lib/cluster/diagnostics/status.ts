@@ -1,5 +1,11 @@
 import { GyreError } from '../../base/error.js'
-import type { Counters, Endpoint, HistogramView, MemberIndex, StateName } from '../../core/index.js'
+import type {
+  Counters,
+  Endpoint,
+  HistogramView,
+  MemberIndex,
+  StateName,
+} from '../../membership/core/index.js'
 import type { Runtime } from '../../runtime/index.js'
 import type { SwimNetworkAdapter } from '../driver/swim-network-adapter.js'
 import { type Member, isLiveMember } from '../members/member.js'
@@ -13,7 +19,7 @@ import { diagnose, type Trouble } from './cluster-diagnosis.js'
 import type { NetworkFault, NetworkDiagnosis } from './network-diagnosis.js'
 import type { RingStatus } from '../rings/slots/ring-status.js'
 import type { RingRegistry } from '../rings/ring-registry.js'
-import type { TransportFailures } from '../../transport/index.js'
+import type { TransportFailures } from '../../network/transport/index.js'
 import type { MessageCounters } from '../messages/message.js'
 
 /** The status of one member, as seen by the reporting member. */

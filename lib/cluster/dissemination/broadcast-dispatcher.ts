@@ -1,6 +1,6 @@
 import { GyreError } from '../../base/error.js'
 import type { EventNotifier, Runtime } from '../../runtime/index.js'
-import type { Broadcast } from '../../wire/index.js'
+import type { Broadcast } from '../../network/wire/index.js'
 import type { HandlerRegistry } from '../messages/handler-registry.js'
 import { type BroadcastThrottle, PAUSE_MS, laneOf } from './broadcast-throttle.js'
 

@@ -1,11 +1,11 @@
 import { GyreError } from '../../base/error.js'
-import * as codec from '../../wire/index.js'
+import * as codec from '../../network/wire/index.js'
 import {
   type ProtocolOptions,
   SKEW_SECONDS_MAX,
   type SwimNode,
   rumourBudget,
-} from '../../core/index.js'
+} from '../../membership/core/index.js'
 import {
   type EventNotifier,
   CoalescingTimer,

@@ -7,10 +7,10 @@ import {
   type PathMessage,
   type StreamMessage,
   type Told,
-} from '../../conversations/index.js'
-import { isEncryptedFrame, NO_KEYS_REFUSAL } from '../../encryption/index.js'
-import type { Stream } from '../../transport/index.js'
-import { decodeStream, encodeStream } from '../../wire/index.js'
+} from '../../membership/conversations/index.js'
+import { isEncryptedFrame, NO_KEYS_REFUSAL } from '../../network/encryption/index.js'
+import type { Stream } from '../../network/transport/index.js'
+import { decodeStream, encodeStream } from '../../network/wire/index.js'
 import type { SwimEventLoop } from './swim-event-loop.js'
 import type { TcpExchangeRunner } from './tcp-exchange-runner.js'
 

@@ -1,5 +1,5 @@
 import { GyreError } from '../../base/error.js'
-import type { ProtocolOptions, SwimNode } from '../../core/index.js'
+import type { ProtocolOptions, SwimNode } from '../../membership/core/index.js'
 import type { Runtime } from '../../runtime/index.js'
 
 /** How late a timer may fire and still be treated as on time. */

@@ -5,7 +5,7 @@ import {
   SyncInitiator,
   type ExitObserver,
   type KeyChange,
-} from '../../conversations/index.js'
+} from '../../membership/conversations/index.js'
 import {
   ProtocolEventLog,
   NO_MEMBER,
@@ -19,9 +19,9 @@ import {
   type SwimNodeOptions,
   type MemberIndex,
   type WireVersions,
-} from '../../core/index.js'
+} from '../../membership/core/index.js'
 import type { Runtime } from '../../runtime/index.js'
-import type { Stream, Transport } from '../../transport/index.js'
+import type { Stream, Transport } from '../../network/transport/index.js'
 import { SwimEventLoop } from './swim-event-loop.js'
 import { TcpExchangeRunner } from './tcp-exchange-runner.js'
 import { StreamAcceptor, type StreamServices } from './stream-acceptor.js'

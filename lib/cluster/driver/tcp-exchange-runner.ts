@@ -1,19 +1,19 @@
-import { EVIDENCE, type Endpoint, type Evidence } from '../../core/index.js'
+import { EVIDENCE, type Endpoint, type Evidence } from '../../membership/core/index.js'
 import type {
   Conversation,
   Dialer,
   Connection,
   Initiator,
   StreamMessage,
-} from '../../conversations/index.js'
-import { type KeyRefusal, readRefusal } from '../../encryption/index.js'
+} from '../../membership/conversations/index.js'
+import { type KeyRefusal, readRefusal } from '../../network/encryption/index.js'
 import {
   type Stream,
   StreamRefused,
   StreamUnanswered,
   type Transport,
-} from '../../transport/index.js'
-import { decodeStream, encodeStream } from '../../wire/index.js'
+} from '../../network/transport/index.js'
+import { decodeStream, encodeStream } from '../../network/wire/index.js'
 import type { SwimEventLoop } from './swim-event-loop.js'
 
 /**

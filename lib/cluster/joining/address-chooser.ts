@@ -7,9 +7,9 @@ import {
   splitEndpoint,
 } from '../../base/endpoint.js'
 import { OptionError, describeSystemError } from '../../base/error.js'
-import type { Found } from '../../discovery/index.js'
+import type { Found } from '../../membership/discovery/index.js'
 import { type Runtime, sleep } from '../../runtime/index.js'
-import { NetworkAllowlist } from '../../transport/index.js'
+import { NetworkAllowlist } from '../../network/transport/index.js'
 import type { AddressOption } from './address-option.js'
 import type { Settings } from './cluster-options.js'
 import { type HostNetwork, type LocalAddress, systemNetwork } from './host-network.js'

@@ -1,6 +1,6 @@
 import { isWildcard, parseEndpoint, splitEndpoint } from '../../base/endpoint.js'
 import { OptionError } from '../../base/error.js'
-import { NetworkAllowlist } from '../../transport/index.js'
+import { NetworkAllowlist } from '../../network/transport/index.js'
 
 /** The parsed value of the `bind` or `advertise` option. */
 export interface AddressOption {

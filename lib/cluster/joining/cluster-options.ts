@@ -6,7 +6,7 @@ import {
   type ProtocolOverrides,
   protocolOptions,
   splitEndpoint,
-} from '../../core/index.js'
+} from '../../membership/core/index.js'
 import { isLoopback } from '../../base/endpoint.js'
 import { GyreError, badOption, OptionError } from '../../base/error.js'
 import {
@@ -27,10 +27,16 @@ import {
   KeyringFile,
   readKeyring,
   writeKeyring,
-} from '../../encryption/index.js'
-import { HeartbeatThread } from '../../heartbeat/index.js'
-import { NetworkAllowlist, type Transport } from '../../transport/index.js'
-import { type Discovery, type Seed, canBeStale, isLocal, seedsOf } from '../../discovery/index.js'
+} from '../../network/encryption/index.js'
+import { HeartbeatThread } from '../../membership/heartbeat/index.js'
+import { NetworkAllowlist, type Transport } from '../../network/transport/index.js'
+import {
+  type Discovery,
+  type Seed,
+  canBeStale,
+  isLocal,
+  seedsOf,
+} from '../../membership/discovery/index.js'
 import { TRAIT_NAMES, type Traits, encodeTraits } from '../members/traits.js'
 import { type AddressOption, parseAddressOption } from './address-option.js'
 

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import os, { type NetworkInterfaceInfo } from 'node:os'
 import { type Endpoint, splitEndpoint } from '../../base/endpoint.js'
 import { OptionError, describeSystemError } from '../../base/error.js'
-import { resolveHost } from '../../discovery/index.js'
+import { resolveHost } from '../../membership/discovery/index.js'
 
 /** An IP address of this machine. */
 export interface LocalAddress {

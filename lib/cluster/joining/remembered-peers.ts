@@ -1,5 +1,5 @@
-import type { Endpoint } from '../../core/index.js'
-import { type Discovery, type Found, combineSources } from '../../discovery/index.js'
+import type { Endpoint } from '../../membership/core/index.js'
+import { type Discovery, type Found, combineSources } from '../../membership/discovery/index.js'
 import type { Remembered } from '../members/member-roster.js'
 
 /**

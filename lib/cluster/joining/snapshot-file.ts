@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { GyreError } from '../../base/error.js'
-import { type Endpoint, parseEndpoint } from '../../core/index.js'
+import { type Endpoint, parseEndpoint } from '../../membership/core/index.js'
 import {
   BLOCK_BYTES,
   readReplaced,
@@ -8,8 +8,8 @@ import {
   withWriteTimeout,
 } from '../../files/replace-file.js'
 import { type EventNotifier, CoalescingTimer, type Runtime } from '../../runtime/index.js'
-import type { VoterMemory } from '../../ownership/index.js'
-import type { SigningIdentity, TrustedKeys } from '../../encryption/index.js'
+import type { VoterMemory } from '../../rings/ownership/index.js'
+import type { SigningIdentity, TrustedKeys } from '../../network/encryption/index.js'
 import type { MemberRoster, SnapshotContent } from '../members/member-roster.js'
 
 /** Minimum interval between routine writes of the snapshot. */

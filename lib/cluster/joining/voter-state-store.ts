@@ -1,4 +1,4 @@
-import type { VoterMemory } from '../../ownership/index.js'
+import type { VoterMemory } from '../../rings/ownership/index.js'
 
 /**
  * Holds this member's voter state for each ring, and persists it in the snapshot so that it

@@ -1,4 +1,4 @@
-import type { StateName } from '../../core/index.js'
+import type { StateName } from '../../membership/core/index.js'
 import type { LogFields, Runtime, EventNotifier } from '../../runtime/index.js'
 import { isLiveMember, type Member } from './member.js'
 

@@ -1,5 +1,5 @@
 import { gyre } from '#proto/gyre'
-import type { Mode } from '../../ownership/index.js'
+import type { Mode } from '../../rings/ownership/index.js'
 
 // Encodes and decodes the options that all members of a ring must agree on. They are sent both as
 // protobuf data and in the text format that the first release uses.

@@ -5,8 +5,8 @@ import {
   type Identity,
   type SwimNode,
   type Word,
-} from '../../core/index.js'
-import type { HeartbeatThread, BlockedStage } from '../../heartbeat/index.js'
+} from '../../membership/core/index.js'
+import type { HeartbeatThread, BlockedStage } from '../../membership/heartbeat/index.js'
 import type { SwimEventLoop } from '../driver/swim-event-loop.js'
 import type { MetadataPublisher } from './metadata-publisher.js'
 

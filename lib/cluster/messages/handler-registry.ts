@@ -1,6 +1,6 @@
 import * as M from './message.js'
 import { badOption } from '../../base/error.js'
-import type { Call } from '../../conversations/index.js'
+import type { Call } from '../../membership/conversations/index.js'
 import {
   type Abortable,
   LazyAbortSignal,

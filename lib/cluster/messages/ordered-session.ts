@@ -7,7 +7,7 @@ import {
   type OrderedReply,
   decodeOrderedReply,
   encodeOrderedCall,
-} from '../../wire/index.js'
+} from '../../network/wire/index.js'
 
 /** The memory that a queued message is assumed to need in addition to its body. */
 export const MESSAGE_OVERHEAD_BYTES = 128

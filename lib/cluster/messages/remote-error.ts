@@ -1,5 +1,5 @@
 import { GyreError, type GyreErrorCode, errorMessage } from '../../base/error.js'
-import type { Reply } from '../../conversations/index.js'
+import type { Reply } from '../../membership/conversations/index.js'
 
 /** Maximum length of each string in a failed reply. */
 const MAX_TEXT_LENGTH = 4_096

@@ -1,9 +1,9 @@
 import { once } from 'node:events'
 import { IntegerMap } from '../../base/integer-map.js'
 import { GyreError, assert } from '../../base/error.js'
-import type { Stream } from '../../transport/index.js'
-import type { Call, Reply } from '../../conversations/index.js'
-import { decodeStream, encodeStream } from '../../wire/index.js'
+import type { Stream } from '../../network/transport/index.js'
+import type { Call, Reply } from '../../membership/conversations/index.js'
+import { decodeStream, encodeStream } from '../../network/wire/index.js'
 import {
   type Abortable,
   DeadlineTimer,

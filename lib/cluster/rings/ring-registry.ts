@@ -1,6 +1,6 @@
 import { GyreError } from '../../base/error.js'
 import { checkOptionNames } from '../../base/option-validation.js'
-import type { RingMessage, VoterMemory } from '../../ownership/index.js'
+import type { RingMessage, VoterMemory } from '../../rings/ownership/index.js'
 import { internalError, sleep } from '../../runtime/index.js'
 import type { Member } from '../members/member.js'
 import type { MetadataPublisher } from '../members/metadata-publisher.js'

@@ -1,4 +1,4 @@
-import type { OwnershipProtocol } from '../../../lib/ownership/index.js'
+import type { OwnershipProtocol } from '../../../lib/rings/ownership/index.js'
 import type { CheckedWorld } from '../check.js'
 
 /**

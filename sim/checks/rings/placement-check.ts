@@ -1,4 +1,4 @@
-import { diff, Ring, type Assignment } from '../../../lib/ring/index.js'
+import { diff, Ring, type Assignment } from '../../../lib/rings/placement/index.js'
 import { isConsideredGone, type SimulatedRing } from '../../world/rings/simulated-ring.js'
 import type { Report } from './slot-ownership-check.js'
 import type { SimulatedRingMember } from '../../world/rings/simulated-ring-member.js'

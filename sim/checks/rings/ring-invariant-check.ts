@@ -1,6 +1,6 @@
 import type { RunningCheck } from '../check.js'
-import type { Conflict, HeldSlot, Reason, Term } from '../../../lib/ownership/index.js'
-import { Ring } from '../../../lib/ring/index.js'
+import type { Conflict, HeldSlot, Reason, Term } from '../../../lib/rings/ownership/index.js'
+import { Ring } from '../../../lib/rings/placement/index.js'
 import {
   isConsideredGone,
   type SimulatedRing,

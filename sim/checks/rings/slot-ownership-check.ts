@@ -4,8 +4,8 @@ import {
   type OwnershipProtocol,
   type Reason,
   type Term,
-} from '../../../lib/ownership/index.js'
-import type { Ring } from '../../../lib/ring/index.js'
+} from '../../../lib/rings/ownership/index.js'
+import type { Ring } from '../../../lib/rings/placement/index.js'
 import type { CheckedWorld } from '../check.js'
 import { ConnectivityTracker } from '../connectivity-tracker.js'
 import { NodePairHealthTracker } from '../node-pair-health-tracker.js'

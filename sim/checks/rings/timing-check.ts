@@ -1,5 +1,5 @@
-import * as core from '../../../lib/core/index.js'
-import type { HeldSlot, Reason } from '../../../lib/ownership/index.js'
+import * as core from '../../../lib/membership/core/index.js'
+import type { HeldSlot, Reason } from '../../../lib/rings/ownership/index.js'
 import type { Plan } from '../../plans/plan.js'
 import type { RingPlan } from '../../plans/ring-plan.js'
 import * as bounds from '../../plans/timing-bounds.js'

@@ -1,4 +1,4 @@
-import { LeaseGrantTable, type Ask, type Grant } from '../../../lib/ownership/index.js'
+import { LeaseGrantTable, type Ask, type Grant } from '../../../lib/rings/ownership/index.js'
 import type { World } from '../world.js'
 
 /** The one-way latency between a node and the lease store, in milliseconds. */

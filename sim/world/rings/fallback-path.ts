@@ -1,4 +1,4 @@
-import type { MemberIndex } from '../../../lib/core/index.js'
+import type { MemberIndex } from '../../../lib/membership/core/index.js'
 import type { World } from '../world.js'
 
 /** Maximum number of attempts to send a segment over a lossy link. */

@@ -3,7 +3,7 @@ import {
   type RingSettings,
   type OwnershipDriverHost,
 } from '../../../lib/cluster/index.js'
-import * as core from '../../../lib/core/index.js'
+import * as core from '../../../lib/membership/core/index.js'
 import type {
   Ask,
   Conflict,
@@ -16,9 +16,9 @@ import type {
   SlotWork,
   Term,
   VoterMemory,
-} from '../../../lib/ownership/index.js'
-import type { Ring } from '../../../lib/ring/index.js'
-import { decodeUserPacket } from '../../../lib/wire/index.js'
+} from '../../../lib/rings/ownership/index.js'
+import type { Ring } from '../../../lib/rings/placement/index.js'
+import { decodeUserPacket } from '../../../lib/network/wire/index.js'
 import type { NodeTraits } from '../../plans/node-traits.js'
 import type { RingPlan } from '../../plans/ring-plan.js'
 import type { SimulatedSwimProcess } from '../simulated-swim-process.js'

@@ -1,6 +1,6 @@
 import { ringSettings, type LeaseStore, type RingSettings } from '../../../lib/cluster/index.js'
-import * as core from '../../../lib/core/index.js'
-import type { RingMember } from '../../../lib/ring/index.js'
+import * as core from '../../../lib/membership/core/index.js'
+import type { RingMember } from '../../../lib/rings/placement/index.js'
 import type { NodeTraits } from '../../plans/node-traits.js'
 import type { RingPlan } from '../../plans/ring-plan.js'
 import { SECOND_CLUSTER } from '../extras.js'

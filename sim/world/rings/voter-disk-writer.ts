@@ -1,4 +1,4 @@
-import type { VoterMemory } from '../../../lib/ownership/index.js'
+import type { VoterMemory } from '../../../lib/rings/ownership/index.js'
 import type { ProcessRuntime } from '../process-runtime.js'
 import type { VoterDisk } from './voter-disk.js'
 

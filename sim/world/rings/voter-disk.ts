@@ -1,4 +1,4 @@
-import type { VoterMemory } from '../../../lib/ownership/index.js'
+import type { VoterMemory } from '../../../lib/rings/ownership/index.js'
 
 /**
  * The simulated disk of a voter. As in lib/files, a write has two steps. After the rename, a

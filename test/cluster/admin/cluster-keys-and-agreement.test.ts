@@ -7,7 +7,7 @@ import {
 } from '../../../lib/cluster/diagnostics/cluster-diagnosis.js'
 import { ClusterKeys } from '../../../lib/cluster/admin/cluster-keys.js'
 import { type Runtime, systemRuntime } from '../../../lib/runtime/index.js'
-import { parseKey, Keyring, newKey } from '../../../lib/encryption/index.js'
+import { parseKey, Keyring, newKey } from '../../../lib/network/encryption/index.js'
 import { endpoint } from '../../core/rig.js'
 import t from 'tap'
 

@@ -1,7 +1,7 @@
 import t from 'tap'
 import type { GyreError } from '../../../lib/base/error.js'
 import { type Cluster, type ClusterOptions, joinCluster, newKey } from '../../../lib/index.js'
-import { parseKey } from '../../../lib/encryption/index.js'
+import { parseKey } from '../../../lib/network/encryption/index.js'
 import { simulate } from '../../../sim/index.js'
 
 // These tests cover concurrent key rotations, members with outdated keys, and enabling encryption

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { readStatus } from '../../../lib/cluster/index.js'
-import { Histogram } from '../../../lib/core/index.js'
+import { Histogram } from '../../../lib/membership/core/index.js'
 import { type AdapterStatus, joinCluster } from '../../../lib/index.js'
 import { simulate } from '../../../sim/index.js'
 

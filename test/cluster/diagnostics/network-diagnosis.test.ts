@@ -1,6 +1,6 @@
 import type { Cluster, ClusterOptions } from '../../../lib/cluster/index.js'
 import { NetworkDiagnosis } from '../../../lib/cluster/diagnostics/network-diagnosis.js'
-import type { Endpoint } from '../../../lib/core/index.js'
+import type { Endpoint } from '../../../lib/membership/core/index.js'
 import { simulate, type SimulatedWorld } from '../../../sim/index.js'
 import { ownAddresses } from '../../../lib/runtime/index.js'
 import { syncBuiltinESMExports } from 'node:module'

@@ -1,6 +1,6 @@
 import { EventEmitter } from 'node:events'
 import t from 'tap'
-import { ProcessTracker } from '../../../lib/cluster/diagnostics/process-tracker.js'
+import { ProcessTracker } from '../../../lib/cluster/members/process-tracker.js'
 import type { Cluster, Member } from '../../../lib/index.js'
 import { EventNotifier, systemRuntime } from '../../../lib/runtime/index.js'
 import { simulate } from '../../../sim/index.js'

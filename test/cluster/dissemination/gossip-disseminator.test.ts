@@ -9,7 +9,7 @@ import {
   decodeBroadcasts,
   decodeFactsPage,
   encodeUserPacket,
-} from '../../../lib/wire/user-packet-codec.js'
+} from '../../../lib/network/wire/user-packet-codec.js'
 import { simulate, type SimulatedWorld } from '../../../sim/index.js'
 import fc from 'fast-check'
 import t from 'tap'

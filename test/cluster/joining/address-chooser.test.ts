@@ -7,7 +7,7 @@ import {
   resolveSettings,
 } from '../../../lib/cluster/joining/cluster-options.js'
 import type { HostNetwork } from '../../../lib/cluster/joining/host-network.js'
-import type { Discovery } from '../../../lib/discovery/index.js'
+import type { Discovery } from '../../../lib/membership/discovery/index.js'
 import { type Runtime, systemRuntime } from '../../../lib/runtime/index.js'
 
 // Chooses addresses on imaginary machines, in virtual time.

@@ -24,8 +24,8 @@ import {
   newKey,
   readKeyring,
   writeKeyring,
-} from '../../../lib/encryption/index.js'
-import { fileSeeds } from '../../../lib/discovery/file.js'
+} from '../../../lib/network/encryption/index.js'
+import { fileSeeds } from '../../../lib/membership/discovery/file.js'
 import { systemRuntime } from '../../../lib/runtime/index.js'
 import { onWindows, posix } from '../../base/systems.js'
 

@@ -6,7 +6,7 @@ import {
   decodeOrderedCall,
   decodeOrderedReply,
   encodeOrderedCall,
-} from '../../../lib/wire/index.js'
+} from '../../../lib/network/wire/index.js'
 import { type SimulatedWorld, simulate } from '../../../sim/index.js'
 import { componentsOf } from '../../base/components.js'
 

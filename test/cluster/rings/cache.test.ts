@@ -1,5 +1,5 @@
 import t from 'tap'
-import { cacheOnRing, type CacheOptions } from '../../../lib/adapters/cache.js'
+import { cacheOnRing, type CacheOptions } from '../../../lib/rings/cache.js'
 import type { SimulatedWorld } from '../../../sim/index.js'
 import { withRings } from './with-rings.js'
 

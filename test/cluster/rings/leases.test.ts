@@ -2,7 +2,7 @@ import t from 'tap'
 import type { GyreError } from '../../../lib/base/error.js'
 import { LeaseClient } from '../../../lib/cluster/rings/driver/lease-client.js'
 import type { ClusterRing, LeaseGrant, LeaseStore } from '../../../lib/index.js'
-import type { Grant } from '../../../lib/ownership/index.js'
+import type { Grant } from '../../../lib/rings/ownership/index.js'
 import { systemRuntime, type Runtime } from '../../../lib/runtime/index.js'
 import { simulate } from '../../../sim/index.js'
 

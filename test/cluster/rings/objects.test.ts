@@ -4,7 +4,7 @@ import {
   type ObjectContext,
   type ObjectsOnRingOptions,
   objectsOnRing,
-} from '../../../lib/adapters/objects/index.js'
+} from '../../../lib/rings/objects/index.js'
 import type { Cluster, ClusterRing, GyreError } from '../../../lib/index.js'
 import type { SimulatedWorld } from '../../../sim/index.js'
 import { withRings } from './with-rings.js'

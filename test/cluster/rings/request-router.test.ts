@@ -13,7 +13,7 @@ import {
   decodeForwardReply,
   encodeForwarded,
   encodeForwardReply,
-} from '../../../lib/wire/index.js'
+} from '../../../lib/network/wire/index.js'
 import { simulate, type SimulatedWorld } from '../../../sim/index.js'
 import { componentsOf } from '../../base/components.js'
 import t from 'tap'

@@ -2,7 +2,7 @@ import t from 'tap'
 import type { GyreError } from '../../../lib/base/error.js'
 import { StaleTokenError } from '../../../lib/adapters/guards.js'
 import type { ClusterRingOptions, SlotContext } from '../../../lib/index.js'
-import { OwnershipTermGenerator, termMs } from '../../../lib/ownership/model/term.js'
+import { OwnershipTermGenerator, termMs } from '../../../lib/rings/ownership/model/term.js'
 import { withRings } from './with-rings.js'
 
 // Tests how fencing tokens behave after a clock has been set to the wrong time.

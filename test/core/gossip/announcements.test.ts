@@ -1,4 +1,4 @@
-import * as core from '../../../lib/core/index.js'
+import * as core from '../../../lib/membership/core/index.js'
 import { World } from '../../../sim/world/world.js'
 import { accuser, alive, claim, endpointOfName, Rig, type Sent } from '../rig.js'
 import t from 'tap'

@@ -1,6 +1,6 @@
-import * as core from '../../../lib/core/index.js'
-import { ConnectionCrashDetector } from '../../../lib/conversations/connection-crash-detector.js'
-import { ViewComparator } from '../../../lib/core/sync/view-comparator.js'
+import * as core from '../../../lib/membership/core/index.js'
+import { ConnectionCrashDetector } from '../../../lib/membership/conversations/connection-crash-detector.js'
+import { ViewComparator } from '../../../lib/membership/core/sync/view-comparator.js'
 import { alive, claim, nameOf, Rig } from '../rig.js'
 import t from 'tap'
 

@@ -1,5 +1,5 @@
 import t from 'tap'
-import * as core from '../../../lib/core/index.js'
+import * as core from '../../../lib/membership/core/index.js'
 import { alive, claim, nameOf, Rig, type Sent } from '../rig.js'
 
 // These tests cover how members handle accusations made by other members, and how the accused

@@ -1,9 +1,9 @@
 import { gyre } from '#proto/gyre'
 import t from 'tap'
-import type { Membership } from '../../../lib/core/membership/membership.js'
+import type { Membership } from '../../../lib/membership/core/membership/membership.js'
 import type { Cluster } from '../../../lib/cluster/index.js'
-import * as core from '../../../lib/core/index.js'
-import { SigningIdentity, newIdentity } from '../../../lib/encryption/index.js'
+import * as core from '../../../lib/membership/core/index.js'
+import { SigningIdentity, newIdentity } from '../../../lib/network/encryption/index.js'
 import { simulate } from '../../../sim/index.js'
 import { alive, claim, CLUSTER, endpointOfName, packet, Rig } from '../rig.js'
 

@@ -1,4 +1,4 @@
-import * as core from '../../../lib/core/index.js'
+import * as core from '../../../lib/membership/core/index.js'
 
 import { dead, alive, bytesOfName, claim, endpointOfName, packet, Rig } from '../rig.js'
 import t from 'tap'

@@ -1,9 +1,9 @@
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import t from 'tap'
-import type { Connection } from '../../../lib/conversations/index.js'
-import { SyncResponder, SyncInitiator } from '../../../lib/conversations/testing.js'
-import * as core from '../../../lib/core/index.js'
+import type { Connection } from '../../../lib/membership/conversations/index.js'
+import { SyncResponder, SyncInitiator } from '../../../lib/membership/conversations/testing.js'
+import * as core from '../../../lib/membership/core/index.js'
 import { accuser, alive, claim, dead, endpointOfName, Rig } from '../rig.js'
 
 const { ABSENT, ALIVE, FAULTY, LEFT, SUSPECT } = core

@@ -1,8 +1,8 @@
-import * as core from '../../../lib/core/index.js'
+import * as core from '../../../lib/membership/core/index.js'
 
-import { MAX_HEALTH, healthAfter } from '../../../lib/core/probing/failure-detector.js'
-import { RelayedProbePool } from '../../../lib/core/probing/relayed-probe-pool.js'
-import type { MemberIndex } from '../../../lib/core/view/member-directory.js'
+import { MAX_HEALTH, healthAfter } from '../../../lib/membership/core/probing/failure-detector.js'
+import { RelayedProbePool } from '../../../lib/membership/core/probing/relayed-probe-pool.js'
+import type { MemberIndex } from '../../../lib/membership/core/view/member-directory.js'
 import { World } from '../../../sim/index.js'
 import { alive, claim, nameOf, Rig } from '../rig.js'
 import t from 'tap'

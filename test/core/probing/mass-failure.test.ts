@@ -1,5 +1,5 @@
 import t from 'tap'
-import * as core from '../../../lib/core/index.js'
+import * as core from '../../../lib/membership/core/index.js'
 import { accuser, claim, nameOf, Rig } from '../rig.js'
 
 // These tests check that a member detects a mass failure quickly and converges with the other

@@ -1,11 +1,14 @@
 import { Rng } from '../../../lib/base/rng.js'
-import { WallClock } from '../../../lib/core/time/wall-clock.js'
-import { MemberDirectory, type MemberIndex } from '../../../lib/core/view/member-directory.js'
-import { DenseMemberTable } from '../../../lib/core/view/dense-member-table.js'
-import { ProbePairing } from '../../../lib/core/probing/probe-pairing.js'
-import { ProbeOrder } from '../../../lib/core/view/probe-order.js'
-import { ViewHash } from '../../../lib/core/view/view-hash.js'
-import * as W from '../../../lib/core/view/status-word.js'
+import { WallClock } from '../../../lib/membership/core/time/wall-clock.js'
+import {
+  MemberDirectory,
+  type MemberIndex,
+} from '../../../lib/membership/core/view/member-directory.js'
+import { DenseMemberTable } from '../../../lib/membership/core/view/dense-member-table.js'
+import { ProbePairing } from '../../../lib/membership/core/probing/probe-pairing.js'
+import { ProbeOrder } from '../../../lib/membership/core/view/probe-order.js'
+import { ViewHash } from '../../../lib/membership/core/view/view-hash.js'
+import * as W from '../../../lib/membership/core/view/status-word.js'
 import t from 'tap'
 
 const asIndex = (n: number): MemberIndex => n as MemberIndex

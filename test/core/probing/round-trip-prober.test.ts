@@ -1,5 +1,5 @@
 import t from 'tap'
-import * as core from '../../../lib/core/index.js'
+import * as core from '../../../lib/membership/core/index.js'
 import { dead, Rig } from '../rig.js'
 
 /** Returns an engine whose probe of `b` has failed, and a function that delivers the ack late. */

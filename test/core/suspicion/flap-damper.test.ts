@@ -1,6 +1,6 @@
-import * as core from '../../../lib/core/index.js'
-import { FlapDamper } from '../../../lib/core/suspicion/flap-damper.js'
-import type { MemberIndex } from '../../../lib/core/view/member-directory.js'
+import * as core from '../../../lib/membership/core/index.js'
+import { FlapDamper } from '../../../lib/membership/core/suspicion/flap-damper.js'
+import type { MemberIndex } from '../../../lib/membership/core/view/member-directory.js'
 import { accuser, dead, alive, claim, Rig } from '../rig.js'
 import t from 'tap'
 

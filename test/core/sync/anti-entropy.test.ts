@@ -1,6 +1,6 @@
-import { ViewComparator } from '../../../lib/core/sync/view-comparator.js'
-import * as core from '../../../lib/core/index.js'
-import { PROFILES } from '../../../lib/core/options/protocol-options.js'
+import { ViewComparator } from '../../../lib/membership/core/sync/view-comparator.js'
+import * as core from '../../../lib/membership/core/index.js'
+import { PROFILES } from '../../../lib/membership/core/options/protocol-options.js'
 import { alive, bytesOfName, claim, endpointOfName, nameOf, Rig } from '../rig.js'
 import t from 'tap'
 

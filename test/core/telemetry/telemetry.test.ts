@@ -6,12 +6,12 @@ import {
   encodeExplanation,
   type Explanation,
 } from '../../../lib/cluster/diagnostics/explain-member.js'
-import { decodeStream, encodeStream } from '../../../lib/wire/index.js'
-import * as core from '../../../lib/core/index.js'
-import { Histogram } from '../../../lib/core/telemetry/histogram.js'
-import { ProtocolEventLog } from '../../../lib/core/telemetry/protocol-event-log.js'
-import type { MemberIndex } from '../../../lib/core/view/member-directory.js'
-import * as W from '../../../lib/core/view/status-word.js'
+import { decodeStream, encodeStream } from '../../../lib/network/wire/index.js'
+import * as core from '../../../lib/membership/core/index.js'
+import { Histogram } from '../../../lib/membership/core/telemetry/histogram.js'
+import { ProtocolEventLog } from '../../../lib/membership/core/telemetry/protocol-event-log.js'
+import type { MemberIndex } from '../../../lib/membership/core/view/member-directory.js'
+import * as W from '../../../lib/membership/core/view/status-word.js'
 import { alive, claim, Rig } from '../rig.js'
 import t from 'tap'
 

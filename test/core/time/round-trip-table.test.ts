@@ -1,6 +1,6 @@
 import t from 'tap'
-import * as core from '../../../lib/core/index.js'
-import { RoundTripTable } from '../../../lib/core/time/round-trip-table.js'
+import * as core from '../../../lib/membership/core/index.js'
+import { RoundTripTable } from '../../../lib/membership/core/time/round-trip-table.js'
 
 const [A, B, C] = [1, 2, 3] as core.MemberIndex[]
 

@@ -1,18 +1,18 @@
 import { readEndpoint } from '../../../lib/base/endpoint.js'
 import { Rng } from '../../../lib/base/rng.js'
-import { RumourQueue } from '../../../lib/core/gossip/rumour-queue.js'
-import { labelOf } from '../../../lib/core/packets/wire-constants.js'
+import { RumourQueue } from '../../../lib/membership/core/gossip/rumour-queue.js'
+import { labelOf } from '../../../lib/membership/core/packets/wire-constants.js'
 import {
   MemberDirectory,
   NO_MEMBER,
   type MemberIndex,
-} from '../../../lib/core/view/member-directory.js'
-import { LiveMembers } from '../../../lib/core/view/live-members.js'
-import { DenseMemberTable } from '../../../lib/core/view/dense-member-table.js'
-import { Permutation } from '../../../lib/core/view/permutation.js'
-import { ProbeOrder } from '../../../lib/core/view/probe-order.js'
-import { bucketHashes, ViewHash } from '../../../lib/core/view/view-hash.js'
-import * as W from '../../../lib/core/view/status-word.js'
+} from '../../../lib/membership/core/view/member-directory.js'
+import { LiveMembers } from '../../../lib/membership/core/view/live-members.js'
+import { DenseMemberTable } from '../../../lib/membership/core/view/dense-member-table.js'
+import { Permutation } from '../../../lib/membership/core/view/permutation.js'
+import { ProbeOrder } from '../../../lib/membership/core/view/probe-order.js'
+import { bucketHashes, ViewHash } from '../../../lib/membership/core/view/view-hash.js'
+import * as W from '../../../lib/membership/core/view/status-word.js'
 import { endpoint, endpointBytes } from '../rig.js'
 import t from 'tap'
 

@@ -1,5 +1,5 @@
 import { gyre } from '#proto/gyre'
-import { FAULTY, LEFT, SUSPECT, type MemberIndex } from '../../../lib/core/index.js'
+import { FAULTY, LEFT, SUSPECT, type MemberIndex } from '../../../lib/membership/core/index.js'
 import {
   type RunSummary,
   LIVENESS,

@@ -1,5 +1,5 @@
 import t from 'tap'
-import * as core from '../../../lib/core/index.js'
+import * as core from '../../../lib/membership/core/index.js'
 import { falseDeathCheck } from '../../../sim/checks/false-death-check.js'
 
 /**

@@ -1,5 +1,5 @@
 import t from 'tap'
-import type { OwnershipProtocol } from '../../../lib/ownership/index.js'
+import type { OwnershipProtocol } from '../../../lib/rings/ownership/index.js'
 import {
   SlotOwnershipCheck,
   type CheckedMember,

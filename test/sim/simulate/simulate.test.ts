@@ -1,6 +1,6 @@
 import { gyre } from '#proto/gyre'
 import t from 'tap'
-import { labelOf, type Endpoint, type MemberIndex } from '../../../lib/core/index.js'
+import { labelOf, type Endpoint, type MemberIndex } from '../../../lib/membership/core/index.js'
 import type { Cluster } from '../../../lib/cluster/index.js'
 import { PASS, simulate, SimulatedWorld } from '../../../sim/index.js'
 import type { SafetyCheckRunner } from '../../../sim/checks/index.js'

@@ -1,4 +1,4 @@
-import type { Endpoint } from '../../../lib/core/index.js'
+import type { Endpoint } from '../../../lib/membership/core/index.js'
 import { endpointAt, indexAt } from '../../../sim/world/address-table.js'
 import t from 'tap'
 

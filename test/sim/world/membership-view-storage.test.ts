@@ -1,4 +1,4 @@
-import { MemberDirectory, NO_MEMBER, type MemberIndex } from '../../../lib/core/index.js'
+import { MemberDirectory, NO_MEMBER, type MemberIndex } from '../../../lib/membership/core/index.js'
 import { endpointAt } from '../../../sim/world/address-table.js'
 import { SharedMemberTable } from '../../../sim/world/shared-member-table.js'
 import { MembershipViewStorage } from '../../../sim/world/membership-view-storage.js'

@@ -6,7 +6,7 @@ import {
   FAULTY,
   LEFT,
   type Standing,
-} from '../../../lib/core/index.js'
+} from '../../../lib/membership/core/index.js'
 import { DROP, World } from '../../../sim/index.js'
 import { endpointAt } from '../../../sim/world/address-table.js'
 import t from 'tap'

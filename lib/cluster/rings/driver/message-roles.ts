@@ -1,4 +1,4 @@
-import type { RingMessage } from '../../../ownership/index.js'
+import type { RingMessage } from '../../../rings/ownership/index.js'
 import type { MessageRole } from '../../connectivity/ring-path-selector.js'
 
 type RoleTable = {

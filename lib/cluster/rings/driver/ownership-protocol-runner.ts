@@ -13,10 +13,10 @@ import {
   type VoterMemory,
   type VotersUpdate,
   type VoterVote,
-} from '../../../ownership/index.js'
-import { Ring, type Move } from '../../../ring/index.js'
+} from '../../../rings/ownership/index.js'
+import { Ring, type Move } from '../../../rings/placement/index.js'
 import { soonOrAfter, type Runtime } from '../../../runtime/index.js'
-import { encodeUserPacket } from '../../../wire/index.js'
+import { encodeUserPacket } from '../../../network/wire/index.js'
 import type { RingSettings } from '../options/ring-settings.js'
 import { PlacementUpdater } from './placement-updater.js'
 import { roleOf } from './message-roles.js'
@@ -102,7 +102,7 @@ export type OwnershipDriverFactory = (
 ) => OwnershipProtocolRunner
 
 /**
- * Connects the state machine of lib/ownership to a clock, a timer and the network. Call `follow`
+ * Connects the state machine of lib/rings/ownership to a clock, a timer and the network. Call `follow`
  * with each new member list. This class then recomputes which member should own each slot, and the
  * state machine moves the slots accordingly.
  */

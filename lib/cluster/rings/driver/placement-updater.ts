@@ -1,5 +1,5 @@
-import { RingMembers, type Participant } from '../../../ownership/index.js'
-import { Ring, diff, type Assignment, type Move } from '../../../ring/index.js'
+import { RingMembers, type Participant } from '../../../rings/ownership/index.js'
+import { Ring, diff, type Assignment, type Move } from '../../../rings/placement/index.js'
 import { soonOrAfter, type Runtime } from '../../../runtime/index.js'
 
 interface PlacementUpdaterDeps {

@@ -1,5 +1,5 @@
 import { GyreError } from '../../../base/error.js'
-import type { Participant } from '../../../ownership/index.js'
+import type { Participant } from '../../../rings/ownership/index.js'
 import { type Member, isLiveMember } from '../../members/member.js'
 import type { MemberRoster } from '../../members/member-roster.js'
 import type { RingPart } from '../../members/traits.js'

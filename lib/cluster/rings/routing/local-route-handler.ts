@@ -1,6 +1,6 @@
 import { GyreError, errorMessage } from '../../../base/error.js'
 import { type OptionSpecs, resolveOptions } from '../../../base/option-validation.js'
-import type { RingKey } from '../../../ring/index.js'
+import type { RingKey } from '../../../rings/placement/index.js'
 import {
   type Abortable,
   type EventNotifier,

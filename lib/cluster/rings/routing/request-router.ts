@@ -1,7 +1,7 @@
-import * as envelope from '../../../wire/index.js'
+import * as envelope from '../../../network/wire/index.js'
 import { GyreError, type GyreErrorCode } from '../../../base/error.js'
 import { type NamesOf, checkOptionNames, checkOption } from '../../../base/option-validation.js'
-import { type RingKey, hashKey } from '../../../ring/index.js'
+import { type RingKey, hashKey } from '../../../rings/placement/index.js'
 import { isThenable, waitUntil } from '../../../runtime/index.js'
 import {
   CALL_NAMES,

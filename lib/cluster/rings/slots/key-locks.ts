@@ -1,5 +1,5 @@
 import { GyreError } from '../../../base/error.js'
-import type { RingKey } from '../../../ring/index.js'
+import type { RingKey } from '../../../rings/placement/index.js'
 import type { Abortable } from '../../../runtime/index.js'
 import { enclosingRunIds } from './in-flight-work-tracker.js'
 import type { RingDeps } from './ring-deps.js'

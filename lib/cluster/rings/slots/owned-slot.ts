@@ -1,4 +1,4 @@
-import type { OwnershipProtocol, Reason, Term } from '../../../ownership/index.js'
+import type { OwnershipProtocol, Reason, Term } from '../../../rings/ownership/index.js'
 import {
   CombinedAbortSignal,
   LazyAbortSignal,

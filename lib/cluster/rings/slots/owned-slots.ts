@@ -1,5 +1,5 @@
 import { assert } from '../../../base/error.js'
-import type { HeldSlot, OwnershipProtocol, Reason, Term } from '../../../ownership/index.js'
+import type { HeldSlot, OwnershipProtocol, Reason, Term } from '../../../rings/ownership/index.js'
 import { type Emitter, waitAtMost } from '../../../runtime/index.js'
 import { type EachSlot, SlotWorkers } from './slot-workers.js'
 import { OwnedSlot } from './owned-slot.js'

@@ -1,4 +1,4 @@
-import type { ProtocolOptions, SwimNode } from '../../../core/index.js'
+import type { ProtocolOptions, SwimNode } from '../../../membership/core/index.js'
 import type { EventNotifier, Runtime } from '../../../runtime/index.js'
 import type { SwimNetworkAdapter } from '../../driver/swim-network-adapter.js'
 import type { MemberRoster } from '../../members/member-roster.js'

@@ -1,5 +1,5 @@
 import { GyreError } from '../../../base/error.js'
-import { NO_MEMBER } from '../../../core/index.js'
+import { NO_MEMBER } from '../../../membership/core/index.js'
 import type {
   Conflict,
   HeldSlot,
@@ -8,8 +8,8 @@ import type {
   RingMembers,
   SlotWork,
   Term,
-} from '../../../ownership/index.js'
-import type { Ring } from '../../../ring/index.js'
+} from '../../../rings/ownership/index.js'
+import type { Ring } from '../../../rings/placement/index.js'
 import { type Emitter, waitAtMost, sleep } from '../../../runtime/index.js'
 import { OwnedSlots } from './owned-slots.js'
 import {

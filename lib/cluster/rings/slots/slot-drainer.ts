@@ -1,4 +1,4 @@
-import type { Reason } from '../../../ownership/index.js'
+import type { Reason } from '../../../rings/ownership/index.js'
 import { type Emitter, waitAtMost } from '../../../runtime/index.js'
 import type { OwnedSlot } from './owned-slot.js'
 import type { OwnedSlots } from './owned-slots.js'

@@ -4,7 +4,7 @@ import {
   decodeSlotState,
   decodeStateNotice,
   encodeSlotStateReply,
-} from '../../../wire/index.js'
+} from '../../../network/wire/index.js'
 import type { OwnershipProtocolRunnerOptions } from '../driver/ownership-protocol-runner.js'
 import type { RingDeps } from './ring-deps.js'
 import type { SlotFaultReporter } from './slot-fault-reporter.js'

@@ -1,4 +1,4 @@
-import type { Reason } from '../../../ownership/index.js'
+import type { Reason } from '../../../rings/ownership/index.js'
 import { type Runtime, waitUntil } from '../../../runtime/index.js'
 import { badOption } from '../../messages/message.js'
 import {

@@ -1,0 +1,66 @@
+// Builds dist/ from lib/ and sim/. Type declarations are emitted per file, but the code is bundled
+// into a few files. The bundle loads three times as fast as hundreds of separate files would.
+//
+// With --check, nothing is written. The script type-checks the whole repository instead, and checks
+// that each pure layer compiles without the Node.js types.
+import { spawnSync } from 'node:child_process'
+import { chmodSync, cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { dirname, join } from 'node:path'
+import { bundle, placeIn, prepareForBundlers } from './bundle.js'
+import { commonJsCopy } from './commonjs.js'
+import { removeUnreachableDeclarations } from './declarations.js'
+import { REQUIRE_SHIM, REQUIRE_SHIM_SOURCE } from './require-shim.js'
+import { LAYERS } from '../rules.js'
+
+// The `typescript` package must stay at version 6 for tap. The build uses the native TypeScript
+// compiler instead, which is six times as fast and is installed under an alias.
+const tsc = createRequire(import.meta.url).resolve('typescript-native/package.json')
+const compile = (project) => {
+  const { status } = spawnSync(process.execPath, [join(tsc, '../bin/tsc'), '-p', project], {
+    stdio: 'inherit',
+  })
+  if (status !== 0) process.exit(status ?? 1)
+}
+
+const { exports, bin } = JSON.parse(readFileSync('package.json', 'utf8'))
+/** The package's entry points, as pairs of subpath and file. */
+const entries = Object.entries(exports).flatMap(([subpath, entry]) => {
+  return entry.default === undefined ? [] : [[subpath, entry.default]]
+})
+/** The sources of the entry points, of the `gyre` command and of the simulator's worker threads. */
+const sources = [
+  ...entries.map(([, path]) => path),
+  bin.gyre,
+  'dist/sim/command/wall-worker.js',
+  'dist/sim/runs/sweep-worker.js',
+].map((path) => path.replace(/^(\.\/)?dist\/(.*)\.js$/, '$2.ts'))
+
+const write = (path, text) => {
+  mkdirSync(dirname(path), { recursive: true })
+  writeFileSync(path, text)
+}
+
+if (process.argv.includes('--check')) {
+  compile('tsconfig.json')
+  compile('page')
+  compile('site')
+  for (const { path, pure } of LAYERS) if (pure) compile(`${path}/tsconfig.json`)
+} else {
+  rmSync('dist', { recursive: true, force: true })
+  compile('tsconfig.build.json')
+  removeUnreachableDeclarations(exports)
+  const modules = await bundle(sources)
+  for (const { path, text } of modules) write(path, prepareForBundlers(path, placeIn(path, text)))
+  for (const [path, text] of await commonJsCopy(entries, modules)) write(path, text)
+  write(REQUIRE_SHIM, REQUIRE_SHIM_SOURCE)
+  for (const files of ['sim/scenarios/files', 'sim/report/page']) {
+    // The filter is a workaround. Without one, Node.js uses a native copy routine that fails on
+    // Windows for non-ASCII paths such as C:\Users\é.
+    cpSync(files, `dist/${files}`, { recursive: true, filter: () => true })
+  }
+  chmodSync('dist/lib/cli/main.js', 0o755)
+  // This marker file tells `gyre init` that this version can be installed from the npm registry.
+  const { npm_command, npm_config_dry_run } = process.env
+  if (npm_command === 'publish' && !npm_config_dry_run) writeFileSync('dist/published', '')
+}

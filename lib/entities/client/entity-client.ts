@@ -1,0 +1,317 @@
+import { AsyncResource } from 'node:async_hooks'
+import type { GyreError } from '../../base/error.js'
+import { OwnerRetryPolicy } from '../../base/owner-retry-policy.js'
+import type { ClusterRing, PeerClock } from '../../index.js'
+import {
+  type Call,
+  EarlyStartError,
+  FLAG,
+  type Failure,
+  type Outcome,
+  type Retry,
+  entityName,
+  errorOf,
+  isRetry,
+  unfinishedCallError,
+} from '../calls/call.js'
+import { CallSequence, type Ticket } from '../calls/call-sequence.js'
+import { type Attempt, CallSession, MAX_BATCH_LENGTH } from '../calls/call-session.js'
+import type { Deadlines } from '../calls/deadlines.js'
+import type { EntityDefinition } from '../definition/entity-definition.js'
+import { Linger } from '../calls/linger.js'
+
+/** The maximum number of unfinished calls that one member can have for one type. */
+const MAX_CALLS = 100_000
+/** The most calls that are sent in one turn of the event loop. */
+const MAX_CALLS_PER_FLUSH = 1_024
+/** With fewer unfinished calls, every call is sent immediately. */
+const MIN_CALLS_TO_LINGER = 8
+const NO_CHAIN: readonly string[] = []
+
+/** The identity and deadline of a call that a turn or an outbox makes. */
+export interface CallOrigin extends Pick<
+  Call,
+  'caller' | 'seq' | 'step' | 'floor' | 'rootFloor' | 'flags' | 'chain' | 'startedAt'
+> {
+  readonly endsAt: number
+}
+
+interface EntityClientDeps {
+  readonly definition: EntityDefinition
+  /** The id of this member. */
+  readonly id: string
+  readonly ring: ClusterRing
+  readonly deadlines: Deadlines
+  /** Serves a call to an entity that this member is believed to own. */
+  readonly serve: (call: Call, attempt: Attempt) => void
+}
+
+/** A call of this member, across all of its attempts. */
+class OutgoingCall implements Call, Attempt {
+  readonly key: string
+  readonly method: string
+  readonly args: readonly string[]
+  caller = ''
+  seq = 0
+  step = ''
+  floor = 0
+  rootFloor = 0
+  flags = 0
+  chain: readonly string[] = NO_CHAIN
+  leftMs = 0
+  startedAt = 0
+  endsAt = 0
+  position = 0
+  /** Whether the client numbers the call, which it does unless the call has an origin. */
+  isRoot = true
+  ticket: Ticket | undefined = undefined
+  /** The member to which the latest attempt was sent. */
+  target: string | undefined = undefined
+  /** The number of the flush that sent the latest attempt. */
+  wave = 0
+  lastRetry: Retry | undefined = undefined
+  retries: OwnerRetryPolicy | undefined = undefined
+  cancelRetry: (() => void) | undefined = undefined
+  isOver = false
+  resolve!: (result: unknown) => void
+  reject!: (error: unknown) => void
+  private readonly client: EntityClient
+
+  constructor(client: EntityClient, key: string, method: string, args: readonly string[]) {
+    this.client = client
+    this.key = key
+    this.method = method
+    this.args = args
+  }
+
+  settle(outcome: Outcome): void {
+    if (!this.isOver) this.client.settle(this, outcome)
+  }
+
+  expire(): void {
+    this.client.expire(this)
+  }
+}
+
+/** Sends each call to the owner of its key, and retries until it has an outcome or its deadline. */
+export class EntityClient {
+  /** The number of unfinished calls. */
+  size = 0
+  /** Counts this member's calls, and those that gyre could not complete. Errors of methods are not failures. */
+  readonly counters = { calls: 0, callsFailed: 0 }
+  private readonly deps: EntityClientDeps
+  private readonly clock: PeerClock
+  private readonly linger: Linger
+  private readonly sequence = new CallSequence()
+  private readonly sessions = new Map<string, CallSession>()
+  private readonly queue: OutgoingCall[] = []
+  /** The number of the latest flush, and how many of its attempts have no outcome yet. */
+  private wave = 0
+  private unsettled = 0
+  private isFlushScheduled = false
+  private isClosed = false
+
+  constructor(deps: EntityClientDeps) {
+    this.deps = deps
+    this.clock = deps.ring.peers.clock
+    this.linger = new Linger(this.clock, () => this.scheduleFlush())
+  }
+
+  /**
+   * Resolves with the decoded result of a call. The call of a message resolves even if the method
+   * has thrown, because the message has been delivered.
+   */
+  call(
+    key: string,
+    method: string,
+    args: readonly string[],
+    origin?: CallOrigin,
+  ): Promise<unknown> {
+    const { definition, deadlines } = this.deps
+    const call = new OutgoingCall(this, key, method, args)
+    return new Promise((resolve, reject) => {
+      this.counters.calls++
+      if (this.isClosed || this.size >= MAX_CALLS) {
+        this.counters.callsFailed++
+        throw this.notSentError(call)
+      }
+      if (origin === undefined) {
+        call.endsAt = this.clock.now() + definition.timeoutMs
+        call.startedAt = this.clock.wallMs()
+      } else Object.assign(call, origin, { isRoot: false })
+      call.resolve = resolve
+      call.reject = reject
+      this.size++
+      deadlines.add(call)
+      this.enqueue(call)
+    })
+  }
+
+  /** Rejects new calls. Unfinished calls continue until the `Deadlines` are closed. */
+  close(): void {
+    this.isClosed = true
+  }
+
+  /** Frees the sessions with members that have departed. */
+  forgetDeparted(): void {
+    const { sessions, deps } = this
+    for (const member of sessions.keys()) if (!deps.ring.peers.live(member)) sessions.delete(member)
+  }
+
+  settle(call: OutgoingCall, outcome: Outcome): void {
+    if (call.wave === this.wave && --this.unsettled === 0 && this.linger.cancel())
+      this.scheduleFlush()
+    if (isRetry(outcome)) return this.retry(call, outcome)
+    this.finish(call)
+    if (call.flags & FLAG.message) call.resolve(undefined)
+    else this.deliver(call, outcome)
+  }
+
+  expire(call: OutgoingCall): void {
+    const { timeoutMs } = this.deps.definition
+    this.finish(call)
+    this.counters.callsFailed++
+    const effect =
+      call.flags & FLAG.repeated || call.target !== undefined
+        ? 'may or may not have taken effect'
+        : 'has not taken effect'
+    const waiting = `member "${call.target}" has not responded, so a method or the store may be slow`
+    const reason = call.lastRetry?.retry ?? waiting
+    const [code, problem] =
+      this.clock.now() < call.endsAt
+        ? (['CLOSED', 'was cancelled because this member has closed'] as const)
+        : (['DEADLINE', `timed out (timeoutMs is ${timeoutMs})`] as const)
+    const detail = code === 'DEADLINE' ? `: ${reason}` : ''
+    call.reject(
+      unfinishedCallError(code, `${this.nameOf(call)} ${problem}, and ${effect}${detail}`),
+    )
+  }
+
+  private deliver(call: OutgoingCall, outcome: string | Failure): void {
+    try {
+      if (typeof outcome !== 'string') throw errorOf(outcome)
+      call.resolve(this.deps.definition.codec.decode(outcome))
+    } catch (error) {
+      call.reject(error)
+    }
+  }
+
+  private finish(call: OutgoingCall): void {
+    call.isOver = true
+    call.ticket?.finish()
+    call.cancelRetry?.()
+    this.deps.deadlines.delete(call)
+    this.size--
+  }
+
+  private retry(call: OutgoingCall, outcome: Retry): void {
+    const { owner, mayHaveRun, startedAt } = outcome
+    if (startedAt !== undefined && !call.isRoot) {
+      this.finish(call)
+      return call.reject(new EarlyStartError(startedAt))
+    }
+    if (mayHaveRun) call.flags |= FLAG.repeated | FLAG.inDoubt
+    call.startedAt = startedAt ?? call.startedAt
+    // A call that has not run gets a new number later, so that it does not hold back the floors.
+    if (!(call.flags & FLAG.repeated)) {
+      call.ticket?.finish()
+      call.ticket = undefined
+    }
+    const isRedirected = owner !== undefined && owner !== call.target
+    call.target = undefined
+    // After the deadline, the owner reports only the deadline, which would hide the cause.
+    if (this.clock.now() < call.endsAt) call.lastRetry = outcome
+    const delayMs = (call.retries ??= new OwnerRetryPolicy()).nextDelayMs(isRedirected)
+    if (delayMs === 0) call.target = owner
+    if (delayMs === 0) this.enqueue(call)
+    else call.cancelRetry = this.clock.after(delayMs, () => this.enqueue(call))
+  }
+
+  /**
+   * Under load, a call waits briefly for the outcomes of the previous flush. Otherwise the batches
+   * would split at every owner and every backup, until each call travelled alone.
+   */
+  private enqueue(call: OutgoingCall): void {
+    this.queue.push(call)
+    // The previous flush may be waiting for a nested call.
+    const isLoaded = this.unsettled > 0 && this.size >= MIN_CALLS_TO_LINGER
+    if (!isLoaded || call.step !== '' || this.isFlushScheduled) this.scheduleFlush()
+    else this.linger.wait()
+  }
+
+  private scheduleFlush(): void {
+    if (!this.isFlushScheduled) this.clock.soon(this.flush)
+    this.isFlushScheduled = true
+  }
+
+  // A batch mixes the calls of many callers, so it must not run in the async context of the first.
+  private readonly flush = AsyncResource.bind((): void => {
+    const { id, ring, serve } = this.deps
+    const calls = this.queue.splice(0, MAX_CALLS_PER_FLUSH)
+    this.linger.cancel()
+    this.isFlushScheduled = false
+    this.wave++
+    this.unsettled = 0
+    if (this.queue.length > 0) this.scheduleFlush()
+    const now = this.clock.now()
+    const batches = new Map<string, OutgoingCall[]>()
+    for (const call of calls) {
+      if (call.isOver) continue
+      const target = (call.target ??= ring.owner(call.key)?.member.id)
+      if (target === undefined) {
+        this.retry(call, { retry: `no member hosts the type "${ring.name}"` })
+        continue
+      }
+      this.prepare(call, now)
+      if (!batches.has(target)) batches.set(target, [])
+      batches.get(target)?.push(call)
+    }
+    for (const [target, batch] of batches) if (target !== id) this.send(target, batch)
+    for (const call of batches.get(id) ?? []) serve(call, call)
+  })
+
+  private prepare(call: OutgoingCall, now: number): void {
+    call.wave = this.wave
+    this.unsettled++
+    call.leftMs = Math.max(0, call.endsAt - now)
+    if (!call.isRoot) return
+    const ticket = (call.ticket ??= this.sequence.take(call.key))
+    call.caller = ticket.caller
+    call.seq = ticket.seq
+    call.floor = ticket.floor
+    call.rootFloor = ticket.rootFloor
+  }
+
+  private send(member: string, calls: OutgoingCall[]): void {
+    const { sessions } = this
+    const session =
+      sessions.get(member) ??
+      new CallSession(this.deps.ring.peers, member, () => sessions.delete(member))
+    sessions.set(member, session)
+    let start = 0
+    let length = 0
+    calls.forEach(({ key, args, chain }, index) => {
+      length += key.length
+      for (const text of args) length += text.length
+      for (const text of chain) length += text.length
+      if (length < MAX_BATCH_LENGTH && index + 1 < calls.length) return
+      session.send(calls.slice(start, index + 1))
+      start = index + 1
+      length = 0
+    })
+  }
+
+  private notSentError(call: OutgoingCall): GyreError {
+    const problem = `${this.nameOf(call)} was not sent, because this member has`
+    return this.isClosed
+      ? unfinishedCallError('CLOSED', `${problem} left or closed`)
+      : unfinishedCallError(
+          'BUSY',
+          `${problem} ${MAX_CALLS} unfinished calls; await some of them first`,
+        )
+  }
+
+  private nameOf({ key, method }: Call): string {
+    return `${entityName(this.deps.definition.name, key)}.${method}()`
+  }
+}

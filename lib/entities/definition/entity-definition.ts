@@ -1,0 +1,149 @@
+import { badOption } from '../../base/error.js'
+import {
+  type NamesOf,
+  type OptionSpecs,
+  checkOptionNames,
+  resolveOptions,
+} from '../../base/option-validation.js'
+import type { ClusterRingOptions } from '../../index.js'
+import { Entity, HOOK_NAMES } from './entity.js'
+import type { EntityStore } from '../stores/entity-store.js'
+import { memoryStore } from '../stores/memory/memory-store.js'
+import { type EntityCodec, ValueCodec } from '../records/value-codec.js'
+
+/** Options of `entities()`. */
+export interface EntityOptions<Env = unknown> {
+  /**
+   * Where the entities are stored. All members must use the same store.
+   * @default memoryStore()
+   */
+  readonly store?: EntityStore | undefined
+  /** A value that methods read as `this.env`, such as database clients or other entity types. */
+  readonly env?: Env
+  /**
+   * The version of the state's structure. Increase it when stored state needs `migrate`. A member
+   * never runs an entity whose state has a higher version. Range 1…1,000,000.
+   * @default 1
+   */
+  readonly version?: number | undefined
+  /**
+   * Converts state that was stored under the lower version `from`, and returns the new state. It
+   * must be synchronous, and is required if `version` is higher than 1.
+   */
+  // oxlint-disable-next-line typescript/no-explicit-any -- the old structure has no type any more
+  readonly migrate?: ((state: any, from: number) => unknown) | undefined
+  /**
+   * Serialises state, arguments and results. All members must use the same codec.
+   * @default JSON
+   */
+  readonly codec?: EntityCodec | undefined
+  /**
+   * The time after which a call fails with `DEADLINE`, including retries, in milliseconds. A method
+   * that is still running is then rolled back. Range 100…300,000.
+   * @default 30,000
+   */
+  readonly timeoutMs?: number | undefined
+  /**
+   * How long the owner caches an unused entity, in milliseconds. The next call after that loads the
+   * entity from the store. Range 1…86,400,000.
+   * @default 60,000
+   */
+  readonly idleMs?: number | undefined
+  /**
+   * The maximum number of active entities on this member. The least recently used entity is evicted
+   * to make room. If all are busy, calls to other entities wait. Range 1…10,000,000.
+   * @default 100,000
+   */
+  readonly maxActive?: number | undefined
+  /**
+   * Options of the ring that assigns the keys, such as `slots`, or `role` to host the entities only
+   * on some members.
+   */
+  readonly ring?: ClusterRingOptions | undefined
+}
+
+type Limit = 'version' | 'timeoutMs' | 'idleMs' | 'maxActive'
+
+const LIMIT_SPECS: OptionSpecs<Limit> = {
+  version: { range: [1, 1_000_000], whole: true, default: 1 },
+  timeoutMs: { range: [100, 300_000], whole: true, default: 30_000 },
+  idleMs: { range: [1, 86_400_000], whole: true, default: 60_000 },
+  maxActive: { range: [1, 10_000_000], whole: true, default: 100_000 },
+}
+
+const OPTION_NAMES: NamesOf<EntityOptions> = {
+  ...LIMIT_SPECS,
+  store: true,
+  env: true,
+  migrate: true,
+  codec: true,
+  ring: true,
+}
+
+/** The validated class and options of an entity type. */
+export interface EntityDefinition extends Readonly<Record<Limit, number>> {
+  readonly name: string
+  readonly Class: new () => Entity
+  /** The methods that stubs can call. */
+  readonly methods: ReadonlySet<string>
+  readonly store: EntityStore
+  readonly env: unknown
+  readonly migrate: EntityOptions['migrate']
+  readonly codec: ValueCodec
+}
+
+/** @throws GyreError `BAD_OPTION` */
+export function define(
+  name: string,
+  Class: new () => Entity,
+  options: EntityOptions,
+): EntityDefinition {
+  const context = `entities "${name}"`
+  const expect = (isValid: boolean, expected: string): void => {
+    if (!isValid) throw badOption(`${context}: expected ${expected}`)
+  }
+  expect(Class?.prototype instanceof Entity, 'a class that extends Entity')
+  checkOptionNames(OPTION_NAMES, options, context)
+  const limits = resolveOptions(LIMIT_SPECS, options, context) as Record<Limit, number>
+  const { store = memoryStore(), env, migrate, codec } = options
+  expect(isFunction(store?.open), 'store to be an entity store, such as postgresStore({ query })')
+  expect(
+    ['string', 'undefined'].includes(typeof store.description),
+    'store.description to be a string',
+  )
+  expect(
+    isFunction(migrate) || (migrate === undefined && limits.version === 1),
+    'migrate to be a function, which converts the state of earlier versions',
+  )
+  expect(
+    codec === undefined || (isFunction(codec?.stringify) && isFunction(codec.parse)),
+    'codec to have the methods stringify and parse',
+  )
+  const methods = methodsOf(Class)
+  expect(!methods.has('then'), 'no method named "then", because await would call it')
+  return {
+    ...limits,
+    name,
+    Class,
+    methods,
+    store,
+    env,
+    migrate,
+    codec: new ValueCodec(name, codec),
+  }
+}
+
+function methodsOf(Class: new () => Entity): Set<string> {
+  const methods = new Set<string>()
+  for (let own = Class.prototype; own !== Entity.prototype; own = Object.getPrototypeOf(own)) {
+    for (const [name, { value }] of Object.entries(Object.getOwnPropertyDescriptors(own))) {
+      if (isFunction(value)) methods.add(name)
+    }
+  }
+  for (const name of ['constructor', ...HOOK_NAMES]) methods.delete(name)
+  return methods
+}
+
+function isFunction(value: unknown): boolean {
+  return typeof value === 'function'
+}

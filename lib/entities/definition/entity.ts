@@ -1,0 +1,173 @@
+import { badOption } from '../../base/error.js'
+import type { ClusterRing } from '../../index.js'
+
+/** A WebSocket of an entity. Its methods take effect once the current call is committed. */
+export interface EntitySocket<Data = unknown> {
+  /** Identifies the connection. A client that reconnects gets a new id. */
+  readonly id: string
+  /** The value that `authorize` returned for this connection. */
+  readonly data: Data
+  /** Sends a string as a text message, or bytes as a binary message. @throws GyreError `BAD_VALUE` */
+  send(data: string | Uint8Array): void
+  /**
+   * Closes the connection. `code` is 1000, 1008 or from 3000 to 4999, and `reason` has at most 123 bytes.
+   * @throws GyreError `BAD_OPTION`
+   */
+  close(code?: number, reason?: string): void
+}
+
+/** The methods that gyre calls, and that stubs therefore omit. */
+export const HOOK_NAMES = ['alarm', 'onConnect', 'onMessage', 'onClose'] as const
+
+/** The names of the methods of an entity that can be called through a stub. */
+type MethodName<E> = {
+  [K in keyof E]-?: E[K] extends (...args: never[]) => unknown ? K : never
+}[Exclude<keyof E, symbol | 'state' | (typeof HOOK_NAMES)[number]>]
+
+/** Calls the methods of one entity, on whichever member owns its key. */
+export type EntityStub<E> = {
+  readonly [K in MethodName<E>]: E[K] extends (...args: infer A) => infer R
+    ? (...args: A) => Promise<Awaited<R>>
+    : never
+}
+
+/** Adds one-way calls to the outbox of the running turn. See `Entity.send`. */
+export type EntitySender<E> = {
+  readonly [K in MethodName<E>]: E[K] extends (...args: infer A) => unknown
+    ? (...args: A) => void
+    : never
+}
+
+/** The entities of one type, as returned by `entities()`. */
+export interface Entities<E> {
+  /** The name of the type. */
+  readonly name: string
+  /** The ring that assigns the keys of this type to members. */
+  readonly ring: ClusterRing
+  /**
+   * Returns a stub for the entity with this key. A stub is cheap, and stays valid when the entity
+   * moves. A key is a string of 1 to 1,024 bytes.
+   * @throws GyreError `BAD_KEY`
+   */
+  get(key: string): EntityStub<E>
+  /**
+   * Hands off this member's entities, finishes its calls and closes the type on this member.
+   * `Cluster.leave` does the same for all types.
+   */
+  close(): Promise<void>
+}
+
+/** What an instance of `Entity` can do during its turn. */
+export interface TurnContext {
+  readonly key: string
+  readonly env: unknown
+  readonly signal: AbortSignal
+  readonly alarmAt: number | undefined
+  setAlarm(at: number | Date | undefined): void
+  send(type: object, key: string): object
+  destroy(): void
+  readonly sockets: EntitySocket[]
+  broadcast(data: string | Uint8Array): void
+}
+
+/** The turn for which an entity is being constructed. */
+let constructing: TurnContext | undefined
+
+/** Creates the instance for a turn. Its field initialisers can already use `key` and `env`. */
+export function construct(Class: new () => Entity, turn: TurnContext): Entity {
+  constructing = turn
+  try {
+    return new Class()
+  } finally {
+    constructing = undefined
+  }
+}
+
+/**
+ * The base class of an entity. Declare the initial state in the field `state`, and write methods
+ * that read and change it. `Env` is the type of the `env` option.
+ *
+ * Each call runs on a new instance, which receives the stored state. Other fields therefore last
+ * for only one call.
+ *
+ * @example
+ * class Cart extends Entity {
+ *   state = { items: [] }
+ *   add(item) {
+ *     return this.state.items.push(item)
+ *   }
+ * }
+ */
+export abstract class Entity<Env = unknown> {
+  /** The data that is stored after each call. It must be plain JSON data unless you set a codec. */
+  abstract state: unknown
+  readonly #context = constructing
+
+  /** The key of this entity. */
+  protected get key(): string {
+    return this.#turn.key
+  }
+
+  /** The `env` option of the member on which the call is running. */
+  protected get env(): Env {
+    return this.#turn.env as Env
+  }
+
+  /** Aborted if the call is abandoned, because its deadline has passed or the member has closed. */
+  protected get signal(): AbortSignal {
+    return this.#turn.signal
+  }
+
+  /** When the alarm is due, in milliseconds since the Unix epoch, or undefined if none is set. */
+  protected get alarmAt(): number | undefined {
+    return this.#turn.alarmAt
+  }
+
+  /**
+   * Schedules a call of the class's `alarm` method, replacing any earlier alarm. `at` is a date or
+   * a time in milliseconds since the Unix epoch. Pass undefined to cancel the alarm.
+   * @throws GyreError `BAD_OPTION`
+   */
+  protected setAlarm(at: number | Date | undefined): void {
+    this.#turn.setAlarm(at)
+  }
+
+  /**
+   * Returns a stub whose calls are committed together with this entity's state, and are then
+   * delivered once, in order for each receiver.
+   *
+   * @example
+   * this.send(accounts, 'bob').deposit(10)
+   *
+   * @throws GyreError `BAD_OPTION`, `BAD_KEY`
+   */
+  protected send<E>(type: Entities<E>, key: string): EntitySender<E> {
+    return this.#turn.send(type, key) as EntitySender<E>
+  }
+
+  /**
+   * Deletes the state and the alarm when the current call succeeds. Messages that were sent are
+   * still delivered. The next call starts with the initial state.
+   */
+  protected destroy(): void {
+    this.#turn.destroy()
+  }
+
+  /** The WebSockets that are connected to this entity. See `entitySockets`. */
+  protected get sockets(): EntitySocket[] {
+    return this.#turn.sockets
+  }
+
+  /**
+   * Sends a message to all of this entity's WebSockets once the current call is committed.
+   * @throws GyreError `BAD_VALUE`
+   */
+  protected broadcast(data: string | Uint8Array): void {
+    this.#turn.broadcast(data)
+  }
+
+  get #turn(): TurnContext {
+    if (this.#context !== undefined) return this.#context
+    throw badOption('this entity was created with new; call it through entities(…).get(key)')
+  }
+}

@@ -1,0 +1,51 @@
+import { badOption } from '../base/error.js'
+import type { Cluster } from '../index.js'
+import { serveBackups } from './entity-backups.js'
+import type { Entities, Entity, EntityStub } from './definition/entity.js'
+import { type EntityOptions, define } from './definition/entity-definition.js'
+import { EntityType, openTypes } from './entity-type.js'
+import { receivers } from './host/turn.js'
+
+/** The type of the `env` option that an entity class expects. */
+type EnvOf<E> = E extends Entity<infer Env> ? Env : never
+
+/**
+ * Registers a type of entity, which is an object per key that any member can call. Calls to one key
+ * run one at a time on the key's owner, and respond once the state is stored. Every member that
+ * hosts or calls the entities must call this function with the same name.
+ *
+ * @example
+ * const carts = entities(cluster, 'carts', Cart)
+ * await carts.get('ann').add('tea')
+ *
+ * @throws GyreError `BAD_OPTION`, or the errors of `Cluster.ring`
+ */
+export function entities<E extends Entity>(
+  cluster: Cluster,
+  name: string,
+  Class: new () => E,
+  options: EntityOptions<EnvOf<E>> = {},
+): Entities<E> {
+  const definition = define(name, Class, options)
+  if (openTypes(cluster).has(name)) {
+    throw badOption(`entities "${name}" are already registered; reuse the result of the first call`)
+  }
+  const ring = cluster.ring(name, options.ring)
+  let type: EntityType
+  try {
+    type = new EntityType(cluster, ring, definition)
+  } catch (error) {
+    // Otherwise this member would own keys that it cannot serve.
+    void ring.leave()
+    throw error
+  }
+  serveBackups(cluster, type)
+  const handle: Entities<E> = {
+    name,
+    ring,
+    get: (key) => type.get(key) as EntityStub<E>,
+    close: () => ring.leave(),
+  }
+  receivers.set(handle, type)
+  return handle
+}

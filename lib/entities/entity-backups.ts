@@ -1,0 +1,74 @@
+import type { Cluster } from '../index.js'
+import {
+  type BackupOptions,
+  BackupService,
+  type ExportResult,
+  type ImportResult,
+  backupServiceOf,
+  exportToFile,
+  importFromFiles,
+} from './backups/index.js'
+import { parseRecord } from './records/entity-record.js'
+import type { EntityType } from './entity-type.js'
+
+/**
+ * Writes all entities of a type to a file, including their alarms and undelivered messages. The
+ * entities keep serving calls, so the file is not a snapshot of one moment. If any slot cannot be
+ * read, the export fails and writes no file.
+ *
+ * @example
+ * const { exported } = await exportEntities(cluster, 'carts', 'carts.jsonl')
+ *
+ * @throws GyreError `BACKUP_FAILED`; `BAD_OPTION` if the file exists or this member has not
+ * registered the type
+ */
+export async function exportEntities(
+  cluster: Cluster,
+  type: string,
+  file: string,
+  options: BackupOptions = {},
+): Promise<ExportResult> {
+  return exportToFile(backupServiceOf(cluster, type), type, file, options)
+}
+
+/**
+ * Imports files that `exportEntities` has written into the stores of their entity types. All files
+ * are validated before anything changes, and existing entities are kept unless you set `overwrite`.
+ * Pass the files of types that call each other together. Resolves with one result per file.
+ *
+ * @example
+ * const [{ imported, skipped }] = await importEntities(cluster, 'carts.jsonl')
+ *
+ * @throws GyreError `BACKUP_INVALID`, `BACKUP_FAILED`; `BAD_OPTION` if a file is unreadable or this
+ * member has not registered its type
+ */
+export async function importEntities(
+  cluster: Cluster,
+  files: string | readonly string[],
+  options: BackupOptions = {},
+): Promise<ImportResult[]> {
+  return importFromFiles((type) => backupServiceOf(cluster, type), [files].flat(), options)
+}
+
+/** Lets this member take part in exports and imports of a type, until the type's ring closes. */
+export function serveBackups(cluster: Cluster, type: EntityType): void {
+  const { ring, table, definition } = type
+  const evict = (key: string): void => type.evict(key)
+  new BackupService(cluster, {
+    ring,
+    table,
+    stateVersion: definition.version,
+    isDestroyed,
+    evict,
+  }).start()
+}
+
+/** Returns whether a record contains only receipts. An unreadable record may contain more. */
+function isDestroyed(data: string): boolean {
+  try {
+    const { state, alarm, outbox } = parseRecord(data)
+    return state === '' && alarm === undefined && outbox.length === 0
+  } catch {
+    return false
+  }
+}

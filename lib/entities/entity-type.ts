@@ -1,0 +1,169 @@
+import { GyreError } from '../base/error.js'
+import type { AdapterStatus, Cluster, ClusterRing, Member, RingPart } from '../index.js'
+import { checkKey, entityName } from './calls/call.js'
+import { serveSessions } from './calls/call-session.js'
+import { Deadlines } from './calls/deadlines.js'
+import { EntityClient } from './client/entity-client.js'
+import type { EntityDefinition } from './definition/entity-definition.js'
+import { EntityHost } from './host/entity-host.js'
+import type { EntityTable } from './stores/entity-store.js'
+import type { Deliver } from './host/outbox.js'
+import { StoreCheck } from './stores/store-check.js'
+import { StoreMonitor } from './stores/store-monitor.js'
+import { type Invoke, stubFactory } from './client/stub-factory.js'
+import { type Receiver, currentTurn } from './host/turn.js'
+
+/** How long a leaving member keeps accepting new calls while earlier calls are unfinished. */
+const LEAVE_GRACE_MS = 500
+/** How long the unfinished calls of a leaving member wait for another member to host the type. */
+const SUCCESSOR_WAIT_MS = 2_000
+const LEAVE_POLL_MS = 5
+
+const typesByCluster = new WeakMap<Cluster, Map<string, EntityType>>()
+
+/** Returns the entity types that are open on a member, by name. */
+export function openTypes(cluster: Cluster): Map<string, EntityType> {
+  const types = typesByCluster.get(cluster) ?? new Map<string, EntityType>()
+  typesByCluster.set(cluster, types)
+  return types
+}
+
+/** One entity type on one member. It connects the client, the host and the store. */
+export class EntityType implements Receiver {
+  readonly definition: EntityDefinition
+  readonly ring: ClusterRing
+  readonly table: EntityTable
+  readonly host: EntityHost
+  readonly createStub: Receiver['createStub']
+  private readonly cluster: Cluster
+  private readonly deadlines: Deadlines
+  private readonly client: EntityClient
+  private readonly monitor: StoreMonitor
+
+  constructor(cluster: Cluster, ring: ClusterRing, definition: EntityDefinition) {
+    const deadlines = new Deadlines(ring.peers.clock)
+    const table = definition.store.open({ type: definition.name, cluster, ring })
+    this.definition = definition
+    this.cluster = cluster
+    this.ring = ring
+    this.table = table
+    this.deadlines = deadlines
+    this.createStub = stubFactory(definition.methods)
+    const storeCheck = new StoreCheck(ring, definition.store)
+    this.monitor = new StoreMonitor({ cluster, ring, table, deadlines })
+    this.host = new EntityHost({
+      definition,
+      ring,
+      table,
+      deadlines,
+      deliver: this.deliver,
+      storeResponded: this.monitor.responded,
+      tick: () => {
+        this.client.forgetDeparted()
+        void storeCheck.update()
+      },
+    })
+    const serve = this.host.serve.bind(this.host)
+    this.client = new EntityClient({ definition, id: cluster.id, ring, deadlines, serve })
+    const stopServing = serveSessions(ring.peers, deadlines, serve)
+    const stopReporting = cluster.addStatus(() => this.status())
+    ring.beforeLeave(({ signal }) => this.finishCalls(signal))
+    ring.once('closed', () => {
+      stopServing()
+      storeCheck.close()
+      this.monitor.close()
+      stopReporting()
+      return this.close()
+    })
+    openTypes(cluster).set(definition.name, this)
+  }
+
+  /** @throws GyreError `BAD_KEY` */
+  get(key: string): object {
+    checkKey(this.definition.name, key)
+    return this.createStub(key, this.invoke)
+  }
+
+  /** Makes the next call to an entity load its row again. */
+  evict(key: string): void {
+    this.host.evict(key)
+  }
+
+  private status(): AdapterStatus {
+    const { host, client } = this
+    const commitMs = host.commitMs.view
+    return {
+      adapter: 'entities',
+      name: this.definition.name,
+      gauges: { active: host.size },
+      counters: { ...client.counters, commits: commitMs.count, conflicts: host.conflicts },
+      histograms: { commitMs },
+      problems: this.monitor.problems(),
+    }
+  }
+
+  /** Delays a leave, so that each call of this member either finishes or is never sent. */
+  private async finishCalls(signal: AbortSignal): Promise<void> {
+    const { client, ring } = this
+    const { clock } = ring.peers
+    const stays = ({ rings }: Member): boolean => {
+      return rings.some(({ name, leaving }) => name === ring.name && !leaving)
+    }
+    let graceEndsAt = clock.now() + LEAVE_GRACE_MS
+    let givesUpAt = clock.now() + SUCCESSOR_WAIT_MS
+    while (!signal.aborted && clock.now() < givesUpAt) {
+      // A member that has just started may stay, although gossip has not reported it here yet.
+      if (ring.peers.members.some(stays)) givesUpAt = clock.now() + SUCCESSOR_WAIT_MS
+      else if (client.size === 0) break
+      if (isDrainingSlots(this.cluster)) graceEndsAt = clock.now() + LEAVE_GRACE_MS
+      else if (client.size === 0) break
+      if (clock.now() >= graceEndsAt) client.close()
+      await new Promise<void>((resolve) => void clock.after(LEAVE_POLL_MS, resolve))
+    }
+    client.close()
+  }
+
+  private async close(): Promise<void> {
+    openTypes(this.cluster).delete(this.definition.name)
+    this.client.close()
+    this.host.close()
+    this.deadlines.close()
+    await this.table.close?.()
+  }
+
+  private readonly invoke: Invoke = (key, method, values) => {
+    const { client, definition } = this
+    let args: string[]
+    try {
+      args = definition.codec.encodeArguments(values, method)
+    } catch (error) {
+      return Promise.reject(error)
+    }
+    const turn = currentTurn()
+    if (turn === undefined) return client.call(key, method, args)
+    const target = entityName(definition.name, key)
+    return turn.nest(target, method, (origin) => client.call(key, method, args, origin))
+  }
+
+  private readonly deliver: Deliver = async ({ type, key, method, args }, origin) => {
+    const receiver = openTypes(this.cluster).get(type)
+    if (receiver === undefined) {
+      throw new GyreError('NO_HANDLER', `this member has not called entities() for "${type}"`)
+    }
+    const endsAt = this.ring.peers.clock.now() + receiver.definition.timeoutMs
+    return receiver.client.call(key, method, args, { ...origin, endsAt })
+  }
+}
+
+/** Returns whether a leaving member still has slots in any ring, whose work may call entities. */
+function isDrainingSlots(cluster: Cluster): boolean {
+  const hasSlots = ({ name }: RingPart): boolean => {
+    try {
+      return cluster.ring(name).owned.length > 0
+    } catch {
+      // The ring has already closed.
+      return false
+    }
+  }
+  return cluster.phase === 'leaving' && cluster.self.rings.some(hasSlots)
+}

@@ -1,0 +1,117 @@
+import { GyreError, badOption } from '../../base/error.js'
+import { type Outcome, isRetry } from '../calls/call.js'
+import type { EntitySocket } from '../definition/entity.js'
+
+/** The close code that asks a client to reconnect. */
+export const SERVICE_RESTART = 1012
+const MAX_REASON_BYTES = 123
+
+/** An open connection. Its methods take effect immediately, and never throw. */
+export interface Connection {
+  readonly id: string
+  readonly data: unknown
+  write(bytes: Uint8Array, isBinary: boolean): void
+  close(code: number, reason: string): void
+}
+
+export interface SocketEvent {
+  readonly connection: Connection
+  readonly method: 'onConnect' | 'onMessage' | 'onClose'
+  /** The handler's arguments after the socket. */
+  readonly args: readonly unknown[]
+}
+
+/** The connections of each entity. They do not depend on whether the entity is active. */
+export class SocketRegistry {
+  private readonly byKey = new Map<string, Set<Connection>>()
+
+  of(key: string): Connection[] {
+    return [...(this.byKey.get(key) ?? [])]
+  }
+
+  add(key: string, connection: Connection): void {
+    this.byKey.set(key, (this.byKey.get(key) ?? new Set<Connection>()).add(connection))
+  }
+
+  delete(key: string, connection: Connection): void {
+    const connections = this.byKey.get(key)
+    if (connections?.delete(connection) && connections.size === 0) this.byKey.delete(key)
+  }
+}
+
+/** Holds back what one turn sends to sockets until the turn is committed. */
+export class SocketOutput {
+  outcome: Outcome = ''
+  private readonly registry: SocketRegistry
+  private readonly key: string
+  private readonly checkRunning: (action: string) => void
+  private readonly actions: [Connection[], (connection: Connection) => void][] = []
+  private readonly handles = new Map<Connection, EntitySocket>()
+
+  constructor(registry: SocketRegistry, key: string, checkRunning: (action: string) => void) {
+    this.registry = registry
+    this.key = key
+    this.checkRunning = checkRunning
+  }
+
+  /**
+   * Returns the arguments of an event's handler. A socket joins the entity at the start of its
+   * first turn, so it receives exactly the broadcasts that the state of that turn does not reflect.
+   */
+  begin({ connection, method, args }: SocketEvent): unknown[] {
+    if (method === 'onConnect') this.registry.add(this.key, connection)
+    if (method === 'onClose') this.registry.delete(this.key, connection)
+    return [this.handleOf(connection), ...args]
+  }
+
+  sockets(): EntitySocket[] {
+    return this.registry.of(this.key).map((connection) => this.handleOf(connection))
+  }
+
+  broadcast(data: string | Uint8Array): void {
+    this.send(this.registry.of(this.key), data)
+  }
+
+  /** Releases the output. If the commit's outcome is unknown, the receivers must reconnect instead. */
+  resolve(outcome: Outcome): void {
+    for (const [connections, action] of this.actions) {
+      for (const connection of connections) {
+        if (isRetry(outcome)) connection.close(SERVICE_RESTART, '')
+        else action(connection)
+      }
+    }
+  }
+
+  private handleOf(connection: Connection): EntitySocket {
+    const handle = this.handles.get(connection) ?? {
+      id: connection.id,
+      data: connection.data,
+      send: (data) => this.send([connection], data),
+      close: (code = 1000, reason = '') => this.close(connection, code, reason),
+    }
+    this.handles.set(connection, handle)
+    return handle
+  }
+
+  private send(connections: Connection[], data: string | Uint8Array): void {
+    this.checkRunning('a method of a socket')
+    const isBinary = data instanceof Uint8Array
+    if (!isBinary && !(typeof data === 'string' && data.isWellFormed())) {
+      const expected = 'a string without lone surrogates, or a Uint8Array'
+      throw new GyreError('BAD_VALUE', `expected a socket message to be ${expected}`)
+    }
+    const bytes = Buffer.from(data)
+    this.actions.push([connections, (connection) => connection.write(bytes, isBinary)])
+  }
+
+  private close(connection: Connection, code: number, reason: string): void {
+    this.checkRunning('a method of a socket')
+    const isCustom = Number.isInteger(code) && code >= 3_000 && code < 5_000
+    const isShort = typeof reason === 'string' && Buffer.byteLength(reason) <= MAX_REASON_BYTES
+    if (!(isCustom || code === 1_000 || code === 1_008) || !isShort) {
+      const expected = `the code 1000, 1008 or 3000 to 4999, and a reason of at most ${MAX_REASON_BYTES} bytes`
+      throw badOption(`socket.close: expected ${expected}`)
+    }
+    this.actions.push([[connection], () => connection.close(code, reason)])
+  }
+}

@@ -1,0 +1,36 @@
+/**
+ * Entities: one object per key, which any member can call, and whose state survives a crash.
+ *
+ * @module
+ */
+export type { BackupOptions, ExportResult, ImportResult } from './backups/index.js'
+export { exportEntities, importEntities } from './entity-backups.js'
+export { entities } from './entities.js'
+export {
+  type Entities,
+  Entity,
+  type EntitySender,
+  type EntitySocket,
+  type EntityStub,
+} from './definition/entity.js'
+export type { EntityOptions } from './definition/entity-definition.js'
+export { memoryStore, type MemoryStoreOptions } from './stores/memory/memory-store.js'
+export type { EntityCodec } from './records/value-codec.js'
+export type {
+  EntityRow,
+  EntityStore,
+  EntityStoreContext,
+  EntityTable,
+  KeyPage,
+  KeyPageRequest,
+} from './stores/entity-store.js'
+export {
+  entityStoreTests,
+  type EntityStoreTest,
+  type EntityStoreTestOptions,
+} from './stores/store-conformance.js'
+// The following internal exports let `gyre/entity-sockets` run its handlers as turns.
+/** @internal */
+export { SocketTurns } from './socket-turns.js'
+/** @internal */
+export type { Connection, SocketEvent } from './host/socket-registry.js'

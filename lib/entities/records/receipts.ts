@@ -1,0 +1,132 @@
+import { type Call, FLAG, type Failure, type Outcome } from '../calls/call.js'
+import type { EntityRecord, Receipt } from './entity-record.js'
+import { MAX_VALUE_BYTES } from './value-codec.js'
+
+// A receipt records the outcome of a call in the same commit as the call's effects. A repeated
+// call therefore finds either both or neither.
+
+/** How long receipts are retained. It is twice the highest allowed `timeoutMs`. */
+const RETENTION_MS = 600_000
+/** How long the receipts of messages and alarms are retained, whose retries have no deadline. */
+const DURABLE_RETENTION_MS = 86_400_000
+const MAX_RECEIPTS_PER_CALLER = 8_192
+
+const ABANDONED: Failure = {
+  name: 'GyreError',
+  code: 'DEADLINE',
+  message: 'the caller has stopped waiting for this call',
+}
+const RESULT_DISCARDED: Failure = {
+  name: 'GyreError',
+  code: 'CALL_LOST',
+  message:
+    'the call has run, but its response was lost, and the entity could not retain so many large results; return smaller results from methods that change the state',
+}
+const RECEIPT_EXPIRED: Failure = {
+  name: 'GyreError',
+  code: 'CALL_LOST',
+  message:
+    'the call may or may not have taken effect, and was not retried because its receipt may have expired; check whether the calling process was paused for several minutes, or whether the clocks of the members differ',
+}
+
+/** Returns the outcome of a call that must not run now, or undefined if the call may run. */
+export function findOutcome({ receipts }: EntityRecord, call: Call): Outcome | undefined {
+  const entry = receipts.find((one) => one.caller === call.caller)
+  if (entry === undefined) return undefined
+  const { floor, list: ofCaller } = entry
+  if (call.seq < floor) return ABANDONED
+  const receipt = ofCaller.find((one) => one[0] === call.seq && one[1] === call.step)
+  if (receipt !== undefined) return receipt[2] ?? RESULT_DISCARDED
+  if (ofCaller.length < MAX_RECEIPTS_PER_CALLER || call.floor > floor) return undefined
+  return { retry: `the entity holds ${ofCaller.length} receipts for unfinished calls` }
+}
+
+/**
+ * Returns an outcome if a call without a receipt is so old that its receipt may have been removed. A
+ * deadline does not rule this out, because all clocks stop while a virtual machine is paused.
+ *
+ * A receipt expires no earlier than `RETENTION_MS` after the call's `startedAt`, so the test is safe
+ * however the clocks differ. If the caller knows that the call has not run, it retries with a later time.
+ */
+export function refuseIfTooOld(
+  { startedAt, flags }: Call,
+  expiredUpTo: number,
+): Outcome | undefined {
+  if (startedAt === 0 || expiredUpTo < startedAt + RETENTION_MS) return undefined
+  if (flags & FLAG.inDoubt) return RECEIPT_EXPIRED
+  return { retry: "the caller's clock is behind", startedAt: expiredUpTo }
+}
+
+/** Records the outcome of a call, and discards the receipts that its caller no longer needs. */
+export function addReceipt(
+  { receipts }: EntityRecord,
+  { caller, seq, step, floor, flags, startedAt }: Call,
+  outcome: string | Failure,
+  wallMs: number,
+): void {
+  let entry = receipts.find((one) => one.caller === caller)
+  if (entry === undefined) {
+    entry = { caller, floor: 0, expiresAt: 0, list: [], json: undefined }
+    receipts.push(entry)
+  }
+  if (floor > entry.floor) {
+    entry.floor = floor
+    discardBelow(entry.list, floor)
+  }
+  const retentionMs = flags & FLAG.durable ? DURABLE_RETENTION_MS : RETENTION_MS
+  entry.expiresAt = Math.max(entry.expiresAt, Math.max(wallMs, startedAt) + retentionMs)
+  const kept = typeof outcome === 'string' ? outcome : { ...outcome, stack: undefined }
+  entry.list.push([seq, step, flags & FLAG.message ? '' : kept])
+  entry.json = undefined
+}
+
+/** Changes the array in place, because a new array would outlive the young generation. */
+function discardBelow(receipts: Receipt[], floor: number): void {
+  let kept = 0
+  for (const receipt of receipts) if (receipt[0] >= floor) receipts[kept++] = receipt
+  while (receipts.length > kept) receipts.pop()
+}
+
+/** Returns whether any receipts have expired. */
+export function hasExpired({ receipts }: EntityRecord, wallMs: number): boolean {
+  return receipts.some(({ expiresAt }) => expiresAt <= wallMs)
+}
+
+export function removeExpired(record: EntityRecord, wallMs: number): void {
+  for (const { expiresAt } of record.receipts) {
+    if (expiresAt <= wallMs) record.expiredUpTo = Math.max(record.expiredUpTo, expiresAt)
+  }
+  record.receipts = record.receipts.filter(({ expiresAt }) => expiresAt > wallMs)
+}
+
+/** Discards the oldest outcomes while the outcomes are too large in total. The receipts remain. */
+export function limitOutcomes({ receipts }: EntityRecord): void {
+  let characters = 0
+  for (const entry of receipts) characters += entry.json?.length ?? charactersOf(entry.list)
+  // Counting bytes is slow, and a UTF-16 code unit takes at most three bytes.
+  if (3 * characters <= MAX_VALUE_BYTES) return
+  let excess = -MAX_VALUE_BYTES
+  for (const { list } of receipts) for (const receipt of list) excess += lengthOf(receipt)
+  if (excess <= 0) return
+  for (const entry of receipts.toSorted((a, b) => a.expiresAt - b.expiresAt)) {
+    for (const receipt of entry.list) {
+      const length = lengthOf(receipt)
+      if (excess <= 0 || length === 0) continue
+      excess -= length
+      receipt[2] = null
+      entry.json = undefined
+    }
+  }
+}
+
+function charactersOf(list: readonly Receipt[]): number {
+  return list.reduce((sum, receipt) => sum + textOf(receipt).length, 0)
+}
+
+function lengthOf(receipt: Receipt): number {
+  return Buffer.byteLength(textOf(receipt))
+}
+
+function textOf({ 2: outcome }: Receipt): string {
+  return typeof outcome === 'string' ? outcome : (outcome?.message ?? '')
+}

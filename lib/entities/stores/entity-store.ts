@@ -1,0 +1,70 @@
+import type { Cluster, ClusterRing } from '../../index.js'
+
+/** The stored form of one entity. A store treats `data` as an opaque string. */
+export interface EntityRow {
+  /** Identifies this version of the row. Every write has a new etag, and etags are never reused. */
+  readonly etag: string
+  /** The entity's record, which contains its state, its alarm, its receipts and its outbox. */
+  readonly data: string
+  /** When the entity next needs to be activated, in milliseconds since the Unix epoch. */
+  readonly wakeAt?: number
+}
+
+/** Selects one page of keys. */
+export interface KeyPageRequest {
+  /** The `cursor` of the previous page. Omit it to request the first page. */
+  readonly cursor?: string
+  /** The approximate maximum number of keys in the page. */
+  readonly limit: number
+}
+
+/** One page of keys, in any order. A key can appear in more than one page. */
+export interface KeyPage {
+  readonly keys: readonly string[]
+  /** Continues the listing. The last page has no cursor. */
+  readonly cursor?: string
+}
+
+/** The rows of one entity type. Every method rejects if the store is unavailable. */
+export interface EntityTable {
+  /** Resolves with the row of `key`, or with undefined if there is none. */
+  load(key: string): Promise<EntityRow | undefined>
+  /**
+   * Atomically replaces the row of `key` if the stored etag equals `etag`. An undefined `etag`
+   * requires that there is no row. If `row` is null, the row is deleted. If `row` is undefined, the
+   * etag is only compared.
+   *
+   * Resolves with true once the change is safely stored, and with false if the etag differs. A
+   * rejection means that the outcome is unknown. If `load` can return a row that is not safely stored
+   * yet, a comparison must wait until it is.
+   */
+  commit(key: string, etag: string | undefined, row?: EntityRow | null): Promise<boolean>
+  /** Lists the keys whose `wakeAt` is at most `now`. Includes at least the keys of this member. */
+  due(now: number, page: KeyPageRequest): Promise<KeyPage>
+  /** Lists the keys that have a row. Includes at least the keys of this member. */
+  keys(page: KeyPageRequest): Promise<KeyPage>
+  /** Releases the table's resources after the entity type has closed. */
+  close?(): void | Promise<void>
+}
+
+/** Describes the entity type for which a store opens a table. */
+export interface EntityStoreContext {
+  /** The name that was passed to `entities()`. Different types must not share rows. */
+  readonly type: string
+  /** The local member. */
+  readonly cluster: Cluster
+  /** The ring that assigns the keys of this type to members. */
+  readonly ring: ClusterRing
+}
+
+/** Stores entities. One store can serve several entity types. */
+export interface EntityStore {
+  /**
+   * Identifies the store in a few words. A member emits a `RING_MISMATCH` fault if another member
+   * hosts the same entity type with a different description. It must not contain secrets.
+   * @default 'a custom store'
+   */
+  readonly description?: string | undefined
+  /** Opens the table of one entity type. `entities()` calls this method once on each member. */
+  open(context: EntityStoreContext): EntityTable
+}

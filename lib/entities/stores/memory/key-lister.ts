@@ -1,0 +1,118 @@
+import { GyreError, badOption } from '../../../base/error.js'
+import type { KeyPage, KeyPageRequest } from '../entity-store.js'
+import { finite, type FrameReader, FrameWriter, integer, list, optional, text } from './frame.js'
+import type { ReplicaDriver } from './replica-driver.js'
+import { parseName } from './replica-name.js'
+import type { TablePeers } from './table-peers.js'
+
+const TOPIC = 'memory.list'
+const MAX_PAGE_KEYS = 1_000
+
+/** A key with its slot. Listings are ordered by slot, and then by key. */
+type Position = readonly [slot: number, key: string]
+
+interface Query {
+  /** The slots to list, in ascending order. */
+  readonly slots: readonly number[]
+  /** If set, only the keys whose `wakeAt` is at most this time are listed. */
+  readonly dueAt: number | undefined
+  readonly after: Position | undefined
+  readonly limit: number
+}
+
+/** The response to a query has no keys if the member lacks a copy of one of the slots. */
+interface Listing {
+  readonly keys: readonly Position[] | undefined
+}
+
+/** Lists the keys of slots in pages. The keys of each slot come from the slot's primary. */
+export class KeyLister {
+  private readonly peers: TablePeers
+  private readonly driver: ReplicaDriver
+
+  constructor(peers: TablePeers, driver: ReplicaDriver) {
+    this.peers = peers
+    this.driver = driver
+    peers.handle(TOPIC, decodeQuery, (query) => new FrameWriter().finish(this.listLocally(query)))
+  }
+
+  /**
+   * Returns one page of the keys in `slots`. With `dueAt`, the slots that cannot be listed are
+   * skipped, so that they do not delay the alarms of other slots.
+   * @throws GyreError `BAD_OPTION`, or `UNOWNED` if a slot cannot be listed
+   */
+  async page(slots: readonly number[], request: KeyPageRequest, dueAt?: number): Promise<KeyPage> {
+    const after = request.cursor === undefined ? undefined : parseCursor(request.cursor)
+    const limit = Math.min(MAX_PAGE_KEYS, Math.max(1, Math.floor(request.limit) || 1))
+    const slotsByPrimary = new Map<string | undefined, number[]>()
+    for (const slot of slots.filter((one) => one >= (after?.[0] ?? 0))) {
+      const primary = this.driver.replica.view?.slots[slot].holders[0]
+      const group = slotsByPrimary.get(primary) ?? []
+      slotsByPrimary.set(primary, group)
+      group.push(slot)
+    }
+    const listings = await Promise.all(
+      [...slotsByPrimary].map(([primary, group]) => {
+        return this.listAt(primary, { slots: group, dueAt, after, limit })
+      }),
+    )
+    if (dueAt === undefined && listings.some(({ keys }) => keys === undefined)) {
+      throw new GyreError(
+        'UNOWNED',
+        'a slot moved while its keys were listed; request the page again',
+      )
+    }
+    // The sort is stable, so the keys of each slot stay in order.
+    const merged = listings.flatMap(({ keys }) => keys ?? []).sort(([one], [other]) => one - other)
+    const keys = merged.slice(0, limit).map(([, key]) => key)
+    return keys.length < limit ? { keys } : { keys, cursor: merged[limit - 1].join(':') }
+  }
+
+  private async listAt(primary: string | undefined, query: Query): Promise<Listing> {
+    const { replica, membership } = this.driver
+    if (primary === undefined || !membership.live.includes(primary)) return { keys: undefined }
+    if (primary === replica.name) return this.listLocally(query)
+    const frame = new FrameWriter().finish(query)
+    const response = this.peers.request(parseName(primary).id, TOPIC, frame, decodeListing)
+    return response.catch(() => ({ keys: undefined }))
+  }
+
+  private listLocally({ slots, dueAt, after, limit }: Query): Listing {
+    const { view, name, rows } = this.driver.replica
+    const keys: Position[] = []
+    for (const slot of slots) {
+      if (!view?.slots[slot].holders.includes(name)) return { keys: undefined }
+      const all = dueAt === undefined ? rows[slot].keys() : rows[slot].due(dueAt)
+      const remaining = after?.[0] === slot ? all.filter((key) => key > after[1]) : all
+      for (const key of remaining.sort().slice(0, limit - keys.length)) keys.push([slot, key])
+      if (keys.length === limit) break
+    }
+    return { keys }
+  }
+}
+
+function parseCursor(cursor: string): Position {
+  const match = /^([0-9]{1,5}):(.*)$/s.exec(cursor)
+  if (match !== null) return [Number(match[1]), match[2]]
+  throw badOption(`cursor: expected the cursor of the previous page, got ${JSON.stringify(cursor)}`)
+}
+
+function decodePosition(value: unknown, reader: FrameReader): Position {
+  const [slot, key] = list(value)
+  return [reader.slot(slot), text(key)]
+}
+
+function decodeQuery(reader: FrameReader): Query {
+  const { slots, dueAt, after, limit } = reader.header
+  return {
+    slots: list(slots).map((slot) => reader.slot(slot)),
+    dueAt: optional(dueAt, finite),
+    after: optional(after, (value) => decodePosition(value, reader)),
+    limit: integer(limit, MAX_PAGE_KEYS),
+  }
+}
+
+function decodeListing(reader: FrameReader): Listing {
+  const keys = optional(reader.header.keys, (value) => list(value, MAX_PAGE_KEYS))
+  return { keys: keys?.map((value) => decodePosition(value, reader)) }
+}

@@ -1,0 +1,159 @@
+import { GyreError, badOption } from '../../../base/error.js'
+import { newOperation, type Operation } from '../replication/index.js'
+import type { EntityRow, EntityTable, KeyPage, KeyPageRequest } from '../entity-store.js'
+import { MAX_DATA_BYTES, MAX_ETAG_LENGTH, MAX_KEY_LENGTH } from './frame.js'
+import { KeyLister } from './key-lister.js'
+import { LossReporter } from './loss-reporter.js'
+import { OperationRouter, type Result } from './operation-router.js'
+import { ReplicaDriver } from './replica-driver.js'
+import { TableHealth } from './table-health.js'
+import { TablePeers } from './table-peers.js'
+import type { TableSettings } from './table-settings.js'
+
+/** The rows of one entity type in the memory store, as seen by one member. */
+export class MemoryTable implements EntityTable {
+  private readonly settings: TableSettings
+  private readonly peers: TablePeers
+  private readonly driver: ReplicaDriver
+  private readonly health: TableHealth
+  private readonly losses: LossReporter
+  private readonly router: OperationRouter
+  private readonly lister: KeyLister
+  private readonly removers: (() => void)[]
+  /** Ends the wait of `leave()`. Undefined unless the member is waiting to leave. */
+  private allowLeave: (() => void) | undefined
+  private isClosed = false
+
+  constructor(settings: TableSettings) {
+    const { cluster, ring } = settings
+    this.settings = settings
+    this.peers = new TablePeers(ring)
+    this.losses = new LossReporter(settings)
+    this.driver = new ReplicaDriver(settings, this.peers, {
+      finished: (operation) => this.router.finished(operation),
+      lost: (loss) => this.losses.report(loss),
+      changed: () => {
+        this.health.update()
+        this.router.retry()
+        this.checkLeave()
+      },
+      tick: (now) => {
+        this.health.logWaiting()
+        this.checkLeave()
+        return this.router.expire(now)
+      },
+    })
+    this.health = new TableHealth(settings, this.driver)
+    this.router = new OperationRouter(settings, this.peers, this.driver, this.health)
+    this.lister = new KeyLister(this.peers, this.driver)
+    this.removers = [
+      ring.beforeLeave(({ signal }) => this.handOver(signal)),
+      cluster.addReadinessCheck(() => this.health.readiness()),
+      cluster.addStatus(() => this.health.status()),
+      cluster.addStatus(() => this.losses.status()),
+    ]
+    ring.once('closed', () => this.close())
+  }
+
+  load(key: string): Promise<EntityRow | undefined> {
+    return this.run('load', key) as Promise<EntityRow | undefined>
+  }
+
+  commit(key: string, etag: string | undefined, row?: EntityRow | null): Promise<boolean> {
+    return this.run('commit', key, etag, row) as Promise<boolean>
+  }
+
+  async due(now: number, page: KeyPageRequest): Promise<KeyPage> {
+    return this.lister.page(this.ownedSlots(), page, Math.min(now, Number.MAX_VALUE))
+  }
+
+  async keys(page: KeyPageRequest): Promise<KeyPage> {
+    const slots = this.ownedSlots()
+    // A confirmed read proves that a slot is being served, and that its primary is current.
+    await Promise.all(slots.map((slot) => this.router.run(newOperation('load', slot, ''))))
+    return this.lister.page(slots, page)
+  }
+
+  close(): void {
+    if (this.isClosed) return
+    this.isClosed = true
+    for (const remove of this.removers) remove()
+    this.losses.reportIfSuperseded(this.driver.replica)
+    this.peers.close()
+    this.driver.close()
+    this.router.close()
+    this.allowLeave?.()
+    for (const rows of this.driver.replica.rows) rows.clear()
+  }
+
+  private run(
+    kind: Operation['kind'],
+    key: string,
+    etag?: string,
+    row?: EntityRow | null,
+  ): Promise<Result> {
+    try {
+      this.checkUsable()
+      checkLimits(key, etag, row)
+      return this.router.run(newOperation(kind, this.settings.ring.slotOf(key), key, etag, row))
+    } catch (error) {
+      return Promise.reject(error)
+    }
+  }
+
+  private ownedSlots(): readonly number[] {
+    this.checkUsable()
+    return this.settings.ring.owned
+  }
+
+  private checkUsable(): void {
+    const { ring, type } = this.settings
+    if (this.isClosed)
+      throw new GyreError('CLOSED', `the memory store of "${type}" has been closed`)
+    const slots = this.driver.replica.rows.length
+    if (ring.slots === slots) return
+    const message = `the memory store of "${type}" cannot change from ${slots} to ${ring.slots} slots; restore the ring's options, or export the entities and import them into a new cluster`
+    throw new GyreError('RING_MISMATCH', message)
+  }
+
+  /** Waits until other members have taken over this member's copies. */
+  private async handOver(signal: AbortSignal): Promise<void> {
+    await new Promise<void>((resolve) => {
+      this.allowLeave = resolve
+      signal.addEventListener('abort', () => resolve())
+      this.driver.refresh()
+      this.checkLeave()
+    })
+    this.health.logLastCopies()
+  }
+
+  private checkLeave(): void {
+    if (this.allowLeave !== undefined && this.health.mayLeave) this.allowLeave()
+  }
+}
+
+/** A row that a backup would reject as malformed must never enter a batch. */
+function checkLimits(key: string, etag: string | undefined, row?: EntityRow | null): void {
+  if (!isShortString(key, MAX_KEY_LENGTH)) {
+    throw new GyreError('BAD_KEY', `expected a key of at most ${MAX_KEY_LENGTH} characters`)
+  }
+  if (!isShortString(etag ?? '', MAX_ETAG_LENGTH)) throw badEtag()
+  if (row === undefined || row === null) return
+  if (!isShortString(row.etag, MAX_ETAG_LENGTH)) throw badEtag()
+  if (typeof row.data !== 'string' || !(row.wakeAt === undefined || Number.isFinite(row.wakeAt))) {
+    throw badOption('expected a row whose data is a string and whose wakeAt is a finite number')
+  }
+  // A UTF-16 code unit takes at most three bytes, so only long data has to be measured.
+  if (row.data.length * 3 > MAX_DATA_BYTES && Buffer.byteLength(row.data) > MAX_DATA_BYTES) {
+    const message = `the memory store cannot replicate a row of more than ${MAX_DATA_BYTES} bytes`
+    throw new GyreError('MESSAGE_TOO_LARGE', message)
+  }
+}
+
+function isShortString(value: unknown, maxLength: number): boolean {
+  return typeof value === 'string' && value.length <= maxLength
+}
+
+function badEtag(): GyreError {
+  return badOption(`expected an etag of at most ${MAX_ETAG_LENGTH} characters`)
+}

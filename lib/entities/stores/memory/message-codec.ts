@@ -1,0 +1,189 @@
+import {
+  type Ballot,
+  type Body,
+  type Entry,
+  type Eviction,
+  MAX_EVICTIONS,
+  MAX_STALLS,
+  type Message,
+  namesIn,
+  type View,
+} from '../replication/index.js'
+import {
+  expect,
+  finite,
+  type FrameReader,
+  FrameWriter,
+  integer,
+  list,
+  optional,
+  record,
+  text,
+} from './frame.js'
+import { isName } from './replica-name.js'
+
+/** A request or response between two replicas. Without a message, it only introduces its sender. */
+export interface Envelope {
+  readonly from: string
+  /** The name of the replica for which `message` is intended. */
+  readonly to?: string | undefined
+  readonly message?: Message | undefined
+}
+
+const [PUT, CHECK, CLEAR] = [0, 1, 2]
+
+export function encodeEnvelope({ from, to, message }: Envelope): Uint8Array {
+  const writer = new FrameWriter()
+  if (message === undefined) return writer.finish({ from })
+  const { viewId, viewNumber, body } = message
+  return writer.finish({ from, to, viewId, viewNumber, body: encodeBody(body, writer) })
+}
+
+export function decodeEnvelope(reader: FrameReader): Envelope {
+  const { from, to, viewId, viewNumber, body } = reader.header
+  if (body === undefined) return { from: name(from) }
+  const message = {
+    viewId: text(viewId),
+    viewNumber: integer(viewNumber),
+    body: decodeBody(record(body), reader),
+  }
+  return { from: name(from), to: text(to), message }
+}
+
+function encodeBody(body: Body, writer: FrameWriter): object {
+  if (body.type === 'batch') {
+    return { ...body, entries: body.entries.map((entry) => encodeEntry(entry, writer)) }
+  }
+  if ('view' in body) return { ...body, view: encodeView(body.view) }
+  if (body.type !== 'promise' || body.accepted === undefined) return body
+  return { ...body, accepted: { ...body.accepted, view: encodeView(body.accepted.view) } }
+}
+
+function decodeBody(body: Record<string, unknown>, reader: FrameReader): Body {
+  const { type } = body
+  switch (type) {
+    case 'batch': {
+      const entries = list(body.entries).map((entry) => decodeEntry(list(entry), reader))
+      return { type, sequence: integer(body.sequence), entries }
+    }
+    case 'confirm': {
+      const mismatches = list(body.mismatches).map((index) => integer(index))
+      return { type, sequence: integer(body.sequence), mismatches }
+    }
+    case 'report': {
+      const copied = list(body.copied).map((slot) => reader.slot(slot))
+      const stalled = optional(body.stalled, (value) => list(value).map(name))
+      const dropped = optional(body.dropped, (value) =>
+        list(value).map((slot) => reader.slot(slot)),
+      )
+      return { type, copied, ...(stalled && { stalled }), ...(dropped && { dropped }) }
+    }
+    case 'outdated':
+      return { type }
+    case 'view':
+      return { type, view: decodeView(body.view, reader) }
+    case 'accept':
+      return { type, ballot: decodeBallot(body.ballot), view: decodeView(body.view, reader) }
+    case 'promise': {
+      const accepted = optional(body.accepted, (value) => {
+        const { ballot, view } = record(value)
+        return { ballot: decodeBallot(ballot), view: decodeView(view, reader) }
+      })
+      return { type, ballot: decodeBallot(body.ballot), accepted }
+    }
+    default:
+      expect(type === 'prepare' || type === 'accepted' || type === 'rejected')
+      return { type, ballot: decodeBallot(body.ballot) }
+  }
+}
+
+function encodeEntry(entry: Entry, writer: FrameWriter): unknown[] {
+  if (entry.kind === 'put') return [PUT, entry.slot, entry.key, entry.row && writer.row(entry.row)]
+  return entry.kind === 'check' ? [CHECK, entry.slot, entry.key, entry.etag] : [CLEAR, entry.slot]
+}
+
+function decodeEntry(fields: unknown[], reader: FrameReader): Entry {
+  const [kind, , key, value] = fields
+  const slot = reader.slot(fields[1])
+  if (kind === PUT) {
+    return {
+      kind: 'put',
+      slot,
+      key: text(key),
+      row: value === null ? undefined : reader.row(value),
+    }
+  }
+  if (kind === CHECK) return { kind: 'check', slot, key: text(key), etag: optional(value, text) }
+  expect(kind === CLEAR)
+  return { kind: 'clear', slot }
+}
+
+function decodeBallot(value: unknown): Ballot {
+  const { round, proposer } = record(value)
+  return { round: integer(round), proposer: name(proposer) }
+}
+
+/** Slots refer to assignments by index, and assignments to names, which keeps a view small. */
+function encodeView(view: View): object {
+  const names = [...namesIn(view)]
+  const distinct = [...new Set(view.slots)]
+  const [nameIndex, assignmentIndex] = [indexIn(names), indexIn(distinct)]
+  const assignments = distinct.map(({ holders, learners, changedIn, emptiedIn }) => {
+    return [holders.map(nameIndex), learners.map(nameIndex), changedIn, emptiedIn]
+  })
+  return { ...view, names, assignments, slots: view.slots.map(assignmentIndex) }
+}
+
+function indexIn<T>(items: readonly T[]): (item: T) => number | undefined {
+  const indexes = new Map(items.map((item, index) => [item, index]))
+  return (item) => indexes.get(item)
+}
+
+function decodeView(value: unknown, reader: FrameReader): View {
+  const view = record(value)
+  const history = record(view.history)
+  const number = integer(view.number)
+  const names = list(view.names).map(name)
+  const nameAt = (index: unknown): string => names[integer(index, names.length - 1)]
+  const voters = list(view.voters).map((voter) => {
+    return { name: name(record(voter).name), addedIn: integer(record(voter).addedIn, number) }
+  })
+  const evictions = list(view.evictions, MAX_EVICTIONS).map((one) => decodeEviction(one, number))
+  const stalls = optional(view.stalls, (all) => {
+    return list(all, MAX_STALLS).map((one) => {
+      return { primary: name(record(one).primary), follower: name(record(one).follower) }
+    })
+  })
+  const assignments = list(view.assignments).map((fields) => {
+    const [holders, learners, changedIn, emptiedIn] = list(fields)
+    expect(list(holders).length > 0)
+    return {
+      holders: list(holders).map(nameAt),
+      learners: list(learners).map(nameAt),
+      changedIn: integer(changedIn, number),
+      emptiedIn: integer(emptiedIn, number),
+    }
+  })
+  expect(voters.length > 0)
+  return {
+    id: text(view.id),
+    history: { startedAt: finite(history.startedAt), founder: name(history.founder) },
+    number,
+    voters,
+    evictions,
+    ...(stalls && { stalls }),
+    slots: reader.perSlot(view.slots).map((at) => assignments[integer(at, assignments.length - 1)]),
+  }
+}
+
+function decodeEviction(value: unknown, viewNumber: number): Eviction {
+  const { name: evicted, removedIn, byMinority } = record(value)
+  expect(byMinority === undefined || byMinority === true)
+  const eviction = { name: name(evicted), removedIn: integer(removedIn, viewNumber) }
+  return byMinority ? { ...eviction, byMinority } : eviction
+}
+
+function name(value: unknown): string {
+  expect(isName(text(value)))
+  return value as string
+}

@@ -1,0 +1,320 @@
+import type { GyreError } from '../../../base/error.js'
+import type { Cluster, PeerClock, RingChange } from '../../../index.js'
+import {
+  type Ballot,
+  type Loss,
+  type Membership,
+  type Message,
+  type Operation,
+  Replica,
+  type View,
+} from '../replication/index.js'
+import { ContactHistory } from './contact-history.js'
+import { decodeEnvelope, encodeEnvelope, type Envelope } from './message-codec.js'
+import { ReplicaDirectory } from './replica-directory.js'
+import { parseName } from './replica-name.js'
+import { StallDetector } from './stall-detector.js'
+import type { TablePeers } from './table-peers.js'
+import type { TableSettings } from './table-settings.js'
+
+const TOPIC = 'memory.replicate'
+/** The interval of the timer while operations are in progress or the view may have to change. */
+const TICK_MS = 200
+/** The interval at which a settled replica compares its view with the coordinator's. */
+const IDLE_SYNC_MS = 5_000
+/** How long after the latest change a replica keeps the short interval. */
+const SETTLE_MS = 3_000
+/**
+ * How long a phase of a view change waits for all live members before a quorum suffices. The time
+ * doubles after each failed attempt, so that a slow network cannot prevent every decision.
+ */
+const [MIN_BALLOT_TIMEOUT_MS, MAX_BALLOT_TIMEOUT_MS] = [500, 4_000]
+/** The delay before a failed request is repeated. */
+const RESEND_MS = 25
+
+const membershipListeners = new WeakMap<Cluster, Set<() => void>>()
+
+/** All tables of a member share one event listener, because Node.js warns of more than ten. */
+function membershipListenersOf(cluster: Cluster): Set<() => void> {
+  const known = membershipListeners.get(cluster)
+  if (known !== undefined) return known
+  const listeners = new Set<() => void>()
+  membershipListeners.set(cluster, listeners)
+  for (const event of ['member', 'restarted', 'processEnded'] as const) {
+    cluster.on(event, () => listeners.forEach((listener) => listener()))
+  }
+  return listeners
+}
+
+/** Receives the output of the replica. */
+export interface DriverListener {
+  finished(operation: Operation): void
+  lost(loss: Loss): void
+  /** Called after the view or the membership has changed. */
+  changed(): void
+  /** Called periodically. Returns whether the listener needs the next tick soon. */
+  tick(now: number): boolean
+}
+
+/** Connects a `Replica` to the network, the clock and the cluster's membership. */
+export class ReplicaDriver {
+  readonly replica: Replica
+  readonly directory: ReplicaDirectory
+  membership: Membership
+  private readonly settings: TableSettings
+  private readonly peers: TablePeers
+  private readonly clock: PeerClock
+  private readonly listener: DriverListener
+  private readonly history: ContactHistory
+  private readonly stalls: StallDetector
+  /** The ids of the members that are being asked for the name of their replica. */
+  private readonly greeting = new Set<string>()
+  /** The functions that cancel the scheduled repetitions, by the name of the receiver. */
+  private readonly resends = new Map<string, () => void>()
+  private view: View | undefined
+  private placementHash: string
+  private ballot: Ballot | undefined
+  private phaseStartedAt = 0
+  private ballotTimeoutMs = MIN_BALLOT_TIMEOUT_MS
+  private changedAt: number
+  private syncedAt: number
+  private isIdle = false
+  private cancelTick: () => void
+  private cancelProbe: (() => void) | undefined
+  private isFlushScheduled = false
+  private isRefreshScheduled = false
+  private isClosed = false
+
+  constructor(settings: TableSettings, peers: TablePeers, listener: DriverListener) {
+    const { cluster, ring, backups, minMembers } = settings
+    this.settings = settings
+    this.peers = peers
+    this.clock = ring.peers.clock
+    this.listener = listener
+    this.history = new ContactHistory(settings)
+    this.stalls = new StallDetector((name, bytes) => this.testLink(name, bytes))
+    this.directory = new ReplicaDirectory(settings, this.history)
+    this.replica = new Replica({
+      name: this.directory.name,
+      slots: ring.slots,
+      backups,
+      minMembers,
+    })
+    this.membership = this.directory.membership(undefined, [])
+    this.directory.invalidatePlacement()
+    this.placementHash = ring.viewHash
+    this.changedAt = this.syncedAt = this.clock.now()
+    this.cancelTick = this.clock.after(TICK_MS, this.tick)
+    peers.handle(TOPIC, decodeEnvelope, (envelope, id) => this.respond(envelope, id))
+    membershipListenersOf(cluster).add(this.scheduleRefresh)
+    ring.on('change', this.followRing)
+    this.scheduleRefresh()
+  }
+
+  execute(operation: Operation): void {
+    this.replica.execute(operation)
+    this.drain()
+  }
+
+  /** Switches the timer to the short interval. */
+  wake(): void {
+    if (!this.isIdle) return
+    this.isIdle = false
+    this.cancelTick()
+    this.cancelTick = this.clock.after(TICK_MS, this.tick)
+  }
+
+  /** Passes the current membership to the replica if it has changed. */
+  refresh(): void {
+    const { directory, replica } = this
+    const { viewHash } = this.settings.ring
+    // The ring emits no event if a change of its members affects only the backups.
+    if (viewHash !== this.placementHash) directory.invalidatePlacement()
+    this.placementHash = viewHash
+    for (const { id } of directory.strangers) void this.greet(id)
+    const membership = directory.membership(replica.view, this.stalls.stalled)
+    if (membership === this.membership) return
+    this.membership = membership
+    replica.setMembership(membership)
+    if (replica.view === undefined) replica.sync()
+    this.noteChange()
+    this.drain()
+  }
+
+  close(): void {
+    const { cluster, ring } = this.settings
+    this.isClosed = true
+    this.isIdle = false
+    this.cancelTick()
+    this.cancelProbe?.()
+    for (const cancel of this.resends.values()) cancel()
+    membershipListenersOf(cluster).delete(this.scheduleRefresh)
+    ring.off('change', this.followRing)
+  }
+
+  private readonly followRing = ({ moves }: RingChange): void => {
+    if (moves.length === 0 && this.settings.ring.viewHash === this.placementHash) return
+    this.directory.invalidatePlacement()
+    this.scheduleRefresh()
+  }
+
+  private readonly scheduleRefresh = (): void => {
+    if (this.isRefreshScheduled) return
+    this.isRefreshScheduled = true
+    this.clock.soon(() => {
+      this.isRefreshScheduled = false
+      if (this.isClosed) return
+      this.wake()
+      this.refresh()
+      this.greetDeparted()
+    })
+  }
+
+  private readonly tick = (): void => {
+    const { replica } = this
+    const now = this.clock.now()
+    this.isIdle = true
+    this.cancelTick = this.clock.after(IDLE_SYNC_MS, this.tick)
+    this.stalls.update(replica.unconfirmed, this.membership.live, now)
+    this.refresh()
+    this.greetDeparted()
+    if (this.ballot && now - this.phaseStartedAt >= this.ballotTimeoutMs) {
+      replica.timeout()
+      this.phaseStartedAt = now
+      const doubled = Math.min(2 * this.ballotTimeoutMs, MAX_BALLOT_TIMEOUT_MS)
+      if (replica.ballot === undefined) this.ballotTimeoutMs = doubled
+    }
+    const isSettled = now - this.changedAt >= SETTLE_MS && this.isComplete()
+    if (!isSettled || now - this.syncedAt >= IDLE_SYNC_MS) {
+      this.syncedAt = now
+      replica.sync()
+    }
+    this.drain()
+    if (this.listener.tick(now) || !isSettled || this.stalls.isBusy) this.wake()
+  }
+
+  private readonly probe = (): void => {
+    this.cancelProbe?.()
+    if (!this.replica.probe()) return
+    this.cancelProbe = this.clock.after(this.history.probeIntervalMs, this.probe)
+    this.drain()
+  }
+
+  /** Whether this replica has a view in which all replicas are live and no copy is in progress. */
+  private isComplete(): boolean {
+    const { view, directory, membership } = this
+    if (view === undefined || directory.strangers.length > 0) return false
+    const areAllLive = directory.namesOf(view).every((name) => membership.live.includes(name))
+    return areAllLive && view.slots.every(({ learners }) => learners.length === 0)
+  }
+
+  private noteChange(): void {
+    this.changedAt = this.clock.now()
+    this.wake()
+    this.listener.changed()
+  }
+
+  /** Acts on the replica's output. The listener may call `execute` again. */
+  private drain(): void {
+    const { replica, listener } = this
+    const { messages, finished, losses } = replica.outbox
+    if (messages.length > 0)
+      for (const one of messages.splice(0)) void this.send(one.to, one.message)
+    if (replica.ballot !== this.ballot) {
+      this.ballot = replica.ballot
+      this.changedAt = this.phaseStartedAt = this.clock.now()
+      this.wake()
+    }
+    if (replica.view !== this.view) {
+      this.view = replica.view
+      this.ballotTimeoutMs = MIN_BALLOT_TIMEOUT_MS
+      for (const loss of losses.splice(0)) listener.lost(loss)
+      this.refresh()
+      this.noteChange()
+      if (!this.isClosed) this.probe()
+    }
+    if (finished.length > 0)
+      for (const operation of finished.splice(0)) listener.finished(operation)
+    if (this.isFlushScheduled || !replica.needsFlush) return
+    // Waiting for the pending I/O lets the operations that it causes share one batch.
+    this.isFlushScheduled = true
+    this.clock.soon(this.flush)
+  }
+
+  private readonly flush = (): void => {
+    this.isFlushScheduled = false
+    if (this.isClosed) return
+    this.replica.flush()
+    this.drain()
+  }
+
+  private respond(request: Envelope, id: string): Uint8Array {
+    const message = this.accept(request, id)
+    return encodeEnvelope({ from: this.replica.name, to: request.from, message })
+  }
+
+  /** Handles a request or a response from the member `id`, and returns the reply to a request. */
+  private accept({ from, to, message }: Envelope, id: string): Message | undefined {
+    if (!from.startsWith(`${id} `)) return void this.settings.ring.peers.countMalformed()
+    if (this.directory.meet(from, id)) this.scheduleRefresh()
+    if (message === undefined || to !== this.replica.name) return undefined
+    const reply = this.replica.receive(from, message)
+    this.drain()
+    return reply
+  }
+
+  private async send(to: string, message: Message): Promise<void> {
+    const { id } = parseName(to)
+    const sentAt = this.clock.now()
+    const response = await this.request(id, { from: this.replica.name, to, message }).catch(
+      () => {},
+    )
+    if (this.isClosed) return
+    if (response?.from !== to) this.scheduleResend(to)
+    else if (response.message?.viewId === message.viewId) this.history.heard(to, sentAt)
+    if (response) this.accept(response, id)
+  }
+
+  private scheduleResend(to: string): void {
+    if (this.resends.has(to)) return
+    const resend = (): void => {
+      this.resends.delete(to)
+      this.replica.resend(to)
+      this.drain()
+    }
+    const isLive = this.membership.live.includes(to)
+    this.resends.set(to, this.clock.after(isLive ? RESEND_MS : TICK_MS, resend))
+  }
+
+  private greetDeparted(): void {
+    for (const id of this.directory.departed(this.view)) void this.greet(id)
+  }
+
+  /** Asks a member for the name of its replica. A failed request is repeated on the next tick. */
+  private async greet(id: string): Promise<void> {
+    if (this.greeting.has(id)) return
+    this.greeting.add(id)
+    const noteAbsence = this.directory.prepareAbsence(id, this.view)
+    const response = await this.request(id, { from: this.replica.name }).catch((error: unknown) => {
+      if ((error as GyreError).code !== 'NO_HANDLER') return
+      noteAbsence()
+      this.scheduleRefresh()
+    })
+    this.greeting.delete(id)
+    if (response && !this.isClosed) this.accept(response, id)
+  }
+
+  /** Resolves with whether a replica responds to an introduction that is padded to `bytes`. */
+  private testLink(name: string, bytes: number): Promise<boolean> {
+    const frame = Buffer.alloc(bytes)
+    frame.set(encodeEnvelope({ from: this.replica.name }))
+    return this.peers.request(parseName(name).id, TOPIC, frame, decodeEnvelope).then(
+      () => true,
+      () => false,
+    )
+  }
+
+  private request(id: string, envelope: Envelope): Promise<Envelope> {
+    return this.peers.request(id, TOPIC, encodeEnvelope(envelope), decodeEnvelope)
+  }
+}

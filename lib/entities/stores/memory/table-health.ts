@@ -1,0 +1,229 @@
+import type { AdapterProblem, AdapterStatus } from '../../../index.js'
+import type { Assignment, View } from '../replication/index.js'
+import type { ReplicaDriver } from './replica-driver.js'
+import { listIds, parseName, quoteIds } from './replica-name.js'
+import type { TableSettings } from './table-settings.js'
+
+/** An obstacle is reported once it has lasted this long. Starts and failovers take less time. */
+const LASTING_MS = 500
+const UNREACHABLE =
+  'cannot be reached; restore the connection, or make sure that their processes have stopped, and then restart them or run `gyre forget`'
+
+/** Explains why slots cannot be served, and reports the table's state to operators. */
+export class TableHealth {
+  private readonly settings: TableSettings
+  private readonly driver: ReplicaDriver
+  /** When the view was first found to be missing or to contain an unreachable replica. */
+  private disruptedAt: number | undefined
+  private loggedObstacle: string | undefined
+  private loggedStalls = ''
+
+  constructor(settings: TableSettings, driver: ReplicaDriver) {
+    this.settings = settings
+    this.driver = driver
+    this.update()
+  }
+
+  /** Whether this member's copies are elsewhere, or there is no member that could take them. */
+  get mayLeave(): boolean {
+    const { replica, directory, membership } = this.driver
+    if (!directory.namesOf(replica.view).includes(replica.name)) return true
+    const hasSuccessor = membership.hosts.some((name) => name !== replica.name)
+    return !hasSuccessor && directory.strangers.length === 0
+  }
+
+  /** Call this method after the view or the membership has changed. */
+  update(): void {
+    const { replica, directory, membership } = this.driver
+    const names = directory.namesOf(replica.view)
+    const isIntact = names.length > 0 && names.every((name) => membership.live.includes(name))
+    this.disruptedAt = isIntact ? undefined : (this.disruptedAt ?? this.now())
+    this.logStalls()
+  }
+
+  /** Returns why a slot cannot be served, unless a normal start or failover could explain it. */
+  lastingObstacle(slot: number): string | undefined {
+    return this.isLasting() ? this.obstacle(this.driver.replica.view?.slots[slot]) : undefined
+  }
+
+  /** Logs when a backup stalls or recovers. */
+  private logStalls(): void {
+    const { cluster, type } = this.settings
+    const ids = listIds(this.driver.membership.stalled)
+    if (ids === this.loggedStalls) return
+    this.loggedStalls = ids
+    const fields = { event: 'entities-stalled', type }
+    const store = `the memory store of "${type}"`
+    if (ids === '') cluster.log('info', fields, `${store} no longer has a stalled backup`)
+    else cluster.log('warn', fields, `${store} receives no confirmations from the members ${ids}`)
+  }
+
+  /** Logs when this member's slots start and stop waiting. */
+  logWaiting(): void {
+    const { cluster, type } = this.settings
+    const [obstacle] = this.waitingReasons()
+    if (obstacle === this.loggedObstacle) return
+    this.loggedObstacle = obstacle
+    const store = `the memory store of "${type}"`
+    if (obstacle === undefined) {
+      cluster.log('info', { event: 'entities-serving', type }, `${store} is no longer waiting`)
+    } else
+      cluster.log('warn', { event: 'entities-waiting', type }, `${store} is waiting: ${obstacle}`)
+  }
+
+  /** Logs the rows that end with this member, because no other member has a copy of them. */
+  logLastCopies(): void {
+    const { cluster, type } = this.settings
+    const { replica, membership } = this.driver
+    const count = this.countRows(({ holders }) => {
+      return holders.every((name) => name === replica.name || !membership.live.includes(name))
+    })
+    if (count === 0) return
+    const message = `this member is leaving with the last copy of ${count} entities of "${type}", which are discarded; use postgresStore or redisStore for data that must outlive the cluster`
+    cluster.log('warn', { event: 'entities-discarded', type }, message)
+  }
+
+  /** Returns why a starting member is not ready yet, or undefined if it is ready. */
+  readiness(): string | undefined {
+    const { ring, type, minMembers } = this.settings
+    const { replica, directory, membership } = this.driver
+    const { view, name } = replica
+    const { hosts } = membership
+    if (ring.peers.members.length === 0) return undefined
+    const joining = `the memory store of "${type}" is contacting the other members`
+    if (hosts.length === 0 || (directory.strangers.length > 0 && view === undefined)) return joining
+    if (!hosts.includes(name)) return undefined
+    // A member that waited for `minMembers` could prevent the remaining members from being started.
+    if (view === undefined)
+      return hosts.length < minMembers && this.isLasting() ? undefined : joining
+    if (!view.voters.some((voter) => voter.name === name)) return joining
+    if (view.stalls?.some(({ follower }) => follower === name)) {
+      return `the memory store of "${type}" does not receive the writes of the other members`
+    }
+    const missing = view.slots.filter(({ learners }) => learners.includes(name)).length
+    return missing === 0 ? undefined : `the memory store of "${type}" is copying ${missing} slots`
+  }
+
+  status(): AdapterStatus {
+    const { type, backups } = this.settings
+    const { replica, membership } = this.driver
+    const isLed = ({ holders }: Assignment): boolean => holders[0] === replica.name
+    const slotsWithoutBackup = (replica.view?.slots ?? []).filter(isLed).filter(({ holders }) => {
+      return holders.filter((name) => membership.live.includes(name)).length <= backups
+    }).length
+    const reasons = this.waitingReasons()
+    return {
+      adapter: 'entities',
+      name: type,
+      gauges: {
+        slotsWithoutBackup,
+        slotsWaiting: reasons.length,
+        stalledBackups: membership.stalled.length,
+        records: this.countRows(isLed),
+      },
+      problems: this.problems(slotsWithoutBackup, reasons),
+    }
+  }
+
+  private problems(slotsWithoutBackup: number, reasons: readonly string[]): AdapterProblem[] {
+    const { cluster, type } = this.settings
+    const problems: AdapterProblem[] = []
+    if (slotsWithoutBackup > 0 && !(cluster.standalone && cluster.members.length === 1)) {
+      problems.push({
+        code: 'BACKUPS_MISSING',
+        message: `${slotsWithoutBackup} slots of "${type}" have fewer backups than configured`,
+        effect: 'A crash can lose the entities in these slots.',
+        help: 'Wait for the copies to complete. If the problem persists, start more members.',
+        urgent: false,
+        alert: 'GyreBackupsMissing',
+      })
+    }
+    if (reasons.length > 0) {
+      problems.push({
+        code: 'SLOTS_WAITING',
+        message: `${reasons.length} slots of "${type}" are waiting: ${reasons[0]}`,
+        effect: 'Calls to the entities in these slots time out.',
+        help: 'Start or reconnect the missing members. Never restart or forget a member whose process may still be running.',
+        urgent: true,
+        alert: 'GyreSlotsWaiting',
+      })
+    }
+    const { stalled } = this.driver.membership
+    if (stalled.length > 0) {
+      problems.push({
+        code: 'BACKUP_STALLED',
+        message: `the members ${listIds(stalled)} respond to probes, but do not confirm this member's writes to "${type}"`,
+        effect:
+          'Calls to the affected slots time out until another member has replaced the backup.',
+        help: 'Check the network for dropped packets, especially large ones. If every member is named, check the link of this member.',
+        urgent: true,
+        alert: 'GyreBackupStalled',
+      })
+    }
+    return problems
+  }
+
+  /** Returns one reason for each slot that this member owns and cannot serve. */
+  private waitingReasons(): string[] {
+    if (!this.isLasting()) return []
+    const { view } = this.driver.replica
+    const { ring } = this.settings
+    // A member that is alone delays acquiring its slots, but they are waiting nevertheless.
+    const slots = ring.peers.members.length === 0 ? [...Array(ring.slots).keys()] : ring.owned
+    const reasons = slots.map((slot) => this.obstacle(view?.slots[slot]))
+    return reasons.filter((reason) => reason !== undefined)
+  }
+
+  private obstacle(assignment: Assignment | undefined): string | undefined {
+    const { replica, membership } = this.driver
+    const { view } = replica
+    if (view === undefined || assignment === undefined) return this.foundingObstacle()
+    const isLive = (name: string): boolean => membership.live.includes(name)
+    const { holders, learners } = assignment
+    if (holders.every(isLive) && learners.every(isLive)) return undefined
+    if (!replica.hasQuorum) return this.quorumObstacle(view)
+    const silent = this.silentOf(holders)
+    if (holders.some(isLive) || silent.length === 0) return undefined
+    return `no copy is available, because the members ${listIds(silent)} ${UNREACHABLE}`
+  }
+
+  private quorumObstacle({ voters }: View): string {
+    const { missing, strangers } = this.driver.membership
+    const silent = this.silentOf(voters.map(({ name }) => name))
+    const ids = [...new Set([...silent.map((name) => parseName(name).id), ...missing])]
+    if (ids.length > 0)
+      return `it has no quorum, because the members ${quoteIds(ids)} ${UNREACHABLE}`
+    const waiting = 'it has no quorum, and is looking for members that have newer data'
+    return strangers.length === 0
+      ? waiting
+      : `${waiting}; ${quoteIds(strangers)} have not responded`
+  }
+
+  /** Returns the replicas that are unreachable, but may still be running. */
+  private silentOf(names: readonly string[]): string[] {
+    const { live, ended } = this.driver.membership
+    return names.filter((name) => !live.includes(name) && !ended.includes(name))
+  }
+
+  private foundingObstacle(): string | undefined {
+    const { minMembers } = this.settings
+    const { directory, membership } = this.driver
+    const found = membership.hosts.length
+    if (found >= minMembers || directory.strangers.length > 0) return undefined
+    return `a new store needs ${minMembers} members (minMembers), but found ${found}; start more members, check the seeds, or lower minMembers`
+  }
+
+  private countRows(isCounted: (assignment: Assignment) => boolean): number {
+    const { view, rows } = this.driver.replica
+    const sizes = (view?.slots ?? []).map((one, slot) => (isCounted(one) ? rows[slot].size : 0))
+    return sizes.reduce((sum, size) => sum + size, 0)
+  }
+
+  private isLasting(): boolean {
+    return this.disruptedAt !== undefined && this.now() - this.disruptedAt >= LASTING_MS
+  }
+
+  private now(): number {
+    return this.settings.ring.peers.clock.now()
+  }
+}

@@ -1,0 +1,148 @@
+import { createHash } from 'node:crypto'
+import { errorMessage, GyreError } from '../../../base/error.js'
+import {
+  encodeText,
+  newerLayoutError,
+  RETRY,
+  type Change,
+  type Outcome,
+  type RowServer,
+} from '../batching/index.js'
+import type { EntityRow, KeyPage, KeyPageRequest } from '../../index.js'
+import { LAYOUT, type EntityStatements } from './entity-statements.js'
+import { errorCode, queryCreatingTable, type Query } from './query.js'
+
+/** Keeps the type and the key together below PostgreSQL's limit of 2,704 bytes per index entry. */
+const MAX_INDEXED_LENGTH = 256
+
+/**
+ * Matches the SQLSTATEs that a single row can cause: invalid data, a violated constraint, a
+ * serialisation failure or deadlock, an exceeded limit, an exception in a trigger, and corrupt data.
+ * The server has rolled the statement back in all these cases, so its rows can be sent again.
+ */
+const ROW_ERROR = /^(22...|23...|40001|40P01|54...|P0...|XX001)$/
+
+const UNDEFINED_COLUMN = '42703'
+
+type ResultRows = Awaited<ReturnType<Query>>['rows']
+
+/** The rows of one entity type in a PostgreSQL table. */
+export class PostgresRows implements RowServer {
+  private readonly query: Query
+  private readonly statements: EntityStatements
+  private readonly type: string
+  /** The number of finished loads, and how many of them are known to have read only durable rows. */
+  private loads = 0
+  private durableLoads = 0
+
+  constructor(query: Query, statements: EntityStatements, type: string) {
+    this.query = query
+    this.statements = statements
+    this.type = indexed(encodeText(type))
+  }
+
+  load(keys: readonly string[]): Promise<Outcome<EntityRow | undefined>[]> {
+    return isolateBadRows(keys, async (part) => {
+      const rows = await this.run(this.statements.load, [part.map(indexed)])
+      this.loads++
+      return rows.map(({ etag, data, wake_at: wakeAt }) => {
+        if (etag === null) return undefined
+        if (data === null) return RETRY
+        return (
+          wakeAt === null ? { etag, data } : { etag, data, wakeAt: Number(wakeAt) }
+        ) as EntityRow
+      })
+    })
+  }
+
+  commit(changes: readonly Change[]): Promise<Outcome<boolean>[]> {
+    return isolateBadRows(changes, async (part) => {
+      const { loads } = this
+      // Unlike an etag, the absence of a row can recur through a deletion that is not durable.
+      const needsBarrier = loads > this.durableLoads || part.some(({ expected }) => expected === '')
+      const { commit, commitWithBarrier } = this.statements
+      const rows = await this.run(needsBarrier ? commitWithBarrier : commit, [
+        part.map(({ action }) => action),
+        part.map(({ key }) => indexed(key)),
+        part.map(({ key }) => (key.length > MAX_INDEXED_LENGTH ? key : null)),
+        part.map(({ expected }) => expected),
+        part.map(({ row }) => row.etag),
+        part.map(({ row }) => row.data),
+        part.map(({ row }) => row.wakeAt ?? null),
+      ])
+      const outcomes = rows.map(({ outcome }) => (outcome === 'retry' ? RETRY : outcome === 'done'))
+      if (!outcomes.includes(RETRY)) this.durableLoads = Math.max(this.durableLoads, loads)
+      return outcomes
+    })
+  }
+
+  async due(now: number, { cursor, limit }: KeyPageRequest): Promise<KeyPage> {
+    const after = cursor === undefined ? ['-Infinity', ''] : (JSON.parse(cursor) as unknown[])
+    const rows = await this.run(this.statements.due, [limit, now, ...after])
+    return toPage(rows, limit, (last) => JSON.stringify([last.wake_at, last.key]))
+  }
+
+  async keys({ cursor = '', limit }: KeyPageRequest): Promise<KeyPage> {
+    const rows = await this.run(this.statements.keys, [limit, cursor])
+    return toPage(rows, limit, (last) => last.key as string)
+  }
+
+  private async run(text: string, values: readonly unknown[]): Promise<ResultRows> {
+    const { query, statements, type } = this
+    try {
+      const { rows } = await queryCreatingTable(query, statements.schema, text, [type, ...values])
+      this.checkLayout(rows)
+      return rows
+    } catch (error) {
+      // A later layout may have other columns, in which case the statement cannot run at all.
+      if (errorCode(error) === UNDEFINED_COLUMN) {
+        this.checkLayout((await query(statements.layout, [])).rows)
+      }
+      throw error
+    }
+  }
+
+  private checkLayout([{ layout }]: ResultRows): void {
+    if (layout === LAYOUT) return
+    throw newerLayoutError(`the PostgreSQL table ${this.statements.table}`, layout, LAYOUT)
+  }
+}
+
+/**
+ * Replaces text that is too long for an index with its hash. `encodeText` never returns an
+ * unterminated quotation, so the result cannot equal another key.
+ */
+function indexed(text: string): string {
+  if (text.length <= MAX_INDEXED_LENGTH) return text
+  return `"sha256:${createHash('sha256').update(text).digest('hex')}`
+}
+
+function toPage(
+  rows: ResultRows,
+  limit: number,
+  cursorAfter: (last: ResultRows[number]) => string,
+): KeyPage {
+  const keys = rows.flatMap((row) => (row.long_key ?? row.key ?? []) as string | [])
+  return keys.length < limit ? { keys } : { keys, cursor: cursorAfter(rows[rows.length - 1]) }
+}
+
+/** Sends a batch. If one of its rows makes the statement fail, finds that row by bisection. */
+async function isolateBadRows<Request, Result>(
+  requests: readonly Request[],
+  send: (part: readonly Request[]) => Promise<Outcome<Result>[]>,
+): Promise<Outcome<Result>[]> {
+  try {
+    return await send(requests)
+  } catch (error) {
+    if (!ROW_ERROR.test(errorCode(error))) throw error
+    if (requests.length === 1) {
+      if (errorCode(error).startsWith('40')) return [RETRY]
+      const reason = errorMessage(error)
+      const message = `PostgreSQL rejected the row of an entity: ${reason}; check the table's constraints and triggers, and the server's log`
+      return [new GyreError('BAD_STORE', message, { cause: error })]
+    }
+    const half = requests.length >> 1
+    const first = await isolateBadRows(requests.slice(0, half), send)
+    return first.concat(await isolateBadRows(requests.slice(half), send))
+  }
+}

@@ -1,0 +1,117 @@
+import { GyreError } from '../../../base/error.js'
+import {
+  encodeText,
+  newerLayoutError,
+  RETRY,
+  type Change,
+  type Outcome,
+  type RowServer,
+} from '../batching/index.js'
+import type { EntityRow, KeyPage, KeyPageRequest } from '../../index.js'
+import type { Evaluate } from '../../../adapters/guards.js'
+import {
+  COMMIT,
+  DUE,
+  KEY_SUFFIXES,
+  KEYS,
+  LAYOUT,
+  LOAD,
+  NO_TIME,
+  TIME_LENGTH,
+} from './entity-scripts.js'
+
+/** The rows of one entity type on a Redis server. */
+export class RedisRows implements RowServer {
+  private readonly evaluate: Evaluate
+  /** The common beginning of the type's Redis keys, which ends with their hash tag. */
+  private readonly stem: string
+
+  constructor(evaluate: Evaluate, prefix: string, type: string) {
+    this.evaluate = evaluate
+    this.stem = `${prefix}{${encodeText(type).replaceAll(/[%{}]/g, encodeURIComponent)}}`
+  }
+
+  async load(keys: readonly string[]): Promise<Outcome<EntityRow | undefined>[]> {
+    const reply = await this.run(LOAD, [...keys])
+    return keys.map((key, index) => {
+      if (2 * index >= reply.length) return RETRY
+      const [head, data] = [reply[2 * index], reply[2 * index + 1]]
+      if (head === '' && data === '') return undefined
+      if (head === '' || data === '') {
+        return new GyreError(
+          'BAD_STORE',
+          `cannot load the entity "${key}" because part of its row is missing from the Redis keys ${this.stem}:*; restore the keys from a backup, and set maxmemory-policy to noeviction`,
+        )
+      }
+      const time = head.slice(0, TIME_LENGTH)
+      const row = { etag: head.slice(TIME_LENGTH), data }
+      return time === NO_TIME ? row : { ...row, wakeAt: decodeTime(time) }
+    })
+  }
+
+  async commit(changes: readonly Change[]): Promise<Outcome<boolean>[]> {
+    const args: string[] = []
+    for (const { action, key, expected, row } of changes) {
+      const time = row.wakeAt === undefined ? NO_TIME : encodeTime(row.wakeAt)
+      args.push(action, key, expected, time + row.etag, row.data)
+    }
+    return (await this.run(COMMIT, args)).map((outcome) => {
+      if (outcome === 'done' || outcome === 'conflict') return outcome === 'done'
+      return new GyreError(
+        'BAD_STORE',
+        `Redis rejected the row of an entity: ${outcome}; check the server's memory and persistence`,
+      )
+    })
+  }
+
+  async due(now: number, { cursor, limit }: KeyPageRequest): Promise<KeyPage> {
+    // The range ends before the next higher time, so that it includes all keys that wake at `now`.
+    const range = [cursor === undefined ? '-' : `(${cursor}`, `(${encodeTime(now, 1n)}`]
+    const members = await this.run(DUE, [...range, String(limit)])
+    const keys = members.map((member) => member.slice(TIME_LENGTH))
+    return keys.length < limit ? { keys } : { keys, cursor: members[members.length - 1] }
+  }
+
+  async keys({ cursor = '0', limit }: KeyPageRequest): Promise<KeyPage> {
+    const [next, ...keys] = await this.run(KEYS, [cursor, String(limit)])
+    return next === '0' ? { keys } : { keys, cursor: next }
+  }
+
+  private async run(script: string, args: string[]): Promise<string[]> {
+    const { evaluate, stem } = this
+    const keys = KEY_SUFFIXES.map((suffix) => `${stem}:${suffix}`)
+    const reply = await evaluate(script, keys, args)
+    if (!Array.isArray(reply)) {
+      throw new GyreError(
+        'BAD_OPTION',
+        `evaluate: expected a function that resolves with the script's reply, got ${typeof reply} as its result`,
+      )
+    }
+    // A client can be configured to return buffers instead of strings.
+    const [layout, ...values] = reply.map(String)
+    if (layout !== LAYOUT) throw newerLayoutError(`the Redis data in ${stem}:*`, layout, LAYOUT)
+    return values
+  }
+}
+
+const SIGN_BIT = 1n << 63n
+const ALL_BITS = (1n << 64n) - 1n
+const scratch = new DataView(new ArrayBuffer(8))
+
+/**
+ * Encodes a time as hexadecimal digits whose alphabetical order is the numerical order, and then
+ * advances the result by `steps`. A sorted set of such strings can be paged from any member. With
+ * times as scores, a page could not begin among the keys that have the same time.
+ */
+function encodeTime(time: number, steps: bigint = 0n): string {
+  // Adding zero converts negative zero to zero.
+  scratch.setFloat64(0, time + 0)
+  const bits = scratch.getBigUint64(0) ^ (time < 0 ? ALL_BITS : SIGN_BIT)
+  return (bits + steps).toString(16).padStart(TIME_LENGTH, '0')
+}
+
+function decodeTime(digits: string): number {
+  const bits = BigInt(`0x${digits}`)
+  scratch.setBigUint64(0, bits ^ (bits < SIGN_BIT ? ALL_BITS : SIGN_BIT))
+  return scratch.getFloat64(0)
+}

@@ -1,0 +1,53 @@
+import { GyreError } from '../../base/error.js'
+import type { ClusterRing, Term } from '../../index.js'
+import type { EntityStore } from './entity-store.js'
+
+const TOPIC = 'entity-store'
+const MAX_DESCRIPTION_LENGTH = 256
+
+/**
+ * Detects members that host one entity type with different stores. Each host compares its store with
+ * that of the owner of slot 0, so the check needs only one request per member and change of owner.
+ */
+export class StoreCheck {
+  /** Stops responding to other members. */
+  readonly close: () => void
+  private readonly ring: ClusterRing
+  private readonly description: string
+  /** The term of slot 0 for which a comparison is in progress or complete. */
+  private term: Term | undefined
+
+  constructor(ring: ClusterRing, { description = 'a custom store' }: EntityStore) {
+    this.ring = ring
+    this.description = normalise(Buffer.from(description))
+    this.close = ring.peers.handle(TOPIC, () => Buffer.from(this.description))
+  }
+
+  /** Compares the stores if slot 0 has a new owner. Call this method periodically. Never rejects. */
+  async update(): Promise<void> {
+    const { ring, description } = this
+    const owner = ring.owned.length > 0 ? ring.ownerOfSlot(0) : undefined
+    if (owner === undefined || owner.member.isSelf || owner.term === this.term) return
+    const { id } = owner.member
+    this.term = owner.term
+    let other: string
+    try {
+      other = normalise(await ring.peers.request(id, TOPIC, new Uint8Array(0)))
+    } catch (error) {
+      // A member of an earlier release has no handler, and will never have one.
+      if ((error as GyreError).code !== 'NO_HANDLER') this.term = undefined
+      return
+    }
+    if (other === description) return
+    const problem = `the entities "${ring.name}" use ${description} on this member, but ${other} on member "${id}"`
+    const effect = 'so an entity changes its state when it moves between them'
+    const advice = 'give every member the same store option'
+    ring.peers.fault(new GyreError('RING_MISMATCH', `${problem}, ${effect}; ${advice}`))
+  }
+}
+
+/** Limits a description to one short line, because it is logged. */
+function normalise(bytes: Uint8Array): string {
+  const text = Buffer.from(bytes.subarray(0, 4 * MAX_DESCRIPTION_LENGTH)).toString()
+  return text.replaceAll(/\p{Cc}/gu, ' ').slice(0, MAX_DESCRIPTION_LENGTH)
+}

@@ -1,0 +1,100 @@
+import type { Rng } from '../../../base/rng.js'
+import type { GossipScheduler } from '../gossip/gossip-scheduler.js'
+import type { ProtocolOptions } from '../options/protocol-options.js'
+import type { SuspicionTracker } from '../suspicion/suspicion-tracker.js'
+import type { MemberIndex } from '../view/member-directory.js'
+import type { LiveMembers } from '../view/live-members.js'
+import type { MemberTable } from '../view/member-table.js'
+
+/** Average number of members that notify a suspect directly. */
+const NOTIFIERS = 4
+/** Average number of members that remind a suspect of the suspicion shortly before it expires. */
+const FINAL_NOTIFIERS = 32
+const MAX_REMINDERS = 4
+/** Maximum number of our own accusations that are gossiped again in one probe period. */
+const MAX_REPEATS = 4
+
+interface SuspectNotifierDeps {
+  readonly options: ProtocolOptions
+  readonly self: MemberIndex
+  readonly table: MemberTable
+  readonly liveMembers: LiveMembers
+  readonly suspicions: SuspicionTracker
+  readonly gossip: GossipScheduler
+  readonly rng: Rng
+}
+
+/**
+ * Tells suspected members that they are suspected, so that they can refute the suspicion. The
+ * accusers may be unable to reach a suspect, so other members notify it too. In a large cluster,
+ * each member does so only with a small probability, to avoid flooding the suspect.
+ */
+export class SuspectNotifier {
+  /** The suspected members that have not been notified yet. */
+  readonly accused: MemberIndex[] = []
+  private readonly deps: SuspectNotifierDeps
+
+  constructor(deps: SuspectNotifierDeps) {
+    this.deps = deps
+  }
+
+  /**
+   * Queues a notification for a member that is suspected or reported faulty. Unless
+   * `isUnconditional` is true, a random draw decides whether this node sends the notification.
+   */
+  enqueue(member: MemberIndex, isUnconditional: boolean): void {
+    if ((isUnconditional || this.shouldNotify(member)) && !this.accused.includes(member))
+      this.accused.push(member)
+  }
+
+  /**
+   * Notifies a few suspects again. This runs once per period, because a suspect that has regained
+   * connectivity has no other way to learn of the suspicion.
+   */
+  remind(): void {
+    const { accused } = this
+    const { suspicions } = this.deps
+    const few = Math.min(suspicions.size, MAX_REMINDERS)
+    for (let i = 0; i < few; i++) {
+      if (this.shouldNotify(suspicions.memberAt(i))) accused.push(suspicions.memberAt(i))
+    }
+  }
+
+  /**
+   * Sends one more reminder to the member whose suspicion is about to expire. This is the member's
+   * last chance to refute the suspicion.
+   */
+  sendFinalNotice(): void {
+    const member = this.deps.suspicions.takeFinalNotice()
+    if (this.shouldNotify(member, FINAL_NOTIFIERS)) this.accused.push(member)
+  }
+
+  /**
+   * Gossips some of our own accusations again, because the original transmissions may have gone to
+   * dead members or over links that are cut. Other members can then count the accusations as
+   * confirmations, and a suspect that we cannot reach can learn of its suspicion from them.
+   */
+  repeatAccusations(now: number): void {
+    const { suspicions, liveMembers, options, rng, gossip, table, self } = this.deps
+    if (!options.challenge) return
+    const isMajoritySuspected = 2 * suspicions.size > liveMembers.size
+    const count = isMajoritySuspected ? MAX_REPEATS : Math.min(suspicions.size, MAX_REPEATS)
+    for (let i = 0; i < count; i++) {
+      const member = suspicions.memberAt(isMajoritySuspected ? rng.below(suspicions.size) : i)
+      const ours = suspicions.accusationBy(member, table.hash(self))
+      if (ours !== 0) gossip.confirm(now, member, ours, liveMembers.size + 1)
+    }
+  }
+
+  /**
+   * Decides at random whether this node notifies the suspect. The probability is chosen so that
+   * about `notifiers` members of the cluster send a notice.
+   */
+  private shouldNotify(member: MemberIndex, notifiers: number = NOTIFIERS): boolean {
+    const { options, table, rng } = this.deps
+    // Do not notify a degraded member, because it is already overloaded.
+    if (!options.challenge || table.degraded(member)) return false
+    const live = this.deps.liveMembers.size + 1
+    return live <= notifiers || rng.below(live) < notifiers
+  }
+}

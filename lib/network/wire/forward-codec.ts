@@ -1,0 +1,112 @@
+import { utf8Length } from '../../base/utf8.js'
+import type { RingKey } from '../../rings/placement/index.js'
+import { gyre } from '#proto/gyre'
+import {
+  bytesField,
+  ProtobufFieldReader,
+  ProtobufFieldWriter,
+  TAG,
+  varintBytes,
+} from './protobuf-fields.js'
+import { safeDecode } from './safe-decode.js'
+
+/**
+ * A request that is being forwarded to the owner of its routing key. See `Forwarded` in
+ * proto/gyre.proto.
+ */
+export interface Forwarded {
+  readonly key: RingKey
+  readonly body: Uint8Array
+  /** True if the owner is suspected of having failed, in which case a replica may respond. */
+  readonly hedged: boolean
+  /**
+   * The ids of the handler calls that enclose this request, outermost first. The list is used when
+   * a request is made from inside another request's handler.
+   */
+  readonly runs?: readonly string[]
+  /** The number of earlier attempts that may have reached a handler. Undefined if there were none. */
+  readonly resent?: number | undefined
+}
+
+/** Maximum number of enclosing handler calls that a forwarded request may list. */
+export const MAX_RUNS = 8
+const MAX_RUN_CHARS = 32
+
+/**
+ * The response to a forwarded request. See `ForwardReply` in proto/gyre.proto.
+ *
+ * It is normal for a request to reach the wrong member while slots are moving. A redirect therefore
+ * has its own variant, which cannot be confused with the application's response or with a handler
+ * error. Unlike ringpop, we do not send a hash of the whole ring, because members would then reject
+ * requests whenever they disagreed about unrelated slots.
+ */
+export type ForwardReply =
+  | { readonly handled: Uint8Array }
+  /**
+   * The request was not handled. The value is the id of the member to try instead, or an empty
+   * string if the responder does not know the owner.
+   */
+  | { readonly refused: string }
+
+export function encodeForwarded({ key, body, hedged, runs = [], resent }: Forwarded): Uint8Array {
+  const isPlain = !hedged && !resent && runs.length === 0
+  const keyBytes = typeof key === 'string' && isPlain ? utf8Length(key) : -1
+  if (keyBytes >= 0) {
+    const fields = new ProtobufFieldWriter(
+      1 + varintBytes(keyBytes) + keyBytes + bytesField(body.length),
+    )
+    fields.text(TAG.forwardedText, key as string, keyBytes)
+    if (body.length > 0) fields.raw(TAG.body, body)
+    return fields.bytes
+  }
+  const request = {
+    text: typeof key === 'string' ? key : undefined,
+    number: typeof key === 'number' ? key : undefined,
+    bytes: typeof key === 'object' ? key : undefined,
+    body,
+    hedged,
+    runs: runs as string[],
+    resent: resent || undefined,
+  }
+  return gyre.Forwarded.encode(request).finish()
+}
+
+/**
+ * Decodes a forwarded request. Returns undefined if it is malformed or its routing key is invalid.
+ */
+export function decodeForwarded(bytes: Uint8Array): Forwarded | undefined {
+  const fields = new ProtobufFieldReader(bytes)
+  const key = fields.text(TAG.forwardedText)
+  const body = fields.raw(TAG.body)
+  if (key !== undefined && fields.isDone) return { key, body, hedged: false, runs: [] }
+  return decodeAnyForwarded(bytes)
+}
+
+function decodeAnyForwarded(bytes: Uint8Array): Forwarded | undefined {
+  const wire = safeDecode(bytes, gyre.Forwarded.decode, false)
+  if (wire?.key === undefined) return undefined
+  const key = wire[wire.key] as RingKey
+  if (typeof key === 'number' && !Number.isSafeInteger(key)) return undefined
+  const runs = wire.runs as string[]
+  if (runs.length > MAX_RUNS || runs.some((run) => run.length > MAX_RUN_CHARS)) return undefined
+  const { body, hedged, resent } = wire as Forwarded
+  return { key, body, hedged, runs, ...(resent && { resent }) }
+}
+
+export function encodeForwardReply(reply: ForwardReply): Uint8Array {
+  if ('refused' in reply) return gyre.ForwardReply.encode(reply).finish()
+  const { length } = reply.handled
+  const fields = new ProtobufFieldWriter(1 + varintBytes(length) + length)
+  fields.raw(TAG.handled, reply.handled)
+  return fields.bytes
+}
+
+/** Decodes the response to a forwarded request. Returns undefined if it is malformed. */
+export function decodeForwardReply(bytes: Uint8Array): ForwardReply | undefined {
+  const fields = new ProtobufFieldReader(bytes)
+  const handled = fields.raw(TAG.handled)
+  if (bytes[0] === TAG.handled && fields.isDone) return { handled }
+  const wire = safeDecode(bytes, gyre.ForwardReply.decode, false)
+  if (wire?.outcome === 'handled') return { handled: wire.handled as Uint8Array }
+  return wire?.outcome === 'refused' ? { refused: wire.refused as string } : undefined
+}

@@ -1,0 +1,97 @@
+import type { AdapterStatus, HistogramView } from '../index.js'
+
+/** One measurement from an adapter's report, with the labels of its time series. */
+export interface Measurement {
+  readonly value: number | HistogramView
+  readonly labels: Readonly<Record<string, string>>
+}
+
+/** A metric whose values come from the reports that adapters add with `Cluster.addStatus`. */
+interface AdapterMetric {
+  readonly name: string
+  readonly type: keyof typeof FIELDS
+  readonly help: string
+  measure(reports: readonly AdapterStatus[]): Measurement[]
+}
+
+/** The field of a report that contains the measurements of each metric type. */
+const FIELDS = { gauge: 'gauges', counter: 'counters', histogram: 'histograms' } as const
+
+type Definition = readonly [type: AdapterMetric['type'], key: string, name: string, help: string]
+
+/** The measurements of `gyre/entities` that have metrics of their own. */
+const ENTITIES: readonly Definition[] = [
+  ['gauge', 'active', 'active', 'Number of entities that are active on this member.'],
+  ['counter', 'calls', 'calls_total', 'Calls to entities that this member has made.'],
+  [
+    'counter',
+    'callsFailed',
+    'calls_failed_total',
+    'Calls to entities that this member has made and that failed.',
+  ],
+  ['counter', 'commits', 'commits_total', 'Commits that changed the record of an entity.'],
+  [
+    'counter',
+    'conflicts',
+    'conflicts_total',
+    'Commits that were rejected because another member had changed the record.',
+  ],
+  ['histogram', 'commitMs', 'commit_seconds', 'Time that the store took to commit, in seconds.'],
+  [
+    'gauge',
+    'records',
+    'records',
+    'Number of records in the slots that this member serves (memory store only).',
+  ],
+  [
+    'gauge',
+    'slotsWithoutBackup',
+    'slots_without_backup',
+    'Number of slots that this member serves with fewer complete backups than configured (memory store only).',
+  ],
+  [
+    'gauge',
+    'slotsWaiting',
+    'slots_waiting',
+    'Number of slots that this member owns but cannot serve, because they wait for other members (memory store only).',
+  ],
+  [
+    'counter',
+    'slotsLost',
+    'slots_lost_total',
+    'Slots that restarted empty because all their copies were lost (memory store only).',
+  ],
+]
+
+function entityMetric([type, key, name, help]: Definition): AdapterMetric {
+  const measure: AdapterMetric['measure'] = (reports) => {
+    return reports.flatMap((report) => {
+      const value = report.adapter === 'entities' ? report[FIELDS[type]]?.[key] : undefined
+      return value === undefined ? [] : [{ value, labels: { type: report.name } }]
+    })
+  }
+  return { name: `gyre_entities_${name}`, type, help, measure }
+}
+
+/** Defines the metric that exports all remaining measurements of one type. */
+function genericMetric(type: AdapterMetric['type'], metric: string, help: string): AdapterMetric {
+  const measure: AdapterMetric['measure'] = (reports) => {
+    return reports.flatMap(({ adapter, name, [FIELDS[type]]: values }) => {
+      return Object.entries<Measurement['value']>({ ...values })
+        .filter(([key]) => adapter !== 'entities' || !ENTITIES.some((one) => one[1] === key))
+        .map(([measurement, value]) => ({ value, labels: { adapter, name, measurement } }))
+    })
+  }
+  return { name: metric, type, help, measure }
+}
+
+export const ADAPTER_METRICS: readonly AdapterMetric[] = [
+  ...ENTITIES.map(entityMetric),
+  genericMetric('gauge', 'gyre_adapter_value', 'Other gauges that adapters report.'),
+  genericMetric('counter', 'gyre_adapter_events_total', 'Other counters that adapters report.'),
+  genericMetric(
+    'histogram',
+    'gyre_adapter_duration_seconds',
+    'Other histograms that adapters report, in seconds.',
+  ),
+]

@@ -1,0 +1,169 @@
+import { createHash, timingSafeEqual } from 'node:crypto'
+import { readFileSync, statSync } from 'node:fs'
+import type { IncomingMessage } from 'node:http'
+import { GyreError, OptionError, describeSystemError } from '../base/error.js'
+import { decodeTextFile, permissiveMode } from '../base/text-file.js'
+import type { Cluster, OwnTraitsChange } from '../index.js'
+import { backupServiceOf } from '../entities/backups/index.js'
+import { type AdminResponse, bytesToJson } from './status-endpoints.js'
+
+/** Maximum size of a request body. It equals the maximum size of a message between members. */
+const MAX_BODY_BYTES = 8 * 1_024 * 1_024
+
+/** Arguments of an action. */
+interface ActionRequest {
+  /**
+   * The `of` query parameter. Depending on the action, it is a member id, a weight, a seed or a
+   * state key.
+   */
+  readonly of: string
+  readonly query: URLSearchParams
+  readonly body: Uint8Array
+  /**
+   * The operator's signature or secret from the `Gyre-Operator` header. Clusters with signed
+   * identities require it.
+   */
+  readonly operator: string | undefined
+  readonly setTraits: (change: OwnTraitsChange) => void
+}
+
+/**
+ * Performs an action on a member. Returns the response body, or undefined if the response should
+ * just be the text `done`.
+ */
+type Action = (cluster: Cluster, request: ActionRequest) => unknown
+
+/** The actions that an operator can run, by name. */
+const ACTIONS: Readonly<Record<string, Action>> = {
+  /** Moves all slots to other members without leaving the cluster. */
+  drain: (_, { setTraits }) => setTraits({ weight: 0 }),
+  weight: (_, { of, setTraits }) => setTraits({ weight: of.trim() === '' ? NaN : Number(of) }),
+  forget: (cluster, { of, operator }) => cluster.forget(of, operator),
+  leave: (cluster) => void cluster.leave(),
+  join: (cluster, { of }) => {
+    // Reject `file:` seeds. An error message could quote the file's contents, which would let the
+    // caller see any file that this process can read.
+    if (of.startsWith('file:'))
+      throw new GyreError(
+        'BAD_OPTION',
+        'seeds of the form file:PATH are not allowed in a join action; use another kind of seed, such as HOST:PORT',
+      )
+    return cluster.join(of)
+  },
+  traits: (_, { query, body, setTraits }) => {
+    const meta = query.has('meta') ? { meta: body } : {}
+    const roles = query.has('role') ? { roles: query.getAll('role').filter(Boolean) } : {}
+    const places = ['zone', 'host'].filter((name) => query.has(name))
+    const given = places.map((name) => [name, query.get(name) || undefined])
+    return setTraits({ ...meta, ...roles, ...Object.fromEntries(given) })
+  },
+  send: (cluster, { of, query, body }) => {
+    return cluster.send(of, topicOf(query), body, { reliable: true })
+  },
+  broadcast: (cluster, { query, body }) => cluster.broadcast(topicOf(query), body),
+  async query(cluster, { query, body }) {
+    const answers: object[] = []
+    for await (const answer of cluster.query(topicOf(query), body)) {
+      const { member, error } = answer
+      answers.push(
+        error === undefined
+          ? { member, ...bytesToJson(answer.body) }
+          : { member, error: error.message },
+      )
+    }
+    return answers
+  },
+  set: (cluster, { of, body }) => cluster.state.set(of, body),
+  delete: (cluster, { of }) => cluster.state.delete(of),
+  'entities-describe': (cluster, { of }) => backupServiceOf(cluster, of).describe(),
+  'entities-read': (cluster, { of, body }) => backupServiceOf(cluster, of).read(jsonOf(body)),
+  'entities-write': (cluster, { of, body }) => backupServiceOf(cluster, of).write(jsonOf(body)),
+}
+
+/** Parses a request body. The action validates its fields. */
+function jsonOf<T>(body: Uint8Array): T {
+  try {
+    return Object(JSON.parse(String(body)))
+  } catch {
+    throw new GyreError('BAD_OPTION', 'expected a JSON object as the request body')
+  }
+}
+
+function topicOf(query: URLSearchParams): string {
+  return query.get('topic') ?? ''
+}
+
+const BODY_ALREADY_READ =
+  'the request body has already been read; mount the admin server before any body parser'
+
+/**
+ * Authenticates admin requests with the admin token, and runs the requested actions on a member.
+ */
+export class OperatorActions {
+  private readonly cluster: Cluster
+  private readonly setTraits: ActionRequest['setTraits']
+  private readonly token: string
+
+  /**
+   * @throws GyreError `BAD_OPTION` if the token file is unreadable or world-readable, or the token
+   * is too short
+   */
+  constructor(cluster: Cluster, setTraits: ActionRequest['setTraits'], tokenFile: string) {
+    this.cluster = cluster
+    this.setTraits = setTraits
+    const fail = (why: string): GyreError => new OptionError('tokenFile', why)
+    let mode: string | undefined
+    try {
+      mode = permissiveMode(statSync(tokenFile), process.platform)
+      this.token = decodeTextFile(readFileSync(tokenFile)).trim()
+    } catch (cause) {
+      throw fail(`cannot read ${tokenFile}: ${describeSystemError(cause)}`)
+    }
+    if (mode !== undefined)
+      throw fail(`${tokenFile} is world-readable; run: chmod 600 ${tokenFile}`)
+    if (this.token.length < 16) throw fail('expected an admin token of at least 16 characters')
+  }
+
+  /**
+   * Runs the requested action, and returns the HTTP status and content of the response.
+   * @throws GyreError if the underlying `Cluster` method throws
+   */
+  async run(
+    request: IncomingMessage,
+    name: string,
+    query: URLSearchParams,
+  ): Promise<AdminResponse> {
+    if (!this.isAllowed(request)) return [401, 'the admin token is missing or invalid']
+    if (!Object.hasOwn(ACTIONS, name)) return [404, `unknown action "${name}"`]
+    if (request.readableDidRead) return [500, BODY_ALREADY_READ]
+    const body = await bodyOf(request)
+    if (body === undefined)
+      return [413, `expected a request body of at most ${MAX_BODY_BYTES} bytes`]
+    const operator = request.headers['gyre-operator']?.toString()
+    const of = query.get('of') ?? ''
+    const { cluster, setTraits } = this
+    const answer = await ACTIONS[name](cluster, { of, query, body, operator, setTraits })
+    const from = String(request.socket.remoteAddress)
+    const fields = { event: 'action', action: name, of, from }
+    cluster.log('info', fields, `ran admin action "${`${name} ${of}`.trim()}" requested by ${from}`)
+    return [200, answer ?? 'done']
+  }
+
+  /** Returns whether a request carries the admin token. */
+  isAllowed({ headers: { authorization = '' } }: IncomingMessage): boolean {
+    const hash = (text: string): Buffer => createHash('sha256').update(text).digest()
+    return timingSafeEqual(hash(authorization), hash(`Bearer ${this.token}`))
+  }
+}
+
+/** Reads the body of a request. Resolves with undefined if the body is too large. */
+async function bodyOf(request: IncomingMessage): Promise<Uint8Array | undefined> {
+  const parts: Buffer[] = []
+  let length = 0
+  for await (const part of request as AsyncIterable<Buffer>) {
+    length += part.length
+    if (length > MAX_BODY_BYTES) return undefined
+    parts.push(part)
+  }
+  return Buffer.concat(parts)
+}

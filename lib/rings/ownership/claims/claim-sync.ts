@@ -1,0 +1,288 @@
+import { hash32String } from '../../../base/hash.js'
+import type { OwnershipContext } from '../model/host.js'
+import type { RingMessage } from '../model/messages.js'
+import type { Term } from '../model/term.js'
+import { SilentPeerTracker } from './silent-peer-tracker.js'
+import { ClaimGossipQueue, pages } from './claim-gossip-queue.js'
+
+/** Mean time between anti-entropy exchanges with a random member, in gossip intervals. */
+const DIGEST_INTERVALS = 50
+/**
+ * Delay between the end of a gossip burst and the next anti-entropy exchange, in gossip intervals.
+ * The delay is short because some members are likely to have missed a few claims in a large burst.
+ */
+const CHECK_INTERVALS = 5
+
+/**
+ * Maximum time for which a new member waits for its list of participants to match that of a synced
+ * peer, in gossip intervals. The lists may never match while members keep joining.
+ */
+const MAX_MEMBER_WAIT_INTERVALS = 10
+
+/** Maximum number of datagrams with new claims that are sent to one member per gossip round. */
+const MAX_PAGES_PER_ROUND = 8
+
+/**
+ * Maximum number of slots whose claims are sent in response to one digest. A larger burst of
+ * datagrams would be dropped.
+ */
+const MAX_SLOTS_PER_DIGEST = 8_192
+
+type ClaimSyncDeps = Pick<OwnershipContext, 'id' | 'options' | 'claims' | 'clock' | 'host' | 'view'>
+
+/**
+ * Replicates the table of ownership claims among the members of a ring. New claims are gossiped,
+ * and missed claims are repaired by comparing hashes (anti-entropy). A new member requests claims
+ * until its table matches that of a member that is already synced.
+ */
+export class ClaimSync {
+  /** Whether the initial sync of claims is complete. Until then, this member takes no slots. */
+  hasSyncedClaims = false
+  /**
+   * The hash of the voter configuration, which is sent with each digest. It is 0 if the ring has no
+   * voters.
+   */
+  votersHash = 0
+  /**
+   * Set when this process has stalled, and cleared when another member confirms that the local
+   * claims are up to date.
+   */
+  private needsConfirmation = false
+  private readonly deps: ClaimSyncDeps
+  private readonly gossip: ClaimGossipQueue
+  /** Members that have reported that they have not completed their initial sync. */
+  private readonly unsyncedPeers = new Set<string>()
+  private readonly silence = new SilentPeerTracker()
+  private requestCount = 0
+  /** When this member stops waiting for its participants to match those of a synced peer. */
+  private memberWaitEndsAt = Infinity
+  private digestAt: number
+  /**
+   * The earliest time at which this member may bootstrap a new ring. Until then, it waits to
+   * discover members that already have claims.
+   */
+  private bootstrapAt: number
+  /** The time before which the arrival of a peer does not move `bootstrapAt`. */
+  private readonly foundingAt: number
+  /** Whether this member has not yet seen any other member. */
+  private hasMetNoPeer = true
+
+  constructor(deps: ClaimSyncDeps, now: number) {
+    this.deps = deps
+    this.gossip = new ClaimGossipQueue(deps.claims)
+    this.bootstrapAt = now + deps.options.aloneWaitMs
+    this.foundingAt = now + (deps.options.foundingWaitMs ?? 0)
+    this.digestAt = now
+  }
+
+  /** The other members that may own slots. */
+  get others(): readonly string[] {
+    const { participants, leaving } = this.deps.view
+    return [...participants, ...leaving].filter((id) => id !== this.deps.id)
+  }
+
+  /**
+   * Whether the local claims may be out of date and another member exists that could confirm them.
+   */
+  get mayBeStale(): boolean {
+    return this.needsConfirmation && this.others.length > 0
+  }
+
+  /**
+   * Immediately asks several members whether any claims have changed. Call this after the process
+   * has stalled.
+   */
+  requestConfirmation(): void {
+    this.needsConfirmation = true
+    for (const to of this.sample(this.deps.options.fanout)) this.sendDigest(to, true)
+  }
+
+  /**
+   * Asks a member for its digest of claims. Older releases of gyre also respond to this request.
+   */
+  requestDigest(to: string): void {
+    this.sendDigest(to, true)
+  }
+
+  /** Whether there is work to do in every gossip round. */
+  get isBusy(): boolean {
+    return (
+      !this.hasSyncedClaims || this.mayBeStale || (this.gossip.hasPending && this.others.length > 0)
+    )
+  }
+
+  /** The time of the next anti-entropy exchange. */
+  get dueAt(): number {
+    return this.digestAt
+  }
+
+  /**
+   * Records a claim made by this member and gossips it. Returns false if another holder has a
+   * higher claim on any of the slots.
+   */
+  claim(slots: readonly number[], holder: string | undefined, term: Term): boolean {
+    for (const slot of slots) {
+      this.deps.claims.merge(slot, holder, term)
+      this.spread(slot)
+    }
+    return slots.every((slot) => this.deps.claims.holder(slot) === holder)
+  }
+
+  /** Queues the current claim on a slot for gossip. */
+  spread(slot: number): void {
+    this.gossip.add(slot, Math.ceil(3 * Math.log(this.others.length + 2)))
+  }
+
+  /** Immediately sends a member the claims on the given slots. */
+  sendClaims(to: string, slots: readonly number[]): void {
+    const all = pages(this.deps.claims, slots).filter((claims) => claims.length > 0)
+    for (const claims of all) this.deps.host.send(to, { kind: 'claims', claims })
+  }
+
+  /** Runs one gossip round, which sends the pending claims and any digest that is due. */
+  round(now: number): void {
+    const { others } = this
+    if (!this.hasSyncedClaims || this.mayBeStale) this.requestSync(now, others)
+    if (this.hasSyncedClaims && now >= this.digestAt) {
+      const part = 0.5 + (this.deps.host.random() >>> 0) / 2 ** 32
+      this.digestAt = now + DIGEST_INTERVALS * this.deps.options.intervalMs * part
+      for (const to of this.sample(1)) this.sendDigest(to, true, [this.deps.claims.hash])
+    }
+    for (const to of this.gossip.hasPending ? this.sample(this.deps.options.fanout) : []) {
+      for (let left = Math.min(MAX_PAGES_PER_ROUND, this.gossip.pageCount); left > 0; left--) {
+        const claims = this.gossip.pick()
+        if (claims.length > 0) this.deps.host.send(to, { kind: 'claims', claims })
+      }
+      const checkAt = now + CHECK_INTERVALS * this.deps.options.intervalMs
+      if (!this.gossip.hasPending) this.digestAt = Math.min(this.digestAt, checkAt)
+    }
+  }
+
+  /**
+   * Compares a member's digest with the local claims and sends the claims that differ. Returns true
+   * if this completed the initial sync.
+   */
+  compare(now: number, from: string, message: Extract<RingMessage, { kind: 'digest' }>): boolean {
+    const { informed, asks, parts, silent, termSeconds } = message
+    if (termSeconds !== undefined) this.deps.clock.observePeerTime(1_000 * termSeconds)
+    if (!this.hasSyncedClaims) this.silence.recordDigest(now, from, silent)
+    if (parts.length === 1) {
+      // The digest is a single hash of all claims. It usually matches, in which case there is
+      // nothing to do.
+      if (parts[0] !== this.deps.claims.hash) this.sendDigest(from, true)
+      return false
+    }
+    // If more slots differ than the limit allows, the next digest repairs the rest.
+    const slots = this.deps.claims.differingSlots(parts, MAX_SLOTS_PER_DIGEST)
+    if (asks || informed) this.sendClaims(from, slots)
+    if (asks)
+      this.sendDigest(
+        from,
+        false,
+        undefined,
+        this.hasSyncedClaims && !informed ? { members: this.membersHash } : {},
+      )
+    if (informed && slots.length === 0) this.needsConfirmation = false
+    if (this.hasSyncedClaims) return false
+    if (!informed) this.unsyncedPeers.add(from)
+    // A peer sends its claims before its digest. If the hashes now match, all of those claims have
+    // arrived and the sync is complete. If not, the next round tries again.
+    else if (slots.length === 0 && !asks && !this.awaitsMembers(now, message.members))
+      this.markSynced()
+    return this.hasSyncedClaims || this.tryBootstrap(now)
+  }
+
+  /**
+   * Returns true if the initial sync must wait, because a synced peer knows different participants.
+   * This member could otherwise take an unowned slot that a member unknown to it takes as well.
+   */
+  private awaitsMembers(now: number, theirs: number | undefined): boolean {
+    const { claims, options } = this.deps
+    if (theirs === undefined || theirs === this.membersHash) return false
+    let slot = 0
+    while (slot < claims.slots && claims.holder(slot) !== undefined) slot++
+    if (slot === claims.slots) return false
+    const endsAt = now + MAX_MEMBER_WAIT_INTERVALS * options.intervalMs
+    this.memberWaitEndsAt = Math.min(this.memberWaitEndsAt, endsAt)
+    return now < this.memberWaitEndsAt
+  }
+
+  private get membersHash(): number {
+    return hash32String(this.deps.view.participants.join('\n'), 0) >>> 0
+  }
+
+  /**
+   * Bootstraps a new ring if no member has completed its initial sync. In that case, the member
+   * with the lowest id declares itself synced. Returns true if this member has just done so.
+   *
+   * Any other participant might already own slots, so this member waits until all of them have
+   * reported that they are not synced. It stops waiting for a participant that a majority considers
+   * silent, unless that participant opened the ring before this member did.
+   */
+  tryBootstrap(now: number): boolean {
+    const { id, view } = this.deps
+    const { participants, alone } = view
+    if (this.hasMetNoPeer && !alone) {
+      this.hasMetNoPeer = false
+      this.bootstrapAt = Math.max(this.foundingAt, now + this.deps.options.firstWaitMs)
+    }
+    const isIn = participants.includes(id)
+    if (this.hasSyncedClaims || !isIn || now < this.bootstrapAt) return false
+    const knowsLess = (other: string): boolean => id < other && this.unsyncedPeers.has(other)
+    const unknown = participants.filter((other) => other !== id && !knowsLess(other))
+    const isOut = (other: string): boolean => {
+      return !view.isOlder(other, id) && this.silence.isAgreed(now, other, participants)
+    }
+    if (!unknown.every(isOut)) return false
+    if (unknown.length > 0) this.deps.host.bootstrappedWithout(unknown)
+    this.markSynced()
+    return true
+  }
+
+  /**
+   * Marks the initial sync as complete, and notifies the members that have not completed their own
+   * sync yet.
+   */
+  private markSynced(): void {
+    this.hasSyncedClaims = true
+    for (const other of this.unsyncedPeers) this.sendDigest(other, true)
+    this.unsyncedPeers.clear()
+    this.silence.clear()
+  }
+
+  /**
+   * Requests a digest from another member. Successive requests alternate between the first member
+   * in `others` and a random member. Occasionally, a request goes to a member that other peers have
+   * not heard from.
+   */
+  private requestSync(now: number, others: readonly string[]): void {
+    const turn = this.requestCount++
+    const missed = turn % 4 === 1 ? this.silence.nextReported(turn, others) : undefined
+    const [to] = turn % 2 === 0 ? others : missed === undefined ? this.sample(1) : [missed]
+    if (to === undefined) return
+    const silent = this.hasSyncedClaims ? [] : this.silence.silentAmong(now, others)
+    this.sendDigest(to, true, undefined, silent.length > 0 ? { silent } : {})
+  }
+
+  private sendDigest(
+    to: string,
+    asks: boolean,
+    parts: readonly number[] = this.deps.claims.digest(),
+    extra: { readonly silent?: readonly string[]; readonly members?: number } = {},
+  ): void {
+    const { hasSyncedClaims: informed, votersHash: voters } = this
+    const termSeconds = Math.floor(this.deps.clock.timeMs / 1_000)
+    const told = { informed, asks, parts, voters, termSeconds, ...extra }
+    this.deps.host.send(to, { kind: 'digest', ...told })
+  }
+
+  private sample(count: number): string[] {
+    const others = [...this.others]
+    const picked: string[] = []
+    while (picked.length < count && others.length > 0) {
+      const [one] = others.splice((this.deps.host.random() >>> 0) % others.length, 1)
+      picked.push(one)
+    }
+    return picked
+  }
+}

@@ -1,0 +1,118 @@
+import { assert } from '../../../base/error.js'
+import type { PartitionHealPolicy } from '../claims/partition-heal-policy.js'
+import type { HeldSlot, Reason, OwnershipContext } from '../model/host.js'
+import type { ClaimSync } from '../claims/claim-sync.js'
+import type { LeaseManager } from '../leases/lease-manager.js'
+import { NO_TERM, groupByTerm, type Term } from '../model/term.js'
+import type { PendingHandoffSlots } from './pending-handoff-slots.js'
+
+interface OwnedSlotsDeps extends Pick<OwnershipContext, 'id' | 'work' | 'view' | 'claims'> {
+  /** The slots that this member owns, with their terms. Only `OwnedSlots` modifies this map. */
+  readonly held: Map<number, HeldSlot>
+  readonly awaited: PendingHandoffSlots
+  readonly claimSync: ClaimSync
+  readonly outgoing: Readonly<Record<'cancelPlan' | 'restart', (slot: number) => void>>
+  readonly leases: LeaseManager | undefined
+  readonly healPolicy: PartitionHealPolicy
+}
+
+/** Acquires and releases this member's slots, and notifies `SlotWork` of every change. */
+export class OwnedSlots {
+  private readonly deps: OwnedSlotsDeps
+  /**
+   * The slots whose lease has expired and is being requested again, with their terms. Only this
+   * class modifies the map.
+   */
+  readonly lapsed: Map<number, Term> = new Map()
+
+  constructor(deps: OwnedSlotsDeps) {
+    this.deps = deps
+  }
+
+  /** Makes this member the owner of the slots. `from` is their previous owner. */
+  acquire(slots: readonly number[], term: Term, from: string | undefined, reason: Reason): void {
+    if (slots.length === 0) return
+    if (reason !== 'kept') this.lose(slots, 'superseded')
+    for (const slot of slots) {
+      this.lapsed.delete(slot)
+      assert(!this.deps.held.has(slot), 'a slot that is not already owned', slot)
+      this.deps.awaited.delete(slot)
+      this.deps.held.set(slot, { slot, term })
+    }
+    if (this.deps.view.cutOff) this.deps.healPolicy.enterMinority(slots)
+    const ownedBefore = slots.filter((slot) => this.deps.claims.term(slot) !== NO_TERM)
+    const claimed = this.deps.claimSync.claim(slots, this.deps.id, term)
+    assert(claimed, 'the new ownership term to be higher than all known terms for the slot', term)
+    this.deps.work.acquired(slots, term, from, reason, ownedBefore)
+  }
+
+  /** Raises the term of owned slots after the voters have required a higher one. */
+  raise(slots: readonly number[], term: Term): void {
+    this.hold(slots, term)
+    this.deps.work.raised(slots, term)
+  }
+
+  /**
+   * Keeps slots that this member owns, but under a new term that outbids a competing owner. `from`
+   * is the id of the competing owner.
+   */
+  outbid(slots: readonly number[], term: Term, from: string | undefined): void {
+    if (slots.length === 0) return
+    this.hold(slots, term)
+    for (const slot of slots) this.deps.outgoing.restart(slot)
+    this.deps.work.outbid(slots, term, from)
+  }
+
+  /** Resumes the work for slots whose handoff was cancelled. */
+  keep(slots: readonly number[]): void {
+    const termOf = (slot: number): Term => (this.deps.held.get(slot) as HeldSlot).term
+    for (const [term, kept] of groupByTerm(slots, termOf)) {
+      this.deps.work.acquired(kept, term, this.deps.id, 'kept')
+    }
+  }
+
+  /**
+   * Releases slots whose lease has expired, and requests their leases again under the same term.
+   * Any new owner would have a higher term, so a successful renewal proves that no other member has
+   * owned the slot and that its local state is still valid.
+   */
+  lapse(slots: readonly number[], reason: Reason, leases: LeaseManager): void {
+    if (slots.length === 0) return
+    for (const slot of slots) this.lapsed.set(slot, leases.reacquire(slot))
+    this.deps.work.released(this.remove(slots), reason, undefined)
+  }
+
+  /**
+   * Abandons any of the given slots whose lease has expired, and reports that their old state can
+   * no longer be used. Returns the abandoned slots.
+   */
+  lose(slots: Iterable<number>, reason: Reason): number[] {
+    const lost = [...slots].filter((slot) => this.lapsed.delete(slot))
+    if (lost.length > 0) this.deps.work.lost(lost, reason)
+    return lost
+  }
+
+  /**
+   * Releases the given slots, ignoring any that this member does not own. `to` is their next owner.
+   */
+  release(slots: readonly number[], reason: Reason, to: string | undefined): void {
+    const lost = this.remove(slots)
+    for (const { slot } of lost) this.deps.leases?.drop(slot)
+    if (lost.length > 0) this.deps.work.released(lost, reason, to)
+  }
+
+  private remove(slots: readonly number[]): HeldSlot[] {
+    const ours = slots.map((slot) => this.deps.held.get(slot)).filter((one) => one !== undefined)
+    for (const { slot } of ours) {
+      this.deps.held.delete(slot)
+      this.deps.healPolicy.forget(slot)
+      this.deps.outgoing.cancelPlan(slot)
+    }
+    return ours
+  }
+
+  private hold(slots: readonly number[], term: Term): void {
+    for (const slot of slots) this.deps.held.set(slot, { slot, term })
+    this.deps.claimSync.claim(slots, this.deps.id, term)
+  }
+}

@@ -1,0 +1,286 @@
+import { hash32String } from '../../base/hash.js'
+import type { Ring, RingMember } from '../placement/index.js'
+import { QuorumMemberSet } from './quorum-member-set.js'
+import type { RingView } from './model/host.js'
+
+/** A cluster member together with its participation in one ring. */
+export interface Participant extends RingMember {
+  readonly state: 'alive' | 'suspect' | 'faulty' | 'left'
+  /**
+   * `in` means that the member participates in the ring, `leaving` that it is still handing off its
+   * slots, and `out` that it does not have the ring open.
+   */
+  readonly part: 'in' | 'leaving' | 'out'
+  /** When the member opened the ring, in seconds since 1970. */
+  readonly since?: number | undefined
+}
+
+export interface RingMembersOptions {
+  /** Whether suspect members keep their place in the ring. */
+  readonly suspectOwns: boolean
+  /**
+   * A grace period in milliseconds. It applies in three cases:
+   *
+   * - A slot's owner is not known to have opened the ring. It is not treated as gone during the
+   *   grace period, because its claims may have arrived before its metadata.
+   * - A member has left. Its slots are not taken over during the grace period, because the claims
+   *   of their new owners may still be in flight.
+   * - A successor is due to take over a slot. It must do so within the grace period, which starts
+   *   once `leaseMs` has passed.
+   */
+  readonly graceMs: number
+  /** How long the lease of a departed owner can remain valid, or 0 if the ring has no leases. */
+  readonly leaseMs: number
+}
+
+/** How long a faulty member still counts towards the quorum size, as a multiple of `graceMs`. */
+const RETAIN_GRACES = 5
+/** How long a slot owner's departure time is remembered, as a multiple of `graceMs`. */
+const DEPARTURE_GRACES = 30
+
+/**
+ * Tracks the members that participate in a ring, and uses the placement to find each slot's target
+ * owner and successor.
+ */
+export class RingMembers implements RingView {
+  participants: readonly string[] = []
+  leaving: readonly string[] = []
+  alone = true
+  /**
+   * A 64-bit hexadecimal hash of the participants and their weights, zones and hosts. Members with
+   * equal hashes compute the same placement.
+   */
+  hash = ''
+  /**
+   * Whether this member is in a minority. In a ring with voters, this means that it can reach at
+   * most half of the voters. Otherwise, it means that it can reach fewer than half of the members
+   * in `baseline`.
+   */
+  minority = false
+  /**
+   * Like `minority`, but suspect members count as unreachable. This flag detects a partition
+   * sooner. However, it can be a false alarm, because old suspicions continue to spread after a
+   * partition has healed.
+   */
+  cutOff = false
+  private voters: readonly (readonly string[])[] = []
+  /** Whether the placement is being recomputed. Slots have no successor until that has finished. */
+  private changing = false
+  private readonly ring: Ring
+  private readonly options: RingMembersOptions
+  private readonly baselineMembers: QuorumMemberSet
+  private known = new Map<string, Participant>()
+  /**
+   * The members that have claims on slots but are not participating in the ring. Each value is the
+   * time at which the member's absence was first noticed.
+   */
+  private readonly missingSince = new Map<string, number>()
+  /** For each departed slot owner, the time since which it has been treated as gone. */
+  private readonly goneSince = new Map<string, number>()
+
+  constructor(ring: Ring, options: RingMembersOptions) {
+    this.ring = ring
+    this.options = options
+    this.baselineMembers = new QuorumMemberSet(RETAIN_GRACES * options.graceMs)
+  }
+
+  get baseline(): ReadonlySet<string> {
+    return this.baselineMembers.ids
+  }
+
+  /** Records a message from another member, which shows that the member is reachable. */
+  recordMessage(now: number, id: string): void {
+    this.baselineMembers.recordMessage(now, id)
+  }
+
+  /** Removes the expired records of departed members. Call this periodically. */
+  prune(now: number, self: string): void {
+    if (this.baselineMembers.prune(now, self)) this.count()
+    // It is safe to delete old records. If a departed owner still has claims, `isGone` creates a
+    // new record for it.
+    const expiredAt = now - DEPARTURE_GRACES * this.options.graceMs - this.options.leaseMs
+    for (const [id, since] of this.missingSince) {
+      if (since > expiredAt) break
+      this.missingSince.delete(id)
+      this.goneSince.delete(id)
+    }
+  }
+
+  /**
+   * Replaces the members incrementally, like `Ring.updating`. The view changes only when the
+   * generator finishes.
+   */
+  *change(members: readonly Participant[]): Generator<void, void> {
+    const { suspectOwns } = this.options
+    const eligible = members.filter(({ part, state }) => {
+      return part === 'in' && (state === 'alive' || (suspectOwns && state === 'suspect'))
+    })
+    this.changing = true
+    yield* this.ring.updating(eligible)
+    this.changing = false
+    this.known = new Map(members.map((member) => [member.id, member]))
+    for (const { id, part, state } of members) {
+      if (part === 'out' || state === 'faulty' || state === 'left') continue
+      this.missingSince.delete(id)
+      this.goneSince.delete(id)
+    }
+    this.participants = eligible.map(({ id }) => id).toSorted()
+    const isLeaving = ({ part, state }: Participant): boolean => part === 'leaving' && isLive(state)
+    this.leaving = members.filter(isLeaving).map(({ id }) => id)
+    this.alone = members.filter(({ state }) => isLive(state)).length <= 1
+    this.hash = hashOf(eligible)
+    const live = members.filter(({ part, state }) => part === 'in' && isLive(state))
+    this.baselineMembers.update(
+      live.map(({ id }) => id),
+      this.known,
+    )
+    this.count()
+  }
+
+  /**
+   * Sets the voter lists. This member is in a minority unless it can reach more than half of the
+   * voters in each list. If there are no lists, the members in `baseline` are counted instead.
+   */
+  setVoters(voters: readonly (readonly string[])[]): void {
+    this.voters = voters
+    this.count()
+  }
+
+  target(slot: number): string | undefined {
+    return this.ring.ownerOfSlot(slot)
+  }
+
+  /**
+   * Returns the member that should take over a slot from `gone`, an owner that has failed or left.
+   * This is normally the slot's first replica. If the replica is overdue, the slot's target
+   * owner is returned instead.
+   */
+  successor(now: number, slot: number, gone: string): string | undefined {
+    if (this.changing) return undefined
+    if (this.isOverdue(now, gone)) return this.target(slot)
+    return this.ring.heirOfSlot(slot, this.known.get(gone))
+  }
+
+  /**
+   * Whether a member has been gone for so long that its successors should have taken its slots.
+   * They cannot do so before the member's leases have expired. If another member started to request
+   * a slot around that time, the two would split the votes and wait for a second lease period.
+   */
+  isOverdue(now: number, gone: string): boolean {
+    return now - (this.goneSince.get(gone) ?? now) >= this.successionMs
+  }
+
+  isGone(now: number, id: string): boolean {
+    const member = this.known.get(id)
+    const ended = member?.state === 'faulty' || member?.state === 'left'
+    if (!ended && member !== undefined && member.part !== 'out') return false
+    const missing = recordFirstTime(this.missingSince, id, now)
+    if (member?.state !== 'faulty' && now - missing < this.options.graceMs) return false
+    recordFirstTime(this.goneSince, id, now)
+    return true
+  }
+
+  dueAt(now: number): number {
+    return Math.min(
+      nextExpiry(this.missingSince, this.options.graceMs, now),
+      nextExpiry(this.goneSince, this.successionMs, now),
+    )
+  }
+
+  hasLeft(id: string): boolean {
+    return this.known.get(id)?.state === 'left'
+  }
+
+  isOlder(id: string, than: string): boolean {
+    const since = this.known.get(id)?.since ?? Infinity
+    return since < (this.known.get(than)?.since ?? -Infinity)
+  }
+
+  isUnannounced(id: string): boolean {
+    const member = this.known.get(id)
+    return member === undefined || (member.part === 'out' && isLive(member.state))
+  }
+
+  /**
+   * A summary of how many members are alive, such as `1 of 3 voters` or `2 of 5 members`, for use
+   * in log and error messages.
+   */
+  get liveSummary(): string {
+    const [{ live, all }] = this.counts(isLive).toSorted((one, other) => {
+      return one.live / one.all - other.live / other.all
+    })
+    return `${live} of ${all} ${this.voters.length > 0 ? 'voters' : 'members'}`
+  }
+
+  private get successionMs(): number {
+    return this.options.leaseMs + this.options.graceMs
+  }
+
+  private count(): void {
+    this.minority = this.isMinority(isLive)
+    this.cutOff = this.isMinority((state) => state === 'alive')
+  }
+
+  private isMinority(counts: (state: Participant['state']) => boolean): boolean {
+    const isVote = this.voters.length > 0
+    return this.counts(counts).some(({ live, all }) => (isVote ? 2 * live <= all : 2 * live < all))
+  }
+
+  /**
+   * Counts the live members and all members in each voter list, or in the quorum baseline if there
+   * are no voters.
+   */
+  private counts(
+    counts: (state: Participant['state']) => boolean,
+  ): { readonly live: number; readonly all: number }[] {
+    const { known, voters } = this
+    const stateOf = (id: string): Participant['state'] => known.get(id)?.state ?? 'left'
+    const lists = voters.length > 0 ? voters : [[...this.baseline]]
+    return lists.map((list) => {
+      return { live: list.filter((id) => counts(stateOf(id))).length, all: list.length }
+    })
+  }
+}
+
+/** Returns the earliest time after `now` at which one of the waits has lasted for `waitMs`. */
+function nextExpiry(waits: ReadonlyMap<string, number>, waitMs: number, now: number): number {
+  let due = Infinity
+  for (const since of waits.values()) if (since + waitMs > now) due = Math.min(due, since + waitMs)
+  return due
+}
+
+function isLive(state: Participant['state']): boolean {
+  return state === 'alive' || state === 'suspect'
+}
+
+/**
+ * Computes a 64-bit hash of the members that does not depend on their order. Each member is hashed
+ * to two 32-bit values, which are summed separately.
+ */
+function hashOf(members: readonly RingMember[]): string {
+  let [low, high] = [0, 0]
+  for (const { id, weight = 1, zone = '', host = '' } of members) {
+    const text = `${id}\0${weight}\0${zone}\0${host}`
+    low = (low + hash32String(text, 1)) | 0
+    high = (high + hash32String(text, 2)) | 0
+  }
+  return [high, low].map((part) => (part >>> 0).toString(16).padStart(8, '0')).join('')
+}
+
+/**
+ * Maximum number of departed members whose times are tracked. The oldest entries are evicted first.
+ */
+const MAX_TRACKED_IDS = 65_536
+
+/**
+ * Returns the time recorded for an id. If the id has no time yet, `now` is recorded and returned.
+ */
+function recordFirstTime(times: Map<string, number>, id: string, now: number): number {
+  const since = times.get(id) ?? now
+  times.set(id, since)
+  for (const [oldest] of times) {
+    if (times.size <= MAX_TRACKED_IDS) break
+    times.delete(oldest)
+  }
+  return since
+}

@@ -1,0 +1,445 @@
+import { GyreError, assert } from '../../base/error.js'
+import { type NamesOf, checkOptionNames, formatValue } from '../../base/option-validation.js'
+import { type RingKey, hashKey } from './key-hash.js'
+import { BoundedLoadMatcher, capacities } from './bounded-load-matcher.js'
+import { VirtualNodeRanking } from './virtual-node-ranking.js'
+import { RendezvousRanking } from './rendezvous-ranking.js'
+import {
+  PLACEMENT_ROWS,
+  type RingMember,
+  type RingOptions,
+  bad,
+  checkRingMember,
+  ringOptions,
+} from './ring-options.js'
+import {
+  MAX_CONTENDERS,
+  type Contender,
+  type Handle,
+  NO_HANDLE,
+  type Ranking,
+  type WatchedRanking,
+  contender,
+  ringSeed,
+} from './score.js'
+
+/**
+ * Number of slots that are processed in one step of an incremental update. A step takes one or two
+ * milliseconds.
+ */
+const SLICE_SLOTS = 8_192
+
+/** A hypothetical membership change to evaluate with `Ring.plan`. */
+export interface PlannedChange {
+  readonly add?: readonly RingMember[] | undefined
+  /** The ids of the members to remove. */
+  readonly remove?: readonly string[] | undefined
+  /** New weights for existing members, keyed by id. */
+  readonly weights?: Readonly<Record<string, number>> | undefined
+}
+
+const CHANGE_NAMES: NamesOf<PlannedChange> = { add: true, remove: true, weights: true }
+const RING_NAMES: NamesOf<RingOptions> = { ...PLACEMENT_ROWS, seed: true }
+
+/** The effects that a membership change would have. */
+export interface Plan {
+  readonly moves: readonly Move[]
+  /** The number of slots that each member would own after the change. */
+  readonly loads: ReadonlyMap<string, number>
+}
+
+/**
+ * A consistent-hash ring that computes the owners of each slot from the set of members alone. The
+ * order of joins and leaves does not matter, so processes that see the same members agree on all
+ * owners without communicating.
+ *
+ * @example
+ * const ring = new Ring({ slots: 256 })
+ * ring.update([{ id: 'a' }, { id: 'b' }, { id: 'c', weight: 2 }])
+ * const owner = ring.owner('user:42')
+ */
+export class Ring {
+  /** The number of slots in the ring. */
+  readonly slots: number
+  /** The default length of a preference list, including the primary owner. */
+  readonly replicas: number
+  /** The maximum load of a member, as a multiple of its fair share. */
+  readonly loadBound: number
+  private readonly options: Required<RingOptions>
+  private readonly shift: number
+  private readonly ranking: WatchedRanking
+  private readonly present = new Map<string, { handle: Handle; member: RingMember }>()
+  /**
+   * The handles of each slot's owners as of the last completed update. The array has `replicas`
+   * entries per slot.
+   */
+  private held: Uint16Array
+  /** The member id for each handle, as of the last completed update. `NO_HANDLE` has no entry. */
+  private names: (string | undefined)[] = []
+  /**
+   * True while an incremental update is in progress. The ranking is inconsistent during that time.
+   */
+  private changing = false
+  private readonly stride: number
+
+  /**
+   * Creates an empty ring. The `from` parameter is internal and is used to clone a ring.
+   * @throws GyreError `BAD_OPTION`
+   */
+  constructor(options: RingOptions = {}, from?: Ranking) {
+    checkOptionNames(RING_NAMES, options)
+    this.options = ringOptions(options)
+    const { slots, replicas, loadBound, seed, placement, points } = this.options
+    this.slots = slots
+    this.replicas = replicas
+    this.loadBound = loadBound
+    this.stride = replicas
+    this.shift = 32 - Math.log2(slots)
+    const salted = { slots, seed: ringSeed(seed) }
+    if (from !== undefined) this.ranking = from as WatchedRanking
+    else if (placement === 'vnodes')
+      this.ranking = new VirtualNodeRanking({ ...salted, each: points })
+    else this.ranking = new RendezvousRanking({ ...salted, least: replicas + 1 })
+    this.held = new Uint16Array(slots * this.stride).fill(NO_HANDLE)
+  }
+
+  /** The number of members in the ring. */
+  get size(): number {
+    return this.present.size
+  }
+
+  /** The sorted ids of the members. */
+  get members(): readonly string[] {
+    return [...this.present.keys()].sort()
+  }
+
+  /**
+   * Replaces the members of the ring. This takes O(slots) time for each member that joined, left or
+   * changed, plus O(slots) to apply the load bound.
+   *
+   * @example
+   * ring.update([{ id: 'a', zone: 'eu-1' }, { id: 'b', zone: 'eu-2' }])
+   * @throws GyreError `BAD_OPTION` if a member is invalid, an id is duplicated or there are more
+   * than 65,535 members. The ring is then unchanged.
+   */
+  update(members: Iterable<RingMember>): void {
+    const change = this.updating(members)
+    while (change.next().done !== true);
+  }
+
+  /**
+   * Performs an `update` in steps of one or two milliseconds, so that a large ring does not block
+   * the event loop. Until the generator finishes, `owner` and `owners` (for up to `replicas`
+   * members) return the previous owners. Finish one update before you start another.
+   *
+   * @example
+   * for (const _step of ring.updating(members)) await scheduler.yield()
+   * @throws GyreError `BAD_OPTION` like `update`, from the first call of `next`
+   */
+  *updating(members: Iterable<RingMember>): Generator<void, void> {
+    const wanted = this.wanted(members)
+    this.changing = true
+    const gone = [...this.present].filter(([id, { member }]) => !isSame(member, wanted.get(id)))
+    for (const [id, { handle }] of gone) {
+      this.present.delete(id)
+      this.ranking.remove(handle)
+    }
+    for (const [, { handle }] of gone) {
+      yield* this.slices((from, to) => this.ranking.withdraw(handle, from, to))
+    }
+    for (const member of wanted.values()) {
+      const { id, weight = 1 } = member
+      if (this.present.has(id)) wanted.delete(id)
+      else {
+        const handle = this.ranking.add(contender(id, weight, member))
+        yield* this.slices((from, to) => this.ranking.enter(handle, from, to))
+        this.present.set(id, { handle, member })
+      }
+    }
+    if (gone.length > 0 || wanted.size > 0) yield* this.assign()
+    this.changing = false
+  }
+
+  /**
+   * Returns the slot of a key, which is given by the upper bits of the key's hash.
+   * @throws GyreError `BAD_KEY`
+   */
+  slotOf(key: RingKey): number {
+    // JavaScript treats a shift by 32 as a shift by 0, so a ring with one slot is a special case.
+    return this.shift === 32 ? 0 : hashKey(key) >>> this.shift
+  }
+
+  /**
+   * Returns the primary owner of a key, or undefined if the ring is empty.
+   *
+   * @example
+   * const id = ring.owner('user:42')
+   * @throws GyreError `BAD_KEY`
+   */
+  owner(key: RingKey): string | undefined {
+    return this.names[this.held[this.slotOf(key) * this.stride]]
+  }
+
+  /**
+   * Returns the primary owner of a slot, or undefined if the ring is empty.
+   * @throws GyreError `BAD_KEY` if the slot does not exist
+   */
+  ownerOfSlot(slot: number): string | undefined {
+    this.checkSlot(slot)
+    return this.names[this.held[slot * this.stride]]
+  }
+
+  /**
+   * Returns the preference list of a key: the primary owner followed by its replicas, up to `count`
+   * members in total. Replicas are placed in other zones if possible, and otherwise on other hosts.
+   *
+   * @example
+   * const [primary, ...replicas] = ring.owners('user:42', 3)
+   * @throws GyreError `BAD_KEY`
+   */
+  owners(key: RingKey, count: number = this.replicas): string[] {
+    return this.ownersOfSlot(this.slotOf(key), count)
+  }
+
+  /**
+   * Returns the preference list of a slot, like `owners` does for a key.
+   * @throws GyreError `BAD_KEY` if the slot does not exist
+   */
+  ownersOfSlot(slot: number, count: number = this.replicas): string[] {
+    this.checkSlot(slot)
+    const base = slot * this.stride
+    const kept = this.held.subarray(base, base + this.stride)
+    const handles =
+      count <= this.stride || this.changing
+        ? kept.subarray(0, count)
+        : holdersOf(this.ranking, slot, kept[0], count)
+    const names = Array.from(handles, (handle) => this.names[handle])
+    return names.filter((name) => name !== undefined)
+  }
+
+  /**
+   * Returns the member that takes over a slot after the slot's owner has left the ring. This is the
+   * member that was the slot's first replica. `gone` gives the zone and host of the departed owner.
+   * Returns undefined if the ring is empty or is being updated.
+   * @throws GyreError `BAD_KEY` if the slot does not exist
+   */
+  heirOfSlot(
+    slot: number,
+    gone: { readonly zone?: string; readonly host?: string } = {},
+  ): string | undefined {
+    this.checkSlot(slot)
+    if (this.changing) return undefined
+    return this.names[successorOf(this.ranking, slot, { zone: gone.zone, host: gone.host })]
+  }
+
+  /** Returns the number of slots that each member owns. */
+  loads(): Map<string, number> {
+    const shown = this.names.filter((id) => id !== undefined)
+    const loads = new Map(shown.sort().map((id) => [id, 0]))
+    for (let slot = 0; slot < this.slots; slot++) {
+      const id = this.names[this.held[slot * this.stride]]
+      if (id !== undefined) loads.set(id, (loads.get(id) as number) + 1)
+    }
+    return loads
+  }
+
+  /** Returns a snapshot of the primary owner of every slot, for use with `diff`. */
+  assignment(): Assignment {
+    const owners = Array.from({ length: this.slots }, (_, slot) => {
+      return this.names[this.held[slot * this.stride]]
+    })
+    return { owners }
+  }
+
+  /**
+   * Computes which slots a membership change would move and the resulting load, without modifying
+   * the ring.
+   *
+   * @example
+   * const { moves, loads } = ring.plan({ add: [{ id: 'd' }], remove: ['a'] })
+   * @throws GyreError `BAD_OPTION` like `update`, and also if `remove` or `weights` names an id
+   * that is not in the ring
+   */
+  plan(change: PlannedChange): Plan {
+    checkOptionNames(CHANGE_NAMES, change)
+    const { add = [], remove = [], weights = {} } = change
+    if (!Array.isArray(remove))
+      throw bad(`remove: expected a list of member ids, got ${formatValue(remove)}`)
+    for (const id of [...remove, ...Object.keys(weights)]) {
+      if (!this.present.has(id)) throw bad(`expected a member of the ring, got ${id}`)
+    }
+    const members = [...this.present.values()]
+      .filter(({ member }) => !remove.includes(member.id))
+      .map(({ member }) => withWeight(member, weights[member.id]))
+    const after = this.clone()
+    after.update([...members, ...add])
+    return { moves: diff(this.assignment(), after.assignment()), loads: after.loads() }
+  }
+
+  private clone(): Ring {
+    const copy = new Ring(this.options, this.ranking.clone())
+    for (const [id, entry] of this.present) copy.present.set(id, entry)
+    copy.held = this.held
+    copy.names = this.names
+    return copy
+  }
+
+  /** Recomputes the owners of all slots, and then publishes them atomically. */
+  private *assign(): Generator<void, void> {
+    const { ranking, slots, stride } = this
+    const limits = capacities(ranking.contenders, slots, this.loadBound)
+    const firsts = yield* new BoundedLoadMatcher(ranking, slots, limits).run(SLICE_SLOTS)
+    const names: (string | undefined)[] = []
+    for (const [id, { handle }] of this.present) names[handle] = id
+    assert(
+      this.present.size === 0 || firsts.every((handle) => names[handle] !== undefined),
+      'every slot to have an owner',
+    )
+    let held = firsts
+    if (stride > 1) {
+      held = this.held.slice()
+      yield* this.slices((from, to) => {
+        for (let slot = from; slot < to; slot++) {
+          const at = slot * stride
+          if (!ranking.takeChanged(slot) && held[at] === firsts[slot]) continue
+          const holders = holdersOf(ranking, slot, firsts[slot], stride)
+          held.fill(NO_HANDLE, at, at + stride).set(holders, at)
+        }
+      })
+    }
+    this.held = held
+    this.names = names
+  }
+
+  private *slices(work: (from: number, to: number) => void): Generator<void, void> {
+    for (let from = 0; from < this.slots; from += SLICE_SLOTS) {
+      work(from, Math.min(this.slots, from + SLICE_SLOTS))
+      if (from + SLICE_SLOTS < this.slots) yield
+    }
+  }
+
+  private wanted(members: Iterable<RingMember>): Map<string, RingMember> {
+    const wanted = new Map<string, RingMember>()
+    for (const member of members) {
+      checkRingMember(member)
+      const { id, weight = 1, zone, host } = member
+      if (wanted.has(id)) throw bad(`expected distinct member ids, got ${JSON.stringify(id)} twice`)
+      wanted.set(id, { id, weight, zone, host })
+    }
+    for (const [id, { weight }] of wanted) if (weight === 0) wanted.delete(id)
+    if (wanted.size <= MAX_CONTENDERS) return wanted
+    throw bad(`expected at most ${MAX_CONTENDERS} members, got ${wanted.size}`)
+  }
+
+  private checkSlot(slot: number): void {
+    if (Number.isInteger(slot) && slot >= 0 && slot < this.slots) return
+    throw new GyreError(
+      'BAD_KEY',
+      `expected a slot number from 0 to ${this.slots - 1}, got ${slot}`,
+    )
+  }
+}
+
+function isSame(one: RingMember, other: RingMember | undefined): boolean {
+  return one.weight === other?.weight && one.zone === other?.zone && one.host === other?.host
+}
+
+function withWeight({ id, weight, zone, host }: RingMember, other: number | undefined): RingMember {
+  return { id, weight: other ?? weight, zone, host }
+}
+
+/**
+ * A snapshot of the primary owner of each slot. The entries are undefined if the ring was empty.
+ */
+export interface Assignment {
+  readonly owners: readonly (string | undefined)[]
+}
+
+/** A slot whose primary owner has changed. */
+export interface Move {
+  readonly slot: number
+  readonly from: string | undefined
+  readonly to: string | undefined
+}
+
+/**
+ * Returns the slots whose primary owner differs between two assignments, in ascending order. Both
+ * assignments must have the same number of slots.
+ *
+ * @example
+ * const before = ring.assignment()
+ * ring.update(members)
+ * const moves = diff(before, ring.assignment())
+ */
+export function diff(before: Assignment, after: Assignment): Move[] {
+  const moves: Move[] = []
+  before.owners.forEach((from, slot) => {
+    const to = after.owners[slot]
+    if (from !== to) moves.push({ slot, from, to })
+  })
+  return moves
+}
+
+/**
+ * Returns the handles of a slot's primary owner and its replicas, in ranking order. Replicas are
+ * chosen from unused zones first, then from unused hosts, and finally from any member.
+ */
+function holdersOf(
+  ranking: Pick<Ranking, 'contenders' | 'size' | 'at'>,
+  slot: number,
+  first: Handle,
+  count: number,
+): Handle[] {
+  if (first === NO_HANDLE) return []
+  const most = Math.min(count, ranking.size)
+  const chosen = [first]
+  const owner = ranking.contenders[first] as Contender
+  return fill(ranking, slot, most, chosen, [owner])
+}
+
+/**
+ * Returns the handle of the member that takes over a slot from a departed owner, or `NO_HANDLE` if
+ * the ring is empty. `gone` gives the zone and host of the departed owner.
+ */
+function successorOf(
+  ranking: Pick<Ranking, 'contenders' | 'size' | 'at'>,
+  slot: number,
+  gone: Pick<Contender, 'zone' | 'host'>,
+): Handle {
+  if (ranking.size === 0) return NO_HANDLE
+  return fill(ranking, slot, 1, [], [gone])[0]
+}
+
+type Place = Pick<Contender, 'zone' | 'host'>
+
+function fill(
+  ranking: Pick<Ranking, 'contenders' | 'size' | 'at'>,
+  slot: number,
+  most: number,
+  chosen: Handle[],
+  places: Place[],
+): Handle[] {
+  const passes = [
+    (who: Place) => places.every((at) => differ(who.zone, at.zone) && differ(who.host, at.host)),
+    (who: Place) => places.every((at) => differ(who.host, at.host)),
+    () => true,
+  ]
+  for (const fits of passes) {
+    for (let rank = 0; chosen.length < most && rank < ranking.size; rank++) {
+      const handle = ranking.at(slot, rank)
+      const who = ranking.contenders[handle] as Contender
+      if (chosen.includes(handle) || !fits(who)) continue
+      chosen.push(handle)
+      places.push(who)
+    }
+  }
+  return chosen
+}
+
+/**
+ * Returns true if two zones, or two hosts, are different. An unspecified value is treated as
+ * different from every other value.
+ */
+function differ(one: string | undefined, other: string | undefined): boolean {
+  return one === undefined || one !== other
+}
