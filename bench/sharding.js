@@ -4,7 +4,7 @@
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readFileSync } from 'node:fs'
-import { noPostgres, startPostgres } from '../test/net/postgres.js'
+import { noPostgres, startPostgres } from '../test/support/postgres.js'
 import { formatNumber, freePort, median, sleep, table } from './report.js'
 
 const MEMBER = new URL('./sharding-member.js', import.meta.url)

@@ -3,8 +3,6 @@ import { dirname, join, normalize } from 'node:path'
 import t from 'tap'
 // @ts-expect-error -- rules.js is plain JavaScript, because the linter's configuration imports it too.
 import * as untypedRules from '../rules.js'
-// @ts-expect-error -- suites.js is plain JavaScript, because test/run.js imports it without a loader.
-import { SUITES } from './suites.js'
 
 // These tests check the source tree against the architecture that rules.js describes. Each test
 // collects the violations of one rule and expects the list to be empty.
@@ -82,10 +80,6 @@ function findCycles(graph: ReadonlyMap<string, Iterable<string>>): string[] {
   }
   for (const node of graph.keys()) visit(node, [])
   return cycles
-}
-
-interface Suite {
-  readonly phases: readonly { readonly files: readonly string[] }[]
 }
 
 interface Import {
@@ -200,21 +194,6 @@ t.test('pure layers use no clock, timers, randomness or Node.js globals', async 
       ? uses
       : uses.concat(`${path}/tsconfig.json includes platform types`)
   })
-  t.same(offenders, [])
-})
-
-t.test('every test file is run by CI, directly or through a group file', async (t) => {
-  const suites: readonly Suite[] = [SUITES.quick, SUITES.long, SUITES.released]
-  const started = suites.flatMap(({ phases }) => phases.flatMap(({ files }) => files))
-  const run = new Set([...started, ...started.flatMap(importsOf)])
-  const isRun = (file: string): boolean => {
-    // A group file only imports other test files. It does not need to be in a suite if every file
-    // that it imports is already in one.
-    const members = importsOf(file).filter((target) => target.endsWith('.test.ts'))
-    const isGroup = members.length > 0 && members.length === importsOf(file).length
-    return run.has(file) || (isGroup && members.every((member) => run.has(member)))
-  }
-  const offenders = tests.filter((file) => file.endsWith('.test.ts') && !isRun(file))
   t.same(offenders, [])
 })
 

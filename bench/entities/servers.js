@@ -5,9 +5,9 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { noPostgres, startPostgres } from '../../test/net/postgres.js'
-import { noRedis, startRedis } from '../../test/net/redis.js'
-import { until } from '../../test/net/until.js'
+import { noPostgres, startPostgres } from '../../test/support/postgres.js'
+import { noRedis, startRedis } from '../../test/support/redis.js'
+import { until } from '../../test/support/until.js'
 import { freePort } from '../report.js'
 
 const WORKERD = new URL('../peers/node_modules/workerd/package.json', import.meta.url)

@@ -3,7 +3,7 @@ import { AgentLog } from '../../lib/cli/agent-log.js'
 import { run } from '../../lib/cli/dispatch.js'
 import { FakeTerminal } from './terminal.js'
 
-// Tests of the `gyre` command that need no cluster. The others are in test/net/command.test.ts.
+// Tests of the `gyre` command that need no cluster. The others are in test/cli/command.real.test.ts.
 
 t.test('gyre', async (t) => {
   t.test('prints its help, the help for one command, and its version', async (t) => {

@@ -3,10 +3,10 @@ import { join } from 'node:path'
 import t from 'tap'
 import { init } from '../../lib/cli/init.js'
 import { parseKey } from '../../lib/network/encryption/index.js'
-import { posix } from '../base/systems.js'
+import { posix } from '../support/systems.js'
 import { FakeTerminal } from './terminal.js'
 
-// The service itself is installed and tested in test/net/install.test.ts and projects.test.ts.
+// The service itself is installed and tested in test/package/install.real.test.ts and projects.test.ts.
 
 /** Creates a minimal gyre package that contains the files that `init` needs. */
 function packageIn(folder: string): string {

@@ -4,8 +4,8 @@ import t, { type Test } from 'tap'
 import { parseRecord } from '../../lib/entities/records/entity-record.js'
 import { FrameReader } from '../../lib/entities/stores/memory/frame.js'
 import { decodeEnvelope } from '../../lib/entities/stores/memory/message-codec.js'
-import { noPostgres, startPostgres } from '../net/postgres.js'
-import { noRedis, startRedis } from '../net/redis.js'
+import { noPostgres, startPostgres } from '../support/postgres.js'
+import { noRedis, startRedis } from '../support/redis.js'
 import {
   BANK_CONTENTS,
   callRemotely,

@@ -4,7 +4,7 @@ import { pathToFileURL } from 'node:url'
 // @ts-expect-error -- The benchmarks have no type declarations.
 import { loadBuild } from '../../bench/entities/build.js'
 import type { Entity } from '../../lib/entities/index.js'
-import { until } from '../net/until.js'
+import { until } from '../support/until.js'
 
 // Programs that use entities, and that run with any build. record.ts runs them with a release to
 // record its fixtures, and entities.test.ts runs them against those fixtures.

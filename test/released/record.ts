@@ -6,8 +6,8 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 // @ts-expect-error -- The benchmarks have no type declarations.
 import { loadBuild } from '../../bench/entities/build.js'
-import { startPostgres } from '../net/postgres.js'
-import { startRedis } from '../net/redis.js'
+import { startPostgres } from '../support/postgres.js'
+import { startRedis } from '../support/redis.js'
 import {
   callRemotely,
   exportBank,

@@ -3,8 +3,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 // @ts-expect-error -- The benchmarks have no type declarations.
 import { withService } from '../../bench/entities/service.js'
-import '../base/children.js'
-import { noPostgres, startPostgres } from '../net/postgres.js'
+import '../support/children.js'
+import { noPostgres, startPostgres } from '../support/postgres.js'
 import { built, nameOf, RELEASES_WITH_ENTITIES } from './releases.js'
 
 // Replaces the members of a service one at a time, while every member appends unique values to

@@ -3,10 +3,10 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'
-import '../base/children.js'
+import '../support/children.js'
 import { newKey } from '../../lib/index.js'
-import { freePort } from '../net/free-port.js'
-import { until } from '../net/until.js'
+import { freePort } from '../support/free-port.js'
+import { until } from '../support/until.js'
 import { built, nameOf, RELEASES } from './releases.js'
 
 // Performs a rolling upgrade of a service while clients send requests. The service is upgraded from

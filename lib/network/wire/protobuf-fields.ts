@@ -2,7 +2,7 @@ import { utf8Equals, utf8Write } from '../../base/utf8.js'
 
 // Most traffic consists of requests and responses with the same few fields. These helpers encode
 // and decode those messages much faster than the generated protobuf code, and produce identical
-// bytes (see test/wire/codecs.test.ts).
+// bytes (see test/network/wire/codecs.test.ts).
 
 /** Protobuf tags from proto/gyre.proto, each computed as `field number << 3 | wire type`. */
 export const TAG = {

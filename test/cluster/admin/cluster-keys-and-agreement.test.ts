@@ -8,7 +8,7 @@ import {
 import { ClusterKeys } from '../../../lib/cluster/admin/cluster-keys.js'
 import { type Runtime, systemRuntime } from '../../../lib/runtime/index.js'
 import { parseKey, Keyring, newKey } from '../../../lib/network/encryption/index.js'
-import { endpoint } from '../../core/rig.js'
+import { endpoint } from '../../membership/core/rig.js'
 import t from 'tap'
 
 /** A runtime whose timers fire immediately. */

@@ -14,13 +14,13 @@ import t, { type Test } from 'tap'
 import { joinCluster, newKey } from '../../../lib/index.js'
 import { KeyringFile, readKeyring, writeKeyring } from '../../../lib/network/encryption/index.js'
 import { simulate } from '../../../sim/index.js'
-import { onWindows, posix } from '../../base/systems.js'
+import { onWindows, posix } from '../../support/systems.js'
 
 // These tests cover the keyring file, in which a member persists its encryption keys.
 
 /**
  * Makes keyring writes synchronous, because simulated time would not wait for a real disk. Slow
- * disks are covered by test/cluster/joining/file-durability.test.ts.
+ * disks are covered by test/files/file-durability.slow.test.ts.
  */
 function standStill(t: Test): void {
   const { persist: keep } = KeyringFile.prototype

@@ -9,7 +9,7 @@ import {
 } from '../../../lib/cluster/diagnostics/cluster-diagnosis.js'
 import { readStatus } from '../../../lib/cluster/diagnostics/status.js'
 import { simulate } from '../../../sim/index.js'
-import { endpoint } from '../../core/rig.js'
+import { endpoint } from '../../membership/core/rig.js'
 
 // These tests cover the cluster diagnosis, whose problems are shown by the status page, by /status
 // and by the CLI.

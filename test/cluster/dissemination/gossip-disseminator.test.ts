@@ -13,8 +13,8 @@ import {
 import { simulate, type SimulatedWorld } from '../../../sim/index.js'
 import fc from 'fast-check'
 import t from 'tap'
-import { componentsOf } from '../../base/components.js'
-import { isWhole } from '../../base/rounds.js'
+import { componentsOf } from '../../support/components.js'
+import { isWhole } from '../../support/rounds.js'
 
 const bytes = (text: string): Uint8Array => Buffer.from(text)
 

@@ -6,7 +6,7 @@ import { sayGoodbye } from '../../../lib/cluster/shutdown-coordinator.js'
 import { PROFILES } from '../../../lib/membership/core/index.js'
 import type { Runtime } from '../../../lib/runtime/runtime.js'
 import { noFailures, type Receiver, type Transport } from '../../../lib/network/transport/index.js'
-import { alive, endpointOfName, packet } from '../../core/rig.js'
+import { alive, endpointOfName, packet } from '../../membership/core/rig.js'
 import t from 'tap'
 
 /** A runtime whose clock and timers the test advances manually. */

@@ -7,7 +7,7 @@ import { leaveText } from '../../../lib/membership/core/index.js'
 import { joinCluster, newIdentity, newKey, type Cluster } from '../../../lib/index.js'
 import { SigningIdentity } from '../../../lib/network/encryption/index.js'
 import { simulate } from '../../../sim/index.js'
-import { componentsOf } from '../../base/components.js'
+import { componentsOf } from '../../support/components.js'
 import t from 'tap'
 
 t.test(

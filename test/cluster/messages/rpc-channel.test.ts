@@ -5,7 +5,7 @@ import { systemRuntime, type Abortable } from '../../../lib/runtime/index.js'
 import type { Call } from '../../../lib/membership/conversations/index.js'
 import { decodeStream, encodeStream } from '../../../lib/network/wire/stream-codec.js'
 import { simulate } from '../../../sim/index.js'
-import { HandStream, turns } from '../../base/hand-stream.js'
+import { HandStream, turns } from '../../support/hand-stream.js'
 import t from 'tap'
 
 const bytes = (text: string): Uint8Array => Buffer.from(text)

@@ -8,8 +8,8 @@ import { RingWorkQueue } from '../../../lib/cluster/rings/ring-work-queue.js'
 import type { Runtime } from '../../../lib/runtime/index.js'
 import type { Cluster, ClusterRing } from '../../../lib/index.js'
 import { simulate } from '../../../sim/index.js'
-import { componentsOf } from '../../base/components.js'
-import { isWhole } from '../../base/rounds.js'
+import { componentsOf } from '../../support/components.js'
+import { isWhole } from '../../support/rounds.js'
 
 // Tests members that have more rings than fit into their metadata.
 

@@ -82,7 +82,7 @@ t.test('the method names of earlier releases still work', async (t) => {
 })
 
 t.test(
-  'the example in the doc comment matches the one in the guide, which test/snippets.test.ts runs',
+  'the example in the doc comment matches the one in the guide, which test/docs/snippets.slow.test.ts runs',
   async (t) => {
     const source = readFileSync('lib/cluster/rings/ring-peers.ts', 'utf8')
     const [, example] = /^ \* (function [^]*?^ \* }\n)/m.exec(source) ?? []

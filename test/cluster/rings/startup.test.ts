@@ -2,7 +2,7 @@ import t from 'tap'
 import type { ClusterOptions, ClusterRing } from '../../../lib/index.js'
 import { simulate, type SimulatedWorld } from '../../../sim/index.js'
 import { counts } from './with-rings.js'
-import { rounds } from '../../base/rounds.js'
+import { rounds } from '../../support/rounds.js'
 
 // Tests the first start of a cluster whose members all have the same seeds.
 

@@ -4,7 +4,7 @@ import { labelOf, type Endpoint, type MemberIndex } from '../../../lib/membershi
 import type { Cluster } from '../../../lib/cluster/index.js'
 import { PASS, simulate, SimulatedWorld } from '../../../sim/index.js'
 import type { SafetyCheckRunner } from '../../../sim/checks/index.js'
-import { componentsOf } from '../../base/components.js'
+import { componentsOf } from '../../support/components.js'
 import { injectBug } from '../../../sim/plants/index.js'
 
 const sees = (clusters: readonly Cluster[], count: number): boolean => {

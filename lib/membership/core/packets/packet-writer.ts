@@ -18,7 +18,7 @@ export const RECEIVER_BYTES = 10
 /**
  * Encodes datagrams into a reusable buffer, in the `Packet` format of proto/gyre.proto.
  *
- * The output is identical to that of protobufjs, which test/oracle/codec.test.ts verifies. This
+ * The output is identical to that of protobufjs, which test/membership/core/packets/codec.test.ts verifies. This
  * writer is ten times as fast and does not allocate, which matters because a garbage collection
  * pause can make a member look dead. Call the methods in one of these orders, and then send the
  * first `length` bytes of `bytes`:

@@ -1,0 +1,281 @@
+import { RESP_TYPES, createClient } from '@redis/client'
+import { readFileSync } from 'node:fs'
+import pg from 'pg'
+import t from 'tap'
+import { joinCluster } from '../../lib/index.js'
+import { redisLeases } from '../../lib/adapters/redis/index.js'
+import { redisGuard, sqlGuard, tokenKeyOf, type Evaluate } from '../../lib/adapters/guards.js'
+import { freePort } from '../support/free-port.js'
+import { checkLeaseContract, checkClockSetBack } from '../support/lease-store-contract.js'
+import { noPostgres, startPostgres } from '../support/postgres.js'
+import { noRedis, startRedis } from '../support/redis.js'
+import { until } from '../support/until.js'
+
+t.test('sqlGuard', { skip: noPostgres }, async (t) => {
+  const server = await startPostgres()
+  const pool = new pg.Pool({ connectionString: server.url, max: 4 })
+  t.teardown(async () => {
+    await pool.end()
+    await server.stop()
+  })
+  const guard = sqlGuard({ table: 'public.guards' })
+  await pool.query(guard.schema)
+  await pool.query(guard.schema)
+  await pool.query('create table effects (token bigint, writer text)')
+
+  /**
+   * Runs a transaction that checks the fencing token, waits for `pause`, and then inserts a row.
+   */
+  const write = async (writer: string, token: string, pause?: Promise<unknown>): Promise<void> => {
+    const client = await pool.connect()
+    try {
+      await client.query('begin')
+      const query = (sql: string, values: readonly unknown[]) => client.query(sql, [...values])
+      await guard.enter(query, 'part/7', token)
+      await pause
+      await client.query('insert into effects values ($1, $2)', [token, writer])
+      await client.query('commit')
+    } catch (error) {
+      await client.query('rollback')
+      throw error
+    } finally {
+      client.release()
+    }
+  }
+  const stale = {
+    code: 'STALE_TOKEN',
+    message: /part\/7": got [0-9]+, but the store has already seen [0-9]+/,
+  }
+
+  t.test('a write with a lower fencing token is rejected', async (t) => {
+    await write('a', '5')
+    await write('a', '5')
+    await write('b', '9')
+    await t.rejects(write('a', '5'), stale)
+    await write('c', '9223372036854775807')
+    await t.rejects(write('b', '9223372036854775806'), stale)
+    const { rows } = await pool.query('select writer from effects')
+    t.same(rows.map(({ writer }) => writer as string).join(''), 'aabc')
+    await pool.query('delete from effects; delete from public.guards')
+  })
+
+  t.test(
+    'under repeatable read, a stale writer gets a serialisation failure, and its retry is rejected',
+    async (t) => {
+      const old = await pool.connect()
+      t.teardown(() => old.release())
+      const enter = async (): Promise<void> => {
+        const query = (sql: string, values: readonly unknown[]) => old.query(sql, [...values])
+        await old.query('begin isolation level repeatable read; select 1')
+        try {
+          await guard.enter(query, 'part/8', '5')
+        } finally {
+          await old.query('rollback')
+        }
+      }
+      const next = await pool.connect()
+      t.teardown(() => next.release())
+      await next.query('begin')
+      await guard.enter((sql, values) => next.query(sql, [...values]), 'part/8', '9')
+      const failed = t.rejects(enter(), { code: '40001' })
+      const waits = `select from pg_stat_activity where wait_event_type = 'Lock'`
+      await until(async () => (await pool.query(waits)).rowCount === 1)
+      await next.query('commit')
+      await failed
+      await t.rejects(enter(), { code: 'STALE_TOKEN' })
+    },
+  )
+
+  t.test('concurrent writes are applied in the order of their fencing tokens', async (t) => {
+    let goOn = (): void => {}
+    const pause = new Promise<void>((resolve) => void (goOn = resolve))
+    const hasSession = async (condition: string): Promise<boolean> => {
+      return (await pool.query(`select from pg_stat_activity where ${condition}`)).rowCount === 1
+    }
+    const old = write('old', '5', pause)
+    // The writers use separate connections, so the old writer must hold the lock before the heir starts.
+    await until(() => hasSession("state = 'idle in transaction' and backend_xid is not null"))
+    const heir = write('heir', '9')
+    const isBlocked = until(() => hasSession("wait_event_type = 'Lock'")).then(() => true)
+    const waits = await Promise.race([heir.then(() => false), isBlocked])
+    t.ok(waits, 'the heir waits for the transaction that is in flight')
+    goOn()
+    await Promise.all([old, heir])
+    await t.rejects(write('old', '5'), stale)
+    const many = Array.from({ length: 40 }, (_, i) => String(10 + ((i * 17) % 40)))
+    await Promise.allSettled(many.map((token) => write('many', token)))
+    const { rows } = await pool.query('select token::int from effects')
+    const tokens = rows.map(({ token }) => token as number)
+    t.same(
+      tokens,
+      tokens.toSorted((a, b) => a - b),
+      'effects come in the order of tokens',
+    )
+    t.equal(tokens.at(-1), 49)
+  })
+})
+
+t.test(
+  'the documented statement for a fencing token in each row rejects stale writes',
+  { skip: noPostgres },
+  async (t) => {
+    const server = await startPostgres()
+    const client = new pg.Client({ connectionString: server.url })
+    t.teardown(async () => {
+      await client.end()
+      await server.stop()
+    })
+    await client.connect()
+    await client.query('create table jobs (id int, result text, token bigint)')
+    await client.query('insert into jobs values (7, null, 0)')
+    const [, statement] = /`(update jobs set [^`]*)`/.exec(
+      readFileSync('docs/guides/fencing.md', 'utf8'),
+    ) as unknown as [string, string]
+    const write = (token: string) => client.query(statement, [7, token, `by ${token}`])
+    const written = [await write('5'), await write('9'), await write('5')]
+    t.same(
+      written.map(({ rowCount }) => rowCount),
+      [1, 1, 0],
+    )
+    t.match((await client.query('select result from jobs')).rows, [{ result: 'by 9' }])
+  },
+)
+
+t.test('redisGuard and redisLeases', { skip: noRedis }, async (t) => {
+  const server = await startRedis()
+  const client = await createClient({ socket: { path: server.path, tls: false } }).connect()
+  t.teardown(async () => {
+    await client.close()
+    await server.stop()
+  })
+  const guard = redisGuard((script, keys, args) => client.eval(script, { keys, arguments: args }))
+
+  t.test('binary values are stored unchanged', async (t) => {
+    const binary = client.withTypeMapping({ [RESP_TYPES.BLOB_STRING]: Buffer })
+    const bytes = redisGuard<Buffer>((script, keys, args) =>
+      binary.eval(script, { keys, arguments: args }),
+    )
+    const value = Buffer.of(0, 0xff, 0xc3, 0x28)
+    await bytes.run('binary', '1', 'SET', value)
+    t.same(await bytes.run('binary', '1', 'GET'), value)
+  })
+
+  t.test('a write with a lower fencing token is rejected', async (t) => {
+    t.equal(await guard.run('part', '99', 'SET', 'a'), 'OK')
+    t.equal(await guard.run('part', '100', 'APPEND', 'b'), 2, 'compared as numbers')
+    const stale = {
+      code: 'STALE_TOKEN',
+      message: 'stale fencing token for "part": got 99, but the store has already seen 100',
+    }
+    await t.rejects(guard.run('part', '99', 'SET', 'late'), stale)
+    t.equal(await guard.run('part', '100', 'DEL'), 1)
+    await t.rejects(guard.run('part', '0', 'SET', 'late'), { code: 'STALE_TOKEN' })
+    t.equal(await guard.run('part', '9223372036854775807', 'SET', 'c', 'EX', '100'), 'OK')
+    t.equal(await client.get('part'), 'c')
+    t.ok((await client.ttl('part')) > 90)
+    t.equal(await client.get(tokenKeyOf('part')), '9223372036854775807')
+  })
+
+  t.test('the error of a failed command is passed to the caller', async (t) => {
+    await t.rejects(guard.run('part', '9223372036854775807', 'LPUSH', 'x'), {
+      message: /WRONGTYPE/,
+    })
+    await t.rejects(guard.run('part', '9223372036854775807', 'NONSENSE'), { message: /Unknown/i })
+  })
+
+  t.test('concurrent writes are applied in the order of their fencing tokens', async (t) => {
+    const tokens = Array.from({ length: 200 }, (_, i) => String(1 + ((i * 77) % 200)))
+    await Promise.allSettled(tokens.map((token) => guard.run('list', token, 'RPUSH', token)))
+    const list = (await client.lRange('list', 0, -1)).map(Number)
+    t.same(
+      list,
+      list.toSorted((a, b) => a - b),
+    )
+    t.equal(list.at(-1), 200)
+  })
+
+  t.test(
+    "leases are granted, renewed and handed off, and expire by the server's clock",
+    async (t) => {
+      const evaluate: Evaluate = (script, keys, args) =>
+        client.eval(script, { keys, arguments: args })
+      await checkLeaseContract(t, redisLeases({ evaluate }))
+      const late: Evaluate = (script, keys, args) => {
+        t.match(script, "local time = redis.call('TIME')")
+        const hourAgo = "local time = redis.call('TIME') time[1] = time[1] - 3600"
+        return evaluate(script.replace("local time = redis.call('TIME')", hourAgo), keys, args)
+      }
+      await checkClockSetBack(t, redisLeases({ evaluate }), redisLeases({ evaluate: late }))
+      t.throws(() => redisLeases({ evaluate: 7 as never }), { code: 'BAD_OPTION' })
+      t.throws(() => redisLeases({ evaluate, prefx: 'x' } as never), { message: /prefix/ })
+      // Two members divide the slots of a ring, and one takes over all slots when the other crashes.
+      const leases = redisLeases({ evaluate, prefix: 'shop:' })
+      const options = {
+        slots: 16,
+        mode: 'lease',
+        leases,
+        stopAfterMs: 500,
+        takeAfterMs: 700,
+      } as const
+      const one = await joinCluster({ id: 'one', profile: 'local' })
+      const two = await joinCluster({ id: 'two', profile: 'local', seeds: [one.self.endpoint] })
+      t.teardown(() => Promise.all([one.close(), two.close()]))
+      const rings = [one, two].map((cluster) => cluster.ring('jobs', options))
+      await Promise.all(rings.map((ring) => ring.settled()))
+      t.equal(rings[0].owned.length + rings[1].owned.length, 16)
+      t.ok(await rings[0].runSlot(rings[0].owned[0], ({ check }) => check()))
+      await one.close()
+      await until(() => rings[1].owned.length === 16)
+    },
+  )
+
+  t.test(
+    'a guarded command accepts almost 8,000 arguments, and rejects more with a clear error',
+    async (t) => {
+      const args = (count: number): string[] => Array.from({ length: count }, String)
+      t.equal(await guard.run('long', '5', 'RPUSH', ...args(7_990)), 7_990)
+      const many = { code: 'BAD_OPTION', message: /^key "long": too many arguments .*unpack/ }
+      await t.rejects(guard.run('long', '5', 'RPUSH', ...args(8_000)), many)
+    },
+  )
+
+  t.test(
+    'in Redis Cluster, a key that contains a closing brace needs a valid hash tag',
+    async (t) => {
+      const port = await freePort()
+      const server = await startRedis(port, ['--cluster-enabled', 'yes'])
+      const client = await createClient({ socket: { path: server.path, tls: false } }).connect()
+      t.teardown(async () => {
+        await client.close()
+        await server.stop()
+      })
+      await client.sendCommand(['CLUSTER', 'ADDSLOTSRANGE', '0', '16383'])
+      const isUp = async (): Promise<boolean> => {
+        return String(await client.sendCommand(['CLUSTER', 'INFO'])).includes('cluster_state:ok')
+      }
+      await until(isUp)
+      const evaluate: Evaluate = (script, keys, args) => {
+        return client.eval(script, { keys, arguments: args })
+      }
+      const guard = redisGuard(evaluate)
+      for (const key of ['jobs:7', '{jobs}:7', 'a{b', '{a}b}']) {
+        t.equal(await guard.run(key, '5', 'SET', 'x'), 'OK', key)
+      }
+      for (const key of ['a}b', '{}bar', 'foo{}{bar}']) {
+        const refused = {
+          code: 'BAD_OPTION',
+          message: /^key ".*": on Redis Cluster, a guarded key must contain a hash tag.*CROSSSLOT/,
+        }
+        await t.rejects(guard.run(key, '5', 'SET', 'x'), refused, key)
+      }
+      const request = { ring: 'c/r', holder: 'a/1', giver: '', slots: [1], token: 5n, ttlMs: 100 }
+      t.same(await redisLeases({ evaluate }).acquire(request), { slots: [1], seen: 0n })
+    },
+  )
+
+  t.test('a fencing token is stored in the same Redis hash slot as its key', async (t) => {
+    t.equal(tokenKeyOf('jobs:7'), '{jobs:7}:token')
+    t.equal(tokenKeyOf('{jobs}:7'), '{jobs}:7:token')
+    t.equal(tokenKeyOf('jobs:{}'), '{jobs:{}}:token')
+  })
+})

@@ -1,0 +1,184 @@
+import { once } from 'node:events'
+import { request, type IncomingMessage, type ServerResponse } from 'node:http'
+import { connect } from 'node:net'
+import type { Duplex } from 'node:stream'
+import { setTimeout as sleep } from 'node:timers/promises'
+import t from 'tap'
+import { SERVICE_RESTART } from '../../../lib/adapters/http/upgraded-connection.js'
+import { agent, ask } from '../../support/ask.js'
+import { until } from '../../support/until.js'
+import { pathOf, webNodes } from '../../support/web-nodes.js'
+
+// Tests long-running requests during a planned handoff.
+
+t.teardown(() => agent.destroy())
+
+t.test(
+  'during a handoff, a new event stream is closed and a new WebSocket waits for the next owner',
+  async (t) => {
+    const opened: Duplex[] = []
+    const all = await webNodes(
+      t,
+      2,
+      () => (incoming, response) => {
+        if (incoming.headers.accept === undefined)
+          return void setTimeout(() => response.end('x'), 900)
+        // Send the headers after a delay, as some frameworks do.
+        setTimeout(() => {
+          response.setHeader('content-type', 'text/event-stream')
+          response.write('data: 1\n\n')
+        }, 50)
+      },
+      {
+        drainMs: 5_000,
+        upgrade: (_incoming, socket) => {
+          opened.push(socket)
+          socket.write('HTTP/1.1 101 x\r\nconnection: upgrade\r\nupgrade: websocket\r\n\r\n')
+        },
+      },
+    )
+    const [{ cluster, port, ring }, other] = all
+    const path = pathOf(ring, 'm0')
+    const long = ask(port, 'GET', path)
+    await sleep(100)
+    cluster.setTraits({ weight: 0 })
+    await sleep(400)
+    t.ok(ring.owns(path), 'the long request holds it up')
+    const events = ask(port, 'GET', path, undefined, { accept: 'text/event-stream' })
+    const headers = { connection: 'upgrade', upgrade: 'websocket' }
+    request({ port, path, headers })
+      .on('upgrade', (_answer, socket) => void socket.on('error', () => {}).resume())
+      .end()
+    t.match(await events, { status: 200, body: 'data: 1\n\n' })
+    t.match(await long, { status: 200 })
+    await until(() => opened.length > 0)
+    t.ok(other.ring.owns(path), 'the WebSocket is accepted only after the slot has moved')
+    t.same(
+      opened.map(({ destroyed }) => destroyed),
+      [false],
+    )
+    opened[0].destroy()
+  },
+)
+
+t.test('a client that does not read its event stream does not block a handoff', async (t) => {
+  const events = Buffer.alloc(100_000, 'data: 1\n\n')
+  const seen = { written: 0, late: 0 }
+  const all = await webNodes(
+    t,
+    2,
+    () => (_incoming, response) => {
+      response.setHeader('content-type', 'text/event-stream')
+      // Like many services, this handler keeps writing until the client disconnects.
+      const timer = setInterval(() => {
+        if (response.writableNeedDrain) return
+        if (response.writableEnded) seen.late++
+        seen.written++
+        response.write(events)
+      }, 1)
+      response.on('close', () => clearInterval(timer))
+    },
+    { drainMs: 20_000 },
+  )
+  const [{ cluster, port, ring }] = all
+  const client = connect(port, '127.0.0.1').on('error', () => {})
+  t.teardown(() => client.destroy())
+  client.write(`GET ${pathOf(ring, 'm0')} HTTP/1.1\r\nhost: x\r\n\r\n`)
+  await until(async () => {
+    const { written } = seen
+    await sleep(200)
+    return written > 0 && written === seen.written
+  })
+  cluster.setTraits({ weight: 0 })
+  await until(() => ring.owned.length === 0, 10_000)
+  t.ok(seen.late > 0, 'what is written after the end does no harm')
+})
+
+t.test('a slow upload survives a handoff', async (t) => {
+  const all = await webNodes(
+    t,
+    3,
+    (id) => async (incoming, response) => {
+      let length = 0
+      for await (const part of incoming) length += (part as Buffer).length
+      response.end(`${id} ${length}`)
+    },
+    { timeoutMs: 500 },
+  )
+  const [{ port, ring }, first] = all
+  const path = pathOf(ring, 'm1')
+  const answer = new Promise<IncomingMessage>((resolve) => {
+    const sending = request(
+      { port, path, method: 'PUT', headers: { 'content-length': 20 } },
+      resolve,
+    )
+    sending.write('0123456789')
+    setTimeout(() => sending.end('0123456789'), 1_500)
+  })
+  await sleep(100)
+  first.cluster.setTraits({ weight: 0 })
+  const text = (await (await answer).toArray()).join('')
+  t.match(text, /^m[02] 20$/)
+})
+
+t.test('a request body is streamed to the owner as it arrives', async (t) => {
+  const all = await webNodes(
+    t,
+    2,
+    () => (incoming, response) => {
+      response.flushHeaders()
+      incoming.pipe(response)
+    },
+    { keptBytes: 0 },
+  )
+  const sending = request({
+    port: all[0].port,
+    path: pathOf(all[0].ring, 'm1'),
+    method: 'POST',
+  })
+  let text = ''
+  let isOver = false
+  sending.on('response', (answer) => {
+    answer.on('data', (part) => void (text += String(part)))
+    answer.on('end', () => void (isOver = true))
+  })
+  for (const line of ['one\n', 'two\n']) {
+    sending.write(line)
+    await until(() => text.endsWith(line))
+  }
+  sending.end()
+  await until(() => isOver)
+  t.equal(text, 'one\ntwo\n')
+})
+
+t.test(
+  'a member that leaves closes the event streams and WebSockets that it forwards',
+  async (t) => {
+    const listener = (_incoming: unknown, response: ServerResponse): void => {
+      response.writeHead(200, { 'content-type': 'text/event-stream' }).write('data: 1\n\n')
+    }
+    const upgrade = (_incoming: unknown, socket: Duplex): void => {
+      const lines = [
+        'HTTP/1.1 101 Switching Protocols',
+        'connection: upgrade',
+        'upgrade: websocket',
+      ]
+      socket.write(`${lines.join('\r\n')}\r\n\r\n`)
+    }
+    const all = await webNodes(t, 2, () => listener, { upgrade })
+    const [{ cluster, ring, port, server }] = all
+    const path = pathOf(ring, 'm1')
+    const events = await fetch(`http://127.0.0.1:${port}${path}`)
+    const socket = connect(port, '127.0.0.1')
+    const head = ['host: x', 'connection: upgrade', 'upgrade: websocket'].join('\r\n')
+    socket.write(`GET ${path} HTTP/1.1\r\n${head}\r\n\r\n`)
+    await once(socket, 'data')
+    const last = once(socket, 'data') as Promise<[Buffer]>
+    await cluster.leave()
+    t.same([...(await last)[0]], [...SERVICE_RESTART])
+    socket.end()
+    await t.rejects(events.text())
+    await new Promise((resolve) => server.close(resolve))
+    t.pass('its server can end')
+  },
+)

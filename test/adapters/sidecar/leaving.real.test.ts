@@ -1,0 +1,102 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { text } from 'node:stream/consumers'
+import { setTimeout as sleep } from 'node:timers/promises'
+import t from 'tap'
+import { Sidecar } from '../../../lib/adapters/sidecar/index.js'
+import '../../support/children.js'
+import { join } from '../../support/real-cluster.js'
+import { until } from '../../support/until.js'
+import { pathOf } from '../../support/web-nodes.js'
+
+// Tests an agent that must keep working while its service fails or its process runs out of
+// resources.
+
+t.test(
+  'a service that becomes unhealthy while its member leaves can finish its responses',
+  async (t) => {
+    const state = { isWell: true, checks: 0 }
+    const behind = createServer(async ({ url }, response) => {
+      if (url === '/healthz') {
+        state.checks++
+        return void response.writeHead(state.isWell ? 200 : 503).end()
+      }
+      if (url === '/other' || (url?.startsWith('/release') && state.isWell))
+        return void response.end()
+      // Delay the response until three health checks have failed, so that the agent marks the service
+      // unhealthy during the leave.
+      await until(() => state.checks > 2)
+      await sleep(100)
+      response.end('whole')
+    }).listen(0, '127.0.0.1')
+    await once(behind, 'listening')
+    t.teardown(() => behind.close())
+    const settings = {
+      url: `http://127.0.0.1:${(behind.address() as AddressInfo).port}`,
+      listen: '127.0.0.1:0',
+      address: undefined,
+      keyOf: ({ url }: { readonly url?: string }) => url,
+      ring: 'web',
+      slots: 16,
+      weight: 1,
+      health: '/healthz',
+      acquire: undefined,
+      release: '/release',
+    }
+    const one = await join(t, { id: 'one', weight: 0 })
+    const two = await join(t, { id: 'two', weight: 0, seeds: [one.self.endpoint] })
+    const stopping = new AbortController()
+    const [sidecar, other] = [
+      await Sidecar.start({ cluster: one, stopping: stopping.signal }, settings),
+      await Sidecar.start({ cluster: two }, { ...settings, health: '/other' }),
+    ]
+    t.equal(sidecar['server'].requestTimeout, 0, 'uploads may take long')
+    t.equal(sidecar['server'].headersTimeout, 60_000)
+    const ring = one.ring('web')
+    await until(() => ring.owned.length > 0 && two.ring('web').owned.length > 0)
+    await ring.settled()
+    const address = `http://${sidecar.endpoint}${pathOf(ring, 'one')}`
+    t.equal((await fetch(address)).headers.get('connection'), 'keep-alive')
+    stopping.abort()
+    const asked = fetch(address)
+    await sleep(100)
+    const left = one.leave()
+    Object.assign(state, { isWell: false, checks: 0 })
+    const answer = await asked
+    t.same([answer.status, await answer.text()], [200, 'whole'])
+    t.equal(answer.headers.get('connection'), 'close', 'no request meets a connection that ends')
+    await left
+    await Promise.all([sidecar.close(), other.close()])
+  },
+)
+
+t.test(
+  'the agent survives when the event script cannot start for lack of file descriptors',
+  async (t) => {
+    // The file descriptor limit applies to a whole process, so the test runs in a child process.
+    const program = `
+    import { closeSync, openSync } from 'node:fs'
+    import { EventScriptRunner } from './lib/cli/event-script-runner.ts'
+    const script = new EventScriptRunner('/bin/true', (why) => void failures.push(why), 1_000)
+    const [failures, files] = [[], []]
+    try {
+      for (;;) files.push(openSync('/dev/null'))
+    } catch {}
+    script.enqueue({ event: 'full' })
+    await script.end()
+    files.forEach((file) => closeSync(file))
+    script.enqueue({ event: 'well' })
+    await script.end()
+    console.log(failures.join())`
+    const node = [process.execPath, '--import=./test/typescript.mjs', '--input-type=module', '-e']
+    const child = spawn('sh', ['-c', 'ulimit -n 100 && exec "$@"', 'sh', ...node, program], {
+      stdio: ['ignore', 'pipe', 'inherit'],
+    })
+    t.match(
+      await text(child.stdout),
+      /^event script \/bin\/true failed on event "full": spawn \/bin\/true EMFILE\n$/,
+    )
+  },
+)

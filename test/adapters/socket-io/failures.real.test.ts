@@ -1,0 +1,290 @@
+import { createServer } from 'node:http'
+import { Server } from 'socket.io'
+import t from 'tap'
+import {
+  type SocketIoAdapterOptions,
+  createAdapter,
+} from '../../../lib/adapters/socket-io/index.js'
+import { encodeMessage } from '../../../lib/adapters/socket-io/message-codec.js'
+import { toParts } from '../../../lib/adapters/socket-io/message-parts.js'
+import type { Cluster, ClusterOptions, GyreError } from '../../../lib/index.js'
+import { type SimulatedWorld, simulate } from '../../../sim/index.js'
+import { componentsOf } from '../../support/components.js'
+
+// These tests run Socket.IO servers without clients in the simulator. Events are observed with
+// `serverSideEmit`, which takes the same path between the servers as events for clients.
+
+const MIB = 1_024 * 1_024
+
+interface Site {
+  readonly cluster: Cluster
+  readonly io: Server
+  /** The argument of each `note` event from another server. */
+  readonly notes: unknown[]
+  readonly faults: GyreError[]
+}
+
+function startSite(cluster: Cluster, options?: SocketIoAdapterOptions): Site {
+  const io = new Server(createServer(), { adapter: createAdapter(cluster, options) })
+  const site: Site = { cluster, io, notes: [], faults: [] }
+  io.on('note', (note) => void site.notes.push(note))
+  io.on('who', (ack) => ack(cluster.id))
+  cluster.on('fault', (error) => void site.faults.push(error))
+  return site
+}
+
+async function withSites(
+  test: (world: SimulatedWorld, sites: Site[]) => Promise<void>,
+  options: ClusterOptions = {},
+): Promise<void> {
+  await simulate({ nodes: 3 }, async (world) => {
+    const members = await world.joinAll(options)
+    await world.until(() => members.every((one) => one.members.length === 3), 10_000)
+    const sites = members.map((member, index) => world.node(index).run(() => startSite(member)))
+    await world.sleep(1_000)
+    await test(world, sites)
+  })
+}
+
+const who = async ({ io }: Site): Promise<unknown[]> => {
+  return (await io.serverSideEmitWithAck('who')).toSorted()
+}
+
+t.test('requests stop waiting for a member that dies, and lost events are reported', async (t) => {
+  await withSites(async (world, [a, b]) => {
+    world.crash(2)
+    for (const note of [1, 2]) a.io.serverSideEmit('note', note)
+    const asker = a.io.timeout(60_000)
+    t.same(await Promise.all([asker.fetchSockets(), asker.emitWithAck('ask')]), [[], []])
+    t.same([await who(a), b.notes], [['node-1'], [1, 2]])
+    await world.sleep(1_000)
+    t.match(a.faults, { length: 1, 0: { code: 'MESSAGES_LOST', message: /"node-2"/ } })
+    t.same(b.faults, [], 'a server that has emitted nothing has lost nothing')
+  })
+})
+
+t.test('members without a server and other applications are ignored', async (t) => {
+  await simulate({ nodes: 4 }, async (world) => {
+    const members = await world.joinAll()
+    await world.until(() => members.every((one) => one.members.length === 4), 10_000)
+    // This member runs an earlier release.
+    componentsOf(members[3]).messenger.handlers.addInternal('ordered', () => Buffer.of())()
+    const other = startSite(members[2], { name: 'other' })
+    const [a, b] = members.slice(0, 2).map((member) => startSite(member))
+    a.io.serverSideEmit('note', 'before the servers know each other')
+    t.same(await who(a), ['node-1'])
+    t.same([b.notes.length, other.notes, await who(other)], [1, [], []])
+    t.same(await other.io.timeout(100).emitWithAck('ask'), [])
+
+    const late = startSite(members[2])
+    await world.sleep(100)
+    t.same(await who(a), ['node-1', 'node-2'], 'a server that starts later is included')
+    t.same([a.faults, b.faults, late.faults], [[], [], []])
+  })
+})
+
+t.test('a rolling restart reports nothing, and each new server receives all events', async (t) => {
+  await withSites(async (world, sites) => {
+    const [a] = sites
+    let sent = 0
+    const timer = world
+      .node(0)
+      .run(() => setInterval(() => a.io.serverSideEmit('note', ++sent), 20))
+    for (const index of [1, 2]) {
+      // The second server leaves without closing Socket.IO.
+      if (index === 1) await sites[index].io.close()
+      await sites[index].cluster.leave()
+      const cluster = await world.join(index)
+      sites[index] = world.node(index).run(() => startSite(cluster))
+      await world.sleep(1_000)
+    }
+    clearInterval(timer)
+    t.same(await who(a), ['node-1', 'node-2'])
+    for (const { notes } of sites.slice(1)) {
+      t.ok(notes.length >= 40 && notes.every((note, at) => note === sent - notes.length + 1 + at))
+    }
+    t.same(a.faults, [])
+  })
+})
+
+t.test('a server that restarts before its crash is detected receives later events', async (t) => {
+  await withSites(async (world, [a]) => {
+    world.crash(1)
+    const restarted = startSite(await world.join(1))
+    const { announcing } = (restarted.io.of('/').adapter as any).router.links
+    await announcing
+    a.io.serverSideEmit('note', 'first')
+    t.same([await who(a), restarted.notes, a.faults], [['node-1', 'node-2'], ['first'], []])
+  })
+})
+
+t.test('events survive a short partition, and a long partition is reported', async (t) => {
+  await withSites(async (world, [a, , c]) => {
+    let heal = world.partition([[0, 1], [2]])
+    a.io.serverSideEmit('note', 'delayed')
+    await world.sleep(300)
+    heal()
+    await world.until(() => c.notes.length === 1, 10_000)
+    await world.sleep(5_000)
+    t.same(a.faults, [])
+
+    heal = world.partition([[0, 1], [2]])
+    await world.until(() => a.cluster.members.length === 2, 30_000)
+    for (const note of ['missed', 'missed']) a.io.serverSideEmit('note', note)
+    heal()
+    await world.until(() => [a, c].every(({ cluster }) => cluster.members.length === 3), 60_000)
+    a.io.serverSideEmit('note', 'later')
+    await world.until(() => c.notes.length === 2, 10_000)
+    t.same(c.notes, ['delayed', 'later'])
+    t.match(a.faults, [{ code: 'MESSAGES_LOST', message: /^2 Socket.IO events were not sent/ }])
+  })
+})
+
+t.test('an announcement is repeated until a live member accepts it', async (t) => {
+  await simulate({ nodes: 2 }, async (world) => {
+    const members = await world.joinAll()
+    const a = startSite(members[0])
+    await world.sleep(1_000)
+    const { handlers } = componentsOf(members[0]).messenger
+    const internal = (handlers as any).internal.get('ordered')
+    handlers.addInternal('ordered', () => new Promise(() => {}))
+    const b = startSite(members[1])
+    const { announcing } = (b.io.of('/').adapter as any).router.links
+    await announcing
+    await t.rejects(b.io.timeout(40_000).fetchSockets(), { code: 'DEADLINE' })
+    t.match(b.faults, [{ code: 'MESSAGES_LOST', cause: { code: 'DEADLINE' } }])
+    handlers.addInternal('ordered', internal)
+    await world.sleep(10_000)
+    t.same(await who(a), ['node-1'])
+  })
+})
+
+t.test('a request ends when a server closes, or times out with partial responses', async (t) => {
+  await withSites(async (world, [a, b, c]) => {
+    b.io.on('slow', (ack) => ack('b'))
+    c.io.on('slow', (ack) => void setTimeout(ack, 6_000, 'too late'))
+    const expected = { code: 'DEADLINE', message: /"node-2" did not/, responses: ['b'] }
+    await t.rejects(a.io.serverSideEmitWithAck('slow'), expected)
+    const answered = a.io.serverSideEmitWithAck('slow')
+    await world.sleep(1_500)
+    b.io.of('/other')
+    await b.io.close()
+    await world.sleep(100)
+    await c.io.close()
+    await c.io.close()
+    t.same(await answered, ['b'])
+    t.same([await who(a), a.faults], [[], []])
+  })
+})
+
+t.test('closing waits for responses, and later requests cover only this server', async (t) => {
+  await withSites(async (_, [a, b, c]) => {
+    const asked = who(a)
+    await a.io.close()
+    t.same(await asked, ['node-1', 'node-2'])
+    await b.cluster.leave()
+    for (const site of [a, b]) t.same([await who(site), await site.io.fetchSockets()], [[], []])
+    t.same(c.faults, [])
+  })
+})
+
+t.test('a broadcast times out if a server dies before its clients acknowledge', async (t) => {
+  await withSites(async (world, [a, b]) => {
+    const { adapter, sockets } = b.io.of('/')
+    sockets.set('id', { id: 'id', acks: new Map(), client: { writeToEngine() {} } } as never)
+    await adapter.addAll('id', new Set())
+    const asked = a.io.timeout(20_000).emitWithAck('ask')
+    await world.sleep(100)
+    world.kill(1)
+    await t.rejects(asked, /timed out/)
+  })
+})
+
+t.test('listeners that throw and malformed messages do not affect later events', async (t) => {
+  await withSites(async (world, [a, b]) => {
+    b.io.on('throw', () => JSON.parse('{'))
+    a.io.serverSideEmit('throw')
+    a.io.serverSideEmit('who', () => JSON.parse('{'))
+    const [head, tail] = toParts({ bytes: Buffer.alloc(5 * MIB) })!
+    const withPath = (path: string): Buffer => {
+      const json = Buffer.from(`[{"a":{}},[[${path},0]]]`)
+      return Buffer.concat([Buffer.of(0, 0, 0, 0, json.length), json])
+    }
+    const malformed = [
+      Buffer.of(0, 1),
+      Buffer.alloc(20, 7),
+      tail,
+      Buffer.concat([encodeMessage({}, 1).fill(0, 0, 1), Buffer.of(1)]),
+      withPath('["a","__proto__","toString"]'),
+    ]
+    const sender = a.cluster.orderedSender('node-1', 'socket.io:default')
+    for (const body of [head, ...malformed]) await sender.send(body)
+    await sender.close()
+    a.io.serverSideEmit('note', 'still working')
+    await world.until(() => b.notes.length === 1, 1_000)
+    const codes = b.faults.map(({ code }) => code).toSorted()
+    t.same(codes, [...malformed.map(() => 'BAD_BODY'), 'HANDLER_FAILED'])
+    t.match(a.faults, [{ code: 'HANDLER_FAILED', message: /JSON/ }])
+  })
+})
+
+t.test('events that cannot be sent are reported, even without a working listener', async (t) => {
+  const logged: string[] = []
+  const error = (_: object, message: string): void => void logged.push(message)
+  const logger = { info() {}, warn() {}, error }
+  await simulate({ nodes: 2 }, async (world) => {
+    const [a] = (await world.joinAll({ logger })).map((member) => startSite(member))
+    t.throws(() => a.io.emit('size', 1n), /BigInt/)
+    a.io.serverSideEmit('note', Buffer.alloc(48 * MIB))
+    world.crash(1)
+    const large = Buffer.alloc(22 * MIB)
+    for (let i = 0; i < 4; i++) a.io.serverSideEmit('note', large)
+    t.match(a.faults, {
+      length: 2,
+      0: { code: 'MESSAGE_TOO_LARGE' },
+      1: { code: 'MESSAGES_LOST', message: /faster than the member can/ },
+    })
+    await a.cluster.close()
+  })
+  await withSites(
+    async (_, [a, b]) => {
+      a.cluster.removeAllListeners('fault')
+      b.cluster.on('fault', () => JSON.parse('{'))
+      for (const { cluster } of [a, b]) await cluster.close()
+      for (const { io } of [a, a, b]) io.emit('too late')
+      await a.io.close()
+    },
+    { logger },
+  )
+  t.equal(logged.filter((line) => /call io.close\(\) before/.test(line)).length, 4)
+})
+
+t.test('nothing is kept about a member that has been forgotten', async (t) => {
+  await withSites(
+    async (world, [a]) => {
+      world.kill(2)
+      await world.until(() => a.cluster.member('node-2') === undefined, 120_000)
+      const { links, faultySince } = (a.io.of('/').adapter as any).router.links
+      t.same([[...links.keys()], faultySince.size], [['node-1'], 0])
+    },
+    { protocol: { tombstoneMs: 60_000 } },
+  )
+})
+
+t.test('invalid options are rejected immediately', async (t) => {
+  await simulate({ nodes: 1 }, async (world) => {
+    const cluster = await world.join(0)
+    const rejects = (call: () => unknown, message: RegExp): void => {
+      t.throws(call, { code: 'BAD_OPTION', message })
+    }
+    rejects(() => createAdapter(Promise.resolve(cluster) as never), /await joinCluster/)
+    rejects(() => createAdapter(cluster, { nmae: 'x' } as object), /did you mean name/)
+    rejects(() => createAdapter(cluster, { name: '' }), /1 to 100 bytes/)
+    rejects(() => createAdapter(cluster, { timeoutMs: 0 }), /timeoutMs/)
+    const adapter = createAdapter(cluster)
+    rejects(() => new Server({ adapter, connectionStateRecovery: {} }), /connectionStateRecovery/)
+    new Server({ adapter }).adapter(adapter)
+    rejects(() => new Server({ adapter }), /one adapter for each server/)
+    rejects(() => new Server({ adapter: createAdapter(cluster) }), /already has a handler/)
+  })
+})

@@ -1,0 +1,243 @@
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { Server, type Socket } from 'socket.io'
+import { type Socket as Client, io as connectTo } from 'socket.io-client'
+import t, { type Test } from 'tap'
+import { createAdapter } from '../../../lib/adapters/socket-io/index.js'
+import { type Cluster, type GyreError, newKey } from '../../../lib/index.js'
+import { cluster as startCluster } from '../../support/real-cluster.js'
+import { until } from '../../support/until.js'
+
+// These tests use real Socket.IO servers and clients. socket-io-failures.test.ts covers members that
+// fail, restart or have no server.
+
+const TIMEOUT_MS = 20_000
+
+interface Connection {
+  readonly client: Client
+  /** The server's side of the connection. */
+  readonly socket: Socket
+  /** The name and arguments of each event that the client has received. */
+  readonly events: unknown[][]
+}
+
+interface Site extends Connection {
+  readonly io: Server
+  readonly faults: GyreError[]
+  connect(namespace: string): Promise<Connection>
+}
+
+async function startSite(t: Test, cluster: Cluster): Promise<Site> {
+  const server = createServer().listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const io = new Server(server)
+  io.adapter(createAdapter(cluster, { timeoutMs: TIMEOUT_MS }))
+  io.of(/^\/dynamic-/)
+  t.teardown(() => io.close())
+  const faults: GyreError[] = []
+  cluster.on('fault', (error) => void faults.push(error))
+  const connect = async (namespace: string): Promise<Connection> => {
+    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}${namespace}`
+    const client = connectTo(url, { transports: ['websocket'], forceNew: true })
+    t.teardown(() => void client.close())
+    const events: unknown[][] = []
+    client.onAny((...event) => void events.push(event))
+    await new Promise<void>((resolve) => client.once('connect', resolve))
+    return { client, events, socket: io.of(namespace).sockets.get(client.id!)! }
+  }
+  return { io, faults, connect, ...(await connect('/')) }
+}
+
+/** Starts three servers with one client each. A fourth member has no server. */
+async function startSites(t: Test): Promise<Site[]> {
+  const members = await startCluster(t, 4, { profile: 'lan' })
+  const sites = await Promise.all(members.slice(0, 3).map((member) => startSite(t, member)))
+  // On a loaded machine, the servers may admit clients before they have found each other.
+  await until(async () => (await sites[0].io.fetchSockets()).length === sites.length)
+  return sites
+}
+
+/** Waits until everything that `io` has emitted has arrived, and returns each client's events. */
+async function drain(io: Pick<Server, 'emit'>, all: readonly Connection[]): Promise<unknown[][][]> {
+  io.emit('end')
+  await until(() => all.every(({ events }) => events.at(-1)?.[0] === 'end'), TIMEOUT_MS)
+  return all.map(({ events }) => events.splice(0).slice(0, -1))
+}
+
+const namesOf = (events: unknown[][][]): string[] => {
+  return events.map((ofClient) => ofClient.map(([name]) => name).join(' '))
+}
+
+t.test('events reach the selected clients on all servers, in order', async (t) => {
+  const sites = await startSites(t)
+  const [a, b, c] = sites
+  await b.socket.join(['red', 'blue'])
+  await c.socket.join('blue')
+  a.io.emit('all')
+  a.socket.emit('direct')
+  a.io.to('red').emit('red')
+  a.io.to(['red', 'blue']).emit('either')
+  a.io.to('blue').except('red').emit('only-blue')
+  a.io.to(c.socket.id).emit('by-id')
+  a.socket.broadcast.emit('others')
+  a.io.local.emit('local')
+  t.same(namesOf(await drain(a.io, sites)), [
+    'all direct local',
+    'all red either others',
+    'all either only-blue by-id others',
+  ])
+})
+
+t.test('static and dynamic namespaces are separate, and need not exist everywhere', async (t) => {
+  const sites = await startSites(t)
+  const [a, b, c] = sites
+  for (const { io } of sites) io.of('/admin')
+  const admins = await Promise.all([b.connect('/admin'), c.connect('/admin')])
+  const guest = await b.connect('/dynamic-1')
+  a.io.of('/admin').emit('for-admins')
+  a.io.of('/dynamic-1').emit('for-guests')
+  t.same(namesOf(await drain(a.io.of('/admin'), admins)), ['for-admins', 'for-admins'])
+  t.same(namesOf(await drain(a.io.of('/dynamic-1'), [guest])), ['for-guests'])
+  t.same(namesOf(await drain(a.io, sites)), ['', '', ''])
+
+  const dynamic = a.io.of('/dynamic-1')
+  t.match(await dynamic.fetchSockets(), { length: 1, 0: { id: guest.socket.id } })
+  guest.client.on('ask', (ack) => ack('here'))
+  t.same(await dynamic.timeout(TIMEOUT_MS).emitWithAck('ask'), ['here'])
+})
+
+t.test('remote clients receive the same values as local clients', async (t) => {
+  const sites = await startSites(t)
+  const [a] = sites
+  const value = {
+    buffer: Buffer.of(1, 2),
+    nested: [{ view: new Uint16Array([1, 2, 3]).subarray(1) }, new Uint8Array([9]).buffer, null],
+    date: new Date(0),
+    text: 'naïve 🙂',
+    missing: undefined,
+    custom: { toJSON: () => ({ shown: true }) },
+  }
+  a.io.emit('values', 1, Buffer.of(), value)
+  value.text = 'changed after the emit'
+  const [own, ...remote] = await drain(a.io, sites)
+  t.strictSame(remote, [own, own])
+  t.match(own, [['values', 1, Buffer.of(), { buffer: Buffer.of(1, 2), text: 'naïve 🙂' }]])
+  t.ok(Buffer.isBuffer(value.buffer), 'the original value is not modified')
+})
+
+t.test('a burst of 10,000 events and large events arrive complete and in order', async (t) => {
+  const sites = await startSites(t)
+  const [a] = sites
+  const large = new Map<number, string | Buffer>([
+    [3_000, 'x'.repeat(1_000_000)],
+    [6_000, Buffer.alloc(9_000_000, 'abcdefg')],
+  ])
+  for (let i = 0; i < 10_000; i++) a.io.emit('event', i, large.get(i))
+  for (const events of await drain(a.io, sites)) {
+    t.ok(events.length === 10_000 && events.every(([, number], index) => number === index))
+    t.ok(events[3_000][2] === large.get(3_000))
+    t.ok((large.get(6_000) as Buffer).equals(events[6_000][2] as Buffer))
+  }
+  t.same(a.faults, [])
+})
+
+t.test('a broadcast collects the acknowledgements of all clients', async (t) => {
+  const sites = await startSites(t)
+  const [a, b, c] = sites
+  const second = await b.connect('/')
+  for (const [index, { client }] of [...sites, second].entries()) {
+    client.on('number', (ack) => ack(index))
+    client.on('binary', (bytes, ack) => ack(Buffer.concat([bytes, Buffer.of(index)])))
+  }
+  const asker = a.io.timeout(TIMEOUT_MS)
+  t.same((await asker.emitWithAck('number')).toSorted(), [0, 1, 2, 3])
+  t.same(await asker.to(c.socket.id).emitWithAck('binary', Buffer.of(7)), [Buffer.of(7, 2)])
+  t.same(await asker.to('empty room').emitWithAck('number'), [])
+  t.same(await asker.local.emitWithAck('number'), [0])
+  const [remote] = await a.io.in(c.socket.id).fetchSockets()
+  t.equal(await remote.timeout(TIMEOUT_MS).emitWithAck('number'), 2)
+
+  // One client never acknowledges this event.
+  for (const { client } of sites) client.on('partial', (ack) => ack(true))
+  await t.rejects(a.io.timeout(200).emitWithAck('partial'), /timed out/)
+  const { pendingRequests } = a.io.of('/').adapter as unknown as { pendingRequests: Set<unknown> }
+  await until(() => pendingRequests.size === 0)
+})
+
+t.test('socketsJoin, socketsLeave and disconnectSockets apply to all servers', async (t) => {
+  const sites = await startSites(t)
+  const [a, b, c] = sites
+  a.io.socketsJoin('everyone')
+  a.io.in([a.socket.id, b.socket.id]).socketsJoin(['pair', 'extra'])
+  a.io.to('pair').emit('joined')
+  a.io.in(b.socket.id).socketsLeave('pair')
+  a.io.to('pair').emit('stayed')
+  a.io.local.socketsLeave('everyone')
+  a.io.to('everyone').emit('remote')
+  t.same(namesOf(await drain(a.io, sites)), ['joined stayed', 'joined remote', 'remote'])
+
+  const reasons: string[] = []
+  for (const { client } of sites) client.on('disconnect', (reason) => void reasons.push(reason))
+  a.io.emit('bye')
+  a.io.in('extra').disconnectSockets(true)
+  await until(() => reasons.length === 2)
+  t.same(reasons, ['io server disconnect', 'io server disconnect'])
+  t.same(namesOf([a.events, b.events, ...(await drain(a.io, [c]))]), ['bye', 'bye', 'bye'])
+})
+
+t.test('fetchSockets returns the sockets of all servers', async (t) => {
+  const sites = await startSites(t)
+  const [a, b] = sites
+  const idsOf = (sockets: readonly { id: string }[]) => sockets.map(({ id }) => id).toSorted()
+  t.same(idsOf(await a.io.fetchSockets()), idsOf(sites.map(({ socket }) => socket)))
+  t.same(idsOf(await a.io.local.fetchSockets()), [a.socket.id])
+  t.equal(await a.io.of('/').adapter.serverCount(), 3, 'the member without a server is not counted')
+
+  b.socket.data = { name: 'b', avatar: Buffer.of(1) }
+  await b.socket.join('red')
+  const [remote, ...others] = await a.io.in('red').fetchSockets()
+  t.same([remote.data, remote.rooms, others], [b.socket.data, b.socket.rooms, []])
+  t.same(remote.handshake, JSON.parse(JSON.stringify(b.socket.handshake)))
+  remote.emit('hello')
+  t.same(namesOf(await drain(a.io, sites)), ['', 'hello', ''])
+
+  b.socket.data = { size: 1n }
+  await t.rejects(a.io.timeout(200).fetchSockets(), { code: 'DEADLINE', message: /"m1"/ })
+  await until(() => b.faults.length > 0)
+  t.match(b.faults, [{ code: 'HANDLER_FAILED', message: /BigInt/ }])
+})
+
+t.test('serverSideEmit reaches the other servers and collects their responses', async (t) => {
+  const sites = await startSites(t)
+  const [a] = sites
+  const notes: unknown[][] = []
+  for (const [index, { io }] of sites.entries()) {
+    io.on('note', (...values) => void notes.push([index, ...values]))
+    io.on('add', (amount, ack) => ack(index + amount))
+  }
+  a.io.serverSideEmit('note', 'text', Buffer.of(1))
+  t.same((await a.io.serverSideEmitWithAck('add', 10)).toSorted(), [11, 12])
+  t.same(notes.toSorted(), [
+    [1, 'text', Buffer.of(1)],
+    [2, 'text', Buffer.of(1)],
+  ])
+})
+
+t.test('a client of a new server receives every event after it has connected', async (t) => {
+  const [first, second] = await startCluster(t, 2, { profile: 'lan', keys: newKey() })
+  const a = await startSite(t, first)
+  await until(async () => (await a.io.of('/').adapter.serverCount()) === 1)
+  // Delay the announcement of the new server, as a slow network would.
+  const createSender = second.orderedSender.bind(second)
+  second.orderedSender = (to, topic, options) => {
+    const sender = createSender(to, topic, options)
+    if (!topic.includes('announce')) return sender
+    const delay = new Promise((resolve) => setTimeout(resolve, 300))
+    const send = sender.send.bind(sender)
+    return Object.assign(sender, { send: (body: Uint8Array) => delay.then(() => send(body)) })
+  }
+  const b = await startSite(t, second)
+  a.io.emit('first')
+  t.same(namesOf(await drain(a.io, [b])), ['first'])
+})

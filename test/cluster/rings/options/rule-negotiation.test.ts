@@ -1,0 +1,242 @@
+import t from 'tap'
+import type { Member } from '../../../../lib/cluster/members/member.js'
+import { readRules } from '../../../../lib/cluster/members/ring-rules-codec.js'
+import {
+  NO_TRAITS,
+  type RingPart,
+  decodeTraits,
+  encodeTraits,
+} from '../../../../lib/cluster/members/traits.js'
+import {
+  type Announcement,
+  type RingConfig,
+  configOf,
+  findEarlierConfig,
+  findEffectiveRules,
+  isGenerationDue,
+  mismatchError,
+  otherParticipants,
+} from '../../../../lib/cluster/rings/options/rule-negotiation.js'
+import {
+  ringSettings,
+  rulesOf,
+  applyRules,
+} from '../../../../lib/cluster/rings/options/ring-settings.js'
+import type { ClusterRingOptions } from '../../../../lib/index.js'
+
+// Tests the options that all members of a ring must agree on. The tests cover how these options are
+// encoded, and which members stay in the ring when their options differ.
+
+const voters = ['a', 'b', 'c']
+const leases = { acquire: () => Promise.reject(new Error('down')) }
+
+/**
+ * Each case lists the ring options, the text that the first release sends for those options, the
+ * hash of the ring's name on the wire, and the binary encoding of the options.
+ */
+const FIXED: [ClusterRingOptions, text: string, hash: string, data: string][] = [
+  [{}, 'slots 1024', '8528abe5', ''],
+  [{ slots: 64, replicas: 2 }, 'slots 64, replicas 2', 'a793ffa5', '10401802'],
+  [
+    { loadBound: Infinity, generation: 3 },
+    'generation 3, slots 1024, loadBound Infinity',
+    '55a47de7',
+    '080321000000000000f07f',
+  ],
+  [{ placement: 'vnodes' }, 'slots 1024, vnodes 100', 'c84c5c31', '2864'],
+  [
+    { placement: 'vnodes', points: 7, stopAfterMs: 300.5, suspectOwns: false, role: 'a, role ü' },
+    'slots 1024, vnodes 7, stopAfterMs 300.5, not suspects, role a, role ü',
+    'b12f2226',
+    '2807390000000000c872404801520a612c20726f6c6520c3bc',
+  ],
+  [{ mode: 'majority', voters }, 'slots 1024, majority 2000 3000', 'a033bec', '3001'],
+  [
+    { mode: 'majority', voters, stopAfterMs: 500, takeAfterMs: 900 },
+    'slots 1024, majority 500 900',
+    'de1f310c',
+    '3001390000000000407f40410000000000208c40',
+  ],
+  [
+    { mode: 'lease', leases, takeAfterMs: 2_500 },
+    'slots 1024, lease 2000 2500',
+    '51982cd3',
+    '300241000000000088a340',
+  ],
+]
+
+const configWith = (options: ClusterRingOptions): RingConfig => {
+  return configOf('jobs', ringSettings('jobs', options))
+}
+
+/** Builds the ring entry that a member of the current release publishes. */
+const today = (options: ClusterRingOptions): RingPart => {
+  const { rules, rulesData, voters } = configWith(options)
+  return { name: 'jobs', rules, rulesData, voters, since: 1, leaving: false, next: '' }
+}
+
+/** Builds the ring entry of a member of the first release, which sends only text. */
+const first = (rules: string, next = ''): RingPart => {
+  return { name: 'jobs', rules, voters: '', since: 1, leaving: false, next }
+}
+
+/**
+ * Encodes and decodes these ring entries, and returns the announcements that a peer would receive.
+ */
+function announced(parts: readonly RingPart[]): Announcement[] {
+  const all = parts.map((part, i) => {
+    const traits = decodeTraits(encodeTraits({ ...NO_TRAITS, rings: [part] }))
+    return { ...traits, id: 'abcdef'[i], state: 'alive', isSelf: false } as unknown as Member
+  })
+  return otherParticipants({ all: () => all }, 'jobs')
+}
+
+/**
+ * Returns the id of the member whose rules override those of the first member, or undefined if
+ * there is none.
+ */
+function overruledBy(...parts: readonly RingPart[]): string | undefined {
+  const [own, ...others] = announced(parts)
+  return findEffectiveRules(own, others).other?.member.id
+}
+
+t.test('rules are sent both in the text format of the first release and in binary', async (t) => {
+  for (const [options, text, hash, data] of FIXED) {
+    const { rules, rulesData, wireName } = configWith(options)
+    t.same([rules, wireName, rulesData], [text, `jobs#${hash}`, data])
+  }
+})
+
+t.test('rules can be decoded from binary and from text', async (t) => {
+  for (const [options, text, , data] of FIXED) {
+    const settings = ringSettings('jobs', options)
+    const rules = rulesOf(settings)
+    t.same(readRules('slots 2', data), {
+      key: data,
+      generation: rules.generation,
+      mode: rules.mode,
+      rules,
+    })
+    t.same(readRules(text, undefined), readRules('', data))
+    const given = ringSettings('jobs', { ...options, replicas: 8, loadBound: 9, drainMs: 5 })
+    t.same(applyRules('jobs', rules, given), { ...settings, drainMs: 5 })
+  }
+})
+
+t.test(
+  'an omitted rule takes the default of the wire format, not that of the release',
+  async (t) => {
+    const usual = {
+      generation: 0,
+      slots: 1_024,
+      replicas: 1,
+      loadBound: 1.25,
+      vnodes: 0,
+      mode: 'available',
+      stopAfterMs: 2_000,
+      takeAfterMs: 0,
+      suspectOwns: true,
+      role: '',
+    }
+    t.same(readRules('', '').rules, usual)
+    t.same(readRules('slots 1024', undefined).rules, usual)
+    t.equal(readRules('', '3001').rules?.takeAfterMs, 3_000)
+  },
+)
+
+t.test('the rules of a default ring take 2 bytes of member metadata', async (t) => {
+  const bytesOf = (part: RingPart): number => encodeTraits({ ...NO_TRAITS, rings: [part] }).length
+  t.equal(bytesOf(today({})) - bytesOf(first('slots 1024')), 2)
+  t.equal(
+    bytesOf(today({ mode: 'majority', voters })) -
+      bytesOf({ ...today({ mode: 'majority', voters }), rulesData: undefined }),
+    4,
+  )
+})
+
+t.test(
+  'rules with a field from a later release never match, even if their text does',
+  async (t) => {
+    const later = [
+      // The cases are an unknown field, an unknown mode, and malformed bytes.
+      '980601',
+      '3007',
+      'ff',
+    ]
+    for (const rulesData of later) {
+      const odd = { ...first('slots 1024'), rulesData }
+      t.equal(readRules('slots 1024', rulesData).rules, undefined)
+      t.equal(overruledBy(today({}), odd, odd), 'b', 'two such members overrule one')
+      t.equal(overruledBy(today({}), today({}), odd), undefined)
+      const [own, other] = announced([today({}), odd])
+      t.equal(findEffectiveRules(own, [other]).holds(other), false, 'and none of them takes part')
+      t.throws(() => findEarlierConfig('jobs', configWith({ generation: 1 }), [other]), {
+        code: 'RING_MISMATCH',
+        message: /has the options \(generation 1, slots 1024\) here/,
+      })
+      t.match(mismatchError('jobs', 'slots 1024', other), {
+        message: /the option that differs is not supported by every gyre release\);/,
+      })
+    }
+    // The generation is still readable when other fields are unknown.
+    t.equal(overruledBy(today({}), { ...first('slots 1024'), rulesData: '0801980601' }), 'b')
+    t.equal(
+      overruledBy(today({ generation: 2 }), { ...first('slots 1024'), rulesData: '0801980601' }),
+      undefined,
+    )
+    for (const text of [
+      '',
+      'slots x',
+      'slots 16, wings 2',
+      'wings 2, slots 16',
+      'slots 16, majority 1',
+    ]) {
+      t.equal(readRules(text, undefined).rules, undefined, text)
+      t.equal(overruledBy(today({ slots: 16 }), first(text), first(text)), 'b', text)
+    }
+    const given = ringSettings('jobs', {})
+    for (const wrong of [{ slots: 5 }, { mode: 'majority' }, { mode: 'lease' }] as const) {
+      t.equal(applyRules('jobs', { ...rulesOf(given), ...wrong }, given), undefined)
+    }
+  },
+)
+
+t.test('members of the first release can share a ring with current members', async (t) => {
+  t.equal(overruledBy(today({ slots: 64 }), first('slots 64')), undefined)
+  t.equal(overruledBy(today({ slots: 64 }), first('slots 64'), today({ slots: 128 })), undefined)
+  t.equal(overruledBy(today({ slots: 128 }), first('slots 64'), today({ slots: 64 })), 'b')
+  const next = configWith({ slots: 256, generation: 1 })
+  const old = first('slots 64')
+  const ready = first('slots 64', 'generation 1, slots 256')
+  t.equal(findEarlierConfig('jobs', next, announced([old]))?.rules, 'slots 64')
+  t.equal(isGenerationDue(next, announced([ready, old])), false)
+  t.equal(
+    isGenerationDue(
+      next,
+      announced([ready, { ...today({ slots: 64 }), next: next.rules, nextData: next.rulesData }]),
+    ),
+    true,
+  )
+  t.equal(isGenerationDue(next, announced([old, first('generation 1, slots 256')])), true)
+})
+
+t.test('the rules of a later generation win, followed by those of the majority', async (t) => {
+  const [old, odd] = [today({ slots: 64 }), today({ slots: 128 })]
+  const newer = today({ slots: 64, generation: 2 })
+  t.equal(overruledBy(newer, old, old), undefined)
+  t.equal(overruledBy(old, old, newer), 'c')
+  t.equal(overruledBy(old, old, odd), undefined)
+  t.equal(overruledBy(odd, old, old), 'b')
+})
+
+t.test('a role whose name looks like a mode is not mistaken for one', async (t) => {
+  const [one, other] = [voters, ['x']].map((ids) => today({ mode: 'majority', voters: ids }))
+  t.equal(overruledBy(one, other, other), 'b', 'the first voters count')
+  const bystander = today({ role: 'majority' })
+  t.equal(overruledBy(one, other, other, bystander), 'b')
+  t.equal(
+    overruledBy(one, other, other, { ...one, voters: '' }),
+    undefined,
+    'until they are changed',
+  )
+})

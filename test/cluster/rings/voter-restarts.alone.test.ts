@@ -1,0 +1,62 @@
+import { mkdirSync, rmSync } from 'node:fs'
+import { join as pathTo } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import t from 'tap'
+import { directory, MAJORITY_OPTIONS, votingNode } from './voting-nodes.js'
+import { until } from '../../support/until.js'
+
+t.test('a rolling restart of the voters causes only planned moves on other members', async (t) => {
+  const dir = directory(t)
+  const voters = ['a', 'b', 'c']
+  const worker = await votingNode(t, 'w', voters, { dir })
+  const running = new Map(
+    await Promise.all(
+      voters.map(
+        async (id) => [id, await votingNode(t, id, voters, { dir, seed: worker })] as const,
+      ),
+    ),
+  )
+  await worker.ring.settled()
+  const lost: string[] = []
+  worker.ring.on('release', ({ reason }) => void lost.push(reason))
+  for (const id of voters) {
+    await running.get(id)?.cluster.leave()
+    const again = await votingNode(t, id, voters, { dir, seed: worker })
+    await again.ring.settled()
+    // A voter grants no leases for `takeAfterMs` after it starts, so wait before restarting the
+    // next voter.
+    await sleep(MAJORITY_OPTIONS.takeAfterMs)
+  }
+  t.same([...new Set(lost)], ['moved'], 'planned moves alone')
+})
+
+t.test(
+  'voters that cannot write their snapshot renew existing leases but grant no new ones',
+  async (t) => {
+    const dir = directory(t)
+    const voters = ['a', 'b', 'c']
+    const folders = voters.map((id) => pathTo(dir, id))
+    for (const folder of folders) mkdirSync(folder)
+    const a = await votingNode(t, 'a', voters, { dir: folders[0] })
+    const [b, c] = await Promise.all(
+      [1, 2].map((i) => votingNode(t, voters[i], voters, { dir: folders[i], seed: a })),
+    )
+    await Promise.all([a, b, c].map(({ ring }) => ring.settled()))
+    const lost: string[] = []
+    const codes = new Set<string>()
+    for (const { cluster, ring } of [a, b]) {
+      ring.on('release', ({ reason }) => void lost.push(reason))
+      cluster.on('fault', (error) => void codes.add((error as { code?: string }).code ?? ''))
+    }
+    const owned = (): number => a.ring.owned.length + b.ring.owned.length
+    const before = owned()
+    for (const folder of folders.slice(0, 2)) rmSync(folder, { recursive: true })
+    await c.cluster.close()
+    await sleep(3 * MAJORITY_OPTIONS.takeAfterMs)
+    t.equal(owned(), before, 'nobody has got the slots of c')
+    t.same([...codes], ['SNAPSHOT_UNWRITABLE'])
+    for (const folder of folders.slice(0, 2)) mkdirSync(folder)
+    await until(() => owned() === MAJORITY_OPTIONS.slots)
+    t.same(lost, [])
+  },
+)

@@ -1,0 +1,365 @@
+import { spawnSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import t from 'tap'
+import { Entity, entities } from '../../lib/entities/index.js'
+import type { Cluster } from '../../lib/index.js'
+import type { Fault } from '../../sim/index.js'
+import { fired, type Firing, RULES, tell } from '../support/shop.js'
+
+// These tests check when each Prometheus alert fires, when it resolves, and when it stays silent.
+
+const skip =
+  spawnSync('promtool', ['--version']).status === 0
+    ? false
+    : 'needs promtool, of Debian’s prometheus'
+
+const MINUTE = 60_000
+const upTo = (count: number): number[] => Array.from({ length: count }, (_, i) => i)
+
+t.test(
+  'GyreMembersFaulty fires until the member returns, even across restarts',
+  { skip },
+  async (t) => {
+    await tell(t, 5, async (shop) => {
+      await shop.startAll(5)
+      await shop.run(4 * MINUTE, [])
+      shop.kill(4)
+      await shop.run(4 * MINUTE, [])
+      const dead: Firing = [['GyreMembersFaulty', { member: 'shop-4' }]]
+      await shop.run(2 * MINUTE, dead)
+      await shop.roll(upTo(4), 25_000, dead)
+      await shop.run(6 * MINUTE, dead)
+      await shop.start(4)
+      await shop.run(MINUTE, [])
+    })
+  },
+)
+
+t.test('GyreMembersFaulty resolves when the member is forgotten', { skip }, async (t) => {
+  await tell(t, 3, async (shop) => {
+    await shop.startAll(3)
+    await shop.run(MINUTE)
+    shop.kill(2)
+    await shop.run(7 * MINUTE, [['GyreMembersFaulty', { member: 'shop-2' }]])
+    shop.running.get(0)?.forget('shop-2')
+    await shop.run(MINUTE, [])
+  })
+})
+
+t.test('a rolling restart and a scale-down of ten members fire no alert', { skip }, async (t) => {
+  await tell(t, 10, async (shop) => {
+    await shop.startAll(10)
+    await shop.run(MINUTE, [])
+    // Restarting at the scrape interval is the worst case, because every scrape of a member sees
+    // the same phase of a restart.
+    await shop.roll(upTo(10), 30_000, [])
+    await shop.roll(upTo(4), 23_000, [])
+    for (const index of upTo(10).slice(1).toReversed()) {
+      await shop.remove(index)
+      await shop.run(20_000, [])
+    }
+    for (let i = 0; i < 5; i++) await shop.run(MINUTE, [])
+  })
+})
+
+t.test('replacing members and scaling up fire no alert', { skip }, async (t) => {
+  await tell(t, 12, async (shop) => {
+    await shop.startAll(4)
+    await shop.run(4 * MINUTE, [])
+    for (const index of upTo(4)) {
+      await shop.start(4 + index)
+      await shop.run(15_000, [])
+      await shop.remove(index)
+      await shop.run(15_000, [])
+    }
+    for (const index of upTo(4)) {
+      await shop.start(8 + index)
+      await shop.run(20_000, [])
+    }
+    for (let i = 0; i < 5; i++) await shop.run(MINUTE, [])
+  })
+})
+
+for (const size of [3, 5]) {
+  t.test(
+    `a partition into ${size} and ${10 - size} fires alerts until it heals`,
+    { skip },
+    async (t) => {
+      await tell(t, 10, async (shop) => {
+        await shop.startAll(10)
+        await shop.run(MINUTE, [])
+        const heal = shop.world.partition([upTo(size), upTo(10).slice(size)])
+        const split: Firing = [['GyreViewsDiffer'], ['GyreTwoOwners', { ring: 'jobs' }]]
+        await shop.run(5 * MINUTE, split)
+        await shop.run(2 * MINUTE, split)
+        heal()
+        await shop.run(2 * MINUTE, [])
+      })
+    },
+  )
+}
+
+t.test('GyreAlone fires only for a member that expects other members', { skip }, async (t) => {
+  await tell(t, 3, async (shop) => {
+    await shop.start(0, { seeds: [shop.world.node(0).endpoint] })
+    await shop.run(10 * MINUTE, [])
+    await shop.stop(0)
+    await shop.start(0)
+    const labels = { member: 'shop-0', instance: '10.0.0.0:9700' }
+    await shop.run(4 * MINUTE, [['GyreAlone', labels]])
+    await shop.start(1)
+    await shop.run(MINUTE, [])
+  })
+})
+
+t.test(
+  'GyreClusterDown fires if all members crash, but not if they are removed',
+  { skip },
+  async (t) => {
+    await tell(t, 3, async (shop) => {
+      await shop.startAll(3)
+      await shop.run(MINUTE)
+      for (const index of upTo(3)) shop.kill(index)
+      await shop.run(4 * MINUTE, [['GyreClusterDown']])
+      await shop.run(70 * MINUTE, [['GyreClusterDown']])
+      await shop.startAll(3)
+      await shop.run(MINUTE, [])
+      for (const index of upTo(3)) await shop.remove(index)
+      await shop.run(4 * MINUTE, [])
+    })
+  },
+)
+
+t.test('GyreSlotsUnowned fires with the name of the ring', { skip }, async (t) => {
+  await tell(t, 4, async (shop) => {
+    shop.ring = { mode: 'majority', voters: ['shop-1', 'shop-2', 'shop-3'] }
+    await shop.startAll(4)
+    await shop.run(4 * MINUTE, [])
+    for (const index of [2, 3]) shop.kill(index)
+    await shop.run(4 * MINUTE, [['GyreSlotsUnowned', { ring: 'jobs' }]])
+    for (const index of [2, 3]) await shop.start(index)
+    await shop.run(MINUTE, [])
+  })
+})
+
+t.test('GyreFlapping fires for a member in a crash loop', { skip }, async (t) => {
+  await tell(t, 3, async (shop) => {
+    await shop.startAll(3)
+    await shop.run(2 * MINUTE, [])
+    for (let i = 0; i < 4; i++) {
+      shop.kill(2)
+      await shop.run(10_000)
+      await shop.start(2)
+      await shop.run(50_000)
+    }
+    await shop.run(MINUTE, [['GyreFlapping', { member: 'shop-2' }]])
+    await shop.run(15 * MINUTE, [])
+  })
+})
+
+t.test('GyreDetour names a member without UDP, and the fault code', { skip }, async (t) => {
+  const faults: readonly Fault[] = [
+    { kind: 'noudp', atMs: 4 * MINUTE, forMs: 15 * MINUTE, from: [3], with: { ways: 'both' } },
+  ]
+  await tell(
+    t,
+    5,
+    async (shop) => {
+      await shop.startAll(5)
+      await shop.run(4 * MINUTE, [])
+      await shop.run(14 * MINUTE, [['GyreDetour', { member: 'shop-3', code: 'NO_DATAGRAMS' }]])
+      await shop.run(5 * MINUTE, [])
+    },
+    faults,
+  )
+})
+
+t.test('GyreSlow and GyreFlapping fire for a member with high latency', { skip }, async (t) => {
+  const late: Fault = {
+    kind: 'delay',
+    atMs: 4 * MINUTE,
+    forMs: 10 * MINUTE,
+    to: [3],
+    with: { ms: 2_000 },
+  }
+  await tell(
+    t,
+    5,
+    async (shop) => {
+      await shop.startAll(5)
+      await shop.run(4 * MINUTE, [])
+      const labels = { member: 'shop-3', instance: '10.0.0.3:9700' }
+      await shop.run(9 * MINUTE, [
+        ['GyreSlow', labels],
+        ['GyreFlapping', { member: 'shop-3' }],
+      ])
+      await shop.run(12 * MINUTE, [])
+    },
+    [late],
+  )
+})
+
+t.test('GyreFlapping fires for a member that stalls repeatedly', { skip }, async (t) => {
+  await tell(t, 5, async (shop) => {
+    await shop.startAll(5)
+    await shop.run(4 * MINUTE, [])
+    for (let i = 0; i < 25; i++) {
+      shop.world.stall(3, 6_000)
+      await shop.run(20_000)
+    }
+    await shop.run(0, [['GyreFlapping', { member: 'shop-3' }]])
+    await shop.run(12 * MINUTE, [])
+  })
+})
+
+t.test('GyreViewsDiffer fires even if only a few members are scraped', { skip }, async (t) => {
+  await tell(t, 6, async (shop) => {
+    await shop.startAll(6)
+    for (const index of [1, 2, 3, 4]) shop.targets.delete(index)
+    await shop.run(12 * MINUTE, [])
+    shop.world.partition([upTo(4), [4, 5]])
+    const dead = [1, 2, 3, 4].map((i) => ['GyreMembersFaulty', { member: `shop-${i}` }] as const)
+    await shop.run(12 * MINUTE, [['GyreViewsDiffer'], ...dead])
+  })
+})
+
+t.test('GyreViewsDiffer fires if a member never learns of another member', { skip }, async (t) => {
+  await tell(t, 4, async (shop) => {
+    await shop.startAll(2)
+    await shop.start(2, { protocol: { membersMax: 3 } })
+    await shop.start(3)
+    await shop.run(4 * MINUTE, [['GyreViewsDiffer'], ['GyreSlotsUnowned', { ring: 'jobs' }]])
+    await shop.remove(3)
+    await shop.run(2 * MINUTE, [])
+  })
+})
+
+const CARTS = { type: 'carts' }
+
+class Cart extends Entity {
+  state = []
+}
+
+t.test('the alerts of the memory store follow its members', { skip }, async (t) => {
+  await tell(t, 3, async (shop) => {
+    shop.hasEntities = true
+    await shop.start(0, { seeds: [shop.world.node(0).endpoint] })
+    await shop.run(2 * MINUTE, [['GyreSlotsWaiting', CARTS]])
+    await shop.start(1)
+    await shop.run(MINUTE, [])
+    await shop.roll([0, 1], 30_000, [])
+    await shop.remove(1)
+    await shop.run(4 * MINUTE, [])
+    await shop.run(2 * MINUTE, [['GyreBackupsMissing', CARTS]])
+    await shop.start(1)
+    await shop.run(MINUTE, [])
+  })
+})
+
+t.test('GyreDatabaseUnreachable fires for a member without its database', { skip }, async (t) => {
+  await tell(t, 3, async (shop) => {
+    await shop.startAll(3)
+    for (const [index, cluster] of shop.running) {
+      const node = shop.world.node(index)
+      const options = { store: node.store.entities, ring: { slots: 16 } }
+      node.run(() => entities(cluster, 'carts', Cart, options))
+    }
+    await shop.run(MINUTE, [])
+    const restore = shop.world.storeTrouble.trouble([1], Infinity)
+    await shop.run(2 * MINUTE, [['GyreDatabaseUnreachable', { member: 'shop-1' }]])
+    restore()
+    await shop.run(MINUTE, [])
+  })
+})
+
+t.test('GyreEntitiesLost fires after both copies of a slot are lost', { skip }, async (t) => {
+  await tell(t, 5, async (shop) => {
+    shop.hasEntities = true
+    await shop.startAll(5)
+    await shop.run(MINUTE, [])
+    const ring = (shop.running.get(0) as Cluster).ring('carts')
+    const holders = ring.preferenceListOfSlot(0, 2).map(({ id }) => Number(id.at(-1)))
+    for (const index of holders) shop.kill(index)
+    await shop.run(10_000)
+    for (const index of holders) await shop.start(index)
+    await shop.run(MINUTE, [['GyreEntitiesLost', CARTS]])
+  })
+})
+
+class Notes extends Entity {
+  state = ''
+  set(text: string): void {
+    this.state = text
+  }
+}
+
+t.test('GyrePossibleLoss fires if a member hangs and then exits', { skip }, async (t) => {
+  await tell(t, 3, async (shop) => {
+    shop.hasEntities = true
+    await shop.startAll(2)
+    await shop.run(MINUTE, [])
+    shop.world.stall(0, 20_000)
+    await shop.run(10_000)
+    shop.kill(0)
+    await shop.start(0)
+    await shop.run(MINUTE, [['GyrePossibleLoss', { member: 'shop-1' }]])
+  })
+})
+
+t.test('GyreBackupStalled fires while a backup confirms no writes', { skip }, async (t) => {
+  await tell(t, 3, async (shop) => {
+    await shop.startAll(2)
+    const [first] = [0, 1].map((index) => {
+      const cluster = shop.running.get(index) as Cluster
+      const options = { ring: { slots: 16 }, timeoutMs: 1_000 }
+      return shop.world.node(index).run(() => entities(cluster, 'carts', Notes, options))
+    })
+    await shop.run(MINUTE, [])
+    const { peers } = first.ring
+    const { request } = peers
+    peers.request = (...args) => {
+      return args[2].length > 1_400 ? Promise.reject(new Error('lost')) : request.apply(peers, args)
+    }
+    const key = [...'abcdefghij'].find((one) => first.ring.owns(one)) as string
+    void shop.world.node(0).run(() =>
+      first
+        .get(key)
+        .set('x'.repeat(2_000))
+        .catch(() => {}),
+    )
+    await shop.run(2 * MINUTE, [['GyreBackupStalled', { member: 'shop-0' }]])
+    peers.request = request
+    await shop.run(MINUTE, [])
+  })
+})
+
+t.test('the dashboard shows one cluster and labels members by id', { skip }, async (t) => {
+  const text = readFileSync('deploy/grafana.json', 'utf8')
+  const { panels, templating } = JSON.parse(text)
+  t.match(templating.list[1], { name: 'cluster', query: 'label_values(gyre_info, cluster)' })
+  await tell(t, 3, async (shop) => {
+    shop.reader += text
+    shop.hasEntities = true
+    await shop.startAll(3)
+    await shop.run(2 * MINUTE)
+    shop.kill(2)
+    await shop.run(2 * MINUTE, [])
+    for (const { expr, legendFormat } of panels.flatMap(({ targets }: any) => targets)) {
+      const own = expr.replaceAll('group_left (id) gyre_info', '')
+      t.notMatch(own, /gyre_\w+(?!\w|\{cluster=~"\$cluster")/, 'of the chosen cluster alone')
+      t.notMatch(legendFormat, /instance/)
+      const labels = [...legendFormat.matchAll(/\{\{(\w+)\}\}/g)].map(([, label]) => label)
+      shop.yields(expr.replaceAll('$cluster', 'shop'), labels)
+    }
+  })
+})
+
+t.test('every alert has a test scenario, a severity and a runbook section', { skip }, async (t) => {
+  const manual = readFileSync('docs/operations/runbooks.md', 'utf8')
+  for (const { alert, labels, annotations } of RULES) {
+    t.ok(fired.has(alert), `${alert} has fired`)
+    t.match(labels.severity, /^(critical|warning)$/)
+    t.equal(annotations.runbook, `docs/operations/runbooks.md#${alert.toLowerCase()}`)
+    t.ok(manual.includes(`\n## ${alert}\n`), annotations.runbook)
+  }
+})

@@ -1,0 +1,79 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { setTimeout as sleep } from 'node:timers/promises'
+import t, { type Test } from 'tap'
+import '../support/children.js'
+import { project } from '../package/consumers/project.js'
+import { BLOCKS } from './blocks.js'
+import { joinCluster } from '../../lib/index.js'
+import { until } from '../support/until.js'
+
+// A process can receive several signals during one shutdown. For example, a host that shuts down
+// sends SIGTERM twice, a closing terminal sends SIGHUP, and pnpm forwards Ctrl-C to a process that
+// has already received it. These signals must not kill a member before it has left. Otherwise, the
+// member's slots would lose their state and have no owner until the member was declared faulty.
+
+const SIGNALS: readonly (readonly NodeJS.Signals[])[] = [
+  ['SIGTERM', 'SIGTERM'],
+  ['SIGINT', 'SIGINT'],
+  ['SIGHUP'],
+]
+
+/**
+ * The programs under test. Each function returns the command-line arguments that make the program
+ * join through `seed`.
+ */
+const PROGRAMS: Record<string, (seed: string, t: Test) => readonly string[]> = {
+  'gyre agent': (seed) => ['dist/lib/cli/main.js', 'agent', '--seed', seed, '--ring', 'jobs:64'],
+  'an example': (seed) => ['examples/carts/server.js', '--seed', seed],
+  'examples/worker.js': (seed) => ['examples/worker.js', '--seed', seed],
+}
+
+for (const block of BLOCKS.filter(({ savedAs, code }) => savedAs && code.includes('SIGINT'))) {
+  // The files of the PM2 page work only together. test/deploy/node-cluster.alone.test.ts runs and stops them.
+  if (block.where.includes('/pm2.md')) continue
+  PROGRAMS[`${block.where}, ${block.savedAs}`] = (seed, t) => {
+    const code = block.code
+      .replace(/seeds: \[.*\]/, `seeds: ['${seed}']`)
+      .replace(/bind: .*(?=,)/, "bind: '127.0.0.1:0'")
+    const folder = project(t, { 'package.json': '{"type":"module"}', 'program.mjs': code })
+    return [`${folder}/program.mjs`]
+  }
+}
+
+t.test('the programs that handle signals are found in the documentation', async (t) => {
+  t.match(Object.keys(PROGRAMS).join(), /README\.md.*jobs\.mjs.*tutorial\.md.*server\.mjs/)
+})
+
+t.jobs = 3
+for (const [name, argsFor] of Object.entries(PROGRAMS)) {
+  t.test(
+    `${name} leaves gracefully on repeated signals and on SIGHUP`,
+    { buffered: true },
+    async (t) => {
+      const cluster = await joinCluster({ id: 'observer' })
+      t.teardown(() => cluster.close())
+      const args = argsFor(cluster.self.endpoint, t)
+      for (const signals of SIGNALS) {
+        const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] })
+        t.teardown(() => child.kill('SIGKILL'))
+        child.stdout.resume()
+        const states: string[] = []
+        const note = ({ state }: { readonly state: string }): void => void states.push(state)
+        cluster.on('member', note)
+        await until(() => states.includes('alive'))
+        // Give the process time to install its signal handlers and acquire slots.
+        await sleep(2_000)
+        const ended = once(child, 'exit')
+        for (const signal of signals) {
+          child.kill(signal)
+          await sleep(5)
+        }
+        t.same(await ended, [0, null], signals.join(' and '))
+        await until(() => states.at(-1) !== 'alive')
+        t.equal(states.at(-1), 'left')
+        cluster.off('member', note)
+      }
+    },
+  )
+}

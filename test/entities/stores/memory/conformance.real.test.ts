@@ -1,0 +1,17 @@
+import t from 'tap'
+import { entityStoreTests, memoryStore } from '../../../../lib/entities/index.js'
+import { joinCluster } from '../../../../lib/index.js'
+
+// The suite's members have no seeds and listen on loopback, so each serves without a second member.
+t.test('the memory store passes the conformance suite', async (t) => {
+  const tests = entityStoreTests(memoryStore, { shared: false })
+  await Promise.all(tests.map(({ name, run }) => t.resolves(run(), name)))
+})
+
+t.test('a member without seeds on loopback serves alone and reports no problem', async (t) => {
+  const cluster = await joinCluster({})
+  t.teardown(() => cluster.close())
+  const table = memoryStore().open({ type: 'carts', cluster, ring: cluster.ring('carts') })
+  t.ok(await table.commit('ann', undefined, { etag: '1', data: '' }))
+  t.same(cluster.status().adapters?.[0].problems, [])
+})

@@ -1,0 +1,256 @@
+import { once } from 'node:events'
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { HocuspocusProvider, HocuspocusProviderWebsocket } from '@hocuspocus/provider'
+import { chromium } from 'playwright-core'
+import t, { type Test } from 'tap'
+import { WebSocket } from 'ws'
+import { Doc, applyUpdate } from 'yjs'
+import { type ExampleProcess, startExample, stopExample } from '../support/example-process.js'
+import { freePort } from '../support/free-port.js'
+import { raw } from '../support/raw.js'
+import { until } from '../support/until.js'
+
+// Runs the editor example with real Hocuspocus clients. With a number as its argument, this file
+// repeats the deploy that many times, and also checks that a naive server fails.
+
+const RUNS = Number(process.argv[2] ?? 1)
+const CHROMIUM = '/usr/bin/chromium'
+const PATIENCE_MS = 60_000
+
+// Every provider adds a listener for the exit of the process.
+process.setMaxListeners(0)
+
+/** Processes of the editor that share a store. Each process has all other processes as its seeds. */
+async function fleet(t: Test, size: number, file = 'editor/server.js') {
+  const dir = mkdtempSync(join(tmpdir(), 'gyre-editor-'))
+  const [ports, binds]: [number[], string[]] = [[], []]
+  while (ports.length < size) {
+    ports.push(await freePort())
+    binds.push(`127.0.0.1:${await freePort()}`)
+  }
+  const running: ExampleProcess[] = []
+  const all: ExampleProcess[] = []
+  t.teardown(async () => {
+    await Promise.all(all.map((one) => stopExample(one, 'SIGKILL')))
+    rmSync(dir, { recursive: true })
+  })
+  const start = async (i: number): Promise<void> => {
+    const seeds = binds.filter((_, other) => other !== i).flatMap((seed) => ['--seed', seed])
+    const own = ['--port', `${ports[i]}`, '--bind', binds[i], '--dir', dir, '--write-ms', '200']
+    all.push((running[i] = await startExample(file, [...own, ...seeds])))
+  }
+  const stop = async (i: number): Promise<void> => {
+    const { child } = running[i]
+    const closed = once(child, 'close')
+    child.kill('SIGTERM')
+    t.equal((await closed)[0], 0, 'the process exits cleanly')
+  }
+  const stored = (name: string): Doc => {
+    const document = new Doc()
+    for (const saved of readdirSync(join(dir, name)).filter((one) => one.endsWith('.yjs')))
+      applyUpdate(document, readFileSync(join(dir, name, saved)))
+    return document
+  }
+  return { ports, running, all, start, stop, stored }
+}
+
+/** The provider closes pending sockets without an error listener, which only browsers allow. */
+class BrowserLikeWebSocket extends WebSocket {
+  constructor(url: string) {
+    super(url)
+    this.on('error', () => {})
+  }
+}
+
+function connect(port: number, name: string) {
+  const socket = new HocuspocusProviderWebsocket({
+    url: `ws://127.0.0.1:${port}/documents/${name}`,
+    WebSocketPolyfill: BrowserLikeWebSocket,
+    delay: 100,
+    minDelay: 50,
+    maxDelay: 300,
+  })
+  const provider = new HocuspocusProvider({ name, websocketProvider: socket })
+  provider.attach()
+  const synced = (): Promise<void> =>
+    until(() => provider.isSynced && !provider.hasUnsyncedChanges, PATIENCE_MS)
+  const close = (): void => {
+    provider.destroy()
+    socket.destroy()
+  }
+  return { socket, provider, synced, close }
+}
+
+/** Counts how often a document was opened while another process still had it open. */
+function overlapsOf(processes: readonly ExampleProcess[]): number {
+  const events = processes.flatMap(({ lines }) => lines.slice(1)) as Record<string, any>[]
+  const open = new Set<string>()
+  let overlaps = 0
+  const isOpen = ({ event }: Record<string, any>): number => Number(event === 'open')
+  for (const one of events.sort((a, b) => a.at - b.at || isOpen(a) - isOpen(b))) {
+    if (!isOpen(one)) open.delete(one.name)
+    else if (open.has(one.name)) overlaps++
+    else open.add(one.name)
+  }
+  return overlaps
+}
+
+/**
+ * Restarts three processes in turn and adds a fourth, while 24 clients type and 24 others each make
+ * one edit and leave. The visitors have their own documents, so no other client can restore an edit.
+ */
+async function deploy(t: Test, file?: string) {
+  const { ports, running, all, start, stop, stored } = await fleet(t, 4, file)
+  await Promise.all([0, 1, 2].map(start))
+  const acknowledged: (readonly [name: string, edit: string])[] = []
+  const state = { isRunning: true, edits: 0, visits: 0 }
+  t.teardown(() => void (state.isRunning = false))
+  const edit = async (client: ReturnType<typeof connect>, name: string): Promise<void> => {
+    await client.synced()
+    const id = `${state.edits++}`
+    client.provider.document.getMap('edits').set(id, true)
+    await client.synced()
+    acknowledged.push([name, id])
+  }
+  const clients = Array.from({ length: 48 }, async (_, i) => {
+    const isTypist = i < 24
+    const name = isTypist ? `typed-${i >> 1}` : `visited-${i}`
+    const staysConnected = (): boolean => isTypist && state.isRunning
+    while (state.isRunning) {
+      const client = connect(ports[(i + state.visits) % 3], name)
+      try {
+        do {
+          await edit(client, name)
+          await sleep(200)
+        } while (staysConnected())
+      } finally {
+        client.close()
+      }
+      state.visits++
+    }
+  })
+  const serves = (i: number): Promise<void> => {
+    const { visits } = state
+    return until(() => running[i].lines.length > 1 && state.visits >= visits + 24, PATIENCE_MS)
+  }
+  await Promise.all([0, 1, 2].map(serves))
+  for (const i of [0, 1, 2, 3]) {
+    if (i < 3) await stop(i)
+    await start(i)
+    await serves(i)
+  }
+  state.isRunning = false
+  await Promise.all(clients)
+  await Promise.all([0, 1, 2, 3].map(stop))
+  const documents = new Map([...new Map(acknowledged).keys()].map((name) => [name, stored(name)]))
+  const lost = acknowledged.filter(([name, id]) => !documents.get(name)?.getMap('edits').has(id))
+  const result = { lost: lost.length, overlaps: overlapsOf(all) }
+  t.comment(`${acknowledged.length} edits, ${state.visits} visits: ${JSON.stringify(result)}`)
+  return result
+}
+
+t.setTimeout(1_800_000)
+const slow = (): { timeout: number } => ({ timeout: 300_000 })
+
+for (let run = 1; run <= RUNS; run++) {
+  t.test(
+    `a rolling restart and a new process lose no acknowledged edit (${run})`,
+    slow(),
+    async (t) => {
+      t.same(await deploy(t), { lost: 0, overlaps: 0 })
+    },
+  )
+}
+
+if (RUNS > 1) {
+  t.test('a server without objectsOnRing fails the same checks', slow(), async (t) => {
+    const { lost, overlaps } = await deploy(t, '../test/examples/naive-editor.js')
+    t.ok(lost + overlaps > 0)
+  })
+}
+
+t.test('The editor', slow(), async (t) => {
+  const { ports, running, start, stop, stored } = await fleet(t, 2)
+  await Promise.all([0, 1].map(start))
+  const ownerOf = (name: string): number =>
+    running.findIndex(({ lines }) => lines.some((line) => line.name === name))
+
+  await t.test('rejects a second document on the same socket', async (t) => {
+    const first = connect(ports[0], 'first')
+    t.teardown(first.close)
+    await first.synced()
+    const second = new HocuspocusProvider({ name: 'second', websocketProvider: first.socket })
+    t.teardown(() => second.destroy())
+    const failure = new Promise((resolve) => second.on('authenticationFailed', resolve))
+    second.attach()
+    t.match(await failure, { reason: /serves only "first"; open one socket for each document/ })
+    t.notOk(second.isSynced)
+  })
+
+  await t.test('survives malformed requests and frames', async (t) => {
+    const upgrade = 'host: x\r\nconnection: upgrade\r\nupgrade: websocket\r\n\r\n'
+    for (const path of ['/', '/documents/', '/documents/%', '/documents/..%2f..', '/documents/a'])
+      t.notMatch(await raw(ports[0], `GET ${path} HTTP/1.1\r\n${upgrade}`), / 101 /)
+    const client = new WebSocket(`ws://127.0.0.1:${ports[0]}/documents/garbage`)
+    const [[response]] = await Promise.all([once(client, 'upgrade'), once(client, 'open')])
+    response.socket.write(Buffer.alloc(16, 0xff))
+    t.equal((await once(client, 'close'))[0], 1002)
+    t.equal((await fetch(`http://127.0.0.1:${ports[0]}/`)).status, 200)
+  })
+
+  await t.test('disconnects a client that does not read', slow(), async (t) => {
+    const [writer, sleeper] = ports.map((port) => connect(port, 'large'))
+    t.teardown(() => [writer, sleeper].forEach(({ close }) => close()))
+    await Promise.all([writer.synced(), sleeper.synced()])
+    sleeper.provider.setAwarenessField('name', 'sleeper')
+    const people = (): number => writer.provider.awareness?.getStates().size ?? 0
+    await until(() => people() === 2)
+    ;(sleeper.socket.webSocket as unknown as WebSocket).pause()
+    const map = writer.provider.document.getMap('large')
+    for (let i = 0; i < 100 && people() === 2; i++) {
+      map.set('value', new Uint8Array(1 << 20))
+      await writer.synced()
+    }
+    t.equal(people(), 1)
+    ;(sleeper.socket.webSocket as unknown as WebSocket).terminate()
+  })
+
+  const skip = existsSync(CHROMIUM) ? false : 'needs Debian’s chromium'
+  await t.test('keeps a page working when its owner stops', { ...slow(), skip }, async (t) => {
+    const browser = await chromium.launch({ executablePath: CHROMIUM, args: ['--no-sandbox'] })
+    t.teardown(() => browser.close())
+    const bob = connect(ports[0], 'notes')
+    t.teardown(bob.close)
+    await bob.synced()
+    const owner = ownerOf('notes')
+    const page = await browser.newPage({ viewport: { width: 720, height: 520 } })
+    page.on('pageerror', ({ message }) => t.fail(message))
+    page.on('request', (request) => t.match(request.url(), /^http:\/\/127\.0\.0\.1:/))
+    await page.goto(`http://127.0.0.1:${ports[1 - owner]}/#notes`)
+    const area = page.getByLabel('Text of the document')
+    const text = bob.provider.document.getText('text')
+    await area.pressSequentially('1. Deploy')
+    await until(() => text.toString() === '1. Deploy')
+    text.insert(0, 'Agenda\n\n')
+    await until(async () => (await area.inputValue()).startsWith('Agenda'))
+    await area.pressSequentially(' on Friday\n')
+    if (process.env.SCREENSHOT !== undefined) {
+      bob.provider.setAwarenessField('isEditing', true)
+      await page.getByText('2 editing. All changes are shared.').waitFor()
+      await page.screenshot({ path: process.env.SCREENSHOT })
+    }
+    bob.close()
+    const silent = new WebSocket(`ws://127.0.0.1:${ports[owner]}/documents/notes`)
+    t.teardown(() => silent.terminate())
+    await once(silent, 'open')
+    silent.pause()
+    await stop(owner)
+    await area.pressSequentially('2. Lunch')
+    await page.getByText('All changes are shared.').waitFor()
+    await stop(1 - owner)
+    t.equal(stored('notes').getText('text').toString(), 'Agenda\n\n1. Deploy on Friday\n2. Lunch')
+  })
+})

@@ -1,0 +1,80 @@
+import { execFileSync, spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { run } from '../../../lib/cli/dispatch.js'
+import { FakeTerminal } from '../../cli/terminal.js'
+import { cluster } from '../../support/real-cluster.js'
+
+// Tests the Wireshark dissector, deploy/gyre.lua, on packets from real members and on packets
+// exported by the simulator.
+
+const hasTshark = spawnSync('tshark', ['--version']).status === 0
+const isRoot = process.getuid?.() === 0
+
+/** Returns tshark's summary and details for the packets in a capture file. */
+function shown(file: string, ports: readonly number[]): string {
+  const path = `uat:protobuf_search_paths:"${process.cwd()}/proto","TRUE"`
+  const decode = ports.flatMap((port) => [`udp.port==${port},gyre`, `tcp.port==${port},gyre`])
+  const flags = [
+    '-X',
+    'lua_script:deploy/gyre.lua',
+    '-o',
+    path,
+    ...decode.flatMap((one) => ['-d', one]),
+  ]
+  const { stdout, stderr } = spawnSync('tshark', [...flags, '-r', file, '-c', '1500', '-V', '-P'], {
+    encoding: 'utf8',
+    maxBuffer: 1e9,
+  })
+  return stdout + stderr
+}
+
+t.test(
+  'the dissector decodes packets exported by the simulator',
+  { skip: hasTshark ? false : 'needs tshark' },
+  async (t) => {
+    const file = join(t.testdir(), 'run.pcap')
+    t.equal(await run(['sim', 'run', 'crash', '--pcap', file], new FakeTerminal()), 0)
+    const text = shown(file, [])
+    t.match(text, /gyre \d+ ping\n/)
+    t.match(text, /gyre \d+ ack, news\n|gyre \d+ ping, news\n/)
+    t.match(text, /Message: gyre\.Update/)
+    t.notMatch(text, /Lua Error/)
+  },
+)
+
+t.test(
+  'the dissector decodes packets captured from real members',
+  { skip: hasTshark && isRoot ? false : 'needs tshark, as root' },
+  async (t) => {
+    const file = join(t.testdir(), 'real.pcap')
+    const capture = spawn('tshark', ['-i', 'lo', '-w', file], {
+      stdio: ['ignore', 'ignore', 'pipe'],
+    })
+    t.teardown(() => capture.kill())
+    while (!/Capturing on/.test(String((await once(capture.stderr, 'data'))[0])));
+    // tshark prints "Capturing on" shortly before it actually starts capturing.
+    await new Promise((resolve) => setTimeout(resolve, 300))
+    const [one, other] = await cluster(t, 2, { keys: undefined })
+    one.handle('hello', () => Buffer.from('you'))
+    await other.request(one.id, 'hello', Buffer.of())
+    await new Promise((resolve) => setTimeout(resolve, 700))
+    capture.kill('SIGINT')
+    await once(capture, 'exit')
+    const ports = [one, other].map(({ self }) => Number(self.endpoint.split(':')[1]))
+    const text = shown(file, ports)
+    t.match(text, /gyre \d+ ping/, 'their checksum is no part of the packet')
+    t.match(text, /Message: gyre\.StreamMessage[^]*Field\(3\): topic = hello/)
+    t.notMatch(text, /Lua Error|Malformed/)
+  },
+)
+
+t.test('the generated protobuf code matches the schema', async (t) => {
+  const dir = t.testdir()
+  execFileSync(process.execPath, ['proto/generate.js', dir])
+  for (const file of ['gyre.js', 'gyre.d.ts']) {
+    t.equal(readFileSync(join(dir, file), 'utf8'), readFileSync(join('proto', file), 'utf8'), file)
+  }
+})

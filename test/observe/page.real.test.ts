@@ -1,0 +1,193 @@
+import { chmodSync, existsSync } from 'node:fs'
+import { join as pathTo } from 'node:path'
+import { type Browser, type Page, chromium } from 'playwright-core'
+import t, { type Test } from 'tap'
+import '../support/children.js'
+import type { ClusterStatus, MemberStatus } from '../../lib/index.js'
+import { until } from '../support/until.js'
+import { startAgent } from '../support/agent.js'
+
+// These tests open the status page of the built package in a browser, with real agent processes.
+
+const CHROMIUM = '/usr/bin/chromium'
+const skip = existsSync(CHROMIUM) ? false : 'needs Debian’s chromium'
+let browser: Browser
+
+async function openPage(t: Test, url: string): Promise<Page & { readonly errors: string[] }> {
+  browser ??= await chromium.launch({ executablePath: CHROMIUM, args: ['--no-sandbox'] })
+  const page = await browser.newPage({ viewport: { width: 360, height: 800 } })
+  t.teardown(() => page.close())
+  const errors: string[] = []
+  page.on('pageerror', ({ message }) => void errors.push(message))
+  await page.goto(url)
+  return Object.assign(page, { errors })
+}
+t.teardown(() => browser?.close())
+
+async function fits(t: Test, page: Page): Promise<void> {
+  for (const width of [360, 1_280]) {
+    await page.setViewportSize({ width, height: 800 })
+    const needed = await page.evaluate('document.documentElement.scrollWidth')
+    t.equal(needed, width, `${width}: nothing is wider than the window`)
+  }
+}
+
+const titled = (page: Page, title: string): Promise<void> => {
+  return until(async () => (await page.title()) === title, 30_000)
+}
+
+t.test('the status page explains a crash and what to do about it', { skip }, async (t) => {
+  const first = await startAgent(t, 'm0', ['--observe', '127.0.0.1:0'])
+  const others = await Promise.all(
+    [1, 2, 3, 4].map((i) => startAgent(t, `m${i}`, ['--seed', first.endpoint])),
+  )
+  const page = await openPage(t, first.url)
+  await page.getByText('5 members alive, no problems.').waitFor()
+  await page.getByText('All 5 responding members have the same view.').waitFor()
+  await page.getByText('all slots are settled').waitFor()
+  await fits(t, page)
+  others[2].child.kill('SIGKILL')
+  await page.getByRole('status').getByText('m3 is missing').waitFor()
+  await titled(page, 'gyre: m3 is missing')
+  await page.getByText(/What to do: restart the member at 127\.0\.0\.1:\d+/).waitFor()
+  await page.getByRole('listitem').getByText('m3 was declared faulty').waitFor()
+  await page.getByText('all slots are settled').waitFor()
+  // The first focusable button must belong to the faulty member, so that it is easy to reach by
+  // keyboard.
+  await page.keyboard.press('Tab')
+  await page.keyboard.press('Enter')
+  await page
+    .getByLabel('Recent events for m3')
+    .getByText(/declared faulty/)
+    .waitFor()
+  await page.getByLabel('What if this member left?').selectOption('m1')
+  await page.getByText(/\d+ slots would move/).waitFor()
+
+  // The new member has never seen the faulty one, which must not count as a different view.
+  await startAgent(t, 'm5', ['--seed', first.endpoint])
+  await page.getByText('m5 joined').waitFor()
+  await page.getByText('All 5 responding members have the same view.').waitFor()
+  t.same(page.errors, [])
+})
+
+t.test(
+  'the page marks a hanging member as stale and links to other members',
+  { skip },
+  async (t) => {
+    const dir = t.testdir({ token: 'a-token-of-some-length' })
+    const token = pathTo(dir, 'token')
+    chmodSync(token, 0o600)
+    const flags = ['--observe', '127.0.0.1:0', '--token-file', token]
+    const first = await startAgent(t, 'm0', flags)
+    const other = await startAgent(t, 'm1', [...flags, '--seed', first.endpoint])
+    const page = await openPage(t, first.url)
+    page.on('dialog', (dialog) => void dialog.accept())
+    await titled(page, 'gyre: 2 members alive, no problems.')
+    const way = page.getByRole('link', { name: 'm1' })
+    await way.waitFor()
+    t.equal(await way.getAttribute('href'), other.url)
+
+    await page.getByText('Manage m0').click()
+    const said = page.locator('details output')
+    const drain = async (): Promise<void> => {
+      await page.getByLabel('Action').selectOption('drain')
+      await page.getByRole('button', { name: 'Run' }).click()
+    }
+    await page.getByLabel('Token').fill('wrong')
+    await drain()
+    await said.getByText('m0 rejected "drain": the admin token is missing or invalid').waitFor()
+    await page.getByLabel('Token').fill('a-token-of-some-length')
+    await drain()
+    await said.getByText('drain: done by m0').waitFor()
+    await page.getByText('drained (this member)').waitFor()
+    await page.getByRole('button', { name: 'Restore weight 1' }).click()
+    await said.getByText('weight 1: done by m0').waitFor()
+    await page.getByText('No slots assigned (weight 0):').waitFor({ state: 'detached' })
+
+    // Simulate a background tab, in which only the page title is visible.
+    await page.evaluate(`
+    Object.defineProperty(document, 'hidden', { configurable: true, get: () => true })
+    document.dispatchEvent(new Event('visibilitychange'))
+  `)
+    first.child.kill('SIGSTOP')
+    await titled(page, 'gyre: no response')
+    await page.getByText('No response from m0').waitFor()
+    t.equal(await page.locator('main.old').count(), 1, 'all else is grey')
+    t.equal(await way.getAttribute('href'), other.url)
+    await drain()
+    await said
+      .getByText(/^drain: no response from m0 .* The action may still have been applied/)
+      .waitFor()
+    first.child.kill('SIGCONT')
+    await page.evaluate(`
+    delete document.hidden
+    document.dispatchEvent(new Event('visibilitychange'))
+  `)
+    await page.locator('main.old').waitFor({ state: 'detached' })
+    t.same(page.errors, [])
+  },
+)
+
+t.test('the page handles many members with long ids, and unowned slots', { skip }, async (t) => {
+  const { url } = await startAgent(t, 'm0', ['--observe', '127.0.0.1:0'])
+  const page = await openPage(t, 'about:blank')
+  await page.route('**/status', async (route) => {
+    const status = (await (await route.fetch()).json()) as ClusterStatus
+    const [self] = status.members
+    const members = Array.from({ length: 200 }, (_, i): MemberStatus => {
+      const state = i === 150 ? 'faulty' : 'alive'
+      // On a busy machine the real member may be degraded, which would change the order of the rows.
+      const member = { ...self, degraded: false, state } as const
+      return { ...member, id: `checkout-7d9f8b6c5d-${i}`, zone: `zone-${i % 3}` }
+    })
+    const lost = {
+      help: 'gyre forget checkout-7d9f8b6c5d-150',
+      members: ['checkout-7d9f8b6c5d-150'],
+    }
+    const trouble = { urgent: true, effect: 'x', sinceMs: 5_000, ...lost }
+    const troubles = [{ ...trouble, code: 'SLOTS_UNOWNED', sentence: '40 slots have no owner' }]
+    await route.fulfill({ json: { ...status, members, troubles, open: true } })
+  })
+  await page.goto(url)
+  await page.getByRole('status').getByText('40 slots have no owner').waitFor()
+  await titled(page, 'gyre: 40 slots have no owner')
+  await page.getByText('What to do: gyre forget checkout-7d9f8b6c5d-150.').waitFor()
+  await page.getByText('Open to the network: any process that can reach a member').waitFor()
+  await fits(t, page)
+  const rows = await page.locator('tbody th button .unseen').allTextContents()
+  t.equal(rows.length, 40)
+  const ids = [150, 0, 3, 6, 9, 12].map((i) => `checkout-7d9f8b6c5d-${i}`)
+  t.same(rows.slice(0, 6), ids, 'the ill first, then as people count')
+  await page.getByRole('button', { name: 'Show more' }).click()
+  await page.locator('tbody th button').nth(199).waitFor()
+  t.same(page.errors, [])
+})
+
+t.test(
+  'the status page shows the figures of entities, and a name stays text',
+  { skip },
+  async (t) => {
+    const first = await startAgent(t, 'm0', ['--observe', '127.0.0.1:0'])
+    const status = (await (await fetch(`${first.url}status`)).json()) as ClusterStatus
+    const page = await openPage(t, first.url)
+    const commitMs = { count: 4, sum: 10, max: 4, atMost: [] }
+    const gauges = { active: 12, slotsWithoutBackup: 3, slotsWaiting: 0 }
+    const adapters = [
+      {
+        adapter: 'entities',
+        name: '<i>carts',
+        gauges,
+        counters: { calls: 7 },
+        histograms: { commitMs },
+      },
+    ]
+    await page.route('**/status', (route) => route.fulfill({ json: { ...status, adapters } }))
+    await page.getByRole('heading', { name: 'Entities <i>carts' }).waitFor()
+    const texts = (selector: string) => page.locator(selector).allTextContents()
+    const figures = ['Active12', 'Slots without backup3', 'Slots waiting0', 'Calls7']
+    t.same(await texts('.figures > div'), [...figures, 'Commit time, mean2.5 ms'])
+    t.same(await texts('.figures > .bad'), [figures[1]])
+    await fits(t, page)
+    t.same(page.errors, [])
+  },
+)

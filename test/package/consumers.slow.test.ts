@@ -1,0 +1,77 @@
+import { execFile } from 'node:child_process'
+import { cpSync, mkdtempSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import t from 'tap'
+// @ts-expect-error -- rules.js is plain JavaScript, because the linter's configuration imports it too.
+import { EXTENSIONS } from '../../rules.js'
+import '../support/children.js'
+import { complaints, TSC, TSC_6 } from './consumers/project.js'
+
+const run = promisify(execFile)
+
+t.test('a strict program compiles with bundler module resolution', async (t) => {
+  t.equal(await complaints(t, TSC, '--module', 'esnext', '--moduleResolution', 'bundler'), '')
+})
+
+t.test('a strict program compiles with TypeScript 6', async (t) => {
+  t.equal(await complaints(t, TSC_6, '--module', 'nodenext'), '')
+})
+
+t.test('a strict program compiles with node10 module resolution', async (t) => {
+  const node10 = ['--moduleResolution', 'node10', '--ignoreDeprecations', '6.0']
+  // --skipLibCheck is needed because node10 resolution ignores the package.json `imports` field,
+  // which gyre's types use.
+  t.equal(await complaints(t, TSC_6, '--module', 'esnext', ...node10, '--skipLibCheck'), '')
+})
+
+t.test('the package is small and passes publint and attw', async (t) => {
+  const dir = mkdtempSync(join(tmpdir(), 'gyre-pack-'))
+  t.teardown(() => rmSync(dir, { recursive: true }))
+  // Skip the package scripts, because a build would delete dist/ while other tests are using it.
+  const pack = [
+    'pack',
+    '--ignore-scripts',
+    '--pack-destination',
+    dir,
+    '--cache',
+    join(dir, 'cache'),
+  ]
+  await run('npm', pack)
+  const tarball = join(dir, 'gyre-0.1.0.tgz')
+  t.ok(statSync(tarball).size < 2_000_000, 'and small: 2 MB at most')
+  const bin = (name: string): string => `node_modules/.bin/${name}`
+  // Only Jest's module mapper loads gyre/commonjs. TypeScript code always imports the ordinary names.
+  const attw = [tarball, '--profile', 'esm-only', '--exclude-entrypoints', 'commonjs']
+  const [{ stdout }] = await Promise.all([
+    run(bin('publint'), ['--strict', tarball]),
+    t.resolves(run(bin('attw'), attw)),
+  ])
+  t.match(stdout, /All good/)
+})
+
+t.test('the extensions use only the published types of gyre', async (t) => {
+  const dir = t.testdir()
+  // Compile the extensions' sources against the published declarations of all other modules.
+  const isType = (file: string): boolean => statSync(file).isDirectory() || file.endsWith('.d.ts')
+  cpSync('dist/lib', join(dir, 'lib'), { recursive: true, filter: isType })
+  const include = EXTENSIONS.map(({ path }: { path: string }) => path)
+  for (const path of include) cpSync(path, join(dir, path), { recursive: true })
+  cpSync('tsconfig.json', join(dir, 'base.json'))
+  symlinkSync(join(process.cwd(), 'node_modules'), join(dir, 'node_modules'))
+  const own = { extends: './base.json', include, exclude: ['**/*.d.ts'] }
+  writeFileSync(join(dir, 'tsconfig.json'), JSON.stringify(own))
+  writeFileSync(join(dir, 'package.json'), '{"type":"module"}')
+  const compile = (): Promise<string> =>
+    run(TSC, ['-p', dir]).then(
+      ({ stdout }) => stdout,
+      ({ stdout }) => stdout,
+    )
+  t.equal(await compile(), '')
+  writeFileSync(
+    join(dir, 'lib/entities/bad.ts'),
+    "import type { ClusterRing } from '../index.js'\nexport const bad = (ring: ClusterRing): void => ring.end(true)\n",
+  )
+  t.match(await compile(), /'end' does not exist/, 'and inner methods are found')
+})

@@ -1,0 +1,71 @@
+// A smoke test that uses each main feature once. test/package/runtimes.real.test.ts runs it in other
+// JavaScript runtimes and Node.js versions.
+import { createServer } from 'node:http'
+import { joinCluster, newIdentity, newKey } from 'gyre'
+import { httpOnRing } from 'gyre/http'
+import { observe } from 'gyre/observe'
+import { simulate } from 'gyre/sim'
+
+const check = (holds, what) => {
+  if (!holds) throw new Error(`not so: ${what}`)
+}
+
+const keys = newKey()
+const join = async (id, seeds) => {
+  const server = createServer().listen(0, '127.0.0.1')
+  await new Promise((resolve) => server.once('listening', resolve))
+  const meta = Buffer.from(`127.0.0.1:${server.address().port}`)
+  const cluster = await joinCluster({
+    id,
+    seeds,
+    keys,
+    identity: newIdentity(),
+    meta,
+    profile: 'local',
+    thread: true,
+  })
+  const ring = cluster.ring('users', { slots: 64 })
+  const options = {
+    keyOf: ({ url }) => url,
+    addressOf: (member) => String(Buffer.from(member.meta)),
+  }
+  server.on(
+    'request',
+    httpOnRing(ring, options, (_request, response) => response.end(id)),
+  )
+  return { cluster, ring, server, url: `http://${meta}` }
+}
+
+const a = await join('a', [])
+const b = await join('b', [a.cluster.self.endpoint])
+await Promise.all([a.ring.settled(), b.ring.settled()])
+for (const { cluster, ring } of [a, b]) ring.handle('do', () => Buffer.from(cluster.id))
+const answers = new Set()
+for (let i = 0; i < 20; i++) {
+  const path = `/${i}`
+  const owner = String(await a.ring.forward('do', path, Buffer.of()))
+  const response = await fetch(a.url + path, { method: 'POST', body: 'x'.repeat(10_000) })
+  check((await response.text()) === owner, 'HTTP and messages go to the same owner')
+  answers.add(owner)
+}
+check(answers.size === 2, 'both members answer')
+
+const observer = observe(a.cluster)
+const metrics = await (await fetch(`${await observer.listen()}metrics`)).text()
+check(metrics.includes('gyre_members{cluster="gyre",state="alive"} 2'), 'metrics')
+await observer.close()
+
+await b.cluster.leave()
+check(a.ring.owned.length === 64, 'the slots of a member that leaves are here')
+await a.cluster.leave()
+for (const { server } of [a, b]) {
+  server.closeAllConnections()
+  server.close()
+}
+
+await simulate({ nodes: 3 }, async (world) => {
+  const [one] = await world.joinAll()
+  world.kill(2)
+  await world.until(() => one.members.length === 2, 10_000)
+})
+console.log('fine')

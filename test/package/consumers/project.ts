@@ -1,0 +1,42 @@
+import { execFile } from 'node:child_process'
+import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import type { Test } from 'tap'
+import '../../support/children.js'
+
+export const run = promisify(execFile)
+export const bin = (name: string): string => join(process.cwd(), 'node_modules/.bin', name)
+/**
+ * The compilers that users are expected to have: the newest TypeScript, and the last version that
+ * supports legacy module resolution.
+ */
+export const TSC = join(process.cwd(), 'node_modules/typescript-native/bin/tsc')
+export const TSC_6 = join(process.cwd(), 'node_modules/typescript/bin/tsc')
+
+/**
+ * Creates a project folder that contains the sample service and `files`, with gyre linked into
+ * node_modules.
+ */
+export function project(t: Test, files: Readonly<Record<string, string>>): string {
+  const dir = t.testdir()
+  mkdirSync(join(dir, 'node_modules'))
+  symlinkSync(process.cwd(), join(dir, 'node_modules/gyre'))
+  symlinkSync(join(process.cwd(), 'node_modules/@types'), join(dir, 'node_modules/@types'))
+  cpSync('test/package/consumers/service.ts', join(dir, 'service.ts'))
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(dir, name), text)
+  return dir
+}
+
+/** Type-checks the sample service in strict mode, and returns the compiler's diagnostics. */
+export async function complaints(
+  t: Test,
+  tsc: string,
+  ...flags: readonly string[]
+): Promise<string> {
+  const cwd = project(t, { 'package.json': '{"type":"module"}' })
+  const strict = ['--strict', '--exactOptionalPropertyTypes', '--types', 'node']
+  const args = ['--ignoreConfig', '--noEmit', '--target', 'es2022', ...strict, ...flags]
+  const compiled = await run(tsc, [...args, 'service.ts'], { cwd }).catch((error) => error)
+  return compiled.stdout
+}

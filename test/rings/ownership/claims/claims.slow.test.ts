@@ -1,0 +1,324 @@
+import t from 'tap'
+import {
+  OwnershipProtocol,
+  type RingMessage,
+  type Term,
+} from '../../../../lib/rings/ownership/index.js'
+import { simulate } from '../../../../sim/index.js'
+import { isWhole } from '../../../support/rounds.js'
+import { deaf, enrolled, ONE_VOTER, rollOf, type Host } from '../helpers.js'
+
+// These tests cover what an owner does when a partition heals and a member from the other side
+// claims the same slots.
+
+function owner(others: readonly string[]) {
+  const outbid: Term[] = []
+  const lost: number[] = []
+  const host: Host = {
+    ...deaf,
+    wallMs: () => 1_800_000_000_000,
+    outbid: (_slots, term) => void outbid.push(term),
+    released: (slots) => void lost.push(...slots.map(({ slot }) => slot)),
+  }
+  const view = rollOf([enrolled('a'), ...others.map((id) => enrolled(id))])
+  const options = { ...ONE_VOTER, mode: 'available', voters: [] } as const
+  const machine = new OwnershipProtocol({
+    host,
+    work: host,
+    view,
+    id: 'a',
+    incarnation: 1,
+    slots: 16,
+    options,
+    now: 0,
+  })
+  machine.membersChanged(0)
+  for (const _ of view.change([
+    enrolled('a'),
+    ...others.map((id) => enrolled(id, { state: 'faulty' })),
+  ]));
+  machine.membersChanged(5)
+  for (let now = 10; machine.heldSlots.size === 0 && now < 1_000; now += 10) machine.tick(now)
+  const claims = (now: number): Term => {
+    const term = (machine.heldSlots.get(3)?.term ?? machine.claims.term(3)) + 5n
+    machine.receive(now, 'b', { kind: 'claims', claims: [{ holder: 'b', term, slots: [3] }] })
+    return term
+  }
+  return { machine, view, outbid, lost, claims }
+}
+
+t.test('an owner outbids a higher claim once', async (t) => {
+  const { machine, outbid, lost, claims } = owner(['b'])
+  t.equal(machine.heldSlots.size, 16)
+  const term = claims(20_000)
+  t.ok(machine.heldSlots.get(3)!.term > term)
+  t.same([outbid.length, lost], [1, []])
+  claims(21_000)
+  t.same([outbid.length, lost], [1, [3]], 'then the higher term holds, or it would never end')
+})
+
+t.test('a lone owner decides on a claim only when it knows the age of the holder', async (t) => {
+  for (const [since, expected] of [
+    [9, 'outbid'],
+    [1, 'released'],
+  ] as const) {
+    const events: string[] = []
+    const host: Host = {
+      ...deaf,
+      send: (to, { kind }) => void (kind === 'digest' && events.push(`digest to ${to}`)),
+      outbid: () => void events.push('outbid'),
+      released: () => void events.push('released'),
+    }
+    const self = enrolled('a', { since: 5 })
+    const view = rollOf([self])
+    const options = { ...ONE_VOTER, mode: 'available', voters: [] } as const
+    const config = { id: 'a', incarnation: 1, slots: 16, options, now: 0 }
+    const machine = new OwnershipProtocol({ host, work: host, view, ...config })
+    machine.membersChanged(0)
+    machine.receive(1, 'b', { kind: 'claims', claims: [{ holder: 'b', term: 1n, slots: [3] }] })
+    const claims = [{ holder: 'b', term: machine.claims.term(3) + 5n, slots: [3] }]
+    for (const other of [enrolled('b', { part: 'out' }), enrolled('b', { since })]) {
+      machine.receive(2, 'b', { kind: 'claims', claims })
+      for (const _ of view.change([self, other]));
+      machine.membersChanged(2)
+      t.same(events.splice(0), ['digest to b'], 'the claim is set aside and requested again')
+    }
+    machine.receive(3, 'b', { kind: 'claims', claims })
+    machine.membersChanged(4)
+    t.same(events, [expected])
+  }
+})
+
+t.test('an owner that was in the minority does not defend its slots', async (t) => {
+  const { outbid, lost, claims } = owner(['b', 'c', 'd'])
+  claims(20_000)
+  t.same([outbid.length, lost], [0, [3]])
+})
+
+t.test('an owner defends its slots again some time after it was in the minority', async (t) => {
+  const { machine, view, outbid, lost, claims } = owner(['b', 'c', 'd'])
+  for (const _ of view.change([enrolled('a'), enrolled('b'), enrolled('c')]));
+  machine.membersChanged(20_000)
+  machine.membersChanged(21_000)
+  claims(31_000)
+  t.same([outbid.length, lost], [1, []])
+})
+
+t.test('a member that returns from isolation takes no slots from the majority', async (t) => {
+  await simulate({ nodes: 6, seed: 3 }, async (world) => {
+    const clusters = await world.joinAll()
+    const rings = clusters.map((one) => one.ring('jobs', { slots: 64 }))
+    await Promise.all(rings.map((ring) => ring.settled()))
+    const heal = world.partition([[0], [1, 2, 3, 4, 5]])
+    await world.sleep(30_000)
+    t.equal(rings[0].owned.length, 64, 'alone it owned everything')
+    const before = rings.slice(1).map((ring) => ring.owned)
+    const running = rings.slice(1).map((ring) => {
+      const slots = new Set<number>()
+      ring.each(async ({ slot, signal }) => {
+        slots.add(slot)
+        await new Promise((resolve) => signal.addEventListener('abort', resolve))
+        slots.delete(slot)
+      })
+      return slots
+    })
+    const changed = new Map<number, string | undefined>()
+    for (const ring of rings.slice(1)) {
+      ring.on('invalidate', ({ slots, from }) => {
+        for (const slot of slots) changed.set(slot, from)
+      })
+    }
+    heal()
+    await world.until(() => clusters.every((one) => one.members.length === 6), 30_000)
+    await world.sleep(500)
+    await world.until(() => rings[0].owned.length < 16, 30_000)
+    await world.sleep(5_000)
+    const after = rings.slice(1).map((ring) => ring.owned)
+    const due = before.flatMap((slots, i) => slots.filter((slot) => !after[i].includes(slot)))
+    t.ok(due.length <= 16, `${due.length} slots of 64 have moved`)
+    t.same(
+      running.map((slots) => [...slots].sort((a, b) => a - b)),
+      after,
+      'each slot has its loop',
+    )
+    // If members on both sides of the partition hand the same slot to its next owner, the event
+    // names the member whose handoff arrived second.
+    const fromOthers = [...changed.values()].filter((from) => from !== 'node-0')
+    t.ok(fromOthers.length <= 2, `${fromOthers}`)
+    t.ok(
+      changed.size > 48,
+      `what it had taken meanwhile is to be read again: ${changed.size} slots`,
+    )
+  })
+})
+
+t.test(
+  'a member that was isolated for a few seconds takes almost no slots from the majority',
+  async (t) => {
+    // The shortest outage ends before the isolated member declares any peer faulty. The longest
+    // lasts until that member knows that it is in the minority.
+    let [lost, runs] = [0, 0]
+    for (const seed of isWhole ? [1, 2, 3, 4, 5] : [2]) {
+      for (let cutMs = 3_600; cutMs <= 6_000; cutMs += isWhole ? 300 : 800) {
+        runs++
+        await simulate({ nodes: 5, seed, profile: 'local' }, async (world) => {
+          const clusters = await world.joinAll()
+          const rings = clusters.map((one) => one.ring('users', { slots: 64 }))
+          await Promise.all(rings.map((ring) => ring.settled()))
+          await world.sleep(15_000)
+          const before = rings.map((ring) => new Set(ring.owned))
+          for (const [i, ring] of rings.entries()) {
+            ring.on('release', ({ slots, reason }) => {
+              const own = slots.filter((slot) => i > 0 && before[i].has(slot))
+              if (reason === 'superseded') lost += own.length
+            })
+          }
+          const heal = world.partition([[0], [1, 2, 3, 4]])
+          await world.sleep(cutMs)
+          heal()
+          await world.sleep(10_000)
+        })
+      }
+    }
+    // Slots are lost only if the link recovers just after the first peer is declared faulty. On
+    // average, an outage therefore loses fewer than one of the 64 slots.
+    t.ok(lost < runs, `${lost} slots in ${runs} runs`)
+  },
+)
+
+t.test(
+  'a member that restarts without seeds takes no slots from a member that kept running',
+  async (t) => {
+    await simulate({ nodes: 2, seed: 1 }, async (world) => {
+      const join = async (index: number, seeds: readonly string[] = []) => {
+        const cluster = await world.join(index, { seeds })
+        const ring = cluster.ring('users', { slots: 64 })
+        await ring.settled()
+        return { cluster, ring }
+      }
+      const first = await join(0)
+      const second = await join(1, [first.cluster.self.endpoint])
+      await world.until(() => second.ring.owned.length > 16, 30_000)
+      await first.cluster.leave()
+      t.equal(second.ring.owned.length, 64)
+      const reasons: string[] = []
+      second.ring.on('release', ({ reason }) => void reasons.push(reason))
+      await world.sleep(2_000)
+      const again = await join(0)
+      await world.until(() => second.cluster.members.length === 2, 30_000)
+      await world.sleep(10_000)
+      t.ok(again.ring.owned.length > 16, 'it gets its share')
+      t.same(new Set(reasons), new Set(['moved']), 'slots go with what is in memory')
+    })
+  },
+)
+
+t.test(
+  'when two members that each ran the ring alone meet, the older member keeps its slots',
+  async (t) => {
+    for (const [since, isKept] of [
+      [100, true],
+      [300, false],
+    ] as const) {
+      const { machine, view, outbid, lost, claims } = owner([])
+      machine.tick(70_000)
+      const met = [enrolled('a', { since }), enrolled('b', { since: 200 })]
+      for (const _ of view.change(met));
+      machine.membersChanged(70_100)
+      claims(70_200)
+      t.same([outbid.length, lost.length], isKept ? [1, 0] : [0, 1])
+    }
+  },
+)
+
+t.test(
+  'a member that has just started defends its slots against a member that started later',
+  async (t) => {
+    const { machine, view, outbid, lost, claims } = owner([])
+    for (const _ of view.change([enrolled('a', { since: 1 }), enrolled('b', { since: 2 })]));
+    machine.membersChanged(2_000)
+    claims(2_100)
+    t.same([outbid.length, lost], [1, []])
+  },
+)
+
+t.test('a ring bootstraps without a live member that is silent to the majority', async (t) => {
+  const ids = ['a', 'b', 'c', 'd', 'e']
+  const begin = (
+    silentTo: readonly string[],
+  ): { readonly without: string[]; readonly atMs: number } => {
+    const without: string[] = []
+    const inbox: { readonly to: string; readonly from: string; readonly message: RingMessage }[] =
+      []
+    const machines = new Map<string, OwnershipProtocol>()
+    let drawn = 0
+    for (const id of ids) {
+      const host: Host = {
+        ...deaf,
+        send: (to, message) => void inbox.push({ to, from: id, message }),
+        bootstrappedWithout: (some) => void without.push(...some),
+        random: () => drawn++,
+      }
+      const options = { ...ONE_VOTER, intervalMs: 100, mode: 'available', voters: [] } as const
+      const view = rollOf(ids.map((one) => enrolled(one)))
+      machines.set(
+        id,
+        new OwnershipProtocol({
+          host,
+          work: host,
+          view,
+          id,
+          incarnation: 1,
+          slots: 16,
+          options,
+          now: 0,
+        }),
+      )
+    }
+    const isHeard = (from: string, to: string): boolean => from !== 'e' || !silentTo.includes(to)
+    const first = machines.get('a') as OwnershipProtocol
+    let now = 0
+    for (; now < 30_000 && !first.hasSyncedClaims; now += 100) {
+      for (const machine of machines.values()) machine.tick(now)
+      for (const { to, from, message } of inbox.splice(0)) {
+        if (isHeard(from, to) && isHeard(to, from)) machines.get(to)?.receive(now, from, message)
+      }
+    }
+    return { without, atMs: first.hasSyncedClaims ? now : Infinity }
+  }
+  t.ok(begin([]).atMs < 2_000)
+  const alone = begin(['a', 'b', 'c', 'd'])
+  t.same(alone.without, ['e'])
+  t.ok(alone.atMs > 10_000 && alone.atMs < 15_000, `${alone.atMs} ms`)
+  t.same(begin(['a', 'b']), { without: [], atMs: Infinity }, 'the others hear it: it may own slots')
+})
+
+t.test('a new member waits for the participants that its synced peer knows', async (t) => {
+  const syncsAt = (peerKnows: readonly string[], isAllOwned = false): number => {
+    const options = { ...ONE_VOTER, mode: 'available', voters: [] } as const
+    const queue: [OwnershipProtocol, string, RingMessage][] = []
+    const create = (id: string, ids: readonly string[], peer: () => OwnershipProtocol) => {
+      const send = (_to: string, message: RingMessage) => void queue.push([peer(), id, message])
+      const host: Host = { ...deaf, send }
+      const view = rollOf(ids.map((one) => enrolled(one)))
+      const own = { id, incarnation: 1, slots: 16, options, now: 0 }
+      return { view, machine: new OwnershipProtocol({ host, work: host, view, ...own }) }
+    }
+    const a = create('a', ['a'], () => b)
+    const b: OwnershipProtocol = create('b', ['a', 'b'], () => a.machine).machine
+    a.machine.membersChanged(0)
+    if (!isAllOwned) a.machine.claims.merge(0, undefined, a.machine.claims.term(0) + 1n)
+    for (const _ of a.view.change(peerKnows.map((one) => enrolled(one))));
+    let now = 0
+    for (; !b.hasSyncedClaims; now += 10) {
+      b.tick(now)
+      for (const [to, from, message] of queue) to.receive(now, from, message)
+      queue.length = 0
+    }
+    return now
+  }
+  t.ok(syncsAt(['a', 'b']) <= 20, 'equal lists need no wait')
+  t.ok(syncsAt(['a', 'b', 'c'], true) <= 20, 'neither does a ring in which every slot is owned')
+  const ms = syncsAt(['a', 'b', 'c'])
+  t.ok(ms > 100 && ms <= 120, `the wait for a missing member ends after ${ms} ms`)
+})

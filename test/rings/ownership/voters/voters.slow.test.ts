@@ -1,0 +1,316 @@
+import { ClaimTable } from '../../../../lib/rings/ownership/model/claim-table.js'
+import t from 'tap'
+import { VoterConfig } from '../../../../lib/rings/ownership/voters/voter-config.js'
+import type { RingMessage, VoterMemory } from '../../../../lib/rings/ownership/index.js'
+import { OwnershipTermGenerator } from '../../../../lib/rings/ownership/model/term.js'
+import { rounds } from '../../../support/rounds.js'
+import { deaf } from '../helpers.js'
+
+// These tests change the set of voters on a network that either delivers a message immediately or
+// drops it.
+
+const TAKE_MS = 300
+const STEP_MS = 10
+
+class Meeting {
+  readonly members = new Map<string, VoterConfig>()
+  readonly memories = new Map<string, VoterMemory>()
+  readonly away = new Set<string>()
+  now = 0
+  private readonly letters: { from: string; to: string; message: RingMessage }[] = []
+  private readonly voters: readonly string[]
+
+  constructor(ids: readonly string[], voters: readonly string[]) {
+    this.voters = voters
+    for (const id of ids) this.start(id)
+  }
+
+  /** Starts a member, or restarts it with its persisted state. */
+  start(id: string): void {
+    const send = (to: string, message: RingMessage): void => {
+      this.letters.push({ from: id, to, message })
+    }
+    const persist = (memory: VoterMemory): void => void this.memories.set(id, memory)
+    const host = { ...deaf, send, sendAfterPersist: send, persist, random: () => this.now * 7_919 }
+    const options = { voters: this.voters, takeAfterMs: TAKE_MS, intervalMs: STEP_MS }
+    const clock = new OwnershipTermGenerator(id, () => 1e6 + this.now, 0)
+    const memory = this.memories.get(id)
+    this.members.set(
+      id,
+      new VoterConfig({ id, claims: new ClaimTable(16), options, host, clock }, memory),
+    )
+  }
+
+  pass(ms: number): void {
+    for (const endAt = this.now + ms; this.now < endAt; this.now += STEP_MS) {
+      for (const [id, one] of this.members) if (!this.away.has(id)) one.round(this.now)
+      for (let one = this.letters.shift(); one; one = this.letters.shift()) {
+        const { from, to, message } = one
+        if (this.away.has(from) || this.away.has(to)) continue
+        this.members.get(to)?.receive(this.now, from, message as never)
+      }
+    }
+  }
+
+  /** The distinct voter configurations that the members currently have. */
+  get known(): Set<string> {
+    return new Set([...this.members.values()].map(({ voters: { ids } }) => String(ids)))
+  }
+}
+
+t.test(
+  'the old and new voters decide jointly during a change, and then the new voters decide alone',
+  async (t) => {
+    const all = new Meeting(['a', 'b', 'c', 'd'], ['a', 'b', 'c'])
+    const wish = ['a', 'b', 'd']
+    const a = all.members.get('a')!
+    a.want(wish)
+    all.pass(TAKE_MS / 2)
+    t.same(a.votersOf(3), [['a', 'b', 'c'], wish])
+    // A member that restarts during the change resumes its role.
+    all.start('b')
+    all.pass(2 * TAKE_MS)
+    t.same(a.votersOf(3), [wish])
+    t.same(all.known, new Set(['a,b,d']))
+    t.notOk(a.wants(wish))
+  },
+)
+
+t.test('two concurrent voter changes are applied one after the other', async (t) => {
+  const all = new Meeting(['a', 'b', 'c', 'd', 'e'], ['a', 'b', 'c'])
+  const wishes = new Map([
+    ['a', ['a', 'b', 'd']],
+    ['b', ['a', 'b', 'e']],
+  ])
+  for (const [id, wish] of wishes) all.members.get(id)!.want(wish)
+  all.pass(6 * TAKE_MS)
+  for (const [id, wish] of wishes) t.notOk(all.members.get(id)!.wants(wish), id)
+  t.same(all.members.get('a')!.voters, all.members.get('b')!.voters)
+})
+
+t.test('a completed voter change is not repeated after another change replaces it', async (t) => {
+  const all = new Meeting(['a'], ['a'])
+  const a = all.members.get('a')!
+  const wish = ['a', 'b']
+  a.want(wish)
+  const news = { kind: 'voters', asks: false, seen: 0n, isKept: true } as const
+  a.receive(0, 'b', { ...news, epoch: 3, ids: ['b', 'a'], next: ['c'] })
+  t.notOk(a.wants(wish))
+})
+
+t.test(
+  'a proposal that a majority has accepted wins, even if another member completes the change',
+  async (t) => {
+    const all = new Meeting(['a', 'b', 'c', 'd', 'e'], ['a', 'b', 'c'])
+    const voters = { epoch: 0, ids: ['a', 'b', 'c'], next: [] }
+    const accepted = { ballot: 5n, next: ['a', 'b', 'd'] }
+    for (const id of ['b', 'c']) {
+      all.memories.set(id, { voters, ceiling: 0n, promised: 5n, accepted })
+      all.start(id)
+    }
+    const seen: string[] = []
+    const c = all.members.get('c')!
+    c.want(['a', 'b', 'e'])
+    for (let i = 0; i < 200; i++) {
+      all.pass(STEP_MS)
+      seen.push(String(c.voters.ids))
+    }
+    t.same([...new Set(seen)], ['a,b,c', 'a,b,d', 'a,b,e'])
+  },
+)
+
+t.test('a voter change is rolled back if the new voters are unreachable', async (t) => {
+  const all = new Meeting(['a', 'b', 'c'], ['a', 'b', 'c'])
+  const voters = { epoch: 0, ids: ['a', 'b', 'c'], next: [] }
+  const accepted = { ballot: 5n, next: ['d'] }
+  for (const id of ['a', 'b', 'c']) {
+    all.memories.set(id, { voters, ceiling: 0n, promised: 5n, accepted })
+    all.start(id)
+  }
+  const wish = ['a', 'b']
+  all.members.get('a')!.want(wish)
+  all.pass(6 * TAKE_MS)
+  t.same(all.members.get('a')!.voters, { epoch: 4, ids: wish, next: [] })
+})
+
+t.test(
+  'the voters do not change without a majority of both the old and the new voters',
+  async (t) => {
+    const all = new Meeting(['a', 'b', 'c', 'd', 'e'], ['a', 'b', 'c'])
+    const a = all.members.get('a')!
+    all.away.add('b').add('c')
+    a.want(['a', 'd', 'e'])
+    all.pass(3 * TAKE_MS)
+    t.same(a.voters, { epoch: 0, ids: ['a', 'b', 'c'], next: [] })
+    // The new voters have already responded to a ballot. Keep them unreachable until that ballot
+    // has expired.
+    all.away.add('d').add('e')
+    all.pass(TAKE_MS)
+    all.away.delete('b')
+    all.away.delete('c')
+    all.pass(3 * TAKE_MS)
+    t.equal(a.voters.epoch, 0, 'the new ones must be there')
+    all.away.clear()
+    all.pass(3 * TAKE_MS)
+    t.same(all.known, new Set(['a,d,e']))
+  },
+)
+
+t.test(
+  'with many voters, nearly all must acknowledge a change because each slot has only a few',
+  async (t) => {
+    const ids = Array.from({ length: 25 }, (_, i) => `m${i}`)
+    const all = new Meeting([...ids, 'new'], ids)
+    const first = all.members.get('m0')!
+    for (let i = 20; i < 25; i++) all.away.add(`m${i}`)
+    first.want([...ids.slice(1), 'new'])
+    all.pass(4 * TAKE_MS)
+    t.equal(first.voters.epoch, 1, 'five that do not know could support another owner')
+    t.equal(first.votersOf(0)[0].length, 5)
+    all.away.clear()
+    all.pass(12 * TAKE_MS)
+    t.equal(first.voters.epoch % 2, 0)
+    t.ok(first.voters.ids.includes('new'))
+  },
+)
+
+t.test('lease renewals do not wait for a higher ceiling to be persisted', async (t) => {
+  let hasPendingWrite = false
+  const host = {
+    ...deaf,
+    persist: () => (hasPendingWrite = true),
+    hasPendingWrite: () => hasPendingWrite,
+  }
+  const options = { voters: ['a'], takeAfterMs: TAKE_MS, intervalMs: STEP_MS }
+  const clock = new OwnershipTermGenerator('a', () => 1e6, 0)
+  const parts = { id: 'a', claims: new ClaimTable(16), options, host, clock }
+  const voter = new VoterConfig(parts)
+  t.notOk(voter.prepare(5n), 'the first promise is written before it is made')
+  t.notOk(voter.prepare(5n), 'however long that takes')
+  hasPendingWrite = false
+  t.ok(voter.prepare(5n))
+  t.notOk(voter.prepare(2n ** 62n), 'and so is one under a higher term')
+  t.ok(voter.prepare(5n))
+  hasPendingWrite = false
+  t.ok(voter.prepare(2n ** 62n))
+})
+
+t.test('a vote is persisted before it is sent, and still counts after a restart', async (t) => {
+  const voters = { epoch: 0, ids: ['a', 'b', 'c'], next: [] }
+  const accepted = { ballot: 5n, next: ['a'] }
+  const memory = { voters, ceiling: 0n, promised: 7n, accepted }
+  const kept: RingMessage[] = []
+  const sendAfterPersist = (_to: string, message: RingMessage): void => void kept.push(message)
+  const host = { ...deaf, send: () => t.fail('not written'), sendAfterPersist }
+  const options = { voters: ['a'], takeAfterMs: TAKE_MS, intervalMs: STEP_MS }
+  const clock = new OwnershipTermGenerator('a', () => 1e6, 0)
+  const parts = { id: 'a', claims: new ClaimTable(16), options, host, clock }
+  const voter = new VoterConfig(parts, memory)
+  const propose = { kind: 'propose', epoch: 0, next: ['b'] } as const
+  const vote = { kind: 'vote', epoch: 0, isKept: true }
+  voter.receive(0, 'b', { ...propose, ballot: 6n })
+  t.same(kept.pop(), { ...vote, ballot: 7n, accepted }, 'a lower ballot than one promised earlier')
+  voter.receive(0, 'b', { ...propose, ballot: 8n })
+  t.same(kept.pop(), { ...vote, ballot: 8n, accepted: { ballot: 8n, next: ['b'] } })
+})
+
+/**
+ * Simulates members that concurrently request different voter sets. Their machines lose power, and
+ * the network drops, delays and duplicates messages. Disk writes take time, so a message that
+ * depends on a write is delayed. A power failure discards unfinished writes.
+ */
+class Storm {
+  /**
+   * Maps each epoch to the voters that were chosen for the next epoch. The value comes from the
+   * first member that learns of the decision.
+   */
+  readonly decided = new Map<number, string>()
+  violation: string | undefined
+  private now = 0
+  private readonly ids = ['a', 'b', 'c', 'd', 'e']
+  private readonly members = new Map<string, VoterConfig>()
+  private readonly clocks = new Map<string, OwnershipTermGenerator>()
+  private readonly disks = new Map<string, VoterMemory>()
+  private readonly lives = new Map<string, number>()
+  private due: { at: number; act: () => void }[] = []
+  private state: number
+
+  constructor(seed: number) {
+    this.state = seed * 2_654_435_761
+    for (const id of this.ids) this.start(id)
+  }
+
+  pass(ms: number): void {
+    for (const endAt = this.now + ms; this.now < endAt; this.now += STEP_MS) {
+      for (const [id, member] of this.members) {
+        if (this.below(40) === 0) this.start(id)
+        if (this.below(40) === 0) member.want(this.ids.filter(() => this.below(2) === 0))
+      }
+      for (const clock of this.clocks.values()) clock.tick(this.now)
+      for (const member of this.members.values()) member.round(this.now)
+      const now = this.due.filter(({ at }) => at <= this.now).toSorted((a, b) => a.at - b.at)
+      this.due = this.due.filter(({ at }) => at > this.now)
+      for (const { act } of now) act()
+      for (const [id, { voters }] of this.members) this.check(id, voters)
+    }
+  }
+
+  private check(id: string, { epoch, ids, next }: VoterMemory['voters']): void {
+    const now = `${ids.toSorted()} → ${next.toSorted()}`
+    const before = this.decided.get(epoch) ?? now
+    this.decided.set(epoch, before)
+    if (now !== before) this.violation ??= `epoch ${epoch}: ${before}; but for ${id}: ${now}`
+  }
+
+  /** Starts a member, or restarts it after a power failure. */
+  private start(id: string): void {
+    const life = (this.lives.get(id) ?? 0) + 1
+    this.lives.set(id, life)
+    let memory = this.disks.get(id)
+    const send = (to: string, message: RingMessage): void => {
+      for (let copies = this.below(4) === 0 ? this.below(3) : 1; copies > 0; copies--) {
+        const act = (): void => {
+          this.members.get(to)?.receive(this.now, id, message as never)
+        }
+        this.due.push({ at: this.now + this.below(this.below(3) === 0 ? 300 : 20), act })
+      }
+    }
+    const sendAfterPersist = (to: string, message: RingMessage): void => {
+      const written = memory
+      const act = (): void => {
+        if (this.lives.get(id) !== life) return
+        if (written !== undefined) this.disks.set(id, written)
+        send(to, message)
+      }
+      this.due.push({ at: this.now + STEP_MS, act })
+    }
+    const persist = (now: VoterMemory): void => void (memory = now)
+    const random = (): number => this.below(2 ** 32)
+    const host = { ...deaf, send, sendAfterPersist, persist, random }
+    const options = { voters: ['a', 'b', 'c'], takeAfterMs: 50, intervalMs: STEP_MS }
+    const clock = new OwnershipTermGenerator(id, () => 1e6 + this.now, this.now)
+    this.clocks.set(id, clock)
+    const parts = { id, claims: new ClaimTable(16), options, host, clock }
+    this.members.set(id, new VoterConfig(parts, memory))
+  }
+
+  private below(bound: number): number {
+    this.state = (Math.imul(this.state ^ (this.state >>> 15), 0x2c1b3c6d) + 0x9e3779b9) >>> 0
+    const mixed = Math.imul(this.state ^ (this.state >>> 13), 0x297a2d39)
+    return Math.floor((((mixed ^ (mixed >>> 16)) >>> 0) / 2 ** 32) * bound)
+  }
+}
+
+t.test('members agree on the voters of every epoch despite power failures', async (t) => {
+  const found: string[] = []
+  let changes = 0
+  for (let seed = 1; seed <= rounds(1_000, 100); seed++) {
+    const storm = new Storm(seed)
+    storm.pass(3_000)
+    if (storm.violation !== undefined) found.push(`seed ${seed}: ${storm.violation}`)
+    changes += storm.decided.size
+  }
+  t.same(found, [])
+  t.comment(`${changes} epochs`)
+  t.ok(changes > 8 * rounds(1_000, 100), 'and the voters do change')
+})

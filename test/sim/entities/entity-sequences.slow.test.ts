@@ -1,0 +1,130 @@
+import t from 'tap'
+import { ExitVerifier } from '../../../lib/membership/conversations/exit-verifier.js'
+import { JournalService } from '../../../sim/entities/journal-service.js'
+import { LossAudit } from '../../../sim/entities/loss-audit.js'
+import { PAIRS, sequencePlan } from '../../../sim/entities/sequence-plan.js'
+import { type ReplicaHost, ViewMonitor } from '../../../sim/entities/view-monitor.js'
+import { Workload } from '../../../sim/entities/workload.js'
+import { simulate } from '../../../sim/index.js'
+import { modulePlan, simulationOf } from '../../../sim/runs/module-run.js'
+import { perform } from '../../../sim/runs/perform.js'
+import { rounds } from '../../support/rounds.js'
+
+// `npm run test:soak -- entities-sequences` runs every pair.
+
+const NAME = 'entities-sequences'
+
+async function violationOf(seed: number, plant?: string): Promise<string | undefined> {
+  const plan = modulePlan(NAME, await simulationOf(NAME), seed)
+  return (await perform({ ...plan, plant }, seed)).violations[0]?.what
+}
+
+t.test('the seeds enumerate every pair once, and continue with triples', async (t) => {
+  const plans = Array.from({ length: PAIRS }, (_, index) => sequencePlan(index + 1))
+  t.equal(new Set(plans.map((plan) => JSON.stringify(plan))).size, PAIRS)
+  t.equal(new Set(plans.map(({ events }) => String(events.map(({ kind }) => kind)))).size, 11 * 11)
+  t.equal(sequencePlan(PAIRS + 1).events.length, 3)
+})
+
+t.test('no pair of ordinary events loses a write silently or leaves the store stuck', async (t) => {
+  for (let seed = 1; seed <= rounds(50, 5); seed++) {
+    t.equal(await violationOf(seed), undefined, `seed ${seed}`)
+  }
+  t.equal(await violationOf(PAIRS + 1), undefined, 'a triple')
+})
+
+/** Returns the violation of the first pair that consists of two kinds of events and has one. */
+async function findViolation(kinds: string, members: number, plant?: string): Promise<string> {
+  for (let seed = 1; seed <= PAIRS; seed++) {
+    const plan = sequencePlan(seed)
+    if (plan.members !== members || String(plan.events.map(({ kind }) => kind)) !== kinds) continue
+    const violation = await violationOf(seed, plant)
+    if (violation !== undefined) return violation
+  }
+  return 'no violation'
+}
+
+t.test('the pairs find a loss that is not reported', async (t) => {
+  t.match(await findViolation('pause,kill', 2, 'trusts-unheard-voters'), /not linearizable/)
+})
+
+t.test('the pairs find a store that waits although it has seen the exit', async (t) => {
+  t.capture(ExitVerifier.prototype, 'closed')
+  t.match(await findViolation('hang and exit,scale up', 2), /have not become ready.*no quorum/)
+})
+
+t.test('a process can find another if it knows it, or if the network has been calm', async (t) => {
+  await simulate({ nodes: 2, checks: false }, async (world) => {
+    const plan = { members: 2, backups: 1, isGuaranteed: false, hasFreshIds: false }
+    const service = new JournalService(world, { ...plan, store: 'memory' })
+    for (const index of [0, 1]) await world.node(index).run(() => service.serve(world.node(index)))
+    await world.until(() => service.isRepaired, 10_000)
+    const [first, second] = service.processes
+    const end = service.disturbances.begin(world.now, true)
+    t.ok(first.canFind(second), 'the other process is a known member')
+    world.partition([[0], [1]])
+    await world.sleep(10_000)
+    end(world.now)
+    t.notOk(first.canFind(second), 'the disturbance has only just ended')
+    await world.sleep(7_000)
+    t.ok(first.canFind(second), 'the members have had the time to meet')
+  })
+})
+
+/** Observes four replicas, of which the first two decide rival first views. */
+function foundTwice(canFind: boolean, count = 4) {
+  const violations: string[] = []
+  const monitor = new ViewMonitor((violation) => void violations.push(violation))
+  const host: ReplicaHost = { isRunning: () => true, canFind: () => canFind }
+  const replicas = [...'abcd'].slice(0, count).map((name) => {
+    const replica = {
+      name,
+      view: undefined as object | undefined,
+      adopt: (view: object, _isDecision: boolean) => void (replica.view = view),
+    }
+    const store = { open: () => ({ driver: { replica } }) } as never
+    monitor.observe(store, host).open(undefined as never)
+    return replica
+  })
+  const views = ['a', 'b'].map((id) => {
+    return { id, number: 1, history: { founder: id }, slots: [{ holders: [id] }, { holders: [] }] }
+  })
+  views.forEach((view, index) => replicas[index].adopt(view, true))
+  return { violations, monitor, merge: () => replicas[1].adopt(views[0], false) }
+}
+
+t.test('a second history is a violation unless the first was out of reach', async (t) => {
+  t.same(foundTwice(false).violations, [])
+  t.match(foundTwice(true).violations, [/both decided, although "a" could have been asked/])
+  t.same(foundTwice(false, 3).violations, ['the views a and b were both decided'])
+})
+
+t.test('the writes to a second history must survive unless they are reported', async (t) => {
+  const { monitor, merge } = foundTwice(false)
+  const audit = new LossAudit(monitor)
+  t.equal(audit.expectationFor(0), 'nothing', 'no member has met the other history')
+  merge()
+  t.equal(audit.expectationFor(0), 'durable')
+  audit.note({ code: 'STATE_LOST', slots: [0] } as never)
+  t.same([audit.findFalseReport(false), audit.expectationFor(0)], [undefined, 'nothing'])
+  for (const isKept of [true, false]) {
+    const workload = new Workload()
+    const lists: Record<string, string[]> = {}
+    const get = (key: string) => ({
+      append: async (item: string) => (lists[key] = [...(isKept ? (lists[key] ?? []) : []), item]),
+      swap: async () => '',
+    })
+    for (let round = 0; round < 2; round++) await workload.writeAll({ get } as never)
+    const violation = String(workload.findViolation(() => 'durable'))
+    t.match(violation, isKept ? /^undefined$/ : /"ann" has lost a write without a report/)
+  }
+})
+
+t.test('a report of a loss that has not happened is a violation', async (t) => {
+  const audit = new LossAudit(new ViewMonitor(() => {}))
+  audit.note({ code: 'POSSIBLE_LOSS' } as never)
+  t.match(audit.findFalseReport(true), /possible loss was reported without a reason/)
+  t.same([audit.findFalseReport(false), audit.expectationFor(3)], [undefined, 'linearizable'])
+  audit.note({ code: 'STATE_LOST', slots: [3] } as never)
+  t.match(audit.findFalseReport(false), /slots 3 were reported as lost, but had a copy/)
+})

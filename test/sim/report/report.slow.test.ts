@@ -1,0 +1,150 @@
+import { execFileSync } from 'node:child_process'
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import t from 'tap'
+import { EMPTY_PLAN, run, type Plan } from '../../../sim/index.js'
+import { runPage } from '../../../sim/report/run-page.js'
+import { MessageRecorder } from '../../../sim/report/message-recorder.js'
+import { formatNodeList } from '../../../sim/report/fault-descriptions.js'
+import { TimeSeries } from '../../../sim/runs/time-series.js'
+import { call } from '../../support/sim-terminal.js'
+import '../../support/children.js'
+
+const dir = mkdtempSync(join(tmpdir(), 'gyre-report-'))
+t.teardown(() => rmSync(dir, { recursive: true }))
+const file = (name: string): string => join(dir, name)
+
+function recorded(plan: Partial<Plan>, kept?: number) {
+  let recorder: MessageRecorder | undefined
+  const outcome = run({ ...EMPTY_PLAN, nodes: 3, durationMs: 5_000, ...plan }, 1, {
+    observers: (world) => [(recorder = new MessageRecorder(world, false, kept))],
+  })
+  return { outcome, recorder: recorder as MessageRecorder }
+}
+
+t.test(
+  'the report handles a run without faults, and a violation that names no member',
+  async (t) => {
+    const { outcome, recorder } = recorded({}, 10)
+    t.ok(recorder.messages.length <= 20, 'only the last ones are kept')
+    const calm = runPage(outcome, recorder, { about: { says: 'nothing at all' } })
+    t.match(calm, /unnamed, seed 1: pass[^]*without faults[^]*No faults\.[^]*nothing at all/)
+    t.notMatch(calm, /What failed|Messages before the failure/)
+    const early = { check: 'S1', atMs: 0, observer: 1, subject: -1, what: 'so' }
+    const nobody = { ...early, observer: -1 }
+    const failed = { ...outcome, verdict: 'gate' as const, violations: [nobody, early, early] }
+    const other = { figures: { more: 1 } }
+    const report = runPage(failed, recorder, { other })
+    t.match(report, /seed 1: failed[^]*What failed[^]*S1[^]*at 0 s: so \(3 times\)[^]*sim replay/)
+    t.match(report, /sim replay[^]*without faults[^]*had received no recent messages/)
+    const many = Array.from({ length: 12 }, (_, i) => ({ ...nobody, what: `so ${i}` }))
+    const all = runPage({ ...failed, violations: many }, recorder, {})
+    t.match(all, /so 9 [^]*and 2 more<[^]*not tied to a specific node/)
+    t.match(runPage(outcome, recorder, { other: {} }), /<td>trace<\/td>[^]*differs/)
+  },
+)
+
+t.test('the report mentions undetected deaths and false deaths', async (t) => {
+  const alone = recorded({ nodes: 2, faults: [{ kind: 'crash', atMs: 4_900, nodes: [0, 1] }] })
+  t.match(
+    runPage(alone.outcome, alone.recorder, {}),
+    /Processes that died: 2; no member declared any of them faulty/,
+  )
+  const groups = [[0], [1, 2]]
+  const cut = recorded({ durationMs: 20_000, faults: [{ kind: 'partition', atMs: 500, groups }] })
+  const report = runPage(cut.outcome, cut.recorder, {})
+  t.match(report, /No process died; running members were declared faulty \d+ times/)
+  t.match(report, /partition 0 \| 1–2: 0.5 s to 20 s/)
+  const links = recorded({ faults: [{ kind: 'loss', atMs: 500, from: [1] }] })
+  t.match(runPage(links.outcome, links.recorder, {}), /loss 1 → all/)
+  t.equal(formatNodeList([5, 0, 2, 1]), '0–2, 5')
+})
+
+t.test(
+  'the report draws the messages before a violation, and labels them if there are few',
+  async (t) => {
+    const steps = Array.from({ length: 9 }, (_, i) => ({ kind: 'step', atMs: 10 * i, nodes: [0] }))
+    const { outcome, recorder } = recorded({ nodes: 3, faults: steps as never })
+    const at = (atMs: number, subject: number) => {
+      const violations = [{ check: 'R8', atMs, observer: 1, subject, what: 'so' }]
+      const { figures } = outcome
+      const expect = { bytes: 0, falseDeaths: 0 }
+      return runPage(
+        { ...outcome, violations, expect, figures: { ...figures, healMs: -1 } },
+        recorder,
+        {},
+      )
+    }
+    t.match(
+      at(700, 2),
+      /Messages sent before check R8 failed at node 1 \(concerning node 2\)[^]*name subject[^]*class="kind"/,
+    )
+    t.match(at(700, 2), /never[^]*: met\)[^]*: exceeded\)/)
+    t.equal(at(700, 2).match(/class="fault"/g)?.length, 9)
+    t.equal(at(700, 2).match(/<span>step 0</g)?.length, 1, 'the same again has one row')
+    const links = Array.from({ length: 70 }, (_, i) => {
+      return {
+        kind: 'loss',
+        atMs: 10 * i,
+        from: [i % 12],
+        to: [Math.floor(i / 12)],
+        with: { rate: 0 },
+      }
+    })
+    const busy = recorded({ nodes: 12, faults: links as never })
+    const violations = [{ check: 'S1', atMs: 4_000, observer: 1, subject: -1, what: 'so' }]
+    const late = runPage({ ...busy.outcome, violations }, busy.recorder, {})
+    t.match(late, /Showing the first 64 of 70[^]*Messages sent before check S1 failed at node 1"/)
+    t.notMatch(late, /class="kind"/)
+  },
+)
+
+t.test('a time series stays bounded in size during a long run', async (t) => {
+  const curve = new TimeSeries()
+  for (let second = 1; second <= 100_000; second++) curve.add(second, second % 2)
+  t.ok(curve.points.length < 2_048 && curve.points.length > 1_000)
+  t.ok(curve.points.every(([, value]) => Math.abs(value - 0.5) < 0.01))
+  t.ok(curve.points.at(-1)![0] > 99_000)
+})
+
+const CHROMIUM = '/usr/bin/chromium'
+
+t.test(
+  'the report fits a 360-pixel browser window, and supports keyboard navigation',
+  { skip: existsSync(CHROMIUM) ? false : 'needs Debian’s chromium' },
+  async (t) => {
+    const report = file('browser.html')
+    const args = ['run', 'swarm', '--seed', '1', '--plant', 'no-refute', '--quiet']
+    await call([...args, '--report', report])
+    // Embed the report in a wrapper page, whose script inspects it and writes the results to the
+    // title.
+    const probe = (width: number): string => `<!doctype html><iframe width="${width}" height="900"
+      srcdoc="${readFileSync(report, 'utf8').replaceAll('&', '&amp;').replaceAll('"', '&quot;')}"
+      onload="const d = this.contentDocument
+        const wide = d.documentElement.scrollWidth > ${width}
+        const stops = d.querySelectorAll('a, [tabindex], summary, button').length
+        const bars = d.querySelectorAll('i.fault').length
+        const curves = d.documentElement.dataset.drawn
+        const before = d.querySelector('i.fault').style.left
+        d.querySelector('[data-at]').click()
+        const zooms = d.querySelector('i.fault').style.left !== before
+        document.title = ['probe', wide, stops, bars, curves, zooms].join(' ')"></iframe>`
+    for (const width of [360, 1_200]) {
+      writeFileSync(file('probe.html'), probe(width))
+      const profile = `--user-data-dir=${join(dir, `profile-${width}`)}`
+      const flags = ['--headless=new', '--no-sandbox', '--disable-gpu', '--dump-dom', profile]
+      const page = execFileSync(CHROMIUM, [...flags, `file://${file('probe.html')}`], {
+        encoding: 'utf8',
+        stdio: ['ignore', 'pipe', 'ignore'],
+      })
+      const [, ...found] = /<title>probe (\w+) (\w+) (\w+) (\w+) (\w+)</.exec(page) ?? []
+      const [wide, stops, bars, curves, zooms] = found
+      t.equal(wide, 'false', `${width}: nothing is wider than the window`)
+      t.ok(Number(stops) > 12, 'it can be walked by keyboard')
+      t.equal(Number(bars), 6, 'a band for each fault')
+      t.equal(Number(curves), 4, 'curves over the time of the run')
+      t.equal(zooms, 'true', 'a violation leads to its time')
+    }
+  },
+)

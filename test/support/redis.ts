@@ -1,0 +1,69 @@
+import { spawn, type ChildProcess } from 'node:child_process'
+import { existsSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import './children.js'
+
+const SERVER = '/usr/bin/redis-server'
+
+/** The reason why Redis cannot be started on this machine, or undefined if it can. */
+export const noRedis: string | undefined = existsSync(SERVER) ? undefined : `no ${SERVER}`
+
+export interface RedisServer {
+  /** Path of the server's Unix socket. */
+  readonly path: string
+  /** Suspends the server to simulate a frozen host, or resumes it if `hangs` is false. */
+  hang(hangs: boolean): void
+  /** Kills the server as in a crash, and starts it again with the files that it had written. */
+  restart(): Promise<void>
+  stop(): Promise<void>
+}
+
+/**
+ * Starts an empty Redis server on a Unix socket in a temporary directory. If `port` is given, the
+ * server also listens on that loopback port. `more` contains additional command-line arguments.
+ */
+export async function startRedis(port = 0, more: readonly string[] = []): Promise<RedisServer> {
+  const dir = mkdtempSync(join(tmpdir(), 'gyre-redis-'))
+  const path = join(dir, 'redis.sock')
+  const args = [
+    '--port',
+    String(port),
+    '--bind',
+    '127.0.0.1',
+    '--unixsocket',
+    path,
+    '--dir',
+    dir,
+    '--save',
+    '',
+    '--appendonly',
+    'no',
+    ...more,
+  ]
+  let server: ChildProcess
+  const start = async (): Promise<void> => {
+    server = spawn(SERVER, args, { stdio: 'ignore' })
+    for (let i = 0; i < 200 && !existsSync(path); i++) await sleep(25)
+  }
+  const end = async (signal: NodeJS.Signals): Promise<void> => {
+    const ended = new Promise((resolve) => void server.once('exit', resolve))
+    server.kill(signal)
+    await ended
+  }
+  await start()
+  return {
+    path,
+    hang: (hangs) => void server.kill(hangs ? 'SIGSTOP' : 'SIGCONT'),
+    async restart() {
+      await end('SIGKILL')
+      rmSync(path)
+      await start()
+    },
+    async stop() {
+      await end('SIGTERM')
+      rmSync(dir, { recursive: true, force: true })
+    },
+  }
+}
