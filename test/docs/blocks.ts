@@ -30,9 +30,9 @@ export const DOCUMENTS: readonly string[] = [
 const BLOCK = /^( *)```(js|ts)\n([^]*?)^ *```$/gm
 const NOT_RUN = /<!-- not run: (.+) -->\s*$/
 /**
- * Matches the instruction that introduces a complete program, such as “Save this as `jobs.mjs`”.
+ * Matches the instruction that introduces a complete program, such as “Save\s+this\s+as\s+`jobs.mjs`”.
  */
-const SAVED = /[Ss]ave this as `([\w.]+)`(?:(?!```)[^])*$/
+const SAVED = /[Ss]ave\s+this\s+as\s+`([\w.]+)`(?:(?!```)[^])*$/
 const SOCKETS =
   /from '(?:node:http|pg|@redis\/client)'|127\.0\.0\.1:8500|\bclient\b|\bevaluate\b|\bsigning\b/
 

@@ -15,11 +15,11 @@ import { until } from '../support/until.js'
 /** Matches every instruction that the tutorial gives to its reader. */
 const INSTRUCTION = new RegExp(
   [
-    /(?<edit>Save this as|Append this to) `(?<file>[\w.]+)`[^]*?```js\n(?<code>[^]*?)```/,
+    /(?<edit>Save\sthis\sas|Append\sthis\sto)\s`(?<file>[\w.]+)`[^]*?```js\n(?<code>[^]*?)```/,
     /```console\n(?<session>[^]*?)```/,
-    /Press Ctrl\+C in (?<stop>both|terminal \d)/,
-    /Kill `shop-(?<kill>\d)`/,
-    /Terminal 1 prints (?<prints>.*?`\.)/,
+    /Press\sCtrl\+C\sin\s(?<stop>both|terminal\s\d)/,
+    /Kill\s`shop-(?<kill>\d)`/,
+    /Terminal\s1\sprints\s(?<prints>[^]*?`\.)/,
     /`npx gyre (?<gyre>status .*?)`/,
   ]
     .map(({ source }) => source)

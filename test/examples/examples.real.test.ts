@@ -99,7 +99,7 @@ function programsOf(t: Test, ports: Readonly<Record<string, number>>): string {
   mkdirSync(join(folder, 'node_modules'))
   symlinkSync(process.cwd(), join(folder, 'node_modules', 'gyre'))
   const text = readFileSync('README.md', 'utf8')
-  const programs = /[Ss]ave this as `([\w.]+\.mjs)`[^]*?```js\n([^]*?)```/g
+  const programs = /[Ss]ave\sthis\sas\s`([\w.]+\.mjs)`[^]*?```js\n([^]*?)```/g
   for (const [, name, code] of text.matchAll(programs)) {
     writeFileSync(
       join(folder, name),
