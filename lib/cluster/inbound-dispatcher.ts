@@ -1,4 +1,5 @@
 import { GyreError } from '../base/error.js'
+import { ReportThrottle } from '../base/report-throttle.js'
 import {
   ABSENT,
   STATE_NAMES,
@@ -96,11 +97,9 @@ export class InboundDispatcher implements DriverListener {
   private readonly deps: InboundDispatcherDeps
   private wasAlone = false
   private pollAt = 0
-  /**
-   * Describes the last report that the process ran out of file descriptors. `toldMs` is the time of
-   * the report, and `count` is the number of connections that had failed for that reason by then.
-   */
-  private unopened = { count: 0, toldMs: -Infinity }
+  private readonly descriptorReports = new ReportThrottle(DESCRIPTOR_REPORT_INTERVAL_MS)
+  /** The number of connections that had failed for lack of file descriptors at the last report. */
+  private reportedUnopened = 0
 
   constructor(deps: InboundDispatcherDeps) {
     this.deps = deps
@@ -212,7 +211,7 @@ export class InboundDispatcher implements DriverListener {
     if (!notifier.flush(this.refreshRings)) return
     rings.yieldSlotsIfIsolated()
     this.watchAlone()
-    if (driver.transport.failures.streamsUnopened > this.unopened.count)
+    if (driver.transport.failures.streamsUnopened > this.reportedUnopened)
       this.reportDescriptorShortage()
   }
 
@@ -315,11 +314,10 @@ export class InboundDispatcher implements DriverListener {
 
   private reportDescriptorShortage(): void {
     const { driver, runtime, notifier } = this.deps
-    const now = runtime.now()
-    if (now < this.unopened.toldMs + DESCRIPTOR_REPORT_INTERVAL_MS) return
+    if (!this.descriptorReports.admit(runtime.now())) return
     const { streamsUnopened } = driver.transport.failures
-    const count = streamsUnopened - this.unopened.count
-    this.unopened = { count: streamsUnopened, toldMs: now }
+    const count = streamsUnopened - this.reportedUnopened
+    this.reportedUnopened = streamsUnopened
     const message = `ran out of file descriptors while opening ${count} connections to other members`
     notifier.fault(new GyreError('NO_DESCRIPTORS', `${message}; raise the limit with ulimit -n`))
   }

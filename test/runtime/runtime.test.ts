@@ -1,3 +1,4 @@
+import { DeadlineTimer, type HasDeadline } from '../../lib/base/deadline-timer.js'
 import { SteadyClock } from '../../lib/base/steady-clock.js'
 import { minDetectableSuspendMs, systemRuntime } from '../../lib/runtime/system-runtime.js'
 import { Backoff } from '../../lib/base/backoff.js'
@@ -5,13 +6,7 @@ import { CoalescingTimer } from '../../lib/runtime/coalescing-timer.js'
 import { waitUntil } from '../../lib/runtime/waits.js'
 import { EventEmitter, getEventListeners } from 'node:events'
 import { IntegerMap } from '../../lib/base/integer-map.js'
-import {
-  DeadlineTimer,
-  CombinedAbortSignal,
-  LazyAbortSignal,
-  EventNotifier,
-  type HasDeadline,
-} from '../../lib/runtime/index.js'
+import { CombinedAbortSignal, LazyAbortSignal, EventNotifier } from '../../lib/runtime/index.js'
 import t from 'tap'
 
 t.test('the system runtime provides integer time, epoch seconds and random numbers', async (t) => {

@@ -86,20 +86,20 @@ export class HttpRequestRouter {
 
   /** Handles or forwards the request. Never rejects. */
   async run(): Promise<void> {
-    const { deps: parts, client } = this
+    const { deps, client } = this
     // A pipelined request must wait until Node assigns the socket to its response. If the client
     // disconnects first, this promise never resolves. That is harmless, because no work has started
     // yet.
     if (client.isPipelined) await new Promise((resolve) => client.response.once('socket', resolve))
     // Disable keep-alive, so that a server that is shutting down does not have to wait for idle
     // connections.
-    if (parts.ring.closed) client.response.shouldKeepAlive = false
+    if (deps.ring.closed) client.response.shouldKeepAlive = false
     let key: RingKey | undefined
     try {
       // `OPTIONS *` addresses the server itself, so it has no routing key.
       key =
-        client.request.url === '*' ? undefined : (this.forwardedKey ?? parts.keyOf(client.request))
-      if (key !== undefined) parts.ring.slotOf(key)
+        client.request.url === '*' ? undefined : (this.forwardedKey ?? deps.keyOf(client.request))
+      if (key !== undefined) deps.ring.slotOf(key)
     } catch {
       return this.fail(400, 'the request has no valid routing key')
     }
@@ -107,7 +107,7 @@ export class HttpRequestRouter {
       if (key === undefined) await this.handle(undefined)
       else await this.route(key)
     } catch (error) {
-      parts.ring.peers.fault(error)
+      deps.ring.peers.fault(error)
       this.fail(500, 'the request could not be forwarded')
     } finally {
       client.onGone(() => this.body.drop())
@@ -117,23 +117,23 @@ export class HttpRequestRouter {
   private async route(key: RingKey): Promise<void> {
     if (await this.tryLocally(key)) return
     if (this.peerWaitsMs !== undefined) return this.redirect(key)
-    const { deps: parts, client } = this
+    const { deps, client } = this
     // Check ownership again after buffering the body, because the key may move during a slow
     // upload.
     if (hasBody(client.request)) {
       await this.body.readSmall().catch(() => {})
       if (await this.tryLocally(key)) return
     }
-    const search = new OwnerSearch(parts.ring, key, parts.timeoutMs)
+    const search = new OwnerSearch(deps.ring, key, deps.timeoutMs)
     while (search.leftMs > 0 && !client.gone) {
       const owner = search.next()
       if (owner !== undefined && (await this.tryOwner(owner, key, search))) return
-      if (owner === undefined && parts.ring.closed) break
+      if (owner === undefined && deps.ring.closed) break
       await search.pause()
       if (await this.tryLocally(key)) return
     }
     if (search.losses > 0) return this.failLost()
-    if (!client.gone && search.leftMs === 0) parts.unowned.report(search.failure)
+    if (!client.gone && search.leftMs === 0) deps.unowned.report(search.failure)
     this.fail(503, 'no owner of the key accepted the request in time')
   }
 
@@ -234,10 +234,10 @@ export class HttpRequestRouter {
    * or not, and false if it should be retried.
    */
   private async tryOwner(owner: Member, key: RingKey, search: OwnerSearch): Promise<boolean> {
-    const { deps: parts, body, client } = this
+    const { deps, body, client } = this
     const { leftMs } = search
-    const idempotent = parts.idempotent(client.request)
-    const passed = await parts.upstream.pass(owner, { client, key, body, leftMs, idempotent })
+    const idempotent = deps.idempotent(client.request)
+    const passed = await deps.upstream.pass(owner, { client, key, body, leftMs, idempotent })
     if (passed.outcome === 'answered' || client.gone) return true
     if (passed.outcome === 'malformed') {
       this.fail(400, 'the request contains characters that HTTP does not allow')
@@ -246,7 +246,7 @@ export class HttpRequestRouter {
     if (passed.outcome === 'unreadable') {
       const { method, url } = client.request
       const message = `cannot relay the response from "${owner.id}" for ${method} ${url}`
-      parts.unowned.report(new GyreError('CALL_LOST', `${message}: ${passed.why}`))
+      deps.unowned.report(new GyreError('CALL_LOST', `${message}: ${passed.why}`))
       this.fail(502, 'the response from the owner is not valid HTTP, or its headers are too long')
       return true
     }
@@ -255,7 +255,7 @@ export class HttpRequestRouter {
       const again = search.lost(owner) && body.whole && idempotent
       if (!again) this.failLost()
       return !again
-    } else search.unreached(owner, parts.upstream.unreached(owner))
+    } else search.unreached(owner, deps.upstream.unreached(owner))
     return false
   }
 

@@ -1,4 +1,5 @@
 import { performance } from 'node:perf_hooks'
+import { ReportThrottle } from '../../base/report-throttle.js'
 import type { ClusterRing } from '../../index.js'
 
 /** Minimum time between two reports. */
@@ -10,16 +11,13 @@ const REPORT_INTERVAL_MS = 10_000
  */
 export class ThrottledFaultReporter {
   private readonly ring: ClusterRing
-  private quietUntil = 0
+  private readonly throttle = new ReportThrottle(REPORT_INTERVAL_MS)
 
   constructor(ring: ClusterRing) {
     this.ring = ring
   }
 
   report(failure: unknown): void {
-    const now = performance.now()
-    if (now < this.quietUntil) return
-    this.quietUntil = now + REPORT_INTERVAL_MS
-    this.ring.peers.fault(failure)
+    if (this.throttle.admit(performance.now())) this.ring.peers.fault(failure)
   }
 }

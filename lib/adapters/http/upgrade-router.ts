@@ -62,14 +62,14 @@ export class UpgradeRouter {
 
   /** Handles or forwards the upgrade request. Never rejects. */
   async run(): Promise<void> {
-    const { request, deps: parts } = this
+    const { request, deps } = this
     if (offersHttp2(request)) return this.decline()
     this.socket.on('error', () => this.socket.destroy())
-    const connection = new UpgradedConnection(request, this.socket, parts.closeTimeoutMs)
+    const connection = new UpgradedConnection(request, this.socket, deps.closeTimeoutMs)
     let key: RingKey | undefined
     try {
-      key = this.forwardedKey ?? parts.keyOf(request)
-      if (key !== undefined) parts.ring.slotOf(key)
+      key = this.forwardedKey ?? deps.keyOf(request)
+      if (key !== undefined) deps.ring.slotOf(key)
     } catch {
       return this.answer(400)
     }
@@ -77,7 +77,7 @@ export class UpgradeRouter {
       if (key === undefined) await this.handle(undefined)
       else await this.route(key)
     } catch (error) {
-      parts.ring.peers.fault(error)
+      deps.ring.peers.fault(error)
       connection.close('failure')
       // The handler may have failed before it started to read.
       this.socket.resume()
@@ -102,19 +102,19 @@ export class UpgradeRouter {
   }
 
   private async route(key: RingKey): Promise<void> {
-    const { deps: parts, socket } = this
+    const { deps, socket } = this
     if (await this.tryLocally(key)) return
-    const search = new OwnerSearch(parts.ring, key, parts.timeoutMs)
-    if (this.isFromPeer) return this.answer(MISDIRECTED, ownerHeader(otherOwner(parts.ring, key)))
+    const search = new OwnerSearch(deps.ring, key, deps.timeoutMs)
+    if (this.isFromPeer) return this.answer(MISDIRECTED, ownerHeader(otherOwner(deps.ring, key)))
     // A member that has left does not relay, because it would close the connection immediately.
-    while (search.leftMs > 0 && !socket.destroyed && !parts.ring.closed) {
+    while (search.leftMs > 0 && !socket.destroyed && !deps.ring.closed) {
       const owner = search.next()
       if (owner !== undefined && (await this.tryOwner(owner, key, search))) return
       if (search.losses > 1) return this.answer(502, { 'retry-after': '1' })
       await search.pause()
       if (await this.tryLocally(key)) return
     }
-    if (!socket.destroyed && search.leftMs === 0) parts.unowned.report(search.failure)
+    if (!socket.destroyed && search.leftMs === 0) deps.unowned.report(search.failure)
     this.answer(503, { 'retry-after': '1' })
   }
 
@@ -138,8 +138,8 @@ export class UpgradeRouter {
    * slot is about to move, the request is withdrawn from the handler, or the connection is closed.
    */
   private async handle(own: SlotContext | undefined): Promise<void> {
-    const { request, socket, head, deps: parts } = this
-    if (parts.upgrade === undefined) return this.answer(400)
+    const { request, socket, head, deps } = this
+    if (deps.upgrade === undefined) return this.answer(400)
     if (socket.destroyed) return
     const moving = own?.moving
     const released = new Promise<void>((resolve) => {
@@ -156,7 +156,7 @@ export class UpgradeRouter {
       socket.on('close', release)
       moving?.addEventListener('abort', onMoving)
     })
-    await parts.upgrade(request, socket, head, own as SlotContext)
+    await deps.upgrade(request, socket, head, own as SlotContext)
     await released
     // WebSocket libraries emit the last buffered messages shortly after the socket has closed.
     await nextTurn()

@@ -1,4 +1,5 @@
 import { GyreError } from '../../base/error.js'
+import { ReportThrottle } from '../../base/report-throttle.js'
 import { type Endpoint, type SwimNode, parseEndpoint } from '../../membership/core/index.js'
 import { type EventNotifier, CoalescingTimer, type Runtime } from '../../runtime/index.js'
 import type { SwimNetworkAdapter } from '../driver/swim-network-adapter.js'
@@ -67,7 +68,7 @@ export class MergeDetector {
    */
   private readonly pending = new Map<Endpoint, readonly [ours: string, theirs: string]>()
   private readonly checkTimer: CoalescingTimer
-  private reportedAt = -Infinity
+  private readonly reports = new ReportThrottle(1_000 * OLD_SECONDS)
 
   constructor(deps: MergeDetectorDeps) {
     this.deps = deps
@@ -148,9 +149,7 @@ export class MergeDetector {
    * members may detect the same merge.
    */
   private report(by: string, [seed, members]: readonly string[]): void {
-    const now = this.deps.runtime.now()
-    if (now < this.reportedAt + 1_000 * OLD_SECONDS) return
-    this.reportedAt = now
+    if (!this.reports.admit(this.deps.runtime.now())) return
     // A member that has just started sees every peer as new, so it uses the member count from the
     // report instead of its own count.
     const count = this.isYoung ? Number(members) : this.newcomers.length

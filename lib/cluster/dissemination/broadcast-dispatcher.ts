@@ -1,4 +1,5 @@
 import { GyreError } from '../../base/error.js'
+import { ReportThrottle } from '../../base/report-throttle.js'
 import type { EventNotifier, Runtime } from '../../runtime/index.js'
 import type { Broadcast } from '../../network/wire/index.js'
 import type { HandlerRegistry } from '../messages/handler-registry.js'
@@ -30,7 +31,7 @@ interface Lane {
   newer: Broadcast[]
   bytes: number
   progressAt: number
-  reportedAt: number
+  readonly dropReports: ReportThrottle
   /** The members that have been asked to pause. */
   readonly paused: Set<string>
   cancelRenewal: (() => void) | undefined
@@ -85,7 +86,7 @@ export class BroadcastDispatcher {
       newer: [],
       bytes: 0,
       progressAt: this.deps.runtime.now(),
-      reportedAt: -Infinity,
+      dropReports: new ReportThrottle(REPORT_INTERVAL_MS),
       paused: new Set(),
       cancelRenewal: undefined,
     }
@@ -144,9 +145,7 @@ export class BroadcastDispatcher {
   }
 
   private reportDrop(lane: Lane, { topic }: Broadcast): void {
-    const now = this.deps.runtime.now()
-    if (now - lane.reportedAt < REPORT_INTERVAL_MS) return
-    lane.reportedAt = now
+    if (!lane.dropReports.admit(this.deps.runtime.now())) return
     const what = `broadcasts on "${topic}" are being dropped, because ${MAX_WAITING_BYTES} bytes are already waiting for a handler`
     const help = 'make sure that broadcast handlers finish, and that senders await broadcast()'
     this.deps.notifier.fault(new GyreError('BROADCASTS_LOST', `${what}; ${help}`))

@@ -1,4 +1,5 @@
 import { once } from 'node:events'
+import { DeadlineTimer, type HasDeadline } from '../../base/deadline-timer.js'
 import { IntegerMap } from '../../base/integer-map.js'
 import { GyreError, assert } from '../../base/error.js'
 import type { Stream } from '../../network/transport/index.js'
@@ -6,8 +7,6 @@ import type { Call, Reply } from '../../membership/conversations/index.js'
 import { decodeStream, encodeStream } from '../../network/wire/index.js'
 import {
   type Abortable,
-  DeadlineTimer,
-  type HasDeadline,
   LazyAbortSignal,
   CoalescingTimer,
   type Runtime,
@@ -114,7 +113,7 @@ export class RpcChannel {
   private readonly peer: string
   private readonly stranded: StrandedListener | undefined
   private readonly waiting = new IntegerMap<PendingCall>()
-  private readonly deadlines: DeadlineTimer<PendingCall>
+  private readonly deadlines: DeadlineTimer<number, PendingCall>
   /** The number of calls in flight, and the total size of their bodies. */
   private sent = 0
   private bytes = 0

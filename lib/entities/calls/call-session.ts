@@ -1,3 +1,4 @@
+import { CoalescedJob } from '../../base/coalesced-job.js'
 import { type GyreError, errorMessage } from '../../base/error.js'
 import { IntegerMap } from '../../base/integer-map.js'
 import type { PeerClock, RingPeers } from '../../index.js'
@@ -142,12 +143,18 @@ class ServedSession {
   private readonly hold = { endsAt: 0, position: 0, expire: (): void => this.respond() }
   private readonly outcomes: [id: number, outcome: Outcome][] = []
   private resolve: ((body: Uint8Array) => void) | undefined
-  private isScheduled = false
+  private readonly responseJob: CoalescedJob
 
   constructor(peers: RingPeers, deadlines: Deadlines, forget: () => void) {
     this.clock = peers.clock
     this.deadlines = deadlines
-    this.linger = new Linger(this.clock, () => this.schedule())
+    this.responseJob = new CoalescedJob(
+      (run) => this.clock.soon(run),
+      () => {
+        if (this.outcomes.length > 0) this.respond()
+      },
+    )
+    this.linger = new Linger(this.clock, this.responseJob.schedule)
     this.idle = { endsAt: 0, position: 0, expire: forget }
   }
 
@@ -159,26 +166,17 @@ class ServedSession {
     this.deadlines.add(this.idle)
     this.deadlines.add(this.hold)
     const response = new Promise<Uint8Array>((resolve) => (this.resolve = resolve))
-    if (this.outcomes.length > 0) this.schedule()
+    if (this.outcomes.length > 0) this.responseJob.schedule()
     let unfinished = calls.length
     calls.forEach((call, index) => {
       const settle = (outcome: Outcome): void => {
         this.outcomes.push([firstId + index, outcome])
-        if (--unfinished === 0) this.schedule()
+        if (--unfinished === 0) this.responseJob.schedule()
         else this.linger.wait()
       }
       serve(call, { settle })
     })
     return response
-  }
-
-  private schedule(): void {
-    if (this.isScheduled) return
-    this.isScheduled = true
-    this.clock.soon(() => {
-      this.isScheduled = false
-      if (this.outcomes.length > 0) this.respond()
-    })
   }
 
   private respond(): void {

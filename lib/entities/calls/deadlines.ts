@@ -1,3 +1,4 @@
+import { DeadlineTimer } from '../../base/deadline-timer.js'
 import type { RingClock } from '../../index.js'
 
 /** The shortest interval between two scans, and therefore the most that a deadline is late. */
@@ -16,18 +17,17 @@ export interface Expiring {
 
 /** Enforces many deadlines with one timer, because a timer for each call would be expensive. */
 export class Deadlines {
-  private readonly clock: RingClock
+  private readonly timer: DeadlineTimer<Expiring, Expiring>
   /**
    * The waits in the order of their addition, with gaps. A `Set` would keep finished calls alive
    * until a major garbage collection, for the reason that `IntegerMap` describes.
    */
   private waits: (Expiring | undefined)[] = []
   private size = 0
-  private scanAt = Infinity
-  private cancelTimer: (() => void) | undefined
 
   constructor(clock: RingClock) {
-    this.clock = clock
+    const waits = { keys: () => this.list(), get: (wait: Expiring) => wait }
+    this.timer = new DeadlineTimer(clock, waits, (wait) => this.expire(wait), MIN_SCAN_INTERVAL_MS)
   }
 
   add(wait: Expiring): void {
@@ -36,7 +36,7 @@ export class Deadlines {
       wait.position = this.waits.push(wait) - 1
       this.size++
     }
-    this.scanBy(wait.endsAt)
+    this.timer.watch(wait.endsAt)
   }
 
   /** Returns false if the wait has already expired or been deleted. */
@@ -49,8 +49,7 @@ export class Deadlines {
 
   /** Expires every wait immediately, and stops the timer for good. */
   close(): void {
-    this.cancelTimer?.()
-    this.scanAt = -Infinity
+    this.timer.stop()
     while (this.size > 0) for (const wait of this.list()) this.expire(wait)
   }
 
@@ -68,25 +67,6 @@ export class Deadlines {
     // An old array would keep its waits alive until a major garbage collection.
     this.waits.length = 0
     this.waits = waits
-  }
-
-  private scanBy(time: number): void {
-    if (time >= this.scanAt) return
-    this.cancelTimer?.()
-    this.scanAt = time
-    const delayMs = Math.max(MIN_SCAN_INTERVAL_MS, time - this.clock.now())
-    this.cancelTimer = this.clock.after(delayMs, this.scan)
-  }
-
-  private readonly scan = (): void => {
-    const now = this.clock.now()
-    let next = Infinity
-    this.scanAt = Infinity
-    for (const wait of this.list()) {
-      if (wait.endsAt <= now) this.expire(wait)
-      else next = Math.min(next, wait.endsAt)
-    }
-    this.scanBy(next)
   }
 
   private expire(wait: Expiring): void {

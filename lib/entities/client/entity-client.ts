@@ -1,4 +1,5 @@
 import { AsyncResource } from 'node:async_hooks'
+import { CoalescedJob } from '../../base/coalesced-job.js'
 import type { GyreError } from '../../base/error.js'
 import { OwnerRetryPolicy } from '../../base/owner-retry-policy.js'
 import type { ClusterRing, PeerClock } from '../../index.js'
@@ -108,13 +109,14 @@ export class EntityClient {
   /** The number of the latest flush, and how many of its attempts have no outcome yet. */
   private wave = 0
   private unsettled = 0
-  private isFlushScheduled = false
+  private readonly flushJob: CoalescedJob
   private isClosed = false
 
   constructor(deps: EntityClientDeps) {
     this.deps = deps
     this.clock = deps.ring.peers.clock
-    this.linger = new Linger(this.clock, () => this.scheduleFlush())
+    this.flushJob = new CoalescedJob((run) => this.clock.soon(run), this.flush)
+    this.linger = new Linger(this.clock, this.flushJob.schedule)
   }
 
   /**
@@ -160,7 +162,7 @@ export class EntityClient {
 
   settle(call: OutgoingCall, outcome: Outcome): void {
     if (call.wave === this.wave && --this.unsettled === 0 && this.linger.cancel())
-      this.scheduleFlush()
+      this.flushJob.schedule()
     if (isRetry(outcome)) return this.retry(call, outcome)
     this.finish(call)
     if (call.flags & FLAG.message) call.resolve(undefined)
@@ -235,13 +237,8 @@ export class EntityClient {
     this.queue.push(call)
     // The previous flush may be waiting for a nested call.
     const isLoaded = this.unsettled > 0 && this.size >= MIN_CALLS_TO_LINGER
-    if (!isLoaded || call.step !== '' || this.isFlushScheduled) this.scheduleFlush()
+    if (!isLoaded || call.step !== '' || this.flushJob.isScheduled) this.flushJob.schedule()
     else this.linger.wait()
-  }
-
-  private scheduleFlush(): void {
-    if (!this.isFlushScheduled) this.clock.soon(this.flush)
-    this.isFlushScheduled = true
   }
 
   // A batch mixes the calls of many callers, so it must not run in the async context of the first.
@@ -249,10 +246,9 @@ export class EntityClient {
     const { id, ring, serve } = this.deps
     const calls = this.queue.splice(0, MAX_CALLS_PER_FLUSH)
     this.linger.cancel()
-    this.isFlushScheduled = false
     this.wave++
     this.unsettled = 0
-    if (this.queue.length > 0) this.scheduleFlush()
+    if (this.queue.length > 0) this.flushJob.schedule()
     const now = this.clock.now()
     const batches = new Map<string, OutgoingCall[]>()
     for (const call of calls) {

@@ -1,5 +1,6 @@
 import { AsyncResource } from 'node:async_hooks'
 import type { GyreError } from '../../base/error.js'
+import { ReportThrottle } from '../../base/report-throttle.js'
 import { Histogram } from '../../membership/core/index.js'
 import type { ClusterRing, PeerClock, SlotContext, Term } from '../../index.js'
 import { Activation, ActivationTable } from '../../rings/activation/index.js'
@@ -86,7 +87,7 @@ export class EntityHost implements LaneHost {
   private readonly uncommitted: EntityLane[] = []
   /** The entities that may retain a parsed record. The set is emptied when it is full. */
   private readonly parsed = new Set<EntityActivation>()
-  private nextReportAt = 0
+  private readonly retryReports = new ReportThrottle(REPORT_INTERVAL_MS)
   private isClosed = false
 
   constructor(deps: EntityHostDeps) {
@@ -201,9 +202,7 @@ export class EntityHost implements LaneHost {
 
   retrying(error: GyreError): void {
     const isExpected = error.code === 'CLOSED' || error.code === 'NOT_OWNER'
-    if (isExpected || this.now() < this.nextReportAt) return
-    this.nextReportAt = this.now() + REPORT_INTERVAL_MS
-    this.fault(error)
+    if (!isExpected && this.retryReports.admit(this.now())) this.fault(error)
   }
 
   idle(entity: CachedEntity, record: EntityRecord | undefined): void {

@@ -367,9 +367,9 @@ export class EntityLane implements TurnOwner {
 
   private releaseAlarmTicket(ticket: Ticket, record: EntityRecord): void {
     this.alarmTicket = undefined
-    const isKept = record.alarm?.caller !== undefined
+    const isAlarmRetained = record.alarm?.caller !== undefined
     const resolve = (outcome: Outcome): void => {
-      if (isKept || isRetry(outcome)) this.host.sequence.abandon(ticket)
+      if (isAlarmRetained || isRetry(outcome)) this.host.sequence.abandon(ticket)
       else ticket.finish()
     }
     this.release({ outcome: '', resolve }, record)

@@ -236,15 +236,17 @@ export class RequestRouter {
 
   private sendTo(member: string, request: OutboundRequest): Promise<envelope.ForwardReply> {
     const { messenger } = this.deps
-    const { route: name, key, body, hedged, mayResend, resent } = request
+    const { route, key, body, hedged, mayResend, resent } = request
     const bytes = envelope.encodeForwarded({ key, body, hedged, resent, runs: enclosingRunIds() })
-    return messenger.request(member, this.topic(name), bytes, request, mayResend).then((answer) => {
-      const reply = envelope.decodeForwardReply(answer)
-      if (reply !== undefined) return reply
-      messenger.counters.messagesMalformed++
-      const problem = `member "${member}" sent a malformed response on route "${name}"; the request may have been handled`
-      throw new GyreError('CALL_LOST', problem)
-    })
+    return messenger
+      .request(member, this.topic(route), bytes, request, mayResend)
+      .then((answer) => {
+        const reply = envelope.decodeForwardReply(answer)
+        if (reply !== undefined) return reply
+        messenger.counters.messagesMalformed++
+        const problem = `member "${member}" sent a malformed response on route "${route}"; the request may have been handled`
+        throw new GyreError('CALL_LOST', problem)
+      })
   }
 
   /**

@@ -1,4 +1,5 @@
 import { clearTimeout, setImmediate, setTimeout } from 'node:timers'
+import { CoalescedJob } from '../../../base/coalesced-job.js'
 import { GyreError } from '../../../base/error.js'
 
 /** The outcome of a request that the server did not process, and that must be sent again. */
@@ -41,7 +42,10 @@ export class BatchQueue<Request, Result> {
   private pendingRequests = 0
   private pendingSize = 0
   private batchesInFlight = 0
-  private isFlushScheduled = false
+  private readonly flushJob = new CoalescedJob(
+    (run) => setImmediate(run),
+    () => this.flush(),
+  )
 
   constructor(send: SendBatch<Request, Result>, timeoutMs: number) {
     this.send = send
@@ -61,21 +65,16 @@ export class BatchQueue<Request, Result> {
       this.pendingSize += size
       const expiresAt = performance.now() + this.timeoutMs
       this.waiting.push({ key, size, request, expiresAt, resolve, reject })
-      this.scheduleFlush()
+      this.flushJob.schedule()
     })
   }
 
-  private scheduleFlush(): void {
-    if (this.isFlushScheduled) return
-    this.isFlushScheduled = true
-    setImmediate(() => {
-      this.isFlushScheduled = false
-      while (this.batchesInFlight < MAX_BATCHES_IN_FLIGHT) {
-        const batch = this.takeBatch()
-        if (batch.length === 0) return
-        void this.run(batch)
-      }
-    })
+  private flush(): void {
+    while (this.batchesInFlight < MAX_BATCHES_IN_FLIGHT) {
+      const batch = this.takeBatch()
+      if (batch.length === 0) return
+      void this.run(batch)
+    }
   }
 
   /** Removes the next batch from the queue, and rejects the expired requests that it passes. */
@@ -117,7 +116,7 @@ export class BatchQueue<Request, Result> {
       }
     }
     this.batchesInFlight--
-    this.scheduleFlush()
+    this.flushJob.schedule()
   }
 
   private settle(
@@ -142,7 +141,7 @@ export class BatchQueue<Request, Result> {
     setTimeout(() => {
       for (const { key } of retries) this.busyKeys.delete(key)
       this.waiting = retries.concat(this.waiting)
-      this.scheduleFlush()
+      this.flushJob.schedule()
     }, RETRY_DELAY_MS)
   }
 

@@ -1,3 +1,4 @@
+import { CoalescedJob } from '../../../base/coalesced-job.js'
 import type { GyreError } from '../../../base/error.js'
 import type { Cluster, PeerClock, RingChange } from '../../../index.js'
 import {
@@ -81,8 +82,7 @@ export class ReplicaDriver {
   private isIdle = false
   private cancelTick: () => void
   private cancelProbe: (() => void) | undefined
-  private isFlushScheduled = false
-  private isRefreshScheduled = false
+  private readonly soon = (run: () => void): void => this.clock.soon(run)
   private isClosed = false
 
   constructor(settings: TableSettings, peers: TablePeers, listener: DriverListener) {
@@ -106,9 +106,9 @@ export class ReplicaDriver {
     this.changedAt = this.syncedAt = this.clock.now()
     this.cancelTick = this.clock.after(TICK_MS, this.tick)
     peers.handle(TOPIC, decodeEnvelope, (envelope, id) => this.respond(envelope, id))
-    membershipListenersOf(cluster).add(this.scheduleRefresh)
+    membershipListenersOf(cluster).add(this.refreshJob.schedule)
     ring.on('change', this.followRing)
-    this.scheduleRefresh()
+    this.refreshJob.schedule()
   }
 
   execute(operation: Operation): void {
@@ -148,27 +148,22 @@ export class ReplicaDriver {
     this.cancelTick()
     this.cancelProbe?.()
     for (const cancel of this.resends.values()) cancel()
-    membershipListenersOf(cluster).delete(this.scheduleRefresh)
+    membershipListenersOf(cluster).delete(this.refreshJob.schedule)
     ring.off('change', this.followRing)
   }
 
   private readonly followRing = ({ moves }: RingChange): void => {
     if (moves.length === 0 && this.settings.ring.viewHash === this.placementHash) return
     this.directory.invalidatePlacement()
-    this.scheduleRefresh()
+    this.refreshJob.schedule()
   }
 
-  private readonly scheduleRefresh = (): void => {
-    if (this.isRefreshScheduled) return
-    this.isRefreshScheduled = true
-    this.clock.soon(() => {
-      this.isRefreshScheduled = false
-      if (this.isClosed) return
-      this.wake()
-      this.refresh()
-      this.greetDeparted()
-    })
-  }
+  private readonly refreshJob = new CoalescedJob(this.soon, () => {
+    if (this.isClosed) return
+    this.wake()
+    this.refresh()
+    this.greetDeparted()
+  })
 
   private readonly tick = (): void => {
     const { replica } = this
@@ -235,18 +230,15 @@ export class ReplicaDriver {
     }
     if (finished.length > 0)
       for (const operation of finished.splice(0)) listener.finished(operation)
-    if (this.isFlushScheduled || !replica.needsFlush) return
     // Waiting for the pending I/O lets the operations that it causes share one batch.
-    this.isFlushScheduled = true
-    this.clock.soon(this.flush)
+    if (replica.needsFlush) this.flushJob.schedule()
   }
 
-  private readonly flush = (): void => {
-    this.isFlushScheduled = false
+  private readonly flushJob = new CoalescedJob(this.soon, () => {
     if (this.isClosed) return
     this.replica.flush()
     this.drain()
-  }
+  })
 
   private respond(request: Envelope, id: string): Uint8Array {
     const message = this.accept(request, id)
@@ -256,7 +248,7 @@ export class ReplicaDriver {
   /** Handles a request or a response from the member `id`, and returns the reply to a request. */
   private accept({ from, to, message }: Envelope, id: string): Message | undefined {
     if (!from.startsWith(`${id} `)) return void this.settings.ring.peers.countMalformed()
-    if (this.directory.meet(from, id)) this.scheduleRefresh()
+    if (this.directory.meet(from, id)) this.refreshJob.schedule()
     if (message === undefined || to !== this.replica.name) return undefined
     const reply = this.replica.receive(from, message)
     this.drain()
@@ -298,7 +290,7 @@ export class ReplicaDriver {
     const response = await this.request(id, { from: this.replica.name }).catch((error: unknown) => {
       if ((error as GyreError).code !== 'NO_HANDLER') return
       noteAbsence()
-      this.scheduleRefresh()
+      this.refreshJob.schedule()
     })
     this.greeting.delete(id)
     if (response && !this.isClosed) this.accept(response, id)

@@ -26,7 +26,7 @@ export function isMajority({ voters }: View, names: readonly string[]): boolean 
  */
 export class QuorumRule {
   /** Returns undefined if the replicas in `present` must wait. */
-  judge(view: View, present: readonly string[], membership: Membership): Quorum | undefined {
+  evaluate(view: View, present: readonly string[], membership: Membership): Quorum | undefined {
     if (this.hasMajority(view, present)) return 'majority'
     if (membership.overdueIn === view.number && !isMajority(view, membership.live))
       return 'uncertain'

@@ -102,7 +102,9 @@ export class Replica {
   /** Whether the live replicas could decide a successor of the current view. */
   get hasQuorum(): boolean {
     const { view, membership } = this
-    return view !== undefined && QUORUM_RULE.judge(view, membership.live, membership) !== undefined
+    return (
+      view !== undefined && QUORUM_RULE.evaluate(view, membership.live, membership) !== undefined
+    )
   }
 
   /** The sequence number of the batch that each follower has yet to confirm. */

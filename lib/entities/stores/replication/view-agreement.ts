@@ -115,7 +115,7 @@ export class ViewAgreement {
     this.attempt = undefined
     // The first view has no voters to decide it, so it needs the consent of every replica.
     if (view === undefined && asked.some(isAwaited)) return { requests: [] }
-    const quorum = view ? QUORUM_RULE.judge(view, responders, membership) : 'majority'
+    const quorum = view ? QUORUM_RULE.evaluate(view, responders, membership) : 'majority'
     if (quorum === undefined) return { requests: [] }
     if (proposed !== undefined) return { requests: [], decided: { view: proposed, quorum } }
     const next = this.inheritedView(attempt.highest) ?? context.plan(ballot, responders)
