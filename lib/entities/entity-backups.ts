@@ -8,7 +8,7 @@ import {
   exportToFile,
   importFromFiles,
 } from './backups/index.js'
-import { parseRecord } from './records/entity-record.js'
+import { parseRecord } from './records/record-parser.js'
 import type { EntityType } from './entity-type.js'
 
 /**

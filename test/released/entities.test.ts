@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
-import { parseRecord } from '../../lib/entities/records/entity-record.js'
+import { parseRecord } from '../../lib/entities/records/record-parser.js'
 import { FrameReader } from '../../lib/entities/stores/memory/frame.js'
 import { decodeEnvelope } from '../../lib/entities/stores/memory/message-codec.js'
 import { noPostgres, startPostgres } from '../support/postgres.js'

@@ -12,6 +12,7 @@ import type { EntityDefinition } from '../definition/entity-definition.js'
 import { type CachedEntity, EntityLane, type Job, type LaneHost } from './entity-lane.js'
 import type { EntityRecord } from '../records/entity-record.js'
 import type { EntityRow, EntityTable } from '../stores/entity-store.js'
+import { FailureLog } from './failure-log.js'
 import type { Deliver } from './outbox.js'
 import { type SocketEvent, SocketRegistry } from './socket-registry.js'
 import { WakeScheduler } from './wake-scheduler.js'
@@ -72,6 +73,7 @@ export class EntityHost implements LaneHost {
   readonly sequence: DurableSequence = new DurableSequence()
   readonly sockets: SocketRegistry = new SocketRegistry()
   readonly commitMs: Histogram = new Histogram()
+  readonly failures: FailureLog = new FailureLog(() => this.wallMs())
   conflicts = 0
   private readonly ring: ClusterRing
   private readonly clock: PeerClock

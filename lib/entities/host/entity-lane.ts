@@ -14,7 +14,8 @@ import {
 import type { DurableSequence, Ticket } from '../calls/call-sequence.js'
 import type { Deadlines } from '../calls/deadlines.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
-import { type EntityRecord, emptyRecord, parseRecord, rowOf } from '../records/entity-record.js'
+import { type EntityRecord, emptyRecord, rowOf } from '../records/entity-record.js'
+import { parseRecord } from '../records/record-parser.js'
 import type { EntityRow, EntityTable } from '../stores/entity-store.js'
 import { type Deliver, Outbox, fitsOutbox, outboxLimitError } from './outbox.js'
 import {

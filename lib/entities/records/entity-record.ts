@@ -1,11 +1,11 @@
-import { type Failure, isCount, isKey, isString, isStrings } from '../calls/call.js'
+import type { Failure } from '../calls/call.js'
 import type { EntityRow } from '../stores/entity-store.js'
 import { CODEC_MARK } from './value-codec.js'
 
-// docs/reference/entity-records.md specifies the format that this file reads and writes.
+// docs/reference/entity-records.md specifies the format that this file writes.
 
-const FORMAT = 1
-const STATE_MEMBER = ',"state":'
+export const FORMAT = 1
+export const STATE_MEMBER = ',"state":'
 
 /** The outcome of one call. A null outcome was discarded because the receipts were too large. */
 export type Receipt = [seq: number, step: string, outcome: string | Failure | null]
@@ -20,7 +20,7 @@ export interface CallerReceipts {
   json: string | undefined
 }
 
-type StoredReceipts = [caller: string, floor: number, expiresAt: number, list: Receipt[]]
+export type StoredReceipts = [caller: string, floor: number, expiresAt: number, list: Receipt[]]
 
 /** A one-way call that is waiting in an outbox. */
 export interface OutboxMessage {
@@ -86,46 +86,10 @@ function encodeReceipts({ caller, floor, expiresAt, list }: CallerReceipts): str
   return JSON.stringify([caller, floor, expiresAt, list] satisfies StoredReceipts)
 }
 
-function decodeReceipts([caller, floor, expiresAt, list]: StoredReceipts): CallerReceipts {
-  return { caller, floor, expiresAt, list, json: undefined }
-}
-
 /** Returns when the entity must deliver messages, run its alarm or delete its record. */
 function wakeTimeOf({ state, alarm, receipts, outbox }: EntityRecord): number | undefined {
   if (outbox.length > 0) return 0
   if (alarm !== undefined) return alarm.at
   if (state !== '' || receipts.length === 0) return undefined
   return receipts.reduce((latest, { expiresAt }) => Math.max(latest, expiresAt), 0)
-}
-
-/**
- * Reads the data of a row. The state stays encoded.
- * @throws Error if the record is damaged or has a newer format
- */
-export function parseRecord(data: string): EntityRecord {
-  // The other members contain users' text only inside strings, where quotes are escaped.
-  const stateAt = data.indexOf(STATE_MEMBER)
-  const header = JSON.parse(stateAt < 0 ? data : `${data.slice(0, stateAt)}}`)
-  const { format, version, alarm, receipts, expiredUpTo = 0, outbox = [], encoded } = header
-  if (format !== FORMAT) {
-    throw new Error(`the record has format ${format}, but this release of gyre reads ${FORMAT}`)
-  }
-  const isValid =
-    isCount(version) &&
-    isCount(expiredUpTo) &&
-    (alarm === undefined || isCount(alarm.at)) &&
-    receipts.every(isStoredReceipts) &&
-    outbox.every(isMessage)
-  if (!isValid) throw new Error('the record is damaged')
-  const json = stateAt < 0 ? '' : data.slice(stateAt + STATE_MEMBER.length, -1)
-  const state = encoded === undefined ? json : `${CODEC_MARK}${encoded}`
-  return { state, version, alarm, receipts: receipts.map(decodeReceipts), expiredUpTo, outbox }
-}
-
-function isStoredReceipts([caller, floor, expiresAt, receipts]: StoredReceipts): boolean {
-  return isString(caller) && isCount(floor) && isCount(expiresAt) && receipts.every(Array.isArray)
-}
-
-function isMessage({ type, key, method, args, caller, seq }: OutboxMessage): boolean {
-  return [type, method, caller].every(isString) && isKey(key) && isStrings(args) && isCount(seq)
 }

@@ -1,6 +1,7 @@
 import t from 'tap'
 import type { Call } from '../../../lib/entities/calls/call.js'
-import { emptyRecord, parseRecord, rowOf } from '../../../lib/entities/records/entity-record.js'
+import { emptyRecord, rowOf } from '../../../lib/entities/records/entity-record.js'
+import { parseRecord } from '../../../lib/entities/records/record-parser.js'
 import { Entity, memoryStore } from '../../../lib/entities/index.js'
 import { openTypes } from '../../../lib/entities/entity-type.js'
 import { addReceipt, findOutcome, limitOutcomes } from '../../../lib/entities/records/receipts.js'

@@ -1,0 +1,76 @@
+/** The number of failures that are retained. Beyond it, the least recent failure is dropped. */
+const MAX_FAILURES = 1_024
+/** How long a failure is retained unless it recurs. It exceeds the longest ordinary backoff. */
+const RETENTION_MS = 150_000
+const MAX_MESSAGE_LENGTH = 1_024
+
+/**
+ * What has failed:
+ *
+ * - `call`: A method has thrown, has timed out, or has left a stray error.
+ * - `alarm`: The alarm has failed, or has not finished before a crash.
+ * - `message`: A message in the entity's outbox cannot be delivered.
+ * - `commit`: The store does not accept the entity's record.
+ * - `record`: The stored record is damaged, or has a newer format.
+ * - `version`: The stored state has a higher version than the owner's code.
+ */
+export type FailureKind = 'call' | 'alarm' | 'message' | 'commit' | 'record' | 'version'
+
+/** The consecutive failures of one kind of one entity. Times are milliseconds since the Unix epoch. */
+export interface EntityFailure {
+  readonly key: string
+  readonly kind: FailureKind
+  /** The message of the latest error. */
+  readonly message: string
+  /** The number of consecutive failures. */
+  readonly count: number
+  /** The time of the first failure. */
+  readonly since: number
+  /** The time of the latest failure. */
+  readonly at: number
+}
+
+interface Entry {
+  readonly failure: EntityFailure
+  readonly expiresAt: number
+}
+
+/** Remembers which entities of one type are failing on this member, and why. */
+export class FailureLog {
+  private readonly wallMs: () => number
+  /** The entries by kind and key, least recent first. Calls cannot displace the other kinds. */
+  private readonly byKind = new Map<FailureKind, Map<string, Entry>>()
+
+  constructor(wallMs: () => number) {
+    this.wallMs = wallMs
+  }
+
+  /** Records a failure. `delayMs` is the time until the next attempt, if that can be long. */
+  add(key: string, kind: FailureKind, message: string, delayMs: number = 0): void {
+    const at = this.wallMs()
+    const entries = this.byKind.get(kind) ?? new Map<string, Entry>()
+    const earlier = entries.get(key)
+    const { count = 0, since = at } = earlier && earlier.expiresAt > at ? earlier.failure : {}
+    const text = message.slice(0, MAX_MESSAGE_LENGTH).toWellFormed()
+    const failure = { key, kind, message: text, count: count + 1, since, at }
+    this.byKind.set(kind, entries)
+    entries.delete(key)
+    entries.set(key, { failure, expiresAt: at + delayMs + RETENTION_MS })
+    if (entries.size > MAX_FAILURES) entries.delete(entries.keys().next().value as string)
+  }
+
+  /** Records that the work has succeeded, or has been removed. */
+  clear(key: string, kind: FailureKind): void {
+    this.byKind.get(kind)?.delete(key)
+  }
+
+  /** Returns the current failures of one entity or of all entities, most recent first. */
+  list(key?: string): EntityFailure[] {
+    const now = this.wallMs()
+    return [...this.byKind.values()]
+      .flatMap((entries) => (key === undefined ? [...entries.values()] : (entries.get(key) ?? [])))
+      .filter(({ expiresAt }) => expiresAt > now)
+      .map(({ failure }) => failure)
+      .sort((a, b) => b.at - a.at)
+  }
+}
