@@ -130,6 +130,11 @@ export const OPTION_GROUPS: readonly OptionGroup[] = [
     'Pass these options to `memoryStore` from `gyre/entities`.',
   ),
   group(
+    'Entity keys',
+    ['gyre/entities', 'EntityKeysOptions'],
+    'Pass this option to `Entities.keys`.',
+  ),
+  group(
     'Entity backups',
     ['gyre/entities', 'BackupOptions'],
     'Pass these options to `exportEntities` or `importEntities` from `gyre/entities`.',

@@ -4,6 +4,7 @@ import { serveBackups } from './entity-backups.js'
 import type { Entities, Entity, EntityStub } from './definition/entity.js'
 import { type EntityOptions, define } from './definition/entity-definition.js'
 import { EntityType, openTypes } from './entity-type.js'
+import { EntityOperations } from './operations/entity-operations.js'
 import { receivers } from './host/turn.js'
 
 /** The type of the `env` option that an entity class expects. */
@@ -40,10 +41,14 @@ export function entities<E extends Entity>(
     throw error
   }
   serveBackups(cluster, type)
+  const operations = new EntityOperations(cluster, ring, type.host)
   const handle: Entities<E> = {
     name,
     ring,
     get: (key) => type.get(key) as EntityStub<E>,
+    keys: (selection = {}) => operations.listing.stream(selection),
+    inspect: (key) => operations.inspect(key),
+    repair: (key, repair) => operations.repair(key, repair),
     close: () => ring.leave(),
   }
   receivers.set(handle, type)

@@ -8,7 +8,7 @@ import {
   exportToFile,
   importFromFiles,
 } from './backups/index.js'
-import { parseRecord } from './records/record-parser.js'
+import { isDestroyed } from './operations/entity-details.js'
 import type { EntityType } from './entity-type.js'
 
 /**
@@ -61,14 +61,4 @@ export function serveBackups(cluster: Cluster, type: EntityType): void {
     isDestroyed,
     evict,
   }).start()
-}
-
-/** Returns whether a record contains only receipts. An unreadable record may contain more. */
-function isDestroyed(data: string): boolean {
-  try {
-    const { state, alarm, outbox } = parseRecord(data)
-    return state === '' && alarm === undefined && outbox.length === 0
-  } catch {
-    return false
-  }
 }

@@ -14,6 +14,14 @@ export {
   type EntityStub,
 } from './definition/entity.js'
 export type { EntityOptions } from './definition/entity-definition.js'
+export type {
+  EntityDetails,
+  EntityError,
+  EntityKeysOptions,
+  EntityMessage,
+  EntityRepair,
+  EntityRepairResult,
+} from './definition/operation-types.js'
 export { memoryStore, type MemoryStoreOptions } from './stores/memory/memory-store.js'
 export type { EntityCodec } from './records/value-codec.js'
 export type {

@@ -4,7 +4,7 @@ import type { IncomingMessage } from 'node:http'
 import { GyreError, OptionError, describeSystemError } from '../base/error.js'
 import { decodeTextFile, permissiveMode } from '../base/text-file.js'
 import type { Cluster, OwnTraitsChange } from '../index.js'
-import { backupServiceOf } from '../entities/backups/index.js'
+import { runOperation } from '../entities/backups/index.js'
 import { type AdminResponse, bytesToJson } from './status-endpoints.js'
 
 /** Maximum size of a request body. It equals the maximum size of a message between members. */
@@ -75,9 +75,20 @@ const ACTIONS: Readonly<Record<string, Action>> = {
   },
   set: (cluster, { of, body }) => cluster.state.set(of, body),
   delete: (cluster, { of }) => cluster.state.delete(of),
-  'entities-describe': (cluster, { of }) => backupServiceOf(cluster, of).describe(),
-  'entities-read': (cluster, { of, body }) => backupServiceOf(cluster, of).read(jsonOf(body)),
-  'entities-write': (cluster, { of, body }) => backupServiceOf(cluster, of).write(jsonOf(body)),
+  'entities-describe': (cluster, { of }) => runOperation(cluster, of, 'describe', {}),
+  'entities-read': (cluster, { of, body }) => runOperation(cluster, of, 'read', jsonOf(body)),
+  'entities-write': (cluster, { of, body }) => runOperation(cluster, of, 'write', jsonOf(body)),
+}
+
+/** The action behind `POST /entities/repair`. */
+export const repairEntity: Action = (cluster, { body }) => {
+  const { type = '', ...request } = jsonOf<{ readonly type?: string }>(body)
+  return runOperation(cluster, type, 'repair', request)
+}
+
+/** Returns the action behind `POST /actions/NAME`, or undefined if there is none. */
+export function actionNamed(name: string): Action | undefined {
+  return Object.hasOwn(ACTIONS, name) ? ACTIONS[name] : undefined
 }
 
 /** Parses a request body. The action validates its fields. */
@@ -92,6 +103,8 @@ function jsonOf<T>(body: Uint8Array): T {
 function topicOf(query: URLSearchParams): string {
   return query.get('topic') ?? ''
 }
+
+export const UNAUTHORIZED: AdminResponse = [401, 'the admin token is missing or invalid']
 
 const BODY_ALREADY_READ =
   'the request body has already been read; mount the admin server before any body parser'
@@ -131,10 +144,11 @@ export class OperatorActions {
   async run(
     request: IncomingMessage,
     name: string,
+    action: Action | undefined,
     query: URLSearchParams,
   ): Promise<AdminResponse> {
-    if (!this.isAllowed(request)) return [401, 'the admin token is missing or invalid']
-    if (!Object.hasOwn(ACTIONS, name)) return [404, `unknown action "${name}"`]
+    if (!this.isAllowed(request)) return UNAUTHORIZED
+    if (action === undefined) return [404, `unknown action "${name}"`]
     if (request.readableDidRead) return [500, BODY_ALREADY_READ]
     const body = await bodyOf(request)
     if (body === undefined)
@@ -142,7 +156,7 @@ export class OperatorActions {
     const operator = request.headers['gyre-operator']?.toString()
     const of = query.get('of') ?? ''
     const { cluster, setTraits } = this
-    const answer = await ACTIONS[name](cluster, { of, query, body, operator, setTraits })
+    const answer = await action(cluster, { of, query, body, operator, setTraits })
     const from = String(request.socket.remoteAddress)
     const fields = { event: 'action', action: name, of, from }
     cluster.log('info', fields, `ran admin action "${`${name} ${of}`.trim()}" requested by ${from}`)

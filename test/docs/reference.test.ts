@@ -11,6 +11,7 @@ import {
   membersOf,
 } from '../../docs/generator/public-api.js'
 import { FAMILIES } from '../../lib/observe/metrics.js'
+import { ENTITY_READ_PATHS } from '../../lib/observe/entity-routes.js'
 import { ADMIN_COMMANDS } from '../../lib/cli/admin/admin-commands.js'
 
 // These tests check that the pages in docs/reference are complete and up to date. Each test takes a
@@ -198,6 +199,7 @@ t.test('every read-only route is on the admin API page', async (t) => {
   const source = ['index', 'status-endpoints'].map((name) => read(`lib/observe/${name}.ts`))
   const comparison = /\b(?:path|pathname|first|what) [!=]== '\/?(\w*)'/g
   const segments = findAll(source.join('\n'), comparison).filter((name) => name !== 'actions')
+  segments.push(...ENTITY_READ_PATHS.map((path) => path.split('/')[1]))
   const documented = findAll(page('admin-api'), /^### `GET \/(?:rings\/NAME\/)?([a-z]*)/gm)
   t.same(differences(segments, documented), [])
 })

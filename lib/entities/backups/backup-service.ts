@@ -1,7 +1,9 @@
-import { createHash, randomUUID } from 'node:crypto'
-import { GyreError, badOption, errorMessage } from '../../base/error.js'
+import { randomUUID } from 'node:crypto'
+import { badOption } from '../../base/error.js'
 import type { Cluster, ClusterRing, Route } from '../../index.js'
 import { type SavedEntity, isSavedEntity } from './backup-format.js'
+import { addOperations, operationsOf } from './operation-registry.js'
+import { OwnerScan, type ScanPosition, TIMEOUT_MS } from './owner-scan.js'
 
 /**
  * How an imported entity is written. `create` and `overwrite` store its record without a wake time,
@@ -55,27 +57,13 @@ interface Position {
   readonly after?: string | null | undefined
 }
 
-/** Asks an owner for the next rows of `slots`, which it must own under the given terms. */
-interface PageRequest extends Position {
-  readonly slots: readonly number[]
-  readonly terms: string
-}
-
 interface Page extends Position {
   readonly entities: readonly SavedEntity[]
-}
-
-/** The position of an export. `terms` covers all slots, and `owner` indexes their sorted owners. */
-interface Cursor extends Position {
-  readonly terms: string
-  readonly owner: number
 }
 
 const EXPORT_TOPIC = 'entities.export'
 const IMPORT_ROUTE = 'gyre:import'
 const MODES: readonly unknown[] = ['create', 'overwrite', 'wake'] satisfies WriteMode[]
-/** The time limit of each operation. It is shorter than the timeout of the admin client. */
-const TIMEOUT_MS = 10_000
 const KEYS_PER_PAGE = 512
 const CONCURRENT_LOADS = 64
 /** The total length of the records in a page or an import batch, unless it has only one record. */
@@ -83,17 +71,9 @@ export const MAX_BATCH_LENGTH: number = 512 * 1_024
 export const MAX_BATCH_ENTITIES = 256
 const MAX_WRITE_ATTEMPTS = 10
 
-const servicesByCluster = new WeakMap<Cluster, Map<string, BackupService>>()
-
 /** @throws GyreError `BAD_OPTION` if the member has not registered the entity type */
 export function backupServiceOf(cluster: Cluster, type: string): BackupEndpoint {
-  const services = servicesByCluster.get(cluster)
-  const service = services?.get(type)
-  if (service !== undefined) return service
-  const names = [...(services?.keys() ?? [])].map((name) => `"${name}"`).join(', ') || 'none'
-  throw badOption(
-    `member "${cluster.id}" has not registered the entity type "${type}"; its types are: ${names}`,
-  )
+  return operationsOf(cluster, type) as BackupEndpoint
 }
 
 /**
@@ -104,25 +84,23 @@ export class BackupService implements BackupEndpoint {
   private readonly cluster: Cluster
   private readonly type: BackedUpType
   private readonly imports: Route<readonly [SavedEntity, WriteMode], boolean>
+  private readonly scan: OwnerScan<Position, Page>
 
   constructor(cluster: Cluster, type: BackedUpType) {
     this.cluster = cluster
     this.type = type
     this.imports = type.ring.route(IMPORT_ROUTE)
+    this.scan = new OwnerScan(type.ring, EXPORT_TOPIC, this.readPage)
   }
 
   /** Serves requests until the type's ring closes. */
   start(): void {
-    const { cluster } = this
-    const { ring } = this.type
     const options = { idempotent: true, reportErrors: false }
     this.imports.handle(({ body }) => this.store(...body), options)
-    const stopServing = ring.peers.handle(EXPORT_TOPIC, (body) => this.servePage(body))
-    const services = servicesByCluster.get(cluster) ?? new Map<string, BackupService>()
-    servicesByCluster.set(cluster, services.set(ring.name, this))
-    ring.once('closed', () => {
-      services.delete(ring.name)
-      stopServing()
+    addOperations(this.cluster, this.type.ring, {
+      describe: () => this.describe(),
+      read: (request) => this.read(request),
+      write: (request) => this.write(request),
     })
   }
 
@@ -134,18 +112,13 @@ export class BackupService implements BackupEndpoint {
   async read({
     cursor,
   }: Parameters<BackupEndpoint['read']>[0]): ReturnType<BackupEndpoint['read']> {
-    const owners = this.type.ring.slotOwners
-    const all = [...owners.keys()]
-    const terms = this.termsOf(all)
-    const at: Cursor = cursor === undefined ? { terms, owner: 0, keys: [] } : JSON.parse(cursor)
-    if (at.terms !== terms || owners.includes('')) throw slotsMoved()
-    const ids = [...new Set(owners)].toSorted()
-    const slots = all.filter((slot) => owners[slot] === ids[at.owner])
-    const request = { slots, terms: this.termsOf(slots), keys: at.keys, after: at.after }
-    const { entities, keys, after } = await this.requestPage(ids[at.owner], request)
+    const at: ScanPosition & Position =
+      cursor === undefined ? { ...this.scan.start(), keys: [] } : JSON.parse(cursor)
+    const { page, following } = await this.scan.read(at, { keys: at.keys, after: at.after })
+    const { entities, keys, after } = page
     const isOwnerDone = keys.length === 0 && after === null
-    const next: Cursor = isOwnerDone ? { terms, owner: at.owner + 1, keys } : { ...at, keys, after }
-    return { entities, cursor: next.owner < ids.length ? JSON.stringify(next) : undefined }
+    const next = isOwnerDone ? following && { ...following, keys } : { ...at, keys, after }
+    return { entities, cursor: next && JSON.stringify(next) }
   }
 
   async write({
@@ -166,43 +139,14 @@ export class BackupService implements BackupEndpoint {
     return { stored: stored.filter(Boolean).length }
   }
 
-  /** Returns a digest that changes whenever one of the slots gets a new owner. */
-  private termsOf(slots: readonly number[]): string {
-    const terms = slots.map((slot) => this.type.ring.ownerOfSlot(slot)?.term)
-    return createHash('sha256').update(terms.join()).digest('base64url')
-  }
-
-  private async requestPage(id: string, request: PageRequest): Promise<Page> {
-    const { peers } = this.type.ring
-    const body = Buffer.from(JSON.stringify(request))
-    const response = await (id === this.cluster.id
-      ? this.servePage(body)
-      : peers.request(id, EXPORT_TOPIC, body, { timeoutMs: TIMEOUT_MS }))
-    const page = JSON.parse(String(Buffer.from(response)))
-    if (page.error === undefined) return page
-    throw new GyreError('UNOWNED', `member "${id}" cannot read its slots: ${page.error}`)
-  }
-
-  /** Responds with a page, or with the reason why it cannot be read. */
-  private async servePage(body: Uint8Array): Promise<Uint8Array> {
-    let cancel!: () => void
-    const page = await new Promise((resolve, reject) => {
-      const late = (): void => reject(new Error('the store did not respond in time'))
-      cancel = this.type.ring.peers.clock.after(0.9 * TIMEOUT_MS, late)
-      this.readPage(JSON.parse(String(Buffer.from(body)))).then(resolve, reject)
-    }).catch((error: unknown) => ({ error: errorMessage(error) }))
-    cancel()
-    return Buffer.from(JSON.stringify(page))
-  }
-
-  private async readPage(request: PageRequest): Promise<Page> {
-    const { ring, table } = this.type
-    const slots = new Set(request.slots)
-    let { keys, after } = request
-    this.checkOwnership(request)
+  private readonly readPage = async (
+    { keys, after }: Position,
+    isIncluded: (key: string) => boolean,
+  ): Promise<Page> => {
+    const { table } = this.type
     if (keys.length === 0) {
       const listed = await table.keys({ cursor: after ?? undefined, limit: KEYS_PER_PAGE })
-      keys = listed.keys.filter((key) => slots.has(ring.slotOf(key)))
+      keys = listed.keys.filter(isIncluded)
       after = listed.cursor ?? null
     }
     const entities: SavedEntity[] = []
@@ -216,14 +160,7 @@ export class BackupService implements BackupEndpoint {
         taken++
       }
     }
-    this.checkOwnership(request)
     return { entities, keys: keys.slice(taken), after }
-  }
-
-  /** A listing is complete only for slots that have stayed on this member since it began. */
-  private checkOwnership({ slots, terms }: PageRequest): void {
-    const owned = new Set(this.type.ring.owned)
-    if (!slots.every((slot) => owned.has(slot)) || this.termsOf(slots) !== terms) throw slotsMoved()
   }
 
   private async load(key: string): Promise<SavedEntity | undefined> {
@@ -258,8 +195,4 @@ export class BackupService implements BackupEndpoint {
 function checkWrite(entity: unknown, mode: unknown): void {
   if (isSavedEntity(entity) && MODES.includes(mode)) return
   throw badOption('expected an entity with a key and data, and the mode create, overwrite or wake')
-}
-
-function slotsMoved(): GyreError {
-  return new GyreError('UNOWNED', 'slots have moved or lost their owner since the export began')
 }

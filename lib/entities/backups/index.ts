@@ -1,5 +1,6 @@
-// Export and import of entities. `gyre/entities` runs a `BackupService` for each entity type. The
-// functions that read and write the files call the service directly, or through the admin server.
+// Export and import of entities, and the parts that they share with the other operations on entities.
+// `gyre/entities` runs a `BackupService` for each entity type. The functions that read and write the
+// files call the service directly, or through the admin server.
 export { BackupService, backupServiceOf, type BackupEndpoint } from './backup-service.js'
 export {
   type BackupOptions,
@@ -8,3 +9,11 @@ export {
   exportToFile,
   importFromFiles,
 } from './backup-transfer.js'
+export { addOperations, runOperation } from './operation-registry.js'
+export {
+  OwnerScan,
+  type ScanPosition,
+  TIMEOUT_MS,
+  limitStoreTime,
+  unsupportedBy,
+} from './owner-scan.js'

@@ -1,5 +1,11 @@
 import { badOption } from '../../base/error.js'
 import type { ClusterRing } from '../../index.js'
+import type {
+  EntityDetails,
+  EntityKeysOptions,
+  EntityRepair,
+  EntityRepairResult,
+} from './operation-types.js'
 
 /** A WebSocket of an entity. Its methods take effect once the current call is committed. */
 export interface EntitySocket<Data = unknown> {
@@ -50,6 +56,35 @@ export interface Entities<E> {
    * @throws GyreError `BAD_KEY`
    */
   get(key: string): EntityStub<E>
+  /**
+   * Streams the keys of all existing entities of this type, in no particular order. A key that is
+   * created or deleted during the listing may be omitted, and a store may list a key twice.
+   *
+   * @example
+   * for await (const key of carts.keys({ prefix: 'eu/' })) console.log(key)
+   *
+   * @throws GyreError `BAD_OPTION`; `UNOWNED` if the store fails or slots move during the listing
+   */
+  keys(options?: EntityKeysOptions): AsyncIterableIterator<string>
+  /**
+   * Describes the stored state, the alarm, the outbox and the last errors of an entity. It runs none
+   * of your code, so it also works if the entity is stuck, damaged or too new.
+   * @throws GyreError `BAD_KEY`, `DEADLINE`, `CLOSED`; `NO_HANDLER` if the owner runs an older release
+   */
+  inspect(key: string): Promise<EntityDetails>
+  /**
+   * Retries or cancels the background work of an entity, replaces its state, or deletes it. A repair
+   * is one commit on the owner. It rolls back a running call, which is then retried.
+   *
+   * @example
+   * await carts.repair('ann', { action: 'cancel', target: 'alarm' })
+   *
+   * @throws GyreError `BAD_OPTION`, `BAD_VALUE`, `MESSAGE_TOO_LARGE`, or the errors of `inspect`
+   */
+  repair(
+    key: string,
+    repair: EntityRepair<E extends { state: infer S } ? S : unknown>,
+  ): Promise<EntityRepairResult>
   /**
    * Hands off this member's entities, finishes its calls and closes the type on this member.
    * `Cluster.leave` does the same for all types.

@@ -1,0 +1,89 @@
+import { GyreError, badOption, errorMessage } from '../../base/error.js'
+import type { Cluster, ClusterRing, Member } from '../../index.js'
+
+// The admin server finds the operations of an entity type here, so it does not have to load
+// `gyre/entities`. Requests and results are JSON objects, and each operation validates its request.
+
+type OperationName = 'describe' | 'read' | 'write' | 'keys' | 'inspect' | 'repair'
+type Operations = Partial<Record<OperationName, (request: never) => Promise<object>>>
+
+const RELAY_TOPIC = 'gyre:entities'
+/** It is longer than the time limit of an operation, and shorter than that of the admin client. */
+const RELAY_TIMEOUT_MS = 12_000
+/** The number of members that are tried, because some of them may run an older release. */
+const MAX_RELAY_ATTEMPTS = 8
+
+const typesByCluster = new WeakMap<Cluster, Map<string, Operations>>()
+
+/** Adds operations to the entity type that uses this ring, until the ring closes. */
+export function addOperations(cluster: Cluster, ring: ClusterRing, operations: Operations): void {
+  const types = typesByCluster.get(cluster) ?? new Map<string, Operations>()
+  if (!typesByCluster.has(cluster)) cluster.handle(RELAY_TOPIC, ({ body }) => serve(cluster, body))
+  typesByCluster.set(cluster, types.set(ring.name, { ...types.get(ring.name), ...operations }))
+  ring.once('closed', () => void types.delete(ring.name))
+}
+
+/** @throws GyreError `BAD_OPTION` if the member has not registered the entity type */
+export function operationsOf(cluster: Cluster, type: string): Operations {
+  const types = typesByCluster.get(cluster)
+  const operations = types?.get(type)
+  if (operations !== undefined) return operations
+  const names = [...(types?.keys() ?? [])].map((name) => `"${name}"`).join(', ') || 'none'
+  throw badOption(
+    `member "${cluster.id}" has not registered the entity type "${type}"; its types are: ${names}`,
+  )
+}
+
+/**
+ * Runs an operation on an entity type. If this member has not registered the type, as is the case
+ * for `gyre agent`, the request is relayed to a member that has.
+ * @throws GyreError `BAD_OPTION` if no member has registered the type, or the error of the operation
+ */
+export async function runOperation(
+  cluster: Cluster,
+  type: string,
+  name: OperationName,
+  request: object,
+): Promise<object> {
+  const usesRing = ({ isSelf, rings }: Member): boolean => {
+    return !isSelf && rings.some((part) => part.name === type && !part.leaving)
+  }
+  const relays = typesByCluster.get(cluster)?.has(type) ? [] : cluster.members.filter(usesRing)
+  for (const { id } of relays.slice(0, MAX_RELAY_ATTEMPTS)) {
+    const result = await relay(cluster, id, Buffer.from(JSON.stringify({ type, name, request })))
+    if (result !== undefined) return result
+  }
+  return runLocally(cluster, type, name, request)
+}
+
+function runLocally(
+  cluster: Cluster,
+  type: string,
+  name: OperationName,
+  request: object,
+): Promise<object> {
+  return (operationsOf(cluster, type) as Required<Operations>)[name](request as never)
+}
+
+/** Resolves with undefined if the member does not accept relayed operations. */
+async function relay(cluster: Cluster, id: string, body: Uint8Array): Promise<object | undefined> {
+  const response = await cluster
+    .request(id, RELAY_TOPIC, body, { timeoutMs: RELAY_TIMEOUT_MS })
+    .catch((error: GyreError) => {
+      if (error.code !== 'NO_HANDLER') throw error
+    })
+  if (!response) return undefined
+  const { result, code, message } = JSON.parse(String(Buffer.from(response)))
+  if (code === undefined) return result
+  throw new GyreError(code, message)
+}
+
+async function serve(cluster: Cluster, body: Uint8Array): Promise<Uint8Array> {
+  try {
+    const { type, name, request } = JSON.parse(String(Buffer.from(body)))
+    return Buffer.from(JSON.stringify({ result: await runLocally(cluster, type, name, request) }))
+  } catch (error) {
+    const code = error instanceof GyreError ? error.code : 'HANDLER_FAILED'
+    return Buffer.from(JSON.stringify({ code, message: errorMessage(error) }))
+  }
+}

@@ -1,0 +1,91 @@
+/** Options of `Entities.keys`. */
+export interface EntityKeysOptions {
+  /**
+   * Lists only the keys that start with this string.
+   * @default all keys
+   */
+  readonly prefix?: string | undefined
+}
+
+/** What `Entities.inspect` reports about an entity. Times are milliseconds since the Unix epoch. */
+export interface EntityDetails {
+  /** The name of the entity type. */
+  readonly type: string
+  readonly key: string
+  /** The id of the member that owns the key. */
+  readonly owner: string
+  /** The `version` option of the owner. The owner does not run state with a higher version. */
+  readonly ownerVersion: number
+  /** Whether the entity has a state, an alarm, an undelivered message or an unreadable record. */
+  readonly exists: boolean
+  /** The stored state, without migration. It is absent if there is none, or if a codec wrote it. */
+  readonly state?: unknown
+  /** The stored state as the text that the `codec` option produced. */
+  readonly encodedState?: string
+  /** The size of the stored state in bytes. */
+  readonly stateBytes: number
+  /** The version of the stored state. It is absent if there is no readable state. */
+  readonly version?: number
+  /** When the alarm is due, and how many consecutive attempts have failed. */
+  readonly alarm?: { readonly at: number; readonly failures: number }
+  /** The messages that the entity has sent, and that have not been delivered yet. Oldest first. */
+  readonly outbox: readonly EntityMessage[]
+  /** The last error of each kind, most recent first. Only the current owner remembers errors. */
+  readonly lastErrors: readonly EntityError[]
+  /** Present if the record is damaged or has a newer format. `data` is its first 65,536 characters. */
+  readonly unreadable?: { readonly reason: string; readonly data: string }
+}
+
+/** An undelivered message in the outbox of an entity. */
+export interface EntityMessage {
+  /** Identifies the message in a `cancel` repair. */
+  readonly id: string
+  /** The entity type of the receiver. */
+  readonly type: string
+  /** The key of the receiver. */
+  readonly key: string
+  readonly method: string
+  /** Each argument as JSON, or as the text of the receiver's codec. It is empty for `undefined`. */
+  readonly args: readonly string[]
+  /** When the message was sent. It is absent if an earlier release of gyre sent the message. */
+  readonly sentAt?: number
+  /** When the next attempt is due, if an attempt has failed. */
+  readonly retryAt?: number
+}
+
+/** The consecutive failures of one kind of an entity. */
+export interface EntityError {
+  /**
+   * What has failed: a `call`, the `alarm`, the delivery of a `message`, a `commit`, reading the
+   * `record`, or running state with a newer `version`.
+   */
+  readonly kind: 'call' | 'alarm' | 'message' | 'commit' | 'record' | 'version'
+  /** The message of the latest error. */
+  readonly message: string
+  /** The number of consecutive failures. */
+  readonly count: number
+  /** The time of the first failure. */
+  readonly since: number
+  /** The time of the latest failure. */
+  readonly at: number
+}
+
+/**
+ * A change that `Entities.repair` makes to one entity:
+ *
+ * - `retry` ends the backoff of a failed alarm and of all undelivered messages.
+ * - `cancel` removes its `target`, which is `'alarm'`, `'messages'` or the id of one message.
+ * - `replace` stores a new `state`. With a codec, you can pass its text as `encodedState` instead.
+ * - `delete` removes the state, the alarm and the undelivered messages.
+ */
+export type EntityRepair<State = unknown> =
+  | { readonly action: 'retry' | 'delete' }
+  | { readonly action: 'cancel'; readonly target: string }
+  | { readonly action: 'replace'; readonly state: State }
+  | { readonly action: 'replace'; readonly encodedState: string }
+
+/** The result of `Entities.repair`. */
+export interface EntityRepairResult {
+  /** False if there was nothing to retry, cancel or delete. */
+  readonly changed: boolean
+}

@@ -1,0 +1,68 @@
+import { createHash } from 'node:crypto'
+import { errorMessage } from '../../base/error.js'
+import type { EntityDetails, EntityMessage } from '../definition/operation-types.js'
+import { type EntityRecord, type OutboxMessage, emptyRecord } from '../records/entity-record.js'
+import { parseRecord } from '../records/record-parser.js'
+import { CODEC_MARK } from '../records/value-codec.js'
+import type { EntityRow } from '../stores/entity-store.js'
+
+const MAX_UNREADABLE_LENGTH = 65_536
+
+type StoredDetails = Omit<EntityDetails, 'type' | 'key' | 'owner' | 'ownerVersion' | 'lastErrors'>
+
+/** Describes a row without running the user's codec or `migrate`. */
+export function describeRow(row: EntityRow | undefined): StoredDetails {
+  if (row === undefined) return describeRecord(emptyRecord())
+  try {
+    return describeRecord(parseRecord(row.data))
+  } catch (error) {
+    const data = row.data.slice(0, MAX_UNREADABLE_LENGTH)
+    const unreadable = { reason: errorMessage(error), data }
+    return { exists: true, stateBytes: 0, outbox: [], unreadable }
+  }
+}
+
+function describeRecord(record: EntityRecord): StoredDetails {
+  const { state, version, alarm, outbox } = record
+  const text = withoutMark(state)
+  const value = text === state ? state && { state: JSON.parse(text) } : { encodedState: text }
+  return {
+    exists: !isEmpty(record),
+    ...(value && { ...value, version }),
+    stateBytes: Buffer.byteLength(text),
+    ...(alarm && { alarm: { at: alarm.at, failures: alarm.failures ?? 0 } }),
+    outbox: outbox.map(describeMessage),
+  }
+}
+
+function describeMessage(message: OutboxMessage): EntityMessage {
+  const { type, key, method, args } = message
+  return { id: messageId(message), type, key, method, args: args.map(withoutMark) }
+}
+
+function withoutMark(text: string): string {
+  return text.startsWith(CODEC_MARK) ? text.slice(CODEC_MARK.length) : text
+}
+
+/** Matches the ids that `messageId` returns. */
+export const MESSAGE_ID: RegExp = /^[0-9a-f]{12}$/
+
+/** Returns an id that stays the same when the message is retried or the entity moves. */
+export function messageId({ type, key, caller, seq }: OutboxMessage): string {
+  const identity = JSON.stringify([type, key, caller, seq])
+  return createHash('sha256').update(identity).digest('hex').slice(0, 12)
+}
+
+/** Returns whether a record contains nothing but receipts. */
+export function isEmpty({ state, alarm, outbox }: EntityRecord): boolean {
+  return state === '' && alarm === undefined && outbox.length === 0
+}
+
+/** Returns whether the data of a row contains only receipts. An unreadable record may contain more. */
+export function isDestroyed(data: string): boolean {
+  try {
+    return isEmpty(parseRecord(data))
+  } catch {
+    return false
+  }
+}

@@ -1,0 +1,20 @@
+import { runOperation } from '../entities/backups/index.js'
+import type { Cluster } from '../index.js'
+import type { AdminResponse } from './status-endpoints.js'
+
+/** The paths of the routes that return keys or state, and that therefore require the admin token. */
+export const ENTITY_READ_PATHS: readonly string[] = ['/entities/keys', '/entities/inspect']
+
+/**
+ * Responds to one of `ENTITY_READ_PATHS`. An empty parameter is treated as absent.
+ * @throws GyreError
+ */
+export async function readEntities(cluster: Cluster, url: URL): Promise<AdminResponse> {
+  const query = Object.fromEntries([...url.searchParams].filter(([, value]) => value !== ''))
+  const { type = '', key = '', prefix, cursor, limit } = query
+  if (url.pathname === '/entities/inspect') {
+    return [200, await runOperation(cluster, type, 'inspect', { key })]
+  }
+  const count = /^\d+$/.test(limit) ? Number(limit) : limit
+  return [200, await runOperation(cluster, type, 'keys', { prefix, cursor, limit: count })]
+}
