@@ -11,6 +11,7 @@ import type { Deliver } from './host/outbox.js'
 import { StoreCheck } from './stores/store-check.js'
 import { StoreMonitor } from './stores/store-monitor.js'
 import { type Invoke, stubFactory } from './client/stub-factory.js'
+import { watchStrayErrors } from './host/stray-errors.js'
 import { type Receiver, currentTurn } from './host/turn.js'
 
 /** How long a leaving member keeps accepting new calls while earlier calls are unfinished. */
@@ -58,6 +59,7 @@ export class EntityType implements Receiver {
       deadlines,
       deliver: this.deliver,
       storeResponded: this.monitor.responded,
+      log: (...entry) => cluster.log(...entry),
       tick: () => {
         this.client.forgetDeparted()
         void storeCheck.update()
@@ -67,9 +69,11 @@ export class EntityType implements Receiver {
     this.client = new EntityClient({ definition, id: cluster.id, ring, deadlines, serve })
     const stopServing = serveSessions(ring.peers, deadlines, serve)
     const stopReporting = cluster.addStatus(() => this.status())
+    const stopWatching = definition.containErrors ? watchStrayErrors() : undefined
     ring.beforeLeave(({ signal }) => this.finishCalls(signal))
     ring.once('closed', () => {
       stopServing()
+      stopWatching?.()
       storeCheck.close()
       this.monitor.close()
       stopReporting()

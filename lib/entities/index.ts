@@ -23,6 +23,7 @@ export type {
   EntityRepairResult,
 } from './definition/operation-types.js'
 export { memoryStore, type MemoryStoreOptions } from './stores/memory/memory-store.js'
+export { outsideTurn } from './host/turn-context.js'
 export type { EntityCodec } from './records/value-codec.js'
 export type {
   EntityRow,
@@ -37,6 +38,9 @@ export {
   type EntityStoreTest,
   type EntityStoreTestOptions,
 } from './stores/store-conformance.js'
+// The simulator passes the stray errors of its processes to this function.
+/** @internal */
+export { containStrayError } from './host/stray-errors.js'
 // The following internal exports let `gyre/entity-sockets` run its handlers as turns.
 /** @internal */
 export { SocketTurns } from './socket-turns.js'

@@ -1,4 +1,5 @@
 import { SteadyClock } from '../base/steady-clock.js'
+import { userContext } from '../base/user-context.js'
 import { AsyncResource } from 'node:async_hooks'
 import { randomInt } from 'node:crypto'
 import { type NetworkInterfaceInfo, networkInterfaces, platform, uptime } from 'node:os'
@@ -62,10 +63,10 @@ export const systemRuntime: Runtime = {
   epochSeconds: () => Math.max(1, Math.floor((wallMs() - EPOCH_MS) / 1_000)),
   wallMs,
   after(ms, callback) {
-    const timer = setTimeout(callback, Math.min(ms, MAX_TIMER_MS))
+    const timer = userContext.leave(() => setTimeout(callback, Math.min(ms, MAX_TIMER_MS)))
     return () => clearTimeout(timer)
   },
-  soon: (callback) => void setImmediate(callback),
+  soon: (callback) => void userContext.leave(() => setImmediate(callback)),
   random: () => randomInt(-(2 ** 31), 2 ** 31),
   loopDelayMs() {
     // Older versions of Bun and Deno either lack event loop utilisation or always report 0.

@@ -64,7 +64,7 @@ export const ENTITY_PLANTS: readonly Plant[] = [
     plant: () => {
       return replace(EntityLane, 'encode', (encode) => {
         return function (record) {
-          this.openOutbox().committed(record.outbox)
+          this.openOutbox(record).committed(record.outbox)
           return encode.call(this, record)
         }
       })
@@ -76,11 +76,11 @@ export const ENTITY_PLANTS: readonly Plant[] = [
     finds: ['entities-database'],
     plant: () => {
       return replace(Outbox, 'deliver', (deliver) => {
-        return function (receiver, message) {
+        return function (message, ...rest) {
           return deliver.call(
             this,
-            receiver,
             Object.assign(message, { caller: crypto.randomUUID() }),
+            ...rest,
           )
         }
       })

@@ -1,3 +1,12 @@
+import { type FinishedCalls, summarise } from './finished-calls.js'
+
+/** How far the floor may be behind before calls carry summaries. */
+const MIN_LAG = 512
+/** A summary is sent once per this many calls, or more rarely if many calls are unfinished. */
+const MIN_SUMMARY_INTERVAL = 16
+/** The most runs in a summary, which keeps a summary below 256 kB. */
+const MAX_SUMMARY_RUNS = 32_768
+
 /** Returns a random id of 12 characters. */
 export function randomId(): string {
   return Buffer.from(crypto.getRandomValues(new Uint8Array(9))).toString('base64url')
@@ -35,14 +44,28 @@ export class CallSequence {
   private readonly all = new Link(0)
   private readonly byTarget = new Map<string, Link>()
   private count = 0
+  private nextSummaryAt = 0
 
   /** Numbers a new call to `target`. */
   take(target: string): Ticket {
-    const { id: caller, all, byTarget } = this
+    const { all, byTarget } = this
     const seq = ++this.count
     let ofTarget = byTarget.get(target)
     if (ofTarget === undefined) byTarget.set(target, (ofTarget = new Link(0)))
-    return new SequenceTicket(caller, target, byTarget, [all, ofTarget], seq)
+    return new SequenceTicket(this, target, byTarget, [all, ofTarget], seq)
+  }
+
+  /** Occasionally returns the finished calls, if a slow call is holding back the floor. */
+  summarise(): FinishedCalls | undefined {
+    const { all, count } = this
+    if (count < this.nextSummaryAt || count - all.next.seq < MIN_LAG) return undefined
+    const unfinished: number[] = []
+    for (let link = all.next; link !== all; link = link.next) unfinished.push(link.seq)
+    // A fixed interval could always pick the same kind of call from a regular workload.
+    const interval = Math.max(MIN_SUMMARY_INTERVAL, unfinished.length / 32) * (1 + Math.random())
+    this.nextSummaryAt = count + interval
+    const finished = summarise(unfinished, count + 1)
+    return finished.length <= MAX_SUMMARY_RUNS ? finished : undefined
   }
 }
 
@@ -54,6 +77,8 @@ export interface Ticket {
   readonly floor: number
   /** The lowest unfinished number among all calls. */
   readonly rootFloor: number
+  /** See `CallSequence.summarise`. */
+  summarise(): FinishedCalls | undefined
   /** Declares that the call will never be repeated. Call this method at most once. */
   finish(): void
 }
@@ -61,6 +86,7 @@ export interface Ticket {
 class SequenceTicket implements Ticket {
   readonly caller: string
   readonly seq: number
+  private readonly sequence: CallSequence
   private readonly target: string
   private readonly byTarget: Map<string, Link>
   private readonly all: Link
@@ -69,13 +95,14 @@ class SequenceTicket implements Ticket {
   private readonly inTarget: Link
 
   constructor(
-    caller: string,
+    sequence: CallSequence,
     target: string,
     byTarget: Map<string, Link>,
     [all, ofTarget]: readonly [Link, Link],
     seq: number,
   ) {
-    this.caller = caller
+    this.sequence = sequence
+    this.caller = sequence.id
     this.seq = seq
     this.target = target
     this.byTarget = byTarget
@@ -91,6 +118,10 @@ class SequenceTicket implements Ticket {
 
   get rootFloor(): number {
     return this.all.next.seq
+  }
+
+  summarise(): FinishedCalls | undefined {
+    return this.sequence.summarise()
   }
 
   finish(): void {

@@ -5,6 +5,7 @@ import type { PeerClock, RingPeers } from '../../index.js'
 import {
   type Call,
   type Outcome,
+  type Retry,
   isCount,
   isOutcome,
   isString,
@@ -30,10 +31,20 @@ const SESSION_IDLE_MS = 10_000
 /** The number of characters at which a batch is full. One more item still fits into a message. */
 export const MAX_BATCH_LENGTH: number = 256 * 1_024
 const MAX_SESSIONS = 4_096
+/** The codes of a request that has not reached the handler. */
+const NOT_HANDLED = ['NO_HANDLER', 'UNREACHABLE', 'UNKNOWN_MEMBER']
+/** The codes of a request to which the member has not responded at all. */
+const SILENT = ['CALL_LOST', 'DEADLINE', 'UNREACHABLE', 'UNKNOWN_MEMBER']
 
 /** Receives the outcome of an attempt. */
 export interface Attempt {
   settle(outcome: Outcome): void
+}
+
+/** An attempt that is sent to another member. */
+export interface SentAttempt extends Call, Attempt {
+  /** Reports that no outcome will arrive. `isLost` means that the owner may have died during the attempt. */
+  interrupt(retry: Retry, isLost: boolean): void
 }
 
 function encode(value: unknown): Uint8Array {
@@ -55,7 +66,7 @@ export class CallSession {
   private readonly member: string
   private readonly closed: () => void
   private readonly id = randomId()
-  private readonly attempts = new IntegerMap<Attempt>()
+  private readonly attempts = new IntegerMap<SentAttempt>()
   private nextId = 0
   private requests = 0
   private isClosed = false
@@ -66,12 +77,16 @@ export class CallSession {
     this.closed = closed
   }
 
-  send(batch: readonly (Call & Attempt)[]): void {
+  send(batch: readonly SentAttempt[]): void {
     const body = encode([this.id, this.attempts.size, this.nextId, batch.map(packCall)])
     for (const attempt of batch) this.attempts.add(this.nextId++, attempt)
     this.requests++
     this.peers.request(this.member, TOPIC, body).then(this.receive, (error: unknown) => {
-      this.fail(errorMessage(error), !wasNotHandled(error) || batch.length < this.attempts.size)
+      const { code } = error as GyreError
+      const unsent = new Set(NOT_HANDLED.includes(code) ? batch : [])
+      const isLost = (attempt: SentAttempt): boolean =>
+        SILENT.includes(code) && !unsent.has(attempt)
+      this.fail(errorMessage(error), unsent.size < this.attempts.size, isLost)
     })
   }
 
@@ -82,33 +97,33 @@ export class CallSession {
       this.peers.countMalformed()
       return this.fail(`member "${this.member}" sent a malformed response`, true)
     }
-    for (const [id, outcome] of outcomes) this.settle(id, outcome)
+    for (const [id, outcome] of outcomes) this.take(id)?.settle(outcome)
     if (--this.requests === 0 && this.attempts.size > 0) this.send([])
   }
 
-  private fail(retry: string, mayHaveRun: boolean): void {
+  private fail(
+    retry: string,
+    mayHaveRun: boolean,
+    isLost?: (attempt: SentAttempt) => boolean,
+  ): void {
     if (this.isClosed) return
     this.isClosed = true
     this.closed()
     for (const id of this.attempts.keys().sort((a, b) => a - b)) {
-      this.settle(id, { retry, mayHaveRun })
+      const attempt = this.take(id) as SentAttempt
+      attempt.interrupt({ retry, mayHaveRun }, isLost?.(attempt) === true)
     }
   }
 
-  private settle(id: number, outcome: Outcome): void {
+  private take(id: number): SentAttempt | undefined {
     const attempt = this.attempts.get(id)
     this.attempts.delete(id)
-    attempt?.settle(outcome)
+    return attempt
   }
 }
 
 function isNumberedOutcome(value: unknown): boolean {
   return Array.isArray(value) && isCount(value[0]) && isOutcome(value[1])
-}
-
-function wasNotHandled(error: unknown): boolean {
-  const { code } = error as GyreError
-  return ['NO_HANDLER', 'UNREACHABLE', 'UNKNOWN_MEMBER'].includes(code)
 }
 
 type Serve = (call: Call, attempt: Attempt) => void

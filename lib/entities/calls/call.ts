@@ -1,5 +1,6 @@
 import { GyreError, type GyreErrorCode, errorMessage } from '../../base/error.js'
 import { formatValue } from '../../base/option-validation.js'
+import type { FinishedCalls } from './finished-calls.js'
 
 /** The highest time that a `Date` can represent. */
 export const MAX_TIME_MS = 8.64e15
@@ -16,6 +17,8 @@ export const FLAG = {
   durable: 4,
   /** An attempt of this call, or of a call in which it is nested, is known to have had no outcome. */
   inDoubt: 8,
+  /** An owner may have died during this call, or during a call in which it is nested. */
+  crashed: 16,
 } as const
 
 /** One attempt to call a method of an entity. `caller`, `seq` and `step` identify the call. */
@@ -43,6 +46,12 @@ export interface Call {
    * is durable, or comes from a socket or an earlier release.
    */
   readonly startedAt: number
+  /** The finished calls above `rootFloor`. Only some calls carry this summary. */
+  readonly finished?: FinishedCalls | undefined
+  /** The name of the entity that has sent the message. */
+  readonly from?: string | undefined
+  /** The message that must have been handled before this message may run. */
+  readonly after?: readonly [caller: string, seq: number] | undefined
 }
 
 /** An error that a turn has thrown. */
@@ -59,6 +68,10 @@ export interface Retry {
   readonly retry: string
   /** Whether the attempt may have had an effect. */
   readonly mayHaveRun?: boolean | undefined
+  /** Whether the cause is unlikely to pass within milliseconds, so that the retries slow down. */
+  readonly isLasting?: boolean | undefined
+  /** Whether a nested call has reached its `CrashLimit`, so that the caller must not retry. */
+  readonly hasCrashed?: boolean | undefined
   /** The member that is believed to own the key. */
   readonly owner?: string | undefined
   /** A later `startedAt` for the next attempt, because the caller's clock seems to be behind. */
@@ -146,10 +159,16 @@ export function isUnfinishedCallError(error: unknown): error is GyreError {
   return unfinishedCallErrors.has(error as Error)
 }
 
+/** Returns whether a call has failed because it may be ending the processes that run it. */
+export function isCrashError(error: unknown): boolean {
+  return isUnfinishedCallError(error) && error.code === 'CALL_LOST'
+}
+
 /** Converts a call to the array that represents it on the wire. New fields can be appended. */
 export function packCall(call: Call): unknown[] {
   const { key, method, args, caller, seq, step, floor, rootFloor, flags, chain, leftMs } = call
-  return [
+  const { startedAt, finished, from, after } = call
+  const packed: unknown[] = [
     key,
     method,
     args,
@@ -161,23 +180,49 @@ export function packCall(call: Call): unknown[] {
     flags,
     chain,
     leftMs,
-    call.startedAt,
+    startedAt,
   ]
+  if (finished !== undefined || from !== undefined) packed.push({ finished, from })
+  // An earlier release would ignore `after`. It finds no method instead, and refuses the call.
+  if (after !== undefined) Object.assign(packed, { 1: '', 13: [method, ...after] })
+  return packed
 }
 
 /** Reverses `packCall`. Returns undefined if the value is malformed. */
 export function unpackCall(packed: unknown): Call | undefined {
   if (!Array.isArray(packed)) return undefined
-  const [key, method, args, caller, seq, step, floor, rootFloor, flags, chain, leftMs] = packed
+  const [key, , args, caller, seq, step, floor, rootFloor, flags, chain, leftMs] = packed
   const startedAt = packed[11] ?? 0
+  const { finished, from } = packed[12] ?? {}
+  const method = Array.isArray(packed[13]) ? packed[13][0] : packed[1]
+  const after = Array.isArray(packed[13]) ? ([packed[13][1], packed[13][2]] as const) : undefined
   const isValid =
     isKey(key) &&
     [method, caller, step].every(isString) &&
     [seq, floor, rootFloor, flags, leftMs].every(isCount) &&
     [args, chain].every(isStrings) &&
-    isTime(startedAt)
+    isTime(startedAt) &&
+    (finished === undefined || (Array.isArray(finished) && finished.every(isCount))) &&
+    (from === undefined || isString(from)) &&
+    (after === undefined || (isString(after[0]) && isCount(after[1])))
   if (!isValid) return undefined
-  return { key, method, args, caller, seq, step, floor, rootFloor, flags, chain, leftMs, startedAt }
+  return {
+    key,
+    method,
+    args,
+    caller,
+    seq,
+    step,
+    floor,
+    rootFloor,
+    flags,
+    chain,
+    leftMs,
+    startedAt,
+    finished,
+    from,
+    after,
+  }
 }
 
 export function isOutcome(value: unknown): value is Outcome {

@@ -1,5 +1,6 @@
 import { AsyncResource } from 'node:async_hooks'
 import { CoalescedJob } from '../../base/coalesced-job.js'
+import { CrashLimit, type Process } from '../../base/crash-limit.js'
 import type { GyreError } from '../../base/error.js'
 import { OwnerRetryPolicy } from '../../base/owner-retry-policy.js'
 import type { ClusterRing, PeerClock } from '../../index.js'
@@ -16,9 +17,16 @@ import {
   unfinishedCallError,
 } from '../calls/call.js'
 import { CallSequence, type Ticket } from '../calls/call-sequence.js'
-import { type Attempt, CallSession, MAX_BATCH_LENGTH } from '../calls/call-session.js'
+import {
+  type Attempt,
+  CallSession,
+  MAX_BATCH_LENGTH,
+  type SentAttempt,
+} from '../calls/call-session.js'
 import type { Deadlines } from '../calls/deadlines.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
+import type { FinishedCalls } from '../calls/finished-calls.js'
+import { rerunDelayMs } from '../calls/retry-delays.js'
 import { Linger } from '../calls/linger.js'
 
 /** The maximum number of unfinished calls that one member can have for one type. */
@@ -27,14 +35,30 @@ const MAX_CALLS = 100_000
 const MAX_CALLS_PER_FLUSH = 1_024
 /** With fewer unfinished calls, every call is sent immediately. */
 const MIN_CALLS_TO_LINGER = 8
+/** The longest delay between two attempts that the owner refuses for a lasting reason. */
+const MAX_LASTING_DELAY_MS = 2_000
 const NO_CHAIN: readonly string[] = []
 
 /** The identity and deadline of a call that a turn or an outbox makes. */
 export interface CallOrigin extends Pick<
   Call,
-  'caller' | 'seq' | 'step' | 'floor' | 'rootFloor' | 'flags' | 'chain' | 'startedAt'
+  | 'caller'
+  | 'seq'
+  | 'step'
+  | 'floor'
+  | 'rootFloor'
+  | 'flags'
+  | 'chain'
+  | 'startedAt'
+  | 'finished'
+  | 'from'
+  | 'after'
 > {
   readonly endsAt: number
+  /** The crashes that have occurred during earlier attempts. */
+  readonly crashes?: CrashLimit | undefined
+  /** Returns false once a message need not be retried any longer. */
+  readonly isWanted?: (() => boolean) | undefined
 }
 
 interface EntityClientDeps {
@@ -48,7 +72,7 @@ interface EntityClientDeps {
 }
 
 /** A call of this member, across all of its attempts. */
-class OutgoingCall implements Call, Attempt {
+class OutgoingCall implements SentAttempt {
   readonly key: string
   readonly method: string
   readonly args: readonly string[]
@@ -61,16 +85,25 @@ class OutgoingCall implements Call, Attempt {
   chain: readonly string[] = NO_CHAIN
   leftMs = 0
   startedAt = 0
+  finished: FinishedCalls | undefined = undefined
+  from: string | undefined = undefined
+  after: Call['after'] = undefined
+  crashes: CrashLimit | undefined = undefined
+  isWanted: (() => boolean) | undefined = undefined
   endsAt = 0
   position = 0
   /** Whether the client numbers the call, which it does unless the call has an origin. */
   isRoot = true
   ticket: Ticket | undefined = undefined
   /** The member to which the latest attempt was sent. */
-  target: string | undefined = undefined
+  target: Process | undefined = undefined
   /** The number of the flush that sent the latest attempt. */
   wave = 0
-  lastRetry: Retry | undefined = undefined
+  /** The reason for a retry that best explains a timeout, and whether the owner has diagnosed it. */
+  reason: string | undefined = undefined
+  isDiagnosed = false
+  /** The number of attempts in which the method may have run without an outcome. */
+  runs = 0
   retries: OwnerRetryPolicy | undefined = undefined
   cancelRetry: (() => void) | undefined = undefined
   isOver = false
@@ -87,6 +120,10 @@ class OutgoingCall implements Call, Attempt {
 
   settle(outcome: Outcome): void {
     if (!this.isOver) this.client.settle(this, outcome)
+  }
+
+  interrupt(retry: Retry, isLost: boolean): void {
+    if (!this.isOver) this.client.interrupt(this, retry, isLost)
   }
 
   expire(): void {
@@ -121,7 +158,8 @@ export class EntityClient {
 
   /**
    * Resolves with the decoded result of a call. The call of a message resolves even if the method
-   * has thrown, because the message has been delivered.
+   * has thrown, because the message has been delivered. It resolves with false if the message was not
+   * handled, and either follows another message or is no longer wanted.
    */
   call(
     key: string,
@@ -132,6 +170,8 @@ export class EntityClient {
     const { definition, deadlines } = this.deps
     const call = new OutgoingCall(this, key, method, args)
     return new Promise((resolve, reject) => {
+      // The later messages of a batch must leave room for the application's calls.
+      if (origin?.after !== undefined && this.size >= MAX_CALLS / 2) return resolve(false)
       this.counters.calls++
       if (this.isClosed || this.size >= MAX_CALLS) {
         this.counters.callsFailed++
@@ -161,12 +201,18 @@ export class EntityClient {
   }
 
   settle(call: OutgoingCall, outcome: Outcome): void {
-    if (call.wave === this.wave && --this.unsettled === 0 && this.linger.cancel())
-      this.flushJob.schedule()
-    if (isRetry(outcome)) return this.retry(call, outcome)
+    this.endAttempt(call)
+    call.crashes?.responded(call.target as Process)
+    if (isRetry(outcome)) return this.retry(call, outcome, true)
     this.finish(call)
     if (call.flags & FLAG.message) call.resolve(undefined)
     else this.deliver(call, outcome)
+  }
+
+  interrupt(call: OutgoingCall, retry: Retry, isLost: boolean): void {
+    this.endAttempt(call)
+    if (isLost) (call.crashes ??= new CrashLimit()).lost(call.target as Process)
+    this.retry(call, retry, false)
   }
 
   expire(call: OutgoingCall): void {
@@ -177,8 +223,8 @@ export class EntityClient {
       call.flags & FLAG.repeated || call.target !== undefined
         ? 'may or may not have taken effect'
         : 'has not taken effect'
-    const waiting = `member "${call.target}" has not responded, so a method or the store may be slow`
-    const reason = call.lastRetry?.retry ?? waiting
+    const waiting = `member "${call.target?.id}" has not responded, so a method or the store may be slow`
+    const reason = call.reason ?? waiting
     const [code, problem] =
       this.clock.now() < call.endsAt
         ? (['CLOSED', 'was cancelled because this member has closed'] as const)
@@ -187,6 +233,18 @@ export class EntityClient {
     call.reject(
       unfinishedCallError(code, `${this.nameOf(call)} ${problem}, and ${effect}${detail}`),
     )
+  }
+
+  private endAttempt({ wave }: OutgoingCall): void {
+    if (wave === this.wave && --this.unsettled === 0 && this.linger.cancel())
+      this.flushJob.schedule()
+  }
+
+  private failAfterCrashes(call: OutgoingCall, cause: string): void {
+    const problem = `${this.nameOf(call)} may or may not have taken effect, and is not retried`
+    this.finish(call)
+    this.counters.callsFailed++
+    call.reject(unfinishedCallError('CALL_LOST', `${problem}, because ${cause}`))
   }
 
   private deliver(call: OutgoingCall, outcome: string | Failure): void {
@@ -206,8 +264,13 @@ export class EntityClient {
     this.size--
   }
 
-  private retry(call: OutgoingCall, outcome: Retry): void {
+  private retry(call: OutgoingCall, outcome: Retry, isFromOwner: boolean): void {
     const { owner, mayHaveRun, startedAt } = outcome
+    if (outcome.hasCrashed) return this.failAfterCrashes(call, outcome.retry)
+    if (call.after !== undefined || call.isWanted?.() === false) {
+      this.finish(call)
+      return call.resolve(false)
+    }
     if (startedAt !== undefined && !call.isRoot) {
       this.finish(call)
       return call.reject(new EarlyStartError(startedAt))
@@ -219,14 +282,26 @@ export class EntityClient {
       call.ticket?.finish()
       call.ticket = undefined
     }
-    const isRedirected = owner !== undefined && owner !== call.target
-    call.target = undefined
+    const isRedirected = owner !== undefined && owner !== call.target?.id
+    const hasRun = isFromOwner && mayHaveRun === true
+    const isDiagnosis = hasRun || outcome.isLasting === true
     // After the deadline, the owner reports only the deadline, which would hide the cause.
-    if (this.clock.now() < call.endsAt) call.lastRetry = outcome
-    const delayMs = (call.retries ??= new OwnerRetryPolicy()).nextDelayMs(isRedirected)
-    if (delayMs === 0) call.target = owner
+    if (this.clock.now() < call.endsAt && (isDiagnosis || !call.isDiagnosed)) {
+      call.reason = outcome.retry
+      call.isDiagnosed = isDiagnosis
+    }
+    const delayMs = hasRun ? rerunDelayMs(++call.runs) : this.delayOf(call, outcome, isRedirected)
+    call.target = delayMs === 0 ? this.deps.ring.peers.live(owner as string) : undefined
     if (delayMs === 0) this.enqueue(call)
     else call.cancelRetry = this.clock.after(delayMs, () => this.enqueue(call))
+  }
+
+  /** Returns the delay after an attempt that did not run the method. */
+  private delayOf(call: OutgoingCall, { isLasting }: Retry, isRedirected: boolean): number {
+    const delayMs = (call.retries ??= new OwnerRetryPolicy()).nextDelayMs(isRedirected)
+    if (!isLasting) return delayMs
+    const ageMs = this.deps.definition.timeoutMs - (call.endsAt - this.clock.now())
+    return Math.max(delayMs, Math.min(MAX_LASTING_DELAY_MS, Math.floor(ageMs / 8)))
   }
 
   /**
@@ -243,7 +318,7 @@ export class EntityClient {
 
   // A batch mixes the calls of many callers, so it must not run in the async context of the first.
   private readonly flush = AsyncResource.bind((): void => {
-    const { id, ring, serve } = this.deps
+    const { id, serve } = this.deps
     const calls = this.queue.splice(0, MAX_CALLS_PER_FLUSH)
     this.linger.cancel()
     this.wave++
@@ -253,11 +328,8 @@ export class EntityClient {
     const batches = new Map<string, OutgoingCall[]>()
     for (const call of calls) {
       if (call.isOver) continue
-      const target = (call.target ??= ring.owner(call.key)?.member.id)
-      if (target === undefined) {
-        this.retry(call, { retry: `no member hosts the type "${ring.name}"` })
-        continue
-      }
+      const target = this.route(call)
+      if (target === undefined) continue
       this.prepare(call, now)
       if (!batches.has(target)) batches.set(target, [])
       batches.get(target)?.push(call)
@@ -266,16 +338,33 @@ export class EntityClient {
     for (const call of batches.get(id) ?? []) serve(call, call)
   })
 
+  /** Returns the id of the member that receives the next attempt, or undefined if none does. */
+  private route(call: OutgoingCall): string | undefined {
+    const { ring } = this.deps
+    const { crashes } = call
+    const target = (call.target ??= ring.owner(call.key)?.member)
+    if (target === undefined) {
+      this.retry(call, { retry: `no member hosts the type "${ring.name}"` }, false)
+    } else if (crashes?.allows(target, ring.peers) === false) {
+      const advice = 'check whether the method exhausts the memory, loops forever or exits'
+      const cause = `two owners died or hung while it was in flight (including ${crashes.names})`
+      this.failAfterCrashes(call, `${cause}; ${advice}`)
+    } else return target.id
+    return undefined
+  }
+
   private prepare(call: OutgoingCall, now: number): void {
     call.wave = this.wave
     this.unsettled++
     call.leftMs = Math.max(0, call.endsAt - now)
+    if (call.crashes?.count) call.flags |= FLAG.crashed
     if (!call.isRoot) return
     const ticket = (call.ticket ??= this.sequence.take(call.key))
     call.caller = ticket.caller
     call.seq = ticket.seq
     call.floor = ticket.floor
     call.rootFloor = ticket.rootFloor
+    call.finished = ticket.summarise()
   }
 
   private send(member: string, calls: OutgoingCall[]): void {
@@ -286,8 +375,8 @@ export class EntityClient {
     sessions.set(member, session)
     let start = 0
     let length = 0
-    calls.forEach(({ key, args, chain }, index) => {
-      length += key.length
+    calls.forEach(({ key, args, chain, finished, from }, index) => {
+      length += key.length + 8 * (finished?.length ?? 0) + (from?.length ?? 0)
       for (const text of args) length += text.length
       for (const text of chain) length += text.length
       if (length < MAX_BATCH_LENGTH && index + 1 < calls.length) return

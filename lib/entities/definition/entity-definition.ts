@@ -56,19 +56,36 @@ export interface EntityOptions<Env = unknown> {
    */
   readonly maxActive?: number | undefined
   /**
+   * The maximum number of alarms of this type that run at once on this member. Set it if the alarms
+   * share a limited resource, such as a connection pool. Further alarms are late. Whatever the limit,
+   * at most 1,024 retries and 1,024 long overdue alarms run at once. Range 1…10,000,000.
+   * @default 50,000
+   */
+  readonly maxAlarms?: number | undefined
+  /**
+   * Whether an unhandled rejection or an uncaught exception from a method becomes a `fault` and rolls
+   * the turn back. If it is false, such an error ends the process, as any other does.
+   * @default true
+   */
+  readonly containErrors?: boolean | undefined
+  /**
    * Options of the ring that assigns the keys, such as `slots`, or `role` to host the entities only
    * on some members.
    */
   readonly ring?: ClusterRingOptions | undefined
 }
 
-type Limit = 'version' | 'timeoutMs' | 'idleMs' | 'maxActive'
+type Limit = 'version' | 'timeoutMs' | 'idleMs' | 'maxActive' | 'maxAlarms'
+
+/** The default of the ring's option. */
+const DRAIN_MS = 10_000
 
 const LIMIT_SPECS: OptionSpecs<Limit> = {
   version: { range: [1, 1_000_000], whole: true, default: 1 },
   timeoutMs: { range: [100, 300_000], whole: true, default: 30_000 },
   idleMs: { range: [1, 86_400_000], whole: true, default: 60_000 },
   maxActive: { range: [1, 10_000_000], whole: true, default: 100_000 },
+  maxAlarms: { range: [1, 10_000_000], whole: true, default: 50_000 },
 }
 
 const OPTION_NAMES: NamesOf<EntityOptions> = {
@@ -77,6 +94,7 @@ const OPTION_NAMES: NamesOf<EntityOptions> = {
   env: true,
   migrate: true,
   codec: true,
+  containErrors: true,
   ring: true,
 }
 
@@ -90,6 +108,8 @@ export interface EntityDefinition extends Readonly<Record<Limit, number>> {
   readonly env: unknown
   readonly migrate: EntityOptions['migrate']
   readonly codec: ValueCodec
+  readonly containErrors: boolean
+  readonly drainMs: number
 }
 
 /** @throws GyreError `BAD_OPTION` */
@@ -105,7 +125,7 @@ export function define(
   expect(Class?.prototype instanceof Entity, 'a class that extends Entity')
   checkOptionNames(OPTION_NAMES, options, context)
   const limits = resolveOptions(LIMIT_SPECS, options, context) as Record<Limit, number>
-  const { store = memoryStore(), env, migrate, codec } = options
+  const { store = memoryStore(), env, migrate, codec, containErrors = true } = options
   expect(isFunction(store?.open), 'store to be an entity store, such as postgresStore({ query })')
   expect(
     ['string', 'undefined'].includes(typeof store.description),
@@ -119,10 +139,13 @@ export function define(
     codec === undefined || (isFunction(codec?.stringify) && isFunction(codec.parse)),
     'codec to have the methods stringify and parse',
   )
+  expect(typeof containErrors === 'boolean', 'containErrors to be a boolean')
   const methods = methodsOf(Class)
   expect(!methods.has('then'), 'no method named "then", because await would call it')
   return {
     ...limits,
+    containErrors,
+    drainMs: options.ring?.drainMs ?? DRAIN_MS,
     name,
     Class,
     methods,

@@ -148,7 +148,10 @@ export abstract class Entity<Env = unknown> {
     return this.#turn.env as Env
   }
 
-  /** Aborted if the call is abandoned, because its deadline has passed or the member has closed. */
+  /**
+   * Aborted if the turn is rolled back while the method is still running, for example because its
+   * deadline has passed or the entity must move.
+   */
   protected get signal(): AbortSignal {
     return this.#turn.signal
   }

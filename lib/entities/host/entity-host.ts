@@ -1,26 +1,26 @@
 import { AsyncResource } from 'node:async_hooks'
 import type { GyreError } from '../../base/error.js'
-import { ReportThrottle } from '../../base/report-throttle.js'
 import { Histogram } from '../../membership/core/index.js'
-import type { ClusterRing, PeerClock, SlotContext, Term } from '../../index.js'
+import type { Cluster, ClusterRing, PeerClock, SlotContext, Term } from '../../index.js'
 import { Activation, ActivationTable } from '../../rings/activation/index.js'
 import { type Call, FLAG, type Outcome } from '../calls/call.js'
 import { DurableSequence, randomId } from '../calls/call-sequence.js'
 import type { Attempt } from '../calls/call-session.js'
 import type { Deadlines } from '../calls/deadlines.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
-import { type CachedEntity, EntityLane, type Job, type LaneHost } from './entity-lane.js'
+import { EntityLane } from './entity-lane.js'
+import { HandoffGuard } from './handoff-guard.js'
+import type { CachedEntity, Job, Lane, LaneHost, Rewrite } from './lane-host.js'
+import { type HostCounters, TurnReporter } from './turn-reporter.js'
 import type { EntityRecord } from '../records/entity-record.js'
 import type { EntityRow, EntityTable } from '../stores/entity-store.js'
 import { FailureLog } from './failure-log.js'
-import type { Deliver } from './outbox.js'
+import type { Deliver, Outbox } from './outbox.js'
 import { type SocketEvent, SocketRegistry } from './socket-registry.js'
 import { WakeScheduler } from './wake-scheduler.js'
 
 /** How long turns may run before the event loop gets a break. */
 const MAX_SLICE_MS = 20
-/** The shortest interval between two reports of a problem that is retried in the background. */
-const REPORT_INTERVAL_MS = 30_000
 /** How long, beyond `timeoutMs`, a new owner waits for repeated calls before receipts can expire. */
 const RECEIPT_GRACE_MS = 30_000
 
@@ -47,6 +47,7 @@ class EntityActivation extends Activation implements CachedEntity {
   row: EntityRow | null | undefined = undefined
   record: EntityRecord | undefined = undefined
   isConfirmed = false
+  soloTurns = 0
   /** The term of the slot under which the row was cached. */
   term: Term | undefined = undefined
   lane: EntityLane | undefined = undefined
@@ -59,6 +60,7 @@ interface EntityHostDeps {
   readonly deadlines: Deadlines
   readonly deliver: Deliver
   readonly storeResponded: () => void
+  readonly log: Cluster['log']
   /** Called about once per second. */
   readonly tick: () => void
 }
@@ -74,22 +76,36 @@ export class EntityHost implements LaneHost {
   readonly sockets: SocketRegistry = new SocketRegistry()
   readonly commitMs: Histogram = new Histogram()
   readonly failures: FailureLog = new FailureLog(() => this.wallMs())
+  readonly alarmLateMs: Histogram = new Histogram()
+  readonly counters: HostCounters = {
+    alarms: 0,
+    alarmsFailed: 0,
+    alarmsRetried: 0,
+    messages: 0,
+    messagesRetried: 0,
+    messagesDropped: 0,
+    commitsFailed: 0,
+    strayErrors: 0,
+  }
+  readonly reporter: TurnReporter
+  readonly wakes: WakeScheduler
+  readonly handoffs: HandoffGuard
+  readonly outboxes: Set<Outbox> = new Set()
   conflicts = 0
+  storeOperations = 0
   private readonly ring: ClusterRing
   private readonly clock: PeerClock
   private readonly activations: ActivationTable<EntityActivation>
-  private readonly wakes: WakeScheduler
   private readonly etagPrefix = randomId()
   private etags = 0
   private readonly openedAt: number
   private readonly acquiredAt = new Map<number, number>()
   /** When the turns of the current iteration of the event loop must stop. */
   private sliceEndsAt: number | undefined
-  private deferred = new Set<EntityLane>()
-  private readonly uncommitted: EntityLane[] = []
+  private deferred = new Set<Lane>()
+  private readonly uncommitted: Lane[] = []
   /** The entities that may retain a parsed record. The set is emptied when it is full. */
   private readonly parsed = new Set<EntityActivation>()
-  private readonly retryReports = new ReportThrottle(REPORT_INTERVAL_MS)
   private isClosed = false
 
   constructor(deps: EntityHostDeps) {
@@ -105,12 +121,32 @@ export class EntityHost implements LaneHost {
     this.openedAt = clock.now()
     const { idleMs, maxActive: max } = definition
     this.activations = new ActivationTable({ clock, idleMs, max })
-    const wake = (key: string): Promise<unknown> => {
-      const call = { ...WAKE_CALL, key, leftMs: definition.timeoutMs }
-      return new Promise((settle) => this.admit(call, { settle }, true))
-    }
-    const failed = (error: GyreError): void => this.retrying(error)
-    this.wakes = new WakeScheduler({ ring, table, deadlines, wake, tick, failed, storeResponded })
+    this.reporter = new TurnReporter({
+      definition,
+      failures: this.failures,
+      counters: this.counters,
+      now: () => clock.now(),
+      fault: (error) => this.fault(error),
+      log: deps.log,
+    })
+    this.handoffs = new HandoffGuard(ring, definition.drainMs)
+    this.wakes = new WakeScheduler({
+      ring,
+      table,
+      deadlines,
+      tick,
+      storeResponded,
+      maxAlarms: definition.maxAlarms,
+      wake: (key) => this.runJob(key, undefined),
+      storeOperations: () => this.storeOperations,
+      failed: (topic, error) => this.reporter.retrying(topic, error),
+    })
+    ring.on('change', ({ lost }) => {
+      // The next owner reports the failures that continue.
+      if (lost.length === 0) return
+      for (const { key, kind } of this.failures.list())
+        if (!ring.owns(key)) this.failures.clear(key, kind)
+    })
     ring.on('acquire', ({ slots }) => {
       for (const slot of slots) this.acquiredAt.set(slot, clock.now())
     })
@@ -124,9 +160,9 @@ export class EntityHost implements LaneHost {
   /** Runs a call if this member owns its key, and settles the attempt exactly once. */
   serve(call: Call, attempt: Attempt): void {
     const { name, methods } = this.definition
-    if (methods.has(call.method)) return this.admit(call, attempt, false)
+    if (methods.has(call.method)) return this.admit(call, attempt, false, undefined)
     const problem = `the class of "${name}" on the key's owner has no method "${call.method}"`
-    attempt.settle({ retry: `${problem}; finish the deployment` })
+    attempt.settle({ retry: `${problem}; finish the deployment`, isLasting: true })
   }
 
   /** Runs the handler of a socket's event. The socket's own run keeps the slot on this member. */
@@ -134,8 +170,36 @@ export class EntityHost implements LaneHost {
     if (!own.check()) return Promise.resolve({ retry: 'the entity has moved' })
     const endsAt = this.now() + call.leftMs
     return new Promise((resolve) => {
-      this.enqueue({ call, own, endsAt, isWake: false, event, outcome: '', resolve })
+      this.enqueue({
+        call,
+        own,
+        endsAt,
+        isWake: false,
+        event,
+        rewrite: undefined,
+        outcome: '',
+        resolve,
+      })
     })
+  }
+
+  /**
+   * Replaces the record of an entity in one commit, without running any of the user's code. A running
+   * turn is rolled back and repeated afterwards. Resolves with an empty string on success, and with a
+   * failure if `rewrite` throws.
+   */
+  rewrite(key: string, rewrite: Rewrite): Promise<Outcome> {
+    return this.runJob(key, rewrite)
+  }
+
+  /** Returns the number of undelivered messages of the active entities, and when the oldest was sent. */
+  backlog(): { readonly messages: number; readonly oldestSentAt: number | undefined } {
+    let [messages, oldest] = [0, Infinity]
+    for (const { record } of this.outboxes) {
+      messages += record.outbox.length
+      oldest = Math.min(oldest, record.outbox[0]?.sentAt ?? Infinity)
+    }
+    return { messages, oldestSentAt: oldest === Infinity ? undefined : oldest }
   }
 
   /** Forgets the cached row of an idle entity. A busy entity notices a change when it commits. */
@@ -148,6 +212,7 @@ export class EntityHost implements LaneHost {
   close(): void {
     this.isClosed = true
     this.wakes.close()
+    this.handoffs.close()
     this.activations.clear()
   }
 
@@ -174,13 +239,21 @@ export class EntityHost implements LaneHost {
     return !peers.self.rings.some((part) => part.name === name && !part.leaving)
   }
 
-  mayExpireReceipts(slot: number): boolean {
+  receiptGraceMs(slot: number): number {
     // The previous owner's clock may have been behind, or the whole cluster may have been down.
-    const since = this.acquiredAt.get(slot) ?? this.openedAt
-    return this.now() - since > this.definition.timeoutMs + RECEIPT_GRACE_MS
+    return Math.max(0, this.definition.timeoutMs + RECEIPT_GRACE_MS - this.ownedMs(slot))
   }
 
-  mayRunTurn(lane: EntityLane): boolean {
+  predatesOwnership(slot: number, wallMs: number): boolean {
+    return wallMs < this.wallMs() - this.ownedMs(slot)
+  }
+
+  forgetFailures(key: string): void {
+    for (const { kind } of this.failures.list(key)) this.failures.clear(key, kind)
+    this.wakes.forget(key)
+  }
+
+  mayRunTurn(lane: Lane): boolean {
     if (this.sliceEndsAt === undefined) {
       this.sliceEndsAt = this.now() + MAX_SLICE_MS
       this.clock.soon(this.endSlice)
@@ -190,21 +263,12 @@ export class EntityHost implements LaneHost {
     return false
   }
 
-  commitSoon(lane: EntityLane): void {
+  commitSoon(lane: Lane): void {
     if (this.uncommitted.push(lane) === 1) void Promise.resolve().then(this.commitAll)
-  }
-
-  expectAlarm(key: string, at: number): void {
-    this.wakes.expect(key, at)
   }
 
   fault(error: GyreError): void {
     if (!this.isClosed) this.ring.peers.fault(error)
-  }
-
-  retrying(error: GyreError): void {
-    const isExpected = error.code === 'CLOSED' || error.code === 'NOT_OWNER'
-    if (!isExpected && this.retryReports.admit(this.now())) this.fault(error)
   }
 
   idle(entity: CachedEntity, record: EntityRecord | undefined): void {
@@ -232,12 +296,22 @@ export class EntityHost implements LaneHost {
     for (const lane of deferred) lane.resume()
   }
 
+  private ownedMs(slot: number): number {
+    return this.now() - (this.acquiredAt.get(slot) ?? this.openedAt)
+  }
+
+  /** Wakes or rewrites an entity. */
+  private runJob(key: string, rewrite: Rewrite | undefined): Promise<Outcome> {
+    const call = { ...WAKE_CALL, key, leftMs: this.definition.timeoutMs }
+    return new Promise((settle) => this.admit(call, { settle }, rewrite === undefined, rewrite))
+  }
+
   /** Runs the call as a run of the ring, so that a handoff waits for the call's commit. */
-  private admit(call: Call, attempt: Attempt, isWake: boolean): void {
+  private admit(call: Call, attempt: Attempt, isWake: boolean, rewrite: Rewrite | undefined): void {
     const endsAt = this.now() + call.leftMs
     const work = (own: SlotContext): Promise<Outcome> => {
       return new Promise((resolve) => {
-        this.enqueue({ call, own, endsAt, isWake, event: undefined, outcome: '', resolve })
+        this.enqueue({ call, own, endsAt, isWake, event: undefined, rewrite, outcome: '', resolve })
       })
     }
     this.ring.peers.runLeaf(call.key, work).then(

@@ -1,102 +1,36 @@
 import { GyreError, errorMessage } from '../../base/error.js'
-import type { Histogram } from '../../membership/core/index.js'
-import type { SlotContext } from '../../index.js'
-import {
-  type Call,
-  FLAG,
-  type Failure,
-  type Outcome,
-  type Retry,
-  errorOf,
-  failureOf,
-  isRetry,
-} from '../calls/call.js'
-import type { DurableSequence, Ticket } from '../calls/call-sequence.js'
+import { FLAG, type Outcome, type Retry, entityName, failureOf, isRetry } from '../calls/call.js'
 import type { Deadlines } from '../calls/deadlines.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
 import { type EntityRecord, emptyRecord, rowOf } from '../records/entity-record.js'
-import { parseRecord } from '../records/record-parser.js'
-import type { EntityRow, EntityTable } from '../stores/entity-store.js'
-import { type Deliver, Outbox, fitsOutbox, outboxLimitError } from './outbox.js'
 import {
   addReceipt,
   findOutcome,
   hasExpired,
+  hasOtherArguments,
+  isOutOfOrder,
   limitOutcomes,
   refuseIfTooOld,
   removeExpired,
 } from '../records/receipts.js'
-import type { SocketEvent, SocketRegistry } from './socket-registry.js'
+import { parseRecord } from '../records/record-parser.js'
+import type { EntityRow } from '../stores/entity-store.js'
+import { AlarmAttempt, kindOf } from './alarm-attempt.js'
+import type { Interruptible } from './handoff-guard.js'
+import type { CachedEntity, Job, Lane, LaneHost, Rewrite, Waiter } from './lane-host.js'
+import { Outbox } from './outbox.js'
+import { SocketOutput, type SocketRegistry } from './socket-registry.js'
+import { runStoreOperation } from './store-operation.js'
 import { type Identity, Turn, type TurnOwner } from './turn.js'
+import { outcomeOf } from './turn-outcome.js'
+import type { TurnReporter } from './turn-reporter.js'
 
 /** The maximum number of unfinished calls for one key. Callers retry further calls. */
 const MAX_JOBS = 1_024
-/** The delay after the first failure of an alarm. It doubles with each further failure. */
-const ALARM_RETRY_MS = 1_000
-const MAX_ALARM_RETRY_MS = 60_000
-
-/** Waits until the changes of all earlier turns are committed. */
-interface Waiter {
-  outcome: Outcome
-  readonly resolve: (outcome: Outcome) => void
-}
-
-/** A call that has been admitted on the owner. */
-export interface Job extends Waiter {
-  readonly call: Call
-  readonly own: SlotContext
-  readonly endsAt: number
-  /** Whether the job only runs the alarm if it is due, and resumes the entity's other work. */
-  readonly isWake: boolean
-  /** The event of a WebSocket, if the job runs the handler of one. */
-  readonly event: SocketEvent | undefined
-}
-
-/** What the owner remembers about an entity while the entity is idle. */
-export interface CachedEntity {
-  readonly key: string
-  readonly slot: number
-  /** The stored row. It is null if there is no row, and undefined if the row must be loaded. */
-  row: EntityRow | null | undefined
-  /** The parsed form of the row, which only recently used entities retain. */
-  record: EntityRecord | undefined
-  /** Whether a commit has succeeded since the row was loaded. Until then, a failover may lose the row. */
-  isConfirmed: boolean
-}
-
-/** The services that all lanes of a type share. */
-export interface LaneHost {
-  readonly definition: EntityDefinition
-  readonly deadlines: Deadlines
-  readonly table: EntityTable
-  readonly sequence: DurableSequence
-  readonly deliver: Deliver
-  readonly sockets: SocketRegistry
-  /** The durations of the commits that have changed a row. */
-  readonly commitMs: Histogram
-  /** The number of commits that found the row changed by another member. */
-  conflicts: number
-  now(): number
-  wallMs(): number
-  newEtag(): string
-  owns(key: string): boolean
-  /** Whether this member is leaving the type's ring, or has left it. */
-  isLeaving(): boolean
-  /** Whether the expiry times of the slot's receipts can be trusted. */
-  mayExpireReceipts(slot: number): boolean
-  /** Returns false if the event loop needs a break, in which case `lane.resume` is called later. */
-  mayRunTurn(lane: EntityLane): boolean
-  /** Calls `lane.commit` in a microtask, so that calls that have arrived together share a commit. */
-  commitSoon(lane: EntityLane): void
-  expectAlarm(key: string, at: number): void
-  /** Reports that an operation of the store has succeeded, even if it was too late. */
-  storeResponded(): void
-  fault(error: GyreError): void
-  /** Reports a problem that is retried in the background. Frequent reports are dropped. */
-  retrying(error: GyreError): void
-  /** Reports that the lane has no more work. `record` equals the cached row. */
-  idle(entity: CachedEntity, record: EntityRecord | undefined): void
-}
+/** How long a message waits behind the earlier messages of its batch, and so delays other calls. */
+const MAX_BATCH_WAIT_MS = 500
+/** How long the polls skip an entity whose work is waiting for something else. */
+const SNOOZE_MS = 30_000
 
 /**
  * Runs the turns of one busy entity, one at a time, and commits their effects.
@@ -106,27 +40,29 @@ export interface LaneHost {
  * The next turn starts while a commit is in flight, so the next commit covers many turns. No outcome
  * leaves the lane before the store has confirmed the record on which the outcome is based.
  */
-export class EntityLane implements TurnOwner {
+export class EntityLane implements Lane, TurnOwner, Interruptible {
   readonly definition: EntityDefinition
   readonly deadlines: Deadlines
   readonly sockets: SocketRegistry
+  readonly reporter: TurnReporter
   private readonly host: LaneHost
   private readonly entity: CachedEntity
   private readonly queue: Job[] = []
   /** The working copy, with uncommitted changes. It is discarded if a commit fails. */
   private record: EntityRecord | undefined
   private isDirty = false
-  /** The job whose turn is running, and the record on which the turn is based. */
-  private running: { readonly job: Job; readonly record: EntityRecord } | undefined
+  /** The turn that is running, its job, and the record on which the turn is based. */
+  private running:
+    { readonly turn: Turn; readonly job: Job; readonly record: EntityRecord } | undefined
   private waiting: Waiter[] = []
   private committing: Waiter[] = []
   /** Whether a load or a commit is scheduled or in flight. */
   private isUsingStore = false
   private outbox: Outbox | undefined
-  /** The ticket of the running alarm, if the alarm has made a nested call. */
-  private alarmTicket: Ticket | undefined
-  /** Whether the alarm at the head of the queue is waiting for a commit, or has finished waiting. */
-  private alarmGate: 'waiting' | 'open' | undefined
+  /** The attempt of the alarm that is running, or that the wake at the head of the queue will run. */
+  private alarm: AlarmAttempt | undefined
+  /** Whether a turn has awaited something, so that later calls may have had to wait for it. */
+  private hasWaited = false
   private isOver = false
 
   constructor(host: LaneHost, entity: CachedEntity) {
@@ -135,11 +71,13 @@ export class EntityLane implements TurnOwner {
     this.definition = host.definition
     this.deadlines = host.deadlines
     this.sockets = host.sockets
+    this.reporter = host.reporter
     this.record = entity.record
     entity.record = undefined
   }
 
   add(job: Job): void {
+    if (job.rewrite !== undefined) return this.addRewrite(job)
     const jobs = this.queue.length + this.waiting.length + this.committing.length
     if (jobs >= MAX_JOBS && !job.isWake) {
       return job.resolve({ retry: `the entity is busy with ${MAX_JOBS} other calls` })
@@ -151,12 +89,7 @@ export class EntityLane implements TurnOwner {
   /** Does whatever can be done next. */
   resume(): void {
     const { queue, host } = this
-    while (queue.length > 0 && this.running === undefined) {
-      const record = this.record ?? this.open()
-      if (record === undefined || this.holdsAlarm(queue[0], record) || !host.mayRunTurn(this)) break
-      this.alarmGate = undefined
-      this.start(queue.shift() as Job, record)
-    }
+    while (queue.length > 0 && this.running === undefined && this.startNext(queue[0]));
     if (this.isUsingStore || this.isOver) return
     if (this.waiting.length > 0 || this.isDirty) {
       this.isUsingStore = true
@@ -168,9 +101,11 @@ export class EntityLane implements TurnOwner {
     host.idle(this.entity, this.record)
   }
 
-  async beforeNestedCall({ call }: Turn): Promise<Identity> {
+  async beforeNestedCall(): Promise<Identity> {
     const { job, record } = this.running as NonNullable<EntityLane['running']>
-    const identity = job.isWake ? this.identifyAlarm(record) : call
+    const { alarm } = record
+    const identity = this.alarm?.identify() ?? job.call
+    this.isDirty ||= record === this.record && record.alarm !== alarm
     const outcome = await new Promise<Outcome>((resolve) => {
       this.release({ outcome: '', resolve }, record)
       // The method may still be on the stack of `resume`.
@@ -181,22 +116,80 @@ export class EntityLane implements TurnOwner {
   }
 
   turnEnded(turn: Turn): void {
+    this.host.handoffs.ended(this.entity.slot, this)
     this.finish(turn)
     this.resume()
   }
 
+  interrupt(reason: string, isReported: boolean = false): void {
+    for (const job of this.queue.splice(0)) job.resolve({ retry: reason })
+    const turn = this.running?.turn
+    if (isReported && turn !== undefined) {
+      const problem = `${turn.name} was rolled back and will be repeated, because ${reason}`
+      this.host.fault(new GyreError('DEADLINE', problem))
+    }
+    turn?.interrupt(reason)
+  }
+
+  /** Whether every change has been committed, and no operation of the store is in flight. */
+  private get isSettled(): boolean {
+    return !this.isDirty && !this.isUsingStore && this.waiting.length === 0
+  }
+
+  /** Starts the job at the head of the queue. Returns false if the job must wait. */
+  private startNext(job: Job): boolean {
+    if (job.rewrite !== undefined) return this.rewrite(job, job.rewrite)
+    const record = this.record ?? this.open()
+    if (record === undefined || (this.entity.soloTurns > 0 && !this.isSettled)) return false
+    const refusal = this.refusalOf(job, record)
+    if (refusal === undefined && (this.holdsAlarm(job, record) || !this.host.mayRunTurn(this))) {
+      return false
+    }
+    this.queue.shift()
+    if (refusal === undefined) this.start(job, record)
+    else {
+      this.withdrawAlarm()
+      job.resolve(refusal)
+    }
+    return true
+  }
+
   /** Returns the record, or undefined if it is being loaded or cannot be read. */
   private open(): EntityRecord | undefined {
-    const { row } = this.entity
+    const { row, key } = this.entity
     if (row === undefined) {
       if (!this.isUsingStore) this.load()
       return undefined
     }
     try {
-      return (this.record = row === null ? emptyRecord() : parseRecord(row.data))
+      this.record = row === null ? emptyRecord() : parseRecord(row.data)
+      this.host.failures.clear(key, 'record')
     } catch (error) {
-      this.reset(`the stored record cannot be read: ${errorMessage(error)}`)
-      return undefined
+      const reason = `the stored record cannot be read: ${errorMessage(error)}`
+      this.reporter.unusable(key, 'record', reason)
+      this.reset(reason)
+    }
+    return this.record
+  }
+
+  private refusalOf({ call, own, endsAt, isWake }: Job, record: EntityRecord): Retry | undefined {
+    const { state, version } = record
+    const waitedMs = this.host.now() - (endsAt - call.leftMs)
+    if (!own.check()) return { retry: 'the entity is moving to another member' }
+    if (state !== '' && version > this.definition.version) {
+      const versions = `version ${version}, but its owner runs version ${this.definition.version}`
+      const retry = `the entity's state has ${versions}; finish the deployment`
+      this.reporter.unusable(call.key, 'version', retry)
+      return { retry, isLasting: true }
+    }
+    if (call.after !== undefined && (waitedMs > MAX_BATCH_WAIT_MS || isOutOfOrder(record, call))) {
+      return { retry: 'an earlier message has not been handled' }
+    }
+    // Under overload, every call would otherwise start just before its deadline, and time out.
+    if (isWake || waitedMs < call.leftMs / 2) return undefined
+    const isBusy = this.hasWaited || !this.isSettled
+    return {
+      retry: isBusy ? 'the entity is busy with earlier calls' : 'the entity is slow to load',
     }
   }
 
@@ -205,110 +198,86 @@ export class EntityLane implements TurnOwner {
    * and must not do so for a call that is never acknowledged.
    */
   private holdsAlarm({ isWake }: Job, record: EntityRecord): boolean {
-    if (!isWake || this.alarmGate !== undefined) return this.alarmGate === 'waiting'
-    const isSettled = this.entity.isConfirmed && !this.isDirty && !this.isUsingStore
-    if (isSettled || !this.isAlarmDue(record)) return false
-    this.alarmGate = 'waiting'
-    this.release({ outcome: '', resolve: () => void (this.alarmGate = 'open') }, record)
-    return true
+    if (!isWake || this.alarm !== undefined) return this.alarm?.isHeld === true
+    const { host, entity } = this
+    const { alarm } = record
+    const wallMs = host.wallMs()
+    if (alarm === undefined || alarm.at > wallMs) return false
+    if (!host.wakes.admitAlarm(entity.key, kindOf(alarm, wallMs))) return false
+    const attempt = (this.alarm = new AlarmAttempt(host, entity, record))
+    this.isDirty ||= attempt.isCounted
+    attempt.isHeld = !entity.isConfirmed || !this.isSettled
+    if (attempt.isHeld)
+      this.release({ outcome: '', resolve: () => (attempt.isHeld = false) }, record)
+    return attempt.isHeld
   }
 
-  private isAlarmDue({ alarm }: EntityRecord): boolean {
-    return alarm !== undefined && alarm.at <= this.host.wallMs()
+  /** Ends an attempt of the alarm that has not run, or that was stopped from outside. */
+  private withdrawAlarm(): void {
+    const { alarm } = this
+    this.alarm = undefined
+    if (!alarm?.isCounted) return
+    alarm.withdraw()
+    this.isDirty ||= alarm.record === this.record
   }
 
   private start(job: Job, record: EntityRecord): void {
-    const { host } = this
-    const refusal = this.refusalOf(job, record)
-    if (refusal !== undefined) return job.resolve(refusal)
-    const known = job.isWake ? this.wake(record) : findOutcome(record, job.call)
+    const { host, alarm } = this
+    const { call, isWake } = job
+    if (isWake && alarm === undefined) return this.wake(job, record)
+    const known = isWake ? undefined : findOutcome(record, call)
     if (known !== undefined) {
       job.outcome = known
+      if (hasOtherArguments(record, call)) this.reporter.otherArguments(call)
       // The receipt may stem from a commit that failed, and a custom store may confirm only writes.
-      this.isDirty ||= !job.isWake && !this.entity.isConfirmed
+      this.isDirty ||= !this.entity.isConfirmed
       return this.release(job, record)
     }
     // A deleted row leaves no trace of its receipts, so only the clock limits what has expired.
     const expiredUpTo = this.entity.row === null ? host.wallMs() : record.expiredUpTo
-    const tooOld = refuseIfTooOld(job.call, expiredUpTo)
+    const tooOld = refuseIfTooOld(call, expiredUpTo)
     if (tooOld !== undefined) return job.resolve(tooOld)
-    this.running = { job, record }
-    const endsAt = job.isWake ? host.now() + this.definition.timeoutMs : job.endsAt
-    const turn = new Turn(this, job.call, endsAt, job.isWake ? undefined : record.alarm?.at)
-    if (turn.run(record, job.event)) this.finish(turn)
+    alarm?.start()
+    const endsAt = isWake ? host.now() + this.definition.timeoutMs : job.endsAt
+    const turn = new Turn(this, call, endsAt, isWake ? undefined : record.alarm?.at)
+    this.running = { turn, job, record }
+    if (turn.run(record, job.event)) return this.finish(turn)
+    this.hasWaited = true
+    host.handoffs.started(this.entity.slot, this)
   }
 
-  private refusalOf(
-    { call, own, endsAt }: Job,
-    { state, version }: EntityRecord,
-  ): Retry | undefined {
-    // Under overload, every call would otherwise start just before its deadline, and time out.
-    const hasWaitedLong = this.host.now() >= endsAt - call.leftMs / 2
-    if (hasWaitedLong) return { retry: 'the entity is busy with earlier calls' }
-    if (!own.check()) return { retry: 'the entity is moving to another member' }
-    if (state === '' || version <= this.definition.version) return undefined
-    const versions = `version ${version}, but its owner runs version ${this.definition.version}`
-    return { retry: `the entity's state has ${versions}; finish the deployment` }
-  }
-
-  /** Returns undefined if the alarm must run. Otherwise, deletes what has expired. */
-  private wake(record: EntityRecord): Outcome | undefined {
-    if (this.isAlarmDue(record)) return undefined
+  /** Deletes what has expired. The commit then resumes the outbox, and sets a timer for the alarm. */
+  private wake(job: Job, record: EntityRecord): void {
+    const { host, entity } = this
+    const { alarm } = record
+    const wallMs = host.wallMs()
+    const untilAlarmMs = (alarm?.at ?? Infinity) - wallMs
     if (this.removeExpired(record)) this.isDirty = true
-    return ''
-  }
-
-  /**
-   * Stores an identity in the alarm before its first nested call. If the alarm is repeated after a
-   * crash, its nested calls then find their receipts.
-   */
-  private identifyAlarm(record: EntityRecord): Identity {
-    let alarm = record.alarm as NonNullable<EntityRecord['alarm']>
-    if (alarm.caller === undefined) {
-      const { caller, seq } = (this.alarmTicket = this.host.sequence.take(''))
-      alarm = record.alarm = { ...alarm, caller, seq }
-      this.isDirty ||= record === this.record
+    if (alarm?.attempts !== undefined) {
+      this.reporter.unfinishedAlarm(entity.key, alarm.attempts, Math.max(0, untilAlarmMs))
     }
-    const rootFloor = this.alarmTicket?.rootFloor ?? 0
-    return {
-      caller: alarm.caller as string,
-      seq: alarm.seq as number,
-      rootFloor,
-      flags: FLAG.durable,
-    }
+    // Every poll would otherwise list the entity and verify its record, although nothing can be done.
+    const isWaiting = this.outbox?.deliveries || alarm?.attempts !== undefined
+    const graceMs = hasExpired(record, wallMs) ? host.receiptGraceMs(entity.slot) : 0
+    host.wakes.snooze(entity.key, isWaiting ? SNOOZE_MS : graceMs, untilAlarmMs)
+    this.release(job, record)
   }
 
   private finish(turn: Turn): void {
     const { job, record } = this.running as NonNullable<EntityLane['running']>
+    const { alarm, host } = this
     this.running = undefined
-    if (turn.isAbandoned) {
-      const advice = 'make the method faster, or increase timeoutMs'
-      const problem = `${turn.name} did not finish in time, and was rolled back; ${advice}`
-      this.host.fault(new GyreError('DEADLINE', problem))
-      job.outcome = { retry: problem, mayHaveRun: true }
-    } else job.outcome = this.outcomeOf(turn, record)
+    job.outcome = outcomeOf(turn, record, () => host.isLeaving())
+    if (turn.hasTimedOut) this.reporter.abandoned(job.call, job.isWake, turn.abandonment as string)
+    if (turn.abandonment !== undefined && !turn.hasTimedOut) this.withdrawAlarm()
     if (record === this.record) this.apply(job, turn, record)
+    this.alarm = undefined
     if (turn.output && typeof job.outcome === 'string') this.release(turn.output, record)
+    // The record already determines when the alarm runs again.
+    if (job.isWake) job.outcome = ''
     this.release(job, record)
-    if (this.alarmTicket !== undefined) this.releaseAlarmTicket(this.alarmTicket, record)
-  }
-
-  private outcomeOf(turn: Turn, record: EntityRecord): Outcome {
-    const { call, messages, name } = turn
-    const outcome = turn.outcome as string | Failure
-    const isDurable = (call.flags & FLAG.durable) !== 0
-    // The next owner can finish the nested call, so even a method that handled the error is repeated.
-    if (turn.isInterrupted && this.host.isLeaving()) {
-      return { retry: 'the owner left during a nested call', mayHaveRun: true }
-    }
-    if (typeof outcome !== 'string') {
-      // Only the method itself may drop a message, and not a shutdown or a faulty `migrate`.
-      return isDurable && turn.isHindered ? { retry: outcome.message, mayHaveRun: true } : outcome
-    }
-    if (messages === undefined) return outcome
-    if (!fitsOutbox(messages)) return failureOf(outboxLimitError(name))
-    if (fitsOutbox([...record.outbox, ...messages], isDurable)) return outcome
-    return { retry: "the entity's outbox is full of undelivered messages", mayHaveRun: true }
+    const ticket = alarm?.ticketWaiter()
+    if (ticket !== undefined) this.release(ticket, record)
   }
 
   /** Writes the effects of a turn and its receipt to the working copy. */
@@ -321,17 +290,15 @@ export class EntityLane implements TurnOwner {
         turn.messages !== undefined ||
         isWake) &&
       this.change(turn, record, isWake)
-    if (!hasSucceeded && !isRetry(outcome) && call.flags & FLAG.message) {
-      const [name, cause] = [turn.name, errorOf(outcome)]
-      const dropped = call.flags & FLAG.durable ? '; its message is dropped' : ''
-      const next = isWake ? '; it will be retried' : dropped
-      const problem = `${name} threw an error and was rolled back${next}: ${outcome.message}`
-      this.host.fault(new GyreError('HANDLER_FAILED', problem, { cause }))
-    }
+    if (!hasSucceeded && !isRetry(outcome)) this.reporter.threw(call, isWake, outcome)
     if (isWake) {
-      return hasSucceeded
-        ? undefined
-        : this.postponeAlarm(record, isRetry(outcome) || turn.isHindered)
+      if (hasSucceeded || this.alarm === undefined) return
+      if (isRetry(outcome) && !turn.hasTimedOut) {
+        this.host.failures.add(call.key, 'alarm', outcome.retry)
+      }
+      this.alarm.postpone(isRetry(outcome) || turn.isHindered, turn.hasCrashedOthers)
+      this.isDirty = true
+      return
     }
     // A call without effects needs a receipt only to stop another attempt from having effects.
     if (isRetry(outcome) || !(isChanged || turn.steps || call.flags & FLAG.repeated)) return
@@ -344,36 +311,23 @@ export class EntityLane implements TurnOwner {
     record: EntityRecord,
     isAlarm: boolean,
   ): boolean {
+    const { host, entity } = this
     const isAlarmChanged = isAlarm || alarmAt !== record.alarm?.at
     // Destroying an entity that has no stored state changes nothing.
     if (state === '' && record.state === '' && !isAlarmChanged && !messages) return false
     record.state = state
     record.version = this.definition.version
-    if (isAlarmChanged) record.alarm = alarmAt === undefined ? undefined : { at: alarmAt }
+    if (isAlarmChanged) {
+      record.alarm = alarmAt === undefined ? undefined : { at: alarmAt }
+      host.failures.clear(entity.key, 'alarm')
+      // The commit of an alarm's own turn can still fail, in which case its backoff must continue.
+      if (!isAlarm) host.wakes.forget(entity.key)
+    }
     if (messages !== undefined) {
-      const outbox = this.openOutbox()
+      const outbox = this.openOutbox(record)
       record.outbox = [...record.outbox, ...messages.map((draft) => outbox.number(draft))]
     }
     return (this.isDirty = true)
-  }
-
-  /** Unless the method itself has failed, the retry finds the receipts of the nested calls. */
-  private postponeAlarm(record: EntityRecord, keepsIdentity: boolean): void {
-    const failures = record.alarm?.failures ?? 0
-    const delayMs = Math.min(MAX_ALARM_RETRY_MS, ALARM_RETRY_MS * 2 ** failures)
-    const kept = keepsIdentity ? record.alarm : undefined
-    record.alarm = { ...kept, at: this.host.wallMs() + delayMs, failures: failures + 1 }
-    this.isDirty = true
-  }
-
-  private releaseAlarmTicket(ticket: Ticket, record: EntityRecord): void {
-    this.alarmTicket = undefined
-    const isAlarmRetained = record.alarm?.caller !== undefined
-    const resolve = (outcome: Outcome): void => {
-      if (isAlarmRetained || isRetry(outcome)) this.host.sequence.abandon(ticket)
-      else ticket.finish()
-    }
-    this.release({ outcome: '', resolve }, record)
   }
 
   /** Resolves the waiter once everything that has been written to `record` is committed. */
@@ -382,54 +336,72 @@ export class EntityLane implements TurnOwner {
     else waiter.resolve({ retry: 'an earlier commit of the entity failed', mayHaveRun: true })
   }
 
-  private openOutbox(): Outbox {
-    const { host } = this
-    const outbox: Outbox = (this.outbox ??= new Outbox({
-      sequence: host.sequence,
-      deliver: async (message, origin) => {
-        await host.deliver(message, origin)
-        // A commit by a former owner would only make the new owner repeat a turn.
-        if (!host.owns(this.entity.key)) throw new GyreError('NOT_OWNER', 'the sender has moved')
+  private openOutbox(record: EntityRecord): Outbox {
+    return (this.outbox ??= new Outbox(this.host, this.entity, record, {
+      commit: (isChanged, resolve) => {
+        this.isDirty ||= isChanged
+        this.release({ outcome: '', resolve }, record)
       },
-      sleep: (ms) => {
-        return new Promise((expire) => {
-          this.deadlines.add({ endsAt: host.now() + ms, position: 0, expire })
-        })
-      },
-      failed: (error) => host.retrying(error),
-      ended: (message, end) => {
-        if (outbox !== this.outbox) return
-        const record = this.record as EntityRecord
-        if (end === 'delivered') {
-          record.outbox = record.outbox.filter((other) => other !== message)
-          this.isDirty = true
-        } else if (end === 'timeout' && host.owns(this.entity.key)) {
-          // Verifying the record starts the next delivery, and keeps the outbox and its backoff.
-          this.release({ outcome: '', resolve() {} }, record)
-        }
-        this.resume()
-      },
+      resume: () => this.resume(),
     }))
-    return outbox
+  }
+
+  /** A repair goes first, and must not wait for a turn that may be stuck. */
+  private addRewrite(job: Job): void {
+    this.queue.unshift(job)
+    if (this.running !== undefined)
+      return this.running.turn.interrupt('the entity is being repaired')
+    this.withdrawAlarm()
+    this.resume()
+  }
+
+  /** Replaces the record. Returns false while earlier changes are committed, or the row is loaded. */
+  private rewrite(job: Job, rewrite: Rewrite): boolean {
+    const { entity, host } = this
+    if (!this.isSettled) return false
+    // The cached row may be stale, for example because an operator has edited the database.
+    if (entity.row === undefined || entity.isConfirmed || this.record !== undefined) {
+      this.discard()
+      this.load()
+      return false
+    }
+    this.queue.shift()
+    try {
+      this.record = rewrite(entity.row ?? undefined)
+    } catch (error) {
+      job.resolve(failureOf(error))
+      return true
+    }
+    const resolve = (outcome: Outcome): void => {
+      if (outcome === '') host.forgetFailures(entity.key)
+      job.resolve(outcome)
+    }
+    this.isDirty = true
+    this.release({ outcome: '', resolve }, this.record)
+    return true
   }
 
   private removeExpired(record: EntityRecord): boolean {
     const { host } = this
     const wallMs = host.wallMs()
-    const isDue = hasExpired(record, wallMs) && host.mayExpireReceipts(this.entity.slot)
+    const isDue = hasExpired(record, wallMs) && host.receiptGraceMs(this.entity.slot) === 0
     if (isDue) removeExpired(record, wallMs)
     return isDue
   }
 
   private load(): void {
     const { host, entity } = this
-    this.useStore(
-      () => host.table.load(entity.key),
-      (row) => {
-        entity.row = row ?? null
-        entity.isConfirmed = false
-      },
-    )
+    const loaded = (row: EntityRow | undefined): void => {
+      entity.row = row ?? null
+      entity.isConfirmed = false
+      this.storeFinished()
+    }
+    const failed = (reason: string): void => {
+      this.reset(reason)
+      this.storeFinished()
+    }
+    this.isUsingStore = true
+    runStoreOperation(host, () => host.table.load(entity.key), loaded, failed)
   }
 
   /** Stores the working copy. Only `LaneHost.commitSoon` may call this method. */
@@ -445,18 +417,28 @@ export class EntityLane implements TurnOwner {
     const committed = (isCommitted: boolean): void => {
       if (!isCommitted) {
         host.conflicts++
-        return this.reset('another member has changed the entity')
+        this.reset('another member has changed the entity')
+        return this.storeFinished()
       }
       entity.isConfirmed = true
       if (row !== undefined) {
         entity.row = row
         host.commitMs.add(host.now() - startedAt)
       }
-      if (alarm !== undefined) host.expectAlarm(entity.key, alarm.at)
+      if (entity.soloTurns > 0) entity.soloTurns -= this.committing.filter(isJob).length
+      this.reporter.committed(entity, row !== undefined)
+      if (alarm !== undefined && this.alarm === undefined) host.wakes.expect(entity.key, alarm.at)
       for (const waiter of this.committing.splice(0)) waiter.resolve(waiter.outcome)
-      if (outbox.length > 0 || this.outbox !== undefined) this.openOutbox().committed(outbox)
+      if (outbox.length > 0 || this.outbox !== undefined) this.openOutbox(record).committed(outbox)
+      this.storeFinished()
     }
-    this.useStore(() => host.table.commit(entity.key, entity.row?.etag, row), committed)
+    const commit = (): Promise<boolean> => host.table.commit(entity.key, entity.row?.etag, row)
+    runStoreOperation(host, commit, committed, (reason, isPermanent) => {
+      this.reporter.commitFailed(entity, reason, isPermanent)
+      if (isPermanent) this.reject(reason)
+      this.reset(reason)
+      this.storeFinished()
+    })
   }
 
   private encode(record: EntityRecord): EntityRow | null {
@@ -465,46 +447,43 @@ export class EntityLane implements TurnOwner {
     return rowOf(record, this.host.newEtag())
   }
 
-  /** Runs a store operation with a time limit that leaves the callers time for retries. */
-  private useStore<T>(operation: () => Promise<T>, succeed: (result: T) => void): void {
-    const limitMs = Math.ceil(this.definition.timeoutMs / 3)
-    const end = (next: () => void): void => {
-      this.isUsingStore = false
-      next()
-      this.resume()
-    }
-    const wait = {
-      endsAt: this.host.now() + limitMs,
-      position: 0,
-      expire: () => end(() => this.reset(`the store did not respond within ${limitMs} ms`)),
-    }
-    const fail = (error: unknown): void => {
-      if (this.deadlines.delete(wait))
-        end(() => this.reset(`the store failed: ${errorMessage(error)}`))
-    }
-    this.isUsingStore = true
-    this.deadlines.add(wait)
-    let result: Promise<T>
-    try {
-      result = Promise.resolve(operation())
-    } catch (error) {
-      result = Promise.reject(error)
-    }
-    result.then((value) => {
-      this.host.storeResponded()
-      return this.deadlines.delete(wait) && end(() => succeed(value))
-    }, fail)
+  /** Fails the call whose changes the store will never accept. A shared commit is first split up. */
+  private reject(reason: string): void {
+    const { entity } = this
+    const jobs = this.committing.filter(isJob)
+    if (jobs.length > 1) entity.soloTurns = 2 * jobs.length
+    const [job] = jobs
+    // A message is never dropped, and an alarm has no caller.
+    if (jobs.length !== 1 || job.isWake || job.call.flags & FLAG.durable) return
+    const name = `${entityName(this.definition.name, entity.key)}.${job.call.method}()`
+    job.resolve(failureOf(new GyreError('BAD_STORE', `${name} was rolled back, because ${reason}`)))
+    this.committing = this.committing.filter((one) => one !== job && !(one instanceof SocketOutput))
   }
 
-  /** Discards the working copy and the cached row, and makes all callers try again. */
-  private reset(retry: string): void {
+  private storeFinished(): void {
+    this.isUsingStore = false
+    this.resume()
+  }
+
+  /** Discards the working copy and the cached row. */
+  private discard(): void {
     this.entity.row = this.record = undefined
     this.isDirty = false
     this.outbox?.abandon()
     this.outbox = undefined
+    this.host.wakes.snooze(this.entity.key, 0, 0)
+  }
+
+  /** Discards all uncommitted work, and makes all callers try again. */
+  private reset(retry: string): void {
+    this.discard()
+    if (this.running === undefined) this.alarm = undefined
     const unconfirmed = [...this.committing.splice(0), ...this.waiting.splice(0)]
     for (const waiter of unconfirmed) waiter.resolve({ retry, mayHaveRun: true })
-    for (const job of this.queue.splice(0)) job.resolve({ retry })
-    this.alarmGate = undefined
+    for (const job of this.queue.splice(0)) job.resolve({ retry, isLasting: true })
   }
+}
+
+function isJob(waiter: Waiter): waiter is Job {
+  return 'call' in waiter
 }

@@ -1,38 +1,69 @@
-import { Backoff } from '../../base/backoff.js'
+import { CrashLimit, MAX_CRASHES } from '../../base/crash-limit.js'
 import { GyreError, errorMessage } from '../../base/error.js'
-import { FLAG, entityName } from '../calls/call.js'
+import { FLAG, type Outcome, entityName, isCrashError, isRetry } from '../calls/call.js'
 import type { DurableSequence, Ticket } from '../calls/call-sequence.js'
+import type { Deadlines } from '../calls/deadlines.js'
+import { backgroundDelayMs, crashDelayMs } from '../calls/retry-delays.js'
 import type { CallOrigin } from '../client/entity-client.js'
-import type { OutboxMessage } from '../records/entity-record.js'
+import type { EntityDefinition } from '../definition/entity-definition.js'
+import type { EntityRecord, OutboxMessage } from '../records/entity-record.js'
 import { MAX_VALUE_BYTES } from '../records/value-codec.js'
+import type { FailureLog } from './failure-log.js'
+import type { HostCounters, TurnReporter } from './turn-reporter.js'
 
 const MAX_MESSAGES = 1_024
-/** The delay after a delivery has timed out. It doubles with each further timeout of the message. */
-const RETRY_MS = 1_000
-const MAX_RETRY_MS = 60_000
+/** The most messages that travel to one receiver together. */
+const MAX_BATCH = 512
+/** The longest time for which an outbox sleeps before it verifies its record again. */
+const MAX_SLEEP_MS = 75_000
 
 type Draft = Omit<OutboxMessage, 'caller' | 'seq'>
 
-/** Delivers a message with the given identity. Rejects if the delivery is not confirmed in time. */
+/**
+ * Delivers a message with the given identity. Resolves with false if the message was not handled and
+ * will not be retried, and rejects if the delivery is not confirmed in time.
+ */
 export type Deliver = (
   message: OutboxMessage,
   origin: Omit<CallOrigin, 'endsAt'>,
 ) => Promise<unknown>
 
-interface OutboxDeps {
+/** The services that the outboxes of a type share. */
+export interface OutboxHost {
+  readonly definition: EntityDefinition
+  readonly deadlines: Deadlines
   readonly sequence: DurableSequence
   readonly deliver: Deliver
-  /** Resolves after the given time, or earlier if the entity type closes. */
-  readonly sleep: (ms: number) => Promise<void>
-  readonly failed: (error: GyreError) => void
-  readonly ended: (message: OutboxMessage, end: DeliveryEnd) => void
+  readonly counters: HostCounters
+  readonly failures: FailureLog
+  readonly reporter: TurnReporter
+  /** The outboxes that are open on this member. */
+  readonly outboxes: Set<Outbox>
+  now(): number
+  wallMs(): number
+  owns(key: string): boolean
+  /** Whether a time on the wall clock lies before the moment at which this member acquired the slot. */
+  predatesOwnership(slot: number, wallMs: number): boolean
 }
 
-/**
- * How a delivery has ended. After `timeout`, the backoff has already elapsed. The outbox forgets the
- * length of the backoff when the entity becomes idle.
- */
-export type DeliveryEnd = 'delivered' | 'failure' | 'timeout'
+/** The lane of the sender. */
+interface Sender {
+  /** Requests a commit of the working copy, or only its verification. `resume` must follow. */
+  commit(isChanged: boolean, done: (outcome: Outcome) => void): void
+  resume(): void
+}
+
+/** The deliveries to one receiver. */
+interface Route {
+  /** Whether a batch is in flight, is waiting for its backoff, or is being removed. */
+  isBusy: boolean
+  /** The size of the next batch. It shrinks if the receiver handles only part of a batch. */
+  window: number
+  /** The number of consecutive batches that have failed. */
+  failures: number
+  /** The owners that were lost during a delivery, and the messages that may have caused that. */
+  crashes: { readonly limit: CrashLimit; readonly suspects: Set<OutboxMessage> } | undefined
+}
 
 /**
  * Returns whether these messages fit into one outbox. The reserve doubles the limits, and is for
@@ -55,88 +86,235 @@ export function outboxLimitError(call: string): GyreError {
 }
 
 /**
- * Delivers the committed messages of one entity. Each receiver gets one message at a time, so its
- * messages arrive in order, and an unavailable receiver delays no other.
+ * Delivers the committed messages of one entity. Each receiver gets one batch at a time, so an
+ * unavailable receiver delays no other. Only the first message of a batch is retried. Each further
+ * message names its predecessor and runs only after it, so the messages arrive in order.
+ *
+ * A message that was sent before this member acquired the slot may have ended the previous owner. Its
+ * delivery is counted in the record first, in the same way as an `AlarmAttempt`.
  */
 export class Outbox {
-  /** The number of deliveries that are in flight or are waiting for their backoff. */
+  /** The number of batches that are in flight or are waiting for their backoff. */
   deliveries = 0
-  private readonly deps: OutboxDeps
+  /** The working copy that contains the messages. */
+  readonly record: EntityRecord
+  private readonly host: OutboxHost
+  private readonly entity: { readonly key: string; readonly slot: number }
+  private readonly sender: Sender
   /** The tickets of the messages that were numbered here. Loaded messages have none. */
   private readonly tickets = new Map<OutboxMessage, Ticket>()
-  /** The message for each receiver that is in flight, or whose removal is not yet committed. */
-  private readonly current = new Map<string, OutboxMessage>()
-  private readonly backoffs = new Map<OutboxMessage, Backoff>()
+  private readonly routes = new Map<string, Route>()
+  /** The messages whose counted delivery has ended without a crash. */
+  private readonly cleared = new WeakSet<OutboxMessage>()
+  private isAbandoned = false
 
-  constructor(deps: OutboxDeps) {
-    this.deps = deps
+  constructor(host: OutboxHost, entity: Outbox['entity'], record: EntityRecord, sender: Sender) {
+    this.host = host
+    this.entity = entity
+    this.record = record
+    this.sender = sender
+    host.outboxes.add(this)
   }
 
   /** Gives a new message its identity. */
   number(draft: Draft): OutboxMessage {
-    const ticket = this.deps.sequence.take(entityName(draft.type, draft.key))
-    const message = { ...draft, caller: ticket.caller, seq: ticket.seq }
+    const ticket = this.host.sequence.take(receiverOf(draft))
+    const message = { ...draft, caller: ticket.caller, seq: ticket.seq, sentAt: this.host.wallMs() }
     this.tickets.set(message, ticket)
     return message
   }
 
   /** Starts the deliveries that are possible now that the store holds exactly these messages. */
   committed(messages: readonly OutboxMessage[]): void {
-    const stored = new Set(messages)
-    for (const [receiver, message] of this.current) {
-      if (stored.has(message)) continue
-      this.current.delete(receiver)
-      this.tickets.get(message)?.finish()
-      this.tickets.delete(message)
-      this.backoffs.delete(message)
-    }
+    if (!this.isWanted()) return
+    const batches = new Map<string, OutboxMessage[]>()
     for (const message of messages) {
-      const receiver = entityName(message.type, message.key)
-      if (!this.current.has(receiver)) void this.deliver(receiver, message)
+      const receiver = receiverOf(message)
+      if (this.routes.get(receiver)?.isBusy) continue
+      if (!batches.has(receiver)) batches.set(receiver, [])
+      batches.get(receiver)?.push(message)
     }
+    for (const [receiver, { isBusy }] of this.routes) {
+      if (!isBusy && !batches.has(receiver)) this.routes.delete(receiver)
+    }
+    for (const [receiver, waiting] of batches) void this.serve(receiver, waiting)
   }
 
   /** Leaves the remaining messages to the next activation, which may be on another member. */
   abandon(): void {
-    for (const ticket of this.tickets.values()) this.deps.sequence.abandon(ticket)
+    this.isAbandoned = true
+    this.host.outboxes.delete(this)
+    for (const ticket of this.tickets.values()) this.host.sequence.abandon(ticket)
   }
 
-  private async deliver(receiver: string, message: OutboxMessage): Promise<void> {
-    const { caller, seq, method } = message
-    const ticket = this.tickets.get(message)
-    const { floor = 0, rootFloor = 0 } = ticket ?? {}
-    const flags = FLAG.repeated | FLAG.message | FLAG.durable
-    let end: DeliveryEnd = 'delivered'
-    this.current.set(receiver, message)
+  // A commit by a former owner would only make the new owner repeat a turn.
+  private readonly isWanted = (): boolean => !this.isAbandoned && this.host.owns(this.entity.key)
+
+  /** Delivers one batch or waits for its time, and then commits the result, which starts the next. */
+  private async serve(receiver: string, waiting: readonly OutboxMessage[]): Promise<void> {
+    const route = this.routes.get(receiver) ?? newRoute()
+    const [first] = waiting
+    const delayMs = (first.retryAt ?? 0) - this.host.wallMs()
+    this.routes.set(receiver, route)
+    route.isBusy = true
     this.deliveries++
-    try {
-      await this.deps.deliver(message, {
-        caller,
-        seq,
-        step: '',
-        floor,
-        rootFloor,
-        flags,
-        chain: [],
-        startedAt: 0,
-      })
-    } catch (cause) {
-      const problem = `the message ${receiver}.${method}() could not be delivered, and will be retried`
-      const { code } = cause as GyreError
-      end = code === 'DEADLINE' ? 'timeout' : 'failure'
-      if (ticket !== undefined) this.deps.sequence.abandon(ticket)
-      this.deps.failed(new GyreError(code, `${problem}: ${errorMessage(cause)}`))
-      if (end === 'timeout') await this.backOff(message)
-      this.current.delete(receiver)
-    }
+    if (delayMs > 0) {
+      const problem = `was in flight when a member stopped, and may have caused that (unfinished attempts: ${first.attempts}); it will be retried in ${Math.ceil(delayMs / 1_000)} s`
+      this.report(first, 'HANDLER_FAILED', problem)
+      await this.sleep(Math.min(delayMs, MAX_SLEEP_MS))
+      this.conclude(route, [], false)
+    } else await this.attempt(route, waiting.slice(0, first.attempts ? 1 : route.window))
     this.deliveries--
-    this.deps.ended(message, end)
+    this.sender.resume()
+  }
+
+  private async attempt(route: Route, batch: readonly OutboxMessage[]): Promise<void> {
+    const { host } = this
+    const [first] = batch
+    const before = batch.map(({ attempts }) => attempts)
+    const isInherited = host.predatesOwnership(this.entity.slot, first.sentAt ?? 0)
+    const isCounted = first.attempts !== undefined || (isInherited && !this.cleared.has(first))
+    if (isCounted) {
+      for (const message of batch) this.expectCrash(message)
+      if (!(await this.commitNow())) return
+    }
+    const limit = isCounted ? new CrashLimit(1) : (route.crashes?.limit ?? new CrashLimit())
+    const results = await Promise.allSettled(
+      batch.map((message, index) => this.deliver(message, batch[index - 1], limit)),
+    )
+    const isDelivered = results.map((one) => one.status === 'fulfilled' && one.value !== false)
+    const delivered = batch.filter((_, index) => isDelivered[index])
+    const left = batch.filter((_, index) => !isDelivered[index])
+    const error = results[0].status === 'rejected' ? (results[0].reason as GyreError) : undefined
+    const isStopped = results.some((one) => one.status === 'rejected' && isCrashError(one.reason))
+    const hasCrashed = isStopped || (left.length > 0 && limit.count >= MAX_CRASHES)
+    host.counters.messages += delivered.length
+    route.window = Math.min(
+      MAX_BATCH,
+      left.length > 0 ? 4 * delivered.length || 2 : 4 * route.window,
+    )
+    this.trackCrashes(route, isCounted || hasCrashed ? undefined : limit, delivered, left)
+    batch.forEach((message, index) => {
+      if (hasCrashed && !isCounted) this.expectCrash(message)
+      if (hasCrashed || !isCounted) return
+      Object.assign(message, { attempts: before[index], retryAt: undefined })
+      this.cleared.add(message)
+    })
+    if (error !== undefined && !hasCrashed) return this.backOff(route, first, error, isCounted)
+    if (delivered.length > 0 && route.failures + (first.attempts ?? 0) > 0) this.recover(route)
+    host.counters.messagesRetried += Number(hasCrashed)
+    this.conclude(route, delivered, isCounted || hasCrashed || delivered.length > 0)
+  }
+
+  private deliver(
+    message: OutboxMessage,
+    predecessor: OutboxMessage | undefined,
+    crashes: CrashLimit,
+  ): Promise<unknown> {
+    const ticket = this.tickets.get(message)
+    return this.host.deliver(message, {
+      caller: message.caller,
+      seq: message.seq,
+      step: '',
+      floor: ticket?.floor ?? 0,
+      rootFloor: ticket?.rootFloor ?? 0,
+      finished: ticket?.summarise(),
+      flags: FLAG.repeated | FLAG.message | FLAG.durable,
+      chain: [],
+      startedAt: 0,
+      from: entityName(this.host.definition.name, this.entity.key),
+      after: predecessor && [predecessor.caller, predecessor.seq],
+      crashes,
+      isWanted: this.isWanted,
+    })
+  }
+
+  /** Carries a lost owner over to the next batches, until all messages that it received are delivered. */
+  private trackCrashes(
+    route: Route,
+    limit: CrashLimit | undefined,
+    delivered: readonly OutboxMessage[],
+    left: readonly OutboxMessage[],
+  ): void {
+    const suspects = new Set([...(route.crashes?.suspects ?? []), ...left])
+    for (const message of delivered) suspects.delete(message)
+    route.crashes = limit?.count && suspects.size > 0 ? { limit, suspects } : undefined
+  }
+
+  private expectCrash(message: OutboxMessage): void {
+    message.attempts = (message.attempts ?? 0) + 1
+    message.retryAt = this.host.wallMs() + crashDelayMs(message.attempts)
   }
 
   /** Leaves the receiver time for other calls, because the method may time out every time. */
-  private backOff(message: OutboxMessage): Promise<void> {
-    const backoff = this.backoffs.get(message) ?? new Backoff(RETRY_MS, MAX_RETRY_MS)
-    this.backoffs.set(message, backoff)
-    return this.deps.sleep(backoff.next())
+  private async backOff(
+    route: Route,
+    message: OutboxMessage,
+    error: GyreError,
+    isChanged: boolean,
+  ): Promise<void> {
+    const ticket = this.tickets.get(message)
+    if (ticket !== undefined) this.host.sequence.abandon(ticket)
+    if (isChanged && !(await this.commitNow())) return
+    if (error.code !== 'CLOSED') {
+      const problem = `could not be delivered, and will be retried: ${errorMessage(error)}`
+      this.host.counters.messagesRetried++
+      this.report(message, error.code, problem)
+    }
+    if (this.isWanted()) await this.sleep(backgroundDelayMs(++route.failures))
+    this.conclude(route, [], false)
   }
+
+  private report(message: OutboxMessage, code: GyreError['code'], problem: string): void {
+    const { host, entity } = this
+    const from = entityName(host.definition.name, entity.key)
+    const text = `the message ${receiverOf(message)}.${message.method}() from ${from} ${problem}`
+    host.failures.add(entity.key, 'message', text, host.definition.timeoutMs)
+    host.reporter.retrying('message', new GyreError(code, text))
+  }
+
+  private recover(route: Route): void {
+    route.failures = 0
+    const isStuck = [...this.routes.values()].some(({ failures }) => failures > 0)
+    if (!isStuck) this.host.failures.clear(this.entity.key, 'message')
+  }
+
+  /** Removes the delivered messages in one commit, after which the route is free again. */
+  private conclude(route: Route, delivered: readonly OutboxMessage[], isChanged: boolean): void {
+    if (!this.isWanted()) return void (route.isBusy = false)
+    const removed = new Set(delivered)
+    if (removed.size > 0) this.record.outbox = this.record.outbox.filter((one) => !removed.has(one))
+    this.sender.commit(isChanged, (outcome) => {
+      route.isBusy = false
+      for (const message of isRetry(outcome) ? [] : delivered) {
+        this.tickets.get(message)?.finish()
+        this.tickets.delete(message)
+      }
+    })
+  }
+
+  /** Commits the changed attempt counts. Resolves with false if the outbox has been abandoned. */
+  private commitNow(): Promise<boolean> {
+    return new Promise((resolve) => {
+      if (this.isAbandoned) return resolve(false)
+      this.sender.commit(true, (outcome) => resolve(!isRetry(outcome)))
+      this.sender.resume()
+    })
+  }
+
+  /** Resolves after the given time, or earlier if the entity type closes. */
+  private sleep(ms: number): Promise<void> {
+    const { host } = this
+    return new Promise((expire) =>
+      host.deadlines.add({ endsAt: host.now() + ms, position: 0, expire }),
+    )
+  }
+}
+
+function newRoute(): Route {
+  return { isBusy: false, window: MAX_BATCH, failures: 0, crashes: undefined }
+}
+
+function receiverOf({ type, key }: Draft): string {
+  return entityName(type, key)
 }

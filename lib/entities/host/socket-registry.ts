@@ -44,14 +44,15 @@ export class SocketOutput {
   outcome: Outcome = ''
   private readonly registry: SocketRegistry
   private readonly key: string
-  private readonly checkRunning: (action: string) => void
+  /** Returns false if the turn has ended, in which case the action is dropped. */
+  private readonly allows: (action: string) => boolean
   private readonly actions: [Connection[], (connection: Connection) => void][] = []
   private readonly handles = new Map<Connection, EntitySocket>()
 
-  constructor(registry: SocketRegistry, key: string, checkRunning: (action: string) => void) {
+  constructor(registry: SocketRegistry, key: string, allows: (action: string) => boolean) {
     this.registry = registry
     this.key = key
-    this.checkRunning = checkRunning
+    this.allows = allows
   }
 
   /**
@@ -69,7 +70,7 @@ export class SocketOutput {
   }
 
   broadcast(data: string | Uint8Array): void {
-    this.send(this.registry.of(this.key), data)
+    if (this.allows('broadcast')) this.send(this.registry.of(this.key), data)
   }
 
   /** Releases the output. If the commit's outcome is unknown, the receivers must reconnect instead. */
@@ -94,7 +95,7 @@ export class SocketOutput {
   }
 
   private send(connections: Connection[], data: string | Uint8Array): void {
-    this.checkRunning('a method of a socket')
+    if (!this.allows('a method of a socket')) return
     const isBinary = data instanceof Uint8Array
     if (!isBinary && !(typeof data === 'string' && data.isWellFormed())) {
       const expected = 'a string without lone surrogates, or a Uint8Array'
@@ -105,7 +106,7 @@ export class SocketOutput {
   }
 
   private close(connection: Connection, code: number, reason: string): void {
-    this.checkRunning('a method of a socket')
+    if (!this.allows('a method of a socket')) return
     const isCustom = Number.isInteger(code) && code >= 3_000 && code < 5_000
     const isShort = typeof reason === 'string' && Buffer.byteLength(reason) <= MAX_REASON_BYTES
     if (!(isCustom || code === 1_000 || code === 1_008) || !isShort) {

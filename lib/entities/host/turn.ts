@@ -1,5 +1,5 @@
-import { AsyncLocalStorage } from 'node:async_hooks'
 import { createHash } from 'node:crypto'
+import { CrashLimit } from '../../base/crash-limit.js'
 import { GyreError, badOption } from '../../base/error.js'
 import { formatValue } from '../../base/option-validation.js'
 import {
@@ -11,6 +11,7 @@ import {
   checkKey,
   entityName,
   failureOf,
+  isCrashError,
   isUnfinishedCallError,
 } from '../calls/call.js'
 import type { Deadlines } from '../calls/deadlines.js'
@@ -25,15 +26,19 @@ import type { EntityDefinition } from '../definition/entity-definition.js'
 import type { EntityRecord, OutboxMessage } from '../records/entity-record.js'
 import { type SocketEvent, SocketOutput, type SocketRegistry } from './socket-registry.js'
 import type { Invoke } from '../client/stub-factory.js'
+import { type StrayVerdict, type TurnScope, outsideTurn, turns } from './turn-context.js'
+import type { TurnReporter } from './turn-reporter.js'
 
 const MAX_CALL_DEPTH = 32
-
-/** The turn in which the current code runs. Ordinary stubs use it to recognise nested calls. */
-const turns = new AsyncLocalStorage<Turn>()
+/** What `send` returns to code that has outlived its turn. Its methods do nothing. */
+const IGNORING_SENDER = new Proxy(
+  {},
+  { get: (_, name) => (name === 'then' ? undefined : () => {}) },
+)
 
 /** Returns the unfinished turn in which the current code runs, if there is one. */
 export function currentTurn(): Turn | undefined {
-  const turn = turns.getStore()
+  const turn = turns.getStore() as Turn | undefined
   return turn?.hasReturned ? undefined : turn
 }
 
@@ -47,15 +52,16 @@ export interface Receiver {
 export const receivers: WeakMap<object, Receiver> = new WeakMap()
 
 /** The part of a call's identity that its nested calls inherit. */
-export type Identity = Pick<Call, 'caller' | 'seq' | 'rootFloor' | 'flags'>
+export type Identity = Pick<Call, 'caller' | 'seq' | 'rootFloor' | 'flags' | 'finished'>
 
 /** The lane in which a turn runs. */
 export interface TurnOwner {
   readonly definition: EntityDefinition
   readonly deadlines: Deadlines
   readonly sockets: SocketRegistry
+  readonly reporter: TurnReporter
   /** Resolves once the state on which the turn is based is committed and known to be current. */
-  beforeNestedCall(turn: Turn): Promise<Identity>
+  beforeNestedCall(): Promise<Identity>
   /** Called once when a turn has ended for which `run` returned false. */
   turnEnded(turn: Turn): void
 }
@@ -65,12 +71,13 @@ export interface TurnOwner {
  * turn never changes the record. A rollback therefore only ignores the effects, and code that
  * outlives its turn cannot affect the entity.
  */
-export class Turn implements TurnContext {
+export class Turn implements TurnContext, TurnScope {
   readonly call: Call
   readonly endsAt: number
   position = 0
-  /** The encoded result or the error. It is undefined until the method has returned. */
+  /** The encoded result or the error. It is undefined until the method has returned or failed. */
   outcome: string | Failure | undefined
+  hasReturned = false
   /** The encoded state after a successful method, which is empty if the entity was destroyed. */
   state = ''
   /** Whether the method has changed the state. */
@@ -81,12 +88,17 @@ export class Turn implements TurnContext {
   output: SocketOutput | undefined
   /** The number of nested calls by their target and method. It is undefined if there were none. */
   steps: Map<string, number> | undefined
-  /** Whether the turn was given up before it ended. */
-  isAbandoned = false
+  /** Why the turn was given up before it ended, if it was. */
+  abandonment: string | undefined
+  hasTimedOut = false
   /** Whether the method could not be started, or one of its nested calls had no outcome. */
   isHindered = false
   /** Whether a nested call had no outcome because its type has closed on this member. */
   isInterrupted = false
+  /** Whether a nested call has failed because its owners died. */
+  hasCrashedOthers = false
+  /** Whether the state or a message was too large. */
+  hasExceededLimit = false
   private readonly owner: TurnOwner
   private entity!: Entity
   /** The encoded state that the method received. */
@@ -94,6 +106,11 @@ export class Turn implements TurnContext {
   private isDestroyed = false
   private nestedCalls = 0
   private control: AbortController | undefined
+  /** The error that the method's further calls receive, once its effects are certain to be discarded. */
+  private cancellation: GyreError | undefined
+  private hasEnded = false
+  private hasReportedLateness = false
+  private lastStray: readonly [error: unknown, verdict: StrayVerdict] | undefined
 
   constructor(owner: TurnOwner, call: Call, endsAt: number, alarmAt: number | undefined) {
     this.owner = owner
@@ -114,10 +131,6 @@ export class Turn implements TurnContext {
     return (this.control ??= new AbortController()).signal
   }
 
-  get hasReturned(): boolean {
-    return this.outcome !== undefined
-  }
-
   /** Names the call in errors. */
   get name(): string {
     return `${entityName(this.owner.definition.name, this.key)}.${this.call.method}()`
@@ -126,19 +139,44 @@ export class Turn implements TurnContext {
   /** Starts the method. Returns true if the turn has already ended. */
   run(record: EntityRecord, event: SocketEvent | undefined): boolean {
     turns.run(this, () => this.start(record, event))
-    if (this.hasReturned && this.nestedCalls === 0) return true
+    if (this.hasReturned && this.nestedCalls === 0) return (this.hasEnded = true)
     this.owner.deadlines.add(this)
     return false
   }
 
   /** Abandons the turn, because its deadline has passed or the type has closed. */
   expire(): void {
-    this.isAbandoned = true
-    this.owner.turnEnded(this)
-    ;(this.control ??= new AbortController()).abort(this.abandonedError())
+    const problem = `${this.name} did not finish in time, and was rolled back`
+    this.hasTimedOut = true
+    this.abandonment = `${problem}; make the method faster, or increase timeoutMs`
+    this.cancel(new GyreError('DEADLINE', problem))
+  }
+
+  /** Abandons the turn before its deadline, so that its call is repeated. */
+  interrupt(reason: string): void {
+    this.abandonment = reason
+    this.cancel(new GyreError('NOT_OWNER', `${this.name} was rolled back, because ${reason}`))
+  }
+
+  /** Connections inherit the context of a turn, so a later exception may not be the turn's fault. */
+  judgeStrayError(error: unknown, isRejection: boolean): StrayVerdict {
+    if (this.lastStray !== undefined && this.lastStray[0] === error) return this.lastStray[1]
+    const isRunning = !this.hasEnded
+    const isContained = this.owner.definition.containErrors && (isRejection || isRunning)
+    this.lastStray = [error, isContained ? 'contained' : 'fatal']
+    if (!isContained) return 'fatal'
+    outsideTurn(() => {
+      this.owner.reporter.stray(this.call, error, isRunning)
+      if (!isRunning) return
+      this.outcome = failureOf(error)
+      const problem = `${this.name} left an error unhandled, and was rolled back`
+      this.cancel(new GyreError('HANDLER_FAILED', problem, { cause: error }))
+    })
+    return 'contained'
   }
 
   setAlarm(at: number | Date | undefined): void {
+    if (!this.allows('setAlarm')) return
     const { name, Class } = this.owner.definition
     const time = at instanceof Date ? at.getTime() : at
     if (time !== undefined && !(typeof time === 'number' && time >= 0 && time <= MAX_TIME_MS)) {
@@ -148,11 +186,11 @@ export class Turn implements TurnContext {
     if (time !== undefined && typeof Class.prototype.alarm !== 'function') {
       throw badOption(`${name}: setAlarm requires the class to have a method named "alarm"`)
     }
-    this.checkRunning('setAlarm')
     this.alarmAt = time === undefined ? undefined : Math.ceil(time)
   }
 
   send(type: object, key: string): object {
+    if (!this.allows('send')) return IGNORING_SENDER
     const receiver = receivers.get(type)
     if (receiver === undefined) {
       throw badOption(`${this.name}: send expected the result of entities() as its first argument`)
@@ -160,8 +198,9 @@ export class Turn implements TurnContext {
     const { name, codec } = receiver.definition
     checkKey(name, key)
     return receiver.createStub(key, (_, method, args) => {
-      this.checkRunning('send')
-      const message = { type: name, key, method, args: codec.encodeArguments(args, method) }
+      if (!this.allows('send')) return
+      const encoded = this.limited(() => codec.encodeArguments(args, method))
+      const message = { type: name, key, method, args: encoded }
       ;(this.messages ??= []).push(message)
     })
   }
@@ -175,8 +214,7 @@ export class Turn implements TurnContext {
   }
 
   destroy(): void {
-    this.checkRunning('destroy')
-    this.isDestroyed = true
+    if (this.allows('destroy')) this.isDestroyed = true
   }
 
   /**
@@ -191,7 +229,7 @@ export class Turn implements TurnContext {
   ): Promise<unknown> {
     const self = entityName(this.owner.definition.name, this.key)
     const chain = [...this.call.chain, self]
-    if (this.isAbandoned) throw this.abandonedError()
+    if (this.cancellation !== undefined) throw this.cancellation
     if (chain.includes(target) || chain.length > MAX_CALL_DEPTH) throw cycleError(chain, target)
     // A repeated turn derives the same step, so its nested calls find their receipts.
     const steps = (this.steps ??= new Map())
@@ -201,7 +239,8 @@ export class Turn implements TurnContext {
     const step = createHash('sha256').update(path).digest('base64url').slice(0, 16)
     this.nestedCalls++
     try {
-      return await this.sendNested(send, { step, chain, startedAt: this.call.startedAt })
+      const origin = { step, chain, startedAt: this.call.startedAt }
+      return await outsideTurn(() => this.sendNested(send, origin))
     } finally {
       this.nestedCalls--
       this.endIfDone()
@@ -212,7 +251,7 @@ export class Turn implements TurnContext {
     send: (origin: CallOrigin) => Promise<unknown>,
     origin: Pick<CallOrigin, 'step' | 'chain' | 'startedAt'>,
   ): Promise<unknown> {
-    const { caller, seq, rootFloor, flags } = await this.owner.beforeNestedCall(this)
+    const { caller, seq, rootFloor, flags, finished } = await this.owner.beforeNestedCall()
     try {
       return await send({
         ...origin,
@@ -220,16 +259,19 @@ export class Turn implements TurnContext {
         seq,
         floor: rootFloor,
         rootFloor,
+        finished,
+        crashes: flags & FLAG.crashed ? new CrashLimit(1) : undefined,
         flags: FLAG.repeated | (flags & (FLAG.durable | FLAG.inDoubt)),
         endsAt: this.endsAt,
       })
     } catch (error) {
       // If this member was paused, another member may have finished the turn, and the check then fails.
-      if (error instanceof EarlyStartError && !this.isAbandoned) {
+      if (error instanceof EarlyStartError && !this.hasEnded) {
         return this.sendNested(send, { ...origin, startedAt: error.startedAt })
       }
       if (!isUnfinishedCallError(error)) throw error
       this.isHindered = true
+      this.hasCrashedOthers ||= isCrashError(error)
       this.isInterrupted ||= error.code === 'CLOSED'
       throw error
     }
@@ -256,25 +298,32 @@ export class Turn implements TurnContext {
       hasStarted = true
       const result = body.apply(entity, values)
       if (typeof result?.then !== 'function') return this.succeed(result)
-      Promise.resolve(result)
+      const settled = Promise.resolve(result)
         .then((value) => this.succeed(value))
-        .catch((error: unknown) => void (this.outcome = failureOf(error)))
-        .finally(() => this.endIfDone())
+        .catch((error: unknown) => this.fail(error))
+      void outsideTurn(() => settled.then(() => this.endIfDone()))
     } catch (error) {
       this.isHindered = !hasStarted
-      this.outcome = failureOf(error)
+      this.fail(error)
     }
   }
 
+  private fail(error: unknown): void {
+    this.hasReturned = true
+    this.outcome ??= failureOf(error)
+  }
+
   private openOutput(): SocketOutput {
-    const check = (action: string): void => this.checkRunning(action)
-    return (this.output ??= new SocketOutput(this.owner.sockets, this.key, check))
+    const allows = (action: string): boolean => this.allows(action)
+    return (this.output ??= new SocketOutput(this.owner.sockets, this.key, allows))
   }
 
   private succeed(result: unknown): void {
     const { method, flags } = this.call
+    this.hasReturned = true
+    if (this.hasEnded) return
     if (this.isDestroyed) this.alarmAt = undefined
-    else this.state = this.encodeState()
+    else this.state = this.limited(() => this.encodeState())
     this.isChanged = this.state !== this.before
     const isRead = !(flags & FLAG.message)
     this.outcome = isRead ? this.owner.definition.codec.encode(result, method, 'result') : ''
@@ -288,19 +337,42 @@ export class Turn implements TurnContext {
     throw new GyreError('BAD_VALUE', `${this.name}: state is undefined; ${advice}`)
   }
 
+  /** Runs an encoding, and notes whether it fails because of a size limit. */
+  private limited<T>(encode: () => T): T {
+    try {
+      return encode()
+    } catch (error) {
+      this.hasExceededLimit ||= (error as GyreError).code === 'MESSAGE_TOO_LARGE'
+      throw error
+    }
+  }
+
   private endIfDone(): void {
-    const isDone = this.hasReturned && this.nestedCalls === 0
-    if (isDone && this.owner.deadlines.delete(this)) this.owner.turnEnded(this)
+    if (this.hasReturned && this.nestedCalls === 0) this.end()
   }
 
-  private checkRunning(action: string): void {
-    if (!this.hasReturned || this.isAbandoned) return
-    const advice = 'await the work inside the method, or use an alarm'
-    throw badOption(`${action} was called after ${this.name} had returned; ${advice}`)
+  private end(): void {
+    if (this.hasEnded) return
+    this.hasEnded = true
+    this.owner.deadlines.delete(this)
+    outsideTurn(() => this.owner.turnEnded(this))
   }
 
-  private abandonedError(): GyreError {
-    return new GyreError('DEADLINE', `${this.name} did not finish in time, and was rolled back`)
+  /** Ends the turn although its method may still be running. The next turn sees the aborted signal. */
+  private cancel(error: GyreError): void {
+    this.cancellation = error
+    ;(this.control ??= new AbortController()).abort(error)
+    this.end()
+  }
+
+  /** Returns whether the method may still request effects. gyre never throws at late code. */
+  private allows(action: string): boolean {
+    if (this.cancellation !== undefined) return false
+    if (this.hasReturned && !this.hasReportedLateness) {
+      this.hasReportedLateness = true
+      outsideTurn(() => this.owner.reporter.late(this.call, action))
+    }
+    return !this.hasReturned
   }
 }
 

@@ -1,7 +1,10 @@
 import { GyreError, errorMessage } from '../../base/error.js'
 import type { ClusterRing, PeerClock } from '../../index.js'
+import { type Outcome, entityName, isRetry } from '../calls/call.js'
+import { backgroundDelayMs } from '../calls/retry-delays.js'
 import type { Deadlines, Expiring } from '../calls/deadlines.js'
 import type { EntityTable, KeyPage } from '../stores/entity-store.js'
+import { type AlarmKind, AlarmLimiter } from './alarm-limiter.js'
 
 /** How often the store is asked for the entities that will soon be due. */
 const POLL_MS = 1_000
@@ -10,28 +13,38 @@ const MIN_OUTAGE_MS = 5_000
 const PAGE_SIZE = 512
 /** How long a poll waits for one page. */
 const PAGE_TIMEOUT_MS = 10_000
-/** The number of unfinished wakes at which a poll pauses. */
+/** The number of wakes that may wait for the store before a poll pauses. */
 const MAX_WAKES = 1_024
 const PAUSE_MS = 5
 /** The most timers that are set. Further entities are woken by the next poll instead. */
 const MAX_TIMERS = 10_000
+/** The most entities whose wakes are delayed. Further entities are woken by every poll. */
+const MAX_DELAYS = 100_000
+/** How long the failures of a wake are remembered after its delay has passed. */
+const DELAY_RETENTION_MS = 120_000
+/** The number of consecutive failed wakes at which a fault is emitted. A failover causes fewer. */
+const MIN_FAILED_WAKES = 4
 
 interface WakeSchedulerDeps {
   readonly ring: ClusterRing
   readonly table: EntityTable
   readonly deadlines: Deadlines
   /** Activates an entity. The promise never rejects. */
-  readonly wake: (key: string) => Promise<unknown>
+  readonly wake: (key: string) => Promise<Outcome>
+  readonly maxAlarms: number
+  /** Returns the number of loads and commits that are in flight. */
+  readonly storeOperations: () => number
   /** Called before each poll. */
   readonly tick: () => void
-  readonly failed: (error: GyreError) => void
+  readonly failed: (topic: string, error: GyreError) => void
   readonly storeResponded: () => void
 }
 
 /**
  * Activates the entities that have work to do without a call: an alarm, undelivered messages, or a
  * record to delete. Polling the store finds all of them, including those that a former owner has
- * committed. Timers make alarms punctual.
+ * committed. Timers make alarms punctual. A wake that fails backs off in memory, because the entity's
+ * record may be impossible to write.
  */
 export class WakeScheduler {
   private readonly deps: WakeSchedulerDeps
@@ -39,6 +52,13 @@ export class WakeScheduler {
   private readonly timers = new Map<string, { readonly at: number; readonly cancel: () => void }>()
   /** The keys that are being woken, and whether each must be woken again afterwards. */
   private readonly waking = new Map<string, boolean>()
+  private readonly alarms: AlarmLimiter
+  private readonly backoffs = new Map<
+    string,
+    { readonly until: number; readonly failures: number }
+  >()
+  /** The time until which the polls skip each entity that has nothing to do yet. */
+  private readonly snoozes = new Map<string, number>()
   private cancelPoll: () => void
   private failingSince: number | undefined
   private isClosed = false
@@ -46,6 +66,9 @@ export class WakeScheduler {
   constructor(deps: WakeSchedulerDeps) {
     this.deps = deps
     this.clock = deps.ring.peers.clock
+    this.alarms = new AlarmLimiter(deps.maxAlarms, (key) => void this.wake(key, true))
+    // Another owner may have changed the entities of a slot in between.
+    deps.ring.on('acquire', () => this.snoozes.clear())
     this.cancelPoll = this.clock.after(POLL_MS, () => void this.poll())
   }
 
@@ -58,12 +81,32 @@ export class WakeScheduler {
       (timer === undefined ? this.timers.size >= MAX_TIMERS : timer.at <= at)
     )
       return
+    if (this.alarms.isWaiting(key)) return
     timer?.cancel()
     const cancel = this.clock.after(Math.max(1, delayMs), () => {
       this.timers.delete(key)
-      void this.wake(key, true)
+      if (!this.isBackingOff(key)) void this.wake(key, true)
     })
     this.timers.set(key, { at, cancel })
+  }
+
+  /** Returns whether the due alarm of an entity that is being woken may run now. */
+  admitAlarm(key: string, kind: AlarmKind): boolean {
+    return this.alarms.admit(key, kind)
+  }
+
+  /** Makes the polls skip an entity for `ms`, but not when its alarm is about to become due. */
+  snooze(key: string, ms: number, untilAlarmMs: number): void {
+    const delayMs = Math.min(ms, untilAlarmMs - 2 * POLL_MS)
+    if (delayMs <= 0) this.snoozes.delete(key)
+    else if (this.snoozes.size < MAX_DELAYS) this.snoozes.set(key, this.clock.now() + delayMs)
+  }
+
+  /** Drops all delays of an entity, because its work has been replaced. */
+  forget(key: string): void {
+    this.backoffs.delete(key)
+    this.snoozes.delete(key)
+    this.alarms.forget(key)
   }
 
   close(): void {
@@ -77,15 +120,46 @@ export class WakeScheduler {
     if (waking.has(key)) return void (isTimed && waking.set(key, true))
     do {
       waking.set(key, false)
-      await this.deps.wake(key)
-    } while (waking.get(key))
+      this.record(key, await this.deps.wake(key))
+    } while (waking.get(key) && !this.isBackingOff(key))
     waking.delete(key)
+    this.alarms.finish(key)
+  }
+
+  private record(key: string, outcome: Outcome): void {
+    const { backoffs, deps } = this
+    if (!isRetry(outcome)) return void backoffs.delete(key)
+    // Any other refusal means that the entity is moving, or that this member is overloaded.
+    if (!outcome.mayHaveRun && !outcome.isLasting) return
+    const failures = (backoffs.get(key)?.failures ?? 0) + 1
+    const until = this.clock.now() + backgroundDelayMs(failures)
+    if (backoffs.size < MAX_DELAYS || backoffs.has(key)) backoffs.set(key, { until, failures })
+    if (failures < MIN_FAILED_WAKES) return
+    const problem = `the alarm or the messages of ${entityName(deps.ring.name, key)} cannot run`
+    deps.failed('wake', new GyreError('BAD_STORE', `${problem}: ${outcome.retry}`))
+  }
+
+  private isBackingOff(key: string): boolean {
+    return (this.backoffs.get(key)?.until ?? 0) > this.clock.now()
+  }
+
+  private isSkipped(key: string): boolean {
+    const { timers, snoozes, alarms } = this
+    return timers.has(key) || snoozes.has(key) || this.isBackingOff(key) || alarms.isWaiting(key)
+  }
+
+  private dropOldDelays(now: number): void {
+    const { snoozes, backoffs } = this
+    for (const [key, until] of snoozes) if (until <= now) snoozes.delete(key)
+    for (const [key, { until }] of backoffs)
+      if (until + DELAY_RETENTION_MS < now) backoffs.delete(key)
   }
 
   private async poll(): Promise<void> {
     const { ring, tick, failed } = this.deps
     tick()
     const startedAt = this.clock.now()
+    this.dropOldDelays(startedAt)
     try {
       if (ring.owned.length > 0) await this.wakeDue(this.clock.wallMs() + POLL_MS)
       this.failingSince = undefined
@@ -93,7 +167,7 @@ export class WakeScheduler {
       this.failingSince ??= startedAt
       const problem = `the store of the entities "${ring.name}" is failing: ${errorMessage(error)}`
       const isOutage = this.clock.now() - this.failingSince >= MIN_OUTAGE_MS
-      if (isOutage) failed(new GyreError('UNREACHABLE', problem, { cause: error }))
+      if (isOutage) failed('poll', new GyreError('UNREACHABLE', problem, { cause: error }))
     }
     if (this.isClosed) return
     const delayMs = Math.max(PAUSE_MS, startedAt + POLL_MS - this.clock.now())
@@ -106,17 +180,20 @@ export class WakeScheduler {
       const page = await this.list(until, cursor)
       this.deps.storeResponded()
       for (const key of page.keys) {
-        if (this.deps.ring.owns(key) && !this.timers.has(key)) void this.wake(key, false)
+        if (this.deps.ring.owns(key) && !this.isSkipped(key)) void this.wake(key, false)
       }
       cursor = page.cursor
       if (cursor !== undefined) await this.pause()
     } while (cursor !== undefined)
   }
 
-  /** Waits for capacity. A pause is needed in any case, because a store may respond immediately. */
+  /**
+   * Waits until the store has capacity, but never for users' code. A pause is needed in any case,
+   * because a store may respond immediately.
+   */
   private async pause(): Promise<void> {
     do await new Promise<void>((resolve) => (this.cancelPoll = this.clock.after(PAUSE_MS, resolve)))
-    while (this.waking.size >= MAX_WAKES)
+    while (Math.min(this.waking.size - this.alarms.size, this.deps.storeOperations()) >= MAX_WAKES)
   }
 
   private async list(until: number, cursor: string | undefined): Promise<KeyPage> {

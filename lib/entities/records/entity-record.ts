@@ -1,4 +1,5 @@
 import type { Failure } from '../calls/call.js'
+import type { FinishedCalls } from '../calls/finished-calls.js'
 import type { EntityRow } from '../stores/entity-store.js'
 import { CODEC_MARK } from './value-codec.js'
 
@@ -6,9 +7,16 @@ import { CODEC_MARK } from './value-codec.js'
 
 export const FORMAT = 1
 export const STATE_MEMBER = ',"state":'
+/** The clean-up of results is rounded up to this interval, so that most writes keep their wake time. */
+const CLEANUP_INTERVAL_MS = 600_000
+/** Matches an encoded value that is empty, a number, a boolean or null. */
+const SCALAR = /^(?:$|[-\dtfn])/
 
-/** The outcome of one call. A null outcome was discarded because the receipts were too large. */
-export type Receipt = [seq: number, step: string, outcome: string | Failure | null]
+/**
+ * The outcome of one call. A null outcome was discarded because the receipts were too large. A nested
+ * call also has the hash of its arguments.
+ */
+export type Receipt = [seq: number, step: string, outcome: string | Failure | null, hash?: number]
 
 /** The receipts of one caller. */
 export interface CallerReceipts {
@@ -16,11 +24,19 @@ export interface CallerReceipts {
   floor: number
   expiresAt: number
   readonly list: Receipt[]
+  /** The calls above the floor that have finished, and whose receipts have been discarded. */
+  finished?: FinishedCalls | undefined
   /** Caches the stored form. Whoever changes another field must reset it to undefined. */
   json: string | undefined
 }
 
-export type StoredReceipts = [caller: string, floor: number, expiresAt: number, list: Receipt[]]
+export type StoredReceipts = [
+  caller: string,
+  floor: number,
+  expiresAt: number,
+  list: Receipt[],
+  finished?: FinishedCalls,
+]
 
 /** A one-way call that is waiting in an outbox. */
 export interface OutboxMessage {
@@ -30,13 +46,20 @@ export interface OutboxMessage {
   readonly args: readonly string[]
   readonly caller: string
   readonly seq: number
+  /** When the message was sent, in milliseconds since the Unix epoch. Earlier releases omit it. */
+  readonly sentAt?: number | undefined
+  /** The number of counted deliveries that have not finished, and the earliest time of the next. */
+  attempts?: number | undefined
+  retryAt?: number | undefined
 }
 
 export interface Alarm {
   /** When the alarm is due, in milliseconds since the Unix epoch. */
   readonly at: number
   /** The number of consecutive attempts that have failed. */
-  readonly failures?: number
+  readonly failures?: number | undefined
+  /** The number of counted attempts that have not finished. See `AlarmAttempt`. */
+  readonly attempts?: number | undefined
   /** The identity from which the nested calls of the current attempt derive their identities. */
   readonly caller?: string
   readonly seq?: number
@@ -82,14 +105,27 @@ export function rowOf(record: EntityRecord, etag: string): EntityRow | null {
   return wakeAt === undefined ? { etag, data } : { etag, data, wakeAt }
 }
 
-function encodeReceipts({ caller, floor, expiresAt, list }: CallerReceipts): string {
-  return JSON.stringify([caller, floor, expiresAt, list] satisfies StoredReceipts)
+function encodeReceipts({ caller, floor, expiresAt, list, finished }: CallerReceipts): string {
+  const stored: StoredReceipts = [caller, floor, expiresAt, list]
+  return JSON.stringify(finished === undefined ? stored : [...stored, finished])
 }
 
-/** Returns when the entity must deliver messages, run its alarm or delete its record. */
+/** Returns when the entity must deliver messages, run its alarm, or remove results or its record. */
 function wakeTimeOf({ state, alarm, receipts, outbox }: EntityRecord): number | undefined {
-  if (outbox.length > 0) return 0
-  if (alarm !== undefined) return alarm.at
-  if (state !== '' || receipts.length === 0) return undefined
-  return receipts.reduce((latest, { expiresAt }) => Math.max(latest, expiresAt), 0)
+  // A new owner must report an unfinished attempt, although the alarm is not due yet.
+  if (outbox.length > 0 || alarm?.attempts !== undefined) return 0
+  let wakeAt = alarm?.at ?? Infinity
+  if (state === '' && alarm === undefined && receipts.length > 0) {
+    wakeAt = receipts.reduce((latest, { expiresAt }) => Math.max(latest, expiresAt), 0)
+  }
+  for (const { expiresAt, list } of receipts) {
+    const cleanupAt = Math.ceil(expiresAt / CLEANUP_INTERVAL_MS) * CLEANUP_INTERVAL_MS
+    if (cleanupAt < wakeAt && list.some(containsText)) wakeAt = cleanupAt
+  }
+  return wakeAt === Infinity ? undefined : wakeAt
+}
+
+/** Only a result that can be large or confidential is worth a write of its own. */
+function containsText({ 2: outcome }: Receipt): boolean {
+  return typeof outcome === 'string' ? !SCALAR.test(outcome) : outcome !== null
 }

@@ -1,5 +1,7 @@
+import { hash32String } from '../../base/hash.js'
 import { type Call, FLAG, type Failure, type Outcome } from '../calls/call.js'
-import type { EntityRecord, Receipt } from './entity-record.js'
+import { endOf, hasFinished } from '../calls/finished-calls.js'
+import type { CallerReceipts, EntityRecord, Receipt } from './entity-record.js'
 import { MAX_VALUE_BYTES } from './value-codec.js'
 
 // A receipt records the outcome of a call in the same commit as the call's effects. A repeated
@@ -10,6 +12,8 @@ const RETENTION_MS = 600_000
 /** How long the receipts of messages and alarms are retained, whose retries have no deadline. */
 const DURABLE_RETENTION_MS = 86_400_000
 const MAX_RECEIPTS_PER_CALLER = 8_192
+/** With fewer receipts, a summary of the finished calls could take more space than it frees. */
+const MIN_RECEIPTS_TO_SUMMARISE = 32
 
 const ABANDONED: Failure = {
   name: 'GyreError',
@@ -34,11 +38,37 @@ export function findOutcome({ receipts }: EntityRecord, call: Call): Outcome | u
   const entry = receipts.find((one) => one.caller === call.caller)
   if (entry === undefined) return undefined
   const { floor, list: ofCaller } = entry
-  if (call.seq < floor) return ABANDONED
-  const receipt = ofCaller.find((one) => one[0] === call.seq && one[1] === call.step)
+  if (call.seq < floor || hasFinished(entry.finished, call.seq)) return ABANDONED
+  const receipt = findReceipt(entry, call)
   if (receipt !== undefined) return receipt[2] ?? RESULT_DISCARDED
   if (ofCaller.length < MAX_RECEIPTS_PER_CALLER || call.floor > floor) return undefined
+  if (endOf(call.finished) > endOf(entry.finished)) return undefined
   return { retry: `the entity holds ${ofCaller.length} receipts for unfinished calls` }
+}
+
+/** Returns whether the message that must precede a call has not been handled. */
+export function isOutOfOrder({ receipts }: EntityRecord, { after }: Call): boolean {
+  const [caller, seq] = after as NonNullable<Call['after']>
+  const entry = receipts.find((one) => one.caller === caller)
+  return entry === undefined || (seq >= entry.floor && !findReceipt(entry, { seq, step: '' }))
+}
+
+/** Returns whether the receipt of a nested call stems from a call with other arguments. */
+export function hasOtherArguments({ receipts }: EntityRecord, call: Call): boolean {
+  const entry = receipts.find((one) => one.caller === call.caller) as CallerReceipts
+  const hash = findReceipt(entry, call)?.[3]
+  return hash !== undefined && hash !== hashOf(call.args)
+}
+
+function findReceipt(
+  { list }: CallerReceipts,
+  { seq, step }: Pick<Call, 'seq' | 'step'>,
+): Receipt | undefined {
+  return list.findLast((one) => one[0] === seq && one[1] === step)
+}
+
+function hashOf(args: readonly string[]): number {
+  return hash32String(args.join('\0'), 0) >>> 8
 }
 
 /**
@@ -60,30 +90,37 @@ export function refuseIfTooOld(
 /** Records the outcome of a call, and discards the receipts that its caller no longer needs. */
 export function addReceipt(
   { receipts }: EntityRecord,
-  { caller, seq, step, floor, flags, startedAt }: Call,
+  { caller, seq, step, floor, flags, startedAt, args, finished }: Call,
   outcome: string | Failure,
   wallMs: number,
 ): void {
   let entry = receipts.find((one) => one.caller === caller)
   if (entry === undefined) {
-    entry = { caller, floor: 0, expiresAt: 0, list: [], json: undefined }
+    entry = { caller, floor: 0, expiresAt: 0, list: [], finished: undefined, json: undefined }
     receipts.push(entry)
   }
   if (floor > entry.floor) {
     entry.floor = floor
-    discardBelow(entry.list, floor)
+    discard(entry.list, (one) => one < floor)
+    if (floor >= endOf(entry.finished)) entry.finished = undefined
+  }
+  const isCrowded = step !== '' && entry.list.length >= MIN_RECEIPTS_TO_SUMMARISE
+  if (isCrowded && endOf(finished) > endOf(entry.finished)) {
+    entry.finished = finished
+    discard(entry.list, (one) => hasFinished(finished, one))
   }
   const retentionMs = flags & FLAG.durable ? DURABLE_RETENTION_MS : RETENTION_MS
   entry.expiresAt = Math.max(entry.expiresAt, Math.max(wallMs, startedAt) + retentionMs)
   const kept = typeof outcome === 'string' ? outcome : { ...outcome, stack: undefined }
-  entry.list.push([seq, step, flags & FLAG.message ? '' : kept])
+  const stored = flags & FLAG.message ? '' : kept
+  entry.list.push(step === '' ? [seq, step, stored] : [seq, step, stored, hashOf(args)])
   entry.json = undefined
 }
 
 /** Changes the array in place, because a new array would outlive the young generation. */
-function discardBelow(receipts: Receipt[], floor: number): void {
+function discard(receipts: Receipt[], isFinished: (seq: number) => boolean): void {
   let kept = 0
-  for (const receipt of receipts) if (receipt[0] >= floor) receipts[kept++] = receipt
+  for (const receipt of receipts) if (!isFinished(receipt[0])) receipts[kept++] = receipt
   while (receipts.length > kept) receipts.pop()
 }
 

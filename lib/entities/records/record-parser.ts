@@ -41,6 +41,12 @@ function isMessage({ type, key, method, args, caller, seq }: OutboxMessage): boo
   return [type, method, caller].every(isString) && isKey(key) && isStrings(args) && isCount(seq)
 }
 
-function decodeReceipts([caller, floor, expiresAt, list]: StoredReceipts): CallerReceipts {
-  return { caller, floor, expiresAt, list, json: undefined }
+function decodeReceipts([
+  caller,
+  floor,
+  expiresAt,
+  list,
+  finished,
+]: StoredReceipts): CallerReceipts {
+  return { caller, floor, expiresAt, list, finished, json: undefined }
 }

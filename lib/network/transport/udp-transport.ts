@@ -5,6 +5,7 @@ import { type Server, type Socket, connect, createServer } from 'node:net'
 import { type Endpoint, endpointOf, splitEndpoint } from '../../base/endpoint.js'
 import { GyreError } from '../../base/error.js'
 import { MAX_FIRST_MESSAGE_BYTES } from './frames.js'
+import { userContext } from '../../base/user-context.js'
 import { InboundConnectionLimiter } from './inbound-connection-limiter.js'
 import { TcpStream } from './tcp-stream.js'
 import type { NetworkAllowlist } from './network-allowlist.js'
@@ -210,7 +211,7 @@ class UdpTransport implements Transport {
       )
     }
     return new Promise((resolve, reject) => {
-      const socket = connect({ host: ip, port })
+      const socket = userContext.leave(() => connect({ host: ip, port }))
       const stream = this.adopt(socket)
       this.opened++
       socket.once('close', () => void this.opened--)

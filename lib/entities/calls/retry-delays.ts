@@ -1,0 +1,27 @@
+// The delays between the attempts of work that runs users' code. They are randomised, so that
+// entities that have failed together, for example in a deadlock, are not retried in step.
+
+/** The delays before a call runs its method again. They allow ten runs in the default timeout. */
+const RERUN_DELAYS_MS = [2, 50, 150, 450, 1_350, 4_000, 8_000]
+const BACKGROUND_DELAY_MS = 1_000
+const MAX_BACKGROUND_DELAY_MS = 60_000
+const CRASH_DELAYS_MS = [10_000, 120_000, 1_200_000, 3_600_000]
+
+/** Returns the delay for a call whose method has run `runs` times without an outcome. */
+export function rerunDelayMs(runs: number): number {
+  return withJitter(RERUN_DELAYS_MS[Math.min(runs, RERUN_DELAYS_MS.length) - 1])
+}
+
+/** Returns the delay for an alarm or a message that has failed `failures` times in a row. */
+export function backgroundDelayMs(failures: number): number {
+  return withJitter(Math.min(MAX_BACKGROUND_DELAY_MS, BACKGROUND_DELAY_MS * 2 ** (failures - 1)))
+}
+
+/** Returns the delay for an alarm or a message of which `attempts` counted attempts are unfinished. */
+export function crashDelayMs(attempts: number): number {
+  return withJitter(CRASH_DELAYS_MS[Math.min(attempts, CRASH_DELAYS_MS.length) - 1])
+}
+
+function withJitter(delayMs: number): number {
+  return Math.floor(delayMs * (1 + Math.random() / 4))
+}

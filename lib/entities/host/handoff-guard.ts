@@ -1,0 +1,86 @@
+import type { ClusterRing, Share } from '../../index.js'
+
+/** The share of `drainMs` after which turns are interrupted, which leaves time for the last commits. */
+const PATIENCE = 0.9
+const POLL_MS = 10
+
+/** An entity whose method is awaiting something. */
+export interface Interruptible {
+  /** Aborts the running turn, and makes all calls that are waiting for the entity try again. */
+  interrupt(reason: string, isReported: boolean): void
+}
+
+/**
+ * Keeps a turn from running on two members at once. A planned handoff first waits for the turns that
+ * are running, while their slots still serve all other keys. A turn is interrupted if it outlasts the
+ * handoff, or if its slot is lost.
+ */
+export class HandoffGuard {
+  private readonly ring: ClusterRing
+  private readonly drainMs: number
+  /** The time at which each running turn has started, by slot. */
+  private readonly bySlot = new Map<number, Map<Interruptible, number>>()
+  /** The callbacks of the pending timers, by the function that cancels each timer. */
+  private readonly timers = new Map<() => void, () => void>()
+  /** The handoff that each slot is waiting for. */
+  private readonly handoffs = new Map<number, Share>()
+
+  constructor(ring: ClusterRing, drainMs: number) {
+    this.ring = ring
+    this.drainMs = drainMs
+    ring.on('release', (share) => this.drain(share))
+    ring.on('acquire', ({ slots }) => {
+      for (const slot of slots) this.handoffs.delete(slot)
+    })
+    ring.on('change', ({ lost }) => {
+      for (const entity of this.runningIn(lost)) entity.interrupt('the entity has moved', false)
+    })
+  }
+
+  started(slot: number, entity: Interruptible): void {
+    const running = this.bySlot.get(slot) ?? new Map<Interruptible, number>()
+    this.bySlot.set(slot, running.set(entity, this.ring.peers.clock.now()))
+  }
+
+  ended(slot: number, entity: Interruptible): void {
+    this.bySlot.get(slot)?.delete(entity)
+  }
+
+  close(): void {
+    for (const [cancel, callback] of this.timers) {
+      cancel()
+      callback()
+    }
+  }
+
+  private async drain(share: Share): Promise<void> {
+    const { slots, reason } = share
+    if (reason !== 'moved' && reason !== 'leave') return
+    const announcedAt = this.ring.peers.clock.now()
+    const overdue = `its entity must move to another member within drainMs (${this.drainMs} ms)`
+    let isOverdue = false
+    for (const slot of slots) this.handoffs.set(slot, share)
+    this.after(PATIENCE * this.drainMs, () => {
+      isOverdue = true
+      const moving = slots.filter((slot) => this.handoffs.get(slot) === share)
+      for (const entity of this.runningIn(moving)) entity.interrupt(overdue, true)
+    })
+    const mustWait = (): boolean => !isOverdue && this.runningIn(slots, announcedAt).length > 0
+    while (mustWait()) await new Promise<void>((resolve) => this.after(POLL_MS, resolve))
+  }
+
+  private runningIn(slots: readonly number[], startedBy: number = Infinity): Interruptible[] {
+    return slots
+      .flatMap((slot) => [...(this.bySlot.get(slot) ?? [])])
+      .filter(([, startedAt]) => startedAt <= startedBy)
+      .map(([entity]) => entity)
+  }
+
+  private after(ms: number, callback: () => void): void {
+    const cancel = this.ring.peers.clock.after(ms, () => {
+      this.timers.delete(cancel)
+      callback()
+    })
+    this.timers.set(cancel, callback)
+  }
+}

@@ -1,0 +1,92 @@
+import type { GyreError } from '../../base/error.js'
+import type { Histogram } from '../../membership/core/index.js'
+import type { SlotContext } from '../../index.js'
+import type { Call, Outcome } from '../calls/call.js'
+import type { DurableSequence } from '../calls/call-sequence.js'
+import type { Deadlines } from '../calls/deadlines.js'
+import type { EntityDefinition } from '../definition/entity-definition.js'
+import type { EntityRecord } from '../records/entity-record.js'
+import type { EntityRow, EntityTable } from '../stores/entity-store.js'
+import type { HandoffGuard } from './handoff-guard.js'
+import type { OutboxHost } from './outbox.js'
+import type { SocketEvent, SocketRegistry } from './socket-registry.js'
+import type { TurnReporter } from './turn-reporter.js'
+import type { WakeScheduler } from './wake-scheduler.js'
+
+/** Waits until the changes of all earlier turns are committed. */
+export interface Waiter {
+  outcome: Outcome
+  readonly resolve: (outcome: Outcome) => void
+}
+
+/** Computes the record that replaces a stored row. It must not change anything else. */
+export type Rewrite = (row: EntityRow | undefined) => EntityRecord
+
+/** A call that has been admitted on the owner. */
+export interface Job extends Waiter {
+  readonly call: Call
+  readonly own: SlotContext
+  readonly endsAt: number
+  /** Whether the job only runs the alarm if it is due, and resumes the entity's other work. */
+  readonly isWake: boolean
+  /** The event of a WebSocket, if the job runs the handler of one. */
+  readonly event?: SocketEvent | undefined
+  /** The repair, if the job replaces the record instead of running a method. */
+  readonly rewrite?: Rewrite | undefined
+}
+
+/** What the owner remembers about an entity while the entity is idle. */
+export interface CachedEntity {
+  readonly key: string
+  readonly slot: number
+  /** The stored row. It is null if there is no row, and undefined if the row must be loaded. */
+  row: EntityRow | null | undefined
+  /** The parsed form of the row, which only recently used entities retain. */
+  record: EntityRecord | undefined
+  /** Whether a commit has succeeded since the row was loaded. Until then, a failover may lose the row. */
+  isConfirmed: boolean
+  /** The number of turns that must be committed one by one, to find a turn that the store rejects. */
+  soloTurns: number
+}
+
+/** A lane, as its host sees it. */
+export interface Lane {
+  resume(): void
+  commit(): void
+}
+
+/** The services that all lanes of a type share. */
+export interface LaneHost extends OutboxHost {
+  readonly definition: EntityDefinition
+  readonly deadlines: Deadlines
+  readonly table: EntityTable
+  readonly sequence: DurableSequence
+  readonly sockets: SocketRegistry
+  readonly wakes: WakeScheduler
+  readonly handoffs: HandoffGuard
+  readonly reporter: TurnReporter
+  /** The durations of the commits that have changed a row. */
+  readonly commitMs: Histogram
+  /** How long after their time the alarms have started. */
+  readonly alarmLateMs: Histogram
+  /** The number of commits that found the row changed by another member. */
+  conflicts: number
+  /** The number of loads and commits that are in flight. */
+  storeOperations: number
+  newEtag(): string
+  /** Whether this member is leaving the type's ring, or has left it. */
+  isLeaving(): boolean
+  /** Returns the time until the expiry times of the slot's receipts can be trusted. */
+  receiptGraceMs(slot: number): number
+  /** Returns false if the event loop needs a break, in which case `lane.resume` is called later. */
+  mayRunTurn(lane: Lane): boolean
+  /** Calls `lane.commit` in a microtask, so that calls that have arrived together share a commit. */
+  commitSoon(lane: Lane): void
+  /** Reports that an operation of the store has succeeded, even if it was too late. */
+  storeResponded(): void
+  fault(error: GyreError): void
+  /** Drops the failures and backoffs of an entity that has been repaired. */
+  forgetFailures(key: string): void
+  /** Reports that the lane has no more work. `record` equals the cached row. */
+  idle(entity: CachedEntity, record: EntityRecord | undefined): void
+}

@@ -1,0 +1,27 @@
+import { AsyncLocalStorage } from 'node:async_hooks'
+import { userContext } from '../../base/user-context.js'
+
+/** What happens to an error that escapes from the async context of a turn. */
+export type StrayVerdict = 'contained' | 'fatal'
+
+/** The part of a turn that its async context exposes. */
+export interface TurnScope {
+  judgeStrayError(error: unknown, isRejection: boolean): StrayVerdict
+}
+
+/** The turn that has started the current code. The turn may have ended since. */
+export const turns: AsyncLocalStorage<TurnScope | undefined> = new AsyncLocalStorage()
+
+/**
+ * Runs `work` outside the current turn, and returns its result. Use it for code that serves other
+ * callers too, such as the batch of a DataLoader. Entity calls that `work` starts are ordinary calls
+ * instead of nested calls, and its stray errors are not contained.
+ *
+ * @example
+ * const user = await outsideTurn(() => loader.load(id))
+ */
+export function outsideTurn<T>(work: () => T): T {
+  return turns.getStore() === undefined ? work() : turns.run(undefined, work)
+}
+
+userContext.leave = outsideTurn

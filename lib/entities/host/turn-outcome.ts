@@ -1,0 +1,30 @@
+import { FLAG, type Failure, type Outcome, failureOf } from '../calls/call.js'
+import type { EntityRecord } from '../records/entity-record.js'
+import { fitsOutbox, outboxLimitError } from './outbox.js'
+import type { Turn } from './turn.js'
+
+/** Decides whether a turn that has ended is committed, fails its call, or is repeated. */
+export function outcomeOf(turn: Turn, record: EntityRecord, isLeaving: () => boolean): Outcome {
+  const { call, messages, abandonment } = turn
+  const isDurable = (call.flags & FLAG.durable) !== 0
+  const isMessage = isDurable && (call.flags & FLAG.message) !== 0
+  if (abandonment !== undefined) return { retry: abandonment, mayHaveRun: true }
+  // The next owner can finish the nested call, so even a method that handled the error is repeated.
+  if (turn.isInterrupted && isLeaving()) {
+    return { retry: 'the owner left during a nested call', mayHaveRun: true }
+  }
+  const outcome = turn.outcome as string | Failure
+  if (typeof outcome !== 'string') {
+    // Only the method itself may drop a message, and not a shutdown, a limit or a faulty `migrate`.
+    const isRetried = (isDurable && turn.isHindered) || (isMessage && turn.hasExceededLimit)
+    if (!isRetried) return outcome
+    return { retry: outcome.message, mayHaveRun: true, hasCrashed: turn.hasCrashedOthers }
+  }
+  if (messages === undefined) return outcome
+  if (!fitsOutbox(messages)) {
+    const failure = failureOf(outboxLimitError(turn.name))
+    return isMessage ? { retry: failure.message, mayHaveRun: true } : failure
+  }
+  if (fitsOutbox([...record.outbox, ...messages], isDurable)) return outcome
+  return { retry: "the entity's outbox is full of undelivered messages", mayHaveRun: true }
+}

@@ -1,0 +1,150 @@
+import { GyreError, errorMessage } from '../../base/error.js'
+import { ReportThrottle } from '../../base/report-throttle.js'
+import type { Cluster } from '../../index.js'
+import { type Call, FLAG, type Failure, entityName, errorOf } from '../calls/call.js'
+import type { EntityDefinition } from '../definition/entity-definition.js'
+import type { FailureKind, FailureLog } from './failure-log.js'
+
+/** The shortest interval between two faults about the same kind of work that is being retried. */
+const REPORT_INTERVAL_MS = 30_000
+/** The number of consecutive failed commits at which a fault is emitted. A failover causes fewer. */
+const MIN_FAILED_COMMITS = 4
+
+/** Totals of the background work and of the failures of one type on this member. */
+export type HostCounters = Record<
+  | 'alarms'
+  | 'alarmsFailed'
+  | 'alarmsRetried'
+  | 'messages'
+  | 'messagesRetried'
+  | 'messagesDropped'
+  | 'commitsFailed'
+  | 'strayErrors',
+  number
+>
+
+interface TurnReporterDeps {
+  readonly definition: EntityDefinition
+  readonly failures: FailureLog
+  readonly counters: HostCounters
+  readonly now: () => number
+  readonly fault: (error: GyreError) => void
+  readonly log: Cluster['log']
+}
+
+/** Turns the failures of a type's entities into faults, counters and entries of the failure log. */
+export class TurnReporter {
+  private readonly deps: TurnReporterDeps
+  private readonly throttles = new Map<string, ReportThrottle>()
+  private readonly methodsWithOtherArguments = new Set<string>()
+  /** The number of commits that have failed since a commit of the same entity has succeeded. */
+  private readonly failedCommits = new WeakMap<object, number>()
+
+  constructor(deps: TurnReporterDeps) {
+    this.deps = deps
+  }
+
+  /** Emits a fault about work that is retried, unless a similar fault was emitted recently. */
+  retrying(topic: string, error: GyreError): void {
+    const throttle = this.throttles.get(topic) ?? new ReportThrottle(REPORT_INTERVAL_MS)
+    this.throttles.set(topic, throttle)
+    if (throttle.admit(this.deps.now())) this.deps.fault(error)
+  }
+
+  /** Reports a method that has thrown. A fault is emitted only if no caller receives the error. */
+  threw(call: Call, isAlarm: boolean, failure: Failure): void {
+    const { definition, failures, counters, fault } = this.deps
+    const { key, method, args, flags, from } = call
+    failures.add(key, isAlarm ? 'alarm' : 'call', `${method}(): ${failure.message}`)
+    if (!(flags & FLAG.message)) return
+    const isDropped = (flags & FLAG.durable) !== 0
+    const dropped = `; its message${from === undefined ? '' : ` from ${from}`} is dropped`
+    const next = isAlarm ? '; it will be retried' : isDropped ? dropped : ''
+    const problem = `${this.nameOf(call)} threw an error and was rolled back${next}: ${failure.message}`
+    const error = new GyreError('HANDLER_FAILED', problem, { cause: errorOf(failure) })
+    if (!isDropped) return fault(error)
+    counters.messagesDropped++
+    const decode = (text: string): unknown => {
+      try {
+        return definition.codec.decode(text)
+      } catch {
+        return text
+      }
+    }
+    const message = { from, type: definition.name, key, method, args: args.map(decode) }
+    fault(Object.assign(error, { dropped: message }))
+  }
+
+  /** Reports a turn that gyre has given up. */
+  abandoned(call: Call, isAlarm: boolean, problem: string): void {
+    this.deps.failures.add(call.key, isAlarm ? 'alarm' : 'call', problem)
+    this.deps.fault(new GyreError('DEADLINE', problem))
+  }
+
+  /** Reports an unhandled rejection or an uncaught exception that did not end the process. */
+  stray(call: Call, cause: unknown, isRolledBack: boolean): void {
+    const effect = isRolledBack ? 'and was rolled back' : 'after its turn had ended'
+    const advice = 'await every promise that the method starts, or handle its error'
+    const problem = `${this.nameOf(call)} left an error unhandled ${effect}: ${errorMessage(cause)}; ${advice}`
+    this.deps.counters.strayErrors++
+    this.deps.failures.add(call.key, 'call', problem)
+    this.deps.fault(new GyreError('HANDLER_FAILED', problem, { cause }))
+  }
+
+  /** Reports an effect that code requested after its method had returned. */
+  late(call: Call, action: string): void {
+    const advice = 'await the work inside the method, or use an alarm'
+    const problem = `${action} was called after ${this.nameOf(call)} had returned, and has no effect; ${advice}`
+    this.deps.failures.add(call.key, 'call', problem)
+    this.deps.fault(new GyreError('BAD_OPTION', problem))
+  }
+
+  /** Warns once for each method that a receipt has answered a nested call with other arguments. */
+  otherArguments(call: Call): void {
+    const { definition, log } = this.deps
+    if (this.methodsWithOtherArguments.has(call.method)) return
+    this.methodsWithOtherArguments.add(call.method)
+    log(
+      'warn',
+      { event: 'nestedCallDiffers', type: definition.name, method: call.method },
+      `${this.nameOf(call)} was not run, because a repeated turn of ${call.chain.at(-1)} had already made this call with other arguments; derive the arguments from the state, and run shared code with outsideTurn`,
+    )
+  }
+
+  /** Reports an alarm whose last attempt was counted and has not finished. */
+  unfinishedAlarm(key: string, attempts: number, delayMs: number): void {
+    const { failures, fault } = this.deps
+    if (failures.list(key).some(({ kind }) => kind === 'alarm')) return
+    const name = this.nameOf({ key, method: 'alarm' })
+    const problem = `${name} was running when its owner stopped, and may have caused that (unfinished attempts: ${attempts}); it will be retried in ${Math.ceil(delayMs / 1_000)} s`
+    failures.add(key, 'alarm', problem, delayMs)
+    fault(new GyreError('HANDLER_FAILED', problem))
+  }
+
+  /** Reports an entity that cannot run, because of its record or its version. */
+  unusable(key: string, kind: FailureKind, reason: string): void {
+    const problem = `${entityName(this.deps.definition.name, key)} cannot run: ${reason}`
+    this.deps.failures.add(key, kind, reason)
+    this.retrying(kind, new GyreError('BAD_STORE', problem))
+  }
+
+  commitFailed(entity: { readonly key: string }, reason: string, isPermanent: boolean): void {
+    const { definition, failures, counters } = this.deps
+    const count = (this.failedCommits.get(entity) ?? 0) + 1
+    this.failedCommits.set(entity, count)
+    counters.commitsFailed++
+    failures.add(entity.key, 'commit', reason)
+    if (count < MIN_FAILED_COMMITS && !isPermanent) return
+    const problem = `${entityName(definition.name, entity.key)} cannot be committed: ${reason}`
+    this.retrying('commit', new GyreError('BAD_STORE', problem))
+  }
+
+  /** Records a successful commit. Only a write shows that the store accepts the entity again. */
+  committed(entity: { readonly key: string }, isWrite: boolean): void {
+    if (isWrite && this.failedCommits.delete(entity)) this.deps.failures.clear(entity.key, 'commit')
+  }
+
+  private nameOf({ key, method }: Pick<Call, 'key' | 'method'>): string {
+    return `${entityName(this.deps.definition.name, key)}.${method}()`
+  }
+}
