@@ -21,6 +21,6 @@ t.test(
     await stopExample(owner, 'SIGKILL')
     await until(() => runs().length >= before.length + 3, 20_000)
     const after = runs()
-    t.equal(new Set(after).size, after.length, 'never twice')
+    t.equal(new Set(after).size, after.length, 'no run executes twice')
   },
 )

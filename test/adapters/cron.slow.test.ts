@@ -54,7 +54,7 @@ for (const mode of ['available', 'majority'] as const) {
         const all = coordinators(clusters, mode === 'majority' ? { mode, voters } : {})
         await Promise.all(all.map(({ ring }) => ring.settled()))
         const dead = all.findIndex(({ ring }) => ring.owns('node-cron:report:12'))
-        t.ok(await all[dead].shouldRun(keyAt(0)), 'it begins a run, and dies in it')
+        t.ok(await all[dead].shouldRun(keyAt(0)), 'the owner starts a run before it crashes')
         world.kill(dead)
         const alive = all.filter((_, i) => i !== dead)
         const ran = async (second: number): Promise<number> => {
@@ -74,7 +74,7 @@ t.test('a run that is requested twice is granted once, and NOT_OWNER causes a re
     const both = await Promise.all([shouldRun(keyAt(0)), shouldRun(keyAt(0))])
     t.same(both.toSorted(), [false, true])
     await world.sleep(61_000)
-    t.ok(await shouldRun(keyAt(1)), 'and what is old is forgotten')
+    t.ok(await shouldRun(keyAt(1)), 'a later run is granted after the old record has expired')
     // This stub delays both requests and then releases them together, as a slot handoff would.
     const later = async (_key: unknown, work: () => unknown): Promise<unknown> => {
       await world.sleep(10)
@@ -104,7 +104,7 @@ t.test(
       await Promise.all([a, b].map(({ ring }) => ring.settled()))
       t.ok(b.ring.owned.length > 0)
       const again = await Promise.all(keys.map((key) => b.shouldRun(key)))
-      t.notOk(again.some(Boolean), 'its clock is behind')
+      t.notOk(again.some(Boolean), 'the new member repeats no run, although its clock is behind')
       // Simulate a clock on member b that is ahead. By that clock, these runs were due before b
       // opened the ring.
       const missed = keys.map((key) => key.replace('10:00:00', '10:00:01'))
@@ -125,7 +125,7 @@ t.test('each job may have its own coordinator', async (t) => {
     t.ok(await first.shouldRun(key))
     clusters[0].setTraits({ weight: 0 })
     await world.until(() => rings[1].owns(name), 20_000)
-    t.notOk(await second.shouldRun(key), 'the other member knows of it')
+    t.notOk(await second.shouldRun(key), 'the other member does not repeat the run')
   })
 })
 
@@ -179,7 +179,7 @@ t.test('a run executes exactly once, when it is due according to most clocks', a
     await world.sleep(80_000)
     const asked = await Promise.all([0, 1, 2].map(ask))
     t.equal(asked.filter(Boolean).length, 1)
-    t.notOk(await ask(owner), 'it is remembered')
+    t.notOk(await ask(owner), 'the owner remembers that the run has executed')
   })
 })
 
@@ -192,11 +192,11 @@ t.test(
       const [owner, other] = all.toSorted((a, b) => +b.ring.owns('report') - +a.ring.owns('report'))
       const keys = [0, 1, 2, 3].map((second) => `report:2025-01-01T00:00:0${second}.000Z`)
       t.ok(await owner.shouldRun(keys[0]))
-      t.ok(await owner.shouldRun(keys[1]), 'without noOverlap it asks')
+      t.ok(await owner.shouldRun(keys[1]), 'without noOverlap, the next run is granted')
       owner.onComplete?.(keys[0])
       t.notOk(await other.shouldRun(keys[2]))
       owner.onComplete?.(keys[1])
-      t.notOk(await other.shouldRun(keys[2]), 'a skipped run is not made up for')
+      t.notOk(await other.shouldRun(keys[2]), 'a skipped run is not executed later')
       t.ok(await other.shouldRun(keys[3]))
       other.onComplete?.(keys[3])
       owner.onComplete?.('a run that was not ours')

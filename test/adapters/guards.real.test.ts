@@ -98,7 +98,7 @@ t.test('sqlGuard', { skip: noPostgres }, async (t) => {
     const heir = write('heir', '9')
     const isBlocked = until(() => hasSession("wait_event_type = 'Lock'")).then(() => true)
     const waits = await Promise.race([heir.then(() => false), isBlocked])
-    t.ok(waits, 'the heir waits for the transaction that is in flight')
+    t.ok(waits, 'the new owner waits for the transaction that is in flight')
     goOn()
     await Promise.all([old, heir])
     await t.rejects(write('old', '5'), stale)
@@ -109,7 +109,7 @@ t.test('sqlGuard', { skip: noPostgres }, async (t) => {
     t.same(
       tokens,
       tokens.toSorted((a, b) => a - b),
-      'effects come in the order of tokens',
+      'writes are applied in the order of their tokens',
     )
     t.equal(tokens.at(-1), 49)
   })
@@ -162,7 +162,7 @@ t.test('redisGuard and redisLeases', { skip: noRedis }, async (t) => {
 
   t.test('a write with a lower fencing token is rejected', async (t) => {
     t.equal(await guard.run('part', '99', 'SET', 'a'), 'OK')
-    t.equal(await guard.run('part', '100', 'APPEND', 'b'), 2, 'compared as numbers')
+    t.equal(await guard.run('part', '100', 'APPEND', 'b'), 2, 'tokens are compared as numbers')
     const stale = {
       code: 'STALE_TOKEN',
       message: 'stale fencing token for "part": got 99, but the store has already seen 100',

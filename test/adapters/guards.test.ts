@@ -103,7 +103,11 @@ t.test('the object guard', async (t) => {
     steps.emit('go')
     await refused
     t.equal(objects.get('/a')?.body, 'heir')
-    t.same(sent.slice(-2), ['PUT', 'HEAD'], 'it looked again')
+    t.same(
+      sent.slice(-2),
+      ['PUT', 'HEAD'],
+      'the guard reads the object again after the failed write',
+    )
   })
 
   t.test('recreates an object that is deleted between HEAD and PUT', async (t) => {

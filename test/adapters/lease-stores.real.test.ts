@@ -152,8 +152,8 @@ for (;;) {
 
   async leave(t: Test): Promise<void> {
     const reasons = [...this.printed.matchAll(/acquired: (\w+)/g)].map(([, reason]) => reason)
-    t.same(new Set(reasons), new Set(['kept']), 'what it had in memory stayed right')
-    t.notOk(this.said(/STALE_TOKEN/), 'no write came too late')
+    t.same(new Set(reasons), new Set(['kept']), 'the in-memory state is kept')
+    t.notOk(this.said(/STALE_TOKEN/), 'no write is rejected as stale')
     this.child.kill('SIGTERM')
     t.same(await once(this.child, 'exit'), [0, null])
   }
@@ -174,7 +174,7 @@ async function outlast(
   const back = members.map(async (member) => {
     await until(() => member.wroteAfter(backAt + LEASE_MS), 30_000)
     const tookMs = Math.round(performance.now() - backAt)
-    t.ok(tookMs <= BACK_MS, `${trouble}: with ${member.name} it acts ${tookMs} ms later`)
+    t.ok(tookMs <= BACK_MS, `${trouble}: with ${member.name} the member resumes after ${tookMs} ms`)
   })
   await Promise.all(back)
 }

@@ -117,7 +117,7 @@ t.test('baggage is propagated with the trace unless it is too large', async (t) 
   t.match(
     of(40, 'п'.repeat(30)),
     /^traceparent=.*baggage=/,
-    'some 8,000 bytes, as others have to carry',
+    'baggage of about 8,000 bytes is propagated',
   )
   // The W3C propagator limits the size of baggage itself, but other propagators may not.
   vendor.baggage = 'x'.repeat(40_000)

@@ -61,7 +61,8 @@ t.test('the benchmarks run with --tiny', async (t) => {
   ])
   const { hostile: kinds } = JSON.parse(hostile.stdout) as { hostile: Record<string, number>[] }
   t.ok(kinds.length > 5)
-  for (const { name, answered } of kinds) t.ok(answered <= 1, `${name}: ${answered} bytes for one`)
+  for (const { name, answered } of kinds)
+    t.ok(answered <= 1, `${name}: ${answered} bytes of response per byte of request`)
   const moving = await run(process.execPath, [
     '--import=./test/typescript.mjs',
     'bench/main.js',

@@ -186,12 +186,12 @@ t.test('gyre agent', async (t) => {
     const day = new Date().toISOString().slice(0, 8)
     t.ok(
       plain.lines.every((line) => line.startsWith(day) && /^\S+Z a /.test(line)),
-      'with date and zone',
+      'each line starts with the date and the time zone',
     )
     t.ok(plain.lines[0].endsWith(` (${version})`))
     t.notMatch(plain.lines[1], version)
     t.match(json.events('ready'), [{ gyre: VERSION, node: process.version }])
-    t.ok(Number.isInteger(json.events('ready')[0].t), 'whole milliseconds')
+    t.ok(Number.isInteger(json.events('ready')[0].t), 'timestamps are integer milliseconds')
     const urls = [/http:\S+/.exec(plain.lines[0])?.[0], json.events('observed')[0].url]
     for (const url of urls) {
       const operator = ['--at', String(url), '--token-file', token]
@@ -221,7 +221,7 @@ t.test('gyre agent', async (t) => {
       [['doctor', '--seed', endpoint], /^note +a is open to the network: any process/],
     ] as const) {
       const asking = new FakeTerminal()
-      t.equal(await run(args, asking), 0, 'it works')
+      t.equal(await run(args, asking), 0, 'the command succeeds despite the warning')
       t.match(
         asking.lines.find((one) => one.includes('open to')),
         line,
@@ -270,14 +270,14 @@ t.test('gyre agent', async (t) => {
     const service = `url: http://127.0.0.1:1, listen: 127.0.0.1:${port}, key: session`
     writeFileSync(config, `service: { ${service} }`)
     t.match(await start('--config', config), busy)
-    t.same(seen, [], 'others never hear of it')
+    t.same(seen, [], 'the other members never see the agent')
     const token = ['--token-file', '/none']
     t.match(
       await start('--observe', ':0', ...token),
       /^64 .*--token-file: cannot read \/none: ENOENT/,
     )
     await until(() => seen.length === 2)
-    t.same(seen, ['late alive', 'late left'], 'it says goodbye')
+    t.same(seen, ['late alive', 'late left'], 'an agent that has already joined leaves gracefully')
   })
 
   t.test('leaves gracefully even when it is interrupted before it is ready', async (t) => {

@@ -105,7 +105,7 @@ t.test('the agent log merges the slot moves of a ring into one line', async (t) 
   ] as const) {
     log.add({ event: 'ring', ring, gained, lost, owned })
   }
-  t.equal(said.length, 1, 'slots are on their way')
+  t.equal(said.length, 1, 'nothing is logged while slots are moving')
   log.add({ event: 'left' })
   t.match(said.slice(1), [
     { ring: 'jobs', gained: 20, lost: 9, owned: 75 },

@@ -60,7 +60,7 @@ t.test('gyre doctor lists the checks that pass, and suggests a fix for each fail
   chmodSync(keys, 0o644)
   t.match(await examine('--seed', seed, '--key-file', keys), /^1\nFAIL .* is world-readable.*644\)/)
   const there = await onWindows(() => examine('--seed', seed, '--key-file', keys))
-  t.match(there, /^0\nok/, 'Windows has no such modes')
+  t.match(there, /^0\nok/, 'file modes are not checked on Windows')
   // This IPv4-mapped address refers to the local host, but is not recognised as a loopback address.
   const silent = (): Promise<string> => examine('--seed', '[::ffff:127.0.0.1]:1')
   t.match(
@@ -72,7 +72,7 @@ t.test('gyre doctor lists the checks that pass, and suggests a fix for each fail
   t.match(
     await examine('--seed', odd.self.endpoint),
     /different cluster named "\\u001b\[2Jx;touch .*\n +to join that cluster, pass --cluster '\\u001b\[2Jx;touch \/tmp\/y'$/m,
-    'names of others are shown, and run nothing',
+    'a remote cluster name is escaped for the terminal and the shell',
   )
   t.match(
     await examine('--seed', seed, '--key-file', others),
@@ -164,7 +164,11 @@ t.test('gyre doctor checks that other members can reach this host', async (t) =>
     t.match(closed, `FAIL   far cannot reach port ${port} of this host over ${kind}`)
   }
   componentsOf(far).relayServer.serve = () => Promise.resolve(false)
-  t.notMatch(await examine(...args), 'this host', 'a member of an earlier release')
+  t.notMatch(
+    await examine(...args),
+    'this host',
+    'the check is skipped for a member of an earlier release',
+  )
   t.notMatch(await examine('--seed', own), 'this host')
   t.notMatch(await examine('--seed', own, '--bind', '127.0.0.1:0'), 'this host')
 })

@@ -46,7 +46,7 @@ t.test('gyre keygen warns when its output is redirected to a world-readable file
     await keygen([], terminal, { isFile: () => true, mode })
     t.match(terminal.errors, errors)
     t.equal(terminal.errors.length, errors.length)
-    t.equal(terminal.lines.length, 1, 'only the key is in the file')
+    t.equal(terminal.lines.length, 1, 'the output contains only the key')
   }
 })
 
@@ -239,7 +239,7 @@ t.test(
           t.match(
             rotated,
             { code: 1, errors: [/m2 \(the peer does not use encryption/] },
-            'it goes nowhere in clear',
+            'the encryption key is never sent in plaintext',
           )
         }
       }
@@ -280,6 +280,10 @@ t.test('a peer without an encryption key cannot install a key', async (t) => {
   const [from, target] = ['a', 'b'].map((id) => Buffer.from(id))
   stream.send(encodeStream({ relayOpen: { label: labelOf('gyre') >>> 0, from, target } }))
   const answer = decodeStream((await stream.receive(5_000))!)
-  t.match(answer, { relayOpened: { refusal: /b cannot be reached/ } }, 'nor over another member')
+  t.match(
+    answer,
+    { relayOpened: { refusal: /b cannot be reached/ } },
+    'a relay does not forward for a plaintext peer',
+  )
   t.equal(first.keys?.ids.length, 1)
 })

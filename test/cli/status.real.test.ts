@@ -39,9 +39,17 @@ t.test(
     await all[1].setTraits({ zone: 'a\u009b2J' })
     const zoneShown = /"zone":"a\\u009b2J"/
     await until(() => all[0].member('m1')?.zone !== undefined)
-    t.match((await ask(...member, '--json')).out, zoneShown, 'data of others steer no terminal')
+    t.match(
+      (await ask(...member, '--json')).out,
+      zoneShown,
+      'control characters from other members are escaped',
+    )
     const third = all[2].ring('own', { mode: 'majority', slots: 4, voters: ['m2', 'x', 'y'] })
-    t.equal((await ask(...member)).code, 0, 'that member has no such ring')
+    t.equal(
+      (await ask(...member)).code,
+      0,
+      'the problem of a ring that the member has not opened is ignored',
+    )
     const troubles =
       /m2: 4 slots of ring "own" have no owner.*; .*\nm2: only 1 of 3 voters in ring "own" are responding.*; /
     t.match(await ask(...member, '--all'), { code: 1, out: troubles })
@@ -94,7 +102,11 @@ t.test('gyre status and gyre links report network faults and slots with two owne
   }
   for (const by of [0, 1, 2, 3]) say(by, 'NO_DATAGRAMS', 'm4')
   const told = 'm0, m1, m2 and 1 more: m4 responds over TCP only; open its port'
-  t.match(await ask('status', '--all'), { code: 0, out: told }, 'it works, by a detour')
+  t.match(
+    await ask('status', '--all'),
+    { code: 0, out: told },
+    'a fallback path is reported, but is not urgent',
+  )
   t.match(await ask('links'), { code: 0, out: /m0 +ok +ok +ok +TCP only\n/ })
   say(4, 'NOT_REACHED', 'm4', 'others do not reach this member')
   t.match(await ask('status', '--all'), { code: 1 })
@@ -154,7 +166,7 @@ t.test('the status output describes problems in words and lists them first', asy
   t.match(lines, /as seen by a \(alone\)/)
   t.match(lines, /b +suspect by a, slow +\d+ s .* 1.5 ms/)
   t.match(lines, /slots are moving, \d+ without an owner/)
-  t.match(lines, /^.*\noh\n/, 'what is wrong comes first')
+  t.match(lines, /^.*\noh\n/, 'problems come first')
   const asked = ['a', 'b', 'c'].map((id, i) => ({ id, seen: i >> 1 }))
   t.same(disagreementNotes(asked, ['d']), [
     'these members have a different view of the cluster: c',
@@ -186,7 +198,7 @@ t.test(
       })
     const all = renderStatus({ ...status, members })
     const first = ['dead', 'accused', 'slow', 'drained', 'new', 'pod-0', 'pod-1', 'pod-2']
-    t.same(idsIn(all).slice(0, 8), first, 'numbers count as numbers')
+    t.same(idsIn(all).slice(0, 8), first, 'numbers in ids are sorted numerically')
     t.same(idsIn(all).slice(-3), ['pod-10', 'pod-11', 'gone'])
     const text = all.join('\n')
     t.match(text, /dead +faulty +3 d [^]*drained +alive, drained +12 min [^]*new +alive +9 s/)
@@ -241,14 +253,22 @@ t.test('eighty members and two rings fit into an 80 x 24 terminal', async (t) =>
   ])
   const many = Array.from({ length: 9 }, (_, i) => ({ ...first, name: `r${i}`, settled: i !== 7 }))
   t.match(show({ rings: many }, {}).slice(2, 5), [/^ring r7: .*moving/, /^ring r0/, '7 more rings'])
-  t.equal(show({ rings: many }, { rows: 0 }).length, 2 + 9 + 81, 'all, without a window')
+  t.equal(
+    show({ rings: many }, { rows: 0 }).length,
+    2 + 9 + 81,
+    'all rows are shown if the terminal has no height',
+  )
 
   const faulty = { ...members[1], id: '世界', state: 'faulty' }
   const drained = { ...members[2], weight: 0 }
   const left = { ...members[3], state: 'left' }
   const mixed = { members: [members[0], faulty, drained, left] }
   const coloured = show(mixed, { hasColours: true }).join('\n')
-  t.match(coloured, /\u001b\[31m {2}世界 {4}faulty[^\n]*\u001b\[39m\n/, 'wide letters count twice')
+  t.match(
+    coloured,
+    /\u001b\[31m {2}世界 {4}faulty[^\n]*\u001b\[39m\n/,
+    'wide characters take two columns',
+  )
   t.match(coloured, /\u001b\[33m {2}pod-2 [^]*\n {2}pod-0 [^]*\u001b\[2m {2}pod-3 +left/)
   t.notMatch(show(mixed, {}).join('\n'), '\u001b')
   const odd = { ...members[0], id: 'a\u001b[2Jb\nc' }
@@ -309,7 +329,7 @@ t.test(
     const ready = async (): Promise<number> => (await fetch(`${url}readyz`)).status
     t.equal(await ready(), 200)
     terminal.interrupt()
-    t.equal(await ready(), 503, 'it goes on, for those who have not noticed yet')
+    t.equal(await ready(), 503, 'the admin server still responds during the shutdown, with 503')
     t.equal(await ended, 0)
   },
 )
@@ -335,7 +355,7 @@ t.test('shell completion suggests commands, flags and member ids', async (t) => 
     else process.env.GYRE_PAGE = GYRE_PAGE
     return `${code} ${out}${err}`
   }
-  t.equal(await idsAt(url), '0 m0\npod-1:7946', 'none that a shell would run')
+  t.equal(await idsAt(url), '0 m0\npod-1:7946', 'ids that a shell would execute are omitted')
   t.equal(await idsAt('127.0.0.1:1'), '0 ')
 
   const { out } = await call('completion', 'bash')
@@ -355,7 +375,7 @@ t.test('shell completion suggests commands, flags and member ids', async (t) => 
   t.same(complete('agent', '--profile', ''), ['local', 'lan', 'wan'])
   t.same(complete('forget', 'p'), ['pod-1:7946'])
   t.same(complete('explain', 'm'), ['m0'])
-  t.same(complete('drain', 'm'), [''], 'it takes no id')
+  t.same(complete('drain', 'm'), [''], 'no id is suggested for a command that takes none')
   t.match(await call('completion', 'zsh'), { out: /bashcompinit\n[^]*_gyre\(\)/ })
   t.match(await call('completion', 'fish'), {
     out: /_from plan' -a '--remove --add[^]*_from forget' -a '\(gyre completion ids\)'/,

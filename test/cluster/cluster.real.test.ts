@@ -71,7 +71,7 @@ t.test('A cluster on real sockets', async (t) => {
         one.on('member', (member, was) => void (member.state !== was && states.push(member.state)))
       }
       const leaving = leaver.leave()
-      t.equal(lost.length, 0, 'not before somebody else has it')
+      t.equal(lost.length, 0, 'no slot is released before its new owner is ready')
       t.equal(leaver.leave(), leaving)
       t.throws(() => leaver.ring('other'), { code: 'CLOSED' })
       t.throws(() => leaver.setMeta(new Uint8Array(0)), { code: 'CLOSED' })
@@ -252,14 +252,18 @@ t.test('Invalid and lost traffic', async (t) => {
       }
       const wrong = await plain.connect(target, 1_000)
       wrong.send(encodeStream({ ping: { sequence: 1, target: Buffer.from('not me') } }))
-      t.equal(await wrong.receive(2_000), undefined, 'a stream ping that names somebody else')
+      t.equal(
+        await wrong.receive(2_000),
+        undefined,
+        'a TCP ping for another member gets no response',
+      )
       const right = await plain.connect(target, 1_000)
       right.send(encodeStream({ ping: { sequence: 9, target: Buffer.from('m0') } }))
       const reply = decodeStream((await right.receive(2_000)) as Uint8Array)
       t.match(reply, { ack: { sequence: 9 } })
       const { droppedMalformed, droppedDamaged } = first.stats
-      t.ok(droppedMalformed > 1_000, `${droppedMalformed} counted`)
-      t.ok(droppedDamaged > 1_000, `${droppedDamaged} damaged`)
+      t.ok(droppedMalformed > 1_000, `${droppedMalformed} malformed datagrams are counted`)
+      t.ok(droppedDamaged > 1_000, `${droppedDamaged} damaged datagrams are counted`)
       t.same([first.members.length, second.members.length], [2, 2])
       t.ok(first.members.every(({ state }) => state === 'alive'))
     },

@@ -204,7 +204,11 @@ t.test('a connection that silently stops working is replaced', async (t) => {
       channels.opened.get(b.id)!.stream.send = () => {}
       t.equal(await ask(value, 500), 'DEADLINE')
       t.same(await ask(value + 1, 500), Buffer.of(value + 1))
-      t.same(await slow, Buffer.of(9), 'what was under way may still come')
+      t.same(
+        await slow,
+        Buffer.of(9),
+        'a response that was in flight on the old connection still arrives',
+      )
     }
   })
 })

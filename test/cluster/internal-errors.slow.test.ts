@@ -90,11 +90,11 @@ t.test(
         ownership.close = fails
         if (how === 'close') ownership.tick = fails
         clusters[0].setTraits({ weight: 3 })
-        t.notOk(await run, 'what runs for it may not act any more')
+        t.notOk(await run, 'a run on the closed ring is no longer valid')
         t.ok(faults.includes('BROKEN'), `${how}: ${faults.join()}`)
         t.throws(() => clusters[1].ring('jobs'), { code: 'BROKEN' })
         await world.until(() => rings[0].owned.length + rings[2].owned.length === 64, 30_000)
-        t.ok(others[1].owned.length > 0, 'the member, and its other rings, go on')
+        t.ok(others[1].owned.length > 0, 'the member and its other rings keep running')
       })
     }
   },

@@ -31,7 +31,11 @@ t.test('leave() completes even if the metadata is at its size limit or rate limi
     }
     t.throws(change, { code: 'META_TOO_OFTEN' })
     await clusters[1].leave()
-    t.same(faults, ['META_TOO_OFTEN', 'SLOTS_LEFT'], 'told, and not thrown')
+    t.same(
+      faults,
+      ['META_TOO_OFTEN', 'SLOTS_LEFT'],
+      'the failures are reported as faults instead of being thrown',
+    )
     t.equal(other.owned.length, 0)
   })
 })
@@ -88,7 +92,7 @@ t.test('leave() keeps waiting as long as slots are being handed off', async (t) 
     await clusters[0].leave()
     t.same(faults, [])
     t.equal(new Set(told).size, before)
-    t.equal(told.length, before, 'each is told once')
+    t.equal(told.length, before, 'each fault is reported once')
     t.ok(world.now - began > 10_000, `${world.now - began} ms`)
   })
 })
@@ -145,6 +149,6 @@ t.test('a member can leave a single ring and open it again', async (t) => {
     await clusters[0].leave()
     await rings[0].leave()
     await rings[1].settled({ timeoutMs: 5_000 })
-    t.equal(rings[1].owner('k')?.confidence, 'settled', 'the last one is sure, too')
+    t.equal(rings[1].owner('k')?.confidence, 'settled', 'the last member sees a settled owner')
   })
 })

@@ -34,7 +34,7 @@ t.test(
     t.same(
       all.map(({ wireVersion }) => wireVersion),
       [1, 1, 1],
-      'the oldest member decides',
+      'the oldest member determines the version',
     )
     t.equal(String(await early.request('a', 'hi', Buffer.alloc(0))), 'c, a')
     t.equal(String(await first.request('c', 'hi', Buffer.alloc(0))), 'a, c')

@@ -346,7 +346,11 @@ t.test('the dashboard shows one cluster and labels members by id', { skip }, asy
     await shop.run(2 * MINUTE, [])
     for (const { expr, legendFormat } of panels.flatMap(({ targets }: any) => targets)) {
       const own = expr.replaceAll('group_left (id) gyre_info', '')
-      t.notMatch(own, /gyre_\w+(?!\w|\{cluster=~"\$cluster")/, 'of the chosen cluster alone')
+      t.notMatch(
+        own,
+        /gyre_\w+(?!\w|\{cluster=~"\$cluster")/,
+        'every query is limited to the selected cluster',
+      )
       t.notMatch(legendFormat, /instance/)
       const labels = [...legendFormat.matchAll(/\{\{(\w+)\}\}/g)].map(([, label]) => label)
       shop.yields(expr.replaceAll('$cluster', 'shop'), labels)

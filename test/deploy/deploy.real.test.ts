@@ -40,7 +40,7 @@ t.test('the commands in the Kubernetes and Compose manifests run', async (t) => 
   const dir = t.testdir({ key: newKey() })
   const set = documents('kubernetes.yaml').find(({ kind }) => kind === 'StatefulSet')
   const { containers, terminationGracePeriodSeconds } = set.spec.template.spec
-  t.ok(terminationGracePeriodSeconds > 25, 'time to leave')
+  t.ok(terminationGracePeriodSeconds > 25, 'the grace period is long enough for a leave')
   const places: [string | RegExp, string][] = [
     ['[$(POD_IP)]:7946', '127.0.0.1:0'],
     ['$(POD_NAME)', 'gyre-0'],

@@ -7,7 +7,11 @@ import { run } from '../package/consumers/project.js'
 // Checks that the generated documents match the current code and measurements.
 
 t.test('the public API matches test/surface.md', async (t) => {
-  t.equal(surface(), readFileSync('test/surface.md', 'utf8'), 'if it is meant: npm run surface')
+  t.equal(
+    surface(),
+    readFileSync('test/surface.md', 'utf8'),
+    'run `npm run surface` if the change is intended',
+  )
 })
 
 t.test('the figures in the documentation match the latest measurements', async (t) => {

@@ -69,7 +69,7 @@ async function databaseFor(t: Test, { code }: Block): Promise<NodeJS.ProcessEnv 
 for (const block of blocks.filter(({ needsSockets }) => needsSockets)) {
   t.test(`${block.where} runs`, async (t) => {
     const database = await databaseFor(t, block)
-    if (database === undefined) return t.pass('its database is not installed')
+    if (database === undefined) return t.pass('skipped because the database is not installed')
     const listens = block.code.includes('listen(8080)')
     const port = String(await freePort())
     const consul = createServer((_request, response) => {

@@ -55,14 +55,14 @@ t.test('every code block in the documentation compiles', async (t) => {
   )
   t.ok(
     typed.length > 0 && plain.length > 0,
-    'the compiler was there: it minds the names of readers',
+    'the compiler has run, and has reported the names that readers supply',
   )
 })
 
 t.test('every code block runs on four simulated members', async (t) => {
   const left = BLOCKS.filter(({ notRun }) => notRun !== undefined)
   for (const { where, notRun } of left) t.comment(`not run: ${where}: ${notRun}`)
-  t.ok(left.length <= 2, 'few are not run')
+  t.ok(left.length <= 2, 'at most two code blocks are not run')
   for (const block of BLOCKS) {
     const { where, notRun, needsSockets } = block
     // test/docs/snippets.alone.test.ts runs the blocks that need sockets, and test/examples/examples.real.test.ts
@@ -163,5 +163,5 @@ t.test('the documented commands use only syntax that works in every supported sh
   const found = commandsIn(`\`\`\`sh\n${posix.join('\n')}\n\`\`\``).filter((line) =>
     NOT_EVERYWHERE.test(line),
   )
-  t.same(found, posix, 'such lines are found')
+  t.same(found, posix, 'the check detects POSIX-only syntax')
 })

@@ -120,7 +120,7 @@ for (const [file, example] of Object.entries(SERVERS)) {
       return (await fetch(`http://127.0.0.1:${ready.port}${path}`)).status
     }
     await sendMalformedRequests(t, ready.port, example)
-    t.equal(await status(), 200, 'after malformed requests')
+    t.equal(await status(), 200, 'the server responds after malformed requests')
 
     await send(t, ready.port, `GET / ${HOST}\r\n`.repeat(2_000))
     await send(t, ready.port, `GET ${path} ${HOST}`)
@@ -131,7 +131,7 @@ for (const [file, example] of Object.entries(SERVERS)) {
       silent.pause()
       closed.push(once(await openSocket(t, ready.port, socketPath), 'close'))
     }
-    t.equal(await status(), 200, 'while clients do not read')
+    t.equal(await status(), 200, 'the server responds while clients do not read')
 
     child.kill('SIGTERM')
     await until(() => child.exitCode !== null || child.signalCode !== null, 20_000)
@@ -141,7 +141,7 @@ for (const [file, example] of Object.entries(SERVERS)) {
   })
 }
 
-t.test('presence: a full process turns users away until there is room again', async (t) => {
+t.test('presence: a full process rejects users until there is room again', async (t) => {
   const { ready } = await start(t, 'presence/server.js')
   // JSON needs six bytes for each of these characters, so few users fill the shared state.
   const enter = (user: number) => openSocket(t, ready.port, `/?name=${user}${'%01'.repeat(40)}`)

@@ -61,7 +61,7 @@ t.test('The web pages of the examples', { skip }, async (t) => {
       const answer = await fetch(`http://127.0.0.1:${port}/price?thing=tea`)
       const { asked } = (await answer.json()) as { readonly asked: Record<string, number> }
       const loads = Object.values(asked).reduce((sum, count) => sum + count, 0)
-      t.equal(loads, 10, 'ten things were wanted by both pages, eleven times each')
+      t.equal(loads, 10, 'each of the ten prices is loaded once')
     },
   )
 
@@ -99,7 +99,11 @@ t.test('The web pages of the examples', { skip }, async (t) => {
     t.same(history.slice(0, before.length), before)
     t.same(history.toSorted(), sent.toSorted())
     t.same(await historyOf(bob.page), history)
-    t.same(await historyOf(await open(bob.example, '#tea')), history, 'a new page gets the same')
+    t.same(
+      await historyOf(await open(bob.example, '#tea')),
+      history,
+      'a new page receives the same history',
+    )
     await fits(bob.page)
   })
 })

@@ -63,7 +63,7 @@ export async function sessions(t: Test, restarts: number): Promise<void> {
   }
   await sleep(500)
   const seconds = (performance.now() - startedAt) / 1_000
-  t.same(failed, [], `of ${asked} requests`)
+  t.same(failed, [], `none of ${asked} requests fails`)
   t.same(wrong, [])
   t.comment(`${asked} requests, ${Math.round(asked / seconds)} a second`)
   run.over = true

@@ -129,7 +129,7 @@ t.test('voter state survives a power failure, even on a full disk', { skip }, as
     return JSON.parse(disk.read(`${id}.json`)).voters.jobs.voters.ids
   }
   const known = ids.filter((id, i) => String(votersOn(disks[i].afterPowerLoss(), id)) === 'a,b,d')
-  t.ok(known.length >= 2, `most of the voters: ${known}`)
+  t.ok(known.length >= 2, `a quorum of the voters is persisted: ${known}`)
 
   const ceilingOn = (disk: TestDisk): bigint => {
     return BigInt(JSON.parse(disk.read('a.json')).voters.jobs.ceiling)
@@ -142,5 +142,5 @@ t.test('voter state survives a power failure, even on a full disk', { skip }, as
   const left = [first, others[0], others[2]]
   await until(() => left.reduce((sum, { ring }) => sum + ring.owned.length, 0) === 16)
   t.same(faults, [])
-  t.ok(ceilingOn(disks[0].afterPowerLoss()) > before, 'and the highest term that was promised')
+  t.ok(ceilingOn(disks[0].afterPowerLoss()) > before, 'the highest promised term is persisted')
 })

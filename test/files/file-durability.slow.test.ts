@@ -102,12 +102,24 @@ t.test(
   posix,
   async (t) => {
     const { folder, snapshot } = made(t)
-    t.same(await callsDuring(async () => t.ok(await snapshot.keep())), DURABLE, 'a snapshot')
+    t.same(
+      await callsDuring(async () => t.ok(await snapshot.keep())),
+      DURABLE,
+      'a snapshot is written durably',
+    )
     const keys = pathTo(folder, 'keys')
-    t.same(await callsDuring(() => writeKeyring(keys, [parseKey(newKey())])), DURABLE, 'a keyring')
-    t.same(readdirSync(folder).toSorted(), ['keys', 'snapshot'], 'nothing is left beside them')
+    t.same(
+      await callsDuring(() => writeKeyring(keys, [parseKey(newKey())])),
+      DURABLE,
+      'a keyring is written durably',
+    )
+    t.same(readdirSync(folder).toSorted(), ['keys', 'snapshot'], 'no temporary file remains')
     for (const name of ['keys', 'snapshot']) {
-      t.equal(statSync(pathTo(folder, name)).mode & 0o777, 0o600, `only we may read the ${name}`)
+      t.equal(
+        statSync(pathTo(folder, name)).mode & 0o777,
+        0o600,
+        `only the owner may read the ${name}`,
+      )
     }
   },
 )
@@ -160,9 +172,13 @@ t.test('a rename is retried on Windows while the file is briefly locked', posix,
   await t.rejects(
     onWindows(() => callsDuring(writes, held(99))),
     fails,
-    'not for ever',
+    'the retries are limited',
   )
-  await t.rejects(callsDuring(writes, held(1)), fails, 'elsewhere it is a want of rights')
+  await t.rejects(
+    callsDuring(writes, held(1)),
+    fails,
+    'the rename is not retried on other platforms',
+  )
 })
 
 t.test(
@@ -182,12 +198,13 @@ t.test(
       t.match(readFileSync(keys, 'utf8'), given.bytes.toString('base64'))
     }
     t.same(faults, [])
-    const fails = async (): Promise<void> => void t.notOk(await snapshot.keep(), 'EIO')
+    const fails = async (): Promise<void> =>
+      void t.notOk(await snapshot.keep(), 'an I/O error fails the write')
     await callsDuring(fails, answering('EIO'))
     t.match(faults, [/cannot write .*snapshot: EIO/])
     const writes = (): void => writeKeyring(keys, [parseKey(newKey())])
     await t.rejects(callsDuring(writes, answering('EIO')), { code: 'KEYRING_UNWRITABLE' })
-    t.ok(await snapshot.keep(), 'it is tried again')
+    t.ok(await snapshot.keep(), 'the next write succeeds')
   },
 )
 
@@ -219,12 +236,12 @@ t.test(
     t.same(
       readKeyring(path)?.map(({ id }) => id),
       [old.id, last.id],
-      'the refused key is not kept',
+      'the rejected key is not persisted',
     )
     t.same(
       await callsDuring(() => keyring.update((keys) => keys.install(last))),
       [],
-      'nothing changes',
+      'an update that changes nothing is not written',
     )
   },
 )
@@ -257,7 +274,7 @@ t.test(
     const end = new Promise<void>((resolve) => void (noteEnd = resolve))
     let synced = 0
     const work = async (): Promise<void> => {
-      t.notOk(await snapshot.keep(), 'the time that has passed says nothing')
+      t.notOk(await snapshot.keep(), 'a write that times out is reported as failed')
       t.match(faults, [/cannot write .*snapshot: timed out after 20 ms/])
       await snapshot.stop()
       t.notOk(existsSync(path))
@@ -269,8 +286,8 @@ t.test(
       if (call === 'sync of the folder' && ++synced === 2) noteEnd()
       return call === 'rename' ? hangs : undefined
     })
-    t.notOk(await snapshot.keep(), 'nothing is written after the end')
-    t.equal(faults.length, 1, 'it is told once')
+    t.notOk(await snapshot.keep(), 'nothing is written after the shutdown')
+    t.equal(faults.length, 1, 'the fault is reported once')
   },
 )
 
@@ -285,7 +302,7 @@ t.test(
     for (const [name, text] of Object.entries(contents)) {
       writeFileSync(pathTo(folder, name), text, { mode: 0o600 })
     }
-    t.equal(readSnapshot(path, 'gyre', noFault(t)), NOTHING, 'an empty file is a new one')
+    t.equal(readSnapshot(path, 'gyre', noFault(t)), NOTHING, 'an empty file is treated as new')
     const places = [path, keys].map((file) => statSync(file).ino)
     const safe = ['sync of a file', 'rename', 'sync of the folder', 'sync of a file']
     const keeps = async (): Promise<void> => void t.ok(await snapshot.keep())
@@ -306,7 +323,11 @@ t.test(
     writeFileSync(path, '{"version":1,"clus')
     t.equal(readSnapshot(path, 'gyre', noFault(t)).genesis, 7)
     rmSync(`${path}.new`)
-    t.equal(readSnapshot(path, 'gyre', noFault(t)).genesis, 7, 'and was put in its place')
+    t.equal(
+      readSnapshot(path, 'gyre', noFault(t)).genesis,
+      7,
+      'the recovery copy has replaced the damaged file',
+    )
     t.same(faults, [])
   },
 )
@@ -319,7 +340,11 @@ t.test(
     const keeps = async (): Promise<void> => void t.ok(await snapshot.keep())
     const fails = async (): Promise<void> => void t.notOk(await snapshot.keep())
     await callsDuring(fails, once('sync of a file', 'ENOSPC'))
-    t.match(faults, [/cannot write .*snapshot: ENO/], 'there is no file yet')
+    t.match(
+      faults,
+      [/cannot write .*snapshot: ENO/],
+      'the write fails if the file does not exist yet',
+    )
     await callsDuring(keeps)
     const { ino, size } = statSync(path)
     const before = readSnapshot(path, 'gyre', noFault(t))
@@ -329,7 +354,7 @@ t.test(
     t.ok(readSnapshot(path, 'gyre', noFault(t)).incarnation > before.incarnation)
     writeFileSync(path, '')
     await callsDuring(fails, once('sync of a file', 'ENOSPC'))
-    t.equal(statSync(path).size, 0, 'a file that would have to grow could be torn')
+    t.equal(statSync(path).size, 0, 'a file that would have to grow is left unchanged')
   },
 )
 
@@ -347,5 +372,5 @@ t.test('a seed file is watched through the real path of its folder', posix, asyn
   fileSeeds(pathTo(dir, 'LONGNA~1/seeds')).watch?.(() => {})()
   fs.watch = watch
   syncBuiltinESMExports()
-  t.same(watched, [realpathSync(pathTo(dir, 'long name'))], 'Windows has short ones, too')
+  t.same(watched, [realpathSync(pathTo(dir, 'long name'))], 'a short Windows name is resolved too')
 })

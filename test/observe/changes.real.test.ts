@@ -59,14 +59,14 @@ t.test('a member retains the membership changes of the last hour', async (t) => 
     ['superseded', 'a', undefined],
     ['closed', 'a', undefined],
   ])
-  t.equal(told(8).length, 2, 'only those that the reader has not yet')
+  t.equal(told(8).length, 2, 'only changes that the reader lacks are returned')
   now += 3_600_000 - 5_000
   t.equal(told().length, 7)
   t.match(events.recent.after(0), { since: '2030-01-01T12:00:05.000Z', last: 10 })
   for (let i = 0; i < 300; i++) tell(`n${i}`, 'absent')
   const { since, changes } = events.recent.after(0)
   t.same([changes.length, changes[0].member], [200, 'n100'])
-  t.equal(Date.parse(changes[0].at) - Date.parse(since), 1_000, 'earlier ones are gone')
+  t.equal(Date.parse(changes[0].at) - Date.parse(since), 1_000, 'older changes have expired')
 })
 
 t.test('the status page links only to the reachable pages of other members', async (t) => {
@@ -109,7 +109,7 @@ t.test('the status page links only to the reachable pages of other members', asy
     d: 'http://127.0.0.1:9701/',
     e: 'http://[fd00::5]:9700/',
   })
-  t.equal(again, pages, 'readers share an answer')
+  t.equal(again, pages, 'readers share one cached response')
   t.same(asked, Object.keys(told))
 })
 
@@ -123,7 +123,11 @@ t.test('members exchange the addresses of their admin servers', async (t) => {
   }
   const read = async (path: string): Promise<unknown> =>
     (await fetch(new URL(path, urls[0]))).json()
-  t.same(await read('pages'), { m1: urls[1] }, 'the first page of a member that has two')
+  t.same(
+    await read('pages'),
+    { m1: urls[1] },
+    'the first address is used for a member with two admin servers',
+  )
   await observers[1].close()
   t.same(await read('pages'), {})
   const { last, changes } = (await read('changes?after=0')) as {

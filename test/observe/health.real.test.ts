@@ -56,7 +56,11 @@ t.test('/healthz fails only for problems that a restart would fix', async (t) =>
     t.ok(text.includes(`gyre_network_faults{cluster="gyre",code="${code}"} 1\n`), code)
   }
   has('ADDRESS_LOST', 'b')
-  t.match(await get('healthz'), { status: 200 }, 'that of another member')
+  t.match(
+    await get('healthz'),
+    { status: 200 },
+    'the problem of another member does not fail the check',
+  )
   has('ADDRESS_LOST', 'a')
   t.match(await get('healthz'), { status: 503, text: /restart this member/ })
   t.match(await get('readyz'), { status: 200 })
@@ -65,7 +69,11 @@ t.test('/healthz fails only for problems that a restart would fix', async (t) =>
   t.match(await get('healthz'), { status: 503, text: /the member has shut down/ })
   t.match(await get('readyz'), { status: 503, text: /the member is closed/ })
   const { text } = await get('metrics')
-  t.notMatch(text, /^gyre_(info|members|alone|ring_slots)\{/m, 'what it saw last holds no longer')
+  t.notMatch(
+    text,
+    /^gyre_(info|members|alone|ring_slots)\{/m,
+    'a closed member exports no stale gauges',
+  )
   t.match(text, /^gyre_probes_total\{/m)
 })
 
@@ -105,7 +113,7 @@ t.test('incomplete requests and idle connections do not block a health probe', a
     held.push(socket)
   }
   t.teardown(() => held.map((socket) => socket.destroy()))
-  t.ok(await isWell(), 'the ones held for the longest have ended')
+  t.ok(await isWell(), 'the oldest connections are closed to make room')
   await until(() => held[0].closed && held[1].closed)
   t.notOk(held[514].closed)
 })

@@ -63,11 +63,19 @@ t.test('gyre_member_down names at most 16 faulty members', async (t) => {
   }
   t.same(await seer.down(), told(10, 26, 1))
   seer.others = lost(12, 40)
-  t.same(await seer.down(), { ...told(10, 12, 0), ...told(12, 28, 1) }, 'others have their room')
+  t.same(
+    await seer.down(),
+    { ...told(10, 12, 0), ...told(12, 28, 1) },
+    'further faulty members replace those that have recovered',
+  )
   seer.others = lost(10, 40)
-  t.same(await seer.down(), told(10, 28, 1), 'one that was told is not said to be well')
+  t.same(
+    await seer.down(),
+    told(10, 28, 1),
+    'a faulty member that was named before is never reported as 0',
+  )
   seer.others = {}
-  t.same(await seer.down(), told(12, 28, 0), 'of those that were down as many stay')
+  t.same(await seer.down(), told(12, 28, 0), 'at most 16 recovered members are retained')
   seer.faults = Array.from({ length: 40 }, (_, i) => ({ member: `m${i}`, code: 'NO_STREAMS' }))
   t.equal((await seer.read('gyre_member_fault')).length, 16)
 })
@@ -77,13 +85,13 @@ t.test('gyre_alone is 1 if the other members have failed, but not if they have l
   const misses = async (): Promise<number> => (await seer.read('gyre_alone'))[0].value
   t.equal(await misses(), 0)
   seer.alone = true
-  t.equal(await misses(), 1, 'it has never met any')
+  t.equal(await misses(), 1, 'the gauge is 1 for a member that has never met another')
   seer.others = { b: 'left', c: 'faulty' }
   t.equal(await misses(), 1)
   seer.others = { b: 'left', c: 'left' }
-  t.equal(await misses(), 0, 'the cluster was made smaller')
+  t.equal(await misses(), 0, 'the gauge is 0 after a scale-down')
   seer.others = {}
-  t.equal(await misses(), 0, 'also once they are forgotten')
+  t.equal(await misses(), 0, 'the gauge stays 0 after the tombstones have expired')
   seer.others = { b: 'faulty' }
   t.equal(await misses(), 1)
 })

@@ -143,7 +143,7 @@ t.test(
     const alone = await series()
     for (const id of ['b', 'c']) await join(t, { id, seeds: [one.self.endpoint] })
     await until(() => one.members.length === 3)
-    t.equal(await series(), alone, 'as many as with one member')
+    t.equal(await series(), alone, 'the number of series does not grow with the number of members')
     // The metrics can also be exported through the application's own registry.
     const registry = exportMetrics(one, new Registry())
     // The counters are stored in the member, so resetting the registry does not affect them.
@@ -157,7 +157,11 @@ t.test(
         }).end()
       })
     }
-    t.equal(await ask('status', 'evil.example'), 421, 'a page of another site cannot read it')
+    t.equal(
+      await ask('status', 'evil.example'),
+      421,
+      'a request with a foreign Host header is rejected',
+    )
     t.equal(await ask('metrics', 'gyre.prod.svc'), 421)
     t.equal(await ask('readyz', 'gyre.prod.svc'), 200)
     t.equal(await ask('status', 'LOCALHOST.:80'), 200)
@@ -192,7 +196,11 @@ t.test('readStatus() rejects data that is not a valid status', async (t) => {
   const good = one.status()
   t.equal(readStatus(Buffer.from(JSON.stringify(good)), 'a').id, 'a')
   const old = { ...good, faults: undefined, reached: undefined }
-  t.same(readStatus(Buffer.from(JSON.stringify(old)), 'a').faults, [], 'that of an earlier release')
+  t.same(
+    readStatus(Buffer.from(JSON.stringify(old)), 'a').faults,
+    [],
+    'the status of an earlier release is accepted',
+  )
   const odd = [
     {},
     null,
@@ -247,7 +255,11 @@ t.test('a client with too many event streams evicts only its own streams', sever
     [false, true, false],
   )
   await observer.close()
-  t.equal(Reflect.get(observer, 'events').serve(), false, 'none is taken after the end')
+  t.equal(
+    Reflect.get(observer, 'events').serve(),
+    false,
+    'no stream is accepted after the server has closed',
+  )
 })
 
 t.test('/events reports that the member is alone and that it has been superseded', async (t) => {
@@ -329,7 +341,7 @@ t.test('actions require the admin token', async (t) => {
   await onWindows(() => {
     const tokenFile = pathTo(dir, 'token')
     chmodSync(tokenFile, 0o666)
-    t.ok(observe(one, { tokenFile }), 'Windows says 666 of all files')
+    t.ok(observe(one, { tokenFile }), 'file modes are not checked on Windows')
   })
   chmodSync(pathTo(dir, 'short'), 0o600)
   t.throws(() => observe(one, { tokenFile: pathTo(dir, 'short') }), { message: /16 characters/ })
@@ -359,7 +371,7 @@ t.test('actions require the admin token', async (t) => {
   const { port } = parsing.address() as AddressInfo
   const behind = `http://127.0.0.1:${port}/actions/set?key=x`
   const said = await fetch(behind, { ...long, body: 'value' })
-  t.equal(said.status, 500, 'a parser has taken the value')
+  t.equal(said.status, 500, 'the action fails if a body parser has consumed the value')
   t.match(await act('drain'), { status: 200 })
   t.equal(one.self.weight, 0)
   t.match(await act('weight?of=2'), { status: 200 })
@@ -401,7 +413,11 @@ t.test('the admin server can be mounted in another server, and reports bind erro
   await new Promise((resolve) => web.once('listening', resolve))
   const base = `http://127.0.0.1:${(web.address() as AddressInfo).port}/gyre`
   const sent = await fetch(base, { redirect: 'manual' })
-  t.match([sent.status, sent.headers.get('location')], [308, '/gyre/'], 'its paths are beside it')
+  t.match(
+    [sent.status, sent.headers.get('location')],
+    [308, '/gyre/'],
+    'the mount path redirects to its form with a trailing slash',
+  )
   t.equal((await fetch(`${base}/status`)).status, 200)
   // The sources serve a placeholder instead of the status page. page.test.ts tests the built page.
   t.match(await (await fetch(mounted)).text(), /<title>gyre<\/title>/)

@@ -112,7 +112,7 @@ t.test(
     first.child.kill('SIGSTOP')
     await titled(page, 'gyre: no response')
     await page.getByText('No response from m0').waitFor()
-    t.equal(await page.locator('main.old').count(), 1, 'all else is grey')
+    t.equal(await page.locator('main.old').count(), 1, 'the stale content is greyed out')
     t.equal(await way.getAttribute('href'), other.url)
     await drain()
     await said
@@ -157,7 +157,11 @@ t.test('the page handles many members with long ids, and unowned slots', { skip 
   const rows = await page.locator('tbody th button .unseen').allTextContents()
   t.equal(rows.length, 40)
   const ids = [150, 0, 3, 6, 9, 12].map((i) => `checkout-7d9f8b6c5d-${i}`)
-  t.same(rows.slice(0, 6), ids, 'the ill first, then as people count')
+  t.same(
+    rows.slice(0, 6),
+    ids,
+    'unhealthy members come first, followed by the others in numeric order',
+  )
   await page.getByRole('button', { name: 'Show more' }).click()
   await page.locator('tbody th button').nth(199).waitFor()
   t.same(page.errors, [])

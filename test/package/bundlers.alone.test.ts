@@ -130,7 +130,7 @@ if (isFull) {
       (await jest({ moduleNameMapper }, [], 'required.cjs')).stderr,
       /Tests: +3 passed, 3 total/,
     )
-    await t.rejects(jest({}, [], 'required.cjs'), 'the line is needed')
+    await t.rejects(jest({}, [], 'required.cjs'), 'Jest fails without the documented line')
     const { stderr } = await jest({}, ['--experimental-vm-modules'], 'imported.mjs')
     t.match(stderr, /Tests: +2 passed, 2 total/)
     t.match(stderr, /node-0 started a real timer.*imported\.mjs:\d+/s, 'a real timer is reported')

@@ -40,7 +40,7 @@ t.test('the package is small and passes publint and attw', async (t) => {
   ]
   await run('npm', pack)
   const tarball = join(dir, 'gyre-0.1.0.tgz')
-  t.ok(statSync(tarball).size < 2_000_000, 'and small: 2 MB at most')
+  t.ok(statSync(tarball).size < 2_000_000, 'the tarball is smaller than 2 MB')
   const bin = (name: string): string => `node_modules/.bin/${name}`
   // Only Jest's module mapper loads gyre/commonjs. TypeScript code always imports the ordinary names.
   const attw = [tarball, '--profile', 'esm-only', '--exclude-entrypoints', 'commonjs']
@@ -73,5 +73,5 @@ t.test('the extensions use only the published types of gyre', async (t) => {
     join(dir, 'lib/entities/bad.ts'),
     "import type { ClusterRing } from '../index.js'\nexport const bad = (ring: ClusterRing): void => ring.end(true)\n",
   )
-  t.match(await compile(), /'end' does not exist/, 'and inner methods are found')
+  t.match(await compile(), /'end' does not exist/, 'the use of an internal method is detected')
 })

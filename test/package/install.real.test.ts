@@ -123,7 +123,7 @@ t.test('installing a clone that has not been built explains how to build it', as
   t.match(
     await run(clone, 'npm', 'run', 'prepare'),
     /devDependencies, which were left out/,
-    'which is no failure after `npm ci --omit=dev`',
+    'the explanation is not an error after `npm ci --omit=dev`',
   )
 })
 
@@ -138,7 +138,7 @@ t.test('npm installs gyre from a local clone after `npm ci`', async (t) => {
   const cwd = project('folder')
   await run(cwd, 'npm', 'install', '../gyre')
   await works(t, cwd)
-  t.equal(await run(clone, 'git', 'status', '--short'), '', 'and nothing in it has changed')
+  t.equal(await run(clone, 'git', 'status', '--short'), '', 'nothing in the clone has changed')
 })
 
 t.test('npm, pnpm and yarn install the tarball without running a script', async (t) => {

@@ -95,7 +95,11 @@ t.test('gyre init creates a service that works without changes', async (t) => {
   t.equal(await visit(two), '2\n')
   t.equal(await (await fetch(`${two.url}/visits/constructor`)).text(), '1\n')
   t.equal((await fetch(`${two.url}/readyz`)).status, 200)
-  t.equal((await fetch(`${two.url}/status`)).status, 404, 'its users see nothing of the cluster')
+  t.equal(
+    (await fetch(`${two.url}/status`)).status,
+    404,
+    'the public port does not expose the cluster status',
+  )
   // Keep an event stream open, as a browser that shows the status page would.
   const events = await fetch(new URL('/events', one.page))
   const ended = events.text()

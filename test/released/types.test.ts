@@ -13,7 +13,7 @@ for (const commit of RELEASES) {
     const today = JSON.parse(readFileSync('package.json', 'utf8')).exports
     const entries = Object.entries<{ types?: string }>(exports).flatMap(([name, { types }]) => {
       if (!types) return []
-      t.ok(today[name]?.types, `the entry point ${name}`)
+      t.ok(today[name]?.types, `the entry point ${name} exists`)
       return [
         {
           name: name.replace('.', 'gyre'),

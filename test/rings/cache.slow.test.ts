@@ -33,14 +33,14 @@ t.test('a value is loaded once for the whole cluster', async (t) => {
     await caches[0].delete('user:0')
     t.equal(await caches[0].get('user:0'), 'user:0 2')
     await world.sleep(1_001)
-    t.equal(await caches[1].get('user:0'), 'user:0 2', 'copies are no older than a second')
+    t.equal(await caches[1].get('user:0'), 'user:0 2', 'a local copy is at most a second old')
     t.equal(loads.length, 6)
     await world.sleep(60_000)
     t.equal(await caches[2].get('user:1'), 'user:1 2')
 
     for (const one of clusters) one.on('fault', () => {})
     await t.rejects(caches[0].get('bad'), { code: 'HANDLER_FAILED', message: /no such user/ })
-    await t.rejects(caches[1].get('bad'), { code: 'HANDLER_FAILED' }, 'an error is not kept')
+    await t.rejects(caches[1].get('bad'), { code: 'HANDLER_FAILED' }, 'an error is not cached')
     t.equal(loads.filter((key) => key === 'bad').length, 2)
   })
 })
@@ -75,7 +75,11 @@ t.test(
       t.equal(await caches[1].get(key), `${key} 2`)
       world.kill(0)
       state.version = 3
-      t.equal(await caches[1].get(key), `${key} 3`, 'and an owner that dies is replaced')
+      t.equal(
+        await caches[1].get(key),
+        `${key} 3`,
+        'the value is reloaded after its owner has died',
+      )
     })
   },
 )

@@ -15,7 +15,7 @@ t.test(
       delayMs()
     }
     await sleep(100)
-    t.equal(delayMs(), 0, 'no samples')
+    t.equal(delayMs(), 0, 'an idle loop is not sampled')
     work(20)
     await sleep(1)
     delayMs()

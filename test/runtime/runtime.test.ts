@@ -35,11 +35,7 @@ t.test(
     once.stop()
     due.shift()?.()
     once.schedule(1)
-    t.same(
-      [done, due.length],
-      [1, 0],
-      'what was asked for is forgotten, and so is what comes later',
-    )
+    t.same([done, due.length], [1, 0], 'a stopped timer drops pending and later requests')
   },
 )
 
@@ -117,7 +113,7 @@ t.test('a lazy signal that is first read after the abort is already aborted', as
   ended.stop()
   t.same([ended.signal.aborted, listeners()], [false, 1])
   ended.stop()
-  t.equal(listeners(), 0, 'it leaves nothing behind')
+  t.equal(listeners(), 0, 'no abort listener remains')
 })
 
 t.test(
@@ -136,17 +132,21 @@ t.test(
     t.equal(clock.now(), 100)
     t.equal(pass(50), 150)
     wall += 3_000
-    t.equal(pass(50), 200, 'the wall clock was set ahead')
+    t.equal(pass(50), 200, 'setting the wall clock ahead has no effect')
     wall -= 9_000
-    t.equal(pass(50), 250, 'and back')
-    t.equal(pass(8_000, true), 8_250, 'a lid was closed for eight seconds')
+    t.equal(pass(50), 250, 'setting the wall clock back has no effect')
+    t.equal(pass(8_000, true), 8_250, 'a suspension of eight seconds is counted')
     t.equal(pass(10), 8_260)
     wall += 3_000
     t.equal(pass(10), 8_270)
-    t.equal(pass(2_000, true), 10_270, 'and once more')
-    t.equal(pass(101, true), 10_371, 'a short one')
+    t.equal(pass(2_000, true), 10_270, 'a second suspension is counted')
+    t.equal(pass(101, true), 10_371, 'a short suspension is counted')
     wall -= 3_600_000
-    t.equal(pass(5_000, true), 15_371, 'the clock of the machine was set back meanwhile')
+    t.equal(
+      pass(5_000, true),
+      15_371,
+      'a suspension is counted even if the wall clock was set back meanwhile',
+    )
   },
 )
 

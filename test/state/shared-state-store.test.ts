@@ -21,7 +21,7 @@ t.test('the owner can set, change and delete an entry', async (t) => {
   const states = new SharedStateStore('a', 5)
   t.ok(states.empty)
   t.ok(states.set('k', bytes('1')))
-  t.notOk(states.set('k', bytes('1')), 'nothing has changed')
+  t.notOk(states.set('k', bytes('1')), 'setting the same value is not a change')
   t.ok(states.set('k', bytes('2')))
   t.ok(states.set('l', bytes('3')))
   t.ok(states.delete('k'))
@@ -44,24 +44,28 @@ t.test('invalid keys, invalid values and oversized state are rejected immediatel
   t.throws(() => states.set('l', new Uint8Array(100)), { code: 'STATE_FULL' })
   t.equal(states.of('a')?.get('l'), undefined)
   states.set('k', new Uint8Array(10))
-  t.ok(states.set('l', new Uint8Array(100)), 'a change frees what was there')
+  t.ok(states.set('l', new Uint8Array(100)), 'replacing a value frees its space')
 })
 
 t.test('a replica applies consecutive updates, detects gaps and ignores old updates', async (t) => {
   const [a, b] = [new SharedStateStore('a', 5), new SharedStateStore('b', 5)]
-  t.equal(b.classify(news(a, 'a')), 'old', 'nothing to say yet')
+  t.equal(b.classify(news(a, 'a')), 'old', 'an empty update is old')
   a.set('k', bytes('1'))
   const first = news(a, 'a')
-  t.equal(a.classify(first), 'old', 'our own')
+  t.equal(a.classify(first), 'old', 'an update about the member itself is old')
   t.equal(b.classify(first), 'fits')
   t.same(b.merge(first), [{ owner: 'a', key: 'k', value: bytes('1') }])
   t.equal(b.classify(first), 'old')
   a.set('l', bytes('2'))
   a.set('m', bytes('3'))
   t.equal(b.classify(news(a, 'a', 2)), 'gap')
-  t.equal(b.classify({ ...a.known('a'), since: 2 }), 'gap', 'only named')
+  t.equal(
+    b.classify({ ...a.known('a'), since: 2 }),
+    'gap',
+    'a version without its entries is a gap',
+  )
   t.equal(b.classify(news(a, 'a', 1)), 'fits')
-  t.same(b.merge(news(a, 'a', 0)).length, 2, 'what was there is no change')
+  t.same(b.merge(news(a, 'a', 0)).length, 2, 'entries that were already known are not changes')
   a.delete('k')
   t.same(b.merge(news(a, 'a', 3)), [{ owner: 'a', key: 'k', value: undefined }])
   t.same(shown(b, 'a'), { l: '2', m: '3' })
@@ -78,7 +82,11 @@ t.test('an update that the owner cannot have written is rejected', async (t) => 
   b.merge(said)
   const more = { ...said, since: 2, upto: 600 }
   const large = { ...fact, version: 3, value: new Uint8Array(MAX_STATE_BYTES - 19) }
-  t.equal(b.classify({ ...more, facts: [large] }), 'fits', 'in place of what was there')
+  t.equal(
+    b.classify({ ...more, facts: [large] }),
+    'fits',
+    'a value that replaces another counts once towards the limit',
+  )
   const gone = Array.from({ length: 257 }, (_, i) => {
     return { key: `${i}`, version: 3 + i, value: bytes(''), deleted: true }
   })
@@ -102,17 +110,17 @@ t.test('the state of a restarted owner replaces its previous state', async (t) =
   a.set('l', bytes('2'))
   b.merge(news(a, 'a'))
   const again = new SharedStateStore('a', 6)
-  t.equal(b.classify(news(again, 'a')), 'fits', 'it says nothing, and that is news')
+  t.equal(b.classify(news(again, 'a')), 'fits', 'an empty state of a new process is accepted')
   again.set('k', bytes('1'))
   t.same(b.merge(news(again, 'a')), [{ owner: 'a', key: 'l', value: undefined }])
   t.same(shown(b, 'a'), { k: '1' })
-  t.equal(b.classify(news(a, 'a')), 'old', 'the earlier run is over')
+  t.equal(b.classify(news(a, 'a')), 'old', 'updates of the earlier process are old')
   const silent = new SharedStateStore('a', 7)
   t.same(b.merge(news(silent, 'a')), [{ owner: 'a', key: 'k', value: undefined }])
   b.forget('a')
   t.equal(b.of('a'), undefined)
   b.forget('b')
-  t.ok(b.of('b'), 'never ourselves')
+  t.ok(b.of('b'), 'a member never forgets its own state')
 })
 
 t.test('a page contains the changes that a peer lacks, for at least one member', async (t) => {
@@ -148,12 +156,12 @@ t.test('all members eventually discard deleted entries', async (t) => {
     a.delete(`k${i}`)
   }
   const late = news(a, 'a', 2)
-  t.equal(late.since, 0, 'so much has been deleted that everything is sent')
+  t.equal(late.since, 0, 'the full state is sent once the deletions have been discarded')
   t.same(b.merge(late), [{ owner: 'a', key: 'old', value: undefined }])
   t.same(shown(b, 'a'), { keep: '1' })
-  t.equal(news(b, 'a', 2).since, 0, 'nor does a copy of it know more')
+  t.equal(news(b, 'a', 2).since, 0, 'a replica also sends the full state')
   t.equal(news(a, 'a', a.known('a').upto - 1).since, a.known('a').upto - 1)
-  t.equal(news(a, 'a', 99_999).since, 0, 'a version of another run')
+  t.equal(news(a, 'a', 99_999).since, 0, 'a version from another process gets the full state')
 })
 
 t.test('replicas converge even if updates are reordered or duplicated', async () => {
@@ -210,10 +218,14 @@ t.test(
     for (let packet = 0; rumours.waiting; packet++) {
       asked = 0
       const picked = rumours.pick(packet % 2 === 0 ? 1_000 : 60, 3)
-      t.ok(picked.length > 0 && asked <= picked.length + 4, 'no more is looked at than goes out')
+      t.ok(
+        picked.length > 0 && asked <= picked.length + 4,
+        'few updates are examined beyond those that are sent',
+      )
       for (const { owner } of picked) told.set(owner, (told.get(owner) ?? 0) + 1)
       const counts = owners.map((owner) => told.get(owner) ?? 0)
-      if (Math.max(...counts) - Math.min(...counts) > 1) t.fail(`some wait longer: ${packet}`)
+      if (Math.max(...counts) - Math.min(...counts) > 1)
+        t.fail(`the updates are sent unevenly at packet ${packet}`)
     }
     t.ok(owners.every((owner) => told.get(owner) === 3))
     t.same(rumours.pick(1_000, 3), [])
@@ -232,7 +244,7 @@ t.test('a new member receives a shared state whose entries were all deleted', as
   for (const key of ['k', 'l']) owner.delete(key)
   const all = news(owner, 'a')
   t.equal(copy.classify(all), 'fits')
-  t.same(copy.merge(all), [], 'it never had them')
+  t.same(copy.merge(all), [], 'deletions of unknown entries are not changes')
   t.equal(copy.known('a').upto, 4)
   t.equal(copy.classify(all), 'old')
 })

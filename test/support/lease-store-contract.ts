@@ -15,8 +15,12 @@ export async function checkClockSetBack(
   const first = { ...request, holder: 'a/1', token: 5n }
   t.same((await store.acquire(first)).slots, [1, 2])
   const next = { ...request, holder: 'b/1', token: 9n }
-  t.same(await late.acquire(next), { slots: [], seen: 5n }, 'it has not ended yet')
-  t.same((await late.acquire({ ...first, slots: [2] })).slots, [2], 'its holder renews it')
+  t.same(
+    await late.acquire(next),
+    { slots: [], seen: 5n },
+    'a lease that has not expired is denied to others',
+  )
+  t.same((await late.acquire({ ...first, slots: [2] })).slots, [2], 'the holder renews its lease')
   await sleep(150)
   t.same((await late.acquire({ ...first, slots: [2] })).slots, [2])
   await sleep(100)
@@ -32,15 +36,19 @@ export async function checkLeaseContract(t: Test, leases: LeaseStore): Promise<v
     return [...(await asked).slots].sort((a, b) => a - b)
   }
   t.same(await slots(ask('a/1', 5n)), [3, 7])
-  t.same(await slots(ask('a/1', 5n)), [3, 7], 'renewed')
+  t.same(await slots(ask('a/1', 5n)), [3, 7], 'the holder renews its leases')
   t.same(await ask('b/1', 9n), { slots: [], seen: 5n })
-  t.same(await slots(ask('a/1', 6n)), [], 'under another token it is another claim')
-  t.same(await slots(ask('b/1', 10n, 'a/1', 50)), [3, 7], 'given')
+  t.same(await slots(ask('a/1', 6n)), [], 'the same holder is denied under another token')
+  t.same(await slots(ask('b/1', 10n, 'a/1', 50)), [3, 7], 'a lease that was handed off is granted')
   await sleep(100)
-  t.same(await ask('c/1', 9n), { slots: [], seen: 10n }, 'a lower token never')
-  t.same(await slots(ask('c/1', 2n ** 62n)), [3, 7], 'it had ended')
+  t.same(await ask('c/1', 9n), { slots: [], seen: 10n }, 'a lower token is always denied')
+  t.same(
+    await slots(ask('c/1', 2n ** 62n)),
+    [3, 7],
+    'an expired lease is granted to another member',
+  )
   const one = { ring: 'c/r', holder: 'd/1', giver: '', slots: [3, 4], token: 1n, ttlMs: 9 }
   t.same(await leases.acquire(one), { slots: [4], seen: 2n ** 62n })
   const other = { ...one, ring: 'c/other', slots: [3] }
-  t.same(await leases.acquire(other), { slots: [3], seen: 0n }, 'each ring by itself')
+  t.same(await leases.acquire(other), { slots: [3], seen: 0n }, 'each ring has its own leases')
 }

@@ -40,7 +40,7 @@ export async function checkUnpluggedHost(t: Test, nodes: number, cutMs: number):
   t.same(
     verdicts(agents, () => true),
     [],
-    'a cut of 2 s is borne',
+    'an outage of 2 s causes no verdict',
   )
 
   const pulled = performance.now()
@@ -61,6 +61,6 @@ export async function checkUnpluggedHost(t: Test, nodes: number, cutMs: number):
   t.same(
     verdicts(others, (id) => id !== alone.id),
     [],
-    'who never lost touch is not accused',
+    'members that stayed connected are not declared faulty',
   )
 }

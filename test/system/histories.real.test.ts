@@ -20,5 +20,5 @@ t.test('no write is lost or applied twice under random faults', { skip }, async 
   t.comment(stdout)
   t.equal(status, 0, stderr)
   const [, confirmed] = /confirmed: (\d+)/.exec(stdout) ?? []
-  t.ok(Number(confirmed) > 200, 'enough was written to find a loss')
+  t.ok(Number(confirmed) > 200, 'enough writes were confirmed to reveal a loss')
 })

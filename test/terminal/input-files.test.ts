@@ -152,7 +152,7 @@ t.test('an id that looks like a number is preserved exactly as written', async (
   writeFileSync(path, `${SERVICE}, listen: 127.0.0.1:1, slots: "256" }`)
   t.equal(readConfig(path, [], []).service?.slots, 256, 'a number may have quotes')
   writeFileSync(path, 'weight: 5.0\nnotice: 0x5\n')
-  t.same(agentFile(path), { weight: '5', notice: '5' }, 'a number has many forms')
+  t.same(agentFile(path), { weight: '5', notice: '5' }, 'a number may be written in several forms')
 })
 
 t.test('the sidecar example gives each instance its own addresses', async (t) => {

@@ -52,23 +52,27 @@ t.test('the process terminal writes, redraws and handles signals', async (t) => 
     'out \u001b[2Kone\n\u001b[2Ktwo\n\u001b[0J',
     'out \u001b[2A\u001b[2Kthree\n\u001b[0J',
   ])
-  t.notOk(handlers.has('SIGINT'), 'who never asks is ended by the system')
+  t.notOk(handlers.has('SIGINT'), 'no signal handler is installed until one is needed')
   const fail = handlers.get('error')
   const small = { ...host, stdout: { ...host.stdout, rows: 3 } }
   const screen = processTerminal(small as unknown as NodeJS.Process)
   screen.redraw(['one', 'two', 'three', 'four'])
-  t.match(written.at(-1), /one\n.*two\n[^\n]*$/, 'no more than there is room for')
+  t.match(
+    written.at(-1),
+    /one\n.*two\n[^\n]*$/,
+    'a redraw is limited to the height of the terminal',
+  )
   fail?.()
-  t.ok(terminal.interrupted.aborted, 'nobody reads any more')
+  t.ok(terminal.interrupted.aborted, 'a closed stdout interrupts the command')
   const child = { ...host, channel: { unref: () => void written.push('unref') } }
   const told = processTerminal(child as unknown as NodeJS.Process)
   t.notOk(told.interrupted.aborted)
-  t.equal(written.at(-1), 'unref', 'the channel keeps nobody alive')
+  t.equal(written.at(-1), 'unref', 'the IPC channel does not keep the process alive')
   const hear = handlers.get('message') as unknown as (message: unknown) => void
   hear('something else')
   t.notOk(told.interrupted.aborted)
   hear('shutdown')
-  t.ok(told.interrupted.aborted, 'by its parent process, where there are no signals')
+  t.ok(told.interrupted.aborted, 'a parent process can interrupt the command without a signal')
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGBREAK']) {
     const again = processTerminal(host as unknown as NodeJS.Process)
     t.notOk(again.interrupted.aborted)
@@ -83,9 +87,13 @@ t.test('the process terminal writes, redraws and handles signals', async (t) => 
     t.same(
       written,
       signal === 'SIGINT' ? ['SIGINT to 7'] : [],
-      'only Ctrl-C ends it, a second later',
+      'only a second Ctrl+C, a second later, kills the process',
     )
-    t.equal(handlers.has(signal), signal !== 'SIGINT', 'then the system ends it')
+    t.equal(
+      handlers.has(signal),
+      signal !== 'SIGINT',
+      'the SIGINT handler is removed, so that the signal kills the process',
+    )
   }
   const piped = { ...host, stdout: { ...host.stdout, isTTY: false } }
   t.equal(processTerminal(piped as unknown as NodeJS.Process).columns, 0)

@@ -40,7 +40,11 @@ t.test(
     const run = (_key: unknown, work: (own: SlotContext) => Promise<void>): Promise<void> =>
       work({} as SlotContext)
     const begun = runIfOwner({ ...parts, run } as ListenerDeps, 'key', () => Promise.reject(lost))
-    await t.rejects(begun, { code: 'NOT_OWNER' }, 'what the work says is no word of ours')
+    await t.rejects(
+      begun,
+      { code: 'NOT_OWNER' },
+      'an error from the handler is passed on unchanged',
+    )
     for (const error of [new Error('a bug'), new GyreError('CLOSED', 'a bug')]) {
       const odd = { ...parts, run: () => Promise.reject(error) } as ListenerDeps
       const broken = runIfOwner(odd, 'key', () => Promise.resolve())
@@ -173,7 +177,7 @@ t.test(
     }
     t.equal(handled, 0)
     await all[1].cluster.leave()
-    t.ok(all[0].ring.owns(path), 'and holds up no move')
+    t.ok(all[0].ring.owns(path), 'the slot moves despite the disconnected client')
   },
 )
 
@@ -214,7 +218,11 @@ t.test('a request that gets no connection in time fails and is never sent', asyn
       if (isConnected) never.onRequestStart({} as Dispatcher.DispatchController)
       never.onResponseError(undefined, new Error('other side closed'))
     })
-    t.same(refused, { outcome: 'failed', sent: false }, 'the owner has not said that it took it')
+    t.same(
+      refused,
+      { outcome: 'failed', sent: false },
+      'a request that the owner has not acknowledged is treated as not sent',
+    )
   }
   const aborted: string[] = []
   const controller = {
@@ -231,7 +239,10 @@ t.test('a request that gets no connection in time fails and is never sent', asyn
 
 t.test('a buffered body is replayed to the local handler when the slot moves back', async (t) => {
   const all = await webNodes(t, 2, (id) => async (incoming, response) => {
-    t.notOk(incoming.readableDidRead, 'or some frameworks would refuse it')
+    t.notOk(
+      incoming.readableDidRead,
+      'the replayed body appears unread, as some frameworks require',
+    )
     let text = ''
     for await (const part of incoming) text += String(part)
     response.end(`${id} ${text}`)
@@ -300,7 +311,11 @@ t.test(
     const headers = JSON.parse(text.slice(text.indexOf('{')))
     t.match(headers, { 'x-forwarded-for': '10.1.1.1, 10.1.1.2', via: '1.0 gyre' })
     t.equal(headers['x-forwarded-proto'], undefined)
-    t.equal(headers.from, 'undefined', 'as the first member has it')
+    t.equal(
+      headers.from,
+      'undefined',
+      'the owner sees no client address, like the receiving member',
+    )
   },
 )
 
@@ -378,7 +393,11 @@ t.test(
     const slow = fetchOnRing(all[0].ring, options, () => new Promise(() => {}))
     await until(() => all[0].ring.owns(path))
     const late = await slow(new Request('http://x/', { method: 'POST' }))
-    t.same([late.status, late.headers.get('retry-after')], [504, null], 'it may be handled yet')
+    t.same(
+      [late.status, late.headers.get('retry-after')],
+      [504, null],
+      'the 504 invites no retry, because the request may still be handled',
+    )
     const endless = new ReadableStream({
       pull: (to) => void to.enqueue(Buffer.alloc(2 ** 20)),
     })

@@ -43,7 +43,7 @@ t.test('the target and the body framing of a request reach the owner unchanged',
   const smuggled = `GET /smuggled HTTP/1.1\r\n${head}connection: close\r\n\r\n`
   for (const { port } of all) {
     const odd = await raw(port, `GET /\u00e9 HTTP/1.1\r\n${head}connection: close\r\n\r\n`)
-    t.match(odd, /^HTTP\/1.1 (200|400) /, 'passed as it is, or refused at once')
+    t.match(odd, /^HTTP\/1.1 (200|400) /, 'an unusual target is forwarded unchanged or rejected')
     for (const target of ['/k0/../zz', '/{0}', '//a//b', '/%2e%2e/%00?x=#']) {
       seen.length = 0
       await raw(port, `GET ${target} HTTP/1.1\r\n${head}connection: close\r\n\r\n`)
@@ -63,7 +63,7 @@ t.test('the target and the body framing of a request reach the owner unchanged',
         const next = `GET /next HTTP/1.1\r\n${head}connection: close\r\n\r\n`
         const text = await raw(port, `${method} /first HTTP/1.1\r\n${head}${framing}${next}`)
         t.same(seen.toSorted(), [`${method} /first ${body}`, 'GET /next '].toSorted())
-        t.equal(answers(text).length, 2, `${method}: two answers`)
+        t.equal(answers(text).length, 2, `${method}: both requests get a response`)
       }
     }
   }
@@ -160,7 +160,7 @@ t.test(
     await all[1].cluster.leave()
     await until(() => closed.length === 2)
     t.same(closed, [1012, 1012])
-    t.ok(performance.now() - began < 5_000, 'it holds up no move')
+    t.ok(performance.now() - began < 5_000, 'the WebSocket does not delay the handoff')
     sockets.forEach((socket) => socket.close())
   },
 )

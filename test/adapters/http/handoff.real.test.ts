@@ -43,7 +43,7 @@ t.test(
     await sleep(100)
     cluster.setTraits({ weight: 0 })
     await sleep(400)
-    t.ok(ring.owns(path), 'the long request holds it up')
+    t.ok(ring.owns(path), 'the long request delays the handoff')
     const events = ask(port, 'GET', path, undefined, { accept: 'text/event-stream' })
     const headers = { connection: 'upgrade', upgrade: 'websocket' }
     request({ port, path, headers })
@@ -91,7 +91,7 @@ t.test('a client that does not read its event stream does not block a handoff', 
   })
   cluster.setTraits({ weight: 0 })
   await until(() => ring.owned.length === 0, 10_000)
-  t.ok(seen.late > 0, 'what is written after the end does no harm')
+  t.ok(seen.late > 0, 'writes after the end of the stream are harmless')
 })
 
 t.test('a slow upload survives a handoff', async (t) => {
@@ -179,6 +179,6 @@ t.test(
     socket.end()
     await t.rejects(events.text())
     await new Promise((resolve) => server.close(resolve))
-    t.pass('its server can end')
+    t.pass('the server of the leaving member closes')
   },
 )

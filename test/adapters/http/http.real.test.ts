@@ -63,15 +63,23 @@ t.test('httpOnRing', async (t) => {
     const faults: string[] = []
     all[0].cluster.on('fault', ({ code, message }) => void faults.push(`${code} ${message}`))
     t.same(await ask(port, 'GET', path), late)
-    t.same(await ask(port, 'POST', path, 'x'.repeat(50)), late, 'nothing of it was lost')
-    t.equal(faults.length, 1, 'told once in 10 s')
+    t.same(
+      await ask(port, 'POST', path, 'x'.repeat(50)),
+      late,
+      'a request with a body also fails with 503',
+    )
+    t.equal(faults.length, 1, 'the fault is reported once in 10 s')
     const slot = `slot ${ring.slotOf(path)} of ring "web"`
     t.match(
       faults[0],
       `UNOWNED no owner of ${slot} accepted the request within 400 ms: "m1" could not be`,
     )
     await other.cluster.leave()
-    t.same(await ask(port, 'POST', path, 'x'.repeat(50)), { status: 200, body: 'm0' }, 'now ours')
+    t.same(
+      await ask(port, 'POST', path, 'x'.repeat(50)),
+      { status: 200, body: 'm0' },
+      'the request is handled locally after the owner has left',
+    )
   })
 
   t.test(
@@ -111,7 +119,7 @@ t.test('httpOnRing', async (t) => {
       const path = pathOf(all[0].ring, 'm2')
       const asPeer = { 'gyre-peer': 'guessed', 'gyre-waits': '0' }
       const outsider = await ask(all[1].port, 'GET', path, undefined, asPeer)
-      t.same(outsider, { status: 200, body: 'm2 0' }, 'nobody is believed to be a member')
+      t.same(outsider, { status: 200, body: 'm2 0' }, 'a client cannot pose as a member')
       const { owner } = all[0].ring
       const wrong = { ...owner.call(all[0].ring, path), member: all[0].cluster.member('m1') }
       all[0].ring.owner = () => wrong as never
@@ -182,10 +190,18 @@ t.test('fetchOnRing routes a request from any member to the owner', async (t) =>
     t.equal(await (await fetcher(new Request(`http://x${path}?empty`))).text(), '')
     t.equal((await fetcher(new Request(`http://x${path}?fail`))).status, 500)
     const huge = await fetcher(new Request(`http://x${path}?huge`, { method: 'POST' }))
-    t.same([huge.status, huge.headers.get('retry-after')], [500, null], 'it was handled')
+    t.same(
+      [huge.status, huge.headers.get('retry-after')],
+      [500, null],
+      'a request that was handled invites no retry',
+    )
   }
   const large = new Request(`http://x${path}`, { method: 'POST', body: 'x'.repeat(2 ** 23) })
-  t.equal((await fetchers[0](large)).status, 413, 'whoever owns its key')
+  t.equal(
+    (await fetchers[0](large)).status,
+    413,
+    'an oversized request is rejected regardless of its owner',
+  )
   const odd = {
     route: 'odd',
     keyOf: () => {
@@ -234,7 +250,7 @@ t.test('fetchOnRing rejects and counts malformed requests and responses from a p
     for (lie of lies) t.equal((await fetch(post())).status, 502)
     t.equal(clusters[0].stats.messagesMalformed, lies.length)
     lie = Buffer.concat([framed({ status: 204, headers: [] }), Buffer.from('a body')])
-    t.equal((await fetch(post())).status, 204, 'which has no body')
+    t.equal((await fetch(post())).status, 204, 'a 204 response without a body is forwarded')
     const requests = [
       Buffer.from('no'),
       framed({ url: 'http://x/', method: 'GET', headers }),

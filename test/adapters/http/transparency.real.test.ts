@@ -81,7 +81,7 @@ t.test('headers and early hints are forwarded without waiting for the body', asy
     t.equal(String((await answer.toArray())[0]), 'late')
   }
   const old = await raw(all[0].port, `GET ${pathOf(all[0].ring, 'm1')} HTTP/1.0\r\n\r\n`)
-  t.match(old, /^HTTP\/1.1 200 /, 'clients of HTTP/1.0 know no hints')
+  t.match(old, /^HTTP\/1.1 200 /, 'an HTTP/1.0 client receives no early hints')
 })
 
 t.test('early hints that Node.js rejects are dropped', async (t) => {
@@ -107,7 +107,11 @@ t.test('the owner header can carry any member id, including non-ASCII ones', (t)
     t.match(headers['gyre-owner'], /^[!-~]+$/)
     t.equal(parseOwnerHeader(421, headers), id)
   }
-  t.equal(parseOwnerHeader(421, { 'gyre-owner': '100%' }), '100%', 'as earlier builds have it')
+  t.equal(
+    parseOwnerHeader(421, { 'gyre-owner': '100%' }),
+    '100%',
+    'an unencoded id from an earlier release is accepted',
+  )
   t.equal(parseOwnerHeader(200, { 'gyre-owner': 'a' }), undefined)
   t.end()
 })

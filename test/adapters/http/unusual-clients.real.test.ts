@@ -83,7 +83,11 @@ t.test(
       all[0].port,
       `${head}connection: upgrade\r\nupgrade: websocket\r\n\r\n`,
     )
-    t.match(answer, /403 Forbidden[^]*half$/, 'as broken off as it was')
+    t.match(
+      answer,
+      /403 Forbidden[^]*half$/,
+      'the client receives the truncated response as the owner sent it',
+    )
     const [gone, far] = [0, 1].map(() => new Duplex({ read() {}, write() {} }))
     gone.destroy()
     joinSockets({ socket: gone, head: Buffer.of(), upgrade: 'websocket' }, far, 101, {})

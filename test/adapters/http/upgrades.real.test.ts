@@ -138,7 +138,7 @@ t.test('An upgrade request', async (t) => {
     await sleep(50)
     early.destroy()
     await sleep(400)
-    t.equal(gone, 3, 'nobody was asked')
+    t.equal(gone, 3, 'the upgrade of a disconnected client reaches no handler')
   })
 
   t.test('is closed even if the client keeps sending or never closes its side', async (t) => {
@@ -167,9 +167,9 @@ t.test('An upgrade request', async (t) => {
     endUnread(slow)
     all[1].cluster.setTraits({ weight: 0 })
     await until(() => sockets[0].destroyed && sockets[1].destroyed, 4_000)
-    t.notOk(sockets[2].destroyed, 'it has some time')
+    t.notOk(sockets[2].destroyed, 'the remaining connection gets a grace period')
     await until(() => sockets[2].destroyed)
-    t.notOk(slow.destroyed, 'who reads slowly gets the rest')
+    t.notOk(slow.destroyed, 'a slow reader may read the remaining data')
   })
 
   t.test(
@@ -208,18 +208,18 @@ t.test('An upgrade request', async (t) => {
           await sleep(300)
           return made > 0 && made === seen.made
         })
-        t.ok(seen.made < parts, `${seen.made} parts are on their way`)
+        t.ok(seen.made < parts, `only ${seen.made} parts are in flight`)
         return client
       }
       const slow = await stalled()
       let length = 0
       for await (const chunk of slow) length += (chunk as Buffer).length
-      t.ok(length > parts * part.length, 'all of it')
+      t.ok(length > parts * part.length, 'the whole response arrives')
       const leaving = await stalled()
       leaving.destroy()
       await until(() => seen.closed === 2)
-      t.ok(seen.made < parts, 'the rest is not asked for')
-      t.equal(seen.asked, 2, 'not for the client that had gone before')
+      t.ok(seen.made < parts, 'the rest is not read after the client has disconnected')
+      t.equal(seen.asked, 2, 'the service is not called for the client that disconnected early')
     },
   )
 

@@ -8,11 +8,20 @@ function instance(now: number, key: number = 1): DuplicateKeyDetector {
 t.test('only a later process with the same key supersedes a member', async (t) => {
   const own = instance(1_000)
   t.ok(own.isSuccessor(instance(2_000).ownRecord, 3_000))
-  t.notOk(own.isSuccessor(own.ownRecord, 3_000), 'its own record')
-  t.notOk(own.isSuccessor(instance(500).ownRecord, 3_000), 'a predecessor')
-  t.notOk(own.isSuccessor(instance(9_000).ownRecord, 3_000), 'before the clock was set back')
-  t.notOk(own.isSuccessor(instance(2_000, 2).ownRecord, 3_000), 'another key')
-  t.notOk(own.isSuccessor(Buffer.alloc(3), 3_000), 'malformed')
+  t.notOk(
+    own.isSuccessor(own.ownRecord, 3_000),
+    'the record of the member itself is not a successor',
+  )
+  t.notOk(own.isSuccessor(instance(500).ownRecord, 3_000), 'an earlier process is not a successor')
+  t.notOk(
+    own.isSuccessor(instance(9_000).ownRecord, 3_000),
+    'a record from before the clock was set back is not a successor',
+  )
+  t.notOk(
+    own.isSuccessor(instance(2_000, 2).ownRecord, 3_000),
+    'a process with another key is not a successor',
+  )
+  t.notOk(own.isSuccessor(Buffer.alloc(3), 3_000), 'a malformed record is not a successor')
 })
 
 t.test('the records of peers are validated and bounded', async (t) => {

@@ -117,7 +117,7 @@ t.test(
     const open = await testnet(t)
     const swarm = open({ topic: new Uint8Array(32).fill(1), seed: new Uint8Array(32).fill(2) })
     const again = open({ topic: new Uint8Array(32).fill(1), seed: new Uint8Array(32).fill(2) })
-    t.equal(swarm.address, again.address, 'one seed, one address')
+    t.equal(swarm.address, again.address, 'the same seed gives the same address')
     const transport = await swarm.transport('127.0.0.1:0' as never)
     transport.start({ datagram: () => {}, stream: (stream) => stream.close() })
     const nobody = '[fd00:0:0:0:0:0:0:1]:1' as never
@@ -179,7 +179,7 @@ t.test('PeerConnection', async (t) => {
     t.equal(Buffer.from((await streams[0].receive(100))!).toString(), 'b')
     const waiting = streams[0].receive(Infinity)
     const late = other.receive(5)
-    t.equal(await late, undefined, 'nothing came in time')
+    t.equal(await late, undefined, 'receive() times out')
     one.close()
     one.send(Buffer.from('too late'))
     t.equal(await waiting, undefined)
@@ -241,7 +241,7 @@ t.test('a swarm tracks its peers as mock connections open, are replaced and clos
     new Uint8Array(32).fill(1),
   )
   const stream = other.open()!
-  t.equal(await stream.receive(100), undefined, 'nobody listens here yet')
+  t.equal(await stream.receive(100), undefined, 'a stream is closed while there is no listener')
   other.datagram(Buffer.from('too early'))
   t.equal(swarm.size, 1)
   other.hello('10.0.0.7:1' as never)
@@ -276,7 +276,7 @@ t.test('a swarm tracks its peers as mock connections open, are replaced and clos
     },
     new Uint8Array(32).fill(1),
   ).hello('nonsense' as never)
-  t.same(second.destroyed, [0], 'who cannot say where it is, is none of ours')
+  t.same(second.destroyed, [0], 'a peer with an invalid address is disconnected')
   second.fire(0, 'close')
   t.equal(swarm.size, 0)
   t.same(destroyed, [])

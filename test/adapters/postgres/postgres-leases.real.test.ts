@@ -82,7 +82,7 @@ t.test('postgresLeases with a real server', { skip: noPostgres }, async (t) => {
     await pool.query(postgresLeases({ query, table: 'forbidden' }).schema)
     await t.rejects(leases.acquire(request), { message: 'permission denied for table forbidden' })
     await pool.query('grant select, insert, update on forbidden to service')
-    t.same(await leases.acquire(request), { slots: [1], seen: 0n }, 'no other right is needed')
+    t.same(await leases.acquire(request), { slots: [1], seen: 0n }, 'no other privilege is needed')
   })
 
   t.test('a missing table is created even when several members start concurrently', async (t) => {
@@ -124,7 +124,7 @@ t.test('postgresLeases with a real server', { skip: noPostgres }, async (t) => {
       await until(() => signals.every(({ aborted }) => aborted))
       await sleep(1_000)
       t.notOk(await acts())
-      t.same(faults, ['LEASES_DOWN'], 'told once')
+      t.same(faults, ['LEASES_DOWN'], 'the fault is reported once')
       await server.up()
       await until(acts)
       t.notOk(signals.at(-1)?.aborted)
@@ -177,7 +177,11 @@ t.test('postgresLeases with a real server', { skip: noPostgres }, async (t) => {
         readonly workers: readonly { readonly parts: number; readonly done: number }[]
       }
       const sum = (of: 'parts' | 'done'): number => workers.reduce((all, one) => all + one[of], 0)
-      t.same([waiting, sum('parts'), sum('done')], [0, 32, 2_000], 'and its page tells so')
+      t.same(
+        [waiting, sum('parts'), sum('done')],
+        [0, 32, 2_000],
+        'the page of the example shows that all jobs are done',
+      )
       const wrong = await pool.query('select id from jobs where result <> payload * 2')
       t.equal(wrong.rowCount, 0)
       await stopExample(others[1])

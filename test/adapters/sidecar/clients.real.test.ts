@@ -125,7 +125,7 @@ t.test(
     state.isBusy = true
     const slow = ask({ 'x-user': user })
     await sleep(3_000)
-    t.ok(ring.owns(user), 'after three seconds without an answer')
+    t.ok(ring.owns(user), 'the member keeps its slot while the service is busy for three seconds')
     state.isBusy = false
     t.equal(await slow, '200 0')
     state.isBusy = true
@@ -134,7 +134,7 @@ t.test(
     await until(() => ring.owns(user))
     all[0].service.close().closeAllConnections()
     await until(() => !ring.owns(user), 3_000)
-    t.equal(await ask(), '200 1', 'a request without a key finds a copy that works')
+    t.equal(await ask(), '200 1', 'a request without a key goes to a healthy instance')
   },
 )
 
@@ -177,7 +177,7 @@ t.test('a wrong health check path is reported immediately', async (t) => {
   const answer = await fetch(`http://${sidecar.endpoint}/`)
   t.match(await answer.text(), /^no instance of the service is healthy; see the agent log/)
   t.same([answer.status, answer.headers.get('retry-after')], [503, '1'])
-  t.ok(performance.now() - asked < 5_000, 'at once: waiting would not help')
+  t.ok(performance.now() - asked < 5_000, 'the error is reported without a wait')
   service.close().closeAllConnections()
   await until(() => lines.length > 1, 15_000)
   t.match(lines[1], 'gyre: the service is not responding at http://127.0.0.1:')
@@ -192,7 +192,7 @@ t.test('a health check response that arrives after the agent has stopped is igno
   await cluster.leave()
   held[0].end()
   await sleep(300)
-  t.equal(held.length, 1, 'no further check')
+  t.equal(held.length, 1, 'no further health check is sent')
   t.same(lines, [])
 })
 
@@ -213,7 +213,7 @@ t.test('a response that cannot be forwarded is reported and not retried', async 
     t.match([answer.status, await answer.text()], [502, /invalid HTTP response, or its headers/])
   }
   t.equal(asked, 2)
-  t.equal(lines.length, 1, 'the first of 10 s')
+  t.equal(lines.length, 1, 'the failure is reported once in 10 s')
   t.match(lines[0], /could not forward a response from the service: GET \/: /)
   // The same failure must also be handled by a client that has no error callback.
   const { port } = service.address() as AddressInfo

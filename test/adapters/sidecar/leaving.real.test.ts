@@ -52,7 +52,7 @@ t.test(
       await Sidecar.start({ cluster: one, stopping: stopping.signal }, settings),
       await Sidecar.start({ cluster: two }, { ...settings, health: '/other' }),
     ]
-    t.equal(sidecar['server'].requestTimeout, 0, 'uploads may take long')
+    t.equal(sidecar['server'].requestTimeout, 0, 'uploads have no time limit')
     t.equal(sidecar['server'].headersTimeout, 60_000)
     const ring = one.ring('web')
     await until(() => ring.owned.length > 0 && two.ring('web').owned.length > 0)
@@ -66,7 +66,11 @@ t.test(
     Object.assign(state, { isWell: false, checks: 0 })
     const answer = await asked
     t.same([answer.status, await answer.text()], [200, 'whole'])
-    t.equal(answer.headers.get('connection'), 'close', 'no request meets a connection that ends')
+    t.equal(
+      answer.headers.get('connection'),
+      'close',
+      'the response closes the connection, so that the client does not reuse it',
+    )
     await left
     await Promise.all([sidecar.close(), other.close()])
   },

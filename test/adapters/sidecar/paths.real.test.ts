@@ -62,7 +62,7 @@ t.test(
         const answer = await raw(port, `POST ${target} HTTP/1.1\r\n${end}`)
         if (answer.endsWith('state')) taken.push(target)
       }
-      t.ok(taken.length > 20, `${name} takes ${taken.length} spellings`)
+      t.ok(taken.length > 20, `${name} accepts ${taken.length} spellings`)
       t.same(
         taken.filter((target) => !inner.has(target)),
         [],
@@ -157,16 +157,20 @@ t.test(
       'with an offer of HTTP/2',
     )
     const clients = guarded.asked.filter((line) => !line.includes('/healthz'))
-    t.same(clients, ['POST /users gyre-slot,gyre-token'], 'the service has heard of none')
-    t.match(await ask(guarded.port, '/healthz', close), /^HTTP\/1.1 200 /, 'load balancers ask it')
+    t.same(clients, ['POST /users gyre-slot,gyre-token'], 'no blocked request reaches the service')
+    t.match(
+      await ask(guarded.port, '/healthz', close),
+      /^HTTP\/1.1 200 /,
+      'the health check path stays open to load balancers',
+    )
     const reports = guarded.lines.filter((line) => line.includes('reserved for the agent'))
-    t.equal(reports.length, 1, 'one report in ten seconds')
+    t.equal(reports.length, 1, 'blocked requests are reported once in ten seconds')
     t.match(reports[0], /: 1; most recent: POST \/slots\/release\?slot=1&token=2, from 127.0.0.1$/)
     guarded.asked.length = 0
     await guarded.cluster.leave()
     t.ok(
       guarded.asked.includes('POST /slots/release gyre-agent'),
-      'the agent’s own call has a mark',
+      'a request from the agent is marked with a header',
     )
   },
 )

@@ -64,7 +64,7 @@ t.test('all other paths are allowed', async (t) => {
   for (const target of open) t.notOk(inner.has(target), target)
   t.notOk(
     new PrivatePathMatcher([]).has('/slots/acquire'),
-    'a service without state has no inner paths',
+    'a service without state has no reserved paths',
   )
   const below = new PrivatePathMatcher(['/state?of=slots'], '/state/healthz')
   t.same(
@@ -72,11 +72,11 @@ t.test('all other paths are allowed', async (t) => {
       below.has(path),
     ),
     [false, true, true, true],
-    'a health path below an inner one is open, as it stands in the configuration',
+    'the exact health check path is allowed even below a reserved path',
   )
   t.ok(
     new PrivatePathMatcher(['/state'], '/state').has('/state'),
-    'an inner path is no health path',
+    'a reserved path stays blocked if it is also the health check path',
   )
   const root = new PrivatePathMatcher(['/'])
   t.same(

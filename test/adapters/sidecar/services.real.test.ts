@@ -13,7 +13,7 @@ t.test('clients cannot distinguish a service behind gyre from the standalone ser
   execFile(process.execPath, args, (error, table, differences) => {
     t.equal(differences, '')
     t.equal(error, null)
-    t.equal(table.match(/\| equal /g)?.length, 20, 'two services, each asked in two ways')
+    t.equal(table.match(/\| equal /g)?.length, 20, 'two services are each compared in two ways')
     t.end()
   })
 })

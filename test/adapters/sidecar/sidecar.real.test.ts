@@ -101,20 +101,28 @@ t.test(
     t.match(await ask('/users/7', { method: 'POST', body: 'hi' }), /^200 [0-3] \/users\/7 hi$/)
     t.match(await ask('/nokey'), /^200 undefined \/nokey $/)
     const forged = { headers: { 'gyre-slot': '9', gyre_slot: '9' } }
-    t.match(await ask('/nokey', forged), /^200 undefined \/nokey $/, 'clients cannot send them')
+    t.match(
+      await ask('/nokey', forged),
+      /^200 undefined \/nokey $/,
+      'a client cannot forge the internal headers',
+    )
     const token = async (): Promise<bigint> => BigInt((await ask('/token/7')).slice(4))
     const higher = (await token()) + 1_000_000_000n
     for (const seen of ['none', `${higher}`]) {
       state.seen = seen
       const { headers } = await fetch(`http://${endpoint}/token/7`)
-      t.equal(headers.get('gyre-seen'), null, 'clients do not see it')
-      t.equal(headers.get('keep-alive'), 'timeout=620', 'longer than load balancers wait')
+      t.equal(headers.get('gyre-seen'), null, 'the internal header is removed from the response')
+      t.equal(
+        headers.get('keep-alive'),
+        'timeout=620',
+        'the keep-alive timeout exceeds that of load balancers',
+      )
     }
     state.seen = ''
-    t.ok((await token()) > higher, 'the service’s database takes it again')
+    t.ok((await token()) > higher, 'the next token exceeds the one that the service reported')
     const read = state.told.filter((one) => one.startsWith('POST /slots/invalidate'))
-    t.equal(read.length, 1, 'what it has of this slot is old: the database knows another owner')
-    await t.rejects(ask('/break/1'), 'an answer that breaks off')
+    t.equal(read.length, 1, 'the service is asked to invalidate the slot once')
+    await t.rejects(ask('/break/1'), 'an interrupted response fails the request')
     const socket = new WebSocket(`ws://${endpoint}/users/7`)
     const said = new Promise<unknown>((resolve) => {
       socket.addEventListener('message', ({ data }) => resolve(data))
@@ -215,7 +223,7 @@ t.test('a configuration error is reported with its line and column', async (t) =
   writeFileSync(path, 'ring: jobs')
   const typed = new FakeTerminal()
   t.equal(await run(['agent', '--config', path, '--ring', 'jobs:3'], typed), 64)
-  t.match(typed.errors, [/^gyre: --ring: expected/], 'a flag has no place in the file')
+  t.match(typed.errors, [/^gyre: --ring: expected/], 'an error in a flag has no file position')
   const terminal = new FakeTerminal()
   t.equal(await run(['agent', '--config', pathTo(folder, 'none')], terminal), 64)
   t.match(terminal.errors, [/cannot read .*none: ENOENT/])
@@ -293,7 +301,7 @@ t.test('the event script runs once per event, with a bounded queue and a timeout
   const script = new EventScriptRunner('/nowhere', failed)
   for (let i = 0; i < 150; i++) script.enqueue({ event: `e${i}` })
   await until(() => failures.length === 102)
-  t.match(failures.at(-1), /e149/, 'the first one, and the last hundred')
+  t.match(failures.at(-1), /e149/, 'the queue retains the latest events')
   t.equal(failures[1], 'event script /nowhere is too slow; 49 events were dropped')
   await script.end()
   t.match(failures[0], /\/nowhere failed on event "e0": spawn \/nowhere ENOENT/)
@@ -403,7 +411,7 @@ t.test('one agent serves several local instances, and checks the health of each'
   const [{ endpoint }] = terminal.events('serving')
   const owned = (): number[] => copies.map(({ state }) => state.told.length)
   await until(() => owned().every((count) => count > 5))
-  t.ok(owned().reduce((sum, one) => sum + one) >= 64, 'each of them has its share')
+  t.ok(owned().reduce((sum, one) => sum + one) >= 64, 'the instances own all slots between them')
   copies[1].state.isWell = false
   const before = owned()
   await until(() => owned()[0] > before[0] && owned()[2] > before[2])
@@ -426,7 +434,7 @@ t.test('one agent serves several local instances, and checks the health of each'
   // The slots above may have moved because of the initial rebalancing, before the health check failed.
   await until(async () => (await weights()).includes('web-2 0'))
   await act('weight', '2')
-  t.equal(await weights(), 'web 2,web-2 0,web-3 2', 'the one that is unwell gets nothing')
+  t.equal(await weights(), 'web 2,web-2 0,web-3 2', 'the unhealthy instance has the weight 0')
   copies[1].state.isWell = true
   await until(async () => (await weights()) === 'web 2,web-2 2,web-3 2')
   terminal.interrupt()
@@ -439,5 +447,5 @@ t.test('one agent serves several local instances, and checks the health of each'
   // either of them may win the conflict.
   await sleep(2_000)
   await join(t, { id: 'web-3', seeds: [`127.0.0.1:${port}`], keys })
-  t.equal(await lost, 1, 'whoever runs it shall start it again')
+  t.equal(await lost, 1, 'the agent exits with 1, so that its supervisor restarts it')
 })

@@ -151,7 +151,7 @@ t.test('the CLI sends messages, and reads and writes shared state', async (t) =>
   all[0].state.set('odd', Buffer.of(255))
   all[0].state.set('city', Buffer.from('Köln'))
   const dump = (await act('state', '--json')).out
-  t.match(dump, /^[ -~]+$/, 'no shell spoils it')
+  t.match(dump, /^[ -~]+$/, 'the output is printable ASCII, which every shell preserves')
   writeFileSync(backup, dump)
   for (const [typed, advice] of [
     [
@@ -163,7 +163,7 @@ t.test('the CLI sends messages, and reads and writes shared state', async (t) =>
   ] as const) {
     t.match(await act('set', typed), { code: 64, err: advice })
   }
-  t.same(all[0].state.get('load'), Buffer.from('0.7'), 'a value that is missing changes nothing')
+  t.same(all[0].state.get('load'), Buffer.from('0.7'), 'a missing value changes nothing')
   t.match(await act('unset', 'load'), { code: 0 })
   t.equal(all[0].state.get('load'), undefined)
   all[0].state.delete('odd')
@@ -179,7 +179,7 @@ t.test('the CLI sends messages, and reads and writes shared state', async (t) =>
       err: /expected entries for member "m0"|has no value/,
     })
   }
-  t.equal(all[0].state.get('a'), undefined, 'all of it, or nothing')
+  t.equal(all[0].state.get('a'), undefined, 'a rejected change sets no entry')
   t.match(await act('state', 'toString'), { code: 0, out: /^ {2}member +key +value$/ })
   t.match(await act('restore', pathTo(dir, 'none')), { code: 64, err: /cannot read/ })
 })
@@ -387,7 +387,10 @@ t.test("the operator's secret is sent only with --send-secret", async (t) => {
     secret: newIdentity(),
     operator: new SigningIdentity({ secret }).publicKey,
   })
-  t.ok(operator.isOperators(proof, leaveText('gyre', 'x', 7)), 'it has signed what is asked for')
+  t.ok(
+    operator.isOperators(proof, leaveText('gyre', 'x', 7)),
+    'the CLI sends a signature of the request',
+  )
   const old = await serve(page(first))
   t.match(await forget(old), {
     code: 64,
@@ -395,20 +398,20 @@ t.test("the operator's secret is sent only with --send-secret", async (t) => {
   })
   t.same(got, [undefined])
   t.match(await forget(old, '--send-secret'), { code: 0 })
-  t.same(got, [undefined, secret], 'since it was told to')
+  t.same(got, [undefined, secret], 'the secret is sent with --send-secret')
   const elsewhere = await serve((_request, response) => void response.end('done'))
   const leading = await serve((request, response) => {
     response.writeHead(307, { location: `http://${elsewhere}${request.url}` }).end()
   })
   t.match(await forget(leading), { code: 1, err: /UNREACHABLE/ })
-  t.equal(got.length, 1, 'nobody is asked for whom another one answers')
+  t.equal(got.length, 1, 'a redirect is not followed')
   const unknown = ['forget', 'y', '--at', await serve(page({ ...first, faults: [] }))]
   t.match(
     await call(...unknown, '--operator-file', file),
     { code: 0 },
-    'the member says what is wrong',
+    'a request about an unknown member is still sent to the server',
   )
-  t.match(await call(...unknown), { code: 0 }, 'without identities nobody signs')
+  t.match(await call(...unknown), { code: 0 }, 'no signature is needed without identities')
   const isOverheard = (url: string): boolean => new AdminClient({ url }).isPlaintextRemote
   t.same(['https://a/', 'http://localhost:1/', 'http://a/'].map(isOverheard), [false, false, true])
   const [, port] = old.split(':')

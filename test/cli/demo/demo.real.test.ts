@@ -57,7 +57,7 @@ t.test('gyre demo', async (t) => {
     )
     terminal.interrupt()
     t.equal(await running, 0, terminal.errors.join('\n'))
-    t.equal(terminal.lines.length, 1, 'the rest is for people')
+    t.equal(terminal.lines.length, 1, 'only the JSON result goes to stdout')
     const outcome = JSON.parse(terminal.lines[0]) as Record<string, unknown>
     t.match(outcome, {
       nodes: 4,
@@ -315,14 +315,14 @@ t.test('gyre demo', async (t) => {
     const hasty = new FakeTerminal()
     const early = run(['demo-member', '--id', 'x', '--slots', '64', '--profile', 'local'], hasty)
     hasty.interrupt()
-    t.equal(await early, 0, 'also while it joins')
+    t.equal(await early, 0, 'a member that is still joining also exits cleanly')
   })
 })
 
 t.test('CPU starvation explains the events during it and shortly after it', async (t) => {
   const busy = new CpuStarvationLog()
   busy.add(5_000, 900)
-  t.notOk(busy.explains(5_000), 'too short to matter')
+  t.notOk(busy.explains(5_000), 'a short starvation explains nothing')
   busy.add(20_000, 4_000)
   t.equal(busy.longestMs, 4_000)
   for (const [at, isExplained] of [

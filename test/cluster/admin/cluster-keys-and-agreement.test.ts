@@ -53,7 +53,7 @@ t.test('a key rotation includes members that respond late or join while it runs'
   t.same(
     asked.filter((one) => one.endsWith('c')).slice(-3),
     ['install c', 'use c', 'only c'],
-    'a newcomer does all steps',
+    'a new member goes through all steps',
   )
 })
 
@@ -76,7 +76,7 @@ t.test('a key rotation that failed halfway can be resumed', async (t) => {
     code: 'KEYS_INCOMPLETE',
     message: /could not complete the "use" step/,
   })
-  t.same([keys.ids, keys.used], [[old.id, next.id], next.id], 'the old one is still understood')
+  t.same([keys.ids, keys.used], [[old.id, next.id], next.id], 'the old key is still accepted')
   deaf = false
   await keys.rotate(next.bytes)
   t.same([keys.ids, keys.used], [[next.id], next.id])
@@ -118,7 +118,7 @@ t.test('agree() groups members by their view of the cluster', async (t) => {
   t.equal(
     agreement.views.filter(({ states }) => states).length,
     20,
-    'of more views only who has them',
+    'the member states are included for at most 20 views',
   )
   for (const { observers, states } of others.slice(0, 19)) {
     t.same(
@@ -136,6 +136,6 @@ t.test('agree() groups members by their view of the cluster', async (t) => {
       { observers: ['m125'], states: undefined },
       { observers: ['m126'], states: undefined },
     ],
-    'what cannot be read is no view',
+    'an unreadable view has no states',
   )
 })

@@ -19,7 +19,7 @@ for (const laterMs of [0, 3, 30, 300]) {
         })
       }
       await Promise.all([rotate(1), world.sleep(laterMs).then(() => rotate(3))])
-      t.ok(codes.length > 0, 'at most one gets through')
+      t.ok(codes.length > 0, 'at most one rotation succeeds')
       t.same(new Set(codes), new Set(['KEYS_INCOMPLETE']))
       await world.sleep(35_000)
       for (const { members } of clusters) t.equal(members.length, 5)

@@ -51,7 +51,10 @@ t.test(
       t.ok(readFileSync(keyring(0), 'utf8').endsWith(`\n${keys}\n`))
       for (const by of [0, 2]) await clusters[by].keys?.rotate(newKey())
       const { used } = clusters[0].keys!
-      t.notOk(readFileSync(keyring(1), 'utf8').includes(keys), 'the first key is gone everywhere')
+      t.notOk(
+        readFileSync(keyring(1), 'utf8').includes(keys),
+        'the first key has been removed from the keyring',
+      )
       world.kill(1)
       // The member restarts with its original `keys` option, which the keyring file overrides.
       const again = await world.join(1, { keys, keyring: keyring(1), minMembers: 3 })
@@ -103,7 +106,9 @@ t.test(
     }
     await refused(/keys does not exist yet, so you must provide the initial encryption keys/)
     writeFileSync(keyring, newKey(), { mode: 0o644 })
-    await onWindows(() => t.equal(readKeyring(keyring)?.length, 1, 'Windows has no such modes'))
+    await onWindows(() =>
+      t.equal(readKeyring(keyring)?.length, 1, 'file modes are not checked on Windows'),
+    )
     await refused(/keys is readable by other users \(mode 644\); run: chmod 600/, {
       keys: newKey(),
     })

@@ -42,7 +42,7 @@ t.test(
     near.give(encodeStream({ watching: {} }))
     near.give(encodeStream({ watching: {} }))
     await turns()
-    t.equal(far.sent.length, 1, 'the second one waits')
+    t.equal(far.sent.length, 1, 'the second message waits')
     take()
     await turns()
     t.equal(far.sent.length, 2)

@@ -208,7 +208,7 @@ t.test('a member that is repeatedly slow rarely toggles its degraded flag', asyn
   }
   t.ok(changes > 0 && changes <= 7, `${changes} changes`)
   world.run(150_000)
-  t.notOk(table.degraded(self), 'the mark is removed after the member has recovered')
+  t.notOk(table.degraded(self), 'the degraded flag is cleared after the member has recovered')
 })
 
 t.test(
@@ -248,28 +248,28 @@ t.test(
     t.equal(
       burst(() => 'slow'),
       4,
-      'gives a slow member less',
+      'a slow member gets a smaller budget',
     )
     now += 4_000
-    t.same([burst(() => 'healthy'), burst(() => 'slow')], [16, 1], 'refills over time')
+    t.same([burst(() => 'healthy'), burst(() => 'slow')], [16, 1], 'the budget refills over time')
     now += 60_000
     for (let i = 0; i < 100; i++) await budget.spend('relay', 'healthy', async () => {})
     t.equal(
       burst(() => 'healthy'),
       64,
-      'refunds successes',
+      'successful attempts are refunded',
     )
     await budget.spend('relay', 'slow', async () => {})
     t.equal(
       burst(() => 'slow'),
       3,
-      'except those with a slow member',
+      'attempts with a slow member are not refunded',
     )
     now += 60_000
-    t.equal(burst(String), 512, 'limits the total for all members')
+    t.equal(burst(String), 512, 'the total for all members is limited')
     now += 60_000
     degraded.add('self')
-    t.equal(burst(String), 32, 'lowers the total while this member is slow')
+    t.equal(burst(String), 32, 'the total is lower while this member is slow')
   },
 )
 

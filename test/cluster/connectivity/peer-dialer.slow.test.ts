@@ -66,7 +66,7 @@ t.test('a member is reached', async (t) => {
       const back = await clusters[0].request('node-3', 'back', much, { timeoutMs: 30_000 })
       t.equal(Buffer.compare(back, much), 0)
       await world.sleep(60_000)
-      t.same(await ask(clusters), [], 'the way is found again once it is forgotten')
+      t.same(await ask(clusters), [], 'the path is discovered again after it has expired')
     })
   })
 
@@ -112,7 +112,7 @@ t.test('a member is reached', async (t) => {
         /^node-3 NOT_REACHED: other members cannot reach this member at .*; correct the advertised address/,
       ])
       const states = clusters.flatMap(({ members }) => members.map(({ state }) => state))
-      t.same(new Set(states), new Set(['alive']), 'and it stays alive')
+      t.same(new Set(states), new Set(['alive']), 'the member stays alive')
     })
   })
 
@@ -121,7 +121,7 @@ t.test('a member is reached', async (t) => {
       world.kill(3)
       const asked = a.request('node-3', 'who', bytes(''), { timeoutMs: 60_000 })
       await t.rejects(asked, { code: 'UNREACHABLE' })
-      t.ok(world.now < 20_000, 'at once')
+      t.ok(world.now < 20_000, 'the requests fail before their timeout')
     })
   })
 })
@@ -169,13 +169,13 @@ t.test('when TCP is blocked', async (t) => {
           const carrier = { release: () => bytes('state'), acquire: () => {} }
           for (const cluster of clusters) cluster.ring('jobs').carry(carrier)
           await world.sleep(4_000)
-          t.notOk(countsOf(clusters).includes(0), 'each has some')
+          t.notOk(countsOf(clusters).includes(0), 'every member owns slots')
           await world.sleep(15_000)
           const [a, b, c, d] = countsOf(clusters)
           t.same([a + b + c, d], [slots, 0])
           const causes = told.filter((fault) => !fault.includes('STATE_LOST'))
           t.match(causes, [/^node-3 NO_STREAMS: this member cannot open or accept TCP connections/])
-          t.ok(causes.length < told.length, 'there is no way for what slots carry')
+          t.ok(causes.length < told.length, 'the state of the slots is reported as lost')
           await ask(clusters)
           const isSaid = ({ sentence }: { readonly sentence: string }): boolean =>
             /^node-3 does not accept TCP .*, so other members have taken over its slots/.test(
@@ -183,7 +183,7 @@ t.test('when TCP is blocked', async (t) => {
             )
           await world.until(() => clusters[0].faults.some(isSaid), 30_000)
           await world.sleep(50_000)
-          t.notOk(countsOf(clusters).includes(0), 'it has some again')
+          t.notOk(countsOf(clusters).includes(0), 'the member owns slots again')
           t.same(clusters[3].faults, [])
         },
         20_000,
@@ -242,23 +242,30 @@ t.test(
     t.equal(
       await relayed(2, 'a', 'b'),
       'a is not known to the relay as a live member',
-      'another cluster',
+      'a request from another cluster is rejected',
     )
     t.equal(await relayed(1, 'x', 'b'), 'x is not known to the relay as a live member')
     t.equal(await relayed(1, 'a', 'x'), 'x cannot be reached')
-    t.equal(await relayed(1, 'a', 'us'), 'us cannot be reached', 'it could ask us itself')
-    t.same(connects, [], 'nothing is opened for them')
+    t.equal(
+      await relayed(1, 'a', 'us'),
+      'us cannot be reached',
+      'the relay does not relay to itself',
+    )
+    t.same(connects, [], 'rejected requests open no connection')
     for (let i = 0; i < 32; i++) t.equal(await relayed(1, 'a', 'b'), '')
     t.equal(await relayed(1, 'a', 'b'), 'busy')
-    t.equal(await relayed(1, 'b', 'a'), '', 'the limit is for each member')
-    t.ok(await paths.isLinked('a'), 'one of the first release is not asked for a stream back')
+    t.equal(await relayed(1, 'b', 'a'), '', 'the limit applies to each member separately')
+    t.ok(
+      await paths.isLinked('a'),
+      'a member of the first release is not asked for a reverse connection',
+    )
 
     connects.length = 0
     const stream = new HandStream()
     const number = 7
     t.notOk(
       await relayServer.serve(stream, { reversed: { from: bytes('a'), number } }),
-      'not asked for',
+      'a reverse connection that was not requested is rejected',
     )
     await relayServer.serve(stream, { standby: { label: 1, from: bytes('x') } })
     await relayServer.serve(stream, { dialBack: { label: 1, from: bytes('x'), number } })
@@ -268,6 +275,10 @@ t.test(
     await turns()
     far.give(encodeStream({ ack: { sequence: 1 } }))
     await standing
-    t.equal(paths.fromStandby('a'), undefined, 'others can connect to it')
+    t.equal(
+      paths.fromStandby('a'),
+      undefined,
+      'no standby connection is kept for a reachable member',
+    )
   },
 )

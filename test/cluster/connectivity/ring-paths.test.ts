@@ -38,7 +38,7 @@ function settledPair() {
 }
 
 for (const ways of ['both', 'one'] as const) {
-  t.test(`members use TCP for as long as UDP is blocked (ways: ${ways})`, async (t) => {
+  t.test(`members use TCP for as long as UDP is blocked (directions: ${ways})`, async (t) => {
     const { world, ring, countFallbacks, keepsMargin } = settledPair()
     const links = { from: [0], to: [1], ways }
     for (const outage of ['first', 'second']) {
@@ -89,12 +89,12 @@ t.test('a member stays on the fallback path unless consecutive probes are answer
   t.equal(
     pathAfter((second) => second % 5 > 0),
     'fallback',
-    'a lossy link',
+    'a lossy link stays on the fallback path',
   )
   t.equal(
     pathAfter(() => false),
     'fallback',
-    'an older build, which responds only over TCP',
+    'an older build, which responds only over TCP, stays on the fallback path',
   )
 })
 
@@ -104,7 +104,11 @@ t.test('a fallback expires, and the record of a silent member is deleted', async
   t.equal(selector.select(29_999, 'b', 'notification', 0), 'fallback')
   t.equal(selector.select(30_000, 'b', 'notification', 0), 'udp')
   selector.select(599_999, 'c', 'request', 0)
-  t.equal(selector.select(599_999, 'b', 'response', 0), 'fallback', 'the path of the request')
+  t.equal(
+    selector.select(599_999, 'b', 'response', 0),
+    'fallback',
+    'a response takes the path of its request',
+  )
   selector.select(600_000, 'd', 'request', 0)
   t.equal(selector.select(600_000, 'b', 'response', 0), 'udp')
 })

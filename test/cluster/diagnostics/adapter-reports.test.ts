@@ -37,7 +37,7 @@ t.test("an adapter's reports are merged into the status that peers read", async 
     const read = (adapters: unknown) =>
       readStatus(Buffer.from(JSON.stringify({ ...b.status(), adapters })), b.id).adapters
     t.same(read([7, queue]), [queue], 'a malformed report of a peer is dropped')
-    t.equal(read(undefined), undefined, 'an older release sends none')
+    t.equal(read(undefined), undefined, 'an older release sends no reports')
   })
 })
 
@@ -106,6 +106,10 @@ t.test('a member is standalone only without seeds and on loopback', async (t) =>
   t.teardown(() => second.close())
   t.same([first.standalone, second.standalone], [true, false])
   await simulate({ nodes: 1, seed: 1 }, async (world) => {
-    t.equal((await world.join(0, { seeds: [] })).standalone, false, 'an address on a network')
+    t.equal(
+      (await world.join(0, { seeds: [] })).standalone,
+      false,
+      'a member with a network address is not standalone',
+    )
   })
 })

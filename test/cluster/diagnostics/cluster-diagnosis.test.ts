@@ -216,14 +216,14 @@ t.test('a problem reports how long ago it was first detected', async (t) => {
   t.same(since(ofRing), [['SLOTS_UNOWNED', 7_000]])
   t.same(since(statusOf()), [])
   now += 1_000
-  t.same(since(ofRing), [['SLOTS_UNOWNED', 0]], 'another one')
+  t.same(since(ofRing), [['SLOTS_UNOWNED', 0]], 'the age restarts when a problem recurs')
 
   // Differing views count as a problem only after gossip has had time to converge.
   await judging.agree()
   t.same(since(statusOf()), [])
   seenByC = [a, c]
   await judging.agree()
-  t.same(since(statusOf()), [], 'news may be on its way')
+  t.same(since(statusOf()), [], 'a new difference is not reported while gossip may still repair it')
   now += 12_000
   await judging.agree()
   t.match(judging.troubles(statusOf()), [
@@ -237,9 +237,9 @@ t.test('a problem reports how long ago it was first detected', async (t) => {
   judging['compared'].others = ['c', 'd']
   t.match(judging.troubles(statusOf()), [{ message: /^c and d see a member list that differs/ }])
   now += 61_000
-  t.same(since(statusOf()), [], 'nobody has compared them for long')
+  t.same(since(statusOf()), [], 'the problem expires if the views are not compared again')
   await judging.agree()
-  t.same(since(statusOf()), [], 'and it begins anew')
+  t.same(since(statusOf()), [], 'a later difference starts a new grace period')
   seenByC = live
   await judging.agree()
   now += 12_000
@@ -256,7 +256,11 @@ t.test("a member detects by itself that another member's view keeps differing", 
     const late = await world.join(3)
     await world.until(() => late.members.length === 4, 20_000)
     await world.sleep(5_000)
-    t.same(all.map(differing), [[], [], []], 'news may be on its way')
+    t.same(
+      all.map(differing),
+      [[], [], []],
+      'a new difference is not reported while gossip may still repair it',
+    )
     await world.until(() => differing(all[2]).length > 0, 30_000)
     const [{ sinceMs, sentence, members }] = differing(all[2])
     t.ok(sinceMs >= 10_000 && members.includes(all[2].id), `${sentence}, ${members.join()}`)
@@ -298,7 +302,7 @@ t.test('a member that joins after a crash has the same view as the other members
       () => [...all.slice(0, 2), late].every((one) => one.members.length === 3),
       20_000,
     )
-    t.equal(late.member(all[2].id), undefined, 'it has never heard of the dead one')
+    t.equal(late.member(all[2].id), undefined, 'the new member has no record of the dead member')
     const { views, silent } = await all[0].agreement()
     t.same([views.length, silent], [1, []])
   })

@@ -83,7 +83,7 @@ t.test(
         t.same(
           told.toSorted(),
           clusters.map(({ id }) => `${id} NO_DATAGRAMS`),
-          'once each',
+          'each member reports the fault once',
         )
         clusters[0].state.set('colour', Buffer.from('blue'))
         clusters[1].broadcast('all', Buffer.from('hello'))
@@ -126,7 +126,7 @@ t.test('a broken link is reported together with the relay that requests use', as
         const asked = clusters[0].request(`node-${gone}`, 'ask', Buffer.of())
         await t.rejects(asked, { code: 'UNREACHABLE' })
         await world.sleep(40_000)
-        t.same(codes(clusters[0]), [], 'a member that has ended is no fault of the network')
+        t.same(codes(clusters[0]), [], 'a member that has exited is not a network fault')
       }
     },
   )
@@ -292,7 +292,7 @@ t.test(
       await world.until(() => one.faults.length > 0, 20_000)
       silence(1)
       await world.sleep(20_000)
-      t.same(codes(one), ['CLOCK_SKEW node-0'], 'one answer alone ends no fault')
+      t.same(codes(one), ['CLOCK_SKEW node-0'], 'a single response does not clear the fault')
       world.stepClock(0, -3_600)
       await world.until(() => one.faults.length === 0, 20_000)
       silence(2)
@@ -334,7 +334,7 @@ t.test(
         const [old] = addresses
         addresses = ['fd00::1']
         await world.sleep(20_000)
-        t.same(codes(two), [], 'a cable may be unplugged')
+        t.same(codes(two), [], 'a machine without another address reports nothing')
         addresses = ['10.1.1.1']
         await world.until(() => two.faults.length > 0, 20_000)
         t.same(sentences(two), [
@@ -342,7 +342,11 @@ t.test(
         ])
         await clusters[0].leave()
         await world.sleep(20_000)
-        t.same(codes(two), ['ADDRESS_LOST node-1'], 'also alone')
+        t.same(
+          codes(two),
+          ['ADDRESS_LOST node-1'],
+          'an isolated member also reports its lost address',
+        )
         addresses = [old]
         await world.until(() => two.faults.length === 0, 20_000)
       },

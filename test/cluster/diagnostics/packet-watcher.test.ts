@@ -72,8 +72,11 @@ t.test('watchPackets() reports sent and received datagrams, up to a rate limit',
     seen.length = 0
     for (let i = 0; i < 500; i++) void a.send(b.id, 'hint', Buffer.from('x'))
     await world.sleep(3_000)
-    t.ok(seen.length > 100 && seen.length < 320, `${seen.length} are shown`)
-    t.ok(seen.reduce((sum, { skipped }) => sum + skipped, 0) >= 400, 'the others are counted')
+    t.ok(seen.length > 100 && seen.length < 320, `${seen.length} datagrams are reported`)
+    t.ok(
+      seen.reduce((sum, { skipped }) => sum + skipped, 0) >= 400,
+      'the skipped datagrams are counted',
+    )
     end()
     const { length } = seen
     await world.sleep(3_000)

@@ -50,10 +50,10 @@ t.test(
     t.match(entered, [{ origin: 'them', run: 3, sequence: 7 }])
     places.forget('us')
     await places.ask('them')
-    t.equal(asked.length, 8, 'five times at most')
+    t.equal(asked.length, 8, 'the request is attempted at most five times')
     waits = false
     await places.ask('them')
-    t.equal(asked.length, 8, 'what was missing has come')
+    t.equal(asked.length, 8, 'no request is sent once the gap has closed')
     places.note('us')
     waits = true
     recover = () => false

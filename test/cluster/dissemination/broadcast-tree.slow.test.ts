@@ -46,7 +46,7 @@ t.test(
         for (const one of got) t.same(new Set(one), new Set(texts))
         const repeated = clusters.reduce((sum, { stats }) => sum + stats.broadcastsRepeated, 0)
         const copies = 1 + repeated / (nodes * texts.length)
-        t.ok(copies < 1.3, `${copies} copies a member`)
+        t.ok(copies < 1.3, `${copies} copies per member`)
       },
     )
   },
@@ -116,7 +116,7 @@ t.test('no broadcast is lost if members in the middle of the tree crash', async 
       await world.sleep(10_000)
       t.ok(
         living.every(({ length }) => length === texts.length),
-        `seed ${seed}: each once`,
+        `seed ${seed}: each broadcast arrives once`,
       )
     })
   }
@@ -156,7 +156,7 @@ t.test('a member receives large broadcasts after TCP to it has been unblocked', 
     await clusters[0].broadcast('load', Buffer.from('long'.padEnd(5_000)))
     await world.until(() => got[1].length === 1, 5_000)
     await world.sleep(3_000)
-    t.same(got[2], [], 'no datagram takes it')
+    t.same(got[2], [], 'a large broadcast is not gossiped')
     open()
     await world.until(() => got[2].length === 1, 10_000)
     const openAgain = block()
@@ -164,7 +164,7 @@ t.test('a member receives large broadcasts after TCP to it has been unblocked', 
     for (const text of texts) await clusters[0].broadcast('load', Buffer.from(text))
     await clusters[0].broadcast('load', Buffer.from('last'.padEnd(5_000)))
     await world.sleep(5_000)
-    t.notOk(got[2].includes('last    '), 'no datagram takes it')
+    t.notOk(got[2].includes('last    '), 'a large broadcast is not gossiped')
     openAgain()
     await world.until(() => got[2].length === 42, 20_000)
     await world.sleep(10_000)
@@ -202,7 +202,7 @@ t.test(
       await world.sleep(35_000)
       t.ok(
         got.every(({ length }) => length === 360),
-        'each once',
+        'each broadcast arrives once',
       )
     })
   },
@@ -234,7 +234,7 @@ t.test('missed broadcasts are fetched in pages, and evicted ones are not sent ag
   t.same(
     kept.lacking(shorter.digest(), 1e6).map(({ sequence }) => sequence),
     [501],
-    'what the other one has kept no longer is not sent again',
+    'broadcasts that the peer has evicted are not sent again',
   )
 })
 

@@ -88,10 +88,10 @@ t.test('broadcasts', async (t) => {
       t.notOk(one.isBusy)
       one.spread(0, one.create('t', bytes(String(i))))
     }
-    t.ok(one.isBusy, 'the next ones go over the tree')
+    t.ok(one.isBusy, 'the queue reports that it is full')
     const alone = new BroadcastBuffer('c', 1)
     for (let i = 0; i < 999; i++) alone.retain(0, alone.create('t', bytes(String(i))))
-    t.notOk(alone.hasPending, 'there is nobody to send them to')
+    t.notOk(alone.hasPending, 'a member without peers queues nothing')
     t.ok(alone.hasRetained)
     const other = new BroadcastBuffer('b', 1)
     for (let i = 1; i <= 1_100; i++) {
@@ -99,7 +99,7 @@ t.test('broadcasts', async (t) => {
       other.spread(i, { origin: 'a', run: 1, sequence: i, topic: 't', body: bytes('') })
     }
     const names = other.digest().length / 8
-    t.ok(names > 700 && names <= 1_024, `${names} are kept`)
+    t.ok(names > 700 && names <= 1_024, `${names} broadcasts are retained`)
     t.equal(other.lacking(other.digest(), 1_000).length, 0)
     t.ok(other.lacking(new Uint8Array(3), 1_000).length > 10)
     t.ok(other.lacking(new Uint8Array(3), 1_000).length < 40)
@@ -109,16 +109,16 @@ t.test('broadcasts', async (t) => {
     other.expire(99_000)
     t.notOk(other.hasRetained)
     const news = { origin: 'a', run: 2, sequence: 1, topic: 't', body: bytes('') }
-    t.ok(other.isNew(news), 'another run counts anew')
+    t.ok(other.isNew(news), 'a new run has its own sequence numbers')
     t.notOk(other.isNew(news))
-    t.notOk(other.isNew({ ...news, run: 1, sequence: 5_000 }), 'and ends the one before')
+    t.notOk(
+      other.isNew({ ...news, run: 1, sequence: 5_000 }),
+      'broadcasts of an earlier run are ignored',
+    )
     other.forget('a')
     t.ok(other.isNew(news))
     for (let i = 2; i <= 200_000; i++) other.isNew({ ...news, sequence: i === 5 ? 6 : i })
-    t.ok(
-      other.isNew({ ...news, sequence: 5 }),
-      'however late it is: gossip is slower than the tree',
-    )
+    t.ok(other.isNew({ ...news, sequence: 5 }), 'a very late broadcast is still accepted')
   })
 
   t.test('are deduplicated by sequence number, in any order of arrival', async (t) => {
@@ -154,13 +154,13 @@ t.test('broadcasts', async (t) => {
     t.same(
       full.pick(100, 9).map(({ sequence }) => sequence),
       [2],
-      'the other one is too long',
+      'a broadcast that does not fit is skipped',
     )
     for (let i = 3; i <= 1_025; i++) full.spread(0, { ...broadcast, sequence: i, body: bytes('') })
     t.same(
       full.pick(1e6, 9, () => false),
       [],
-      'and some are not for everybody',
+      'broadcasts that the filter rejects are skipped',
     )
     const waiting = full.pick(1e6, 9).map(({ sequence }) => sequence)
     t.same([waiting.length, waiting.includes(1), waiting.includes(2)], [1_024, true, false])
@@ -278,7 +278,7 @@ t.test('shared state', async (t) => {
       await world.until(() => late.state.of('node-2').size === 40, 1_000)
       await world.until(() => late.state.of('node-0').size === 40, 1_000)
       await world.sleep(20_000)
-      t.ok(late.stats.statePages < 5, 'and it asks no more')
+      t.ok(late.stats.statePages < 5, 'the member stops fetching once it is up to date')
       const heal = world.partition([[0, 1, 2], [3]])
       await world.sleep(20_000)
       clusters[0].state.delete('k1')
@@ -381,7 +381,11 @@ t.test(
       t.same(b.member('node-0')?.meta, bytes('old'))
       a.setMeta(buffer)
       await world.sleep(1_000)
-      t.same(b.member('node-0')?.meta, bytes('new'), 'a change in place is a change')
+      t.same(
+        b.member('node-0')?.meta,
+        bytes('new'),
+        'a modified buffer is treated as new metadata when it is passed again',
+      )
     })
   },
 )

@@ -64,7 +64,7 @@ t.test('a new member does not wait for broadcasts that were sent before it joine
       await world.sleep(1_500)
       t.same(got.toSorted(), ['node-0 d', 'node-0 e', 'node-1 d', 'node-1 e'])
       await world.sleep(20_000)
-      t.equal(got.length, 4, 'nothing old follows')
+      t.equal(got.length, 4, 'no earlier broadcast is delivered later')
     }
   })
 })
@@ -92,7 +92,7 @@ t.test('a member that joins under load receives all later broadcasts in order', 
     t.equal(got.size, 3)
     for (const steps of got.values()) {
       const [first] = steps
-      t.ok(first > 1 && first < 220, `begins with ${first}`)
+      t.ok(first > 1 && first < 220, `the first broadcast is number ${first}`)
       t.same(
         steps,
         Array.from({ length: 401 - first }, (_, i) => first + i),
@@ -157,7 +157,7 @@ t.test(
       return got.splice(0)
     }
     t.same(take(3, 1), [])
-    t.same(take(2, 0), ['1:2'], 'in any order')
+    t.same(take(2, 0), ['1:2'], 'a broadcast that is next in order is delivered immediately')
     t.same(take(7, 5), [])
     t.same(take(1, 1), ['1:1', '1:3'])
     t.same(take(5, 3), ['1:5', '1:7'])
@@ -165,17 +165,25 @@ t.test(
     t.same(take(12, 11), [])
     t.same(take(10, 9), [])
     for (const timer of timers) timer()
-    t.same(got.splice(0), ['1:10', '1:12'], 'the ninth does not come')
-    t.same(take(9, 7), ['1:9'], 'or late')
+    t.same(
+      got.splice(0),
+      ['1:10', '1:12'],
+      'waiting broadcasts are delivered when the missing one times out',
+    )
+    t.same(take(9, 7), ['1:9'], 'the missing broadcast is still delivered if it arrives late')
     t.same(take(15, 14), [])
     t.same(take(18, 17), [])
     const [timer] = timers
     t.same(take(14, 12), ['1:14', '1:15'])
-    t.notOk(timers.has(timer), 'who is missing now has its own time')
+    t.notOk(timers.has(timer), 'the next gap gets its own timer')
     t.same(take(17, 15), ['1:17', '1:18'])
     t.same(take(20, 19), [])
-    t.same(take(5, 4, 2), ['1:20'], 'an earlier run is over')
-    t.same(take(7, 6, 2, 2 ** 24), ['2:5', '2:7'], 'memory has an end')
+    t.same(take(5, 4, 2), ['1:20'], 'a new run flushes the broadcasts of the earlier run')
+    t.same(
+      take(7, 6, 2, 2 ** 24),
+      ['2:5', '2:7'],
+      'waiting broadcasts are delivered at the memory limit',
+    )
     t.same(take(9, 8, 2), [])
     orderedDelivery.stop()
     t.equal(timers.size, 0)
@@ -191,16 +199,24 @@ t.test(
       t.same(got.splice(0), [])
     }
     orderedDelivery.enter(place)
-    t.same(got.splice(0), ['1:6'], 'the fifth was sent before our time, the seventh is on its way')
+    t.same(
+      got.splice(0),
+      ['1:6'],
+      'delivery skips what preceded the start position, and waits at the next gap',
+    )
     orderedDelivery.enter(place)
-    t.same(got.splice(0), [], 'we are further')
-    t.same(take(4, 3), [], 'from before our time')
+    t.same(got.splice(0), [], 'a start position that has been passed changes nothing')
+    t.same(take(4, 3), [], 'a broadcast from before the start position is dropped')
     t.same(take(7, 6), ['1:7', '1:8'])
     t.same(take(20, 19), [])
-    t.same(asked, ['a'], 'gossip has missed one')
+    t.same(asked, ['a'], 'a gap triggers a request to the sender')
     orderedDelivery.meet('a')
     orderedDelivery.meet('b')
-    t.same([take(30, 29), asked.length], [[], 1], 'it still waits')
+    t.same(
+      [take(30, 29), asked.length],
+      [[], 1],
+      'the broadcast still waits, without another request',
+    )
     orderedDelivery.enter({ ...place, sequence: 25 })
     t.same(got.splice(0), ['1:20'])
     t.same(take(29, 25), ['1:29', '1:30'])

@@ -95,7 +95,7 @@ function setUp() {
     fromStandby: () => undefined,
     path: () => Promise.resolve(false),
     statusAsJson: async () => new Uint8Array(0),
-    explain: () => t.fail('no operator asks') as never,
+    explain: () => t.fail('no operator request is expected') as never,
     keyChange: () => Promise.resolve(''),
   })
   driver.loop.input((now) => driver.node.start(now))
@@ -110,7 +110,7 @@ t.test('the driver keeps one timer, and an earlier deadline replaces a later one
   runtime.drain()
   t.equal(runtime.timers.length, 1)
   receive('b', { updates: [alive('b', 5)] })
-  t.equal(runtime.timers.length, 0, 'news goes out on the next turn')
+  t.equal(runtime.timers.length, 0, 'an update is gossiped on the next turn, without a timer')
   t.equal(runtime.queue.length, 1)
   runtime.drain()
   t.equal(runtime.timers.length, 1)
@@ -139,7 +139,7 @@ t.test('a late tick runs after pending datagrams have been read', async (t) => {
   runtime.time += 10_000
   runtime.fire()
   receive('b', { ack: { sequence: ping?.sequence } })
-  t.equal(driver.node.counters.lateTicks, 0, 'not yet')
+  t.equal(driver.node.counters.lateTicks, 0, 'the late tick has not run yet')
   runtime.drain()
   t.equal(driver.node.counters.lateTicks, 1)
   t.equal(driver.node.counters.probesFailed, 0)
@@ -195,7 +195,7 @@ t.test(
     const { driver } = setUp()
     t.equal(await driver.syncWith(parseEndpoint('10.0.0.9:1'), true), false)
     driver.stop()
-    driver.loop.input(() => t.fail('nothing goes in any more') as unknown as number)
+    driver.loop.input(() => t.fail('a stopped driver has accepted input') as unknown as number)
   },
 )
 

@@ -155,7 +155,7 @@ t.test("a member's own address", async (t) => {
     for (const [interfaces, options, pattern, expectedMs] of cases) {
       const { result, ms } = await choose(interfaces, { ...options, joinTimeoutMs: 2_500 })
       t.match(result, new RegExp(pattern))
-      t.equal(ms, expectedMs, `the time until: ${pattern}`)
+      t.equal(ms, expectedMs, `the error arrives after the expected delay: ${pattern}`)
     }
   })
 

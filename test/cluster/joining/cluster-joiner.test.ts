@@ -83,7 +83,11 @@ t.test('only a rejection by a configured seed fails the join', async (t) => {
   const refuse = async (endpoint: Endpoint): Promise<boolean> => {
     throw new GyreError('JOIN_REFUSED', `${endpoint} is of another cluster`)
   }
-  t.equal(await joinerWith(refuse, seeds, []).joiner.attempt(), false, 'from an old snapshot')
+  t.equal(
+    await joinerWith(refuse, seeds, []).joiner.attempt(),
+    false,
+    'a rejection by an address from the snapshot does not fail the join',
+  )
   await t.rejects(joinerWith(refuse, seeds, [seeds[2]]).joiner.attempt(), {
     message: `${seeds[2]} is of another cluster`,
   })
@@ -152,7 +156,7 @@ t.test('the joiner retries with backoff for as long as the member is alone', asy
   })
   joiner.keepTrying()
   joiner.keepTrying()
-  t.equal(timers.length, 1, 'once at a time')
+  t.equal(timers.length, 1, 'only one retry is scheduled at a time')
   const waits: number[] = []
   for (let i = 0; i < 8; i++) waits.push(await turn())
   t.same(waits, [100, 200, 400, 800, 1_600, 2_500, 2_500, 2_500])
@@ -161,7 +165,7 @@ t.test('the joiner retries with backoff for as long as the member is alone', asy
   await turn()
   t.equal(timers.length, 0)
   joiner.keepTrying()
-  t.equal(timers[0].ms, 100, 'and begins anew')
+  t.equal(timers[0].ms, 100, 'the backoff restarts')
 })
 
 t.test('the joiner makes no attempts after stop()', async (t) => {
@@ -182,15 +186,15 @@ t.test(
     })
     joiner.watch(500)
     await turn()
-    t.same(tried, [], 'alone, all are tried anyway')
+    t.same(tried, [], 'an isolated member leaves the seeds to the retry loop')
     state.alone = false
     state.known = [seeds[1]]
     t.equal(await turn(), 500)
     t.same(tried, [seeds[2]])
     state.known = [seeds[1], seeds[2]]
     await turn()
-    t.equal(tried.length, 1, 'all are members')
-    t.equal(timers.length, 1, 'and it goes on watching')
+    t.equal(tried.length, 1, 'no seed is tried while all seeds are members')
+    t.equal(timers.length, 1, 'the next check is scheduled')
     state.known = []
     const last = timers[0].callback
     joiner.stop()
@@ -245,11 +249,11 @@ t.test('a change of the seed list triggers an immediate attempt', async (t) => {
   joiner.watch(1_000)
   changed()
   await turns()
-  t.same(tried, seeds.slice(1), 'alone, all of them')
+  t.same(tried, seeds.slice(1), 'an isolated member tries all seeds')
   state.alone = false
   changed()
   await turns()
-  t.equal(tried.length, 3, 'else one that is no member')
+  t.equal(tried.length, 3, 'a joined member tries one seed that is not a member')
   state.alone = true
   discovery.find = () => Promise.reject(new GyreError('SEEDS_UNREADABLE', 'gone'))
   changed()
@@ -277,7 +281,7 @@ t.test('each member reports once that two clusters have merged through a wrong s
     const clusters = await Promise.all([join(0, 1), join(1, 0), join(2, 3), join(3, 2)])
     await world.sleep(35_000)
     t.ok(clusters.every(({ members }) => members.length === 2))
-    t.same(faults, [], 'members that start together found one cluster each, and merge')
+    t.same(faults, [], 'members that start together merge without a fault')
     clusters.push(await join(4, 0, 2))
     await world.until(() => faults.length === 5, 10_000)
     const met =
@@ -285,11 +289,11 @@ t.test('each member reports once that two clusters have merged through a wrong s
     for (const fault of faults) t.match(fault, met)
     await clusters[0].broadcast('gyre:merged', Buffer.from('10.0.0.2:7946 2'))
     await world.sleep(5_000)
-    t.equal(faults.length, 5, 'though several members may notice it')
+    t.equal(faults.length, 5, 'the merge is reported once, even if several members detect it')
     await world.sleep(35_000)
     clusters.push(await join(5, 0, 2))
     await world.sleep(10_000)
     t.ok(clusters.every(({ members }) => members.length === 6))
-    t.equal(faults.length, 5, 'they are one now')
+    t.equal(faults.length, 5, 'the merged cluster reports nothing further')
   })
 })

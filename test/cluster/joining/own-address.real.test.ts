@@ -85,7 +85,7 @@ async function joinIsolated(bind: string, seeds: (port: number) => string[], add
   return { cluster, tried, faults }
 }
 
-t.test('a member on loopback says so if a seed is on another host', async (t) => {
+t.test('a member on loopback warns if a seed is on another host', async (t) => {
   for (const [seed, wildcard] of [
     ['10.0.0.9:7946', '0.0.0.0:7946'],
     ['[fd00::9]:7946', '[::]:7946'],
@@ -99,20 +99,23 @@ t.test('a member on loopback says so if a seed is on another host', async (t) =>
   }
 })
 
-t.test("the only copy does not take its host's other addresses for missing members", async (t) => {
-  const own = ['10.0.0.5', 'fd00::5']
-  const cases: [string, (port: number) => string[], number][] = [
-    ['127.0.0.1:0', (port) => [`127.0.0.1:${port}`, `[::1]:${port}`, `[fd00::5]:${port}`], 0],
-    ['0.0.0.0:0', (port) => [`127.0.1.1:${port}`, `10.0.0.5:${port}`, `[fd00::5]:${port}`], 0],
-    // Another process can listen on these addresses.
-    ['127.0.0.1:0', (port) => [`10.0.0.5:${port}`, '[fd00::5]:1', `[fd00::6]:${port}`], 3],
-  ]
-  for (const [bind, seeds, others] of cases) {
-    const { cluster, tried } = await joinIsolated(bind, seeds, own)
-    t.same([new Set(tried).size, cluster.alone], [others, others > 0], `${bind}: ${seeds(7_946)}`)
-    await cluster.close()
-  }
-})
+t.test(
+  "a single instance does not mistake its host's other addresses for missing members",
+  async (t) => {
+    const own = ['10.0.0.5', 'fd00::5']
+    const cases: [string, (port: number) => string[], number][] = [
+      ['127.0.0.1:0', (port) => [`127.0.0.1:${port}`, `[::1]:${port}`, `[fd00::5]:${port}`], 0],
+      ['0.0.0.0:0', (port) => [`127.0.1.1:${port}`, `10.0.0.5:${port}`, `[fd00::5]:${port}`], 0],
+      // Another process can listen on these addresses.
+      ['127.0.0.1:0', (port) => [`10.0.0.5:${port}`, '[fd00::5]:1', `[fd00::6]:${port}`], 3],
+    ]
+    for (const [bind, seeds, others] of cases) {
+      const { cluster, tried } = await joinIsolated(bind, seeds, own)
+      t.same([new Set(tried).size, cluster.alone], [others, others > 0], `${bind}: ${seeds(7_946)}`)
+      await cluster.close()
+    }
+  },
+)
 
 t.test('gyre doctor accepts the same addresses as the agent', async (t) => {
   const { self } = await join(t)

@@ -59,8 +59,12 @@ t.test('hosts with two interfaces form a cluster from one DNS name over IPv4', {
   return checkFamily(t, ips, { prefix: 24, decoy: '10.1.0.2/24' }, { bind: '0.0.0.0:7946' })
 })
 
-t.test('the same holds over IPv6, and with the heartbeat thread', { skip }, (t) => {
-  const ips = ['fdaa::1', 'fdaa::2', 'fdaa::3']
-  const options = { bind: '[::]:7946', thread: true }
-  return checkFamily(t, ips, { prefix: 64, decoy: 'fd01::2/64' }, options)
-})
+t.test(
+  'hosts with two interfaces also form a cluster over IPv6, and with the heartbeat thread',
+  { skip },
+  (t) => {
+    const ips = ['fdaa::1', 'fdaa::2', 'fdaa::3']
+    const options = { bind: '[::]:7946', thread: true }
+    return checkFamily(t, ips, { prefix: 64, decoy: 'fd01::2/64' }, options)
+  },
+)

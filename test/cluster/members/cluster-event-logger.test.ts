@@ -74,12 +74,12 @@ t.test('a mass failure is summarised in a few log lines', (t) => {
   const gone = { id: 'x\ny', state: 'faulty', endpoint: '10.0.0.1:1' } as Member
   operatorLog.member(gone, 'suspect')
   operatorLog.degraded(gone)
-  t.same(lines, [], 'whoever is known before we have joined is no news')
+  t.same(lines, [], 'changes before the join are not logged')
   operatorLog.open({ ...gone, id: 'a' }, 1_000)
   for (let n = 0; n < 500; n++) operatorLog.member(gone, 'suspect')
   t.equal(lines.length, 21)
   for (let n = 0; n < 21; n++) operatorLog.member({ ...gone, state: 'suspect' }, 'alive')
-  t.equal(lines.length, 41, 'suspicions take no room from deaths, nor deaths from suspicions')
+  t.equal(lines.length, 41, 'suspicions and deaths have separate limits')
   due.shift()?.()
   t.match(lines.slice(41), [
     { event: 'members', members: 480, msg: 'gyre: 480 more members: suspect → faulty' },
@@ -87,7 +87,11 @@ t.test('a mass failure is summarised in a few log lines', (t) => {
   ])
   now = 1_000
   operatorLog.member(gone, 'suspect')
-  t.match(lines.slice(43), [{ msg: /^gyre: x\\ny: suspect → faulty$/ }], 'a line stays a line')
+  t.match(
+    lines.slice(43),
+    [{ msg: /^gyre: x\\ny: suspect → faulty$/ }],
+    'a line break in an id is escaped',
+  )
   operatorLog.degraded({ ...gone, degraded: true })
   operatorLog.degraded({ ...gone, degraded: false })
   t.match(lines.slice(44), [{ msg: /: slow$/ }, { msg: /: no longer slow$/ }])

@@ -129,7 +129,11 @@ for (const isSigned of [false, true]) {
         t.equal(a.processState('gone', 'gone-1'), 'unknown')
         const proof = new SigningIdentity({ secret }).prove(leaveText('gyre', 'gone', 0))
         a.forget('gone', isSigned ? Buffer.from(proof).toString('base64') : secret)
-        t.equal(a.processState('gone', 'gone-1'), 'left', 'a member without a record')
+        t.equal(
+          a.processState('gone', 'gone-1'),
+          'left',
+          'a member without a record can be forgotten',
+        )
         if (isSigned) a.forget('node-3', signed(secret, incarnation))
         else a.forget('node-3', secret)
         await world.until(

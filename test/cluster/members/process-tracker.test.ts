@@ -193,7 +193,7 @@ t.test('a lost host is unknown until an operator forgets the member', async (t) 
     b.forget(c.id)
     await world.until(() => stateOf(a, c) === 'left' && stateOf(late, c) === 'left', 5_000)
     await b.leave()
-    t.equal(stateOf(a, b), 'left', 'a graceful leave')
+    t.equal(stateOf(a, b), 'left', 'a graceful leave is reported as left')
   })
 })
 
@@ -295,11 +295,11 @@ t.test('evidence of an exit is void once the member has a higher incarnation', a
   tracker.sawExit('c', 1)
   put('c', 'c1', 'suspect', 1)
   put('c', 'c1', 'faulty', 2)
-  t.equal(tracker.stateOf('c', 'c1'), 'unknown', 'evidence of this member')
-  t.equal(await learn('[["exited",1]]'), 'unknown', 'evidence of a peer')
+  t.equal(tracker.stateOf('c', 'c1'), 'unknown', "this member's own evidence is void")
+  t.equal(await learn('[["exited",1]]'), 'unknown', 'the evidence of a peer is void')
   t.equal(await learn('[["exited",2]]'), 'exited')
   put('c', 'c1', 'faulty', 3)
-  t.equal(tracker.stateOf('c', 'c1'), 'unknown', 'evidence that was accepted earlier')
+  t.equal(tracker.stateOf('c', 'c1'), 'unknown', 'evidence that was accepted earlier is void')
 })
 
 t.test('malformed messages about processes are counted and change nothing', async (t) => {

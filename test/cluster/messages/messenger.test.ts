@@ -126,9 +126,9 @@ t.test('requests', async (t) => {
       t.equal(a.stats.callsFailed, 6)
       b.handle('later', () => world.sleep(50).then(() => Promise.reject(new Error('late'))))
       await b.send(b.id, 'later', bytes(''))
-      t.equal(faults.length, 3, 'it does not wait for the handler')
+      t.equal(faults.length, 3, 'send() does not wait for the handler')
       await world.sleep(60)
-      t.equal(faults.length, 4, 'a handler that nobody waits for is heard of all the same')
+      t.equal(faults.length, 4, 'the failure of the handler is reported later')
     })
   })
 
@@ -159,7 +159,11 @@ t.test('requests', async (t) => {
     await inCluster(3, async (world, [a, b]) => {
       const heal = world.cut([0], [1, 2])
       const early = a.request(b.id, 't', bytes(''), { timeoutMs: 300 })
-      await t.rejects(early, { code: 'UNREACHABLE' }, 'it was never sent')
+      await t.rejects(
+        early,
+        { code: 'UNREACHABLE' },
+        'a request that was never sent fails with UNREACHABLE',
+      )
       const control = new AbortController()
       const waiting = a.request(b.id, 't', bytes(''), { signal: control.signal })
       await world.sleep(10)
@@ -243,7 +247,7 @@ t.test('requests', async (t) => {
       c.handle('news', () => void heard++)
       await b.broadcast('news', new Uint8Array(10_000))
       await world.sleep(1_000)
-      t.equal(heard, 1, 'a broadcast does not wait for calls')
+      t.equal(heard, 1, 'a broadcast is delivered although the call limit is reached')
       const wordy = await a
         .request(b.id, 'wordy', bytes(''))
         .catch((error: unknown) => String(error))

@@ -345,7 +345,11 @@ t.test('a receiver evicts idle sessions without causing duplicates', async (t) =
     const opened = await fillSessions()
     const { receiver } = componentsOf(b).messenger.ordered
     for (const session of opened) receiver.accept(encodeOrderedCall({ ...session, messages }), a.id)
-    t.equal((await answer({ topic: 'hang' })).refusal, ORDERED_REFUSAL.busy, 'none is idle')
+    t.equal(
+      (await answer({ topic: 'hang' })).refusal,
+      ORDERED_REFUSAL.busy,
+      'a new session is rejected if none is idle',
+    )
   })
 })
 

@@ -21,7 +21,7 @@ t.test(
     const roster = { get: () => ({ incarnation }) as never, live }
     const tokens = new PeerTokens(messenger, roster)
     await tokens.learnAll()
-    t.equal(asked.length, 0, 'nothing needs them')
+    t.equal(asked.length, 0, 'no token is requested until one is needed')
     const first = tokens.of('b')
     asked[0].fail()
     await t.rejects(first, { message: 'no answer' })
@@ -42,13 +42,13 @@ t.test(
     t.equal(await fifth, 'two')
     asked[3].fail()
     t.equal(await fourth, 'one')
-    t.equal(await tokens.of('b'), 'two', 'an answer that comes late changes nothing')
+    t.equal(await tokens.of('b'), 'two', 'the late failure of an earlier request changes nothing')
     t.equal(asked.length, 5)
 
     const all = tokens.learnAll()
     asked[5].tell('of c')
     await all
-    t.equal(await tokens.of('c'), 'of c', 'known before this member leaves')
+    t.equal(await tokens.of('c'), 'of c', 'learnAll() fetches the missing tokens')
     t.equal(asked.length, 6)
   },
 )

@@ -70,7 +70,11 @@ t.test('an RPC channel', async (t) => {
       [1, 2, 3, 4].map((id) => encodeStream({ reply: { ...shared, id, body: Buffer.of(id) } })),
       'each response is read before the next handler modifies it',
     )
-    t.equal(receive.calls.length, 3, 'the first call, the call after the promise, and the end')
+    t.equal(
+      receive.calls.length,
+      3,
+      'receive() is called for the first call, after the promise, and at the end',
+    )
   })
 
   t.test('does not push a call while its write buffer is full', async (t) => {
@@ -137,7 +141,7 @@ t.test('an RPC channel', async (t) => {
       isFull = false
       for (const take of waits) take()
       await turns()
-      t.equal(stream.sent.length, 2, 'and those that nobody waits for any more, not at all')
+      t.equal(stream.sent.length, 2, 'responses to cancelled calls are not sent')
       stream.give(undefined)
       await done
     },
@@ -170,7 +174,7 @@ t.test('an RPC channel', async (t) => {
     await call('busy', false)
     for (let i = 1; i < 770; i++) await call(`idle-${i}`, true)
     const closed = [...streams].filter(([, stream]) => stream.closed).map(([to]) => to)
-    t.same(closed, ['idle-1', 'idle-2'], 'those that have not been used for longest')
+    t.same(closed, ['idle-1', 'idle-2'], 'the least recently used channels are closed')
     channels.stop()
   })
 
@@ -209,7 +213,7 @@ t.test('an RPC channel', async (t) => {
     await Promise.all([first.done, second.done])
     now += 6_000
     const third = await call()
-    t.same(topics(stream), ['t', 't', 'alive'], 'the call waits')
+    t.same(topics(stream), ['t', 't', 'alive'], 'the call waits for the liveness check')
     await answer(stream, 3)
     t.same(topics(stream), ['t', 't', 'alive', 't'])
     await answer(stream, 4)
@@ -219,7 +223,11 @@ t.test('an RPC channel', async (t) => {
     stream.give(undefined)
     await rest()
     t.same(topics(stream), ['t', 't', 'alive', 't', 'alive'])
-    t.same(topics(streams[1] as HandStream), ['t'], 'a link that has broken gets no call')
+    t.same(
+      topics(streams[1] as HandStream),
+      ['t'],
+      'the call is sent on a new connection if the old one is broken',
+    )
     await answer(streams[1] as HandStream, 1)
     await fourth.done
     channels.stop()
@@ -264,18 +272,18 @@ t.test('an RPC channel', async (t) => {
     await t.rejects(
       channel.call({ kind: 0, topic: 't', body: bytes(''), timeoutMs: 9, signal: undefined }),
       { code: 'BUSY' },
-      'others are turned away',
+      'other calls are rejected',
     )
     control.abort()
     now = 500
     for (const { at, ring } of timers) if (at === now) ring()
     t.same([await aborted, await late], ['ABORTED', 'BUSY'])
-    t.same(sent(), [], 'whom nobody waits for any more is not sent, nor taken back')
+    t.same(sent(), [], 'an abandoned call is neither sent nor cancelled')
     await answer(1)
     t.equal(await first[0], 'ok')
-    t.same(sent(), [[1_027, 8_500]], 'the time that it has waited is over')
+    t.same(sent(), [[1_027, 8_500]], 'the time in the queue is deducted from the timeout')
     channel.retire()
-    t.equal(await last, 'UNREACHABLE', 'it can be asked for elsewhere')
+    t.equal(await last, 'UNREACHABLE', 'a queued call fails as not sent, so that it can be retried')
     for (let id = 2; id <= 1_024; id++) await answer(id)
     t.notOk(stream.closed)
     await answer(1_027)
@@ -294,7 +302,7 @@ t.test('an RPC channel', async (t) => {
       return channel.call(one).catch(({ code }) => code)
     }
     const calls = [...Array.from({ length: 8 }, () => forward(8)), forward(1), forward(0)]
-    t.equal(stream.sent.length, 8, 'also a short one waits for those before it')
+    t.equal(stream.sent.length, 8, 'a small request also waits for earlier requests')
     stream.give(encodeStream({ reply: { id: 1, failure: '', reason: '', body: bytes('') } }))
     await turns()
     t.equal(stream.sent.length, 10)

@@ -31,7 +31,7 @@ t.test('a topic encodes and decodes messages, requests and responses', async (t)
       one.topic('double', number).handle(({ body }) => 2 * body)
       one.topic('words', json<string>(), number).handle((message) => {
         const { body, signal } = { ...message }
-        t.equal(signal.aborted, false, 'a copy has the signal too')
+        t.equal(signal.aborted, false, 'a copy of the message includes the signal')
         return body.split(' ').length
       })
     }

@@ -85,7 +85,7 @@ t.test('a graceful leave hands off running work without leaving a slot unowned',
     ])
     t.notOk(
       gaps.some((count) => count > 1),
-      'never two',
+      'no slot ever has two owners',
     )
     t.same([...counts(rest)], [1])
     t.ok(own?.signal.aborted)
@@ -104,7 +104,7 @@ t.test('a new member receives its slots only after it reports that it is ready',
     const rings = [a, b].map((one) => one.ring('jobs', { slots: 64 }))
     await Promise.all(rings.map((ring) => ring.settled()))
     const c = await world.join(2)
-    t.equal(rings[0].loads().size, 2, 'it is a member, and has no ring yet')
+    t.equal(rings[0].loads().size, 2, 'a member that has not opened the ring gets no slots')
     const late = c.ring('jobs', { slots: 64 })
     late.on('prepare', () => world.sleep(500))
     await world.sleep(450)
@@ -206,7 +206,7 @@ t.test(
       heal()
       await Promise.all(rings.map((ring) => ring.settled({ timeoutMs: 60_000 })))
       watching.stop()
-      t.equal(Math.max(...looks), 1, 'never two')
+      t.equal(Math.max(...looks), 1, 'no slot ever has two owners')
     })
   },
 )
@@ -242,7 +242,7 @@ t.test(
         t.equal(may, i % 2 === 1)
         t.ok(after < 20, `${after} ms`)
       }
-      t.same(reasons, [], 'it keeps what others have not taken')
+      t.same(reasons, [], 'the member keeps the slots that nobody has taken over')
       world.stall(1, 10_000)
       await world.until(() => rings[1].owned.length === 0, 15_000)
       t.same([...new Set(reasons)], ['superseded'])
@@ -284,7 +284,7 @@ t.test('lease: the store decides who may act, and leases expire while it is down
     t.ok(faults.includes('LEASES_DOWN'))
     t.ok(reasons.includes('minority'))
     const unowned = rings.map(({ status }) => status.unowned)
-    t.ok(unowned[0] > 0 && unowned[0] + unowned[1] === 64, 'and each says which it has lost')
+    t.ok(unowned[0] > 0 && unowned[0] + unowned[1] === 64, 'each member reports its unowned slots')
     down = false
     await Promise.all(rings.map((ring) => ring.settled()))
   })

@@ -98,7 +98,7 @@ for (const [options, pauseMs] of [
       const clients = new Clients(world, rings)
       const loops = new Set<number>()
       for (let i = 0; i < 4; i++) {
-        t.equal(rings[i].slots, 64, 'until all members have the new options')
+        t.equal(rings[i].slots, 64, 'the old options apply until all members have the new ones')
         await clusters[i].leave()
         await start(i, { ...NEW, ...options })
         if (i === 2) {
@@ -113,7 +113,7 @@ for (const [options, pauseMs] of [
       await Promise.all(rings.map((ring) => ring.settled()))
       t.match(rings[0].status, { generation: 1, next: '' })
       t.equal(new Set(rings.flatMap(({ owned }) => owned)).size, 256)
-      t.same(loops, new Set(rings[2].owned), 'loops go on for the new slots')
+      t.same(loops, new Set(rings[2].owned), 'workers run for the new slots')
       await clients.end()
       t.same([clients.failed, doubles], [[], []])
       const { handled, longestMs } = clients
@@ -217,7 +217,7 @@ t.test('a ring can be closed while its options are changing', async (t) => {
       rings[1].runSlot(rings[1].owned[0], () => world.sleep(runMs)).catch(() => {})
       await clusters[0].leave()
       await world.sleep(afterMs)
-      t.equal(rings[1].slots, 64, `not changed yet after ${afterMs} ms`)
+      t.equal(rings[1].slots, 64, `the options have not changed after ${afterMs} ms`)
       await clusters[1].close()
       await world.sleep(10_000)
       t.same([rings[1].closed, rings[1].slots], [true, 64])

@@ -82,7 +82,7 @@ t.test('the documented recipe for caching stored data loses no confirmed write',
   t.equal(await lostCarts(t, RECIPE), 0)
   const broken = RECIPE.replace('last?.token === token', 'last !== undefined')
   t.not(broken, RECIPE)
-  t.ok((await lostCarts(t, broken)) > 0, 'without comparing tokens it would')
+  t.ok((await lostCarts(t, broken)) > 0, 'writes are lost if the recipe does not compare tokens')
 })
 
 t.test('the linearizability experiment uses the documented recipe verbatim', async (t) => {
@@ -139,9 +139,17 @@ t.test(
       }
       const before = await ring.runSlot(other, ({ token }) => token)
       ring.reportStaleToken(before, 64)
-      t.equal(await ring.runSlot(other, ({ token }) => token), before, 'no other slot is concerned')
+      t.equal(
+        await ring.runSlot(other, ({ token }) => token),
+        before,
+        'other slots keep their token',
+      )
       await ring.runSlot(other, (own) => void seeHigher(ring, own))
-      t.same(told[0].slots.length, 63, 'without a slot, all that have a lower one')
+      t.same(
+        told[0].slots.length,
+        63,
+        'a report without a slot invalidates all slots with a lower token',
+      )
       await world.sleep(1)
     })
   },
@@ -188,7 +196,7 @@ t.test(
       await world.sleep(10)
       const seen = await ring.runSlot(slot, (own) => seeHigher(ring, own, slot))
       await ring.runSlot(slot, () => {})
-      t.same(calls, ['acquire'], 'where memory is the only copy, it is left alone')
+      t.same(calls, ['acquire'], 'state is not discarded without an invalidate hook')
       t.same(
         [carried?.check(), carried?.signal.aborted, carried?.moving.aborted],
         [true, false, false],
@@ -220,7 +228,7 @@ t.test('the invalidate hook runs before new runs start', async (t) => {
     const found = await Promise.all(fine.map((slot) => ring.runSlot(slot, () => memory.get(slot))))
     t.ok(
       found.every((state) => state === undefined),
-      'all 1,022',
+      'every run sees the invalidated state',
     )
     await ring.runSlot(hangs, () => {})
     t.match(faults.sort(), [
@@ -246,7 +254,7 @@ t.test('a handoff in progress restarts with fresh state', async (t) => {
           if (own.slot === slot && memory === 'old') {
             await world.sleep(50)
             seeHigher(ring, own, slot)
-            t.notOk(own.check(), 'what it writes to a store is refused')
+            t.notOk(own.check(), 'the old context is no longer valid')
           }
           return Buffer.from(memory)
         },
@@ -269,7 +277,7 @@ t.test('a handoff in progress restarts with fresh state', async (t) => {
     await world.until(() => next.owned.includes(slot), 10_000)
     await next.runSlot(slot, () => {})
     t.same(calls, ['a packs old', 'a gets old', 'a reads again', 'a packs new', 'b gets new'])
-    t.equal(loops, 2, 'the loop has run in between')
+    t.equal(loops, 2, 'the worker has restarted in between')
   })
 })
 
@@ -289,7 +297,7 @@ t.test('runs that started before a cancelled handoff are also aborted', async (t
     a.setTraits({ weight: 1 })
     await world.sleep(4_000)
     begin()
-    t.not(owns[0], owns[1], 'they are two acquisitions')
+    t.not(owns[0], owns[1], 'the two acquisitions have different contexts')
     seeHigher(ring, owns[1], slot)
     t.same(
       owns.map(({ check, signal }) => [check(), signal.reason]),

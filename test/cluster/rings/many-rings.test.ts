@@ -38,7 +38,11 @@ t.test(`a member takes part in ${COUNT} rings, and still has metadata`, async (t
     await t.rejects(waiting, { message: /; owns \d of 8 slots, .* slots in \d+ more rings\n/ })
 
     const late = await world.join(3)
-    t.equal(late.member('node-0')?.rings.length, COUNT, 'known as soon as it has joined')
+    t.equal(
+      late.member('node-0')?.rings.length,
+      COUNT,
+      'a new member knows all rings as soon as it has joined',
+    )
     rings.push(openAll(late))
     await Promise.all(rings[3].map((ring) => ring.settled()))
     await clusters[0].leave()
@@ -79,13 +83,13 @@ t.test(
       next: '',
     }
     const lists = new RingListCache()
-    t.notOk(lists.lacks('x'), 'its rings are in its traits')
+    t.notOk(lists.lacks('x'), 'a list that is part of the traits need not be fetched')
     const hash = new RingListCache().keep('x', [part])
     t.same(lists.of('x', hash), [])
     t.ok(lists.lacks('x'))
     t.notOk(lists.take('x', Buffer.of(255, 255)))
     t.ok(lists.take('x', encodeRings([])))
-    t.ok(lists.lacks('x'), 'an older one')
+    t.ok(lists.lacks('x'), 'an outdated list does not replace the missing one')
     t.ok(lists.take('x', encodeRings([part])))
     t.notOk(lists.lacks('x'))
     t.same(lists.of('x', hash), [part])
@@ -152,7 +156,7 @@ t.test('a request for the ring list of a member is retried if it fails', async (
   ringListFetcher.stop()
   lists.of('x', 7)
   ringListFetcher.follow('x')
-  t.equal(calls, 3, 'nobody is asked after the end')
+  t.equal(calls, 3, 'no request is sent after the member has closed')
 })
 
 t.test('all members quickly learn the owners in a ring with many slots', async (t) => {

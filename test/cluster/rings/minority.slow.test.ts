@@ -23,7 +23,11 @@ t.test('replaced members do not count towards a minority', async (t) => {
     t.same(verdicts(), [false, false, false])
     world.partition([[0, 1], [6]])
     await world.sleep(120_000)
-    t.same(verdicts(), [false, false, true], 'both sides of a long partition are right')
+    t.same(
+      verdicts(),
+      [false, false, true],
+      'only the smaller side of a long partition is a minority',
+    )
   })
 })
 

@@ -11,25 +11,41 @@ t.test('a member can send a request to one or all members of its ring', async (t
     t.same(
       first.peers.members.map(({ id }) => id),
       ids.slice(1),
-      'without this one',
+      'the member itself is not listed',
     )
     const remove = second.peers.handle('greet', (body, from) => Buffer.from(`${from} ${body[0]}`))
     third.peers.handle('greet', () => {})
     const answer = await first.peers.request(ids[1], 'greet', Uint8Array.of(7))
     t.equal(Buffer.from(answer).toString(), `${ids[0]} 7`)
-    t.same(await first.peers.request(ids[2], 'greet', NOTHING), NOTHING, 'an empty answer')
+    t.same(
+      await first.peers.request(ids[2], 'greet', NOTHING),
+      NOTHING,
+      'an empty response is returned',
+    )
     const none = { code: 'NO_HANDLER' }
     await t.rejects(first.peers.request(ids[3], 'greet', NOTHING), none)
-    t.equal((await first.peers.requestAll('greet', NOTHING)).length, 2, 'those that have a handler')
+    t.equal(
+      (await first.peers.requestAll('greet', NOTHING)).length,
+      2,
+      'only members with a handler respond',
+    )
 
     last.peers.handle('greet', () => new Promise(() => {}))
     const since = world.now
-    t.equal((await first.peers.requestAll('greet', NOTHING)).length, 2, 'and not one that hangs')
+    t.equal(
+      (await first.peers.requestAll('greet', NOTHING)).length,
+      2,
+      'a member whose handler hangs is omitted',
+    )
     t.ok(world.now - since < 1_100)
 
     second.peers.handle('greet', () => NOTHING)
     remove()
-    t.same(await first.peers.request(ids[1], 'greet', NOTHING), NOTHING, 'the later one stays')
+    t.same(
+      await first.peers.request(ids[1], 'greet', NOTHING),
+      NOTHING,
+      'the later handler stays registered',
+    )
   })
 })
 

@@ -73,9 +73,9 @@ t.test('the first seed waits briefly only if all other seeds refuse connections'
     })
   }
   t.equal(await waitOf([0, 1, 2]), 1)
-  t.equal(await waitOf([0, 1, 2], {}, 2), 5, 'a seed is silent')
-  t.equal(await waitOf([1, 2]), 5, 'the other members may not know this member')
-  t.equal(await waitOf([0, 1, 2], { aloneMs: 5_000 }), 5, 'the option is set')
+  t.equal(await waitOf([0, 1, 2], {}, 2), 5, 'the wait is long if a seed is silent')
+  t.equal(await waitOf([1, 2]), 5, 'the wait is long if the member is not a seed')
+  t.equal(await waitOf([0, 1, 2], { aloneMs: 5_000 }), 5, 'the wait is long if aloneMs is set')
   t.equal(await waitOf([0, 1, 2], { protocol: { foreignGenesis: 'refuse' } }), 5)
 })
 

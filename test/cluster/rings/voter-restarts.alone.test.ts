@@ -27,7 +27,7 @@ t.test('a rolling restart of the voters causes only planned moves on other membe
     // next voter.
     await sleep(MAJORITY_OPTIONS.takeAfterMs)
   }
-  t.same([...new Set(lost)], ['moved'], 'planned moves alone')
+  t.same([...new Set(lost)], ['moved'], 'slots move only by planned handoffs')
 })
 
 t.test(
@@ -53,7 +53,7 @@ t.test(
     for (const folder of folders.slice(0, 2)) rmSync(folder, { recursive: true })
     await c.cluster.close()
     await sleep(3 * MAJORITY_OPTIONS.takeAfterMs)
-    t.equal(owned(), before, 'nobody has got the slots of c')
+    t.equal(owned(), before, 'no member takes over the slots of c')
     t.same([...codes], ['SNAPSHOT_UNWRITABLE'])
     for (const folder of folders.slice(0, 2)) mkdirSync(folder)
     await until(() => owned() === MAJORITY_OPTIONS.slots)

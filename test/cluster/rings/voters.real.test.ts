@@ -43,7 +43,11 @@ t.test('no slot loses its owner while voters are replaced', async (t) => {
   const fresh = await node(t, 'e', next, { dir, seed: a })
   await until(() => [again, fresh].every(({ ring }) => String(ring.voters) === String(next)))
   await Promise.all([a, d, again, fresh].map(({ ring }) => ring.settled()))
-  t.equal(fresh.cluster.ring('jobs', { voters: first }), fresh.ring, 'the option counts no more')
+  t.equal(
+    fresh.cluster.ring('jobs', { voters: first }),
+    fresh.ring,
+    'the voters option is ignored after a change',
+  )
   // Concurrent changes from two members are applied one after the other.
   const [one, other] = [
     ['a', 'd', 'c'],

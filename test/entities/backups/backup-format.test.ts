@@ -90,7 +90,11 @@ t.test('a foreign or damaged file is rejected with the reason', async (t) => {
     await t.rejects(decode(content), { code: 'BACKUP_INVALID', message }, String(message))
   }
   for (const chunkBytes of [2 ** 23, 2 ** 24]) {
-    await t.rejects(decode(`${header}\n${long}\n`, chunkBytes), /line 2 is damaged/, 'a long line')
+    await t.rejects(
+      decode(`${header}\n${long}\n`, chunkBytes),
+      /line 2 is damaged/,
+      'an overlong line is rejected',
+    )
   }
   const edited = [header, second, '{"end":true,"count":1}'].join('\n')
   t.same((await decode(edited)).entities, [ENTITIES[1]], 'an edited file needs no checksum')

@@ -72,7 +72,7 @@ t.test('reading fails if slots move between two pages or during a page', async (
   })
 })
 
-t.test('a write keeps what exists, and repeating it has no effect', async (t) => {
+t.test('an import keeps existing entities, and repeating it has no effect', async (t) => {
   await withService(async (service, store) => {
     const rows = store.rows('carts')
     rows.set('destroyed', { etag: 'e', data: '{"format":1,"version":1,"receipts":[]}' })

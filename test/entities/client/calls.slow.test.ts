@@ -153,7 +153,7 @@ t.test('calls wait for a member that hosts the type and has the method', async (
   })
 })
 
-t.test('a slow call delays no other call, and outlasts the timeout of a request', async (t) => {
+t.test('a slow call delays no other call, and may exceed the timeout of a request', async (t) => {
   await withMembers(2, async (members, world) => {
     const lists = await members.open('lists', List)
     const order: string[] = []

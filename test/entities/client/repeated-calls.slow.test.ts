@@ -176,7 +176,11 @@ t.test('an alarm that times out does not repeat its nested call', async (t) => {
     await logs[0].get('b').remind()
     await world.sleep(20_000)
     t.same([await logs[0].get('a').read(), await logs[0].get('b').read()], [['rang'], ['rang']])
-    t.same(await others[0].get('target').read(), ['relayed', 'relayed'], 'once for each alarm')
+    t.same(
+      await others[0].get('target').read(),
+      ['relayed', 'relayed'],
+      'the nested call runs once for each alarm',
+    )
   }
   await withLogs(1, body, { timeoutMs: 3_000 })
 })

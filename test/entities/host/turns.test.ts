@@ -245,7 +245,7 @@ t.test('invalid registrations, keys and arguments are rejected immediately', asy
   })
 })
 
-t.test('long turns give the event loop a break', async (t) => {
+t.test('long turns yield to the event loop', async (t) => {
   await withMembers(1, async (members) => {
     const [things] = await members.open('things', Scripted)
     const { clock } = things.ring.peers

@@ -434,11 +434,15 @@ t.test('an alarm and its nested calls take effect once after a crash', async (t)
       return Promise.reject(new Error('down'))
     }
     await world.sleep(3_000)
-    t.equal((await others[0].get(child).read()).length, 4, 'and after a failed commit')
+    t.equal(
+      (await others[0].get(child).read()).length,
+      4,
+      'the nested calls also take effect once after a failed commit',
+    )
   })
 })
 
-t.test('a backlog of alarms is worked off in pages', async (t) => {
+t.test('a backlog of alarms is processed in pages', async (t) => {
   await withMembers(1, async (members, world) => {
     const [nodes] = await members.open('nodes', Node)
     const data = '{"format":1,"version":1,"receipts":[],"alarm":{"at":1},"state":{"log":[]}}'
@@ -490,7 +494,7 @@ t.test('destroy resets an entity, whose record is deleted once its receipts expi
     t.notMatch(
       (await members.row('nodes', 'a'))!.data,
       /state|alarm/,
-      'a new owner distrusts its clock',
+      'the empty record remains while a new owner distrusts its clock',
     )
     await world.sleep(8_000)
     t.equal(await members.row('nodes', 'a'), undefined)

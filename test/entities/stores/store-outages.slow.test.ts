@@ -217,20 +217,23 @@ t.test('a member without slots does not need the database', async (t) => {
   })
 })
 
-t.test('members that are cut off together find the one member that is not', async (t) => {
-  await withOutage(6, async (outage, world) => {
-    outage.links.push(silent, silent, silent, silent, silent)
-    await world.sleep(40_000)
-    t.same(outage.owners, [false, false, false, false, false, true])
-    const { moves } = outage
-    outage.links[5] = silent
-    await world.sleep(60_000)
-    t.equal(outage.moves, moves, 'the last host keeps its slots')
-    outage.links[0] = undefined
-    await world.sleep(30_000)
-    t.same(outage.owners, [true, false, false, false, false, false])
-  })
-})
+t.test(
+  'members that lose the database together find the one member that still reaches it',
+  async (t) => {
+    await withOutage(6, async (outage, world) => {
+      outage.links.push(silent, silent, silent, silent, silent)
+      await world.sleep(40_000)
+      t.same(outage.owners, [false, false, false, false, false, true])
+      const { moves } = outage
+      outage.links[5] = silent
+      await world.sleep(60_000)
+      t.equal(outage.moves, moves, 'the last host keeps its slots')
+      outage.links[0] = undefined
+      await world.sleep(30_000)
+      t.same(outage.owners, [true, false, false, false, false, false])
+    })
+  },
+)
 
 t.test('a member waits longer after each relapse, unless it is needed', async (t) => {
   await withOutage(2, async (outage, world) => {

@@ -53,7 +53,7 @@ class HandDialer implements Dialer {
   }
 }
 
-const noKeys: ChangeKeys = () => t.fail('no keys are to be changed')
+const noKeys: ChangeKeys = () => t.fail('no key change is expected')
 
 function setUp(protocol: Partial<typeof PROFILES.lan> = {}, peers = ['b', 'c', 'd']) {
   const rig = new Rig().start(...peers)
@@ -117,7 +117,11 @@ t.test('a TCP ping reports its outcome to the engine', async (t) => {
   dialer.dialled.at(-1)!.opener.failed(0, EVIDENCE.refused)
   ping(4)
   dialer.dialled.at(-1)!.opener.failed(0, undefined)
-  t.same(heard, [1, [3, EVIDENCE.refused]], 'another ack, and an unclear failure, tell nothing')
+  t.same(
+    heard,
+    [1, [3, EVIDENCE.refused]],
+    'an unrelated ack and an unclear failure are not reported',
+  )
 })
 
 t.test('at most eight TCP pings are in flight at a time', async (t) => {
@@ -135,7 +139,11 @@ t.test('only the addressed member responds', async (t) => {
   const to = (name: string): Uint8Array => Buffer.from(name)
   t.equal(answer({ ping: { sequence: 7, target: to('b') } }, line), undefined)
   t.equal(answer({ watch: { target: to('b') } }, line), undefined)
-  t.equal(answer({ ack: { sequence: 7 } }, line), undefined, 'nor to what is no question')
+  t.equal(
+    answer({ ack: { sequence: 7 } }, line),
+    undefined,
+    'a message that is not a request gets no response',
+  )
   answer({ ping: { sequence: 7, target: to('a') } }, line)
   t.match(line.said, [{ ack: { sequence: 7 } }])
   t.ok(line.closed)
@@ -178,7 +186,7 @@ t.test('a sync continues page by page until all members are known', async (t) =>
   t.ok(opener.hasSucceeded && joiner.node.started)
   t.equal(joiner.node.liveCount, 3_005)
   t.equal(said.filter((kind) => kind === 'answer').length, 3, said.join())
-  t.equal(teacher.rig.standing('z'), 0, 'the last page shows who has joined')
+  t.equal(teacher.rig.standing('z'), 0, 'the last page includes the joining member')
 })
 
 t.test('either side can reject a sync', async (t) => {
@@ -256,12 +264,12 @@ t.test('a watch connection that closes unexpectedly is reported and reopened', a
   talks.opener.receive(3_000, { watching: {} }, talks.line)
   talks.opener.receive(3_000, { watching: {} }, talks.line)
   t.ok(again.line.closed && talks.line.closed)
-  t.same(heard, [first], 'nor has one that talks where nothing is to be said')
+  t.same(heard, [first], 'an unexpected message closes the connection without a report')
   watches.tick(3_600)
   const killed = dialer.open(first)
   killed.opener.receive(3_600, { watching: {} }, killed.line)
   killed.opener.receive(3_700, undefined, Object.assign(killed.line, { isFinished: true }))
-  t.same(heard, [first, [first]], 'one that its system has ended in order is told as such')
+  t.same(heard, [first, [first]], 'a clean close is reported as a FIN')
 })
 
 t.test(
@@ -278,9 +286,9 @@ t.test(
     rig.receive('b', { updates: [...dead('c', 10)] })
     const [c, d] = ['c', 'd'].map((name) => dialer.dialled.find(({ to }) => to === name)!)
     c.opener.receive(300, undefined, c.line)
-    t.same(heard, [], 'it is dead already')
+    t.same(heard, [], 'the close of a faulty member is not reported')
     watches.tick(1_000)
-    t.equal(dialer.dialled.length, 3, 'and not tried again')
+    t.equal(dialer.dialled.length, 3, 'the connection is not reopened')
     rig.receive('b', { updates: [...dead('d', 10)] })
     watches.changed(1_000)
     watches.tick(1_100)
@@ -415,7 +423,7 @@ t.test('a TCP ping is retried once if the connection closes without an ack', asy
   conversations.ping(memberOf('b'), 7)
   const { opener, line } = dialer.open('b')
   opener.receive(1, undefined, line)
-  t.equal(dialer.dialled.length, 2, 'its process may be about to end')
+  t.equal(dialer.dialled.length, 2, 'the ping is retried, because the process may be about to exit')
   dialer.dialled[1].opener.failed(2, EVIDENCE.refused)
   t.same(heard, [[7, EVIDENCE.refused]])
   conversations.ping(memberOf('b'), 8)
@@ -423,9 +431,9 @@ t.test('a TCP ping is retried once if the connection closes without an ack', asy
     const again = dialer.open('b')
     again.opener.receive(1, undefined, again.line)
   }
-  t.equal(dialer.dialled.length, 4, 'but not for ever')
+  t.equal(dialer.dialled.length, 4, 'the ping is retried only once')
   conversations.ping(memberOf('b'), 9)
   const late = dialer.open('b')
   late.opener.receive(late.opener.receiveTimeoutMs, undefined, late.line)
-  t.equal(dialer.dialled.length, 5, 'nor after its time-out')
+  t.equal(dialer.dialled.length, 5, 'the ping is not retried after its timeout')
 })

@@ -7,8 +7,8 @@ t.test('receive and tick do not allocate over a million calls', async (t) => {
   const args = ['--expose-gc', 'test/membership/core/allocation-probe.js']
   const printed = execFileSync(process.execPath, args, { encoding: 'utf8', env })
   const { receive, tick } = JSON.parse(printed) as { receive: number; tick: number }
-  t.ok(receive < 1, `${receive} bytes a datagram`)
+  t.ok(receive < 1, `${receive} bytes per datagram`)
   // One object per call would take at least 16 bytes. Noise from the JIT compiler varies between
   // 0.4 and 4.1 bytes.
-  t.ok(tick < 8, `${tick} bytes a tick, suspicions and verdicts among them`)
+  t.ok(tick < 8, `${tick} bytes per tick, including suspicions and verdicts`)
 })

@@ -211,7 +211,7 @@ t.test('with signed identities, a lying member cannot harm the other members', a
       }
       Object.assign(lies, { datagrams: 0, streams: 0 })
       const harm = await team.judge()
-      t.ok(transport.told > 125 * ROUNDS, `${transport.told} lies`)
+      t.ok(transport.told > 125 * ROUNDS, `${transport.told} forged messages`)
       t.same(harm.slice(0, 12), [], `seed ${seed}: ${harm.length}`)
     })
   }
@@ -308,7 +308,11 @@ t.test('an attacker without the encryption key cannot change anything', async (t
       }
       const harm = await team.judge()
       t.same(harm.slice(0, 12), [], `seed ${seed}: ${harm.length} after ${outsider.told} attempts`)
-      t.same([heard.length, new Set(heard).size], [4 * ROUNDS, 4 * ROUNDS], 'each message once')
+      t.same(
+        [heard.length, new Set(heard).size],
+        [4 * ROUNDS, 4 * ROUNDS],
+        'each message is delivered once',
+      )
       t.equal(
         team.clusters.every(({ members }) => members.length === 4),
         true,

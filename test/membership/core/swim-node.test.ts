@@ -86,9 +86,9 @@ t.test('responding to pings', async (t) => {
         const updates = rig.take().flatMap(({ packet }) => packet.updates)
         return updates.some(({ accuser }) => accuser && (accuser | 0) === ownHash)
       }
-      t.notOk(told(), 'not before it is over')
+      t.notOk(told(), 'the relay does not confirm before its budget has expired')
       rig.runTo(260)
-      t.equal(rig.node.counters.accusations, before, 'it raises none itself')
+      t.equal(rig.node.counters.accusations, before, 'the relay raises no accusation of its own')
       return told()
     }
     t.ok(confirmed(true))
@@ -200,7 +200,7 @@ t.test('joining, leaving and removing members', async (t) => {
     t.equal(rig.standing('c'), FAULTY)
     t.same(rig.changes.at(-1), { id: 'b', from: LEFT, to: ABSENT })
     const known = rig.node.syncAnswer(rig.now, new Rig({ id: 'z' }).node.syncOffer(true))
-    t.equal(known.records.length, 2, 'a and d: a bucket of tombstones alone is empty')
+    t.equal(known.records.length, 2, 'a bucket that contains only tombstones is not sent')
     rig.runTo(200_000)
     t.equal(rig.standing('c'), ABSENT)
   })
@@ -236,12 +236,12 @@ t.test('joining, leaving and removing members', async (t) => {
     t.same(rig.syncs, [rig.node.table.findId('b')])
     rig.receive('b', { updates: [alive('b', 11)] })
     rig.runTo(60_000)
-    t.equal(rig.syncs.length, 1, 'and no more once it is back')
+    t.equal(rig.syncs.length, 1, 'the attempts stop once the member has returned')
     const large = new Rig().start(...'bcdefghijklmnopqrstuvwxyz'.split('')).quiet()
     large.receive('b', { updates: [...dead('c', 10), claim('d', 10, LEFT)] })
     for (let at = large.now; at < 1_000_000; at += 400) large.runTo(at).take()
     const tries = large.syncs.filter((index) => index === large.node.table.findId('c')).length
-    t.ok(tries < 25, `one of 25 tries it about once in 25 intervals of 100, got ${tries}`)
+    t.ok(tries < 25, `25 members share the attempts: ${tries} in 100 intervals`)
   })
 })
 
@@ -283,7 +283,7 @@ t.test('application messages', async (t) => {
     t.equal(rig.node.counters.droppedMessages, 2)
     rig.receive('b', { message: Uint8Array.of(3), receiver: rig.node.table.hash(1 as never) >>> 0 })
     rig.receive('b', { message: Uint8Array.of(4), receiverIncarnation: 1 })
-    t.same(got, ['b 1 2'], 'neither one for another member, nor for an earlier run of ours')
+    t.same(got, ['b 1 2'], 'messages for another member or for an earlier process are dropped')
     t.equal(rig.node.counters.droppedMessages, 4)
     delete outbox.message
     rig.receive('b', { message: Uint8Array.of(1, 2) })

@@ -102,7 +102,9 @@ t.test('A seed file', async (t) => {
   })
 
   t.test('can be watched without an error if its directory does not exist', async (t) => {
-    const end = fileSeeds('/no/such/dir/seeds').watch?.(() => t.fail('nothing changes there'))
+    const end = fileSeeds('/no/such/dir/seeds').watch?.(() =>
+      t.fail('a change was reported for a missing directory'),
+    )
     end?.()
     t.throws(() => seedsOf(['file']), { code: 'BAD_ENDPOINT' })
   })
@@ -212,8 +214,8 @@ t.test('A snapshot', async (t) => {
     const after = await join(t, { id: 'again', seeds: ['127.0.0.1:1'], snapshot })
     await until(() => after.members.length === 2)
     t.ok(after.self.incarnation > before.self.incarnation)
-    t.same(readdirSync(pathTo(snapshot, '..')), ['member.json'], 'nothing half-written')
-    t.equal(statSync(snapshot).mode & 0o077, 0, 'for nobody else to read')
+    t.same(readdirSync(pathTo(snapshot, '..')), ['member.json'], 'no temporary file remains')
+    t.equal(statSync(snapshot).mode & 0o077, 0, 'only the owner may read the snapshot')
     // A member that is alone when it leaves keeps the previously saved endpoints.
     await other.leave()
     await until(() => after.members.length === 1)
@@ -264,7 +266,7 @@ t.test('A snapshot', async (t) => {
       },
     }
     t.same(readSnapshot(path, 'gyre', note), nothing)
-    t.same(faults, [], 'the first start of all')
+    t.same(faults, [], 'a missing snapshot is not a fault')
     for (const [text, why] of [
       ['{"version":1', /JSON/],
       ['{"version":2}', /unknown snapshot format/],
@@ -306,7 +308,7 @@ t.test('A snapshot', async (t) => {
     const endpoints = [parseEndpoint('127.0.0.1:1')]
     const voters = new Map()
     const past = { incarnation: 1, genesis: 9, termMs: 5, endpoints, voters, pins: {} }
-    const notifier = { fault: () => void t.fail('nothing goes wrong') }
+    const notifier = { fault: () => void t.fail('an unexpected fault was reported') }
     const roster = { remember: () => ({ incarnation: 2, genesis: 9, endpoints: [] }) }
     const timers: (() => void)[] = []
     const after = (_ms: number, callback: () => void): (() => void) => {
@@ -389,7 +391,7 @@ t.test('a discovery source that is slow or hangs does not delay the other source
     { code: 'SEEDS_UNREADABLE', message: 'the seed lookup for seeds[0] has not finished yet' },
   ])
   t.same((await all.find()).endpoints, [seed])
-  t.equal(asked, 1, 'it is not asked again meanwhile')
+  t.equal(asked, 1, 'a pending source is not queried again')
   answer({ endpoints: [late], failures: [] })
   await sleep(0)
   const later = all.find()

@@ -141,7 +141,11 @@ t.test('a folder that is not private makes the join fail', posix, async (t) => {
     symlinkSync(mkdtempSync(pathTo(tmp, 'target-')), path)
     await t.rejects(join(t, { seeds }), { code, message: `${path} is a symbolic link` })
   }
-  t.match(await source.find(), { endpoints: { length: 0 }, failures: [{ code }] }, 'also later on')
+  t.match(
+    await source.find(),
+    { endpoints: { length: 0 }, failures: [{ code }] },
+    'a later lookup fails too',
+  )
   t.throws(() => localSeeds('shop', { uid: uid! + 1 }), { code, message: /another user/ })
   t.throws(() => localSeeds('shop', { tmp: pathTo(tmp, 'missing') }), {
     code,

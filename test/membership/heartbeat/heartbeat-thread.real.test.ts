@@ -196,7 +196,7 @@ t.test('a connection that arrives before the transport has started is closed', a
   early.on('error', () => {}).resume()
   await once(early, 'close')
   await bound.close()
-  t.pass('nothing of it is left')
+  t.pass('the connection is closed')
 })
 
 t.test('a heartbeat thread that dies is replaced', several, async (t) => {

@@ -42,20 +42,24 @@ t.test(
     watchdog.add(10, carried(2))
     t.same(names(20), [])
     taken = 1
-    t.same([names(30), watchdog.hasPending], [[], true], 'the first one was dealt with')
+    t.same(
+      [names(30), watchdog.hasPending],
+      [[], true],
+      'a datagram that the main thread has processed is skipped',
+    )
     t.same([names(35), watchdog.hasPending], [[2], false])
     taken = 2
     watchdog.add(50, carried(3))
-    t.same(names(5_000), [], 'it hangs for good')
+    t.same(names(5_000), [], 'no datagram is returned after hangMs')
     taken = 3
     watchdog.add(6_000, carried(4))
-    t.same(names(6_025), [4], 'a new stall')
+    t.same(names(6_025), [4], 'a new stall is handled again')
     taken = 4
     for (let i = 0; i < 8_191; i++) watchdog.add(6_100, carried(5))
     t.notOk(watchdog.isFull)
     watchdog.add(6_100, carried(5))
-    t.ok(watchdog.isFull, 'no more is handed on')
-    t.equal(names(6_125).length, 8_192, 'all of them may be pings')
+    t.ok(watchdog.isFull, 'the queue reports that it is full')
+    t.equal(names(6_125).length, 8_192, 'all queued datagrams are returned')
     t.same([watchdog.isDead(6_200), watchdog.isDead(7_200)], [false, true])
   },
 )
@@ -95,7 +99,7 @@ t.test('the responder acknowledges pings for its member and ignores everything e
     }
     t.equal(answerer.respondTo(Buffer.alloc(60, 1)), undefined)
     const more = answerer.respondTo(close(packet('a')), () => Uint8Array.of(0x78, 1))
-    t.equal(more!.length, answer.length + 2, 'with news')
+    t.equal(more!.length, answer.length + 2, 'the ack carries the prepared update')
   }
 })
 
@@ -110,7 +114,7 @@ t.test('in mixed mode, a plaintext ping receives a plaintext ack', async (t) => 
   const packet = withChecksum(writer.bytes.subarray(0, writer.length))
   const answer = withoutChecksum(answerer.respondTo(packet)!)!
   const reader = new PacketReader()
-  t.ok(reader.read(answer, answer.length), 'the id of its key does not disturb')
+  t.ok(reader.read(answer, answer.length), 'the appended key id does not prevent decoding')
   t.same([reader.kind, reader.sequence], [PACKET.ack, 5])
   packet[3] ^= 1
   t.equal(answerer.respondTo(packet), undefined)
@@ -126,14 +130,14 @@ t.test('the thread refutes suspicions and announces a long stall', async (t) => 
   }
   const told = (stillMs: number, accused = -1): number | undefined =>
     news.select(stillMs, accused)?.[0]
-  t.equal(told(5_000), undefined, 'nothing is prepared')
+  t.equal(told(5_000), undefined, 'nothing is sent before updates are prepared')
   news.setStages([stage(0, 11), stage(1_000, 13)])
-  t.equal(told(500), undefined, 'all is as the others know it')
-  t.equal(told(500, 10), 11, 'an accusation is answered')
-  t.equal(told(500), 11, 'and told to all')
+  t.equal(told(500), undefined, 'nothing is sent during a short stall')
+  t.equal(told(500, 10), 11, 'an accusation is refuted')
+  t.equal(told(500), 11, 'the refutation is repeated to all members')
   t.equal(told(500, 11), 12)
-  t.equal(told(500, 12), 12, 'there is no more')
-  t.equal(told(1_000), 13, 'it hangs')
+  t.equal(told(500, 12), 12, 'the last prepared refutation is reused')
+  t.equal(told(1_000), 13, 'a long stall is announced')
   t.equal(told(1_500, 13), 14)
   news.setStages([stage(0, 21)])
   t.equal(told(9_000), undefined)
@@ -190,7 +194,7 @@ t.test(
     })
     stallRecords.look()
     stallRecords.look()
-    t.equal(said.length, 1, 'nothing has changed')
+    t.equal(said.length, 1, 'no updates are prepared while nothing changes')
     const [{ stages, told }] = said
     t.same(
       stages.map(({ afterMs }) => afterMs),
@@ -201,6 +205,6 @@ t.test(
     t.equal(incarnationOf(node.table.word(node.self)), latest + 1)
     node.leave(0)
     stallRecords.look()
-    t.same(said[1].stages, [], 'one that leaves is not called alive')
+    t.same(said[1].stages, [], 'a leaving member is not announced as alive')
   },
 )

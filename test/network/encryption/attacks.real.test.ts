@@ -122,7 +122,7 @@ t.test('replayed datagrams are dropped', async (t) => {
   for (let i = 0; i < 5; i++) send(all[0], recorded[0])
   await until(() => all[0].stats.droppedReplay >= 4)
   await sleep(300)
-  t.equal(all[0].stats.droppedReplay, 4, 'the first one was honest')
+  t.equal(all[0].stats.droppedReplay, 4, 'every copy after the first is dropped')
   t.same(events, [])
 })
 
@@ -142,7 +142,7 @@ t.test('reflected and misdirected pings get no response', async (t) => {
     return droppedReflected === 50 && droppedTarget === 50 && droppedRelay === 50
   })
   await sleep(200)
-  t.equal(heard.length, 0, 'nothing comes back')
+  t.equal(heard.length, 0, 'no response is sent')
   t.same(events, [])
 })
 
@@ -307,7 +307,7 @@ t.test('new members can join despite hundreds of idle or replayed connections', 
   t.teardown(() => late.close())
   // The first join attempt may fail because of the connection flood.
   await until(() => late.members.length === 5)
-  t.ok(performance.now() - began < 3_000, 'others still get through')
+  t.ok(performance.now() - began < 3_000, 'a new member can still join')
   await until(() => target.stats.droppedReplay > 100)
 })
 

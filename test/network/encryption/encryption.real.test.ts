@@ -49,7 +49,7 @@ t.test('An encrypted cluster', async (t) => {
     await until(() => all[0].member('m3')?.state === 'left')
     const failures = all.map(({ stats }) => stats.droppedKey + stats.droppedUnsealed)
     t.same(failures, [0, 0, 0, 0])
-    t.equal(all[0].protocol.mtuBytes, 1_356, 'the seal fits into a datagram')
+    t.equal(all[0].protocol.mtuBytes, 1_356, 'the MTU leaves room for the encryption overhead')
   })
 
   t.test('rejects a member that lacks the key, and reports the reason', async (t) => {
@@ -110,7 +110,7 @@ t.test('An encrypted cluster', async (t) => {
     t.equal(first.stats.droppedKey, before.droppedKey + 1)
     await sleep(300)
     t.same(events, [])
-    t.ok(first.stats.datagramsSent - reflected < 20, 'nothing of it is answered')
+    t.ok(first.stats.datagramsSent - reflected < 20, 'reflected datagrams get no response')
     // Datagrams that were sent to one member must have no effect when they are replayed to another.
     await send(second.self.endpoint, ...heard.slice(0, 10))
     await sleep(300)
@@ -244,7 +244,11 @@ t.test('Key rotation', async (t) => {
         roster: broken,
       })
       const zeros = { op: 'rotate', key: new Uint8Array(32), id: '', force: false, target: nobody }
-      await t.rejects(fault.change(zeros), SyntaxError, 'a fault of our own is none of the asker’s')
+      await t.rejects(
+        fault.change(zeros),
+        SyntaxError,
+        'an internal error is thrown instead of being returned to the requester',
+      )
     },
   )
 

@@ -41,7 +41,7 @@ t.test('a key is 32 bytes or their base64 encoding', async (t) => {
   try {
     parseKey(secret)
   } catch (error) {
-    t.notOk((error as Error).message.includes(secret), 'the key is in no message')
+    t.notOk((error as Error).message.includes(secret), 'the error message does not contain the key')
   }
 })
 
@@ -105,31 +105,48 @@ t.test('in mixed mode, each peer receives the format that it can read', async (t
   }
   const isClear = (bytes: Uint8Array): boolean => Buffer.from(bytes).includes(text)
   const [a, b] = [mixed(), mixed()]
-  t.notOk(isClear(a.encryptFor('b', text)), 'where nobody is known to have no keys')
+  t.notOk(
+    isClear(a.encryptFor('b', text)),
+    'datagrams are encrypted while no member without keys is known',
+  )
   t.same(a.decryptFrom('old', withChecksum(text)), text)
   const clear = a.encryptFor('b', text)
-  t.ok(isClear(clear), 'where others have none')
-  t.equal(withoutChecksum(clear)?.length, text.length + 6, 'it ends with the id of the key')
+  t.ok(isClear(clear), 'datagrams are plaintext once a member without keys is known')
+  t.equal(
+    withoutChecksum(clear)?.length,
+    text.length + 6,
+    'a plaintext datagram ends with the key id',
+  )
   t.same(b.decryptFrom('a', clear), text)
   const answer = b.encryptFor('a', text)
-  t.notOk(isClear(answer), 'a has keys, as it has said')
+  t.notOk(isClear(answer), 'the response to a member that has announced its key is encrypted')
   t.same(a.decryptFrom('b', answer), text)
-  t.notOk(isClear(a.encryptFor('b', text)), 'b has shown that it has them')
+  t.notOk(
+    isClear(a.encryptFor('b', text)),
+    'datagrams to a member that has used the key are encrypted',
+  )
   t.ok(isClear(a.encryptFor('old', text)))
   const foreign = mixed(two)
   foreign.recordPeer('b', false)
   t.equal(b.decryptFrom('c', foreign.encryptFor('b', text))?.length, text.length + 6)
-  t.ok(isClear(b.encryptFor('c', text)), 'it has another key')
+  t.ok(isClear(b.encryptFor('c', text)), 'a member with another key receives plaintext')
   seconds += 61
-  t.notOk(isClear(b.encryptFor('new', text)), 'for a minute nobody without keys was met')
+  t.notOk(
+    isClear(b.encryptFor('new', text)),
+    'encryption resumes after a minute without plaintext members',
+  )
   clear[2] ^= 1
   t.equal(b.decryptFrom('a', clear), 'damaged')
   t.equal(b.decryptFrom('a', foreign.encrypt(text)), 'key')
-  t.same(mixed(one, false).decryptFrom('old', text), text, 'the simulator has no checksums')
+  t.same(
+    mixed(one, false).decryptFrom('old', text),
+    text,
+    'checksums can be disabled, as in the simulator',
+  )
   const { peers } = b as unknown as { peers: Map<string, boolean> }
   for (let i = peers.size; i < 65_536; i++) peers.set(String(i), false)
   b.recordPeer('last', true)
-  t.same([...peers], [['last', true]], 'it remembers so many, and begins anew')
+  t.same([...peers], [['last', true]], 'the peer table is cleared when it is full')
 })
 
 t.test('a datagram with any bit flipped is rejected', async (t) => {
@@ -141,7 +158,7 @@ t.test('a datagram with any bit flipped is rejected', async (t) => {
     const opened = to.decrypt(forged)
     if (opened !== 'key' && opened !== 'unsealed') t.fail(`bit ${bit}: ${String(opened)}`)
   }
-  t.same(to.decrypt(sealed), text, 'what was forged has used up nothing')
+  t.same(to.decrypt(sealed), text, 'forged datagrams do not use up the counter')
 })
 
 t.test('keys can be rotated while members exchange datagrams', async (t) => {
@@ -158,7 +175,7 @@ t.test('keys can be rotated while members exchange datagrams', async (t) => {
   old.use(one.id)
   const late = from.encrypt(text)
   both.keepOnly(two.id)
-  t.equal(to.decrypt(late), 'key', 'a key that was removed opens nothing')
+  t.equal(to.decrypt(late), 'key', 'a removed key no longer decrypts')
 })
 
 t.test('a datagram that is more than 12 hours old is rejected', async (t) => {
@@ -193,7 +210,7 @@ t.test('junk is dropped without being decrypted', async (t) => {
   }
   const changed = Buffer.from(sealed)
   changed[30] ^= 1
-  t.equal(to.decrypt(changed), 'replay', 'its counter is used up')
+  t.equal(to.decrypt(changed), 'replay', 'a used counter is rejected before decryption')
 })
 
 t.test('a machine that is restored from a snapshot does not reuse a nonce', async (t) => {
@@ -208,7 +225,7 @@ t.test('a machine that is restored from a snapshot does not reuse a nonce', asyn
     )
   })
   const to = datagrams([one], 'test', 1_000)
-  t.same(first.encrypt(text), again.encrypt(text), 'one state, twice')
+  t.same(first.encrypt(text), again.encrypt(text), 'both machines start in the same state')
   clocks[1] += 1
   const [early, late] = [first.encrypt(text), again.encrypt(text)]
   t.same(early.subarray(0, 20), late.subarray(0, 20), 'the salt and the counter are the same')
@@ -216,7 +233,11 @@ t.test('a machine that is restored from a snapshot does not reuse a nonce', asyn
   for (const jump of [60, -60]) {
     clocks[1] += jump
     const sealed = again.encrypt(text)
-    t.not(sealed.toString('hex', 6, 14), late.toString('hex', 6, 14), 'after a jump: another salt')
+    t.not(
+      sealed.toString('hex', 6, 14),
+      late.toString('hex', 6, 14),
+      'a clock jump causes a new salt',
+    )
     t.same(to.decrypt(sealed), text)
   }
 })
@@ -231,7 +252,7 @@ t.test('the oldest sender is evicted when the sender cache is full', async (t) =
   for (let i = 1; i < 131_072; i++) senders.set(String(i), known)
   t.same(to.decrypt(datagrams().encrypt(text)), text)
   t.equal(senders.size, 131_072)
-  t.same(to.decrypt(sealed), text, 'as if it had never been there')
+  t.same(to.decrypt(sealed), text, 'an evicted sender is treated as new')
 })
 
 /** Creates both ends of an in-memory connection, and records the frames that pass through it. */
@@ -280,7 +301,7 @@ t.test('a connection carries encrypted messages in order in both directions', as
   opener.send(say('offer'))
   opener.send(say('more'))
   t.same(await answerer.receive(9), say('offer'))
-  t.equal(log.length, 1, 'the second waits for the first answer')
+  t.equal(log.length, 1, 'the second message waits for the first response')
   answerer.send(say('answer'))
   t.same(await opener.receive(9), say('answer'))
   t.same(await answerer.receive(9), say('more'))
@@ -288,7 +309,7 @@ t.test('a connection carries encrypted messages in order in both directions', as
   opener.send(say('close'))
   t.same(await opener.receive(9), say('again'))
   t.same(await answerer.receive(9), say('close'))
-  t.equal(await answerer.receive(9), undefined, 'nothing more')
+  t.equal(await answerer.receive(9), undefined, 'no further message arrives')
   t.notOk(log.some((frame) => Buffer.from(frame).includes('answer')))
   opener.close()
   t.equal(closed(), 1)
@@ -303,7 +324,7 @@ t.test('the responder sends a plaintext refusal if there is no common key', asyn
   t.same(other.refusals, ['key'])
   t.equal(other.closed(), 1)
   other.answerer.send(say('to nobody'))
-  t.equal(other.log.length, 2, 'who has no key in common is told nothing')
+  t.equal(other.log.length, 2, 'nothing is sent after the refusal')
   const plain = streams()
   plain.ends[0].send(say('\n\x02hi'))
   t.equal(await plain.answerer.receive(9), undefined)
@@ -337,7 +358,7 @@ t.test('a connection to a member without keys is retried in plaintext', async (t
   others[1].send(NO_KEYS_REFUSAL)
   last.close()
   await last.receive(9)
-  t.equal(second.closed(), 1, 'it was closed meanwhile')
+  t.equal(second.closed(), 1, 'a retry is closed if the caller has closed the connection meanwhile')
   const gone = streams([one], [one], { reconnect: () => Promise.reject(new Error('gone')) })
   gone.opener.send(say('offer'))
   gone.ends[1].send(NO_KEYS_REFUSAL)
@@ -350,7 +371,11 @@ t.test('a connection to a member without keys is retried in plaintext', async (t
   t.equal(met.at(-1), true)
   const plain = streams([one], [one], {})
   plain.ends[0].send(say('offer'))
-  t.same(await plain.answerer.receive(9), say('offer'), 'as a member without keys begins')
+  t.same(
+    await plain.answerer.receive(9),
+    say('offer'),
+    'the retry starts like a connection from a member without keys',
+  )
   plain.answerer.send(say('answer'))
   t.same(await plain.ends[0].receive(9), say('answer'))
 })
@@ -372,7 +397,7 @@ t.test(
     second.frames[1][0] = first.frames[1][0]
     t.equal(await second.opener.receive(9), undefined)
     t.same(second.refusals, ['key'])
-    t.equal(second.log.length, 2, 'an opener refuses without a word')
+    t.equal(second.log.length, 2, 'the initiator closes without sending a refusal')
   },
 )
 
@@ -409,5 +434,5 @@ t.test('a truncated or repeated first frame is rejected', async (t) => {
   t.equal(await empty.answerer.receive(9), undefined)
   const early = streams()
   early.frames[1].push(new Uint8Array(60))
-  t.equal(await early.opener.receive(9), undefined, 'an answer before there was a question')
+  t.equal(await early.opener.receive(9), undefined, 'a response before any request is rejected')
 })

@@ -36,7 +36,7 @@ t.test('at the limit, a new connection evicts the least valuable connection', as
   t.same(
     gone,
     [7, 9, 8, 2],
-    'the silent one, two that said one thing, and one of the crowded address that is not in use',
+    'the silent connection is evicted first, then those with one message, then an idle one of the busiest address',
   )
   for (const { socket } of streams) socket.emit('close')
 })

@@ -99,14 +99,14 @@ t.test('a connection carries small and large messages in both directions', async
   t.ok(large.equals((await there.receive(5_000)) ?? new Uint8Array(0)))
   there.send(Buffer.from('back'))
   t.equal(Buffer.from((await opened.receive(1_000)) ?? []).toString(), 'back')
-  t.equal(await opened.receive(20), undefined, 'nothing came in time')
+  t.equal(await opened.receive(20), undefined, 'receive() times out')
   for (const text of ['1', '2', '3']) there.send(Buffer.from(text))
   await sleep(50)
   for (const text of ['1', '2', '3']) {
     t.equal(
       Buffer.from((await opened.receive(1_000)) ?? []).toString(),
       text,
-      'kept until asked for',
+      'a message is buffered until it is read',
     )
   }
   // These messages exceed the amount that is batched into one write.
@@ -114,8 +114,8 @@ t.test('a connection carries small and large messages in both directions', async
   for (const one of some) there.send(one)
   for (const one of some) t.ok(one.equals((await opened.receive(1_000)) ?? new Uint8Array(0)))
   there.close()
-  t.equal(await opened.receive(1_000), undefined, 'the stream ended')
-  t.equal(await opened.receive(1_000), undefined, 'and stays so')
+  t.equal(await opened.receive(1_000), undefined, 'receive() reports the closed connection')
+  t.equal(await opened.receive(1_000), undefined, 'the connection stays closed')
   opened.close()
   await sleep(50)
   opened.send(Buffer.from('into the void'))
@@ -127,7 +127,7 @@ t.test('a sender can wait until a slow peer has read the buffered data', async (
   const accepted = new Promise<Stream>((stream) => other.start({ datagram: () => {}, stream }))
   const opened = await one.connect(other.endpoint, 1_000)
   const there = await accepted
-  t.equal(opened.taken?.(), undefined, 'nothing to wait for')
+  t.equal(opened.taken?.(), undefined, 'there is no wait while nothing is buffered')
   // The first message on a connection must be short.
   opened.send(Buffer.from('hello'))
   await there.receive(1_000)
@@ -199,7 +199,7 @@ t.test('connecting to a port without a listener is refused', async (t) => {
   await gone.close()
   const refused = await one.connect(gone.endpoint, 500).catch((error: unknown) => error)
   t.ok(refused instanceof StreamRefused)
-  await t.rejects(one.connect(gone.endpoint, 0), 'nor in no time at all')
+  await t.rejects(one.connect(gone.endpoint, 0), 'a connection with a timeout of 0 also fails')
   const elsewhere = parseEndpoint('255.255.255.255:9')
   const unreachable = await one.connect(elsewhere, 500).catch((error: unknown) => error)
   t.notOk(unreachable instanceof StreamRefused || unreachable instanceof StreamUnanswered)
@@ -222,8 +222,11 @@ t.test(
     const end = parseEndpoint(`127.0.0.1:${port}`)
     for (let i = 0; i < 4; i++)
       results.push(await one.connect(end, 200).catch((error: unknown) => error))
-    t.notOk(results[0] instanceof Error, 'though it never gets to it')
-    t.ok(results[3] instanceof StreamUnanswered, 'no answer at all')
+    t.notOk(
+      results[0] instanceof Error,
+      'the connection opens although the process never accepts it',
+    )
+    t.ok(results[3] instanceof StreamUnanswered, 'a connection beyond the backlog gets no response')
   },
 )
 
@@ -251,7 +254,7 @@ t.test('binding fails with a clear error if the UDP or TCP port is in use', asyn
   t.teardown(() => socket.close())
   const taken = endpointOf('127.0.0.1', socket.address().port)
   await t.rejects(bindUdp(taken), { code: 'BIND_FAILED', message: /EADDRINUSE/ })
-  t.ok(await isFreeForStreams(socket.address().port), 'nothing is left of the try')
+  t.ok(await isFreeForStreams(socket.address().port), 'the failed bind leaves no port open')
   await t.rejects(bindUdp(parseEndpoint('192.0.2.1:0')), {
     code: 'BIND_FAILED',
     message: /no network interface has this address/,
@@ -267,7 +270,10 @@ t.test('send buffers are limited in number and reused', async (t) => {
   pool.release(taken[5])
   t.equal(pool.take(bytes, 2), taken[5])
   pool.release(taken[6])
-  t.ok((pool.take(new Uint8Array(5_000), 5_000) as Buffer).length >= 5_000, 'grows where it must')
+  t.ok(
+    (pool.take(new Uint8Array(5_000), 5_000) as Buffer).length >= 5_000,
+    'a larger buffer is allocated when needed',
+  )
 })
 
 t.test('an ephemeral port that is free only for TCP is replaced by another port', async (t) => {
@@ -283,13 +289,13 @@ t.test('an ephemeral port that is free only for TCP is replaced by another port'
     return Promise.reject(Object.assign(new Error('kept'), { code: 'EACCES' }))
   }
   await t.rejects(bindUdp(ANY, kept), { code: 'BIND_FAILED' })
-  t.equal(calls, 32, 'Windows keeps some for itself')
+  t.equal(calls, 32, 'ports that Windows reserves are replaced too')
   const fixed = parseEndpoint('127.0.0.1:5')
   await onWindows(() => t.rejects(bindUdp(fixed, kept), { message: /excludedportrange.*EACCES/ }))
   await t.rejects(bindUdp(fixed, kept), { message: /permission denied \(EACCES\)/ })
   calls = 16
   await t.rejects(bindUdp(parseEndpoint('127.0.0.1:5'), taken), { code: 'BIND_FAILED' })
-  t.equal(calls, 17, 'a port that was asked for is not replaced')
+  t.equal(calls, 17, 'an explicit port is not replaced')
   const explained = new GyreError('BAD_OPTION', 'the cause is already known')
   const reported = await bindUdp(ANY, () => Promise.reject(explained)).catch((error) => error)
   t.equal(reported, explained, 'an error from gyre itself is passed on unchanged')
@@ -314,9 +320,9 @@ t.test('socket errors and connections over the limit are counted', async (t) => 
   let closed = 0
   for (const one of silent) one.on('close', () => void closed++)
   await until(() => closed === 5)
-  t.equal(one.failures.streamsRefused, 5, 'those that came first')
+  t.equal(one.failures.streamsRefused, 5, 'the oldest connections are evicted')
   await until(() => closed === silent.length)
-  t.equal(one.failures.streamsRefused, 5, 'the others had a second to say something')
+  t.equal(one.failures.streamsRefused, 5, 'connections that time out are not counted as evicted')
 })
 
 t.test('closeStreams waits until a slow reader has received all data', async (t) => {
@@ -327,7 +333,7 @@ t.test('closeStreams waits until a slow reader has received all data', async (t)
   const reading = await other.connect(one.endpoint, 1_000)
   reading.send(Buffer.from('a silent stream is closed after a second'))
   await until(() => opened.length === 1)
-  t.ok(await opened[0].receive(10_000), 'once closed it would not count as heard')
+  t.ok(await opened[0].receive(10_000), 'the first message is read before the connection closes')
   for (let i = 0; i < 10; i++) opened[0].send(new Uint8Array(2_000_000))
   let isClosed = false
   const closing = one.closeStreams?.().then(() => (isClosed = true))
@@ -390,7 +396,7 @@ t.test(
     await sleep(200)
     t.ok(
       flood.writableLength > 25_000_000,
-      `${flood.writableLength} of 50,000,000 bytes wait there`,
+      `${flood.writableLength} of 50,000,000 bytes wait at the sender`,
     )
     t.equal((await stream.receive(1_000))?.length, 50_000)
     flood.resume()

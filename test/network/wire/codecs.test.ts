@@ -76,12 +76,16 @@ t.test('a message with millions of empty fields is rejected before it is decoded
   t.match(
     decodeStream(encodeStream({ call })),
     { call: { topic: 'x' } },
-    'what users send is not counted',
+    "the bytes of a user's message are not counted as fields",
   )
   const asked = { key: 'k', body: zeros, hedged: false }
   t.equal(decodeForwarded(encodeForwarded(asked))?.key, 'k')
   for (const runs of [Array.from({ length: 9 }, () => 'a'), ['a'.repeat(33)]]) {
-    t.equal(decodeForwarded(encodeForwarded({ ...asked, runs })), undefined, 'made out of too much')
+    t.equal(
+      decodeForwarded(encodeForwarded({ ...asked, runs })),
+      undefined,
+      'too many or overlong run ids are rejected',
+    )
   }
 })
 
@@ -135,9 +139,13 @@ t.test('the fast path encodes calls and replies exactly as the generated code do
     }
   }
   const later = Buffer.concat([encodeForwardReply({ handled: bodies[1] }), Buffer.of(120, 1)])
-  t.same(decodeForwardReply(later), { handled: bodies[1] }, 'with a field of a later release')
+  t.same(decodeForwardReply(later), { handled: bodies[1] }, 'a field of a later release is skipped')
   const whole = encodeStream({ reply: { id: 300, failure: '', reason: '', body: bodies[2] } })
   for (let length = 0; length < whole.length; length++) {
-    t.equal(decodeStream(whole.subarray(0, length)), undefined, `${length} of its bytes`)
+    t.equal(
+      decodeStream(whole.subarray(0, length)),
+      undefined,
+      `a message that is truncated to ${length} bytes is rejected`,
+    )
   }
 })

@@ -65,7 +65,7 @@ t.test(
     await once(capture, 'exit')
     const ports = [one, other].map(({ self }) => Number(self.endpoint.split(':')[1]))
     const text = shown(file, ports)
-    t.match(text, /gyre \d+ ping/, 'their checksum is no part of the packet')
+    t.match(text, /gyre \d+ ping/, 'the checksum does not prevent decoding')
     t.match(text, /Message: gyre\.StreamMessage[^]*Field\(3\): topic = hello/)
     t.notMatch(text, /Lua Error|Malformed/)
   },

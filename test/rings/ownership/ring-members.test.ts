@@ -25,10 +25,13 @@ t.test('the view reports which members participate and which are gone', async (t
   t.equal(ringMembers.dueAt(1_000), 1_100)
   t.ok(
     ringMembers.isGone(1_100, 'd'),
-    'the claims of those that it gave its slots to had time to arrive',
+    'a member that has left is gone once the claims of its successors have had time to arrive',
   )
   t.same(ringMembers.leaving, ['e'])
-  t.ok(ringMembers.isGone(1_100, 'f') && ringMembers.isGone(1_100, 'unknown'), 'for so long')
+  t.ok(
+    ringMembers.isGone(1_100, 'f') && ringMembers.isGone(1_100, 'unknown'),
+    'other absent members are gone after the same delay',
+  )
   t.ok(ringMembers.hasLeft('d'))
   t.equal(ringMembers.successor(1_050, 3, 'c'), 'a')
   t.notOk(ringMembers.isOverdue(1_050, 'c'))
@@ -42,7 +45,11 @@ t.test('the view reports which members participate and which are gone', async (t
   t.equal(pair.liveSummary, '1 of 2 members')
   const silent = ['b', 'c'].map((id) => enrolled(id, { state: 'suspect' }))
   const suspecting = rollOf([enrolled('a'), ...silent])
-  t.same([suspecting.minority, suspecting.cutOff], [false, true], 'suspects do not answer')
+  t.same(
+    [suspecting.minority, suspecting.cutOff],
+    [false, true],
+    'suspects count as unreachable, but do not make a minority',
+  )
   const changing = ringMembers.change([enrolled('x')])
   const large = new RingMembers(new Ring({ slots: 65_536 }), {
     suspectOwns: true,
@@ -51,7 +58,11 @@ t.test('the view reports which members participate and which are gone', async (t
   })
   const slices = large.change([enrolled('x')])
   slices.next()
-  t.equal(large.successor(1, 1, 'y'), undefined, 'nobody inherits while it is being worked out')
+  t.equal(
+    large.successor(1, 1, 'y'),
+    undefined,
+    'there is no successor while the placement is being computed',
+  )
   for (const _ of changing);
   for (const _ of slices);
   t.equal(large.successor(1, 1, 'y'), 'x')
@@ -59,7 +70,7 @@ t.test('the view reports which members participate and which are gone', async (t
   t.equal(large.isGone(5, 'stranger-1'), false)
 })
 
-t.test('an heir keeps its right to a slot until the old lease has expired', async (t) => {
+t.test('a successor keeps its right to a slot until the old lease has expired', async (t) => {
   const options = { suspectOwns: true, graceMs: 100, leaseMs: 60_000 }
   const ringMembers = new RingMembers(new Ring({ slots: 16 }), options)
   for (const _ of ringMembers.change([enrolled('a'), enrolled('b', { state: 'faulty' })]));
@@ -112,7 +123,7 @@ t.test(
     const slots = before.flatMap((owner, slot) => (owner === 'c' ? [slot] : []))
     const heirs = (now: number): unknown[] => slots.map((slot) => view.successor(now, slot, 'c'))
     const targets = slots.map((slot) => view.target(slot))
-    t.strictNotSame(heirs(1_050), targets, 'not each heir is the next owner')
+    t.strictNotSame(heirs(1_050), targets, 'some successors differ from the target owners')
     t.same(heirs(1_100), targets)
   },
 )

@@ -29,7 +29,7 @@ for (const placement of ['rendezvous', 'vnodes'] as const) {
       t.equal(owners[0], ring.ownerOfSlot(slot))
       t.same(ring.ownersOfSlot(slot, 5).slice(0, 3), owners)
     }
-    t.equal(ring.ownersOfSlot(1, 99).length, 7, 'never more than there are')
+    t.equal(ring.ownersOfSlot(1, 99).length, 7, 'the list is limited to the number of members')
     t.same(ringOf([], { replicas: 2 }).ownersOfSlot(1), [])
     t.same(ringOf([], { replicas: 2 }).ownersOfSlot(1, 3), [])
     t.equal(ringOf([]).heirOfSlot(1), undefined)
@@ -48,7 +48,7 @@ for (const placement of ['rendezvous', 'vnodes'] as const) {
     t.ok(Math.max(...loads) <= Math.ceil((1.25 * 512) / 8), `${loads}`)
     const heavy = ringOf([...many(4), { id: 'big', weight: 4 }], { slots: 4_096, points: 400 })
     const share = (heavy.loads().get('big') as number) / 4_096
-    t.ok(Math.abs(share - 0.5) < 0.07, `half, got ${share}`)
+    t.ok(Math.abs(share - 0.5) < 0.07, `expected about half of the slots, got ${share}`)
   })
 
   t.test(`${placement}: a join or leave moves only the slots of that member`, async (t) => {
@@ -72,7 +72,11 @@ for (const placement of ['rendezvous', 'vnodes'] as const) {
       for (let slot = 0; slot < three.slots; slot++) {
         t.equal(new Set(three.ownersOfSlot(slot).map((id) => zoneOf.get(id))).size, 3)
         t.equal(new Set(one.ownersOfSlot(slot).map((id) => hostOf.get(id))).size, 2)
-        t.equal(alone.ownersOfSlot(slot).length, 2, 'where there is nobody else, anybody will do')
+        t.equal(
+          alone.ownersOfSlot(slot).length,
+          2,
+          'replicas share a zone if there is no alternative',
+        )
       }
     },
   )
@@ -90,7 +94,11 @@ for (const placement of ['rendezvous', 'vnodes'] as const) {
       t.equal(after.heirOfSlot(slot, gone), replica)
     }
     t.ok(inherited > 20)
-    t.equal(after.heirOfSlot(3), after.heirOfSlot(3, {}), 'wherever that one stood')
+    t.equal(
+      after.heirOfSlot(3),
+      after.heirOfSlot(3, {}),
+      'the zone and host of the previous owner are optional',
+    )
   })
 
   t.test(`${placement}: a plan lists the moves without changing the ring`, async (t) => {
@@ -119,7 +127,8 @@ for (const placement of ['rendezvous', 'vnodes'] as const) {
     while (change.next().done !== true) {
       slices++
       t.equal(ring.ownersOfSlot(slices).length, 2)
-      if (diff(before, ring.assignment()).length > 0) return t.fail('it showed too early')
+      if (diff(before, ring.assignment()).length > 0)
+        return t.fail('the update was visible before it finished')
     }
     t.ok(slices > 6, `${slices} slices`)
     t.same(diff(ringOf(many(4), { slots: 65_536, points: 10 }).assignment(), ring.assignment()), [])
@@ -151,6 +160,10 @@ t.test('virtual nodes wrap around the circle, and ties are broken by id', async 
     { id: 'b', weight: 200 },
   ])
   t.same(diff(twice.assignment(), turned.assignment()), [])
-  t.equal(ring.ownerOfSlot(0), ring.ownerOfSlot(65_535), 'past the last point comes the first')
+  t.equal(
+    ring.ownerOfSlot(0),
+    ring.ownerOfSlot(65_535),
+    'the circle wraps around after the last point',
+  )
   t.equal(ring.loads().size, 2)
 })

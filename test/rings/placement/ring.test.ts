@@ -98,14 +98,15 @@ t.test('the portable logarithm agrees with Math.log to nearly full precision', a
   let last = Infinity
   for (let h = 0; h < 2 ** 32; h += 65_537) {
     const value = negativeLog(h | 0)
-    if (value >= last) t.fail(`not falling at ${h}`)
+    if (value >= last) t.fail(`the result does not decrease at ${h}`)
     last = value
   }
   // A higher hash value must always have a lower cost. Check adjacent values too, including those
   // at which the exponent changes.
   for (let power = 0; power <= 32; power++) {
     for (let h = Math.max(1, 2 ** power - 20); h < Math.min(2 ** 32, 2 ** power + 20); h++) {
-      if (negativeLog(h | 0) >= negativeLog((h - 1) | 0)) t.fail(`not falling at ${h}`)
+      if (negativeLog(h | 0) >= negativeLog((h - 1) | 0))
+        t.fail(`the result does not decrease at ${h}`)
     }
   }
 })
@@ -197,7 +198,7 @@ t.test('the lower cost always wins, even when the comparison uses bounds', async
     }),
     { numRuns: 5_000 },
   )
-  t.ok(beats(contender('a', 1), 7, contender('b', 1), 7), 'ties go by id')
+  t.ok(beats(contender('a', 1), 7, contender('b', 1), 7), 'ties are broken by id')
 })
 
 t.test('any order of the same joins and leaves gives identical owners', async (t) => {
@@ -232,7 +233,7 @@ t.test('no member exceeds the load bound, and loads are proportional to weights'
     slots: 8_192,
   })
   const share = (weighted.loads().get('big') as number) / 8_192
-  t.ok(Math.abs(share - 0.6) < 0.03, `three fifths, got ${share}`)
+  t.ok(Math.abs(share - 0.6) < 0.03, `expected about three fifths of the slots, got ${share}`)
 })
 
 t.test('without the load bound, the balance matches that of rendezvous hashing', async (t) => {
@@ -256,9 +257,12 @@ t.test(
     free.update(many(21))
     const moves = diff(before, free.assignment())
     t.ok(moves.every((move) => move.to === 'm20'))
-    t.ok(Math.abs(moves.length - 4_096 / 21) < 60, `a share, got ${moves.length}`)
+    t.ok(
+      Math.abs(moves.length - 4_096 / 21) < 60,
+      `the new member gets about its share: ${moves.length} slots`,
+    )
     free.update(many(20))
-    t.equal(diff(before, free.assignment()).length, 0, 'and its leave puts all back')
+    t.equal(diff(before, free.assignment()).length, 0, 'a leave restores the previous placement')
     const bound = ringOf(many(20), { slots: 4_096 })
     const held = bound.assignment()
     bound.update(many(21))
@@ -280,7 +284,11 @@ t.test('replicas are distinct, follow the owner, and take over when the owner fa
   for (const [slot, [owner, heir]] of before.entries()) {
     if (owner === 'm5') t.equal(unbound.ownerOfSlot(slot), heir)
   }
-  t.same(ring.owners('k', 99).toSorted(), ring.members, 'never more than there are')
+  t.same(
+    ring.owners('k', 99).toSorted(),
+    ring.members,
+    'the list is limited to the number of members',
+  )
   t.equal(ringOf(named('only'), { replicas: 3 }).owners('k').length, 1)
 })
 
@@ -356,14 +364,14 @@ t.test('ties are broken by member id and then by slot number', async (t) => {
   const [a, b] = [contender('a', 1), contender('b', 1)]
   t.ok(beats(a, 1, b, 1))
   t.notOk(beats(b, 1, a, 1))
-  t.ok(beats(b, 2, a, 1), 'the higher draw costs less')
+  t.ok(beats(b, 2, a, 1), 'the higher hash has the lower cost')
   const equalCosts = { size: 2, at: (_slot: number, rank: number) => rank, costOf: () => 1 }
   const run = new BoundedLoadMatcher(equalCosts, 4, Int32Array.of(2, 4)).run(1)
   let slices = 1
   let next = run.next()
   for (; next.done !== true; next = run.next()) slices++
   t.same([...next.value], [0, 0, 1, 1])
-  t.equal(slices, 6, 'a slice for each slot here, and one for who had too many')
+  t.equal(slices, 6, 'the update yields after each slot and once for the overloaded member')
 })
 
 t.test('lookups return the previous owners during an incremental update', async (t) => {
@@ -374,7 +382,11 @@ t.test('lookups return the previous owners during an incremental update', async 
   let slices = 0
   while (change.next().done !== true) {
     slices++
-    t.same(ring.owners('k', 3), [before[0]], 'replicas beyond those kept are not known meanwhile')
+    t.same(
+      ring.owners('k', 3),
+      [before[0]],
+      'additional replicas are unavailable during the update',
+    )
     t.equal(ring.heirOfSlot(0), undefined)
   }
   t.ok(slices > 3)

@@ -56,14 +56,14 @@ t.test(
     check.acquired(other, [1], 2n, 'node-0', 'failure')
     t.same(found, ['R14 2 0'])
     check.sample()
-    t.equal(found.length, 1, 'two claims may need a moment to meet')
+    t.equal(found.length, 1, 'a brief overlap is tolerated')
     world.run(3_500)
     check.sample()
     t.same(found, ['R14 2 0', 'R15 0 2'])
     check.gone(one)
     check.acquired(one, [1], 3n, undefined, 'join')
     check.sample()
-    t.equal(found.length, 2, 'its new life owns the slot since this moment only')
+    t.equal(found.length, 2, 'a restarted owner starts a new period of ownership')
   },
 )
 
@@ -120,15 +120,19 @@ t.test(
     const links = { from: [0], to: [1], ways: 'both' } as const
     t.same(foundWith([]), ['R18 -1 -1'])
     t.same(foundWith([0, 2]), ['R18 0 2'])
-    t.same(foundWith([0]), ['R19 2 0'], 'a request finds it')
+    t.same(foundWith([0]), ['R19 2 0'], 'a request detects the wrong owner')
     const apart = ({ network }: World) => network.add(Rules.cut(links))
-    t.same(foundWith([], apart), ['R18 -1 -1'], 'two of them over a third')
+    t.same(
+      foundWith([], apart),
+      ['R18 -1 -1'],
+      'two members that reach each other via a third are still checked',
+    )
     const alone = ({ network }: World) => network.add(Partitions.isolate(3, 'in'))
     t.same(foundWith([], alone), [])
     t.same(
       foundWith([], ({ network }) => network.add(Rules.lose(0.5))),
       [],
-      'it is not known',
+      'nothing is reported while packet loss makes reachability uncertain',
     )
     t.same(
       foundWith([], ({ network }) => network.add(Rules.blockUdp(links))),
@@ -143,7 +147,11 @@ t.test(
       [],
     )
     const hide = (world: World) => world.noteFault('address', [0, 1], true)
-    t.same(foundWith([], hide), ['R18 -1 -1'], 'who is not found finds others')
+    t.same(
+      foundWith([], hide),
+      ['R18 -1 -1'],
+      'members with a wrong address can still reach the others',
+    )
     const change = (world: World): void => {
       hide(world)
       world.at(5_000, () => world.noteFault('address', [0, 1], false))

@@ -165,7 +165,7 @@ t.test(
     const { cpuSeconds } = JSON.parse(two.out[0]) as { cpuSeconds: number }
     t.ok(
       cpuSeconds > 0 && cpuSeconds <= (user + system) / 1e6,
-      'the time of no thread counts twice',
+      'the CPU time of each thread is counted once',
     )
     const hashes = ({ out }: typeof one): string[] => {
       return (JSON.parse(out[0]).runs as { hash: string }[]).map(({ hash }) => hash)

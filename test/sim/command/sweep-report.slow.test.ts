@@ -147,7 +147,7 @@ export default simulation({ nodes: 2 }, async () => { throw new Error(${JSON.str
   t.equal(run.code, 1)
   const junit = read('junit')
   t.match(junit, String.raw`a \u001b[31mred\u0000 word,	a &lt;tab&gt; \ud800 &amp; \u202e more`)
-  t.match(junit, '\nlines', 'a new line stays one')
+  t.match(junit, '\nlines', 'a line break is preserved')
   t.match(read('report'), String.raw`a \u001b[31mred\u0000 word`)
   t.match(run.out.join('\n'), String.raw`a \u001b[31mred`)
 })

@@ -30,7 +30,7 @@ t.test('no pair of ordinary events loses a write silently or leaves the store st
   for (let seed = 1; seed <= rounds(50, 5); seed++) {
     t.equal(await violationOf(seed), undefined, `seed ${seed}`)
   }
-  t.equal(await violationOf(PAIRS + 1), undefined, 'a triple')
+  t.equal(await violationOf(PAIRS + 1), undefined, 'a sequence of three events passes')
 })
 
 /** Returns the violation of the first pair that consists of two kinds of events and has one. */

@@ -38,8 +38,8 @@ t.test('a repeated run and the replay of its token have the same trace', async (
   const name = 'entities-faults'
   const first = await perform(modulePlan(name, await simulationOf(name), 1), 1)
   const { plan, seed } = decodeToken(tokenOf(first))
-  t.equal((await perform(first.plan, 1)).hash, first.hash, 'the repeated run')
-  t.equal((await perform(plan, seed)).hash, first.hash, 'the replay')
+  t.equal((await perform(first.plan, 1)).hash, first.hash, 'the repeated run has the same trace')
+  t.equal((await perform(plan, seed)).hash, first.hash, 'the replay has the same trace')
 })
 
 t.test('the operator of a sweep does not forget a leaving member that has copies', async (t) => {

@@ -28,7 +28,11 @@ t.test('a copy is independent of its original, and hashes depend only on content
   const [one, other] = [new Map([['a', 1]]), new Map([['b', 2]])]
   one.set('b', 2)
   other.set('a', 1)
-  t.equal(hashOf(one, shared), hashOf(other, shared), 'in whatever order things were put in')
+  t.equal(
+    hashOf(one, shared),
+    hashOf(other, shared),
+    'the hash does not depend on the insertion order',
+  )
 })
 
 t.test('the search visits every state and reports the shortest path to a violation', async (t) => {

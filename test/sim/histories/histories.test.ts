@@ -45,13 +45,20 @@ t.test('an operation without a response may take effect late or never', async (t
   const reads = (...sums: number[]) => {
     return [open, ...sums.map((sum, i) => operation(2, 'n', 0, sum, 10 * i, 10 * i + 5))]
   }
-  t.equal(unexplained(reads(0, 0, 0), COUNTER), undefined, 'never')
-  t.equal(unexplained(reads(0, 0, 1), COUNTER), undefined, 'late')
-  t.ok(unexplained(reads(0, 1, 0), COUNTER), 'but not taken back')
-  t.ok(unexplained(reads(0, 2), COUNTER), 'nor twice')
+  t.equal(unexplained(reads(0, 0, 0), COUNTER), undefined, 'the operation may never take effect')
+  t.equal(unexplained(reads(0, 0, 1), COUNTER), undefined, 'the operation may take effect late')
+  t.ok(unexplained(reads(0, 1, 0), COUNTER), 'an effect cannot be undone')
+  t.ok(unexplained(reads(0, 2), COUNTER), 'the operation cannot take effect twice')
   const many = Array.from({ length: 30 }, () => open)
-  t.equal(unexplained([...many, ...reads(17, 30)], COUNTER), undefined, 'equal ones are tried once')
-  t.ok(unexplained([...many, ...reads(40)], COUNTER), 'also where nothing helps')
+  t.equal(
+    unexplained([...many, ...reads(17, 30)], COUNTER),
+    undefined,
+    'identical operations are tried only once',
+  )
+  t.ok(
+    unexplained([...many, ...reads(40)], COUNTER),
+    'the search also finishes if no order explains the history',
+  )
   t.equal(unexplained([operation(1, 'n', 0, undefined, 0), ...reads(0)], COUNTER), undefined)
 })
 
@@ -78,5 +85,5 @@ t.test('a history records the requests and responses of clients', async (t) => {
     { client: 1, begin: 0, end: 7, output: 3 },
     { client: 2, begin: 7, end: Infinity },
   ])
-  t.equal(history.operations.length, 2, 'what was refused for certain has not happened')
+  t.equal(history.operations.length, 2, 'an operation that was definitely rejected is not recorded')
 })

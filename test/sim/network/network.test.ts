@@ -117,10 +117,10 @@ t.test('partition rules allow exactly the expected links', async (t) => {
   const outward = Partitions.isolate(1, 'out')
   t.same([reach(outward, 1, 0), reach(outward, 0, 1)], [false, true])
   const full = Partitions.nat([1], 'full-cone', 10)
-  t.notOk(reach(full, 0, 1), 'nothing was sent yet')
+  t.notOk(reach(full, 0, 1), 'the NAT blocks traffic before anything has been sent')
   reach(full, 1, 5)
-  t.ok(reach(full, 0, 1), 'whoever')
-  t.notOk(reach(full, 0, 1, 11_000), 'the mapping has ended')
+  t.ok(reach(full, 0, 1), 'a full-cone mapping admits any sender')
+  t.notOk(reach(full, 0, 1, 11_000), 'the mapping has expired')
   const strict = Partitions.nat([1], 'port-restricted', 10)
   reach(strict, 1, 5)
   t.same([reach(strict, 5, 1), reach(strict, 0, 1)], [true, false])
@@ -155,7 +155,11 @@ t.test('firewall rules', async (t) => {
 
   t.test('report which connections can be opened', async (t) => {
     t.same(opens(Rules.blockUdp(both)), [true, true, true])
-    t.same(opens(Rules.blockTcp(one, 'lost')), [false, false, true], 'none without an answer')
+    t.same(
+      opens(Rules.blockTcp(one, 'lost')),
+      [false, false, true],
+      'no connection opens if the responses are lost',
+    )
     t.same(opens(Rules.blockTcp(one, 'stay')), [false, true, true])
     t.same(opens(Rules.reject(one)), [false, false, true])
     t.same(opens(Rules.cut(one)), [false, false, true])
@@ -224,11 +228,11 @@ t.test(
     t.same(heard.splice(0), ['refused'])
     near().send(new Uint8Array(1))
     world.run(10)
-    t.same(heard.splice(0), ['near ended'], 'the other end does not know')
+    t.same(heard.splice(0), ['near ended'], 'the other end does not notice the reset')
     end()
     far().send(new Uint8Array(1))
     world.run(10)
-    t.same(heard.splice(0), ['far ended'], 'the host that was reset knows no such stream')
+    t.same(heard.splice(0), ['far ended'], 'the other end is reset when it uses the connection')
   },
 )
 

@@ -27,7 +27,7 @@ t.test(
   'the report handles a run without faults, and a violation that names no member',
   async (t) => {
     const { outcome, recorder } = recorded({}, 10)
-    t.ok(recorder.messages.length <= 20, 'only the last ones are kept')
+    t.ok(recorder.messages.length <= 20, 'only the latest messages are retained')
     const calm = runPage(outcome, recorder, { about: { says: 'nothing at all' } })
     t.match(calm, /unnamed, seed 1: pass[^]*without faults[^]*No faults\.[^]*nothing at all/)
     t.notMatch(calm, /What failed|Messages before the failure/)
@@ -82,7 +82,7 @@ t.test(
     )
     t.match(at(700, 2), /never[^]*: met\)[^]*: exceeded\)/)
     t.equal(at(700, 2).match(/class="fault"/g)?.length, 9)
-    t.equal(at(700, 2).match(/<span>step 0</g)?.length, 1, 'the same again has one row')
+    t.equal(at(700, 2).match(/<span>step 0</g)?.length, 1, 'a repeated message is drawn in one row')
     const links = Array.from({ length: 70 }, (_, i) => {
       return {
         kind: 'loss',
@@ -141,10 +141,10 @@ t.test(
       const [, ...found] = /<title>probe (\w+) (\w+) (\w+) (\w+) (\w+)</.exec(page) ?? []
       const [wide, stops, bars, curves, zooms] = found
       t.equal(wide, 'false', `${width}: nothing is wider than the window`)
-      t.ok(Number(stops) > 12, 'it can be walked by keyboard')
-      t.equal(Number(bars), 6, 'a band for each fault')
-      t.equal(Number(curves), 4, 'curves over the time of the run')
-      t.equal(zooms, 'true', 'a violation leads to its time')
+      t.ok(Number(stops) > 12, 'the report can be navigated by keyboard')
+      t.equal(Number(bars), 6, 'each fault has a band')
+      t.equal(Number(curves), 4, 'the charts cover the duration of the run')
+      t.equal(zooms, 'true', 'selecting a violation zooms to its time')
     }
   },
 )

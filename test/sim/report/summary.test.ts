@@ -98,7 +98,7 @@ t.test('the summary describes kills, rejoins and runs without faults', async (t)
   t.match(
     told({ faults: twice }),
     /^Node 1 is killed at 2 s\. The other members/,
-    'who is dead is not killed',
+    'a node that is already dead is not killed again',
   )
   const back: Fault = { kind: 'join', atMs: 10_000, nodes: [1] }
   const again = told({ faults: [twice[0], back], ring: undefined })
@@ -364,7 +364,7 @@ t.test('the summary and healMs give the same time for healing', async (t) => {
   t.match(told({ faults }), `Within ${formatDuration(healMs)} after the partition heals`)
 })
 
-t.test('a figure that is summed over slots says so', async (t) => {
+t.test('a figure that is summed over slots is labelled as a sum', async (t) => {
   t.equal(formatFigure('unownedMs', 105_100), '105.1 s summed over slots')
   t.equal(formatFigure('dualMs', 340), '340 ms summed over slots')
   t.equal(formatFigure('unownedMaxMs', 340), '340 ms')

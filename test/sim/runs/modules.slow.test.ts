@@ -72,7 +72,7 @@ t.test('a run in a sweep starts only after its simulation has been loaded', asyn
     t.match({ ...swept, begun }, { verdict, begun: 1 })
   }
   const gone = sweepAfterLoading({ plan: { ...users, module: 'x.js' }, seed: 1, expect: {} }, () =>
-    t.fail('never loaded'),
+    t.fail('the simulation was never loaded'),
   )
   await t.rejects(gone, { code: 'USAGE' })
 })
@@ -143,7 +143,11 @@ t.test('merging all shards gives the same result as an unsharded sweep', async (
   t.same({ ...one, cpuSeconds: 0 }, { ...other, cpuSeconds: 0 })
   const folder = t.testdir({ 'notes.txt': 'no result' })
   for (const name of ['1-2.json', '2-2.json']) cpSync(file(name), join(folder, name))
-  t.same(await call(['merge', folder, '--json']), merged, 'also given as their folder')
+  t.same(
+    await call(['merge', folder, '--json']),
+    merged,
+    'the shards can also be given as a folder',
+  )
   t.match((await call(['merge', file('1-2.json')])).err, [/1 of 2 shards are missing: 2/])
   const twice = await call(['merge', file('1-2.json'), file('1-2.json')])
   t.match(twice.err, [/shard 1\/2 was given more than once/])

@@ -70,7 +70,7 @@ t.test('unusual plans run to completion with the expected verdict', async (t) =>
     { kind: 'crash', atMs: 500, nodes: everybody },
     { kind: 'join', atMs: 1_000, nodes: [1] },
   ]
-  t.equal(verdict({ nodes: 4, faults: gone }), 'pass', 'nobody to join over')
+  t.equal(verdict({ nodes: 4, faults: gone }), 'pass', 'a join without any running member passes')
   t.equal(verdict({ nodes: 2, faults: [{ kind: 'crash', atMs: 500, nodes: [1] }] }), 'pass')
   const nobody = ['crash', 'bridge', 'majorities', 'isolate', 'nat', 'swizzle'] as const
   const idle = nobody.map((kind) => ({ kind, atMs: 100 }))
@@ -92,7 +92,7 @@ t.test('unusual plans run to completion with the expected verdict', async (t) =>
   t.equal(
     verdict({ durationMs: 5_000, faults: late, settleMs: 20_000 }),
     'pass',
-    'after the heal nothing begins',
+    'no fault starts after the fault phase',
   )
   const busy = scenario({ name: 'busy', nodes: 60, durationMs: 15_000 })
     .at(1_000, 'stall', { nodes: [1], forMs: 9_000 })
@@ -141,7 +141,11 @@ ring: { mode: majority, slots: 16 }
 timeline: [{ at: 0s, partition: [[0], [1], [2], [3]] }]
 expect: { unownedMaxMs: 10s }`
     t.same(broken(apart), ['unownedMaxMs'])
-    t.equal(runOf('nodes: 3\nfor: 5s\nring: { slots: 16 }').figures.unownedMs, 0, 'opening is free')
+    t.equal(
+      runOf('nodes: 3\nfor: 5s\nring: { slots: 16 }').figures.unownedMs,
+      0,
+      'the time to open the ring is not counted',
+    )
   })
 })
 
@@ -188,8 +192,8 @@ t.test('network faults end when the fault phase ends', async (t) => {
     return run(plan, 1)
   })
   const [one, other] = ended.map(({ verdict, figures }) => ({ verdict, healMs: figures.healMs }))
-  t.same(one, other, 'healing is measured from then on')
-  t.ok(one.healMs > 0, 'and takes a while')
+  t.same(one, other, 'healing is measured from the end of the fault phase')
+  t.ok(one.healMs > 0, 'healing takes some time')
 })
 
 t.test('no hang detection time is reported when the paused member has no peers', async (t) => {

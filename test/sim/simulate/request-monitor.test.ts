@@ -39,6 +39,6 @@ t.test('requests that reach no handler on a healthy network fail the simulation'
 
 t.test('an address without a host neither responds nor runs callbacks', async (t) => {
   const side = unreachableHost(3)
-  side.when(() => t.fail('nobody is there'))
+  side.when(() => t.fail('an address without a host has run a callback'))
   t.equal(side.answers, 'nothing')
 })

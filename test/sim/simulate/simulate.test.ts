@@ -37,7 +37,7 @@ t.test('real clusters join, partition, heal, crash and rejoin in virtual time', 
   const first = await once()
   t.same(first.split, [2, 2, 3, 3, 3])
   t.ok(first.events.length > 5)
-  t.same(await once(), first, 'the same seed, the same run')
+  t.same(await once(), first, 'the same seed gives the same run')
 })
 
 t.test('slots move when membership changes, and timers run in virtual time', async (t) => {
@@ -161,7 +161,7 @@ t.test('key rotation during a partition behaves the same way in every run', asyn
   const first = await story()
   t.match(first[0], /could not complete the "install" step for key .* \(the member is unreachable/)
   t.equal(new Set(first.slice(1)).size, 1)
-  t.match(first[1], /^5 /, 'whoever was cut off is there again, with the new key')
+  t.match(first[1], /^5 /, 'the partitioned member rejoins with the new key')
   t.same(await story(), first)
 })
 
@@ -211,7 +211,7 @@ t.test('Two clusters with the same name', async (t) => {
       const one = await world.join(0, { ...foreign, seeds: [] })
       const other = await world.join(1, { ...foreign, seeds: [] })
       const third = await world.join(2, { ...foreign, seeds: seedOf(one) })
-      t.equal(genesis(third), genesis(one), 'who joins takes it over')
+      t.equal(genesis(third), genesis(one), 'a joining member adopts the cluster id')
       await world.sleep(1_000)
       const faults: string[] = []
       const lost = await world.join(3, { ...foreign, seeds: seedOf(other) })
@@ -285,7 +285,10 @@ t.test('The safety checks', async (t) => {
       message:
         /^S5 \(.* as soon as it learns that it is suspected or declared faulty, .*\) at \d+ ms, node-\d about node-\d: .*; seed 3$/,
     })
-    t.ok(await simulate({ nodes: 4, seed: 3, checks: false }, cutOff), 'unless they are off')
+    t.ok(
+      await simulate({ nodes: 4, seed: 3, checks: false }, cutOff),
+      'the test passes if the checks are disabled',
+    )
   })
 
   t.test('work with custom member ids and in encrypted clusters', async (t) => {

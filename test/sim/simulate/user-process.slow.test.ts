@@ -43,7 +43,7 @@ t.test('globals use virtual time inside a simulation, and are restored afterward
     await world.sleep(62_000)
     return [Math.random(), randomUUID(), crypto.randomUUID(), world.now]
   })
-  t.same(again, told, 'the same seed draws the same')
+  t.same(again, told, 'the same seed gives the same random numbers')
   t.same({ setTimeout, Date, now: performance.now, random: Math.random, fetch }, real)
 })
 
@@ -73,7 +73,7 @@ t.test('code outside the simulation keeps the real globals while it runs', async
   t.ok(Math.abs(Date.now() - new Date().getTime()) < 1_000 && Math.random() < 1)
   t.not(randomUUID(), crypto.randomUUID())
   t.equal(AbortSignal.timeout(1_000).aborted, false)
-  const soon = setImmediate(() => t.fail('it was cleared'))
+  const soon = setImmediate(() => t.fail('a cleared timer has fired'))
   clearImmediate(soon)
   await t.rejects(fetch('http://127.0.0.1:1/'), { message: /fetch failed/ })
   await once(connect(1, '127.0.0.1'), 'error')
@@ -270,7 +270,7 @@ t.test('simulated processes can send HTTP requests to each other', async (t) => 
     const [address] = b.endpoint.split(':')
     const viaGlobal = await a.run(() => fetch(new Request(`http://${address}/`)))
     t.equal(await viaGlobal.text(), 'GET / ')
-    t.equal((await fetch('http://node-1/')).status, 201, 'the test reaches them too')
+    t.equal((await fetch('http://node-1/')).status, 201, 'the test function can also send requests')
     const fails = async (url: string, cause: RegExp): Promise<void> => {
       await t.rejects(a.fetch(url), { message: 'fetch failed', cause: { message: cause } })
     }

@@ -32,7 +32,7 @@ t.test('shared member tables behave like separate tables', async (t) => {
   two.setAddress(b, 11, address, bytes)
   two.setWord(b, 44)
   three.setWord(b, 44)
-  t.equal(views.disputes, 1, 'one address is still the old one')
+  t.equal(views.disputes, 1, 'one table still has the old address')
   three.setAddress(b, 11, address, bytes)
   t.equal(views.disputes, 0)
   t.equal(three.endpoint(b), '10.9.9.9:7946')
@@ -58,11 +58,15 @@ t.test('shared member tables behave like separate tables', async (t) => {
   const d = directory.enterId('d')
   t.notOk(two.has(d))
   two.add(d)
-  t.equal(two.endpoint(d), '', 'no address yet')
+  t.equal(two.endpoint(d), '', 'the endpoint is empty until it is set')
   two.remove(d)
   three.add(d)
   three.remove(d)
-  t.equal(two.find(Buffer.from('d'), 0, 1), NO_MEMBER, 'known to the directory alone')
+  t.equal(
+    two.find(Buffer.from('d'), 0, 1),
+    NO_MEMBER,
+    'a member that is only in the directory is not found',
+  )
   t.equal(two.findId('d'), NO_MEMBER)
   two.add(d)
   two.setWord(d, 4)

@@ -15,7 +15,7 @@ t.test('a paused machine queues its inputs until the receive buffer is full', as
   machine.frozenUntil = 0
   machine.defer(1, () => done.push(-1))
   machine.defer(1, () => done.push(-2))
-  t.notOk(machine.catchUp(200), 'busy with the first')
+  t.notOk(machine.catchUp(200), 'the machine is still busy with the first input')
   t.equal(done.at(-1), -1)
   machine.clear()
   t.notOk(machine.isBusy(300))

@@ -101,11 +101,11 @@ t.test(
     const fresh = new World({ nodes: 2, start: 'empty' })
     fresh.boot(0, undefined, 'kept')
     fresh.boot(1, undefined, 'stale')
-    t.ok(fresh.engine(0).started, 'with nothing to remember')
+    t.ok(fresh.engine(0).started, 'a member starts even if it has no persisted state')
     const alone = new World({ nodes: 2, start: 'empty' })
     alone.boot(0, 1)
     alone.run(10_000)
-    t.ok(alone.engine(0).started, 'nobody lets it in, so it begins')
+    t.ok(alone.engine(0).started, 'a member starts alone if no seed accepts it')
   },
 )
 
@@ -187,7 +187,10 @@ t.test('a crashed host is detected sooner than a paused process', async (t) => {
   }
   const gone = secondsTo((world) => world.crash(3))
   const still = secondsTo((world) => world.stall(3, 30_000))
-  t.ok(still - gone >= 0.7, `${gone} s, ${still} s: 4.5 periods, and six`)
+  t.ok(
+    still - gone >= 0.7,
+    `${gone} s for a crash (4.5 periods), ${still} s for a pause (6 periods)`,
+  )
 })
 
 t.test('an accuser can crash while its TCP ping is in flight', async (t) => {
@@ -199,12 +202,12 @@ t.test('an accuser can crash while its TCP ping is in flight', async (t) => {
     [1, 2, 3, 4].find((index) => seen(world, index).relayed !== before[index - 1])
   world.runUntil(() => asking() !== undefined, 20_000)
   const accuser = asking() ?? 0
-  t.equal(seen(world, accuser).target, 0, 'its stream is under way')
+  t.equal(seen(world, accuser).target, 0, 'the TCP ping is in flight')
   let unheard = 0
   world.observe({ unheard: (source) => void (unheard += source === accuser ? 1 : 0) })
   world.crash(accuser)
   world.run(5_000)
-  t.equal(unheard, 0, 'the dead find out nothing')
+  t.equal(unheard, 0, 'the crashed accuser gathers no evidence')
   const left = [1, 2, 3, 4].filter((index) => index !== accuser)
   t.same(
     left.map((index) => world.engine(index).liveCount),
@@ -322,7 +325,7 @@ t.test('in a large simulation, the watchers of a killed node are notified', asyn
   world.refuse(7)
   heal()
   world.run(100)
-  t.equal(resets(), world.protocol.watches, 'unless the network is down')
+  t.equal(resets(), world.protocol.watches, 'no watcher is notified while the network is down')
   world.refuse(9)
   const [watcher] = world.running()
   for (const index of world.running().slice(0, 290)) if (index !== watcher) world.crash(index)
@@ -344,9 +347,9 @@ t.test('a connection to a crashed host is reset after the host restarts', async 
   t.equal(open(), 2)
   world.crash(2)
   world.run(500)
-  t.equal(open(), 2, 'a host that is gone ends nothing')
+  t.equal(open(), 2, 'a crashed host closes no connection')
   world.boot(2, 0)
   world.run(35_000)
-  t.equal(open(), 2, 'its stream was found broken, and opened anew')
+  t.equal(open(), 2, 'the broken connection is detected and reopened')
   t.ok(world.engine(0).counters.resets > 0)
 })

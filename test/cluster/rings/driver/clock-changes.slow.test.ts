@@ -80,7 +80,7 @@ for (const [mode, optionsOf] of Object.entries(MODES)) {
             t.same([...counts(rings)], [1], `${seconds} s`)
             for (const index of concerned) world.stepClock(index, -seconds)
           }
-          t.same([...reasons], ['moved'], 'but by planned hand-offs')
+          t.same([...reasons], ['moved'], 'slots move only by planned handoffs')
         })
       },
     )
@@ -111,7 +111,7 @@ for (const [mode, optionsOf] of Object.entries(MODES)) {
         const later = (await next()?.runSlot(own.slot, (one) => one)) as SlotContext
         t.ok(BigInt(later.token) > BigInt(own.token))
         await world.sleep(wakesAt - world.now)
-        t.ok(own.check(), 'it cannot notice')
+        t.ok(own.check(), 'the frozen owner cannot detect the pause')
         await world.until(() => !own.check(), 2_000)
         await world.until(() => counts([ring, ...others]).size === 1, 30_000)
       })

@@ -60,10 +60,14 @@ t.test('in-memory state survives an outage of the lease store', async (t) => {
 
     isAway = true
     await world.sleep(4_000)
-    t.same([rings.flatMap((ring) => ring.owned), loops.size], [[], 0], 'nobody acts')
+    t.same(
+      [rings.flatMap((ring) => ring.owned), loops.size],
+      [[], 0],
+      'no member owns a slot or runs a worker',
+    )
     for (const check of checks) t.notOk((await check)())
     const troubles = clusters[0].status().troubles.map(({ code }) => code)
-    t.same(troubles, ['SLOTS_UNOWNED', 'STORE_DOWN'], 'and the page says why')
+    t.same(troubles, ['SLOTS_UNOWNED', 'STORE_DOWN'], 'the status reports the cause')
     // During the outage, one member joins and another starts to leave. Their slots move once the
     // store recovers.
     rings.push(open(3))
@@ -80,7 +84,7 @@ t.test('in-memory state survives an outage of the lease store', async (t) => {
     await Promise.all([0, 2, 3].map((index) => rings[index].settled()))
     t.ok(rings[3].owned.length > 0)
     t.same(clusters[0].status().troubles, [])
-    t.same(await count(), each(2), 'no slot begins anew')
+    t.same(await count(), each(2), 'no slot loses its state')
     t.same(new Set(faults), new Set(['LEASES_DOWN']))
 
     // A member that leaves while the store is down loses its in-memory state and reports the loss.
@@ -134,7 +138,7 @@ t.test(
       t.match(told, [
         /^LEASES_DOWN cannot acquire or renew leases for ring "gyre\/jobs" because the lease store is unavailable: no response within 1000 ms$/,
       ])
-      t.ok(asked < 15, `asked ${asked} times in 20 s`)
+      t.ok(asked < 15, `${asked} requests in 20 s`)
       state.hangs = false
       await world.sleep(6_000)
       grants.length = 0
@@ -148,7 +152,7 @@ t.test(
       t.same(
         grants.map(({ round, seen }) => [round, seen]),
         [200, 500].flatMap((first) => Array.from({ length: 12 }, (_, i) => [first + i, 3n])),
-        'of the rounds that wait only the last one is of use',
+        'only the latest of the waiting rounds is sent',
       )
       t.equal(most, 8)
       t.equal(told.length, 2)

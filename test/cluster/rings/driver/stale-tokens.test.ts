@@ -25,7 +25,7 @@ for (const options of [{ mode: 'available' }, { mode: 'majority', voters: VOTERS
         const refusal = await ring.runSlot(slot, write).catch((error: unknown) => error)
         if (!(refusal instanceof StaleTokenError)) throw refusal
         ring.reportStaleToken(refusal.seen)
-        t.ok(ring.owned.includes(slot), 'it stays ours meanwhile')
+        t.ok(ring.owned.includes(slot), 'the member keeps the slot meanwhile')
         const isAbove = (): Promise<boolean> => ring.runSlot(slot, ({ term }) => term >= highest)
         await world.until(isAbove, 1_000)
         await ring.runSlot(slot, write)
@@ -48,7 +48,7 @@ t.test('terms stay above those of an earlier process that was up to a day ahead'
   t.equal(
     termMs(wrong.mint()),
     now + 22 * 60 * MINUTE_MS + 1,
-    'a snapshot of a year ahead does no harm',
+    'a snapshot that is a year ahead is ignored',
   )
 })
 
@@ -86,7 +86,11 @@ t.test(
       rings[0].carry({ release: () => Buffer.from('state'), acquire })
       const { owned } = rings[0]
       await world.sleep(1)
-      t.equal(acquired.splice(0).length, owned.length, 'what it owned before')
+      t.equal(
+        acquired.splice(0).length,
+        owned.length,
+        'the member acquires the slots that it owned before',
+      )
       const reasons = new Set<string>()
       rings[0].on('acquire', ({ reason }) => void reasons.add(reason))
 
@@ -95,7 +99,7 @@ t.test(
       await world.until(() => rings[0].owned.length === 0, 20_000)
       heal()
       await world.until(() => rings[0].owned.length === owned.length, 20_000)
-      t.same([acquired, reasons], [[], new Set(['kept'])], 'memory is as it was')
+      t.same([acquired, reasons], [[], new Set(['kept'])], 'the in-memory state is kept')
       t.same(
         faults.filter((fault) => fault.includes('state')),
         [],

@@ -166,10 +166,18 @@ t.test(
     for (const rulesData of later) {
       const odd = { ...first('slots 1024'), rulesData }
       t.equal(readRules('slots 1024', rulesData).rules, undefined)
-      t.equal(overruledBy(today({}), odd, odd), 'b', 'two such members overrule one')
+      t.equal(
+        overruledBy(today({}), odd, odd),
+        'b',
+        'two members with later rules overrule one member',
+      )
       t.equal(overruledBy(today({}), today({}), odd), undefined)
       const [own, other] = announced([today({}), odd])
-      t.equal(findEffectiveRules(own, [other]).holds(other), false, 'and none of them takes part')
+      t.equal(
+        findEffectiveRules(own, [other]).holds(other),
+        false,
+        'a member with later rules does not take part in the ring',
+      )
       t.throws(() => findEarlierConfig('jobs', configWith({ generation: 1 }), [other]), {
         code: 'RING_MISMATCH',
         message: /has the options \(generation 1, slots 1024\) here/,
@@ -231,12 +239,12 @@ t.test('the rules of a later generation win, followed by those of the majority',
 
 t.test('a role whose name looks like a mode is not mistaken for one', async (t) => {
   const [one, other] = [voters, ['x']].map((ids) => today({ mode: 'majority', voters: ids }))
-  t.equal(overruledBy(one, other, other), 'b', 'the first voters count')
+  t.equal(overruledBy(one, other, other), 'b', 'the initial voters are compared')
   const bystander = today({ role: 'majority' })
   t.equal(overruledBy(one, other, other, bystander), 'b')
   t.equal(
     overruledBy(one, other, other, { ...one, voters: '' }),
     undefined,
-    'until they are changed',
+    'the voters are not compared once they have been changed',
   )
 })

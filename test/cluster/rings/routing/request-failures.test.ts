@@ -222,7 +222,7 @@ async function serve(node: SimulatedNode): Promise<void> {
   cluster.ring('jobs', { slots: 16 }).handle('do', () => {}, IDEMPOTENT)
 }
 
-t.test('a member that restarts before its death is noticed answers within 500 ms', async (t) => {
+t.test('a member that restarts before its death is detected responds within 500 ms', async (t) => {
   for (const [seed, downMs] of [20, 50, 100].entries()) {
     await simulate({ nodes: 3, seed: seed + 1, program: serve }, async (world) => {
       await world.sleep(8_000)

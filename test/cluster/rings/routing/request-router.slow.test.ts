@@ -150,7 +150,11 @@ t.test('a request survives the death of its owner only if it is idempotent', asy
       else await t.rejects(answer, { code: 'CALL_LOST' })
       t.equal(handled.length, idempotent ? 2 : 1)
       const later = await rings[0].forward('do', key, bytes(''), { timeoutMs: 20_000 })
-      t.not(text(later), 'node-2', 'asked while nobody owned it, it waited')
+      t.not(
+        text(later),
+        'node-2',
+        'a request that is sent while the slot is unowned waits for the new owner',
+      )
       const wrong = rings[0].forward('do', key, bytes(''), { idempotent: 'yes' as never })
       await t.rejects(wrong, { code: 'BAD_OPTION' })
     })
@@ -218,7 +222,7 @@ t.test('requests beyond inFlightMax are retried', async (t) => {
       (await Promise.all(answers)).map((answer) => answer.length),
       [0, 0, 0, 0, 0, 0],
     )
-    t.ok(world.now - before >= 150, 'two at a time')
+    t.ok(world.now - before >= 150, 'only two requests run at a time')
   })
 })
 
@@ -263,7 +267,7 @@ t.test('a request fails when it times out, is aborted, or has no handler', async
     const early = other.forward('do', 'x', bytes(''), { timeoutMs: 2_000 })
     await world.sleep(200)
     own.handle('do', ({ from }) => bytes(from))
-    t.equal(text(await early), 'node-1', 'a route that comes later is waited for')
+    t.equal(text(await early), 'node-1', 'a request waits for a route that is registered later')
     await t.rejects(other.forward('no', 'x', bytes(''), { timeoutMs: 300 }), {
       code: 'NO_HANDLER',
     })
@@ -287,7 +291,7 @@ t.test(
         const answer = await a.request(b.id, 'route:jobs:do', body)
         t.same(decodeForwardReply(answer), { refused: '' })
       }
-      t.equal(b.stats.messagesMalformed, wrong.length, 'and is counted')
+      t.equal(b.stats.messagesMalformed, wrong.length, 'malformed requests are counted')
       const key = keyOf(ring, 'node-0')
       const body = encodeForwarded({ key, body: bytes('x'), hedged: false })
       const refused = decodeForwardReply(await a.request('node-1', 'route:jobs:do', body))
@@ -318,10 +322,10 @@ t.test('the response of an owner is validated before it is used', async (t) => {
         const malformed = decodeForwardReply(bad) === undefined
         const answer = ring.forward('do', key, bytes('x'))
         if (malformed && !idempotent) await t.rejects(answer, { code: 'CALL_LOST' })
-        else t.match(text(await answer), /^node-1 number x/, 'the next answer is honest')
+        else t.match(text(await answer), /^node-1 number x/, 'the next valid response is used')
       }
       t.equal(a.stats.messagesMalformed, 3)
-      t.equal(ring.owner(key)?.member.id, 'node-1', 'nothing has changed')
+      t.equal(ring.owner(key)?.member.id, 'node-1', 'an invalid response does not change the owner')
     })
   }
 })
@@ -337,7 +341,7 @@ t.test('a request that is being forwarded fails when its ring is closed', async 
     await t.rejects(remote, { code: 'CLOSED' })
     const before = world.now
     await t.rejects(ring.forward('do', 'x', bytes('')), { code: 'CLOSED' })
-    t.equal(world.now, before, 'and later ones at once')
+    t.equal(world.now, before, 'later requests fail immediately')
   })
 })
 

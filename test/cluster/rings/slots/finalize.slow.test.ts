@@ -130,7 +130,7 @@ t.test(
       await world.until(() => a.ring.owned.length === 0, 20_000)
       heal()
       await world.until(() => a.ring.owned.length === owned.length, 20_000)
-      t.same(finalized, [], 'a lease that is renewed in time gives nothing up')
+      t.same(finalized, [], 'a lease that is renewed in time finalizes no slot')
 
       void a.ring.runSlot(slot, () => world.sleep(12_000).then(() => order.push('run')))
       heal = world.partition([[0], [1, 2]])

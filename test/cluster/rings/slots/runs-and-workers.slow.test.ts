@@ -43,7 +43,7 @@ t.test('a worker that throws is reported, and its slot does not move', async (t)
     await world.sleep(2_000)
     t.same(began, [0, 100, 300, 700, 1_500])
     const message = `the worker for slot ${slot} of ring "jobs" threw and will be restarted: no`
-    t.same(faults.splice(0), [message], 'once')
+    t.same(faults.splice(0), [message], 'the failure is reported once')
     ring.each(({ signal }) => {
       return new Promise((_, reject) => void signal.addEventListener('abort', reject))
     })
@@ -54,7 +54,7 @@ t.test('a worker that throws is reported, and its slot does not move', async (t)
     await a.leave()
     await world.sleep(60_000)
     t.equal(began.length, 5)
-    t.same(faults, [], 'what a loop throws once it is to end does not count')
+    t.same(faults, [], 'an error that a worker throws after its abort is ignored')
   })
 })
 
@@ -80,7 +80,7 @@ t.test(
       }
       await world.sleep(20_000)
       t.equal(most, loops)
-      t.ok(loops > 1, `${loops} loops`)
+      t.ok(loops > 1, `${loops} workers have started`)
       t.same(new Set(reported), new Set([5]))
     })
   },
@@ -132,7 +132,7 @@ t.test('a run has a deadline, and can be aborted', async (t) => {
     await t.rejects(ring.runSlot(slot, never, { timeoutMs: 100 }), { code: 'DEADLINE' })
     t.ok(aborted)
     t.match(faults, [/did not finish within 100 ms/])
-    t.ok(ring.owned.includes(slot), 'it stays ours by rule')
+    t.ok(ring.owned.includes(slot), 'the member keeps the slot')
     const control = new AbortController()
     const waiting = ring.runSlot(slot, never, { signal: control.signal })
     control.abort(new Error('enough'))
@@ -160,7 +160,7 @@ t.test('a run that never finishes is aborted after drainMs, and its slot moves',
     })
     const left = clusters[0].leave()
     await world.sleep(250)
-    t.equal(await ring.runSlot(slot, () => 'here'), 'here', 'others are served meanwhile')
+    t.equal(await ring.runSlot(slot, () => 'here'), 'here', 'other runs are served meanwhile')
     await left
     t.equal(await run, false)
     t.equal(signal?.aborted, true)
@@ -197,7 +197,7 @@ t.test('exclusive runs for one key run one after the other', async (t) => {
       running--
     }
     await Promise.all([ring.run('k', work), ring.run('k', work)])
-    t.equal(most, 2, 'run alone is no lock')
+    t.equal(most, 2, 'runs that are not exclusive overlap')
     t.ok(await ring.run('k', ({ term, token }) => token === String(term)))
     most = 0
     const alone = { exclusive: true }
@@ -206,13 +206,13 @@ t.test('exclusive runs for one key run one after the other', async (t) => {
     const others = [ring.run(Buffer.from('k'), work, alone), ring.run('k', work, alone)]
     await t.rejects(fails, { message: 'mine' })
     const never = ring.run('k', work, { ...alone, timeoutMs: 50 })
-    await t.rejects(never, { code: 'DEADLINE' }, 'the wait for its turn counts')
+    await t.rejects(never, { code: 'DEADLINE' }, 'the timeout includes the wait for the lock')
     await Promise.all([late, ...others])
     t.equal(most, 1)
     most = 0
     const slot = ring.slotOf('k')
     await Promise.all([ring.run(7, work, alone), ring.runSlot(slot, work, alone)])
-    t.equal(most, 2, 'another key')
+    t.equal(most, 2, 'runs for different keys overlap')
   })
 })
 
@@ -228,7 +228,7 @@ t.test('a handoff waits for a run even if its caller has given up', async (t) =>
     const began = world.now
     const leaving = clusters[0].leave()
     await world.until(() => rings[1].owned.includes(slot), 3_000)
-    t.ok(ended && world.now - began > 900, 'the slot waited for it')
+    t.ok(ended && world.now - began > 900, 'the handoff has waited for the run')
     await leaving
   })
 })

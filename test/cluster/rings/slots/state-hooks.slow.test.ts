@@ -106,7 +106,8 @@ t.test('a state of many chunks arrives complete before the first run', async (t)
         },
       })
       ring.each(({ slot }) => {
-        if (i === 1 && slot === busy) t.ok(got.has(slot), 'the loop comes later')
+        if (i === 1 && slot === busy)
+          t.ok(got.has(slot), 'the worker starts after the state has arrived')
       })
     })
     const left = clusters[0].leave()

@@ -62,23 +62,29 @@ t.test('invalid state chunks and notifications are rejected without any effect',
     ]
     t.notOk((await Promise.all(malformed)).includes(true))
     t.equal(b.exchange.deps.messenger.counters.messagesMalformed, malformed.length)
-    t.notOk(await part('x', 0, 2 ** 26 + 1), 'longer than the limit')
-    t.notOk(await part('lo', 3, 5), 'without a first part')
+    t.notOk(await part('x', 0, 2 ** 26 + 1), 'a state above the size limit is rejected')
+    t.notOk(await part('lo', 3, 5), 'a chunk without a first chunk is rejected')
     t.equal(b.exchange.receiver.incomingCount, 0)
     t.ok(await part('hel', 0, 5))
-    t.notOk(await part('lo', 2, 5), 'at another position')
-    t.notOk(await part('lo', 3, 6), 'of another length')
-    t.notOk(await part('lo', 3, 5, {}, c), 'from another member')
-    t.notOk(await part('lose', 3, 5), 'longer than announced')
-    t.notOk(await part('hello', 0, 5, { transfer: 4 }), 'of an earlier transfer')
-    t.notOk(await notice(NOTICE.reserve, [slot], 4), 'a reservation of an earlier transfer')
+    t.notOk(await part('lo', 2, 5), 'a chunk at the wrong offset is rejected')
+    t.notOk(await part('lo', 3, 6), 'a chunk with another total length is rejected')
+    t.notOk(await part('lo', 3, 5, {}, c), 'a chunk from another member is rejected')
+    t.notOk(await part('lose', 3, 5), 'a chunk that exceeds the announced length is rejected')
+    t.notOk(
+      await part('hello', 0, 5, { transfer: 4 }),
+      'a chunk of an earlier transfer is rejected',
+    )
+    t.notOk(
+      await notice(NOTICE.reserve, [slot], 4),
+      'a reservation of an earlier transfer is rejected',
+    )
     await notice(NOTICE.cancel, [slot], 4)
     await notice(NOTICE.cancel, [slot], 5, c)
     t.ok(await part('lo', 3, 5), 'only the sender can cancel, and only this transfer')
     const large = a.ring.owned.slice(1, 5).map((one) => part('x', 0, 2 ** 26, { slot: one }))
     t.same(await Promise.all(large), [true, true, true, false], 'waiting states are bounded')
     await world.sleep(16_000)
-    t.equal(b.exchange.receiver.incomingCount, 0, 'and they expire')
+    t.equal(b.exchange.receiver.incomingCount, 0, 'waiting states expire')
   })
 })
 

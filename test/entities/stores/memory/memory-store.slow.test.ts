@@ -137,7 +137,7 @@ t.test('the last member logs that its entities are discarded when it leaves', as
   })
 })
 
-t.test('a new store waits for minMembers, says why, and then continues alone', async (t) => {
+t.test('a new store waits for minMembers, reports why, and then continues alone', async (t) => {
   await withTables({ nodes: 3, started: 1, minMembers: 3 }, async (tables, world) => {
     const [first] = tables.hosts
     const error = await errorOf(tables.on(0, (table) => table.load('k0')))

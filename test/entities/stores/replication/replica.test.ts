@@ -115,8 +115,16 @@ t.test('a write that is repeated after a failover takes effect once', async (t) 
   }
   t.same(repeat('confirm', '1', 'k'), ['done', '2'], 'the first attempt had arrived')
   t.same(repeat('batch', '1', 'k'), ['done', '2'], 'the first attempt was lost')
-  t.same(repeat('confirm', '1', 'k', '3'), ['unknown', '3'], 'the row has changed since')
-  t.same(repeat('batch', undefined, 'new'), ['unknown', undefined], 'it may have been deleted')
+  t.same(
+    repeat('confirm', '1', 'k', '3'),
+    ['unknown', '3'],
+    'the outcome is unknown if the row has changed since',
+  )
+  t.same(
+    repeat('batch', undefined, 'new'),
+    ['unknown', undefined],
+    'the outcome is unknown if the row may have been deleted',
+  )
 })
 
 t.test('a lost batch is sent again, and a delayed duplicate is ignored', async (t) => {

@@ -85,7 +85,11 @@ t.test(
     const rig = new Rig().start(...PEERS).quiet()
     witnessExit(rig, 'c')
     const sent = announcements(rig)
-    t.equal(sent.filter(mentions('c')).length, PEERS.length, 'the suspect is told too')
+    t.equal(
+      sent.filter(mentions('c')).length,
+      PEERS.length,
+      'the suspect also receives the accusation',
+    )
     t.equal(sent[0].packet.updates[0].accuser, (accuser('a') | core.EVIDENCE.reset) >>> 0)
     const other = new Rig().start(...PEERS).quiet()
     witnessExit(other.receive('b', { updates: [claim('d', 10, core.SUSPECT, 8)] }), 'c')
@@ -169,10 +173,11 @@ function measureJoins(loss: number): { ms: number; datagrams: number }[] {
 t.test('a join costs each member about one datagram in addition to its probes', async (t) => {
   for (const { ms, datagrams } of measureJoins(0)) {
     t.ok(datagrams < 5, `${datagrams} datagrams for each member in one second`)
-    t.ok(ms < 100, `known to all members after ${ms} ms`)
+    t.ok(ms < 100, `all members detect the join after ${ms} ms`)
   }
 })
 
 t.test('a join reaches every member although a tenth of the packets are lost', async (t) => {
-  for (const { ms } of measureJoins(0.1)) t.ok(ms < 2_000, `known to all members after ${ms} ms`)
+  for (const { ms } of measureJoins(0.1))
+    t.ok(ms < 2_000, `all members detect the join after ${ms} ms`)
 })

@@ -16,7 +16,7 @@ t.test('gossip', async (t) => {
     async (t) => {
       const rig = new Rig().start('b', 'c', 'd', 'e', 'f', 'g').quiet()
       const deadline = rig.receive('b', { updates: [claim('c', 10, LEFT)] }).deadline
-      t.equal(deadline, rig.now, 'now')
+      t.equal(deadline, rig.now, 'the next tick is due immediately')
       rig.take()
       rig.runTo(rig.now)
       t.equal(rig.take().length, 3)
@@ -169,7 +169,7 @@ t.test(
     t.not(rumours.accuserOf(c), 0)
     rig.node.learn(rig.now, [rig.recordOf('c', (11 << 2) | SUSPECT)])
     t.equal(rumours.accuserOf(c), 0)
-    t.ok(rumours.sendsOf(c) >= 0, 'the news goes on')
+    t.ok(rumours.sendsOf(c) >= 0, 'the update is still gossiped')
   },
 )
 

@@ -20,7 +20,7 @@ t.test(
     rig.receive('b', verdict)
     t.equal(rig.standing('c'), SUSPECT)
     const [told, ...others] = rig.take()
-    t.same([nameOf(told.to), others.length], ['c', 0], 'it is told, and nobody else')
+    t.same([nameOf(told.to), others.length], ['c', 0], 'only the accused member is notified')
     t.match(told.packet.updates, [{ word: (10 << 2) | SUSPECT }])
     rig.receive('b', { updates: [alive('c', 11)] })
     t.equal(rig.standing('c'), ALIVE)
@@ -45,7 +45,11 @@ t.test(
         const from = knowing.now
         knowing.receive('b', { updates: [claim('c', 10, SUSPECT, 8)] }).receive('b', verdict)
         knowing.runTo(from + 549)
-        t.equal(knowing.standing('c'), SUSPECT, 'it has not had the time to refute')
+        t.equal(
+          knowing.standing('c'),
+          SUSPECT,
+          'the member stays suspect until it has had time to refute',
+        )
         knowing.receive('b', { updates: [claim('d', 10, SUSPECT, 8)] }).runTo(from + 1_100)
         t.equal(knowing.standing('d'), SUSPECT)
         knowing.receive('b', { updates: [claim('d', 10, FAULTY)] })
@@ -71,7 +75,7 @@ t.test('a report with evidence is accepted sooner, and the evidence is passed on
   t.equal(lasts(silent, silent), 550)
   t.equal(lasts(ended, silent), 200)
   t.equal(lasts(silent, ended), 200)
-  t.equal(lasts(ended), 550, 'who was not accused before has the usual time')
+  t.equal(lasts(ended), 550, 'a member that was not suspected before gets the usual time')
   const rig = new Rig(ASKS).start('b', 'c', 'd', 'e').quiet()
   for (const accuser of [16, 32, 48]) {
     rig.receive('b', { updates: [claim('c', 10, SUSPECT, accuser | core.EVIDENCE.reset)] })
@@ -94,10 +98,14 @@ t.test('an accuser immediately receives our record, even long after we have refu
   const ping = { sequence: 7, target: Buffer.from('a') }
   rig.receive('b', { ping, updates: [claim('a', 101, SUSPECT, 8)] })
   const [ack, ...more] = rig.take()
-  t.same([ack.packet.body, more.length], ['ack', 0], 'an answer that is due anyway carries it')
+  t.same(
+    [ack.packet.body, more.length],
+    ['ack', 0],
+    'the record is piggybacked on an ack that is due anyway',
+  )
   t.ok(ack.packet.updates.some(({ word }) => word === 102 << 2))
   rig.receive('stranger', { updates: [claim('a', 102, SUSPECT, 8)] })
-  t.notOk(to(rig.take()).includes('undefined'), 'a stranger gets none')
+  t.notOk(to(rig.take()).includes('undefined'), 'an unknown sender receives no record')
 })
 
 t.test('a few members remind a suspect once per period, unless it is degraded', async (t) => {

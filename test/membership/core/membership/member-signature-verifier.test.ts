@@ -89,7 +89,7 @@ t.test('other members cannot invent, move, revive or remove a member', async (t)
   hear(a, 'c', claim('b', 10, SUSPECT, 4))
   t.equal(a.standing('b'), SUSPECT)
   hear(a, 'c', claim('a', 10, SUSPECT, 4))
-  t.ok(a.incarnation('a') > 10, 'and we deny it')
+  t.ok(a.incarnation('a') > 10, 'the accusation is refuted')
   hear(a, 'c', claim('y', 10, SUSPECT, 4))
   t.equal(a.standing('y'), ABSENT)
 })
@@ -107,7 +107,7 @@ t.test(
     t.equal(a.standing('b'), FAULTY)
     const again = run(20)
     hear(again, 'a', claim('b', 5_000, FAULTY))
-    t.equal(again.incarnation('b'), 20, 'the word of others alone changes nothing')
+    t.equal(again.incarnation('b'), 20, 'an unsigned incarnation changes nothing')
     // Start a sync, as the reconnector does for faulty members.
     const answer = again.node.syncAnswer(0, a.node.syncOffer(false))
     again.node.syncFinish(0, a.node.syncClose(0, answer))
@@ -189,7 +189,11 @@ t.test('a joining member without the right identity is rejected with a reason', 
     ...plain.node.syncOffer(true),
     from: { ...plain.node.record, id: new Uint8Array(0) },
   }
-  t.equal(a.node.syncAnswer(0, odd).refusal, '', 'what is no record is refused by itself')
+  t.equal(
+    a.node.syncAnswer(0, odd).refusal,
+    '',
+    'an invalid record does not cause an identity error',
+  )
   const long = { ...plain.node.record, proof: new Uint8Array(97) }
   t.equal(a.node.syncAnswer(0, { ...odd, from: long }).refusal, '')
   const refused = a.node.counters.refusedBounds
@@ -205,9 +209,12 @@ t.test('keys are trusted on first use or checked against a list', async (t) => {
   const [id, text] = [Buffer.from('m'), Buffer.from('a record')]
   const listed = new SigningIdentity({ secret: newIdentity(), trusted: { m: one.publicKey } })
   t.ok(listed.holds(id, one.prove(text), text))
-  t.ok(listed.holds(id, one.prove(text), text), 'its key is at hand by now')
+  t.ok(listed.holds(id, one.prove(text), text), 'the cached key verifies the signature too')
   t.notOk(listed.holds(id, two.prove(text), text))
-  t.notOk(listed.holds(Buffer.from('n'), one.prove(text), text), 'who is not listed is nobody')
+  t.notOk(
+    listed.holds(Buffer.from('n'), one.prove(text), text),
+    'a member that is not listed is rejected',
+  )
   const first = new SigningIdentity({ secret: newIdentity() })
   t.ok(first.holds(id, one.prove(text), text))
   t.notOk(first.holds(id, two.prove(text), text))
@@ -231,7 +238,10 @@ t.test(
     const [id, text] = [Buffer.from('m'), Buffer.from('a record')]
     const by = new SigningIdentity({ secret: newIdentity() })
     t.ok(by.holds(id, one.prove(text), text))
-    t.ok(by.isTrusted('m') && by.isTrusted('n'), 'without a list, whoever comes first')
+    t.ok(
+      by.isTrusted('m') && by.isTrusted('n'),
+      'without a list, the first key of each member is trusted',
+    )
     t.same(by.pins, { m: one.publicKey })
     const later = new SigningIdentity({ secret: newIdentity() })
     later.pin(by.pins)
@@ -241,7 +251,7 @@ t.test(
     t.notOk(by.isTrusted('m') || by.isTrusted('n'))
     t.notOk(by.holds(id, one.prove(text), text))
     t.ok(by.holds(id, two.prove(text), text) && by.isTrusted('m'))
-    t.same(by.pins, {}, 'the list says it all')
+    t.same(by.pins, {}, 'no keys are pinned while there is a list')
   },
 )
 
@@ -282,7 +292,11 @@ t.test('an unverified proof does not replace a verified one', async (t) => {
   t.equal(a.standing('b'), LEFT)
   hear(a, 'c', { ...left, proof: new Uint8Array(96).fill(7) })
   const { proof } = a.node.recordOf(a.node.table.findId('b'))
-  t.same([...proof], [...left.proof!], 'or others would refuse the leave that we pass on')
+  t.same(
+    [...proof],
+    [...left.proof!],
+    'the verified proof is kept, so that other members accept the leave',
+  )
   t.ok(c)
 })
 
@@ -322,14 +336,18 @@ t.test('a record sent by the heartbeat thread is accepted, and is later supersed
       a.node.receive(a.now, endpointOfName('b'), writer.bytes, writer.length)
     }
     tell(20)
-    t.equal(a.node.table.meta(index).length, 0, 'it did not fit')
+    t.equal(a.node.table.meta(index).length, 0, 'metadata that did not fit is omitted')
     tell(1_400)
     t.same(Buffer.from(a.node.table.meta(index)), meta)
     t.equal(a.node.table.degraded(index), true)
     b.node.outbid(b.now, 12)
     t.equal(core.incarnationOf(b.node.table.word(b.node.self)), 13)
     b.node.outbid(b.now, 12)
-    t.equal(core.incarnationOf(b.node.table.word(b.node.self)), 13, 'it does already')
+    t.equal(
+      core.incarnationOf(b.node.table.word(b.node.self)),
+      13,
+      'an incarnation that is already higher is not raised again',
+    )
     a.node.learn(a.now, [b.node.record])
     t.same([a.node.table.meta(index).length, a.node.table.degraded(index)], [0, false])
     b.node.leave(b.now)

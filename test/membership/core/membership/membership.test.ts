@@ -69,7 +69,11 @@ t.test('merging updates', async (t) => {
     t.equal(rig.node.table.endpoint(index), endpointOfName('k'))
     t.same(rig.changes, [{ id: 'b', from: ALIVE, to: ALIVE }])
     rig.receive('c', { updates: [{ ...alive('b', 11), endpoint: bytesOfName('z') }] })
-    t.equal(rig.node.table.endpoint(index), endpointOfName('z'), 'of two processes the greater')
+    t.equal(
+      rig.node.table.endpoint(index),
+      endpointOfName('z'),
+      'the greater endpoint wins at the same incarnation',
+    )
     rig.receive('c', { updates: [{ ...alive('b', 11), endpoint: bytesOfName('k') }] })
     rig.receive('c', { updates: [{ ...alive('b', 10), endpoint: bytesOfName('y') }] })
     t.equal(rig.node.table.endpoint(index), endpointOfName('z'))
@@ -108,7 +112,7 @@ t.test('merging updates', async (t) => {
     t.equal(rig.standing('c'), ABSENT)
     t.equal(rig.node.counters.refusedFull, 1)
     rig.receive('b', { updates: [claim('b', 10, LEFT), alive('c', 5)] })
-    t.equal(rig.standing('c'), ALIVE, 'but a tombstone makes room')
+    t.equal(rig.standing('c'), ALIVE, 'a tombstone is evicted to make room')
     t.equal(rig.standing('b'), ABSENT)
   })
 })
@@ -122,7 +126,7 @@ t.test('refuting accusations', async (t) => {
       t.equal(rig.incarnation('a'), 121)
       rig.runTo(rig.now)
       const [{ packet }] = rig.take()
-      t.same(packet.updates[0].word, 121 << 2, 'and it is the first thing that we say')
+      t.same(packet.updates[0].word, 121 << 2, 'the refutation is the first update in the packet')
       rig.runTo(600)
       t.equal(rig.node.counters.refutations, 1)
     }
@@ -224,7 +228,10 @@ t.test('refuting accusations', async (t) => {
       rival('z')
       rig.runTo(rig.now)
       const asked = rig.of('ping').map(({ to }) => to)
-      t.ok(asked.includes(endpointOfName('z')), 'the greater endpoint stays, if it is there')
+      t.ok(
+        asked.includes(endpointOfName('z')),
+        'the process with the greater endpoint is pinged to check that it runs',
+      )
       const high = new Rig({ endpoint: endpointOfName('z') }).start('b')
       high.receive('b', { updates: [{ ...alive('a', 100), endpoint: bytesOfName('a') }] })
       t.equal(high.incarnation('a'), 101)
@@ -242,7 +249,7 @@ t.test('a flapping member that never returns is removed like any other', async (
   const from = rig.now
   rig.receive('b', { updates: [claim('c', 12, SUSPECT)] })
   const { deadline } = rig.node.inside.suspicions.of(rig.node.table.findId('c'))!
-  t.ok(deadline - from >= 8_000, 'doubted more slowly')
+  t.ok(deadline - from >= 8_000, 'the suspicion of a flapping member lasts longer')
   rig.receive('b', { updates: [...dead('c', 12)] })
   rig.runTo(rig.now + 200_000)
   t.equal(rig.standing('c'), ABSENT)

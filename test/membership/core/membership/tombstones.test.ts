@@ -69,7 +69,7 @@ t.test('an archived member that is still running refutes its tombstone in a sync
     const { records } = rig.node.syncAnswer(0, fresh.node.syncOffer(false))
     t.notOk(
       records.some(({ id }) => ['b', 'c'].includes(String(Buffer.from(id)))),
-      'no verdict for others',
+      'the archived records of other members are not sent',
     )
     const [opener, answerer] = direction === 'opens' ? [other, rig] : [rig, other]
     for (let round = 0; round < 2; round++) {
@@ -134,7 +134,7 @@ t.test('a restart is not flapping, and clears the record of the previous process
   comeBack('d', 1_003)
   t.equal(suspicionMs('d', 1_003), usual)
   rig.receive('e', { updates: [alive('e', 1_003)] })
-  t.equal(suspicionMs('e', 1_003), usual, 'also if the restart came before a verdict')
+  t.equal(suspicionMs('e', 1_003), usual, 'a restart before the verdict also clears the record')
 })
 
 t.test('a member that has left neither probes others nor declares them faulty', async (t) => {
@@ -159,10 +159,18 @@ t.test('a sync with a remembered address continues only within the cluster', asy
     opener.begin(0, forth)
     return [us.standing(id), peer.node.genesis]
   }
-  t.same(sync('b', 8), [ALIVE, 8], 'the expected member')
-  t.same(sync('c', 7), [ALIVE, 7], 'another member with the same founder')
-  t.same(sync('c', 8, true, 'a'), [ALIVE, 8], 'a member that remembers the restarted process')
-  t.same(sync('c', 8), [ABSENT, 8], 'a stranger')
+  t.same(sync('b', 8), [ALIVE, 8], 'the sync continues with the expected member')
+  t.same(
+    sync('c', 7),
+    [ALIVE, 7],
+    'the sync continues with another member that has the same founder',
+  )
+  t.same(
+    sync('c', 8, true, 'a'),
+    [ALIVE, 8],
+    'the sync continues with a member that remembers the restarted process',
+  )
+  t.same(sync('c', 8), [ABSENT, 8], 'the sync stops with a stranger')
   t.same(sync('c', 0), [ABSENT, 0], 'a stranger does not learn the genesis')
-  t.same(sync('b', 0), [ALIVE, 7], 'a verified member does')
+  t.same(sync('b', 0), [ALIVE, 7], 'a verified member learns the genesis')
 })

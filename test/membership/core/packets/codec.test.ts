@@ -270,7 +270,7 @@ t.test('an invalid update does not affect the other updates in its packet', asyn
   t.same(read([{ ...good, meta: new Uint8Array(1_024) }]), [1, 0])
   t.same(read([claim('d', 1, core.FAULTY)]), [1, 0])
   t.same(read(Array(127).fill(good)), [127, 0])
-  t.same(read(Array(128).fill(good)), [], 'too many: malformed')
+  t.same(read(Array(128).fill(good)), [], 'a packet with too many updates is malformed')
 })
 
 t.test('a packet without a sender, or a ping without a target, is rejected', async (t) => {
@@ -281,10 +281,13 @@ t.test('a packet without a sender, or a ping without a target, is rejected', asy
   t.notOk(reads(packet('b', { ping: { sequence: 1 } })))
   t.notOk(reads(packet('b', { pingReq: { sequence: 1 } })))
   const two = Uint8Array.from([...packet('b', { ack: { sequence: 1 } }), 0x42, 0])
-  t.notOk(reads(two), 'two bodies')
-  t.notOk(reader.read(new Uint8Array(70_000), 65_508), 'longer than a datagram can be')
-  t.notOk(reads(Uint8Array.of(0x0d, 1, 2)), 'a fixed32 that ends early')
-  t.notOk(reads(Uint8Array.of(0x12, 0xff, 0xff, 0xff, 0xff, 0x0f)), 'a negative length')
+  t.notOk(reads(two), 'a packet with two bodies is rejected')
+  t.notOk(
+    reader.read(new Uint8Array(70_000), 65_508),
+    'a packet that exceeds the datagram size is rejected',
+  )
+  t.notOk(reads(Uint8Array.of(0x0d, 1, 2)), 'a truncated fixed32 is rejected')
+  t.notOk(reads(Uint8Array.of(0x12, 0xff, 0xff, 0xff, 0xff, 0x0f)), 'a negative length is rejected')
 })
 
 t.test('encoded updates stay small', async (t) => {

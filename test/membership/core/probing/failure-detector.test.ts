@@ -55,7 +55,11 @@ t.test('probing', async (t) => {
       rig.runTo(pingedAt + 249)
       t.equal(rig.standing(target), ALIVE)
       rig.runTo(pingedAt + 250)
-      t.equal(rig.standing(target), SUSPECT, 'at the end of the budget, before the period is over')
+      t.equal(
+        rig.standing(target),
+        SUSPECT,
+        'the suspicion starts when the budget expires, before the period ends',
+      )
       t.equal(rig.node.health, 3, 'three nacks were missing')
       t.same(rig.changes, [{ id: target, from: ALIVE, to: SUSPECT }])
     },
@@ -78,7 +82,7 @@ t.test('probing', async (t) => {
     t.match(advertised, /^10\.0\.0\.[23]:/)
     t.equal(source, elsewhere)
     pingsFrom()
-    t.equal(asked().length, 1, 'its address is right again')
+    t.equal(asked().length, 1, 'only one ping-req is sent once the address is correct again')
   })
 
   t.test('nacks prevent our local health score from worsening', async (t) => {
@@ -91,9 +95,9 @@ t.test('probing', async (t) => {
     t.equal(rig.node.counters.staleAnswers, 0)
     const [{ to, packet }] = requests
     rig.receive(nameOf(to), { nack: { sequence: packet.pingReq?.sequence } })
-    t.equal(rig.node.counters.staleAnswers, 1, 'one relay, one nack')
+    t.equal(rig.node.counters.staleAnswers, 1, 'a second nack from the same relay is stale')
     rig.receive(nameOf(to), { nack: { sequence: 12345 } })
-    t.equal(rig.node.counters.staleAnswers, 2, 'of another probe')
+    t.equal(rig.node.counters.staleAnswers, 2, 'a nack for another probe is stale')
     rig.runTo(rig.now + 300)
     t.equal(rig.node.counters.probesFailed, 1)
     t.equal(rig.node.health, 0)
@@ -108,7 +112,7 @@ t.test('probing', async (t) => {
       const asked = rig.of('pingReq').map((sent) => nameOf(sent.to))
       const stranger = ['b', 'c', 'd', 'e', 'f'].find((n) => n !== target && !asked.includes(n))
       rig.receive(stranger as string, { ack: { sequence: packet.pingReq?.sequence } })
-      t.equal(rig.node.counters.staleAnswers, 1, 'one that was not asked cannot answer')
+      t.equal(rig.node.counters.staleAnswers, 1, 'an ack from a relay that was not asked is stale')
       if (way === 'relay') rig.receive(nameOf(to), { ack: { sequence: packet.pingReq?.sequence } })
       else {
         rig.node.streamAck(rig.now, 4711)
@@ -136,7 +140,7 @@ t.test('probing', async (t) => {
       rig.receive(nameOf(to), { ack: { sequence } })
       t.equal(rig.node.counters.staleAnswers, 3)
       rig.receive(nameOf(to), { ack: { sequence } })
-      t.equal(rig.node.counters.staleAnswers, 4, 'once')
+      t.equal(rig.node.counters.staleAnswers, 4, 'an ack is accepted only once')
     },
   )
 
@@ -200,7 +204,7 @@ t.test('probing in pairs', async (t) => {
       const each = pings(8, (world) => {
         for (let i = 0; i < 8; i++) world.stepClock(i, i % 2 === 0 ? i : -i)
       })
-      t.ok(each > 5 && each < 8.1, `${each} pings a period`)
+      t.ok(each > 5 && each < 8.1, `${each} pings per period`)
     },
   )
 
@@ -229,7 +233,11 @@ t.test('probing while local health worsens', async (t) => {
         rig.receive('b', { updates: [claim('a', incarnation, SUSPECT, 5)] })
       }
       rig.runTo(pingedAt + 649)
-      t.equal(rig.standing(target), ALIVE, '150 ms, and five times 100 at health 4')
+      t.equal(
+        rig.standing(target),
+        ALIVE,
+        'the probe lasts 150 ms plus five times 100 ms at health 4',
+      )
       rig.runTo(pingedAt + 650)
       t.equal(rig.standing(target), SUSPECT)
       t.equal(rig.node.counters.lateTicks, 0)
@@ -264,7 +272,11 @@ t.test('a slow process', async (t) => {
     const wokenAt = rig.now + 10_000
     rig.now = wokenAt
     rig.deadline = rig.node.tick(wokenAt)
-    t.equal(rig.standing('b'), SUSPECT, 'the suspicion is overdue, but news may be waiting')
+    t.equal(
+      rig.standing('b'),
+      SUSPECT,
+      'an overdue suspicion waits, because a refutation may be queued',
+    )
     t.equal(rig.node.counters.probesFailed, 0, 'the probe is dropped')
     rig.receive('b', { updates: [alive('b', 11)] })
     rig.runTo(wokenAt + 600)
@@ -276,7 +288,7 @@ t.test('a slow process', async (t) => {
     unheard.runTo(10_499)
     t.equal(unheard.standing('b'), SUSPECT)
     unheard.runTo(10_500)
-    t.equal(unheard.standing('b'), FAULTY, 'a period later it is judged')
+    t.equal(unheard.standing('b'), FAULTY, 'the suspicion expires one period later')
   })
 })
 
@@ -318,7 +330,7 @@ t.test('adapting to slowness', async (t) => {
       }
       while (rig.node.health < 4) rig.runTo(rig.now + 50)
       rig.runTo(rig.now + 300)
-      t.equal(own(), undefined, 'it may only be cut off')
+      t.equal(own(), undefined, 'the flag is not set while the member may only be partitioned')
       rig.node.delayed(rig.now, 100)
       rig.runTo(rig.now + 6_000)
       t.equal(own(), true)
@@ -359,16 +371,16 @@ t.test('relayed probes are limited in number, are acknowledged once, and expire'
   t.equal(relays.close(1, asIndex(1)), undefined)
   for (let i = 1; i <= 128; i++) {
     const relayed = relays.open(0)
-    if (relayed === undefined) return t.fail('128 fit')
+    if (relayed === undefined) return t.fail('one of the first 128 probes was rejected')
     Object.assign(relayed, { sequence: i, target: asIndex(1), nackAt: i, endsAt: i + 10 })
   }
-  t.equal(relays.open(0), undefined, 'one more does not')
+  t.equal(relays.open(0), undefined, 'a probe beyond the limit is rejected')
   t.equal(relays.nextDeadline, 1)
   t.equal(relays.due(1)?.sequence, 1)
   t.equal(relays.due(1), undefined)
-  t.equal(relays.close(5, asIndex(2)), undefined, 'another member cannot answer')
+  t.equal(relays.close(5, asIndex(2)), undefined, 'an ack from another member is ignored')
   t.equal(relays.close(5, asIndex(1))?.sequence, 0)
-  t.equal(relays.close(5, asIndex(1)), undefined, 'nor the same one twice')
+  t.equal(relays.close(5, asIndex(1)), undefined, 'a repeated ack is ignored')
   let nacks = 0
   while (relays.due(1_000) !== undefined) nacks++
   t.equal(nacks, 126)

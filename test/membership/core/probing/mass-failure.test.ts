@@ -34,9 +34,9 @@ t.test('after a refused connection, the next member is probed immediately', asyn
   refuseUntil(rig, rig.now + 2_500)
   const suspects = names.filter((name) => rig.standing(name) === SUSPECT)
   t.ok(suspects.length >= 9, `${suspects.length} of 11 after 2.5 s, where a period is 500 ms`)
-  t.equal(rig.node.health, 0, 'silent relays are no sign that we are slow')
+  t.equal(rig.node.health, 0, 'silent relays do not worsen the local health score')
   const alone = rig.of('ping').filter(({ packet }) => packet.updates.length <= 1)
-  t.ok(alone.length > 5, 'rumours are not wasted on the dead')
+  t.ok(alone.length > 5, 'rumours are not piggybacked on pings to dead members')
 })
 
 t.test(
@@ -59,7 +59,7 @@ t.test('if most members are suspected, accusations are gossiped again', async (t
   refuseUntil(rig, rig.now + 1_500)
   const told = rig.sent.filter(({ to, packet }) => nameOf(to) === 'b' && packet.updates.length > 0)
   const about = new Set(told.flatMap(({ packet }) => packet.updates.map(({ id }) => String(id))))
-  t.ok(about.size >= 5, `b hears of ${about.size}`)
+  t.ok(about.size >= 5, `b receives accusations of ${about.size} members`)
 })
 
 t.test(
@@ -73,7 +73,7 @@ t.test(
     }
     const answeredBy = rig.now + core.protocolOptions('lan').probeTimeoutMs
     rig.runTo(answeredBy - 1)
-    t.equal(rig.standing('c'), SUSPECT, 'its answer may be held up as the accusations were')
+    t.equal(rig.standing('c'), SUSPECT, 'the suspect gets one round trip to refute')
     rig.runTo(answeredBy)
     t.equal(rig.standing('c'), core.FAULTY)
     t.equal(rig.node.counters.lateTicks, 0)
@@ -89,7 +89,11 @@ t.test('a ping from a previously unknown member gets an ack without updates', as
   rig.receive('z', { ping, updates: [record] })
   const [ack] = rig.of('ack')
   t.equal(rig.standing('z'), core.ALIVE)
-  t.equal(ack.packet.updates.length, 0, 'its address may be forged')
+  t.equal(
+    ack.packet.updates.length,
+    0,
+    'the ack has no updates, because the source address may be forged',
+  )
 })
 
 t.test('a suspect gets a final notice shortly before its suspicion expires', async (t) => {
@@ -104,7 +108,7 @@ t.test('a suspect gets a final notice shortly before its suspicion expires', asy
   rig.take()
   rig.runTo(deadline - probeTimeoutMs)
   const told = rig.sent.filter(({ to }) => nameOf(to) === 'c')
-  t.equal(told.length, 1, 'a cut may have ended since')
+  t.equal(told.length, 1, 'the suspect is notified once more')
   t.match(told[0].packet.updates, [{ word: (10 << 2) | SUSPECT }])
   t.equal(rig.node.counters.lateTicks, 0)
   t.equal(rig.standing('c'), SUSPECT)

@@ -50,13 +50,13 @@ t.test(
           return there?.partner === self && there.isOurs !== isOurs
         })
       })
-      t.ok(isMutual, `of ${n} members, both of a pair know who pings whom, and when`)
+      t.ok(isMutual, `with ${n} members, both partners agree on who pings whom, and when`)
       const meetsAll = meetings.every((own) => {
         return own.slice(0, 3 * n).every((_, from) => {
           return new Set(own.slice(from, from + n - 1).map(({ partner }) => partner)).size === n - 1
         })
       })
-      t.ok(meetsAll, 'each meets all others before it meets one again')
+      t.ok(meetsAll, 'each member meets all others before any pair repeats')
       const waits = meetings.flatMap((own) => own.slice(1).map(({ at }, i) => at - own[i].at))
       t.ok(Math.max(...waits) <= 2 * PERIOD_MS)
     }
@@ -65,9 +65,12 @@ t.test(
     pairing.next(0, 8)
     clock.set(1_000, 5)
     pairing.next(1_000, 8)
-    t.ok(pairing.at > 1_000 && pairing.at <= 2_000, 'a clock that was set back starts anew')
+    t.ok(
+      pairing.at > 1_000 && pairing.at <= 2_000,
+      'the schedule restarts when the clock is set back',
+    )
     for (view.low = 20; view.low < 30; view.low++) pairing.next(pairing.at, 8)
-    t.ok(pairing.at < 10_000, 'as does a new view')
+    t.ok(pairing.at < 10_000, 'the schedule restarts when the view changes')
   },
 )
 

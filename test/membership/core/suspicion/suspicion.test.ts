@@ -73,7 +73,7 @@ t.test('suspicions', async (t) => {
     rig.receive('c', { updates: [claim('b', 10, SUSPECT, accuser('c'))] })
     rig.node.learn(from, [rig.recordOf('b', (10 << 2) | SUSPECT)])
     rig.runTo(from + Math.ceil(24 * Math.log10(16) * 500) - 1)
-    t.equal(rig.standing('b'), SUSPECT, 'the first name is the first accuser')
+    t.equal(rig.standing('b'), SUSPECT, 'the first named accuser is not a confirmation')
   })
 
   t.test('our own failed probe confirms an existing suspicion', async (t) => {
@@ -146,19 +146,33 @@ t.test('evidence', async (t) => {
       }
       t.ok(held([2, 1, 1]) <= 310)
       t.ok(held([1, 1, 2]) <= 310)
-      t.ok(held([0, 0, 0, 2, 2]) > 1_500, 'four accusers are the most that are heard')
-      t.equal(held([1, 1, 1, 1]), 1_000, 'whom its host refuses to all is as gone as its host')
-      t.ok(held([0, 1, 1, 1]) > 1_500, 'unless one of them has a stream: it may be a firewall')
-      t.ok(held([2, 2]) > 1_500, 'two are not enough')
-      t.ok(held([0, 1, 1], 2) <= 310, 'one who accused already may learn more')
+      t.ok(held([0, 0, 0, 2, 2]) > 1_500, 'only the first four accusers count')
+      t.equal(
+        held([1, 1, 1, 1]),
+        1_000,
+        'a member whose host refuses all accusers is treated like a lost host',
+      )
+      t.ok(
+        held([0, 1, 1, 1]) > 1_500,
+        'refusals do not count if one accuser can connect, because a firewall may cause them',
+      )
+      t.ok(held([2, 2]) > 1_500, 'two accusers are not enough')
+      t.ok(held([0, 1, 1], 2) <= 310, 'an accuser may add evidence later')
 
-      t.equal(held([3, 3, 3]), 1_000, 'nor does its host answer')
+      t.equal(
+        held([3, 3, 3]),
+        1_000,
+        'three accusers shorten the suspicion if the host does not respond',
+      )
       t.equal(held([3, 3, 3, 3]), 1_000)
-      t.ok(held([3, 3]) > 1_500, 'two are not enough')
-      t.ok(held([0, 3, 3, 3]) > 1_500, 'one whose stream its host took tells of a pause')
+      t.ok(held([3, 3]) > 1_500, 'two accusers are not enough')
+      t.ok(held([0, 3, 3, 3]) > 1_500, 'an accuser whose connection was accepted indicates a pause')
       t.ok(held([3, 3, 0, 3]) > 1_500)
-      t.ok(held([0, 3, 3], 3) > 1_500, 'and is not outdone by its own next try')
-      t.ok(held([3, 3, 2]) > 1_500, 'a host that refuses is there')
+      t.ok(
+        held([0, 3, 3], 3) > 1_500,
+        'a later timeout of the same accuser does not override that evidence',
+      )
+      t.ok(held([3, 3, 2]) > 1_500, 'a refusal shows that the host is running')
       t.ok(held([3, 1, 1, 2]) <= 310)
     },
   )
@@ -180,7 +194,7 @@ t.test('evidence', async (t) => {
       const alone = new Rig().start('c').quiet()
       alone.receive('c', { updates: [claim('c', 10, SUSPECT, accuser('z') | 1)] })
       alone.runTo(alone.now + 1_900)
-      t.equal(alone.standing('c'), SUSPECT, 'a host that refuses streams is not enough')
+      t.equal(alone.standing('c'), SUSPECT, 'a refused connection alone is not enough')
       const sure = new Rig().start('c').quiet()
       sure.receive('c', { updates: [claim('c', 10, SUSPECT, accuser('z') | 2)] })
       sure.runTo(sure.now + least - 1)
@@ -222,7 +236,11 @@ t.test('evidence', async (t) => {
       const least = probeTimeoutMs / 3 + relayBudgetMs + 3 * gossipIntervalMs
       t.ok(firewalled.ms >= least, `${firewalled.ms} ms`)
       t.match(accused(true, ['c']), { evidence: 2 })
-      t.match(accused(false, ['c']), { evidence: 1 }, 'no third member can tell a firewall')
+      t.match(
+        accused(false, ['c']),
+        { evidence: 1 },
+        'without a relay, a refusal is reported as weak evidence',
+      )
     },
   )
 
@@ -365,7 +383,11 @@ t.test("confirmations shorten a suspicion according to Lifeguard's formula", asy
     least.map((s) => s.toFixed(2)),
     ['5.00', '5.00', '6.02', '9.03', '10.54', '15.00'],
   )
-  t.equal(suspicionSpan(options, 4).confirmations, 0, 'nobody is left to confirm it')
+  t.equal(
+    suspicionSpan(options, 4).confirmations,
+    0,
+    'a cluster that is too small expects no confirmations',
+  )
   t.equal(suspicionSpan(options, 5).confirmations, 3)
 })
 

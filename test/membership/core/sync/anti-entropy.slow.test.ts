@@ -36,13 +36,25 @@ t.test('comparing membership lists', async (t) => {
       say('c', node.viewLow, node.viewHigh)
     }
     t.same(node.difference(20_000), { member: b, since: 6_000, until: 18_000 })
-    t.equal(node.difference(78_001), undefined, 'b may have another view by now')
+    t.equal(
+      node.difference(78_001),
+      undefined,
+      'the report expires, because the view of b may have changed',
+    )
     say('b', node.viewLow, node.viewHigh)
-    t.equal(node.difference(rig.now), undefined, 'b agrees')
+    t.equal(node.difference(rig.now), undefined, 'the report is cleared when b agrees')
     say('c', 1, 2)
-    t.match(node.difference(rig.now), { member: c, since: 6_000 }, 'the same view as b had')
+    t.match(
+      node.difference(rig.now),
+      { member: c, since: 6_000 },
+      'another peer with the same differing view continues the report',
+    )
     rig.receive('c', { updates: [alive('d', 10)] })
-    t.equal(node.difference(rig.now), undefined, 'our own view is another one')
+    t.equal(
+      node.difference(rig.now),
+      undefined,
+      'the report is cleared when the local view changes',
+    )
   })
 
   t.test('a mismatch is detected between three groups that each agree internally', async (t) => {
@@ -57,7 +69,7 @@ t.test('comparing membership lists', async (t) => {
     t.same(
       repairs,
       [1_500, 2_500, 3_500],
-      'once the views have differed for long, and not too often',
+      'repairs start after a lasting mismatch, at a limited rate',
     )
   })
 })
@@ -83,7 +95,7 @@ t.test('syncing', async (t) => {
     exchange(a, b, false)
     // Each side has received the records that it lacked.
     t.same([a.standing('d'), b.standing('c')], [ALIVE, ABSENT])
-    t.equal(b.incarnation('a'), 100, 'the opener shows its own record')
+    t.equal(b.incarnation('a'), 100, 'the initiator sends its own record')
     exchange(a, b, false)
     t.same([a.node.viewLow, a.node.viewHigh], [b.node.viewLow, b.node.viewHigh])
   })
@@ -95,7 +107,7 @@ t.test('syncing', async (t) => {
       const answer = exchange(b, a, true)
       t.equal(answer.records.length, 3)
       t.equal(b.standing('c'), ALIVE)
-      t.equal(a.incarnation('b'), 11, 'above what was held of its past')
+      t.equal(a.incarnation('b'), 11, 'the new incarnation exceeds the earlier record')
       const [c, d] = [
         new Rig().start('b').quiet(),
         new Rig({ id: 'd', endpoint: endpointOfName('d') }),
@@ -103,7 +115,7 @@ t.test('syncing', async (t) => {
       exchange(d, c, true)
       t.equal(c.standing('d'), ALIVE)
       c.deadline = c.node.schedule(c.now)
-      t.equal(c.deadline, c.now, 'the newcomer is gossiped on at once')
+      t.equal(c.deadline, c.now, 'the new member is gossiped immediately')
     },
   )
 
@@ -135,7 +147,7 @@ t.test('syncing', async (t) => {
     a.node.learn(a.now, [a.recordOf('b', (10 << 2) | FAULTY), a.recordOf('q', (7 << 2) | SUSPECT)])
     const told = a.take().map((sent) => nameOf(sent.to))
     t.same(told, ['b', 'q'])
-    t.equal(a.standing('q'), SUSPECT, 'a suspect in full is introduced')
+    t.equal(a.standing('q'), SUSPECT, 'a complete suspect record adds an unknown member')
   })
 
   t.test('a member that was removed in the meantime is not notified', async (t) => {
@@ -214,7 +226,11 @@ t.test('large membership lists are synced page by page', async (t) => {
     more = answer.more
     pages.push(answer.records.length)
     const close = joiner.node.syncClose(0, answer)
-    t.equal(close.records.length, more ? 0 : 1, 'who joins says so in the end')
+    t.equal(
+      close.records.length,
+      more ? 0 : 1,
+      'the joining member sends its record after the last page',
+    )
     full.node.syncFinish(0, close)
   }
   t.ok(pages.length >= 4)
@@ -242,19 +258,22 @@ t.test('a sync is requested when a mismatch outlasts the time that gossip needs'
   t.notOk(agreement.observe(0, 7, EIGHT, peer))
   t.notOk(agreement.observe(499, 8, EIGHT, peer))
   t.ok(agreement.observe(500, 9, EIGHT, peer))
-  t.notOk(agreement.observe(600, 9, EIGHT, peer), 'not again so soon')
+  t.notOk(agreement.observe(600, 9, EIGHT, peer), 'a second sync is not requested so soon')
   t.ok(agreement.observe(1_500, 9, EIGHT, peer))
-  t.notOk(agreement.observe(5_000, 0, EIGHT, peer), 'equal')
-  t.notOk(agreement.observe(5_001, 5, EIGHT, peer), 'and patient anew')
+  t.notOk(agreement.observe(5_000, 0, EIGHT, peer), 'equal lists cause no sync')
+  t.notOk(agreement.observe(5_001, 5, EIGHT, peer), 'a new mismatch starts a new wait')
 })
 
 t.test('a mismatch is detected between two groups that each agree internally', async (t) => {
   const agreement = new ViewComparator(PROFILES.lan)
   for (let now = 0; now < 500; now += 10) {
-    t.notOk(agreement.observe(now, 0, EIGHT, peer), 'one of our own part')
-    t.notOk(agreement.observe(now + 5, 77, EIGHT, peer), 'one of the other')
+    t.notOk(agreement.observe(now, 0, EIGHT, peer), 'a peer in the same group causes no sync')
+    t.notOk(
+      agreement.observe(now + 5, 77, EIGHT, peer),
+      'a peer in the other group causes no sync yet',
+    )
   }
   t.ok(agreement.observe(505, 77, EIGHT, peer))
   t.notOk(agreement.observe(3_000, 0, EIGHT, peer))
-  t.notOk(agreement.observe(3_001, 78, EIGHT, peer), 'that one is new')
+  t.notOk(agreement.observe(3_001, 78, EIGHT, peer), 'a different mismatch starts a new wait')
 })

@@ -69,9 +69,9 @@ t.test('the random number generator is uniform and covers its whole range', asyn
     counts.join(' '),
   )
   const next = (low: number, high: number): number => new Rng(low, high).next()
-  t.not(next(1, 1), next(1, 2), 'both halves of the seed count')
+  t.not(next(1, 1), next(1, 2), 'both halves of the seed affect the result')
   const around = new Rng(0 - 0x9e3779b9, 3)
-  t.type(around.next(), 'number', 'the second lane steps when the first comes round')
+  t.type(around.next(), 'number', 'the generator continues when its first counter wraps around')
 })
 
 t.test('the probe order visits each live member once per pass', async (t) => {
@@ -92,13 +92,17 @@ t.test('the probe order visits each live member once per pass', async (t) => {
   const [first, second] = [pass(shuffled, 15), pass(shuffled, 15)]
   t.same(first.toSorted(), live)
   t.same(second.toSorted(), live)
-  t.not(first.join(), second.join(), 'each pass in an order of its own')
+  t.not(first.join(), second.join(), 'each pass has a different order')
   const kept = new ProbeOrder(table, asIndex(7), rng, false)
   const before = pass(kept, 15)
   t.same(before.toSorted(), live)
-  t.same(pass(kept, 15), before, 'or in the same one')
+  t.same(pass(kept, 15), before, 'a fixed order repeats in each pass')
   enter(20, 25)
-  t.same(pass(kept, 19).toSorted(), [...live, 20, 21, 22, 23].toSorted(), 'until somebody joins')
+  t.same(
+    pass(kept, 19).toSorted(),
+    [...live, 20, 21, 22, 23].toSorted(),
+    'new members are added to a fixed order',
+  )
 })
 
 t.test(
@@ -119,7 +123,7 @@ t.test(
       const order = Array.from({ length: 16 }, () => turns.next())
       enter(2)
       order.push(...Array.from({ length: 18 }, () => turns.next()))
-      if (new Set(order).size !== 34) t.fail(`seed ${seed}: not all in one pass: ${order}`)
+      if (new Set(order).size !== 34) t.fail(`seed ${seed}: the pass has missed a member: ${order}`)
       places.push(order.indexOf(asIndex(33)) - 16, order.indexOf(asIndex(34)) - 16)
     }
     const counts = Array.from(
@@ -141,7 +145,7 @@ t.test(
     const table = new DenseMemberTable(10_000, directory)
     const living = new LiveMembers(table, asIndex(7))
     const rng = new Rng(9)
-    t.equal(living.sample(3, rng), 0, 'nobody to draw')
+    t.equal(living.sample(3, rng), 0, 'the sample is empty without members')
     for (let i = 0; i < 40; i++) {
       table.add(directory.enterId(`m-${i}`))
       table.setWord(asIndex(i), W.wordOf(5, i < 8 ? W.ALIVE : W.FAULTY))
@@ -151,7 +155,8 @@ t.test(
     for (let i = 0; i < 7_000; i++) {
       const found = living.sample(3, rng, asIndex(2))
       const picked = [...living.picked.subarray(0, found)]
-      if (found !== 3 || new Set(picked).size !== 3) t.fail(`three distinct ones, got ${picked}`)
+      if (found !== 3 || new Set(picked).size !== 3)
+        t.fail(`expected three distinct members, got ${picked}`)
       for (const one of picked) counts[one]++
     }
     t.equal(counts[2], 0)
@@ -160,9 +165,13 @@ t.test(
       counts.every((count, i) => i === 2 || Math.abs(count - 3_500) < 200),
       counts.join(' '),
     )
-    t.equal(living.sample(16, rng), 7, 'never more than there are')
+    t.equal(living.sample(16, rng), 7, 'the sample is limited to the number of members')
     t.same([...living.picked.subarray(0, 7)].toSorted(), [0, 1, 2, 3, 4, 5, 6])
-    t.equal(living.sample(7, rng, asIndex(20)), 7, 'whoever is not live need not be excepted')
+    t.equal(
+      living.sample(7, rng, asIndex(20)),
+      7,
+      'excluding a member that is not live changes nothing',
+    )
     // If very few members are live, sampling falls back to scanning the whole table.
     for (let i = 40; i < 5_000; i++) {
       table.add(directory.enterId(`m-${i}`))
@@ -209,7 +218,7 @@ t.test(
     t.equal(rumours.sendsOf(asIndex(20)), -1)
     t.equal(rumours.sendsOf(asIndex(999)), -1)
     rumours.queue(asIndex(5), 0)
-    t.same(order(), [5, 3], 'queued again, it starts anew')
+    t.same(order(), [5, 3], 'a rumour that is queued again restarts its count')
     rumours.drop(asIndex(3))
     rumours.drop(asIndex(3))
     rumours.drop(asIndex(999))
@@ -233,7 +242,11 @@ t.test(
     }
     t.ok(ids.every((id) => find(id) === indexes.get(id)))
     t.equal(find('nobody'), NO_MEMBER)
-    t.equal(directory.enterId(ids[3]), indexes.get(ids[3]), 'entered twice')
+    t.equal(
+      directory.enterId(ids[3]),
+      indexes.get(ids[3]),
+      'an id that is entered twice keeps its index',
+    )
     for (const id of ids.filter((_, i) => i % 3 === 0))
       directory.leave(indexes.get(id) as MemberIndex)
     t.ok(ids.every((id, i) => find(id) === (i % 3 === 0 ? NO_MEMBER : indexes.get(id))))
@@ -263,7 +276,11 @@ t.test('ids with the same hash are distinguished', async (t) => {
     const directory = new MemberDirectory()
     const index = directory.enterId(one)
     t.equal(directory.findId(other), NO_MEMBER)
-    t.equal(directory.hash(directory.enterId(other)), directory.hash(index), 'they do collide')
+    t.equal(
+      directory.hash(directory.enterId(other)),
+      directory.hash(index),
+      'the two ids have the same hash',
+    )
     t.equal(directory.id(directory.findId(one)), one)
     t.equal(directory.id(directory.findId(other)), other)
   }

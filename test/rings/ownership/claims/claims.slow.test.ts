@@ -54,7 +54,11 @@ t.test('an owner outbids a higher claim once', async (t) => {
   t.ok(machine.heldSlots.get(3)!.term > term)
   t.same([outbid.length, lost], [1, []])
   claims(21_000)
-  t.same([outbid.length, lost], [1, [3]], 'then the higher term holds, or it would never end')
+  t.same(
+    [outbid.length, lost],
+    [1, [3]],
+    'the owner yields to a second higher claim, so that the contest ends',
+  )
 })
 
 t.test('a lone owner decides on a claim only when it knows the age of the holder', async (t) => {
@@ -111,7 +115,7 @@ t.test('a member that returns from isolation takes no slots from the majority', 
     await Promise.all(rings.map((ring) => ring.settled()))
     const heal = world.partition([[0], [1, 2, 3, 4, 5]])
     await world.sleep(30_000)
-    t.equal(rings[0].owned.length, 64, 'alone it owned everything')
+    t.equal(rings[0].owned.length, 64, 'the isolated member owned all slots')
     const before = rings.slice(1).map((ring) => ring.owned)
     const running = rings.slice(1).map((ring) => {
       const slots = new Set<number>()
@@ -139,7 +143,7 @@ t.test('a member that returns from isolation takes no slots from the majority', 
     t.same(
       running.map((slots) => [...slots].sort((a, b) => a - b)),
       after,
-      'each slot has its loop',
+      'each slot has one worker',
     )
     // If members on both sides of the partition hand the same slot to its next owner, the event
     // names the member whose handoff arrived second.
@@ -147,7 +151,7 @@ t.test('a member that returns from isolation takes no slots from the majority', 
     t.ok(fromOthers.length <= 2, `${fromOthers}`)
     t.ok(
       changed.size > 48,
-      `what it had taken meanwhile is to be read again: ${changed.size} slots`,
+      `${changed.size} slots that the isolated member had taken are invalidated`,
     )
   })
 })
@@ -207,8 +211,12 @@ t.test(
       const again = await join(0)
       await world.until(() => second.cluster.members.length === 2, 30_000)
       await world.sleep(10_000)
-      t.ok(again.ring.owned.length > 16, 'it gets its share')
-      t.same(new Set(reasons), new Set(['moved']), 'slots go with what is in memory')
+      t.ok(again.ring.owned.length > 16, 'the restarted member gets its share')
+      t.same(
+        new Set(reasons),
+        new Set(['moved']),
+        'slots move by planned handoffs, with their state',
+      )
     })
   },
 )
@@ -290,7 +298,11 @@ t.test('a ring bootstraps without a live member that is silent to the majority',
   const alone = begin(['a', 'b', 'c', 'd'])
   t.same(alone.without, ['e'])
   t.ok(alone.atMs > 10_000 && alone.atMs < 15_000, `${alone.atMs} ms`)
-  t.same(begin(['a', 'b']), { without: [], atMs: Infinity }, 'the others hear it: it may own slots')
+  t.same(
+    begin(['a', 'b']),
+    { without: [], atMs: Infinity },
+    'the ring waits for a member that the others can reach, because it may own slots',
+  )
 })
 
 t.test('a new member waits for the participants that its synced peer knows', async (t) => {
@@ -318,7 +330,7 @@ t.test('a new member waits for the participants that its synced peer knows', asy
     return now
   }
   t.ok(syncsAt(['a', 'b']) <= 20, 'equal lists need no wait')
-  t.ok(syncsAt(['a', 'b', 'c'], true) <= 20, 'neither does a ring in which every slot is owned')
+  t.ok(syncsAt(['a', 'b', 'c'], true) <= 20, 'a ring in which every slot is owned needs no wait')
   const ms = syncsAt(['a', 'b', 'c'])
   t.ok(ms > 100 && ms <= 120, `the wait for a missing member ends after ${ms} ms`)
 })

@@ -72,8 +72,12 @@ t.test(
     })
     for (let move = 1; move <= 5_000; move++) receiver.prepared(100, 'a', move)
     t.same(receiver.accept(100, 'a', flip(5_000)), [1])
-    t.same(receiver.accept(100, 'a', flip(5_000)), [], 'it has come before')
-    t.same(receiver.accept(100, 'a', flip(1)), [], 'what was forgotten counts as never promised')
+    t.same(receiver.accept(100, 'a', flip(5_000)), [], 'a repeated handoff is ignored')
+    t.same(
+      receiver.accept(100, 'a', flip(1)),
+      [],
+      'an evicted handoff is treated as never prepared',
+    )
   },
 )
 
@@ -105,8 +109,16 @@ t.test(
       return log.splice(0)
     }
     t.same(prepare(1, addMs(clock.next(), 24 * 3_600_000)), ['refused a'])
-    t.same(prepare(1, clock.next()), ['prepares 1 of a'], 'the clocks agree again')
-    t.same(prepare(2), ['prepares 2 of a'], 'an older version does not say')
+    t.same(
+      prepare(1, clock.next()),
+      ['prepares 1 of a'],
+      'the handoff is prepared once the clocks agree',
+    )
+    t.same(
+      prepare(2),
+      ['prepares 2 of a'],
+      'a handoff from an older version, which sends no term, is prepared',
+    )
   },
 )
 
@@ -127,7 +139,7 @@ t.test('the owner keeps its slots while the next owner refuses their term', asyn
   sender.start(4_999)
   t.same(said, [])
   sender.start(5_000)
-  t.match(said, [{ kind: 'prepare', move: 2 }], 'it is asked again')
+  t.match(said, [{ kind: 'prepare', move: 2 }], 'the handoff is offered again')
   t.same(sender.refusers, ['b'])
   sender.start(10_000)
   t.same(sender.refusers, [])
@@ -146,7 +158,7 @@ t.test('a slot whose destination changes during a handoff is not transferred', a
   moves.plan(1, 'c')
   moves.cancelPlan(2)
   sender.drained(0, 1, [3])
-  t.same(next(), ['3 are of b', 'flip b'], 'its work ended first')
+  t.same(next(), ['3 are of b', 'flip b'], 'the slot that had already drained is transferred')
   sender.drained(0, 1, [1, 2])
   t.same(next(), ['keep 1,2'])
   sender.confirmed('c', 2)
@@ -156,7 +168,7 @@ t.test('a slot whose destination changes during a handoff is not transferred', a
   sender.start(0)
   moves.cancelPlan(1)
   sender.ready('c', 4)
-  t.equal(moves.size, 0, 'nothing was left to move')
+  t.equal(moves.size, 0, 'a handoff without remaining slots is removed')
   moves.plan(5, 'd')
   sender.start(0)
   sender.ready('d', 5)
@@ -166,7 +178,7 @@ t.test('a slot whose destination changes during a handoff is not transferred', a
   sender.drained(0, 77, [1])
   sender.ready('a', 77)
   sender.confirmed('a', 77)
-  t.equal(moves.size, 0, 'answers to what was never asked change nothing')
+  t.equal(moves.size, 0, 'unsolicited responses change nothing')
 })
 
 t.test('slots that drain slowly do not block the other slots', async (t) => {
@@ -184,7 +196,7 @@ t.test('slots that drain slowly do not block the other slots', async (t) => {
   sender.drained(0, 1, slots.slice(0, 100))
   sender.confirmed('b', 2)
   sender.start(0)
-  t.same(log, ['1: 250'], 'a few more are not worth a message')
+  t.same(log, ['1: 250'], 'a few additional slots cause no message')
   sender.drained(0, 1, slots.slice(100, 249))
   sender.confirmed('b', 3)
   sender.start(0)

@@ -20,7 +20,7 @@ t.test('a handoff proceeds only after the voters have granted its term', async (
   t.equal(leases.grantOf(0, 1, 7n), 'asked')
   leases.granted(1, 'v', { kind: 'grant', round: ask.round, slots: [1], seen: 0n })
   t.equal(leases.grantOf(1, 1, 7n), 'granted')
-  t.equal(leases.grantOf(1_001, 1, 7n), 'asked', 'not for ever')
+  t.equal(leases.grantOf(1_001, 1, 7n), 'asked', 'the wait for the grant is limited')
 })
 
 t.test('an owner that new voters deny immediately requests a higher term', async (t) => {
@@ -54,15 +54,15 @@ t.test('an owner that new voters deny immediately requests a higher term', async
     return asked
   }
   t.equal(poll(0, { v: 9n }), 5n)
-  t.equal(poll(200, { v: 9n, w: 9n }), 5n, 'one voter that refuses is no reason')
+  t.equal(poll(200, { v: 9n, w: 9n }), 5n, 'a denial by one voter does not raise the term')
   const high = clock.mint()
   const asked = poll(200, { v: true, w: high, x: high })
-  t.ok(asked > 9n, 'two of three are')
+  t.ok(asked > 9n, 'denials by two of three voters raise the term')
   t.ok(asked < high)
   const next = poll(200, { v: true, w: true })
-  t.ok(next > high, 'and again if that term is too low as well')
+  t.ok(next > high, 'the term is raised again if it is still too low')
   t.same(leases.takeGrantedRaises(200), new Map([[next, [1]]]))
-  t.equal(leases.until(1), 1_200, 'the slot was ours all the time')
+  t.equal(leases.until(1), 1_200, 'the lease was never interrupted')
 })
 
 /**
@@ -109,11 +109,11 @@ t.test(
     const { ask, disk } = voting(['v'])
     const grant = { kind: 'grant', slots: [1] }
     t.match(ask(), ['once written', grant])
-    t.match(ask(), ['once written', grant], 'the disk has not answered yet')
+    t.match(ask(), ['once written', grant], 'a new grant waits for the disk')
     disk.hasPendingWrite = false
     t.match(ask(), ['at once', grant])
     t.match(ask({ wants: [{ term: 2n ** 50n, slots: [2] }] }), ['once written', { slots: [2] }])
-    t.match(ask(), ['at once', grant], 'whatever is being written for others')
+    t.match(ask(), ['at once', grant], 'a renewal does not wait for other writes')
   },
 )
 
@@ -164,9 +164,17 @@ t.test('a member that becomes a voter again does not renew its earlier grants', 
   voterConfig.receive(2_000, 'w', { ...news, epoch: 2, ids: ['w', 'x', 'y'], next: [] })
   voterConfig.receive(2_000, 'w', { ...news, epoch: 4, ids: ['v', 'w', 'x'], next: [] })
   const renewal = ask()?.[1] as Grant
-  t.same(renewal.slots, [], 'the voters of that time may have granted it to another')
+  t.same(
+    renewal.slots,
+    [],
+    'the earlier grant is not renewed, because the slot may have moved since',
+  )
   const wants = [{ term: 2n ** 50n, slots: [1] }]
-  t.match(ask({ wants }, 4_000), [/./, { slots: [1] }], 'later, under a higher term')
+  t.match(
+    ask({ wants }, 4_000),
+    [/./, { slots: [1] }],
+    'the slot is granted later under a higher term',
+  )
 })
 
 t.test('an owner that has stalled releases its slots with the reason "stalled"', async (t) => {

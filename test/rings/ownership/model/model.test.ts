@@ -62,7 +62,7 @@ t.test('each claim is gossiped the requested number of times, least sent first',
   t.ok(first.length > 300)
   t.notOk(
     pick().some((slot) => first.includes(slot)),
-    'each once before one of them twice',
+    'every claim is sent once before any is sent twice',
   )
   add(first[0], 6)
   t.equal(pick()[0], first[0])
@@ -101,16 +101,20 @@ t.test('a voter denies a slot to other members until its grant expires', async (
     return ballot.answer(now, { asker, giver, wants: [{ term, slots: [1] }] })
   }
   const [yes, no] = [{ slots: [1], seen: 0n }, (seen: bigint) => ({ slots: [], seen })]
-  t.same(ask(40, 'a/1', 1n), no(0n), 'it may have promised something before it started')
+  t.same(
+    ask(40, 'a/1', 1n),
+    no(0n),
+    'a voter that has just started denies the slot, because it may have granted it before',
+  )
   t.same(ask(60, 'a/1', 1n), yes)
   t.same(ask(90, 'b/1', 2n), no(1n))
-  t.same(ask(120, 'a/1', 1n), yes, 'renewed')
-  t.same(ask(130, 'a/1', 3n), no(1n), 'under another term it is another claim')
-  t.same(ask(140, 'a/2', 3n), no(1n), 'and so is that of another run')
-  t.same(ask(150, 'b/1', 3n, 'a/1'), yes, 'given by its holder')
+  t.same(ask(120, 'a/1', 1n), yes, 'the holder renews its grant')
+  t.same(ask(130, 'a/1', 3n), no(1n), 'the same holder is denied under another term')
+  t.same(ask(140, 'a/2', 3n), no(1n), 'another process of the same member is denied')
+  t.same(ask(150, 'b/1', 3n, 'a/1'), yes, 'a slot that its holder has handed off is granted')
   t.same(ask(249, 'c/1', 4n), no(3n))
-  t.same(ask(250, 'c/1', 2n), no(3n), 'a lower term never')
-  t.same(ask(250, 'c/1', 4n), yes, 'and after the time another may have it')
+  t.same(ask(250, 'c/1', 2n), no(3n), 'a lower term is always denied')
+  t.same(ask(250, 'c/1', 4n), yes, 'another member gets the slot after the grant has expired')
 })
 
 t.test('a lease is measured from the time at which it was requested', async (t) => {
@@ -120,9 +124,13 @@ t.test('a lease is measured from the time at which it was requested', async (t) 
   t.equal(asked.length, 3)
   t.same(asked[0], { voter: 'a', giver: '', round: 1, wants: [{ term: 7n, slots: [1] }] })
   t.same(quorum.granted(1_090, 'a', { round: 1, slots: [1] }), [])
-  t.same(quorum.granted(1_091, 'c', { round: 2, slots: [1] }), [], 'not what was asked of this one')
+  t.same(
+    quorum.granted(1_091, 'c', { round: 2, slots: [1] }),
+    [],
+    'a grant for a round that was sent to another voter is ignored',
+  )
   t.same(quorum.granted(1_091, 'b', { round: 2, slots: [1, 5] }), [1])
-  t.same(quorum.granted(1_092, 'b', { round: 2, slots: [1] }), [], 'twice is once')
+  t.same(quorum.granted(1_092, 'b', { round: 2, slots: [1] }), [], 'a repeated grant counts once')
   t.equal(quorum.until(1), 1_100)
   t.equal(quorum.until(2), -Infinity)
   t.same(quorum.wantedUpTo(7n), [1])
@@ -131,7 +139,11 @@ t.test('a lease is measured from the time at which it was requested', async (t) 
   t.ok(many.length > 5)
   t.equal(many.flatMap(({ wants }) => wants.flatMap(({ slots }) => slots)).length, 600)
   for (let i = 0; i < 200; i++) quorum.buildRequests(3_000 + i)
-  t.same(quorum.granted(3_300, 'a', { round: many[0].round, slots: [0] }), [], 'too old to count')
+  t.same(
+    quorum.granted(3_300, 'a', { round: many[0].round, slots: [0] }),
+    [],
+    'a grant that is too old is ignored',
+  )
 })
 
 t.test('the protocol ignores irrelevant messages and can be closed', async (t) => {
@@ -156,15 +168,18 @@ t.test('the protocol ignores irrelevant messages and can be closed', async (t) =
   t.ok(machine.check(0, slot, term))
   t.notOk(machine.check(0, slot, term + 1n))
   t.ok(machine.check(1_000, slot, term))
-  t.notOk(machine.check(1_001, slot, term), 'after a stall another member may own it')
+  t.notOk(
+    machine.check(1_001, slot, term),
+    'the check fails after a stall, because another member may own the slot',
+  )
   const before = machine.claims.digest()
   machine.receive(1, 'b', { kind: 'prepare', move: 1, slots: [99] })
   machine.receive(1, 'b', { kind: 'grant', round: 1, slots: [1], seen: 5n })
   machine.receive(1, 'b', { kind: 'ask', round: 1, wants: [], asker: 'b/1', giver: '', voters: 0 })
   machine.receive(1, 'b', { kind: 'claims', claims: [{ holder: 'b', term: 1n, slots: [slot] }] })
   t.same(machine.claims.digest(), before)
-  t.ok(machine.conflicts.has(2, slot), 'somebody believed that it was its own')
-  t.same(sent, ['claims b'], 'and was told')
+  t.ok(machine.conflicts.has(2, slot), 'a competing claim is recorded as a conflict')
+  t.same(sent, ['claims b'], 'the competing member is sent the current claims')
   const given = {
     kind: 'flip',
     move: 1,
@@ -174,7 +189,7 @@ t.test('the protocol ignores irrelevant messages and can be closed', async (t) =
     giver: 'b/1',
   } as const
   machine.receive(3, 'b', { ...given, term: term + 5n })
-  t.equal(machine.heldSlots.get(slot)?.term, term, 'we never said that we are ready for it')
+  t.equal(machine.heldSlots.get(slot)?.term, term, 'a handoff that was never prepared is ignored')
   machine.prepared(3, 'b', 1)
   machine.receive(3, 'b', { ...given, term: term + 5n })
   t.equal(machine.heldSlots.get(slot)?.term, term + 5n)
@@ -187,7 +202,7 @@ t.test('the protocol ignores irrelevant messages and can be closed', async (t) =
   t.equal(machine.observe(9, term), Infinity)
   const before9 = sent.length
   machine.close(false)
-  t.equal(sent.length, before9, 'closed twice, it says nothing more')
+  t.equal(sent.length, before9, 'a closed protocol sends nothing')
   t.equal(machine.heldSlots.size, 0)
 })
 
@@ -217,7 +232,7 @@ t.test('a slot that is handed off after its lease expired requires a new lease',
   machine.tick(20)
   t.ok(log.includes('ask v'))
   machine.receive(25, 'v', { kind: 'grant', round: 1, slots: [slot], seen: 0n })
-  t.ok(log.includes(`${slot} b moved`), 'with what b has sent')
+  t.ok(log.includes(`${slot} b moved`), 'the slot is acquired as a handoff from b')
   machine.prepared(30, 'b', 2)
   t.equal(machine.heldSlots.size, 1)
 })
@@ -257,21 +272,21 @@ t.test(
     change(0, [enrolled('a')])
     change(10, [enrolled('a'), enrolled('b')])
     machine.tick(20)
-    t.equal(prepared.length, 0, 'the members may change again')
+    t.equal(prepared.length, 0, 'no handoff starts while the membership may still change')
     machine.tick(40)
-    t.ok(prepared.length > 0, 'it is to have some')
+    t.ok(prepared.length > 0, 'handoffs to the new member start')
     let now = 50
     let due = change(now, [enrolled('a'), enrolled('b', { part: 'out' })])
-    t.ok(machine.hasOutgoingHandoffs, 'it may yet come back')
+    t.ok(machine.hasOutgoingHandoffs, 'the handoff is kept during the grace period')
     while (due <= 200) {
       now = due
       due = machine.tick(now)
     }
-    t.notOk(machine.hasOutgoingHandoffs, 'nothing changed but the time')
+    t.notOk(machine.hasOutgoingHandoffs, 'the handoff is cancelled after the grace period')
     const before = prepared.length
     change(300, [enrolled('a'), enrolled('b')])
     machine.tick(330)
-    t.ok(prepared.length > before, 'and once it is back it is offered again')
+    t.ok(prepared.length > before, 'the slots are offered again when the member returns')
   },
 )
 

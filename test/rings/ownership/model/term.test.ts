@@ -7,11 +7,11 @@ t.test('terms increase regardless of the wall clock, and differ between members'
   const [a, b] = ['a', 'b'].map((id) => new OwnershipTermGenerator(id, () => wallMs, 0))
   const first = a.mint()
   t.equal(termMs(first), wallMs)
-  t.ok(a.mint() > first, 'in the same millisecond')
+  t.ok(a.mint() > first, 'terms increase within one millisecond')
   wallMs -= 60_000
-  t.ok(a.mint() > first, 'a clock that was set back')
+  t.ok(a.mint() > first, 'terms increase after the clock is set back')
   b.observe(first)
-  t.ok(b.mint() > first, 'heard of')
+  t.ok(b.mint() > first, 'a term exceeds those received from other members')
   t.not(
     new OwnershipTermGenerator('a', () => 1, 0).mint(),
     new OwnershipTermGenerator('b', () => 1, 0).mint(),
@@ -50,7 +50,7 @@ t.test('changing the wall clock of a running member does not affect its terms', 
     b.pass(1_000)
     t.equal(a.aheadMs(), 0, `${hours} h`)
     t.notOk(b.clock.isTooHigh(a.clock.next()))
-    t.notOk(a.clock.isTooHigh(b.clock.next()), 'and it refuses none')
+    t.notOk(a.clock.isTooHigh(b.clock.next()), 'the terms of other members are still accepted')
     a.set(0)
     t.ok(b.clock.mint() <= a.clock.maxAccepted())
   }
@@ -64,7 +64,7 @@ t.test('a clock that was ahead at startup is corrected by other members', async 
   t.equal(first.aheadMs(), 0)
   t.equal(newcomer.aheadMs(), 0)
   first.clock.observePeerTime(newcomer.clock.timeMs - HOUR_MS)
-  t.equal(first.aheadMs(), 0, 'messages take time')
+  t.equal(first.aheadMs(), 0, 'an old time from a peer is ignored, because messages may be delayed')
 })
 
 t.test(
@@ -78,7 +78,7 @@ t.test(
       t.equal(
         restarted.clock.isTooHigh(old.clock.next()),
         hours < 0,
-        'a restarted one knows no better',
+        'a restarted member judges terms by its own clock',
       )
     }
   },

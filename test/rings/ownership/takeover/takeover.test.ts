@@ -42,8 +42,8 @@ t.test(
     for (let slot = 0; slot < 65_536; slot++) {
       if (!claims.merge(slot, `member-${slot}`, 1n)) refused++
     }
-    t.ok(refused > 0 && refused < 4, `${refused} refused`)
-    t.ok(claims.merge(5, 'member-6', 2n), 'those that are known can claim more')
+    t.ok(refused > 0 && refused < 4, `${refused} claims are rejected`)
+    t.ok(claims.merge(5, 'member-6', 2n), 'known holders can still claim slots')
   },
 )
 
@@ -108,5 +108,5 @@ t.test('a slot that was claimed in the meantime is requested under a higher term
   t.equal(takeoverPolicy.onWin(1_000, 3, 5n), 'outbid')
   t.equal(takeoverPolicy.onWin(1_000, 3, 10n), 'take')
   const alive = new TakeoverPolicy('a', claims, rollOf([enrolled('a'), enrolled('b')]))
-  t.equal(alive.onWin(1_000, 3, 10n), 'drop', 'its owner lives')
+  t.equal(alive.onWin(1_000, 3, 10n), 'drop', 'the lease is dropped if the owner is alive')
 })

@@ -149,7 +149,7 @@ t.test(
     all.away.delete('b')
     all.away.delete('c')
     all.pass(3 * TAKE_MS)
-    t.equal(a.voters.epoch, 0, 'the new ones must be there')
+    t.equal(a.voters.epoch, 0, 'the change does not start without the new voters')
     all.away.clear()
     all.pass(3 * TAKE_MS)
     t.same(all.known, new Set(['a,d,e']))
@@ -165,7 +165,11 @@ t.test(
     for (let i = 20; i < 25; i++) all.away.add(`m${i}`)
     first.want([...ids.slice(1), 'new'])
     all.pass(4 * TAKE_MS)
-    t.equal(first.voters.epoch, 1, 'five that do not know could support another owner')
+    t.equal(
+      first.voters.epoch,
+      1,
+      'the change waits while five uninformed voters could support another owner',
+    )
     t.equal(first.votersOf(0)[0].length, 5)
     all.away.clear()
     all.pass(12 * TAKE_MS)
@@ -185,11 +189,11 @@ t.test('lease renewals do not wait for a higher ceiling to be persisted', async 
   const clock = new OwnershipTermGenerator('a', () => 1e6, 0)
   const parts = { id: 'a', claims: new ClaimTable(16), options, host, clock }
   const voter = new VoterConfig(parts)
-  t.notOk(voter.prepare(5n), 'the first promise is written before it is made')
-  t.notOk(voter.prepare(5n), 'however long that takes')
+  t.notOk(voter.prepare(5n), 'the first promise waits until it has been persisted')
+  t.notOk(voter.prepare(5n), 'the promise keeps waiting while the write is pending')
   hasPendingWrite = false
   t.ok(voter.prepare(5n))
-  t.notOk(voter.prepare(2n ** 62n), 'and so is one under a higher term')
+  t.notOk(voter.prepare(2n ** 62n), 'a promise above the ceiling also waits')
   t.ok(voter.prepare(5n))
   hasPendingWrite = false
   t.ok(voter.prepare(2n ** 62n))
@@ -201,7 +205,11 @@ t.test('a vote is persisted before it is sent, and still counts after a restart'
   const memory = { voters, ceiling: 0n, promised: 7n, accepted }
   const kept: RingMessage[] = []
   const sendAfterPersist = (_to: string, message: RingMessage): void => void kept.push(message)
-  const host = { ...deaf, send: () => t.fail('not written'), sendAfterPersist }
+  const host = {
+    ...deaf,
+    send: () => t.fail('the vote was sent before it was persisted'),
+    sendAfterPersist,
+  }
   const options = { voters: ['a'], takeAfterMs: TAKE_MS, intervalMs: STEP_MS }
   const clock = new OwnershipTermGenerator('a', () => 1e6, 0)
   const parts = { id: 'a', claims: new ClaimTable(16), options, host, clock }
@@ -209,7 +217,11 @@ t.test('a vote is persisted before it is sent, and still counts after a restart'
   const propose = { kind: 'propose', epoch: 0, next: ['b'] } as const
   const vote = { kind: 'vote', epoch: 0, isKept: true }
   voter.receive(0, 'b', { ...propose, ballot: 6n })
-  t.same(kept.pop(), { ...vote, ballot: 7n, accepted }, 'a lower ballot than one promised earlier')
+  t.same(
+    kept.pop(),
+    { ...vote, ballot: 7n, accepted },
+    'a lower ballot is answered with the ballot that was promised earlier',
+  )
   voter.receive(0, 'b', { ...propose, ballot: 8n })
   t.same(kept.pop(), { ...vote, ballot: 8n, accepted: { ballot: 8n, next: ['b'] } })
 })
@@ -312,5 +324,5 @@ t.test('members agree on the voters of every epoch despite power failures', asyn
   }
   t.same(found, [])
   t.comment(`${changes} epochs`)
-  t.ok(changes > 8 * rounds(1_000, 100), 'and the voters do change')
+  t.ok(changes > 8 * rounds(1_000, 100), 'the runs include voter changes')
 })

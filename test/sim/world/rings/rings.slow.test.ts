@@ -48,7 +48,7 @@ t.test('with more than 20 voters, each slot is decided by a subset of five', asy
   })
   owners.node(0)?.receive(1, bytes)
   owners.world.run(10)
-  t.equal(whyNotConverged(owners), undefined, 'a slot that the ring has not is ignored')
+  t.equal(whyNotConverged(owners), undefined, 'a slot outside the ring is ignored')
 })
 
 t.test('a member does not have to open the ring', async (t) => {
@@ -89,7 +89,7 @@ t.test(
     t.equal(
       arrivals(2, (world) => world.refuse(1)),
       1,
-      'the other side opens the stream',
+      'the other side opens the connection',
     )
     t.equal(arrivals(2, apart), 0)
     t.equal(arrivals(3, apart), 1)
@@ -97,7 +97,7 @@ t.test(
       apart(world)
       world.stall(2, 1_000)
     }
-    t.equal(arrivals(3, stalled), 0, 'a relay that stands still passes nothing on')
+    t.equal(arrivals(3, stalled), 0, 'a stalled relay forwards nothing')
     t.equal(
       arrivals(3, (world) => world.crash(1)),
       0,
@@ -155,7 +155,7 @@ t.test('the placement check detects a member with a wrong minority flag', async 
   check.second()
   inside(owners.node(1)?.ringMembers).minority = true
   check.second()
-  t.same(found, [], 'it may be just about to take in a change')
+  t.same(found, [], 'a flag that has only just become wrong is tolerated')
   check.second()
   t.same(found, ['R17 1'])
 })
@@ -174,7 +174,11 @@ t.test('a ring without a quorum of voters has no owners and is treated as conver
   t.equal(owners.node(0)?.ownership.heldSlots.size, 0)
   t.equal(whyNotConverged(owners), undefined)
   owners.world.kill(0)
-  t.equal(whyNotConverged(owners), undefined, 'nor where all are')
+  t.equal(
+    whyNotConverged(owners),
+    undefined,
+    'the ring is still treated as converged after another member is killed',
+  )
 })
 
 t.test('the ring check measures how long slots have no owner or two owners', async (t) => {
@@ -232,7 +236,11 @@ t.test('a power failure discards the voter state that was not synced', async (t)
   steps.shift()?.()
   t.same([disk.synced?.ceiling, kept, writer.isUnwritten], [1n, ['first'], true])
   steps.shift()?.()
-  t.equal(new VoterDiskWriter(disk, runtime).isUnwritten, true, 'the next process finds more')
+  t.equal(
+    new VoterDiskWriter(disk, runtime).isUnwritten,
+    true,
+    'the next process finds state that is not yet persisted',
+  )
   t.equal(disk.found?.ceiling, 2n)
   disk.losePower()
   t.equal(disk.found?.ceiling, 1n)
