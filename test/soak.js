@@ -14,6 +14,8 @@ const sweep = (name, seeds) => [
   `1..${seeds}`,
 ]
 const CHECKS = {
+  // Every randomised test, with all of its seeds and rounds.
+  rounds: ['test/run.js', 'rounds'],
   histories: [
     '--import=./test/typescript.mjs',
     'test/system/histories/history.js',

@@ -1,72 +1,65 @@
-// Defines which test files each npm script runs. The suffix of a file selects its suite:
+// Defines which test files each npm script runs. The suffix of a file is its kind:
 //
-//     NAME.test.ts         `npm test`. The files of one folder share a process.
-//     NAME.slow.test.ts    `npm run test:long`. The file needs much CPU time, and no real time.
-//     NAME.real.test.ts    `npm run test:long`. The file uses real time, sockets or processes.
-//     NAME.alone.test.ts   `npm run test:long`. The file is sensitive to load, and runs alone.
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+//     NAME.test.ts         A quick test. The quick tests of one folder share a process.
+//     NAME.slow.test.ts    Needs much CPU time, and passes however slowly it runs.
+//     NAME.real.test.ts    Uses real time, sockets or processes, and mostly waits.
+//     NAME.alone.test.ts   Uses real time, and cannot run beside another file that does.
+//
+// test/runner/scheduler.js decides which files run at the same time.
+import { readdirSync, readFileSync } from 'node:fs'
 
 const testFiles = readdirSync('test', { recursive: true })
   .map((path) => `test/${path.replaceAll('\\', '/')}`)
   .filter((file) => file.endsWith('.test.ts'))
   .sort()
-const releasedFiles = testFiles.filter((file) => file.startsWith('test/released/'))
 
-const filesOf = (kind) => {
-  return testFiles.filter((file) => {
-    const suffix = /\.(slow|real|alone)\.test\.ts$/.exec(file)?.[1] ?? 'quick'
-    return suffix === kind && !releasedFiles.includes(file)
-  })
-}
+const isIn = (file, ...folders) => folders.includes(file.split(/[/.]/)[1])
 
-/** Writes one file for each top-level folder that imports the folder's tests, to save their startup cost. */
-function groupByFolder(files) {
-  const folderOf = (file) => file.split('/')[1].split('.')[0]
-  mkdirSync('.tap/groups', { recursive: true })
-  return [...new Set(files.map(folderOf))].map((folder) => {
-    const members = files.filter((file) => folderOf(file) === folder)
-    const group = `.tap/groups/${folder}.test.js`
-    writeFileSync(group, members.map((file) => `import '../../${file}'\n`).join(''))
-    return group
-  })
+/** Returns "quick", "slow", "real" or "alone". The tests of earlier releases are never quick. */
+export function kindOf(file) {
+  const suffix = /\.(slow|real|alone)\.test\.ts$/.exec(file)?.[1]
+  return suffix ?? (isIn(file, 'released') ? 'real' : 'quick')
 }
 
 /** Whether a test file runs more seeds or rounds if TEST_ROUNDS is "all". */
 const hasRounds = (file) => readFileSync(file, 'utf8').includes("/support/rounds.js'")
 
+/** Whether a file tests the product in virtual time, so that it runs on every operating system. */
+function isPortable(file) {
+  if (isIn(file, 'architecture', 'docs', 'package', 'site')) return false
+  return ['quick', 'slow'].includes(kindOf(file))
+}
+
 /**
- * @typedef Phase
+ * @typedef Suite
  * @property {readonly string[]} files
- * @property {readonly string[]} [tapFlags] Additional flags for tap.
+ * @property {number} timeoutSeconds The time after which a process fails.
+ * @property {boolean} [isCovered] Whether the suite counts towards `npm run coverage`.
+ * @property {Record<string, string>} [env]
  */
 
-/** @type {Readonly<Record<string, { env?: Record<string, string>, phases: readonly Phase[] }>>} */
+/** @type {Readonly<Record<string, Suite>>} */
 export const SUITES = {
-  quick: { phases: [{ files: groupByFolder(filesOf('quick')) }] },
-  long: {
-    env: { TEST_ROUNDS: 'all' },
-    phases: [
-      {
-        files: [...filesOf('slow'), ...filesOf('quick').filter(hasRounds)],
-        tapFlags: ['--timeout=1800'],
-      },
-      { files: filesOf('real'), tapFlags: ['--timeout=1800'] },
-      { files: filesOf('alone'), tapFlags: ['--timeout=1800', '--jobs=1'] },
-    ],
+  quick: {
+    files: testFiles.filter((file) => kindOf(file) === 'quick'),
+    timeoutSeconds: 240,
+    isCovered: true,
   },
-  // The product tests that run on every supported operating system and Node.js version.
-  systems: {
-    phases: [
-      {
-        files: groupByFolder(
-          filesOf('quick').filter((file) => !/^test\/(docs|architecture)\b/.test(file)),
-        ),
-      },
-    ],
+  long: {
+    files: testFiles.filter((file) => kindOf(file) !== 'quick' && !isIn(file, 'released')),
+    timeoutSeconds: 1_200,
+    isCovered: true,
+  },
+  released: { files: testFiles.filter((file) => isIn(file, 'released')), timeoutSeconds: 900 },
+  systems: { files: testFiles.filter(isPortable), timeoutSeconds: 1_200 },
+  rounds: {
+    files: testFiles.filter(hasRounds),
+    timeoutSeconds: 3_600,
+    env: { TEST_ROUNDS: 'all' },
   },
   networks: {
+    files: testFiles.filter((file) => file.startsWith('test/system/namespaces.')),
+    timeoutSeconds: 1_800,
     env: { NETWORKS: 'slow' },
-    phases: [{ files: ['test/system/namespaces.alone.test.ts'], tapFlags: ['--timeout=1800'] }],
   },
-  released: { phases: [{ files: releasedFiles, tapFlags: ['--jobs=2', '--timeout=600'] }] },
 }

@@ -2,3 +2,4 @@
 import { register } from 'node:module'
 
 register('./typescript-hooks.mjs', import.meta.url)
+if (process.env.COVERAGE_FOLDER !== undefined) await import('./runner/record-coverage.js')

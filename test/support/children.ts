@@ -1,8 +1,8 @@
 import processOnSpawn from 'process-on-spawn'
 
-// Importing this file disables tap's coverage hooks in child processes. The children run dist/,
-// which is not measured, and the hooks cost each of them 0.3 s of CPU time.
-process.env._TAPJS_PROCESSINFO_COVERAGE_ = '0'
+// Importing this file keeps the test tools from slowing down child processes. The children record no
+// coverage, and do not load the hooks that `npx tap` passes to them in NODE_OPTIONS.
+delete process.env.COVERAGE_FOLDER
 processOnSpawn.addListener((child) => {
   delete child.env.NODE_OPTIONS
   return child

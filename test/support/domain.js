@@ -1,4 +1,4 @@
-// Attributes an uncaught error to the innermost running test. test/typescript-hooks.mjs substitutes
+// Attributes an uncaught error to the innermost running test. test/runner/load-tap.js substitutes
 // this module for tap's async-hook-domain, which tracks every promise and used a quarter of the
 // total test time.
 import { executionAsyncResource } from 'node:async_hooks'

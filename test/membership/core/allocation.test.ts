@@ -3,7 +3,7 @@ import t from 'tap'
 import '../../support/children.js'
 
 t.test('receive and tick do not allocate over a million calls', async (t) => {
-  const env = { PATH: process.env.PATH, _TAPJS_PROCESSINFO_COVERAGE_: '0' }
+  const env = { PATH: process.env.PATH }
   const args = ['--expose-gc', 'test/membership/core/allocation-probe.js']
   const printed = execFileSync(process.execPath, args, { encoding: 'utf8', env })
   const { receive, tick } = JSON.parse(printed) as { receive: number; tick: number }

@@ -3,7 +3,7 @@ import t from 'tap'
 import '../../support/children.js'
 
 t.test('lookups do not allocate for any kind of key', async (t) => {
-  const env = { PATH: process.env.PATH, _TAPJS_PROCESSINFO_COVERAGE_: '0' }
+  const env = { PATH: process.env.PATH }
   const args = ['--expose-gc', 'test/rings/placement/allocation-probe.js']
   const printed = execFileSync(process.execPath, args, { encoding: 'utf8', env })
   const figures = JSON.parse(printed) as Record<string, number>

@@ -1,0 +1,87 @@
+// Runs the files of one job in a process, and reads the results from the TAP output.
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { closeSync, existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs'
+import { constants, setPriority } from 'node:os'
+import { dirname } from 'node:path'
+
+/** A process that ignores tap's own timeout, as an endless loop does, is killed this much later. */
+const KILL_DELAY_SECONDS = 10
+
+const children = new Set()
+for (const signal of ['SIGINT', 'SIGTERM']) {
+  process.once(signal, () => {
+    for (const child of children) child.kill(signal)
+    process.kill(process.pid, signal)
+  })
+}
+
+let reportedCpuSeconds = 0
+
+/** Returns the CPU time of the children that have exited since the last call. Needs Linux. */
+function takeCpuSeconds() {
+  if (!existsSync('/proc/self/stat')) return undefined
+  // Fields 13 and 14 after the program name are cutime and cstime, in hundredths of a second.
+  const fields = readFileSync('/proc/self/stat', 'utf8').split(') ').at(-1).split(' ')
+  const before = reportedCpuSeconds
+  reportedCpuSeconds = (Number(fields[13]) + Number(fields[14])) / 100
+  return reportedCpuSeconds - before
+}
+
+/** Returns the file to run. For several files, writes a module that imports each after a marker. */
+function entryOf({ name, files }) {
+  if (files.length === 1) return files[0]
+  const entry = `.tap/groups/${name.replaceAll('/', '-')}.js`
+  const imports = files.flatMap((file) => [`test/runner/file-marker.js?${file}`, file])
+  mkdirSync(dirname(entry), { recursive: true })
+  writeFileSync(entry, imports.map((path) => `import '../../${path}'\n`).join(''))
+  return entry
+}
+
+/** Returns the seconds that the tests after each marker took, by file. */
+function secondsByFile(output) {
+  const sections = output.split(/^# file: /m).slice(1)
+  return sections.map((section) => {
+    const times = [...section.matchAll(/^(?:not )?ok .* # time=([\d.]+)ms$/gm)]
+    const seconds = times.reduce((sum, [, ms]) => sum + ms / 1_000, 0)
+    return { file: section.slice(0, section.indexOf('\n')), seconds }
+  })
+}
+
+/** Counts the assertions. A process that crashed or that tested nothing has at least one failure. */
+function countsOf(output, status) {
+  const totals = output.match(/^# \{ total: .*$/gm)?.at(-1) ?? ''
+  const count = (name) => Number(new RegExp(`${name}: (\\d+)`).exec(totals)?.[1] ?? 0)
+  const [passed, skipped] = [count('pass'), count('skip')]
+  const isBroken = status !== 0 || passed + skipped === 0
+  return { passed, skipped, failed: Math.max(count('fail'), isBroken ? 1 : 0) }
+}
+
+export async function runTestProcess(job, isBackground) {
+  const log = `.tap/logs/${job.name}.tap`
+  mkdirSync(dirname(log), { recursive: true })
+  // With a pipe instead of a file, a leaked grandchild could keep the job from finishing.
+  const descriptor = openSync(log, 'w')
+  const startMs = performance.now()
+  const child = spawn(process.execPath, ['--import=./test/typescript.mjs', entryOf(job)], {
+    env: { ...process.env, ...job.env, TAP_TIMEOUT: String(job.timeoutSeconds) },
+    stdio: ['ignore', descriptor, descriptor],
+    timeout: (job.timeoutSeconds + KILL_DELAY_SECONDS) * 1_000,
+    killSignal: 'SIGKILL',
+  })
+  closeSync(descriptor)
+  if (isBackground) setPriority(child.pid, constants.priority.PRIORITY_LOW)
+  children.add(child)
+  const [code, signal] = await once(child, 'exit')
+  children.delete(child)
+  const output = readFileSync(log, 'utf8')
+  return {
+    ...countsOf(output, code),
+    status: signal ?? code,
+    seconds: (performance.now() - startMs) / 1_000,
+    cpuSeconds: takeCpuSeconds(),
+    parts: secondsByFile(output),
+    output,
+    log,
+  }
+}
