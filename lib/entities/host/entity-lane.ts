@@ -388,7 +388,8 @@ export class EntityLane implements TurnOwner {
       deliver: async (message, origin) => {
         await host.deliver(message, origin)
         // A commit by a former owner would only make the new owner repeat a turn.
-        if (!host.owns(this.entity.key)) throw new GyreError('NOT_OWNER', 'the sender has moved')
+        if (!host.owns(this.entity.key))
+          throw new GyreError('NOT_OWNER', 'the sending entity has moved to another member')
       },
       sleep: (ms) => {
         return new Promise((expire) => {

@@ -116,7 +116,8 @@ export function parseRecord(data: string): EntityRecord {
     (alarm === undefined || isCount(alarm.at)) &&
     receipts.every(isStoredReceipts) &&
     outbox.every(isMessage)
-  if (!isValid) throw new Error('the record is damaged')
+  if (!isValid)
+    throw new Error('the record is damaged, because one of its fields is missing or invalid')
   const json = stateAt < 0 ? '' : data.slice(stateAt + STATE_MEMBER.length, -1)
   const state = encoded === undefined ? json : `${CODEC_MARK}${encoded}`
   return { state, version, alarm, receipts: receipts.map(decodeReceipts), expiredUpTo, outbox }

@@ -39,9 +39,15 @@ export interface EntityTable {
    * yet, a comparison must wait until it is.
    */
   commit(key: string, etag: string | undefined, row?: EntityRow | null): Promise<boolean>
-  /** Lists the keys whose `wakeAt` is at most `now`. Includes at least the keys of this member. */
+  /**
+   * Lists the keys whose `wakeAt` is at most `now`. The listing must include every such key that the
+   * local member owns, and may include the keys of other members.
+   */
   due(now: number, page: KeyPageRequest): Promise<KeyPage>
-  /** Lists the keys that have a row. Includes at least the keys of this member. */
+  /**
+   * Lists the keys that have a row. The listing must include every such key that the local member
+   * owns, and may include the keys of other members.
+   */
   keys(page: KeyPageRequest): Promise<KeyPage>
   /** Releases the table's resources after the entity type has closed. */
   close?(): void | Promise<void>

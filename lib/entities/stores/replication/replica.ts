@@ -26,7 +26,7 @@ export interface ReplicaOptions {
   readonly slots: number
   /** The number of copies of each slot in addition to the primary's. */
   readonly backups: number
-  /** The number of hosts that are needed to create a history. */
+  /** A new store creates its first view, and starts to serve, only when it has this many hosts. */
   readonly minMembers: number
 }
 
