@@ -83,19 +83,24 @@ function entityRows() {
   const sources = latestParts(runs, 'entities', ['pauses', 'throughput'])
   const { pauses, throughput } = Object.assign({}, ...sources.map(([, results]) => results))
   const slowestMs = pauses?.few?.slowestMs
-  // The first and the third workload have all their callers in one process.
-  const rates = (results) => [0, 2].map((at) => formatNumber(results[at].perSecond)).join(' / ')
+  // Workloads 0 and 2 have all their callers in one process, and workloads 1 and 3 in three.
+  const writeRow = (callers, workloads) => {
+    const rates = (results) =>
+      workloads.map((at) => formatNumber(results[at].perSecond)).join(' / ')
+    return [
+      `Entity writes per second from ${callers}, 1,000 keys / one key`,
+      rates(throughput.memory),
+      throughput.redlock ? `Redis with redlock: ${rates(throughput.redlock)}` : '–',
+    ]
+  }
   return [
     slowestMs && [
       'Slowest entity call after `kill -9` of a member (median)',
       `${formatNumber(median(slowestMs) / 1_000, 2)} s ${trials(slowestMs.length)}`,
       '–',
     ],
-    throughput?.memory && [
-      'Entity writes per second, 1,000 keys / one key',
-      rates(throughput.memory),
-      throughput.redlock ? `Redis with redlock: ${rates(throughput.redlock)}` : '–',
-    ],
+    throughput?.memory && writeRow('one process', [0, 2]),
+    throughput?.memory && writeRow('three processes', [1, 3]),
   ].filter(Boolean)
 }
 
