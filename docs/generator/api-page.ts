@@ -1,6 +1,7 @@
 import { ts } from './typescript.js'
-import { apiSections } from './api-sections.js'
-import { blocks, code, contents, listItem, sentence, table } from './markdown.js'
+import { type ApiSection, apiSections } from './api-sections.js'
+import { COMMON_NAMES } from './audiences.js'
+import { blocks, code, headingLink, listItem, sentence, table } from './markdown.js'
 import { type ApiItem, exportNamed, isDeprecated, membersOf } from './public-api.js'
 import { signatureOf } from './signature.js'
 
@@ -20,6 +21,10 @@ function signatures({ name, declarations }: ApiItem): string[] {
   return declarations.map((declaration) => code(signatureOf(name, declaration)))
 }
 
+function isCommon({ name }: ApiItem): boolean {
+  return COMMON_NAMES.includes(name)
+}
+
 function hasMembers({ declarations: [first] }: ApiItem): boolean {
   return ts.isClassDeclaration(first) || ts.isInterfaceDeclaration(first)
 }
@@ -29,7 +34,7 @@ function hasMembers({ declarations: [first] }: ApiItem): boolean {
  * interface are formatted as a list.
  */
 function formatExport(item: ApiItem): string {
-  const heading = `### ${item.name}`
+  const heading = blocks(`### ${item.name}`, isCommon(item) ? '' : '_For advanced use._')
   if (!hasMembers(item)) return blocks(heading, ...signatures(item), describe(item))
   const members = membersOf(item).filter((member) => !isDeprecated(member))
   if (ts.isClassDeclaration(item.declarations[0])) {
@@ -59,6 +64,15 @@ function deprecatedTable(items: readonly ApiItem[]): string {
   return table(['Name', 'What to do'], rows)
 }
 
+/** Lists each section with its common names. The table doubles as the table of contents. */
+function overview(sections: readonly ApiSection[]): string {
+  const rows = sections.map(({ title, items }) => {
+    const names = items.filter(isCommon).map(({ name }) => code(name))
+    return [headingLink(title), names.join(', ') || 'For advanced use only']
+  })
+  return table(['Section', 'Names that most users need'], rows)
+}
+
 export function apiPage(): string {
   const sections = apiSections()
   const all = [...sections.flatMap(({ items }) => items), exportNamed('gyre', 'ProtocolOverrides')]
@@ -68,11 +82,15 @@ export function apiPage(): string {
 entry point. Option types such as \`ClusterOptions\` are described in [Configuration](configuration.md), and the codes
 after "Errors:" are described in [Errors](errors.md). Your editor also shows an example for each main method.`,
     `For \`gyre/sim\`, see [Test with the simulator](../guides/simulator.md). The low-level entry points \`gyre/core\` and
-\`gyre/transport\` are documented in their type declarations.`,
-    contents([...sections.map(({ title }) => title), 'Deprecated names']),
+\`gyre/transport\` are for advanced use, and are documented in their type declarations.`,
+    `Most applications start with \`joinCluster\` and either \`entities\` or \`cluster.ring\`, and need only some of the names in
+this table. All other names are marked "For advanced use". They serve adapters, custom stores, tools and rarely used
+features, and are equally stable. ${headingLink('Deprecated names')} are listed last.`,
+    overview(sections),
     ...sections.map(({ title, introduction, items }) => {
       const current = items.filter((item) => !isDeprecated(item))
-      return blocks(`## ${title}`, introduction, ...current.map(formatExport))
+      const commonFirst = current.toSorted((a, b) => Number(isCommon(b)) - Number(isCommon(a)))
+      return blocks(`## ${title}`, introduction, ...commonFirst.map(formatExport))
     }),
     '## Deprecated names',
     'These names still work, but new code should not use them.',

@@ -19,14 +19,14 @@ export function table(head: readonly string[], rows: readonly (readonly string[]
     .join('\n')
 }
 
-/** Formats a list of links to headings on the same page. The headings must be plain words. */
+/** Formats a link to a heading on the same page. The heading must be plain words. */
+export function headingLink(heading: string): string {
+  return `[${heading}](#${heading.toLowerCase().replaceAll('.', '').replaceAll(' ', '-')})`
+}
+
+/** Formats a list of links to headings on the same page. */
 export function contents(headings: readonly string[]): string {
-  return headings
-    .map(
-      (heading) =>
-        `- [${heading}](#${heading.toLowerCase().replaceAll('.', '').replaceAll(' ', '-')})`,
-    )
-    .join('\n')
+  return headings.map((heading) => `- ${headingLink(heading)}`).join('\n')
 }
 
 /** Capitalises a phrase and ends it with a full stop, unless it already has one. */

@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
+import { ADVANCED_NAMES, COMMON_NAMES } from '../../docs/generator/audiences.js'
 import { formatValue } from '../../docs/generator/configuration-page.js'
 import { OPTION_GROUPS } from '../../docs/generator/option-groups.js'
 import { generatePages } from '../../docs/generator/pages.js'
@@ -95,6 +96,14 @@ t.test(
     )
   },
 )
+
+t.test('every name on the API page is classified as either common or advanced', async (t) => {
+  const names = findAll(page('api'), /^### (\w+)$/gm)
+  const hint = 'docs/generator/audiences.ts lists each name exactly once'
+  t.same([...COMMON_NAMES, ...ADVANCED_NAMES].toSorted(), names.toSorted(), hint)
+  const marked = findAll(page('api'), /^### (\w+)\n\n_For advanced use\._$/gm)
+  t.same(differences(ADVANCED_NAMES, marked), [], 'exactly the advanced names are marked')
+})
 
 t.test('every method and event of the main classes is described on the API page', async (t) => {
   const text = page('api')
