@@ -65,8 +65,8 @@ export class SidecarGroup {
   }
 
   private async join(ip: string): Promise<Cluster> {
-    const { options, others: further, first, lost } = this
-    const number = further.length + 2
+    const { options, others, first, lost } = this
+    const number = others.length + 2
     const cluster = await joinCluster({
       ...options,
       id: `${first.id}-${number}`,
@@ -76,7 +76,7 @@ export class SidecarGroup {
       snapshot: options.snapshot && `${options.snapshot}-${number}`,
       keyring: options.keyring && `${options.keyring}-${number}`,
     })
-    further.push(cluster)
+    others.push(cluster)
     cluster.on('closed', () => this.isLeaving || lost())
     return cluster
   }

@@ -50,12 +50,12 @@ export async function top(args: readonly string[], terminal: Terminal): Promise<
   const options = outsideOptions(values, terminal)
   const over = new AbortController()
   const signal = AbortSignal.any([terminal.interrupted, over.signal])
-  let last: { readonly told: ClusterStatus; readonly at: number } | undefined
+  let last: { readonly status: ClusterStatus; readonly at: number } | undefined
   let fault: string | undefined
   let [above, isHelp] = [0, false]
   const refresh = async (): Promise<void> => {
     try {
-      last = { told: await fetchStatus(member, options), at: performance.now() }
+      last = { status: await fetchStatus(member, options), at: performance.now() }
       fault = undefined
     } catch (error) {
       fault = errorMessage(error)
@@ -67,9 +67,9 @@ export async function top(args: readonly string[], terminal: Terminal): Promise<
     const isSilent = fault !== undefined || silentMs > RESPONSE_TIMEOUT_MS
     if (isHelp) return TOP_HELP.split('\n')
     if (last === undefined) return wrapText(printable(fault ?? 'waiting for the member …'), columns)
-    const { told } = last
-    const notes = isSilent ? [noResponseNote(told, silentMs)] : problemLines([summaryOf(told)])
-    return renderStatus(told, notes, { columns, rows, hasColours, above })
+    const { status } = last
+    const notes = isSilent ? [noResponseNote(status, silentMs)] : problemLines([summaryOf(status)])
+    return renderStatus(status, notes, { columns, rows, hasColours, above })
   }
   const draw = (): void => {
     if (terminal.columns > 0) terminal.redraw(lines())
@@ -79,7 +79,7 @@ export async function top(args: readonly string[], terminal: Terminal): Promise<
     // In raw mode, Ctrl-C arrives as a key press instead of a signal.
     if (key === 'q' || key === '\u0003') return over.abort()
     isHelp = key === '?' && !isHelp
-    above = Math.max(0, Math.min((last?.told.members.length ?? 1) - 1, above + (STEPS[key] ?? 0)))
+    above = Math.max(0, Math.min((last?.status.members.length ?? 1) - 1, above + (STEPS[key] ?? 0)))
     draw()
   })
   const pause = (): Promise<void> => sleep(REFRESH_MS, undefined, { signal }).catch(() => {})

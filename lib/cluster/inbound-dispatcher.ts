@@ -78,7 +78,7 @@ export interface InboundDispatcherDeps {
   /** Whether a process without an encryption key can join over the network. */
   readonly open: boolean
   readonly networkFaults: NetworkDiagnosis
-  readonly judge: ClusterDiagnosis
+  readonly diagnosis: ClusterDiagnosis
   readonly processes: ProcessTracker
   readonly adapters: AdapterReports
   /** Called when another member is seen for the first time. */
@@ -140,7 +140,7 @@ export class InboundDispatcher implements DriverListener {
       return
     }
     const was = STATE_NAMES[from]
-    const { member, before, isVisibleChange: isNews } = roster.update(memberIndex, was)
+    const { member, before, isVisibleChange } = roster.update(memberIndex, was)
     const hasSlowed = member.degraded !== (before?.degraded ?? false)
     notifier.enqueue(() => {
       if (member.state !== was) operatorLog.member(member, was)
@@ -156,7 +156,7 @@ export class InboundDispatcher implements DriverListener {
     else if (before && before.endpoint !== member.endpoint) messenger.disconnect(member.id, false)
     else if (before && before.incarnation < member.incarnation) messenger.redial(member.id)
     snapshot?.touch()
-    if (isNews) notifier.enqueue(() => notifier.emit('member', member, was))
+    if (isVisibleChange) notifier.enqueue(() => notifier.emit('member', member, was))
     if (this.deps.processes.changed(member, before)) this.restarted(member, before as Member)
     else if (before && before.incarnation < member.incarnation) this.renewEvidence(member.id)
     // A member that has opened a ring accepts connections, and may hold data from now on.
@@ -251,7 +251,7 @@ export class InboundDispatcher implements DriverListener {
       alone: this.alone,
       adapters: this.deps.adapters.statuses(),
     })
-    return { ...seen, troubles: this.deps.judge.troubles(seen) }
+    return { ...seen, troubles: this.deps.diagnosis.troubles(seen) }
   }
 
   /** Writes a log entry on behalf of an adapter or operator. */

@@ -256,7 +256,7 @@ export function createComponents(
   })
   const keys = keyring && new ClusterKeys({ driver, roster, runtime, notifier, keyring })
   const hasSeeds = settings.hasSeeds || past.endpoints.length > 0
-  const judge = new ClusterDiagnosis({ runtime, roster, node, messenger })
+  const diagnosis = new ClusterDiagnosis({ runtime, roster, node, messenger })
   const open = isOpen(settings, transport.endpoint)
   const inboundDeps = {
     id,
@@ -281,7 +281,7 @@ export function createComponents(
     open,
     hasSeeds,
     networkFaults,
-    judge,
+    diagnosis,
     processes,
     adapters: new AdapterReports(notifier),
     met,

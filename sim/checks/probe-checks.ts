@@ -171,21 +171,21 @@ export const localHealthCheck: Check = {
     return {
       arriving: ({ target }) => void (before = world.engine(target).health),
       arrived({ target }) {
-        const { health: after } = world.engine(target)
-        if (after > before || after < before - 1) {
+        const { health } = world.engine(target)
+        if (health > before || health < before - 1) {
           report(
             'S10',
             target,
             -1,
-            `a single datagram changed the local health score from ${before} to ${after}`,
+            `a single datagram changed the local health score from ${before} to ${health}`,
           )
         }
       },
       ticked(index) {
-        const { health: now } = world.engine(index)
+        const { health } = world.engine(index)
         const { healthMax } = world.protocolOf(index)
-        if (now < 0 || now > healthMax)
-          report('S10', index, -1, `the local health score is ${now}, which is out of range`)
+        if (health < 0 || health > healthMax)
+          report('S10', index, -1, `the local health score is ${health}, which is out of range`)
       },
     }
   },
@@ -199,8 +199,8 @@ export const buddySystemCheck: Check = {
     return {
       sent(datagram) {
         const { source, target, bytes } = datagram
-        const { buddy: tells } = world.protocolOf(source)
-        const suspected = tells && world.standing(source, target) === core.SUSPECT
+        const { buddy } = world.protocolOf(source)
+        const suspected = buddy && world.standing(source, target) === core.SUSPECT
         if (!suspected || !decoder.read(datagram) || decoder.packet.kind !== core.PACKET.ping)
           return
         const update = decoder.updateOf(world.id(target), bytes)

@@ -46,9 +46,11 @@ export function outcomeLines(outcome: Outcome, recorder?: RunEventRecorder): str
  */
 function failureLines(violations: Outcome['violations']): string[] {
   return failuresOf(violations).flatMap(({ check, rule, found }) => {
-    const told = found.slice(0, MAX_FINDINGS_SHOWN).flatMap((one) => formatFinding(one).split('\n'))
+    const shown = found
+      .slice(0, MAX_FINDINGS_SHOWN)
+      .flatMap((one) => formatFinding(one).split('\n'))
     const more = found.length - MAX_FINDINGS_SHOWN
-    const lines = told.concat(more > 0 ? `and ${more} more` : [])
+    const lines = shown.concat(more > 0 ? `and ${more} more` : [])
     return [`  FAILED ${check}: ${rule}`].concat(lines.map((line) => `    ${printable(line)}`))
   })
 }

@@ -81,13 +81,13 @@ export function reportSweep(
   flags: SimFlags,
   terminal: Terminal,
 ): number {
-  const judged = evaluateSweep(report, wanted)
-  const { unmet, spent } = judged
+  const evaluation = evaluateSweep(report, wanted)
+  const { unmet, spent } = evaluation
   const json = JSON.stringify({ ...report, unmet, spent })
-  writeSweep(flags, json, report, judged)
+  writeSweep(flags, json, report, evaluation)
   if (flags.json) terminal.out(json)
-  else for (const line of reportLines(report, judged)) terminal.out(line)
-  return sweepExitCode(report, judged)
+  else for (const line of reportLines(report, evaluation)) terminal.out(line)
+  return sweepExitCode(report, evaluation)
 }
 
 /** Parses a seed range such as `1..100`. Throws a `USAGE` error if the range is invalid. */

@@ -6,7 +6,7 @@ import type { WorkerMessage } from './time-limit.js'
 // oxlint-disable-next-line unicorn/require-post-message-target-origin -- the rule applies only to windows
 
 // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a worker, no window
-const post = (told: WorkerMessage): void => parentPort?.postMessage(told)
+const post = (message: WorkerMessage): void => parentPort?.postMessage(message)
 
 post('ready')
 const code = await simCommand(workerData as string[], {

@@ -99,9 +99,11 @@ export class OwnershipModel implements Model<State> {
   /** Yields every transition that is possible from this state. */
   *moves(state: State): Generator<Move<State>> {
     const { messages, pendingHooks, remaining, dueAt, gone, cutOff, now } = state
-    const news = messages.findIndex(({ message }) => INFORMATIONAL_KINDS.includes(message.kind))
-    if (news >= 0)
-      return yield ['an ownership update arrives', (next) => this.deliver(next, news, true)]
+    const updateIndex = messages.findIndex(({ message }) =>
+      INFORMATIONAL_KINDS.includes(message.kind),
+    )
+    if (updateIndex >= 0)
+      return yield ['an ownership update arrives', (next) => this.deliver(next, updateIndex, true)]
     const first = messages.filter((one, i) => {
       return messages.findIndex(({ from, to }) => from === one.from && to === one.to) === i
     })

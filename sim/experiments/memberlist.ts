@@ -235,9 +235,9 @@ function rumourMonger(nodes: number, k: number, seed: number) {
     sent += targets.length
     // Only consecutive unnecessary pushes count, so a useful push resets the counter.
     active.forEach((site, i) => (wasted[site] = before[targets[i]] === 1 ? wasted[site] + 1 : 0))
-    const news = [...new Set(targets)].filter((target) => before[target] === 0)
-    for (const target of news) known[target] = 1
-    active = [...active.filter((site) => wasted[site] < k), ...news]
+    const newlyInformed = [...new Set(targets)].filter((target) => before[target] === 0)
+    for (const target of newlyInformed) known[target] = 1
+    active = [...active.filter((site) => wasted[site] < k), ...newlyInformed]
   }
   const residueLeft = known.reduce((sum, one) => sum - one, nodes) / nodes
   return { residue: residueLeft, traffic: sent / nodes }

@@ -77,9 +77,9 @@ function failoverOf(
   const { world } = owners
   const lost = new Set(owners.node(0)?.ownership.heldSlots.keys())
   const unowned: number[] = []
-  const judge = new RingInvariantCheck(owners, () => {}, false)
+  const check = new RingInvariantCheck(owners, () => {}, false)
   const diedAt = world.now
-  owners.observe(judge)
+  owners.observe(check)
   owners.observe({
     acquired(_node: SimulatedRingMember, slots: readonly number[]) {
       for (const slot of slots) if (lost.delete(slot)) unowned.push((world.now - diedAt) / 1_000)
@@ -87,9 +87,9 @@ function failoverOf(
   })
   world[how](0)
   world.run(30_000)
-  judge.end()
+  check.end()
   // A slot that still has no new owner is counted as unowned for the full 30 s.
-  return { unowned: [...unowned, ...[...lost].map(() => 30)], dual: judge.figures.dualMs / 1_000 }
+  return { unowned: [...unowned, ...[...lost].map(() => 30)], dual: check.figures.dualMs / 1_000 }
 }
 
 export const fencing: E.Experiment = {

@@ -119,11 +119,11 @@ export function describeFaults(all: readonly AppliedFault[], plan: Plan, endMs: 
     groups.set(key, [...(groups.get(key) ?? []), one])
   }
   if (groups.size <= MAX_FAULT_SENTENCES) {
-    const told = [...groups.values()].map((group) => {
+    const descriptions = [...groups.values()].map((group) => {
       const nodes = [...new Set(group.flatMap(affectedNodes))]
       return sentence(`${phrase(group[0].fault, nodes, plan)} ${describeTiming(group, endMs)}`)
     })
-    return [...told, ...lossy]
+    return [...descriptions, ...lossy]
   }
   const counts = new Map<string, number>()
   for (const { fault } of played) counts.set(fault.kind, (counts.get(fault.kind) ?? 0) + 1)

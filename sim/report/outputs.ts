@@ -102,11 +102,11 @@ export function writeSweep(
   files: Pick<OutputFiles, 'report' | 'result' | 'junit' | 'csv'>,
   json: string,
   report: SweepReport,
-  judged: SweepEvaluation,
+  evaluation: SweepEvaluation,
 ): void {
   if (files.result !== undefined) writeAtomically(files.result, `${json}\n`)
-  if (files.report !== undefined) writeAtomically(files.report, sweepPage(report, judged))
-  if (files.junit !== undefined) writeAtomically(files.junit, sweepJunit(report, judged))
+  if (files.report !== undefined) writeAtomically(files.report, sweepPage(report, evaluation))
+  if (files.junit !== undefined) writeAtomically(files.junit, sweepJunit(report, evaluation))
   if (files.csv !== undefined) writeAtomically(files.csv, sweepCsv(report))
 }
 

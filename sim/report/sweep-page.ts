@@ -25,9 +25,9 @@ const [WIDTH, HEIGHT] = [600, 48]
  * Renders the HTML report of a sweep. The report shows the failed runs, the required situations
  * that never occurred, and the distribution of each metric.
  */
-export function sweepPage(report: SweepReport, judged: SweepEvaluation): string {
+export function sweepPage(report: SweepReport, evaluation: SweepEvaluation): string {
   const { scenario, seeds, runs } = report
-  const { wanted, spent, unmet } = judged
+  const { wanted, spent, unmet } = evaluation
   const checks = failedRunsByCheck(report)
   const above = spent.filter(({ ok }) => !ok)
   const isWell = checks.size + above.length + unmet.length === 0 && runs.length === wanted
@@ -50,7 +50,7 @@ export function sweepPage(report: SweepReport, judged: SweepEvaluation): string 
     title: `${scenario}, seeds ${seeds}: ${isWell ? 'pass' : 'failed'}`,
     look: isWell ? 'pass' : 'failed',
     body: [
-      `<p class="lead">${escapeXml(describeSweep(report, judged))}</p>`,
+      `<p class="lead">${escapeXml(describeSweep(report, evaluation))}</p>`,
       alarms.length > 0 ? alarm : '',
       `<section id="figures"><h2>Distribution of the measurements</h2>${figures.join('\n')}</section>`,
       situations(report),

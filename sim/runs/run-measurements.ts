@@ -183,14 +183,7 @@ export class RunMeasurements implements RunningCheck {
 
   /** The metrics measured so far, keyed by name. `gyre sim run` prints the same metrics. */
   get figures(): Record<string, number> {
-    const {
-      falseSuspects,
-      falseDeaths,
-      healthyDeaths,
-      falselyDead: wronged,
-      all,
-      recovery: healing,
-    } = this
+    const { falseSuspects, falseDeaths, healthyDeaths, falselyDead, all, recovery } = this
     const seconds = Math.max(1, this.nodeSeconds)
     const detection = this.detectionMs().filter((ms) => ms >= 0)
     const others = this.world.running().length - 1
@@ -202,12 +195,12 @@ export class RunMeasurements implements RunningCheck {
     return {
       falseSuspects,
       falseDeaths,
-      falselyDead: wronged.size,
+      falselyDead: falselyDead.size,
       healthyDeaths,
       bytes: Math.round(all.bytes / seconds),
       datagrams: Number((all.datagrams / seconds).toFixed(1)),
       syncs: Number(((60 * all.syncs) / seconds).toFixed(2)),
-      ...(healing.ms !== undefined && { healMs: healing.ms }),
+      ...(recovery.ms !== undefined && { healMs: recovery.ms }),
       ...(detection.length > 0 && { detectionMs: Math.max(...detection) }),
       ...(hangs.length > 0 && { hangMs: Math.max(...hangs) }),
     }

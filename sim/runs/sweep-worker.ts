@@ -8,7 +8,7 @@ import { sweepAfterLoading, type RunSummary, type SweepJob } from './sweep.js'
 export type SweepWorkerMessage = 'ready' | 'begins' | RunSummary
 
 // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a worker, no window
-const post = (told: SweepWorkerMessage): void => parentPort?.postMessage(told)
+const post = (message: SweepWorkerMessage): void => parentPort?.postMessage(message)
 
 parentPort?.on('message', (work: SweepJob) => {
   void sweepAfterLoading(work, () => post('begins')).then(post)

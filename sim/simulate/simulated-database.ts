@@ -135,16 +135,16 @@ export class SimulatedDatabase {
    * timeout.
    */
   private call<T>(act: () => T): Promise<T> {
-    const { client: instance } = this
-    if (!instance.alive) return NEVER
+    const { client } = this
+    if (!client.alive) return NEVER
     return new Promise((resolve, reject) => {
       const late = (): void =>
         reject(new Error(`the simulated store did not respond within ${TIMEOUT_MS} ms`))
-      const cancel = instance.after(TIMEOUT_MS, late)
+      const cancel = client.after(TIMEOUT_MS, late)
       this.transmit(() => {
         const answer = outcomeOf(act)
         this.transmit(() => {
-          instance.when(() => {
+          client.when(() => {
             cancel()
             if ('error' in answer) reject(answer.error as Error)
             else resolve(answer.value)

@@ -105,8 +105,8 @@ export class SimulatedHttp implements SocketHost {
         opened: (end) => {
           end.listener = {
             onData: (bytes) => {
-              const { head, body: said } = decodeMessage(bytes)
-              resolve(new Response(said, { status: head.status, headers: head.headers }))
+              const { head, body: responseBody } = decodeMessage(bytes)
+              resolve(new Response(responseBody, { status: head.status, headers: head.headers }))
               end.close()
             },
             onClose: () => reject(fetchError(`ECONNRESET ${hostname}`)),

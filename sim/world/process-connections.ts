@@ -264,8 +264,8 @@ class ExchangeSocketAdapter implements Connection, SocketListener {
 
   private wait(): void {
     this.cancelWait()
-    const { receiveTimeoutMs: waitMs } = this.conversation as Conversation
-    if (this.closed || waitMs === Infinity) return
-    this.cancelWait = this.connections.after(waitMs, () => this.onClose())
+    const { receiveTimeoutMs } = this.conversation as Conversation
+    if (this.closed || receiveTimeoutMs === Infinity) return
+    this.cancelWait = this.connections.after(receiveTimeoutMs, () => this.onClose())
   }
 }

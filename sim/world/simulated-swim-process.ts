@@ -67,10 +67,10 @@ export class SimulatedSwimProcess {
    * none.
    */
   loadSavedState(memory: Memory): SavedState | undefined {
-    const { savedAtEnd: end } = this
-    if (memory === 'lost' || end === undefined) return undefined
-    if (memory === 'kept') return { ...end, incarnation: end.incarnation + 1 }
-    return this.savedAtBoot ?? { ...end, incarnation: EPOCH_SECONDS }
+    const { savedAtEnd } = this
+    if (memory === 'lost' || savedAtEnd === undefined) return undefined
+    if (memory === 'kept') return { ...savedAtEnd, incarnation: savedAtEnd.incarnation + 1 }
+    return this.savedAtBoot ?? { ...savedAtEnd, incarnation: EPOCH_SECONDS }
   }
 
   /**

@@ -201,36 +201,36 @@ export abstract class SimulationKernel {
     length: number,
     isShown: boolean = false,
   ): void {
-    const { sendBuffer: buffer, datagrams } = this
+    const { sendBuffer, datagrams } = this
     this.cpu.charge(source, CPU_COST_US.send)
     const place = datagrams.allocate(length)
-    buffer.place = place
-    buffer.source = source
-    buffer.target = target
-    buffer.length = length
-    for (let i = 0; i < length; i++) buffer.bytes[i] = bytes[i]
-    if (!isShown) for (const one of this.observers.sent) one.sent(buffer)
+    sendBuffer.place = place
+    sendBuffer.source = source
+    sendBuffer.target = target
+    sendBuffer.length = length
+    for (let i = 0; i < length; i++) sendBuffer.bytes[i] = bytes[i]
+    if (!isShown) for (const one of this.observers.sent) one.sent(sendBuffer)
     const { packet } = this.network
     packet.source = source
     packet.target = target
-    packet.bytes = buffer.bytes
+    packet.bytes = sendBuffer.bytes
     packet.length = length
     packet.stream = false
     packet.time = this.time
     const passed = this.network.judge(packet)
     if (packet.altered || packet.held || packet.copies.length > 0) {
-      for (const one of this.observers.touched) one.touched(buffer, packet)
+      for (const one of this.observers.touched) one.touched(sendBuffer, packet)
     }
     if (!passed) {
-      for (const one of this.observers.lost) one.lost(buffer)
+      for (const one of this.observers.lost) one.lost(sendBuffer)
       return datagrams.release(place)
     }
-    buffer.length = packet.length
-    datagrams.put(place, buffer)
+    sendBuffer.length = packet.length
+    datagrams.put(place, sendBuffer)
     const arrival = this.time + packet.delayUs
     for (const extraUs of packet.copies) {
-      const copy = datagrams.allocate(buffer.length)
-      datagrams.put(copy, buffer)
+      const copy = datagrams.allocate(sendBuffer.length)
+      datagrams.put(copy, sendBuffer)
       this.scheduler.push(arrival + extraUs, DATAGRAM, copy)
     }
     this.scheduler.push(arrival, DATAGRAM, place)

@@ -208,10 +208,10 @@ export class LocalServiceHttpClient {
       ask(url, { ...asked, headers: OWN_HEADERS, dispatcher, signal }),
       late,
     ])
-    const { statusCode: status } = answer
+    const { statusCode } = answer
     const said = new Uint8Array(await answer.body.arrayBuffer())
-    if (status >= 200 && status < 300) return said
-    throw new HttpStatusError(status, url.pathname)
+    if (statusCode >= 200 && statusCode < 300) return said
+    throw new HttpStatusError(statusCode, url.pathname)
   }
 
   /**

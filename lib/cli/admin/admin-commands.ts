@@ -370,9 +370,9 @@ export const COMMON_HELP: string = `\
 
 /** Returns the help text of an admin command. */
 export function helpOf(name: string): string {
-  const { usage: takes, summary: says, flagHelp: flagsSay = [] } = ADMIN_COMMANDS[name]
-  const own = flagsSay.map((line) => `  ${line}\n`).join('')
-  return `gyre ${name}${takes && ` ${takes}`} — ${says}\n\n${own}${COMMON_HELP}`
+  const { usage, summary, flagHelp = [] } = ADMIN_COMMANDS[name]
+  const own = flagHelp.map((line) => `  ${line}\n`).join('')
+  return `gyre ${name}${usage && ` ${usage}`} — ${summary}\n\n${own}${COMMON_HELP}`
 }
 
 /** Runs an admin command and resolves with the exit code. */
@@ -431,15 +431,15 @@ function linesOf(command: AdminCommand, answer: unknown): readonly string[] {
  */
 function nameArguments(
   name: string,
-  { usage: takes, advice }: AdminCommand,
+  { usage, advice }: AdminCommand,
   given: readonly string[],
 ): Record<string, string> {
-  const names = takes.split(' ').filter(Boolean)
+  const names = usage.split(' ').filter(Boolean)
   const needed = names.filter((one) => !one.startsWith('['))
   if (given.length < needed.length || given.length > names.length) {
     const help = given.length > 0 && given.length < needed.length ? advice?.(...given) : undefined
     const got = `got "${given.join(' ')}"${help === undefined ? '' : `; ${help}`}`
-    throw new UsageError(`${name}: expected ${takes || 'no arguments'}, ${got}`)
+    throw new UsageError(`${name}: expected ${usage || 'no arguments'}, ${got}`)
   }
   return Object.fromEntries(given.map((text, i) => [names[i].replace(/[[\]]/g, ''), text]))
 }

@@ -35,7 +35,7 @@ function packetLine(packet: SeenPacket): string {
   const { sent, peer, kind, sequence, target, about, bytes, news, skipped } = packet
   const words = [sent ? '→' : '←', peer, kind, sequence, target && `of ${target}`, about]
   const line = `${words.filter((word) => word !== undefined).join(' ')}, ${bytes} bytes`
-  const told = news.map(({ member, state, incarnation }) => `${member} ${state} (${incarnation})`)
+  const items = news.map(({ member, state, incarnation }) => `${member} ${state} (${incarnation})`)
   const left = skipped > 0 ? [`${skipped} earlier packets omitted`] : []
-  return [line, ...told, ...left].join('; ')
+  return [line, ...items, ...left].join('; ')
 }

@@ -95,9 +95,9 @@ export class DemoRunner {
     join: Outcome['join'],
     writes: Outcome['writes'],
   ): Outcome {
-    const { falseFaulty, problems, doublyOwned: doubleOwnedSlots } = this
+    const { falseFaulty, problems, doublyOwned } = this
     if (falseFaulty > 0) problems.push(`a healthy member was declared faulty ${falseFaulty} times`)
-    if (doubleOwnedSlots > 0) problems.push(`${doubleOwnedSlots} slots had two owners`)
+    if (doublyOwned > 0) problems.push(`${doublyOwned} slots had two owners`)
     const ok = problems.length === 0
     const { nodes, profile } = this.options
     const cpuWaitMs = this.busy.longestMs
@@ -108,7 +108,7 @@ export class DemoRunner {
       leave,
       join,
       writes,
-      doubleOwnedSlots,
+      doubleOwnedSlots: doublyOwned,
     }
     if (ok) return { ...steps, cpuWaitMs, ok }
     const tooBusy = this.failureTimes.every((at) => this.busy.explains(at))

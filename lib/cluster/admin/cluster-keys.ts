@@ -120,14 +120,14 @@ export class ClusterKeys {
    * errors as `rotate`
    */
   async remove(key: string | Uint8Array, options: KeyOptions = {}): Promise<void> {
-    const { active: used } = this.deps.keyring
-    if (parseKey(key).id === used.id) {
+    const { active } = this.deps.keyring
+    if (parseKey(key).id === active.id) {
       throw new GyreError(
         'BAD_OPTION',
-        `keys: cannot remove key ${used.id} because it is in use; switch to another key first`,
+        `keys: cannot remove key ${active.id} because it is in use; switch to another key first`,
       )
     }
-    await this.use(used.bytes, options)
+    await this.use(active.bytes, options)
     await this.runOnAllMembers(['remove'], key, options)
   }
 

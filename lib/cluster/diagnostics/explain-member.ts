@@ -98,17 +98,17 @@ function accuserId(table: MemberTable, name: number): string {
 
 /** Converts an explanation to its wire format. */
 export function encodeExplanation({ incarnation = 0, events, ...rest }: Explanation): Told {
-  const told = events.map(({ by = '', rttMs = 0, ...event }) => ({ ...event, by, rttMs }))
-  return { ...rest, incarnation, events: told }
+  const wireEvents = events.map(({ by = '', rttMs = 0, ...event }) => ({ ...event, by, rttMs }))
+  return { ...rest, incarnation, events: wireEvents }
 }
 
 /**
  * Decodes an explanation from a peer. Returns undefined if it contains an unknown state or event.
  */
-export function decodeExplanation(told: Told): Explanation | undefined {
+export function decodeExplanation(message: Told): Explanation | undefined {
   // Copy each field explicitly. A decoded message keeps its default values on the prototype, so a
   // spread would lose them.
-  const { id, state, incarnation, degraded, suspicion, events } = told
+  const { id, state, incarnation, degraded, suspicion, events } = message
   const known = state === 'absent' || STATE_NAMES.includes(state as StateName)
   if (!known || !events.every(({ what }) => NOTES.includes(what as NoteName))) return undefined
   return {

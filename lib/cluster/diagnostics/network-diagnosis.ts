@@ -97,7 +97,7 @@ export class NetworkDiagnosis {
   private readonly pathTests = new Map<string, PathTestResult>()
   private examining = false
   private dueAt = 0
-  private judgedAt = 0
+  private evaluatedAt = 0
   /**
    * The sum of the activity counters at the last poll, and the time at which that sum last changed.
    */
@@ -129,8 +129,8 @@ export class NetworkDiagnosis {
       this.wallSeconds = wallSeconds
       this.deps.reachability.clockWasSet()
     }
-    if (this.isCalm(now) && now < this.judgedAt + IDLE_POLL_INTERVAL_MS) return
-    this.judgedAt = now
+    if (this.isCalm(now) && now < this.evaluatedAt + IDLE_POLL_INTERVAL_MS) return
+    this.evaluatedAt = now
     if (!this.examining) void this.examine(now)
     // Do not report unreachable peers until this member has checked its own reachability, because
     // the cause may be local.

@@ -393,6 +393,6 @@ export function statsOf(
   { node, transport }: Pick<SwimNetworkAdapter, 'node' | 'transport'>,
   counters: MessageCounters,
 ): ClusterStats {
-  const { liveCount: live, health } = node
-  return { ...node.counters, ...transport.failures, ...counters, live, health }
+  const { liveCount, health } = node
+  return { ...node.counters, ...transport.failures, ...counters, live: liveCount, health }
 }

@@ -49,10 +49,10 @@ export class VoterStateStore {
    * Persists the current voter state. Calls `then` with true once the state is durable, or with
    * false if the write fails.
    */
-  async whenPersisted(then: (isKept: boolean) => void): Promise<void> {
+  async whenPersisted(then: (isPersisted: boolean) => void): Promise<void> {
     const { changes } = this
-    const isKept = (await this.persist?.()) ?? false
-    if (isKept) this.written = Math.max(this.written, changes)
-    then(isKept)
+    const isPersisted = (await this.persist?.()) ?? false
+    if (isPersisted) this.written = Math.max(this.written, changes)
+    then(isPersisted)
   }
 }

@@ -32,9 +32,9 @@ export class VoterReconfigurer {
   }
 
   change(ids: readonly string[], options: CallOptions): Promise<void> {
-    const { ring, currentGeneration: present } = this
+    const { ring, currentGeneration } = this
     const of = `ring "${ring.name}"`
-    if (present().ownership.voterConfig === undefined) {
+    if (currentGeneration().ownership.voterConfig === undefined) {
       throw badOption(`${of}: changeVoters() requires mode "majority"`)
     }
     checkVoters(of, ids)
@@ -50,8 +50,8 @@ export class VoterReconfigurer {
   }
 
   private async changeTo(newVoters: readonly string[], options: CallOptions): Promise<void> {
-    const { ring, currentGeneration: present, runtime } = this
-    const { ownershipDriver, ownership } = present()
+    const { ring, currentGeneration, runtime } = this
+    const { ownershipDriver, ownership } = currentGeneration()
     const voterConfig = ownership.voterConfig as NonNullable<typeof ownership.voterConfig>
     const missing = (): string => {
       const nonDurable = [...voterConfig.nonDurable].join(', ')

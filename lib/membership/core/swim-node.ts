@@ -418,8 +418,8 @@ export class SwimNode {
    * Handles the membership summary in a peer's TCP ping or ack. The summary may reveal that our
    * membership lists differ, or that the peer suspects us.
    */
-  told(now: number, member: MemberIndex, told: ToldView): number {
-    if (this.running) this.handler.receivePeerView(now, member, told)
+  told(now: number, member: MemberIndex, view: ToldView): number {
+    if (this.running) this.handler.receivePeerView(now, member, view)
     return this.schedule(now)
   }
 

@@ -163,13 +163,13 @@ export class DatagramCipher {
     this.seconds = seconds
     if (hasJumped)
       for (const at of [0, 4]) head.writeInt32LE(this.runtime.random(), SALT_OFFSET + at)
-    const { active: used } = keyring
-    if (hasJumped || used !== this.used) {
-      this.used = used
-      head.write(used.id, KEY_ID_OFFSET, 'hex')
-      this.sessionKey = this.sessionKeyOf(used, head)
+    const { active } = keyring
+    if (hasJumped || active !== this.used) {
+      this.used = active
+      head.write(active.id, KEY_ID_OFFSET, 'hex')
+      this.sessionKey = this.sessionKeyOf(active, head)
     }
-    return used
+    return active
   }
 
   private sessionKeyOf(key: Key, head: Buffer): Buffer {

@@ -93,7 +93,7 @@ export class EncryptedStream implements Stream {
 
   private encrypt(message: Uint8Array): void {
     const { inner } = this
-    const { clusterName: name } = this.deps
+    const { clusterName } = this.deps
     const first = this.ourSalt === undefined
     this.ourSalt ??= this.newSalt()
     const { key, ourSalt } = this
@@ -103,13 +103,13 @@ export class EncryptedStream implements Stream {
     const messageKey = this.keyForMessage(key, this.isInitiator, this.sent)
     if (messageKey === undefined) this.waiting.push(message)
     else {
-      const context = Buffer.concat([head, name])
+      const context = Buffer.concat([head, clusterName])
       inner.send(encrypt({ key: messageKey, nonce: nonceOf(this.sent++), context }, head, message))
     }
   }
 
   async receive(timeoutMs: number): Promise<Uint8Array | undefined> {
-    const { onDropped: refused, fallback: clear } = this.deps
+    const { onDropped, fallback } = this.deps
     const { inner } = this
     const frame = await inner.receive(timeoutMs)
     if (frame === undefined || this.isClear) return frame
@@ -117,28 +117,28 @@ export class EncryptedStream implements Stream {
     // the two sides have no key in common.
     const refusedUs = this.isInitiator && this.received === 0 ? readRefusal(frame) : undefined
     if (refusedUs !== undefined) {
-      return refusedUs.reason === REASONS[NOT_SEALED] && clear?.reconnect
-        ? this.retryInPlaintext(clear.reconnect, timeoutMs)
+      return refusedUs.reason === REASONS[NOT_SEALED] && fallback?.reconnect
+        ? this.retryInPlaintext(fallback.reconnect, timeoutMs)
         : frame
     }
-    if (!this.isInitiator && this.received === 0 && clear && frame[0] > MORE) {
+    if (!this.isInitiator && this.received === 0 && fallback && frame[0] > MORE) {
       this.isClear = true
       return frame
     }
     const plaintext = this.decryptFrame(frame)
     if (plaintext !== undefined && this.isReplay()) {
-      refused('replay')
+      onDropped('replay')
       inner.close()
       return undefined
     }
     if (plaintext !== undefined) {
-      if (this.received === 1) clear?.onPeerKnown?.(true)
+      if (this.received === 1) fallback?.onPeerKnown?.(true)
       this.unanswered = []
       for (const message of this.waiting.splice(0)) this.encrypt(message)
       return plaintext
     }
     const isPlaintext = frame[0] > MORE
-    refused(isPlaintext ? 'unsealed' : 'key')
+    onDropped(isPlaintext ? 'unsealed' : 'key')
     if (!this.isInitiator && this.received === 0)
       inner.send(refusal(isPlaintext ? UNSEALED : UNKNOWN_KEY))
     inner.close()

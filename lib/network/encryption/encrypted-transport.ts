@@ -82,8 +82,8 @@ export class EncryptedTransport implements Transport {
   }
 
   get keyIds(): readonly string[] {
-    const { active: used, ids } = this.deps.keyring
-    return [used.id, ...ids.filter((id) => id !== used.id)]
+    const { active, ids } = this.deps.keyring
+    return [active.id, ...ids.filter((id) => id !== active.id)]
   }
 
   useKey(id: string): void {

@@ -111,11 +111,11 @@ export class TcpStream implements Stream {
   }
 
   private write(): void {
-    const { socket, batch: together, batchBytes: togetherBytes } = this
-    if (together.length === 0) return
+    const { socket, batch, batchBytes } = this
+    if (batch.length === 0) return
     this.batch = []
     this.batchBytes = 0
-    socket.write(frameAll(together, togetherBytes))
+    socket.write(frameAll(batch, batchBytes))
     this.enforceBufferLimit()
   }
 

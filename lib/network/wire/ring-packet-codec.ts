@@ -137,7 +137,7 @@ export function toWireRing({ name, message }: RingPacket): object {
       }
     }
     case 'voters': {
-      const { epoch, ids, next, asks, isKept: kept } = message
+      const { epoch, ids, next, asks, isPersisted: kept } = message
       const { termHigh: seenHigh, termLow: seenLow } = toWireTerm(message.seen)
       const lists = { ids: [...ids], next: [...next] }
       return { name, voters: { epoch, ...lists, asks, kept, seenHigh, seenLow } }
@@ -147,7 +147,7 @@ export function toWireRing({ name, message }: RingPacket): object {
       return { name, propose: { epoch, next: [...next], ...toWireBallot(message.ballot) } }
     }
     case 'vote': {
-      const { epoch, isKept: kept, accepted } = message
+      const { epoch, isPersisted: kept, accepted } = message
       const { termHigh: acceptedHigh, termLow: acceptedLow } = toWireTerm(accepted.ballot)
       const last = { acceptedHigh, acceptedLow, next: [...accepted.next] }
       return { name, vote: { epoch, kept, ...toWireBallot(message.ballot), ...last } }
@@ -209,18 +209,26 @@ function messageOf(packet: WireRingPacket): RingMessage | undefined {
     return { kind: 'grant', round, slots, seen, ...(leases > 0n && { digest: leases }) }
   }
   if (voters) {
-    const { epoch, ids, next, asks, kept: isKept, seenHigh: termHigh, seenLow: termLow } = voters
+    const {
+      epoch,
+      ids,
+      next,
+      asks,
+      kept: isPersisted,
+      seenHigh: termHigh,
+      seenLow: termLow,
+    } = voters
     const seen = fromWireTerm({ termHigh, termLow })
-    return { kind: 'voters', epoch, ids, next, asks, seen, isKept }
+    return { kind: 'voters', epoch, ids, next, asks, seen, isPersisted }
   }
   if (propose) {
     const { epoch, next } = propose
     return { kind: 'propose', epoch, ballot: fromWireBallot(propose), next }
   }
   if (vote) {
-    const { epoch, next, kept: isKept, acceptedHigh: termHigh, acceptedLow: termLow } = vote
+    const { epoch, next, kept: isPersisted, acceptedHigh: termHigh, acceptedLow: termLow } = vote
     const accepted = { ballot: fromWireTerm({ termHigh, termLow }), next }
-    return { kind: 'vote', epoch, ballot: fromWireBallot(vote), accepted, isKept }
+    return { kind: 'vote', epoch, ballot: fromWireBallot(vote), accepted, isPersisted }
   }
   if (ready) return { kind: 'ready', move: ready }
   if (refused) return { kind: 'refused', move: refused }

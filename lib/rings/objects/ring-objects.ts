@@ -146,11 +146,11 @@ export class RingObjects<T> {
   }
 
   /** Resumes the objects of slots that have been regained after a lapse or a cancelled handoff. */
-  private renewAll(slots: readonly number[], isKept: boolean): void {
+  private renewAll(slots: readonly number[], keepsObjects: boolean): void {
     for (const slot of slots.filter((one) => this.table.inSlot(one).length > 0)) {
       const resume = (own: SlotContext): void => {
         for (const object of this.table.inSlot(slot)) {
-          if (isKept) object.own = own
+          if (keepsObjects) object.own = own
           if (this.renew(object, own) && !own.moving.aborted) this.release(object)
         }
       }

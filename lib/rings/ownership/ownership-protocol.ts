@@ -1,7 +1,7 @@
 import { ClaimTable } from './model/claim-table.js'
 import { VoterConfig } from './voters/voter-config.js'
 import { PendingHandoffSlots } from './handoff/pending-handoff-slots.js'
-import { OwnedSlots } from './handoff/owned-slots.js'
+import { SlotHolder } from './handoff/slot-holder.js'
 import type { HeldSlot, OwnershipHost, RingView, SlotWork } from './model/host.js'
 import { ClaimSync } from './claims/claim-sync.js'
 import { PartitionHealPolicy } from './claims/partition-heal-policy.js'
@@ -83,9 +83,9 @@ export class OwnershipProtocol {
     return this.components.outgoing.size > 0
   }
 
-  /** Whether any slot has an expired lease that may still be renewed. See `OwnedSlots.lapse`. */
+  /** Whether any slot has an expired lease that may still be renewed. See `SlotHolder.lapse`. */
   get hasLapsed(): boolean {
-    return this.components.ownedSlots.lapsed.size > 0
+    return this.components.slotHolder.lapsed.size > 0
   }
 
   /** Whether the initial sync of claims is complete. */
@@ -151,7 +151,7 @@ export class OwnershipProtocol {
     this.tickedAt = now
     if (this.components.leases !== undefined) {
       const lapsed = this.components.leases.lapsed(now, this.components.held.keys())
-      this.components.ownedSlots.lapse(lapsed, 'minority', this.components.leases)
+      this.components.slotHolder.lapse(lapsed, 'minority', this.components.leases)
     }
     this.components.claimSync.round(now)
     this.components.sender.retransmit()
@@ -207,12 +207,12 @@ export class OwnershipProtocol {
   observe(now: number, term: Term, slot?: number): number {
     if (this.closed) return Infinity
     this.recordInput(now)
-    const { claimSync, clock, held, leases, ownedSlots } = this.components
+    const { claimSync, clock, held, leases, slotHolder } = this.components
     clock.observe(term)
     const isLow = (own: HeldSlot): boolean => own.term <= term && own.slot === (slot ?? own.slot)
     const low = [...held.values()].filter(isLow).map((own) => own.slot)
     if (leases !== undefined) leases.requestHigherTerm(low, term)
-    else if (!claimSync.mayBeStale) ownedSlots.outbid(low, clock.mint(), undefined)
+    else if (!claimSync.mayBeStale) slotHolder.outbid(low, clock.mint(), undefined)
     return this.finishInput(now)
   }
 
@@ -236,10 +236,10 @@ export class OwnershipProtocol {
   close(silent: boolean): void {
     if (this.closed) return
     const slots = [...this.components.held.keys()]
-    this.components.ownedSlots.release(slots, 'leave', undefined)
+    this.components.slotHolder.release(slots, 'leave', undefined)
     this.closed = true
     if (silent || this.components.claimSync.others.length === 0) return
-    this.components.ownedSlots.lose(this.components.ownedSlots.lapsed.keys(), 'leave')
+    this.components.slotHolder.lose(this.components.slotHolder.lapsed.keys(), 'leave')
     this.components.claimSync.claim(slots, undefined, this.components.clock.mint())
     for (const to of this.components.claimSync.others)
       this.components.claimSync.sendClaims(to, slots)
@@ -278,8 +278,8 @@ export class OwnershipProtocol {
       this.components.reconciler.win(now, slots, term, leases)
     }
     for (const [term, slots] of leases.takeGrantedRaises(now))
-      this.components.ownedSlots.raise(slots, term)
-    const lost = this.components.ownedSlots.lose(leases.outbid(from, grant.seen), 'superseded')
+      this.components.slotHolder.raise(slots, term)
+    const lost = this.components.slotHolder.lose(leases.outbid(from, grant.seen), 'superseded')
     this.components.reconciler.reconcile(now, lost)
     this.components.sender.settle(now)
   }
@@ -296,7 +296,7 @@ export class OwnershipProtocol {
     this.components.reconciler.pause(now)
     if (this.components.leases === undefined) this.components.claimSync.requestConfirmation()
     else
-      this.components.ownedSlots.lapse(
+      this.components.slotHolder.lapse(
         [...this.components.held.keys()],
         'stalled',
         this.components.leases,
@@ -365,7 +365,7 @@ function createComponents(config: OwnershipConfig) {
   // These components move slots between members by handoff.
   const outgoing = new OutgoingHandoffs(host.random(), options.movesMax)
   const awaited = new PendingHandoffSlots(options.intervalMs)
-  const ownedSlots = new OwnedSlots({
+  const slotHolder = new SlotHolder({
     id,
     work,
     view,
@@ -386,7 +386,7 @@ function createComponents(config: OwnershipConfig) {
     work,
     view,
     outgoing,
-    ownedSlots,
+    slotHolder,
     claimSync,
     leases,
   })
@@ -398,7 +398,7 @@ function createComponents(config: OwnershipConfig) {
     host,
     work,
     view,
-    ownedSlots,
+    slotHolder,
     awaited,
     claimSync,
     leases,
@@ -415,7 +415,7 @@ function createComponents(config: OwnershipConfig) {
     held,
     view,
     claimSync,
-    ownedSlots,
+    slotHolder,
     outgoing,
     takeoverPolicy,
     quorum,
@@ -432,7 +432,7 @@ function createComponents(config: OwnershipConfig) {
     conflicts,
     healPolicy: hasLeases ? undefined : healPolicy,
     claimSync,
-    ownedSlots,
+    slotHolder,
     awaited,
     reconciler,
   })
@@ -451,7 +451,7 @@ function createComponents(config: OwnershipConfig) {
     voter,
     leases,
     outgoing,
-    ownedSlots,
+    slotHolder,
     sender,
     receiver,
     quorum,

@@ -91,8 +91,8 @@ export class RendezvousRanking implements WatchedRanking {
   }
 
   clone(): RendezvousRanking {
-    const { slots, seed, minKept: least } = this
-    const copy = new RendezvousRanking({ slots, seed, least })
+    const { slots, seed, minKept } = this
+    const copy = new RendezvousRanking({ slots, seed, least: minKept })
     copy.contenders.push(...this.contenders)
     copy.count = this.count
     copy.kept.set(this.kept)

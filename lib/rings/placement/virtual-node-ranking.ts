@@ -98,8 +98,8 @@ export class VirtualNodeRanking implements WatchedRanking {
   }
 
   clone(): VirtualNodeRanking {
-    const { slots, seed, pointsPerWeight: each } = this
-    const copy = new VirtualNodeRanking({ slots, seed, each })
+    const { slots, seed, pointsPerWeight } = this
+    const copy = new VirtualNodeRanking({ slots, seed, each: pointsPerWeight })
     copy.contenders.push(...this.contenders)
     copy.own.push(...this.own)
     copy.count = this.count

@@ -136,8 +136,8 @@ export class SimulatedRingMember implements OwnershipDriverHost, SlotWork {
     return this.writer.isUnwritten
   }
 
-  whenPersisted(then: (isKept: boolean) => void): void {
-    this.writer.whenKept(then)
+  whenPersisted(then: (isPersisted: boolean) => void): void {
+    this.writer.whenPersisted(then)
   }
 
   changeVoters(ids: readonly string[]): void {
@@ -154,8 +154,8 @@ export class SimulatedRingMember implements OwnershipDriverHost, SlotWork {
   /** True if this member is leaving the ring and has handed off all its slots. */
   get isDone(): boolean {
     const { table, self } = this.process.running
-    const { heldSlots, hasOutgoingHandoffs: moving } = this.ownership
-    return isLeaving(table.meta(self)) && heldSlots.size === 0 && !moving
+    const { heldSlots, hasOutgoingHandoffs } = this.ownership
+    return isLeaving(table.meta(self)) && heldSlots.size === 0 && !hasOutgoingHandoffs
   }
 
   /** True if the ring has not processed the latest membership change yet. */

@@ -15,7 +15,7 @@ export class VoterDiskWriter {
   private readonly disk: VoterDisk
   private readonly runtime: WriterRuntime
   private memory: VoterMemory | undefined
-  private waiting: ((isKept: boolean) => void)[] = []
+  private waiting: ((isPersisted: boolean) => void)[] = []
   private isWriting = false
 
   constructor(disk: VoterDisk, runtime: WriterRuntime) {
@@ -36,7 +36,7 @@ export class VoterDiskWriter {
    * Waits for any write in progress, persists the current voter state, and finally calls the `then`
    * callback.
    */
-  whenKept(then: (isKept: boolean) => void): void {
+  whenPersisted(then: (isPersisted: boolean) => void): void {
     this.waiting.push(then)
     if (!this.isWriting) this.write()
   }

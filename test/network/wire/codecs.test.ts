@@ -43,9 +43,9 @@ t.test('ring messages survive a round trip, and invalid ones are rejected', asyn
       voters: -7,
     },
     { kind: 'grant', round: 6, slots: [], seen: 2n ** 40n },
-    { kind: 'voters', epoch: 1, ids: ['a'], next: ['b'], asks: true, seen: 5n, isKept: false },
+    { kind: 'voters', epoch: 1, ids: ['a'], next: ['b'], asks: true, seen: 5n, isPersisted: false },
     { kind: 'propose', epoch: 2, ballot: 6n, next: [] },
-    { kind: 'vote', epoch: 2, ballot: 6n, accepted: { ballot: 0n, next: [] }, isKept: true },
+    { kind: 'vote', epoch: 2, ballot: 6n, accepted: { ballot: 0n, next: [] }, isPersisted: true },
   ]
   for (const message of all) {
     const bytes = encodeUserPacket({ ring: { name: 'jobs', message } })

@@ -60,7 +60,7 @@ export interface OwnershipDriverHost {
    * Calls `then` with true once the voter state is durable, or with false if it cannot be
    * persisted.
    */
-  whenPersisted(then: (isKept: boolean) => void): void
+  whenPersisted(then: (isPersisted: boolean) => void): void
   /** Sends a datagram to a member. Does nothing if the member is not alive. */
   post(to: string, bytes: Uint8Array): void
   /** Sends a packet over TCP or via a relay to a live member that is unreachable over UDP. */
@@ -255,9 +255,9 @@ export class OwnershipProtocolRunner implements OwnershipHost {
   }
 
   sendAfterPersist(to: string, message: VotersUpdate | VoterVote | Grant): void {
-    this.host.whenPersisted((isKept) => {
-      if (message.kind !== 'grant') this.send(to, { ...message, isKept })
-      else this.send(to, isKept ? message : { ...message, slots: [], seen: NO_TERM })
+    this.host.whenPersisted((isPersisted) => {
+      if (message.kind !== 'grant') this.send(to, { ...message, isPersisted })
+      else this.send(to, isPersisted ? message : { ...message, slots: [], seen: NO_TERM })
     })
   }
 

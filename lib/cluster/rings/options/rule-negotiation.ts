@@ -220,8 +220,8 @@ export function findEarlierConfig(
   if (first === undefined || first.sent.generation >= next.settings.generation) return undefined
   const settings = adoptRules(name, first, next.settings)
   const modes = [settings?.mode, next.settings.mode]
-  const isKept = modes[0] === modes[1] && settings?.ring.slots === next.settings.ring.slots
-  if (settings === undefined || (modes.includes('lease') && !isKept)) {
+  const isUnchanged = modes[0] === modes[1] && settings?.ring.slots === next.settings.ring.slots
+  if (settings === undefined || (modes.includes('lease') && !isUnchanged)) {
     throw mismatchError(name, next.rules, first)
   }
   return configOf(name, settings)

@@ -80,7 +80,7 @@ export class InFlightWorkTracker {
   }
 
   private find(name: string): Abortable | true | undefined {
-    const { active, prefix: mark } = this
-    return name.startsWith(mark) ? active.get(parseInt(name.slice(mark.length), 36)) : undefined
+    const { active, prefix } = this
+    return name.startsWith(prefix) ? active.get(parseInt(name.slice(prefix.length), 36)) : undefined
   }
 }

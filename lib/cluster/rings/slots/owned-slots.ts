@@ -154,8 +154,8 @@ export class OwnedSlots {
     // Block the slots before emitting the event, so that runs started by listeners wait for the
     // `invalidate` hook.
     for (const own of owns) void this.open(own, states.invalidate(own))
-    const told = { slots: [...slots].sort((a, b) => a - b), token: `${term}`, from }
-    notifier.emitOn(emitter, 'invalidate', told satisfies Invalidation)
+    const invalidation = { slots: [...slots].sort((a, b) => a - b), token: `${term}`, from }
+    notifier.emitOn(emitter, 'invalidate', invalidation satisfies Invalidation)
   }
 
   /** Returns whether the slot is being handed off to the member `id`. */

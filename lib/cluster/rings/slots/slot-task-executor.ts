@@ -262,9 +262,9 @@ export class SlotTaskExecutor {
   ): T | Promise<T> {
     const own = this.deps.owned.get(slot)
     if (own?.check() !== true) return Promise.reject(this.notOwner(slot))
-    const { currentContext: present } = own
-    const until = caller && present.until(caller)
-    return own.runs.run(() => work(until ?? present), kind === 'leaf', until, caller)
+    const { currentContext } = own
+    const until = caller && currentContext.until(caller)
+    return own.runs.run(() => work(until ?? currentContext), kind === 'leaf', until, caller)
   }
 
   /** Arranges for a slot's queued work to be retried when the slot may have become available. */

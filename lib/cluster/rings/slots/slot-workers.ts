@@ -107,15 +107,15 @@ export class SlotWorkers {
    * time limit for stopping.
    */
   private start(registration: Registration, own: OwnedSlot): void {
-    const { slot, currentContext: present } = own
+    const { slot, currentContext } = own
     const { ends, owns } = registration
     // The worker is already running if an `acquire` listener has just registered it.
-    if (owns.has(present)) return
-    owns.add(present)
+    if (owns.has(currentContext)) return
+    owns.add(currentContext)
     const before = ends.get(slot)
     const workers = this.running.get(own) ?? new Set()
     this.running.set(own, workers)
-    const run = (): Promise<void> => this.supervise(registration, present)
+    const run = (): Promise<void> => this.supervise(registration, currentContext)
     const finished = before === undefined ? run() : before.then(run)
     workers.add(finished)
     ends.set(slot, finished)

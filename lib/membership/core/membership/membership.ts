@@ -464,9 +464,9 @@ export class Membership {
     // Once there is enough evidence of an exit, the verdict is about to be gossiped anyway. In a
     // large cluster, gossiping another confirmation would only delay that verdict.
     const isSettled = this.suspicions.isGone(member) && this.gossip.shouldAnnounce(this.liveCount)
-    const news = this.suspicions.confirm(member, accuser, now)
-    if (news) this.journal?.note(now, NOTE.confirmed, member, accuser)
-    if (news && source === FROM_GOSSIP && !isSettled)
+    const isNewAccuser = this.suspicions.confirm(member, accuser, now)
+    if (isNewAccuser) this.journal?.note(now, NOTE.confirmed, member, accuser)
+    if (isNewAccuser && source === FROM_GOSSIP && !isSettled)
       this.gossip.confirm(now, member, accuser, this.liveCount)
   }
 

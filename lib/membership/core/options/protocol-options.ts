@@ -172,10 +172,10 @@ export function protocolOptions(
     throw new OptionError('profile', `expected one of ${names}, got ${formatValue(profile)}`)
   }
   const options = { ...PROFILES[profile] } as Record<string, unknown>
-  const { witnesses: relaysConfirm, ...given } = overrides
+  const { witnesses, ...given } = overrides
   // The result of an earlier call is accepted as `overrides`.
   Reflect.deleteProperty(given, 'fixedTimeouts')
-  for (const [name, value] of Object.entries({ relaysConfirm, ...given })) {
+  for (const [name, value] of Object.entries({ relaysConfirm: witnesses, ...given })) {
     if (!Object.hasOwn(OPTIONS, name))
       throw badOption(`unknown protocol option ${formatValue(name)}`)
     if (value !== undefined) options[name] = value

@@ -77,9 +77,9 @@ export class ViewComparator {
    * updates spread, but a lasting mismatch means that syncs are failing to reconcile the lists.
    */
   difference(now: number, { view }: Pick<OwnView, 'view'>): Difference | undefined {
-    const { peer: member, since, until, own } = this.last
-    const counts = member !== NO_MEMBER && own === view.low && now <= until + DIFFERENCE_TTL_MS
-    return counts ? { member, since, until } : undefined
+    const { peer, since, until, own } = this.last
+    const counts = peer !== NO_MEMBER && own === view.low && now <= until + DIFFERENCE_TTL_MS
+    return counts ? { member: peer, since, until } : undefined
   }
 
   /**

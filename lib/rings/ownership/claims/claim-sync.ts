@@ -270,10 +270,10 @@ export class ClaimSync {
     parts: readonly number[] = this.deps.claims.digest(),
     extra: { readonly silent?: readonly string[]; readonly members?: number } = {},
   ): void {
-    const { hasSyncedClaims: informed, votersHash: voters } = this
+    const { hasSyncedClaims, votersHash: voters } = this
     const termSeconds = Math.floor(this.deps.clock.timeMs / 1_000)
-    const told = { informed, asks, parts, voters, termSeconds, ...extra }
-    this.deps.host.send(to, { kind: 'digest', ...told })
+    const digest = { informed: hasSyncedClaims, asks, parts, voters, termSeconds, ...extra }
+    this.deps.host.send(to, { kind: 'digest', ...digest })
   }
 
   private sample(count: number): string[] {

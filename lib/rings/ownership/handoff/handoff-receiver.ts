@@ -4,7 +4,7 @@ import type { RingView, OwnershipContext } from '../model/host.js'
 import type { RingMessage } from '../model/messages.js'
 import type { Term } from '../model/term.js'
 import type { PendingHandoffSlots } from './pending-handoff-slots.js'
-import type { OwnedSlots } from './owned-slots.js'
+import type { SlotHolder } from './slot-holder.js'
 
 /**
  * Maximum number of incoming handoffs to remember. A limit is needed because an announced handoff
@@ -19,7 +19,7 @@ interface HandoffReceiverDeps extends Pick<
   OwnershipContext,
   'id' | 'claims' | 'clock' | 'held' | 'host' | 'work'
 > {
-  readonly ownedSlots: Pick<OwnedSlots, 'acquire' | 'outbid' | 'release'>
+  readonly slotHolder: Pick<SlotHolder, 'acquire' | 'outbid' | 'release'>
   readonly awaited: Pick<PendingHandoffSlots, 'announce'>
   readonly claimSync: Pick<ClaimSync, 'claim'>
   readonly leases: LeaseManager | undefined
@@ -91,7 +91,7 @@ export class HandoffReceiver {
   accept(now: number, from: string, flip: Flip): readonly number[] {
     const until = this.confirm(from, flip)
     if (until === undefined) return []
-    const { id, clock, claims, held, ownedSlots, claimSync, leases } = this.deps
+    const { id, clock, claims, held, slotHolder, claimSync, leases } = this.deps
     const { slots, term, giver } = flip
     clock.observe(term)
     const isNew = (slot: number): boolean => held.get(slot)?.term !== term
@@ -100,13 +100,13 @@ export class HandoffReceiver {
     // This member may already own some of the slots, for example after a partition. If the ring
     // does not use leases, the member keeps those slots under the new term. Otherwise, it releases
     // and reacquires them.
-    if (leases === undefined) ownedSlots.outbid(ours, term, from)
-    else ownedSlots.release(ours, 'superseded', id)
+    if (leases === undefined) slotHolder.outbid(ours, term, from)
+    else slotHolder.release(ours, 'superseded', id)
     const gained = fresh.filter((slot) => !held.has(slot))
     const isUsable = leases === undefined || leases.canRenewBy(now, until)
     leases?.inherit(gained, term, giver, isUsable ? until : -Infinity)
     if (isUsable) {
-      ownedSlots.acquire(gained, term, from, 'moved')
+      slotHolder.acquire(gained, term, from, 'moved')
       return gained
     }
     claimSync.claim(gained, id, term)

@@ -3,7 +3,7 @@ import type { ClaimSync } from '../claims/claim-sync.js'
 import type { GrantState, LeaseManager } from '../leases/lease-manager.js'
 import type { RingView, OwnershipContext } from '../model/host.js'
 import type { RingMessage } from '../model/messages.js'
-import type { OwnedSlots } from './owned-slots.js'
+import type { SlotHolder } from './slot-holder.js'
 import type { Handoff, OutgoingHandoffs } from './outgoing-handoffs.js'
 
 /**
@@ -24,7 +24,7 @@ interface HandoffSenderDeps extends Pick<
   'id' | 'runId' | 'clock' | 'held' | 'host' | 'work'
 > {
   readonly outgoing: OutgoingHandoffs
-  readonly ownedSlots: Pick<OwnedSlots, 'release' | 'keep'>
+  readonly slotHolder: Pick<SlotHolder, 'release' | 'keep'>
   readonly claimSync: Pick<ClaimSync, 'claim'>
   readonly leases: LeaseManager | undefined
   readonly view: Pick<RingView, 'isGone'>
@@ -160,7 +160,7 @@ export class HandoffSender {
    * granted the new term.
    */
   settle(now: number): void {
-    const { outgoing, held, leases, ownedSlots } = this.deps
+    const { outgoing, held, leases, slotHolder } = this.deps
     const settled = [...outgoing.all()].flatMap((handoff) => {
       const { to, slots, phase, term, message } = handoff
       if (phase !== 'drained') return []
@@ -179,7 +179,7 @@ export class HandoffSender {
     for (const { handoff, going, staying } of settled) {
       if (going.length > 0) this.flip(now, handoff, going)
       leases?.raiseTo(staying, handoff.term)
-      ownedSlots.keep(staying)
+      slotHolder.keep(staying)
     }
   }
 
@@ -207,14 +207,14 @@ export class HandoffSender {
 
   /** Releases the slots and sends the `flip` message that makes the other member their owner. */
   private flip(now: number, handoff: Handoff, slots: readonly number[]): void {
-    const { id, runId, held, leases, clock, ownedSlots, claimSync } = this.deps
+    const { id, runId, held, leases, clock, slotHolder, claimSync } = this.deps
     const { id: move, prepared, to } = handoff
     assert(to !== id, 'the handoff target to be a different member', to)
     const isOurs = (slot: number): boolean => held.has(slot)
     assert(slots.every(isOurs), 'the handoff to contain only slots that this member owns', slots)
     const term = leases === undefined ? clock.mint() : handoff.term
     const untils = slots.map((slot) => leases?.until(slot) ?? Infinity)
-    ownedSlots.release(slots, 'moved', to)
+    slotHolder.release(slots, 'moved', to)
     claimSync.claim(slots, to, term)
     const remainingMs = Math.min(...untils) - now
     this.sendUntilAcked(handoff, {

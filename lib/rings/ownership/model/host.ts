@@ -119,7 +119,7 @@ export interface OwnershipHost {
   hasPendingWrite(): boolean
   /**
    * Sends the message after the voter's state has been persisted. If the write fails, the message
-   * is sent with `isKept` set to false, and a `grant` is sent with every slot denied.
+   * is sent with `isPersisted` set to false, and a `grant` is sent with every slot denied.
    */
   sendAfterPersist(to: string, message: VotersUpdate | VoterVote | Grant): void
   /** Reports that the voter configuration has changed. This happens only in `majority` mode. */
@@ -184,7 +184,7 @@ export interface OwnershipContext {
   /** Each slot's owner, as far as this member knows. */
   readonly claims: ClaimTable
   readonly clock: OwnershipTermGenerator
-  /** The slots that this member owns, with their terms. Only `OwnedSlots` modifies this map. */
+  /** The slots that this member owns, with their terms. Only `SlotHolder` modifies this map. */
   readonly held: ReadonlyMap<number, HeldSlot>
   readonly host: OwnershipHost
   readonly work: SlotWork

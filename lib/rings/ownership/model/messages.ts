@@ -179,7 +179,7 @@ export type RingMessage =
       /** An upper bound on all terms that the sender knows. */
       readonly seen: Term
       /** Whether the sender has persisted the configuration. */
-      readonly isKept: boolean
+      readonly isPersisted: boolean
     }
   /**
    * A Paxos proposal for the next set of voters. If `next` is empty, the message is a prepare
@@ -200,7 +200,7 @@ export type RingMessage =
       /** The last proposal that the voter has accepted. */
       readonly accepted: Vote
       /** Whether the voter has persisted its vote. A vote that was not persisted is not counted. */
-      readonly isKept: boolean
+      readonly isPersisted: boolean
     }
 
 /**

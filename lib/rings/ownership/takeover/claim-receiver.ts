@@ -1,6 +1,6 @@
 import type { ClaimSync } from '../claims/claim-sync.js'
 import type { PendingHandoffSlots } from '../handoff/pending-handoff-slots.js'
-import type { OwnedSlots } from '../handoff/owned-slots.js'
+import type { SlotHolder } from '../handoff/slot-holder.js'
 import type { Claim } from '../model/claim-table.js'
 import type { OwnershipContext } from '../model/host.js'
 import type { Term } from '../model/term.js'
@@ -19,7 +19,7 @@ interface ClaimReceiverDeps extends Pick<
    */
   readonly healPolicy: PartitionHealPolicy | undefined
   readonly claimSync: ClaimSync
-  readonly ownedSlots: OwnedSlots
+  readonly slotHolder: SlotHolder
   readonly awaited: PendingHandoffSlots
   readonly reconciler: PlacementReconciler
 }
@@ -39,7 +39,7 @@ export class ClaimReceiver {
 
   /** Handles a claim sent by the member `from`, which is not necessarily the claim's holder. */
   receive(now: number, from: string, claim: Claim): void {
-    const { id, claims, clock, held, conflicts, claimSync, ownedSlots, reconciler } = this.deps
+    const { id, claims, clock, held, conflicts, claimSync, slotHolder, reconciler } = this.deps
     const { holder, term } = claim
     const slots = this.postpone(now, from, claim)
     clock.observe(term)
@@ -53,8 +53,8 @@ export class ClaimReceiver {
     // This member keeps these slots. Report the conflict only if the competing holder sent the
     // claim itself, because any other sender may just be repeating stale gossip.
     if (holder === from) conflicts.record(now, kept, { with: holder, theirs: term, won: true })
-    ownedSlots.release(lost, 'superseded', holder)
-    if (holder !== id) ownedSlots.lose(updated, 'superseded')
+    slotHolder.release(lost, 'superseded', holder)
+    if (holder !== id) slotHolder.lose(updated, 'superseded')
     // The sender's claim is outdated, so immediately send it the current claims on these slots.
     claimSync.sendClaims(from, kept)
     reconciler.reconcile(now, updated)
@@ -84,12 +84,12 @@ export class ClaimReceiver {
    * term, if `healPolicy` allows it.
    */
   private defend(now: number, slots: readonly number[], holder: string, term: Term): void {
-    const { id, view, healPolicy, ownedSlots, clock } = this.deps
+    const { id, view, healPolicy, slotHolder, clock } = this.deps
     if (healPolicy === undefined) return
     const isOlder = view.isOlder(id, holder)
     if (healPolicy.isNew(now) && !isOlder) return
     const defended = slots.filter((slot) => healPolicy.shouldDefend(now, slot, term, isOlder))
-    if (defended.length > 0) ownedSlots.outbid(defended, clock.mint(), holder)
+    if (defended.length > 0) slotHolder.outbid(defended, clock.mint(), holder)
   }
 
   private learn(now: number, slot: number, holder: string | undefined): void {

@@ -2,7 +2,7 @@ import type { ClaimSync } from '../claims/claim-sync.js'
 import type { HandoffReceiver } from '../handoff/handoff-receiver.js'
 import type { OutgoingHandoffs } from '../handoff/outgoing-handoffs.js'
 import type { PendingHandoffSlots } from '../handoff/pending-handoff-slots.js'
-import type { OwnedSlots } from '../handoff/owned-slots.js'
+import type { SlotHolder } from '../handoff/slot-holder.js'
 import type { LeaseManager } from '../leases/lease-manager.js'
 import type { Reason, OwnershipContext } from '../model/host.js'
 import type { Term } from '../model/term.js'
@@ -25,7 +25,7 @@ interface ReconcilerDeps extends Pick<
   'id' | 'options' | 'claims' | 'clock' | 'held' | 'view'
 > {
   readonly claimSync: ClaimSync
-  readonly ownedSlots: OwnedSlots
+  readonly slotHolder: SlotHolder
   readonly outgoing: Pick<OutgoingHandoffs, 'plan' | 'cancelPlan'>
   readonly takeoverPolicy: TakeoverPolicy
   readonly quorum: Pick<TakeoverQuorum, 'allows'>
@@ -120,7 +120,7 @@ export class PlacementReconciler {
     from: string | undefined,
     reason: Reason,
   ): void {
-    this.deps.ownedSlots.acquire(slots, term, from, reason)
+    this.deps.slotHolder.acquire(slots, term, from, reason)
     this.reconcile(now, slots)
   }
 
@@ -129,7 +129,7 @@ export class PlacementReconciler {
    * no longer take it, or if a higher claim has arrived since the lease was requested.
    */
   win(now: number, slots: readonly number[], term: Term, leases: LeaseManager): void {
-    const { id, ownedSlots, takeoverPolicy, receiver, claims } = this.deps
+    const { id, slotHolder, takeoverPolicy, receiver, claims } = this.deps
     const back: number[] = []
     const handedOff: ReconcileActions['taking'] = new Map()
     const taking: ReconcileActions['taking'] = new Map()
@@ -137,7 +137,7 @@ export class PlacementReconciler {
       const verdict = takeoverPolicy.onWin(now, slot, term)
       if (verdict === 'drop') leases.drop(slot)
       else if (verdict !== 'take') leases.want([slot], () => claims.term(slot))
-      else if (ownedSlots.lapsed.get(slot) === term) back.push(slot)
+      else if (slotHolder.lapsed.get(slot) === term) back.push(slot)
       else {
         const sender = receiver.takeSender(slot)
         if (sender === undefined) groupBy(taking, claims.holder(slot), slot)
@@ -152,7 +152,7 @@ export class PlacementReconciler {
   }
 
   private compare(now: number, slot: number, takes: boolean, found: ReconcileActions): void {
-    const { id, held, view, outgoing, claims, awaited, takeoverPolicy, leases, ownedSlots } =
+    const { id, held, view, outgoing, claims, awaited, takeoverPolicy, leases, slotHolder } =
       this.deps
     if (held.has(slot)) {
       const target = view.target(slot)
@@ -162,7 +162,7 @@ export class PlacementReconciler {
     }
     // Try to renew an expired lease even if the slot should move. After a renewal, the slot can be
     // handed off together with its state.
-    if (ownedSlots.lapsed.has(slot)) return
+    if (slotHolder.lapsed.has(slot)) return
     const holder = claims.holder(slot)
     if (!takes || (holder === id && awaited.has(now, slot))) return
     if (takeoverPolicy.takerOf(now, slot) === id) {

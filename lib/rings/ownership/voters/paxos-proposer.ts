@@ -60,7 +60,7 @@ export class PaxosProposer {
 
   /**
    * Counts a voter's response. `chosen` is set once a majority has accepted the next voters, and
-   * `news` is true if the next message should be sent immediately.
+   * `hasAdvanced` is true if the next message should be sent immediately.
    */
   count(
     from: string,
@@ -68,25 +68,25 @@ export class PaxosProposer {
     accepted: Vote,
     { ids }: Voters,
     desired: readonly string[],
-  ): { readonly chosen?: readonly string[]; readonly news: boolean } {
+  ): { readonly chosen?: readonly string[]; readonly hasAdvanced: boolean } {
     if (ballot !== this.ballot) {
       // The voter may have promised a higher ballot, so make sure that the next ballot exceeds it.
       this.clock.observe(ballot)
-      return { news: false }
+      return { hasAdvanced: false }
     }
     const isVote = this.choice !== undefined
-    if (isVote && accepted.ballot !== ballot) return { news: false }
+    if (isVote && accepted.ballot !== ballot) return { hasAdvanced: false }
     this.votes.add(from)
     if (accepted.ballot > this.highest.ballot) this.highest = accepted
-    if (!isMajority(ids, this.votes)) return { news: false }
-    if (isVote) return { chosen: this.choice, news: true }
+    if (!isMajority(ids, this.votes)) return { hasAdvanced: false }
+    if (isVote) return { chosen: this.choice, hasAdvanced: true }
     const isForced = this.highest.ballot > NO_TERM
     // Also wait for a majority of the proposed voters to respond. If they are unreachable, no lease
     // could be granted after the change.
-    if (!isForced && !isMajority(desired, this.votes)) return { news: false }
+    if (!isForced && !isMajority(desired, this.votes)) return { hasAdvanced: false }
     this.choice = isForced ? this.highest.next : desired
     this.votes = new Set()
-    return { news: true }
+    return { hasAdvanced: true }
   }
 
   /** Abandons the current ballot. */

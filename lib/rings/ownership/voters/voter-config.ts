@@ -137,19 +137,19 @@ export class VoterConfig {
 
   /** Advances a voter change that is in progress. Call this once per gossip interval. */
   round(now: number): void {
-    const { desired: wish, current: inForce, acknowledged: informed, isChanging } = this
-    const isReached = wish !== undefined && !isChanging && isSameSet(inForce.ids, wish)
+    const { desired, current, acknowledged, isChanging } = this
+    const isReached = desired !== undefined && !isChanging && isSameSet(current.ids, desired)
     if (isChanging || isReached) {
-      for (const to of new Set([...inForce.ids, ...inForce.next])) {
-        if (!informed.has(to)) this.sendVoters(to, true)
+      for (const to of new Set([...current.ids, ...current.next])) {
+        if (!acknowledged.has(to)) this.sendVoters(to, true)
       }
       // The change is complete once a majority of the new voters has persisted it.
-      if (isReached && isMajority(inForce.ids, informed)) this.desired = undefined
+      if (isReached && isMajority(current.ids, acknowledged)) this.desired = undefined
     }
     const goal = isReached ? undefined : this.goal(now)
     if (goal === undefined) return
     const { intervalMs } = this.deps.options
-    const { to, message } = this.proposer.propose(now, inForce, goal, intervalMs)
+    const { to, message } = this.proposer.propose(now, current, goal, intervalMs)
     for (const one of to) this.deps.host.send(one, message)
   }
 
@@ -184,8 +184,8 @@ export class VoterConfig {
   /** Sends the current voter configuration to a member. */
   sendVoters(to: string, asks: boolean): void {
     const { clock, host } = this.deps
-    const news = { kind: 'voters', ...this.current, asks, seen: clock.seen() } as const
-    host.sendAfterPersist(to, { ...news, isKept: true })
+    const update = { kind: 'voters', ...this.current, asks, seen: clock.seen() } as const
+    host.sendAfterPersist(to, { ...update, isPersisted: true })
   }
 
   private get isChanging(): boolean {
@@ -214,17 +214,17 @@ export class VoterConfig {
     return now >= this.beganAt + limitMs + waitMs ? ids : undefined
   }
 
-  private receiveUpdate(now: number, from: string, news: VotersUpdate): void {
-    const { epoch, ids, next, asks, seen, isKept } = news
-    this.recordDurability(from, isKept)
+  private receiveUpdate(now: number, from: string, update: VotersUpdate): void {
+    const { epoch, ids, next, asks, seen, isPersisted } = update
+    this.recordDurability(from, isPersisted)
     this.deps.clock.observe(seen)
     if (epoch > this.current.epoch) this.enact(now, { epoch, ids, next })
-    if (isKept && hashOfVoters(news) === this.hash) this.acknowledged.add(from)
+    if (isPersisted && hashOfVoters(update) === this.hash) this.acknowledged.add(from)
     if (asks || epoch < this.current.epoch) this.sendVoters(from, false)
   }
 
-  private recordDurability(member: string, isKept: boolean): void {
-    if (isKept) this.nonDurable.delete(member)
+  private recordDurability(member: string, isPersisted: boolean): void {
+    if (isPersisted) this.nonDurable.delete(member)
     else this.nonDurable.add(member)
   }
 
@@ -236,21 +236,21 @@ export class VoterConfig {
       this.persist()
     }
     const { promised, accepted } = this
-    const vote = { kind: 'vote', epoch, ballot: promised, accepted, isKept: true } as const
+    const vote = { kind: 'vote', epoch, ballot: promised, accepted, isPersisted: true } as const
     this.deps.host.sendAfterPersist(from, vote)
   }
 
-  private count(now: number, from: string, { ballot, accepted, isKept }: VoterVote): void {
-    this.recordDurability(from, isKept)
+  private count(now: number, from: string, { ballot, accepted, isPersisted }: VoterVote): void {
+    this.recordDurability(from, isPersisted)
     const goal = this.goal(now)
-    if (!isKept || goal === undefined) return
+    if (!isPersisted || goal === undefined) return
     const { epoch, ids } = this.current
-    const { chosen, news } = this.proposer.count(from, ballot, accepted, this.current, goal)
+    const { chosen, hasAdvanced } = this.proposer.count(from, ballot, accepted, this.current, goal)
     if (chosen !== undefined) {
       const lists = this.isChanging ? { ids: chosen, next: [] } : { ids, next: chosen }
       this.enact(now, { epoch: epoch + 1, ...lists })
     }
-    if (news) this.round(now)
+    if (hasAdvanced) this.round(now)
   }
 
   private enact(now: number, voters: Voters): void {
@@ -275,9 +275,9 @@ export class VoterConfig {
     this.persist()
     // If the requested voters were installed and another member has already started a further
     // change, the request is complete.
-    const { desired: wish, isChanging, requestedInEpoch: wishedAt } = this
-    const wasReached = wish !== undefined && isChanging && isSameSet(voters.ids, wish)
-    if (wasReached && voters.epoch > wishedAt + 1) this.desired = undefined
+    const { desired, isChanging, requestedInEpoch } = this
+    const wasReached = desired !== undefined && isChanging && isSameSet(voters.ids, desired)
+    if (wasReached && voters.epoch > requestedInEpoch + 1) this.desired = undefined
   }
 
   private adopt(voters: Voters): void {

@@ -28,7 +28,7 @@ function sending(slots: readonly number[], heard: Partial<Host> = {}) {
     clock,
     held,
     outgoing: moves,
-    ownedSlots: {
+    slotHolder: {
       release: (gone) => {
         for (const slot of gone) held.delete(slot)
       },
@@ -53,7 +53,7 @@ t.test(
       clock,
       claims: new ClaimTable(8),
       held: new Map(),
-      ownedSlots: { acquire: () => {}, outbid: () => {}, release: () => {} },
+      slotHolder: { acquire: () => {}, outbid: () => {}, release: () => {} },
       claimSync: { claim: () => true },
       awaited: { announce: () => {} },
       leases: undefined,
@@ -90,7 +90,7 @@ t.test(
       clock,
       claims: new ClaimTable(8),
       held: new Map(),
-      ownedSlots: { acquire: () => {}, outbid: () => {}, release: () => {} },
+      slotHolder: { acquire: () => {}, outbid: () => {}, release: () => {} },
       claimSync: { claim: () => true },
       awaited: { announce: () => {} },
       leases: undefined,

@@ -160,7 +160,7 @@ t.test('a voter grants nothing to a member with a different voter configuration'
 t.test('a member that becomes a voter again does not renew its earlier grants', async (t) => {
   const { ask, voterConfig } = voting(['v', 'w', 'x'])
   t.match(ask(), [/./, { slots: [1] }])
-  const news = { kind: 'voters', asks: false, seen: 5n, isKept: true } as const
+  const news = { kind: 'voters', asks: false, seen: 5n, isPersisted: true } as const
   voterConfig.receive(2_000, 'w', { ...news, epoch: 2, ids: ['w', 'x', 'y'], next: [] })
   voterConfig.receive(2_000, 'w', { ...news, epoch: 4, ids: ['v', 'w', 'x'], next: [] })
   const renewal = ask()?.[1] as Grant

@@ -23,7 +23,7 @@ t.test('a message that lists a slot twice is rejected', async (t) => {
     { kind: 'prepare', ...move },
     { kind: 'grant', round: 1, slots: [1, 1], seen: 0n },
   ]
-  const voters = { kind: 'voters', asks: false, seen: 0n, isKept: true } as const
+  const voters = { kind: 'voters', asks: false, seen: 0n, isPersisted: true } as const
   odd.push(
     { ...voters, epoch: 2, ids: [], next: [] },
     { ...voters, epoch: 2, ids: ['a', 'a'], next: [] },

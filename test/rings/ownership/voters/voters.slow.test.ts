@@ -93,7 +93,7 @@ t.test('a completed voter change is not repeated after another change replaces i
   const a = all.members.get('a')!
   const wish = ['a', 'b']
   a.want(wish)
-  const news = { kind: 'voters', asks: false, seen: 0n, isKept: true } as const
+  const news = { kind: 'voters', asks: false, seen: 0n, isPersisted: true } as const
   a.receive(0, 'b', { ...news, epoch: 3, ids: ['b', 'a'], next: ['c'] })
   t.notOk(a.wants(wish))
 })
@@ -215,7 +215,7 @@ t.test('a vote is persisted before it is sent, and still counts after a restart'
   const parts = { id: 'a', claims: new ClaimTable(16), options, host, clock }
   const voter = new VoterConfig(parts, memory)
   const propose = { kind: 'propose', epoch: 0, next: ['b'] } as const
-  const vote = { kind: 'vote', epoch: 0, isKept: true }
+  const vote = { kind: 'vote', epoch: 0, isPersisted: true }
   voter.receive(0, 'b', { ...propose, ballot: 6n })
   t.same(
     kept.pop(),

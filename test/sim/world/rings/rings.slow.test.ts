@@ -225,12 +225,12 @@ t.test('a power failure discards the voter state that was not synced', async (t)
   }
   const kept: string[] = []
   writer.remember(memory(1n))
-  writer.whenKept(() => {
+  writer.whenPersisted(() => {
     kept.push('first')
-    writer.whenKept(() => kept.push('third'))
+    writer.whenPersisted(() => kept.push('third'))
   })
   writer.remember(memory(2n))
-  writer.whenKept(() => kept.push('second'))
+  writer.whenPersisted(() => kept.push('second'))
   steps.shift()?.()
   t.same([disk.found?.ceiling, disk.synced, kept], [1n, undefined, []])
   steps.shift()?.()

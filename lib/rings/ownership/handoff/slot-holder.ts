@@ -6,8 +6,8 @@ import type { LeaseManager } from '../leases/lease-manager.js'
 import { NO_TERM, groupByTerm, type Term } from '../model/term.js'
 import type { PendingHandoffSlots } from './pending-handoff-slots.js'
 
-interface OwnedSlotsDeps extends Pick<OwnershipContext, 'id' | 'work' | 'view' | 'claims'> {
-  /** The slots that this member owns, with their terms. Only `OwnedSlots` modifies this map. */
+interface SlotHolderDeps extends Pick<OwnershipContext, 'id' | 'work' | 'view' | 'claims'> {
+  /** The slots that this member owns, with their terms. Only `SlotHolder` modifies this map. */
   readonly held: Map<number, HeldSlot>
   readonly awaited: PendingHandoffSlots
   readonly claimSync: ClaimSync
@@ -17,15 +17,15 @@ interface OwnedSlotsDeps extends Pick<OwnershipContext, 'id' | 'work' | 'view' |
 }
 
 /** Acquires and releases this member's slots, and notifies `SlotWork` of every change. */
-export class OwnedSlots {
-  private readonly deps: OwnedSlotsDeps
+export class SlotHolder {
+  private readonly deps: SlotHolderDeps
   /**
    * The slots whose lease has expired and is being requested again, with their terms. Only this
    * class modifies the map.
    */
   readonly lapsed: Map<number, Term> = new Map()
 
-  constructor(deps: OwnedSlotsDeps) {
+  constructor(deps: SlotHolderDeps) {
     this.deps = deps
   }
 
