@@ -81,15 +81,6 @@ export class DatagramPool {
     for (let i = 0; i < end; i++) buffer.words[i] = words[at + HEADER + i]
   }
 
-  /** Returns the target node of the datagram at `place`. */
-  targetOf(place: number): number {
-    return this.words[place * BLOCK + TARGET]
-  }
-
-  sourceOf(place: number): number {
-    return this.words[place * BLOCK + SOURCE]
-  }
-
   release(place: number): void {
     const at = place * BLOCK
     const sizeClass = this.words[at + SIZE_CLASS]

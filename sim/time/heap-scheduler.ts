@@ -57,13 +57,6 @@ export class HeapScheduler implements Scheduler {
     return true
   }
 
-  /** Writes only the next event to `out`, because later events are expensive to find in a heap. */
-  peek(out: Int32Array): number {
-    if (this.size === 0 || out.length === 0) return 0
-    out[0] = this.payloads[0]
-    return 1
-  }
-
   /**
    * Returns the position of the child that is due first, or 0 if there is no child. With four
    * children per node, the heap is half as deep as a binary heap.

@@ -20,9 +20,4 @@ export interface Scheduler {
   push(time: number, kind: number, value: number): void
   /** Removes the next event that is due at or before `limit`. Returns false if there is none. */
   next(limit: number): boolean
-  /**
-   * Writes upcoming events to `out` as `value * 4 + kind`, without removing them, and returns how
-   * many it wrote. An implementation may write only the events that are cheap to find.
-   */
-  peek(out: Int32Array): number
 }

@@ -84,18 +84,6 @@ export class TimingWheel implements Scheduler {
     }
   }
 
-  /** Writes only the events in the current window of level 0 to `out`. */
-  peek(out: Int32Array): number {
-    let count = 0
-    for (let at = this.find(0, this.position); at >= 0; at = this.find(0, at + 1)) {
-      for (let entry = this.heads[at]; entry >= 0; entry = this.entries[entry]) {
-        if (count === out.length) return count
-        out[count++] = this.entries[entry + PAYLOAD]
-      }
-    }
-    return count
-  }
-
   /**
    * Advances to the next non-empty window. Returns false if there is none that starts at or before
    * `limit`.

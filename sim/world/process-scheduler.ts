@@ -1,7 +1,6 @@
 import * as core from '../../lib/membership/core/index.js'
 import { AddressTable } from './address-table.js'
 import { SimulationKernel, type KernelOptions } from './simulation-kernel.js'
-import { CachePrefetcher, MIN_NODES_FOR_PREFETCH } from './cache-prefetcher.js'
 import { SimulatedMachine } from './simulated-machine.js'
 import type { SimulatedSwimProcess } from './simulated-swim-process.js'
 import type { Datagram } from './observer.js'
@@ -37,9 +36,6 @@ export abstract class ProcessScheduler extends SimulationKernel {
     super(options)
     this.protocol = options.protocol
     this.clusterOf = options.clusterOf
-    if (this.nodes < MIN_NODES_FOR_PREFETCH) return
-    const prefetcher = new CachePrefetcher(this.processes, this.deadlines, this.directory)
-    this.prefetch = (nodes, sources, count) => prefetcher.prefetch(nodes, sources, count, this.now)
   }
 
   /** Returns the protocol engine of a running node. */

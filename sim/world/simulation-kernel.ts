@@ -25,13 +25,6 @@ const ACTION = 3
 const MAX_EVENTS_PER_INSTANT = 50_000
 const MAX_EVENTS_PER_INSTANT_AND_NODE = 1_000
 
-/**
- * The number of upcoming events to prefetch in one batch. A small batch ensures that the data is
- * still in the CPU cache when it is needed. It also means that few newly scheduled events run ahead
- * of the prefetched ones.
- */
-const PREFETCH_EVENTS = 32
-
 /** The result of `judgeStream` for a TCP segment that a firewall answers with a reset. */
 export const REJECTED = -2
 
@@ -87,16 +80,6 @@ export abstract class SimulationKernel {
   private serial = 0
   /** The number of events processed since virtual time last advanced. */
   private eventsThisInstant = 0
-  /**
-   * If set, this function is called before each batch of events so that it can prefetch their data.
-   * It receives the target node of each event, and the source node of each datagram (-1 for a
-   * timer).
-   */
-  protected prefetch: ((nodes: Int32Array, sources: Int32Array, count: number) => void) | undefined
-  private readonly prefetchedNodes = new Int32Array(PREFETCH_EVENTS)
-  private readonly sources = new Int32Array(PREFETCH_EVENTS)
-  /** The number of prefetched events that have not been processed yet. */
-  private prefetchedCount = 0
 
   constructor(options: KernelOptions) {
     this.nodes = options.nodes
@@ -263,29 +246,10 @@ export abstract class SimulationKernel {
    * and returns false.
    */
   protected stepBy(end: number): boolean {
-    if (this.prefetch !== undefined && --this.prefetchedCount < 0) this.prefetchNext(this.prefetch)
     const found = this.scheduler.next(end)
     if (found) this.step()
     else this.time = end
     return found
-  }
-
-  /**
-   * Passes the next batch of events to the prefetch function, which loads their data into the CPU
-   * cache.
-   */
-  private prefetchNext(to: (nodes: Int32Array, sources: Int32Array, count: number) => void): void {
-    const { prefetchedNodes, sources, datagrams, scheduler } = this
-    this.prefetchedCount = scheduler.peek(prefetchedNodes)
-    let count = 0
-    for (let i = 0; i < this.prefetchedCount; i++) {
-      const kind = prefetchedNodes[i] & 3
-      const value = prefetchedNodes[i] >> 2
-      if (kind !== TICK && kind !== DATAGRAM) continue
-      prefetchedNodes[count] = kind === TICK ? value : datagrams.targetOf(value)
-      sources[count++] = kind === TICK ? -1 : datagrams.sourceOf(value)
-    }
-    to(prefetchedNodes, sources, count)
   }
 
   /** Reads a delivered datagram into a shared buffer, which is valid until the next call. */

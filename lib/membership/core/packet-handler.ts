@@ -123,14 +123,6 @@ export class PacketHandler {
     else this.compareViews(now, member, viewLow | 0, viewHigh | 0)
   }
 
-  /**
-   * Loads this object into the CPU cache ahead of its use, which speeds up large simulations. See
-   * `SwimNode.warm`.
-   */
-  warm(): number {
-    return this.label ^ (this.comparator.agreed ? 1 : 0)
-  }
-
   private apply(now: number, from: Endpoint, bytes: Uint8Array): void {
     const { counters, reader, membership } = this
     const sender = this.senderOf(bytes)

@@ -607,24 +607,14 @@ export class SwimNode {
     return (timers[TIMER.expectedTick] = nextDeadline(timers, now))
   }
 
-  /**
-   * Prefetches the data needed for the next input into the CPU cache, without changing any state.
-   * The simulator calls this for many nodes ahead of time so that their cache misses overlap. The
-   * return value is meaningless, and only prevents the reads from being optimised away.
-   */
+  /** @deprecated Does nothing, and returns 0. */
   warm(): number {
-    const { timers, counters, table, lagMonitor } = this
-    const times = timers[TIMER.probeStage] < timers[TIMER.superseded] ? 1 : 0
-    const few = this.label ^ counters.bytesReceived ^ table.bound ^ lagMonitor.warm()
-    return few ^ times ^ this.detector.warm() ^ this.handler.warm() ^ this.sender.warm()
+    return 0
   }
 
-  /**
-   * Prefetches the objects referenced by this node's components. Call this after `warm` has loaded
-   * the components themselves into the CPU cache.
-   */
+  /** @deprecated Does nothing, and returns 0. */
   warmInside(): number {
-    return this.membership.warm() ^ this.gossip.warm()
+    return 0
   }
 
   private get forgetIntervalMs(): number {

@@ -21,16 +21,12 @@ for (const [name, make] of [
     fc.assert(
       fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
         const scheduler: Scheduler = make()
-        const soon = new Int32Array(5)
         let naive: { time: number; value: number }[] = []
         let now = 0
         for (const [value, { delay, take, wait }] of steps.entries()) {
           scheduler.push(now + delay, value & 3, value)
           naive.push({ time: now + delay, value })
           naive = naive.toSorted((a, b) => a.time - b.time || a.value - b.value)
-          for (let i = scheduler.peek(soon) - 1; i >= 0; i--) {
-            if (soon[i] !== naive[i].value * 4 + (naive[i].value & 3)) return false
-          }
           const limit = take === 0 ? now + wait : Infinity
           const most = take === 0 ? Infinity : take
           for (let taken = 0; taken < most && scheduler.next(limit); taken++) {
@@ -53,7 +49,6 @@ for (const [name, make] of [
   t.test(`the ${name} grows as needed and holds events that are years away`, async (t) => {
     const scheduler: Scheduler = make()
     t.notOk(scheduler.next(Infinity))
-    t.equal(scheduler.peek(new Int32Array(5)), 0)
     for (let i = 0; i < 3_000; i++) scheduler.push((i * 7_919) % 3_000, 0, i)
     for (let i = 0; i < 3_000; i++) {
       if (!scheduler.next(i) || scheduler.time !== i) t.fail(`out of order at ${i}`)

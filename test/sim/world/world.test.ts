@@ -5,6 +5,7 @@ import {
   type Endpoint,
   FAULTY,
   LEFT,
+  MemberDirectory,
   type Standing,
 } from '../../../lib/membership/core/index.js'
 import { DROP, World } from '../../../sim/index.js'
@@ -302,7 +303,7 @@ t.test('a process that is killed while paused is not resumed', async (t) => {
   t.notOk(world.up(1))
 })
 
-t.test('prefetching in a large simulation does not change the run', async (t) => {
+t.test('both schedulers produce the same run of a large simulation', async (t) => {
   const [one, other] = (['wheel', 'heap'] as const).map((scheduler) => {
     const world = new World({ nodes: 2_000, scheduler })
     world.at(700, () => world.crash(7))
@@ -310,6 +311,11 @@ t.test('prefetching in a large simulation does not change the run', async (t) =>
     return [world.trace.hash, world.events]
   })
   t.same(one, other)
+})
+
+t.test('the deprecated prefetch methods can still be called', async (t) => {
+  const engine = new World({ nodes: 1 }).engine(0)
+  t.same([engine.warm(), engine.warmInside(), new MemberDirectory().warm(engine.self)], [0, 0, 0])
 })
 
 t.test('in a large simulation, the watchers of a killed node are notified', async (t) => {

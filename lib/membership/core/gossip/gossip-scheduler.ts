@@ -201,14 +201,6 @@ export class GossipScheduler {
     this.backoffMs = Math.max(this.backoffMs >> 1, Math.min(wantedMs, maxMs) | 0)
   }
 
-  /**
-   * Loads this object into the CPU cache ahead of its use, which speeds up large simulations. See
-   * `SwimNode.warm`.
-   */
-  warm(): number {
-    return this.budget ^ this.rumours.warm()
-  }
-
   private scheduleRound(now: number): void {
     // A fanout of 0 disables gossip rounds, so rumours are only piggybacked on other packets.
     if (this.options.fanout === 0) return

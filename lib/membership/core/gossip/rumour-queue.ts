@@ -125,14 +125,6 @@ export class RumourQueue {
     return this.pool[rumour + ACCUSER]
   }
 
-  /**
-   * Loads this object into the CPU cache ahead of its use, which speeds up large simulations. See
-   * `SwimNode.warm`.
-   */
-  warm(): number {
-    return this.size
-  }
-
   private firstFrom(sends: number): Rumour {
     const low = sends < 32 ? this.listsLow & (-1 << sends) : 0
     if (low !== 0) return this.heads[lowestBit(low)] as Rumour

@@ -306,20 +306,6 @@ export class Membership {
     this.tombstones.expireArchive(now - this.options.tombstoneMs)
   }
 
-  /**
-   * Loads this object into the CPU cache ahead of its use, which speeds up large simulations. See
-   * `SwimNode.warm`.
-   */
-  warm(): number {
-    return (
-      this.self ^
-      this.spanMembers ^
-      this.view.low ^
-      this.own.pendingRefutations ^
-      this.liveMembers.size
-    )
-  }
-
   private addUnknown(
     now: number,
     update: UpdateView,

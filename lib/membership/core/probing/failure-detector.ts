@@ -361,14 +361,6 @@ export class FailureDetector implements ProbeView {
     return this.indirectAcks.get(member) ?? 0
   }
 
-  /**
-   * Loads this object into the CPU cache ahead of its use, which speeds up large simulations. See
-   * `SwimNode.warm`.
-   */
-  warm(): number {
-    return this.health ^ this.directSequence ^ this.maxRtt ^ this.order.warm()
-  }
-
   private probe(now: number): void {
     // Check the timer first, so that the common case without suspicions touches as little memory as
     // possible.

@@ -90,14 +90,6 @@ export class LagMonitor {
   }
 
   /**
-   * Loads this object into the CPU cache ahead of its use, which speeds up large simulations. See
-   * `SwimNode.warm`.
-   */
-  warm(): number {
-    return this.lateAt
-  }
-
-  /**
    * Sets or clears this member's `degraded` flag, which tells other members that this process is
    * running slowly. Returns true if the flag has changed.
    */

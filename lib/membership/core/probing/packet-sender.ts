@@ -186,14 +186,6 @@ export class PacketSender implements PacketHeader {
     this.send(this.table.endpoint(to))
   }
 
-  /**
-   * Loads this object into the CPU cache ahead of its use, which speeds up large simulations. See
-   * `SwimNode.warm`.
-   */
-  warm(): number {
-    return this.label ^ this.mtuBytes ^ this.from.charCodeAt(0)
-  }
-
   private begin(): void {
     const { view } = this.membership
     this.writer.begin(this, view.low, view.high)

@@ -166,12 +166,9 @@ export class MemberDirectory {
     return this.hashes[2 * member + 1]
   }
 
-  /**
-   * Loads the member's hash table cell into the CPU cache ahead of its use, which speeds up large
-   * simulations. See `SwimNode.warm`.
-   */
-  warm(member: MemberIndex): number {
-    return this.index[homeOf(this.hashes[2 * member], this.index.length - 1)]
+  /** @deprecated Does nothing, and returns 0. */
+  warm(_member: MemberIndex): number {
+    return 0
   }
 
   private grow(): void {

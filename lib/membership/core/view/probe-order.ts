@@ -100,14 +100,6 @@ export class ProbeOrder {
     this.visited = more
   }
 
-  /**
-   * Loads this object into the CPU cache ahead of its use, which speeds up large simulations. See
-   * `SwimNode.warm`.
-   */
-  warm(): number {
-    return this.size
-  }
-
   private step(): number {
     const left = this.size - this.position
     const joined = this.table.bound - this.bound
