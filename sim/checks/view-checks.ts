@@ -1,8 +1,10 @@
 import * as core from '../../lib/membership/core/index.js'
 import { EPOCH_SECONDS } from '../world/world-options.js'
 import type { Check, CheckedWorld } from './check.js'
-import { NetworkDelayTracker } from './network-delay-tracker.js'
 import { NodePairTable } from './node-pair-table.js'
+import type { Packet } from '../network/packet.js'
+import { PARTITIONING_FAULTS } from '../plans/plan.js'
+import type { Datagram, Observer } from '../world/observer.js'
 
 // Safety checks that run on every change in a node's membership view. A status word is a member's
 // incarnation and state packed into one number.
@@ -12,6 +14,40 @@ import { NodePairTable } from './node-pair-table.js'
  * is lower than any of them.
  */
 const UNKNOWN = -1
+
+/** Tracks the times at which a partition or a late datagram could have delayed a member record. */
+class NetworkDelayTracker implements Observer {
+  private readonly world: CheckedWorld
+  private openPartitions = 0
+  /**
+   * The end of the last partition or the arrival time of the last delayed datagram, in virtual
+   * milliseconds.
+   */
+  private untilMs = -Infinity
+
+  constructor(world: CheckedWorld) {
+    this.world = world
+  }
+
+  fault(name: string, _nodes: readonly number[], begins: boolean): void {
+    if (!PARTITIONING_FAULTS.has(name)) return
+    this.openPartitions += begins ? 1 : -1
+    this.untilMs = Math.max(this.untilMs, this.world.now)
+  }
+
+  touched(_datagram: Datagram, { delayUs, copies }: Packet): void {
+    const arrivalMs = this.world.now + (delayUs + Math.max(0, ...copies)) / 1_000
+    this.untilMs = Math.max(this.untilMs, arrivalMs)
+  }
+
+  /**
+   * Returns true if a member record could have been delayed at any time since the virtual time
+   * `ms`.
+   */
+  occurredSince(ms: number): boolean {
+    return this.openPartitions > 0 || this.untilMs >= ms
+  }
+}
 
 function wordIn(world: CheckedWorld, observer: number, subject: number): number {
   return world.engine(observer).table.word(subject as core.MemberIndex) >>> 0

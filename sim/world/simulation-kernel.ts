@@ -8,7 +8,6 @@ import { CPU_COST_US, CpuBudgets } from './cpu-budgets.js'
 import { Trace } from './trace.js'
 import { GroundTruth } from './ground-truth.js'
 import { EPOCH_SECONDS } from './world-options.js'
-import { ObserverRegistry } from './observer-registry.js'
 import type { Datagram, Observer } from './observer.js'
 
 /** The kinds of events in the scheduler. */
@@ -27,6 +26,50 @@ const MAX_EVENTS_PER_INSTANT_AND_NODE = 1_000
 
 /** The result of `judgeStream` for a TCP segment that a firewall answers with a reset. */
 export const REJECTED = -2
+
+const HOOKS = [
+  'changed',
+  'booted',
+  'ended',
+  'sent',
+  'lost',
+  'touched',
+  'unheard',
+  'streamed',
+  'arriving',
+  'arrived',
+  'ticking',
+  'ticked',
+  'fault',
+] as const satisfies readonly (keyof Observer)[]
+
+type ObserverWith<K extends keyof Observer> = Observer & Required<Pick<Observer, K>>
+
+/**
+ * Holds the observers of a simulation in one list per hook. A run can have millions of datagrams,
+ * so each event visits only the observers that implement its hook.
+ */
+class ObserverRegistry {
+  readonly changed: ObserverWith<'changed'>[] = []
+  readonly booted: ObserverWith<'booted'>[] = []
+  readonly ended: ObserverWith<'ended'>[] = []
+  readonly sent: ObserverWith<'sent'>[] = []
+  readonly lost: ObserverWith<'lost'>[] = []
+  readonly touched: ObserverWith<'touched'>[] = []
+  readonly unheard: ObserverWith<'unheard'>[] = []
+  readonly streamed: ObserverWith<'streamed'>[] = []
+  readonly arriving: ObserverWith<'arriving'>[] = []
+  readonly arrived: ObserverWith<'arrived'>[] = []
+  readonly ticking: ObserverWith<'ticking'>[] = []
+  readonly ticked: ObserverWith<'ticked'>[] = []
+  readonly fault: ObserverWith<'fault'>[] = []
+
+  add(observer: Observer): void {
+    for (const hook of HOOKS) {
+      if (observer[hook] !== undefined) (this[hook] as Observer[]).push(observer)
+    }
+  }
+}
 
 export interface KernelOptions {
   readonly nodes: number

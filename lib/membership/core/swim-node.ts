@@ -1,11 +1,14 @@
 import type { Endpoint } from '../../base/endpoint.js'
-import { GyreError } from '../../base/error.js'
+import { GyreError, badOption } from '../../base/error.js'
 import { Rng } from '../../base/rng.js'
 import { GossipRounds } from './gossip-rounds.js'
 import { GossipScheduler } from './gossip/gossip-scheduler.js'
 import { FROM_SYNC, Membership, type KnownView } from './membership/membership.js'
-import { checkId, checkMeta } from './membership/record-validation.js'
-import { MemberSignatureVerifier, type Identity } from './membership/member-signature-verifier.js'
+import {
+  MemberSignatureVerifier,
+  type Identity,
+  PROOF_BYTES,
+} from './membership/member-signature-verifier.js'
 import type { ProtocolOptions } from './options/protocol-options.js'
 import { PacketHandler, type ToldView } from './packet-handler.js'
 import type { Outbox } from './packets/outbox.js'
@@ -25,10 +28,16 @@ import type { Inside } from './telemetry/engine-views.js'
 import type { ProtocolEventLog } from './telemetry/protocol-event-log.js'
 import { createTimers, nextDeadline, TIMER } from './time/timers.js'
 import { DenseMemberTable } from './view/dense-member-table.js'
-import { MemberDirectory, NO_MEMBER, type MemberIndex } from './view/member-directory.js'
-import type { MemberTable } from './view/member-table.js'
+import {
+  MemberDirectory,
+  NO_MEMBER,
+  type MemberIndex,
+  MAX_ID_BYTES,
+} from './view/member-directory.js'
+import { type MemberTable, MAX_META_BYTES } from './view/member-table.js'
 import * as W from './view/status-word.js'
 import { SKEW_SECONDS_MAX } from './view/status-word.js'
+import { utf8Length } from '../../base/utf8.js'
 
 /** Maximum interval between scans for expired tombstones. */
 const FORGET_INTERVAL_MS = 60_000
@@ -706,4 +715,30 @@ export interface SwimNodeOptions {
    * populated, in which case the table must include this member.
    */
   readonly known?: KnownView | undefined
+}
+
+/**
+ * Checks that a member id is 1 to 128 bytes of valid UTF-8.
+ * @throws GyreError `BAD_ID`
+ */
+function checkId(id: string): void {
+  const length = utf8Length(id)
+  if (length >= 1 && length <= MAX_ID_BYTES) return
+  const got = length < 0 ? 'a lone surrogate' : `${length} bytes`
+  throw new GyreError(
+    'BAD_ID',
+    `expected a member id of 1 to ${MAX_ID_BYTES} bytes of UTF-8, got ${got}`,
+  )
+}
+
+/**
+ * Checks that the metadata is small enough for this member's record to fit into one packet. The
+ * packet must also hold the header, the endpoint and two copies of the id.
+ * @throws GyreError `BAD_OPTION`
+ */
+function checkMeta(meta: Uint8Array, id: string, mtuBytes: number, isSigned: boolean): void {
+  const proofBytes = isSigned ? PROOF_BYTES + 2 : 0
+  const most = Math.min(MAX_META_BYTES, mtuBytes - 64 - proofBytes - 2 * utf8Length(id))
+  if (meta.length <= most) return
+  throw badOption(`meta: expected at most ${most} bytes, got ${meta.length}`)
 }

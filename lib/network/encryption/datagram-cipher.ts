@@ -1,7 +1,6 @@
 import type { Key, Keyring } from './keyring.js'
 import { TAG_BYTES, deriveKey, nonceOf, encrypt, decrypt } from './aes-gcm.js'
 import { halfSipHash } from './half-siphash.js'
-import { ReplayWindow } from './replay-window.js'
 
 /**
  * The byte layout of an encrypted datagram:
@@ -50,6 +49,50 @@ const MAX_SENDERS = 131_072
 export type DropReason = 'unsealed' | 'key' | 'replay' | 'damaged'
 /** The decrypted packet, or the reason why the datagram was dropped. */
 export type DecryptResult = Uint8Array | DropReason
+
+/**
+ * Size of the replay window. A counter that is at least this far behind the newest counter is
+ * rejected.
+ */
+export const WINDOW_SIZE = 1_024
+
+/**
+ * A sliding window that detects replayed datagrams by accepting each counter value from a sender
+ * only once (RFC 4303, appendix A2).
+ */
+export class ReplayWindow {
+  private newest = -1
+  private readonly seen = new Uint32Array(WINDOW_SIZE >> 5)
+
+  /**
+   * Records a counter. Returns false if the counter was already accepted or is too old to be
+   * checked.
+   */
+  accept(counter: number): boolean {
+    if (!this.isNew(counter)) return false
+    if (counter > this.newest) this.advance(counter)
+    const place = counter % WINDOW_SIZE
+    this.seen[place >> 5] |= 1 << (place & 31)
+    return true
+  }
+
+  /** Whether `accept` would return true for this counter. */
+  isNew(counter: number): boolean {
+    if (counter > this.newest) return true
+    const place = counter % WINDOW_SIZE
+    return (
+      counter > this.newest - WINDOW_SIZE && (this.seen[place >> 5] & (1 << (place & 31))) === 0
+    )
+  }
+
+  private advance(counter: number): void {
+    for (let next = Math.max(this.newest + 1, counter - WINDOW_SIZE + 1); next <= counter; next++) {
+      const place = next % WINDOW_SIZE
+      this.seen[place >> 5] &= ~(1 << (place & 31))
+    }
+    this.newest = counter
+  }
+}
 
 interface SenderKey {
   readonly key: Buffer

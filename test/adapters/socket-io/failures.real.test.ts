@@ -6,7 +6,7 @@ import {
   createAdapter,
 } from '../../../lib/adapters/socket-io/index.js'
 import { encodeMessage } from '../../../lib/adapters/socket-io/message-codec.js'
-import { toParts } from '../../../lib/adapters/socket-io/message-parts.js'
+import { toParts } from '../../../lib/adapters/socket-io/namespace-router.js'
 import type { Cluster, ClusterOptions, GyreError } from '../../../lib/index.js'
 import { type SimulatedWorld, simulate } from '../../../sim/index.js'
 import { componentsOf } from '../../support/components.js'

@@ -2,8 +2,8 @@ import type { Cluster } from '../../../lib/cluster/index.js'
 import {
   BroadcastBuffer,
   MAX_SEQUENCE,
+  SequenceDeduplicator,
 } from '../../../lib/cluster/dissemination/broadcast-buffer.js'
-import { SequenceDeduplicator } from '../../../lib/cluster/dissemination/sequence-deduplicator.js'
 import type { StateChange } from '../../../lib/state/index.js'
 import {
   decodeBroadcasts,

@@ -1,8 +1,11 @@
 import fc from 'fast-check'
 import t from 'tap'
-import { DatagramCipher } from '../../../lib/network/encryption/datagram-cipher.js'
+import {
+  DatagramCipher,
+  ReplayWindow,
+  WINDOW_SIZE,
+} from '../../../lib/network/encryption/datagram-cipher.js'
 import { MixedModeDatagramCipher } from '../../../lib/network/encryption/mixed-mode-datagram-cipher.js'
-import { ReplayWindow, WINDOW_SIZE } from '../../../lib/network/encryption/replay-window.js'
 import { halfSipHash } from '../../../lib/network/encryption/half-siphash.js'
 import {
   parseKey,

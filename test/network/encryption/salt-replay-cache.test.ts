@@ -1,5 +1,5 @@
 import t from 'tap'
-import { SaltReplayCache } from '../../../lib/network/encryption/salt-replay-cache.js'
+import { SaltReplayCache } from '../../../lib/network/encryption/encrypted-transport.js'
 
 t.test('recent salts are recognised and older salts are evicted', async (t) => {
   const salts = new SaltReplayCache(2)

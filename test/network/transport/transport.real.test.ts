@@ -21,8 +21,7 @@ import {
   type Stream,
   type Transport,
 } from '../../../lib/network/transport/index.js'
-import { SendBufferPool } from '../../../lib/network/transport/send-buffer-pool.js'
-import { openServer } from '../../../lib/network/transport/udp-transport.js'
+import { SendBufferPool, openServer } from '../../../lib/network/transport/udp-transport.js'
 import '../../support/children.js'
 import { onWindows, several } from '../../support/systems.js'
 import { until } from '../../support/until.js'

@@ -19,8 +19,7 @@ import { soonOrAfter, type Runtime } from '../../../runtime/index.js'
 import { encodeUserPacket } from '../../../network/wire/index.js'
 import type { RingSettings } from '../options/ring-settings.js'
 import { PlacementUpdater } from './placement-updater.js'
-import { roleOf } from './message-roles.js'
-import { RingPathSelector } from '../../connectivity/ring-path-selector.js'
+import { RingPathSelector, type MessageRole } from '../../connectivity/ring-path-selector.js'
 
 /** The number of gossip intervals that an announcement needs to reach all members and come back. */
 const FIRST_WAIT_INTERVALS = 5
@@ -29,6 +28,43 @@ const FIRST_WAIT_INTERVALS = 5
  * in gossip intervals.
  */
 const GRACE_INTERVALS = 20
+
+type RoleTable = {
+  readonly [Kind in RingMessage['kind']]:
+    MessageRole | ((message: Extract<RingMessage, { kind: Kind }>) => MessageRole)
+}
+
+/**
+ * The role of each type of ring message. Compilation fails if a message type is missing from this
+ * table.
+ */
+const ROLES: RoleTable = {
+  claims: 'notification',
+  // A digest with a single hash gets a response only if the receiver's hash differs.
+  digest: ({ asks, parts }) => {
+    if (!asks) return 'response'
+    return parts.length > 1 ? 'request' : 'notification'
+  },
+  prepare: 'request',
+  ready: 'response',
+  refused: 'response',
+  flip: 'request',
+  taken: 'response',
+  ask: 'request',
+  grant: 'response',
+  voters: ({ asks }) => (asks ? 'request' : 'response'),
+  propose: 'request',
+  vote: 'response',
+}
+
+/**
+ * Classifies a ring message, so that `RingPathSelector` can count the requests that got no
+ * response.
+ */
+function roleOf(message: RingMessage): MessageRole {
+  const role = ROLES[message.kind] as MessageRole | ((message: RingMessage) => MessageRole)
+  return typeof role === 'string' ? role : role(message)
+}
 
 /**
  * The environment that an `OwnershipProtocolRunner` runs in. Both the cluster and the simulator
