@@ -8,7 +8,6 @@ import { CPU_COST_US, CpuBudgets } from './cpu-budgets.js'
 import { Trace } from './trace.js'
 import { GroundTruth } from './ground-truth.js'
 import { EPOCH_SECONDS } from './world-options.js'
-import { ObserverRegistry } from './observer-registry.js'
 import type { Datagram, Observer } from './observer.js'
 
 /** The kinds of events in the scheduler. */
@@ -25,15 +24,52 @@ const ACTION = 3
 const MAX_EVENTS_PER_INSTANT = 50_000
 const MAX_EVENTS_PER_INSTANT_AND_NODE = 1_000
 
-/**
- * The number of upcoming events to prefetch in one batch. A small batch ensures that the data is
- * still in the CPU cache when it is needed. It also means that few newly scheduled events run ahead
- * of the prefetched ones.
- */
-const PREFETCH_EVENTS = 32
-
 /** The result of `judgeStream` for a TCP segment that a firewall answers with a reset. */
 export const REJECTED = -2
+
+const HOOKS = [
+  'changed',
+  'booted',
+  'ended',
+  'sent',
+  'lost',
+  'touched',
+  'unheard',
+  'streamed',
+  'arriving',
+  'arrived',
+  'ticking',
+  'ticked',
+  'fault',
+] as const satisfies readonly (keyof Observer)[]
+
+type ObserverWith<K extends keyof Observer> = Observer & Required<Pick<Observer, K>>
+
+/**
+ * Holds the observers of a simulation in one list per hook. A run can have millions of datagrams,
+ * so each event visits only the observers that implement its hook.
+ */
+class ObserverRegistry {
+  readonly changed: ObserverWith<'changed'>[] = []
+  readonly booted: ObserverWith<'booted'>[] = []
+  readonly ended: ObserverWith<'ended'>[] = []
+  readonly sent: ObserverWith<'sent'>[] = []
+  readonly lost: ObserverWith<'lost'>[] = []
+  readonly touched: ObserverWith<'touched'>[] = []
+  readonly unheard: ObserverWith<'unheard'>[] = []
+  readonly streamed: ObserverWith<'streamed'>[] = []
+  readonly arriving: ObserverWith<'arriving'>[] = []
+  readonly arrived: ObserverWith<'arrived'>[] = []
+  readonly ticking: ObserverWith<'ticking'>[] = []
+  readonly ticked: ObserverWith<'ticked'>[] = []
+  readonly fault: ObserverWith<'fault'>[] = []
+
+  add(observer: Observer): void {
+    for (const hook of HOOKS) {
+      if (observer[hook] !== undefined) (this[hook] as Observer[]).push(observer)
+    }
+  }
+}
 
 export interface KernelOptions {
   readonly nodes: number
@@ -87,16 +123,6 @@ export abstract class SimulationKernel {
   private serial = 0
   /** The number of events processed since virtual time last advanced. */
   private eventsThisInstant = 0
-  /**
-   * If set, this function is called before each batch of events so that it can prefetch their data.
-   * It receives the target node of each event, and the source node of each datagram (-1 for a
-   * timer).
-   */
-  protected prefetch: ((nodes: Int32Array, sources: Int32Array, count: number) => void) | undefined
-  private readonly prefetchedNodes = new Int32Array(PREFETCH_EVENTS)
-  private readonly sources = new Int32Array(PREFETCH_EVENTS)
-  /** The number of prefetched events that have not been processed yet. */
-  private prefetchedCount = 0
 
   constructor(options: KernelOptions) {
     this.nodes = options.nodes
@@ -201,36 +227,36 @@ export abstract class SimulationKernel {
     length: number,
     isShown: boolean = false,
   ): void {
-    const { sendBuffer: buffer, datagrams } = this
+    const { sendBuffer, datagrams } = this
     this.cpu.charge(source, CPU_COST_US.send)
     const place = datagrams.allocate(length)
-    buffer.place = place
-    buffer.source = source
-    buffer.target = target
-    buffer.length = length
-    for (let i = 0; i < length; i++) buffer.bytes[i] = bytes[i]
-    if (!isShown) for (const one of this.observers.sent) one.sent(buffer)
+    sendBuffer.place = place
+    sendBuffer.source = source
+    sendBuffer.target = target
+    sendBuffer.length = length
+    for (let i = 0; i < length; i++) sendBuffer.bytes[i] = bytes[i]
+    if (!isShown) for (const one of this.observers.sent) one.sent(sendBuffer)
     const { packet } = this.network
     packet.source = source
     packet.target = target
-    packet.bytes = buffer.bytes
+    packet.bytes = sendBuffer.bytes
     packet.length = length
     packet.stream = false
     packet.time = this.time
     const passed = this.network.judge(packet)
     if (packet.altered || packet.held || packet.copies.length > 0) {
-      for (const one of this.observers.touched) one.touched(buffer, packet)
+      for (const one of this.observers.touched) one.touched(sendBuffer, packet)
     }
     if (!passed) {
-      for (const one of this.observers.lost) one.lost(buffer)
+      for (const one of this.observers.lost) one.lost(sendBuffer)
       return datagrams.release(place)
     }
-    buffer.length = packet.length
-    datagrams.put(place, buffer)
+    sendBuffer.length = packet.length
+    datagrams.put(place, sendBuffer)
     const arrival = this.time + packet.delayUs
     for (const extraUs of packet.copies) {
-      const copy = datagrams.allocate(buffer.length)
-      datagrams.put(copy, buffer)
+      const copy = datagrams.allocate(sendBuffer.length)
+      datagrams.put(copy, sendBuffer)
       this.scheduler.push(arrival + extraUs, DATAGRAM, copy)
     }
     this.scheduler.push(arrival, DATAGRAM, place)
@@ -263,29 +289,10 @@ export abstract class SimulationKernel {
    * and returns false.
    */
   protected stepBy(end: number): boolean {
-    if (this.prefetch !== undefined && --this.prefetchedCount < 0) this.prefetchNext(this.prefetch)
     const found = this.scheduler.next(end)
     if (found) this.step()
     else this.time = end
     return found
-  }
-
-  /**
-   * Passes the next batch of events to the prefetch function, which loads their data into the CPU
-   * cache.
-   */
-  private prefetchNext(to: (nodes: Int32Array, sources: Int32Array, count: number) => void): void {
-    const { prefetchedNodes, sources, datagrams, scheduler } = this
-    this.prefetchedCount = scheduler.peek(prefetchedNodes)
-    let count = 0
-    for (let i = 0; i < this.prefetchedCount; i++) {
-      const kind = prefetchedNodes[i] & 3
-      const value = prefetchedNodes[i] >> 2
-      if (kind !== TICK && kind !== DATAGRAM) continue
-      prefetchedNodes[count] = kind === TICK ? value : datagrams.targetOf(value)
-      sources[count++] = kind === TICK ? -1 : datagrams.sourceOf(value)
-    }
-    to(prefetchedNodes, sources, count)
   }
 
   /** Reads a delivered datagram into a shared buffer, which is valid until the next call. */

@@ -306,20 +306,6 @@ export class Membership {
     this.tombstones.expireArchive(now - this.options.tombstoneMs)
   }
 
-  /**
-   * Loads this object into the CPU cache ahead of its use, which speeds up large simulations. See
-   * `SwimNode.warm`.
-   */
-  warm(): number {
-    return (
-      this.self ^
-      this.spanMembers ^
-      this.view.low ^
-      this.own.pendingRefutations ^
-      this.liveMembers.size
-    )
-  }
-
   private addUnknown(
     now: number,
     update: UpdateView,
@@ -464,9 +450,9 @@ export class Membership {
     // Once there is enough evidence of an exit, the verdict is about to be gossiped anyway. In a
     // large cluster, gossiping another confirmation would only delay that verdict.
     const isSettled = this.suspicions.isGone(member) && this.gossip.shouldAnnounce(this.liveCount)
-    const news = this.suspicions.confirm(member, accuser, now)
-    if (news) this.journal?.note(now, NOTE.confirmed, member, accuser)
-    if (news && source === FROM_GOSSIP && !isSettled)
+    const isNewAccuser = this.suspicions.confirm(member, accuser, now)
+    if (isNewAccuser) this.journal?.note(now, NOTE.confirmed, member, accuser)
+    if (isNewAccuser && source === FROM_GOSSIP && !isSettled)
       this.gossip.confirm(now, member, accuser, this.liveCount)
   }
 
