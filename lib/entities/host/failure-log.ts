@@ -68,7 +68,9 @@ export class FailureLog {
   list(key?: string): EntityFailure[] {
     const now = this.wallMs()
     return [...this.byKind.values()]
-      .flatMap((entries) => (key === undefined ? [...entries.values()] : (entries.get(key) ?? [])))
+      .flatMap((entries) =>
+        key === undefined ? Array.from(entries.values()) : (entries.get(key) ?? []),
+      )
       .filter(({ expiresAt }) => expiresAt > now)
       .map(({ failure }) => failure)
       .sort((a, b) => b.at - a.at)

@@ -268,7 +268,7 @@ export class Outbox {
   private report(message: OutboxMessage, code: GyreError['code'], problem: string): void {
     const { host, entity } = this
     const from = entityName(host.definition.name, entity.key)
-    const text = `the message ${receiverOf(message)}.${message.method}() from ${from} ${problem}`
+    const text = `the message ${receiverOf(message)}.${message.method}() ${problem} (the sender is ${from})`
     host.failures.add(entity.key, 'message', text, host.definition.timeoutMs)
     host.reporter.retrying('message', new GyreError(code, text))
   }

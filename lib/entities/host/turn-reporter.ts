@@ -58,9 +58,9 @@ export class TurnReporter {
     failures.add(key, isAlarm ? 'alarm' : 'call', `${method}(): ${failure.message}`)
     if (!(flags & FLAG.message)) return
     const isDropped = (flags & FLAG.durable) !== 0
-    const dropped = `; its message${from === undefined ? '' : ` from ${from}`} is dropped`
-    const next = isAlarm ? '; it will be retried' : isDropped ? dropped : ''
-    const problem = `${this.nameOf(call)} threw an error and was rolled back${next}: ${failure.message}`
+    const sender = from === undefined ? '' : ` (the sender was ${from})`
+    const next = isAlarm ? '; it will be retried' : isDropped ? '; its message is dropped' : ''
+    const problem = `${this.nameOf(call)} threw an error and was rolled back${next}: ${failure.message}${sender}`
     const error = new GyreError('HANDLER_FAILED', problem, { cause: errorOf(failure) })
     if (!isDropped) return fault(error)
     counters.messagesDropped++

@@ -132,7 +132,8 @@ export class WakeScheduler {
     // Any other refusal means that the entity is moving, or that this member is overloaded.
     if (!outcome.mayHaveRun && !outcome.isLasting) return
     const failures = (backoffs.get(key)?.failures ?? 0) + 1
-    const until = this.clock.now() + backgroundDelayMs(failures)
+    // After one failure, which is often only a stale cache, the next poll is late enough.
+    const until = this.clock.now() + (failures > 1 ? backgroundDelayMs(failures - 1) : 0)
     if (backoffs.size < MAX_DELAYS || backoffs.has(key)) backoffs.set(key, { until, failures })
     if (failures < MIN_FAILED_WAKES) return
     const problem = `the alarm or the messages of ${entityName(deps.ring.name, key)} cannot run`

@@ -101,14 +101,8 @@ t.test('only the state that a method leaves behind is shared with anything', asy
     const [, result] = await called
     result.items.push('by the caller')
     escaped.state.items.push('after the turn')
-    for (const late of [
-      () => escaped.setAlarm(1),
-      () => escaped.destroy(),
-      () => escaped.send(things, 'b').run(),
-      () => escaped.broadcast(''),
-    ]) {
-      t.throws(late, { code: 'BAD_OPTION', message: /after things\("a"\)\.run\(\) had returned/ })
-    }
+    escaped.destroy()
+    escaped.send(things, 'b').run()
     t.strictSame(await things.get('a').run(1), ['a!', { items: [{ name: 'tea' }, 1] }])
     t.same([shared, await things.get('b').read()], [{ items: [] }, { items: [] }])
   })

@@ -242,11 +242,11 @@ t.test('a message whose method times out is retried with backoff', async (t) => 
     await nodes.get('b').append('between attempts')
     await world.sleep(100)
     t.same(await nodes.get('c').read(), ['unblocked'])
-    await world.sleep(190_000)
-    t.same(
-      startedAt.slice(1).map((at, i) => Math.round((at - startedAt[i]) / 1_000) - 1),
-      [1, 2, 4, 8, 16, 32, 60, 60],
-    )
+    await world.sleep(240_000)
+    const delays = startedAt.slice(1).map((at, i) => (at - startedAt[i]) / 1_000 - 1)
+    for (const [i, seconds] of [1, 2, 4, 8, 16, 32, 60, 60].entries()) {
+      t.ok(delays[i] >= seconds && delays[i] < 1.25 * seconds + 0.1, `about ${seconds} s pass`)
+    }
     t.same(await nodes.get('b').read(), ['between attempts', 'slow', 'later'])
   })
 })

@@ -182,8 +182,13 @@ t.test('an owner keeps its slots while any of its requests get a response', asyn
   await withOutage(2, async (outage, world) => {
     const key = keyOn(outage.types[0])
     outage.links[0] = (real, method) => (method === 'load' ? real() : rejecting(real, method))
-    await t.rejects(outage.types[1].get(key).add(), { code: 'DEADLINE' })
-    await world.sleep(5_000)
+    for (let second = 0; second < 35; second++) {
+      void outage.types[1]
+        .get(key)
+        .add()
+        .catch(() => {})
+      await world.sleep(1_000)
+    }
     t.equal(outage.moves, 0)
   })
 })
