@@ -1,8 +1,8 @@
 import { checkOptionNames } from '../../base/option-validation.js'
 import type { LeaseGrant, LeaseRequest, LeaseStore } from '../../index.js'
 import {
-  checkTableName,
   queryCreatingTable,
+  quoteTableName,
   type Query,
 } from '../../entities/stores/postgres/index.js'
 
@@ -36,8 +36,8 @@ export interface PostgresLeases extends LeaseStore {
  */
 export function postgresLeases(options: PostgresLeasesOptions): PostgresLeases {
   checkOptionNames({ query: true, table: true }, options)
-  const { query, table = 'gyre_leases' } = options
-  checkTableName(table)
+  const { query, table: name = 'gyre_leases' } = options
+  const table = quoteTableName(name)
   const schema = createTable(table)
   return {
     schema,

@@ -35,8 +35,11 @@ export interface EntityTable {
    * etag is only compared.
    *
    * Resolves with true once the change is safely stored, and with false if the etag differs. A
-   * rejection means that the outcome is unknown. If `load` can return a row that is not safely stored
-   * yet, a comparison must wait until it is.
+   * rejection means that the outcome is unknown, so the call is retried. If `load` can return a row
+   * that is not safely stored yet, a comparison must wait until it is.
+   *
+   * If the error of a rejection has `isPermanent: true`, nothing was written, and the same row would
+   * be rejected again. The call then fails with `BAD_STORE` instead of being retried.
    */
   commit(key: string, etag: string | undefined, row?: EntityRow | null): Promise<boolean>
   /**

@@ -443,7 +443,7 @@ t.test('redisStore', { skip: noRedis }, async (t) => {
     await Promise.all(['a', 'b'].map((key) => table.commit(key, undefined, first)))
     await client.config('SET', 'maxmemory', 1)
     const results = await Promise.allSettled([
-      table.commit('a', first.etag, row()),
+      table.commit('a', first.etag, row('more data')),
       table.commit('b', first.etag),
     ])
     t.match(results, [{ reason: { code: 'BAD_STORE', message: /OOM/ } }, { value: true }])

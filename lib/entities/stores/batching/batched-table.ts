@@ -42,7 +42,11 @@ export class BatchedTable implements EntityTable {
     this.server = server
     this.timeoutMs = timeoutMs
     this.loads = new BatchQueue((keys) => server.load(keys), timeoutMs)
-    this.commits = new BatchQueue((changes) => server.commit(changes), timeoutMs)
+    this.commits = new BatchQueue(
+      (changes) => server.commit(changes),
+      timeoutMs,
+      ({ action }) => action,
+    )
   }
 
   async load(key: string): Promise<EntityRow | undefined> {

@@ -1,4 +1,4 @@
-export { RETRY, type Outcome } from './batch-queue.js'
+export { RETRY, SPLIT, type Outcome } from './batch-queue.js'
 export {
   BatchedTable,
   MAX_LOAD_BYTES,

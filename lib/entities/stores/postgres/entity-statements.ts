@@ -1,4 +1,5 @@
 import { MAX_LOAD_BYTES } from '../batching/index.js'
+import { quoteTableName } from './query.js'
 
 /** The version of the storage layout, which docs/guides/entity-stores.md describes. */
 export const LAYOUT = '1'
@@ -20,19 +21,22 @@ export interface EntityStatements {
 }
 
 /**
- * Builds the statements for `table`. Rows are looked up in lateral subqueries that the planner
+ * Builds the statements for the table `name`. Rows are looked up in lateral subqueries that the planner
  * cannot turn into joins, so outdated statistics never cause a scan of all rows of a type.
+ *
+ * The names of subqueries end with `$`, which a table name cannot contain, so neither hides the other.
  */
-export function entityStatements(table: string): EntityStatements {
+export function entityStatements(name: string): EntityStatements {
+  const table = quoteTableName(name)
   const layout = `select coalesce(
     (select data from ${table} where type = '' and key = 'layout'), '${LAYOUT}') as layout`
   const page = (condition: string, order: string): string => `
-    select layout, page.* from (${layout}) as version left join (
+    select layout, page.* from (${layout}) as version$ left join (
       select key, long_key, wake_at from ${table}
         where type = $1 and ${condition} order by ${order} limit $2) as page on true
     order by ${order}`
   return {
-    table,
+    table: name,
     layout,
     schema: `do $$ begin
   create table ${table} (
@@ -52,9 +56,9 @@ end $$`,
       select (${layout}), etag, wake_at,
           case when sum(octet_length(data)) over (order by position) - octet_length(data)
             < ${MAX_LOAD_BYTES} then data end as data
-        from unnest($2::text[]) with ordinality as request (key, position)
+        from unnest($2::text[]) with ordinality as request$ (key, position)
         left join lateral (
-          select etag, data, wake_at from ${table} where type = $1 and key = request.key limit 1
+          select etag, data, wake_at from ${table} where type = $1 and key = request$.key limit 1
         ) as stored on true
         order by position`,
     commit: commitStatement(table, layout, { steps: '', outcome: '' }),
@@ -75,38 +79,38 @@ end $$`,
  * confirm an outdated etag.
  */
 function commitStatement(table: string, layout: string, barrier: Barrier): string {
-  const insert = `insert into ${table} (type, key, long_key, etag, data, wake_at)
+  const insert = `insert into ${table} as stored (type, key, long_key, etag, data, wake_at)
     select $1, key, long_key, etag, data, wake_at`
   return `
-    with version as (${layout}),
-    request as (
-      select request.*, layout, layout = '${LAYOUT}' and expected = coalesce(
-          (select etag from ${table} where type = $1 and key = request.key), '') as matches
-        from version,
+    with version$ as (${layout}),
+    request$ as (
+      select request$.*, layout, layout = '${LAYOUT}' and expected = coalesce(
+          (select etag from ${table} where type = $1 and key = request$.key), '') as matches
+        from version$,
           unnest($2::text[], $3::text[], $4::text[], $5::text[], $6::text[], $7::text[], $8::float8[])
-          with ordinality as request (action, key, long_key, expected, etag, data, wake_at, position)),
-    inserted as (
-      ${insert} from request where matches and action = 'write' and expected = ''
+          with ordinality as request$ (action, key, long_key, expected, etag, data, wake_at, position)),
+    inserted$ as (
+      ${insert} from request$ where matches and action = 'write' and expected = ''
         order by key collate "C"
       on conflict do nothing returning key),
-    locked as (
-      select request.* from request, lateral (
-          select from ${table} where type = $1 and key = request.key and etag = request.expected
+    locked$ as (
+      select request$.* from request$, lateral (
+          select from ${table} where type = $1 and key = request$.key and etag = request$.expected
           for update skip locked) as stored
-        where matches and action <> 'compare' and (select count(*) from inserted) >= 0),
-    updated as (
-      ${insert} from locked where action = 'write'
+        where matches and action <> 'compare' and (select count(*) from inserted$) >= 0),
+    updated$ as (
+      ${insert} from locked$ where action = 'write'
       on conflict (type, key) do update
         set etag = excluded.etag, data = excluded.data, wake_at = excluded.wake_at),
-    deleted as (
+    deleted$ as (
       delete from ${table}
-        where type = $1 and key = any (array(select key from locked where action = 'delete')))${barrier.steps}
+        where type = $1 and key = any (array(select key from locked$ where action = 'delete')))${barrier.steps}
     select layout, case ${barrier.outcome}
         when not matches then 'conflict'
         when action = 'compare' or (action = 'delete' and expected = '') then 'done'
-        when key in (select key from inserted) or key in (select key from locked) then 'done'
+        when key in (select key from inserted$) or key in (select key from locked$) then 'done'
         else 'retry' end as outcome
-      from request order by position`
+      from request$ order by position`
 }
 
 /** The parts that a barrier adds to the commit statement. */
@@ -126,18 +130,18 @@ interface Barrier {
 function standbyBarrier(table: string): Barrier {
   return {
     steps: `,
-    unlogged as (
-      select from version
+    unlogged$ as (
+      select from version$
         where layout = '${LAYOUT}' and current_setting('synchronous_standby_names') <> ''
-          and not exists (select from inserted) and not exists (select from locked)),
-    barrier as (
-      select from ${table} where type = '' and key = 'layout' and exists (select from unlogged)
+          and not exists (select from inserted$) and not exists (select from locked$)),
+    barrier$ as (
+      select from ${table} where type = '' and key = 'layout' and exists (select from unlogged$)
       for key share),
-    restored as (
+    restored$ as (
       insert into ${table} (type, key, etag, data)
-        select '', 'layout', '', '${LAYOUT}' from unlogged where not exists (select from barrier)
+        select '', 'layout', '', '${LAYOUT}' from unlogged$ where not exists (select from barrier$)
       on conflict do nothing returning key)`,
-    outcome: `when exists (select from unlogged)
-          and not exists (select from barrier) and not exists (select from restored) then 'retry'`,
+    outcome: `when exists (select from unlogged$)
+          and not exists (select from barrier$) and not exists (select from restored$) then 'retry'`,
   }
 }

@@ -4,6 +4,7 @@ import {
   encodeText,
   newerLayoutError,
   RETRY,
+  SPLIT,
   type Change,
   type Outcome,
   type RowServer,
@@ -23,6 +24,7 @@ const MAX_INDEXED_LENGTH = 256
 const ROW_ERROR = /^(22...|23...|40001|40P01|54...|P0...|XX001)$/
 
 const UNDEFINED_COLUMN = '42703'
+const UNTRANSLATABLE_CHARACTER = '22P05'
 
 type ResultRows = Awaited<ReturnType<Query>>['rows']
 
@@ -42,8 +44,8 @@ export class PostgresRows implements RowServer {
   }
 
   load(keys: readonly string[]): Promise<Outcome<EntityRow | undefined>[]> {
-    return isolateBadRows(keys, async (part) => {
-      const rows = await this.run(this.statements.load, [part.map(indexed)])
+    return catchRowErrors(keys, async () => {
+      const rows = await this.run(this.statements.load, [keys.map(indexed)])
       this.loads++
       return rows.map(({ etag, data, wake_at: wakeAt }) => {
         if (etag === null) return undefined
@@ -56,19 +58,20 @@ export class PostgresRows implements RowServer {
   }
 
   commit(changes: readonly Change[]): Promise<Outcome<boolean>[]> {
-    return isolateBadRows(changes, async (part) => {
+    return catchRowErrors(changes, async () => {
       const { loads } = this
       // Unlike an etag, the absence of a row can recur through a deletion that is not durable.
-      const needsBarrier = loads > this.durableLoads || part.some(({ expected }) => expected === '')
+      const needsBarrier =
+        loads > this.durableLoads || changes.some(({ expected }) => expected === '')
       const { commit, commitWithBarrier } = this.statements
       const rows = await this.run(needsBarrier ? commitWithBarrier : commit, [
-        part.map(({ action }) => action),
-        part.map(({ key }) => indexed(key)),
-        part.map(({ key }) => (key.length > MAX_INDEXED_LENGTH ? key : null)),
-        part.map(({ expected }) => expected),
-        part.map(({ row }) => row.etag),
-        part.map(({ row }) => row.data),
-        part.map(({ row }) => row.wakeAt ?? null),
+        changes.map(({ action }) => action),
+        changes.map(({ key }) => indexed(key)),
+        changes.map(({ key }) => (key.length > MAX_INDEXED_LENGTH ? key : null)),
+        changes.map(({ expected }) => expected),
+        changes.map(({ row }) => row.etag),
+        changes.map(({ row }) => row.data),
+        changes.map(({ row }) => row.wakeAt ?? null),
       ])
       const outcomes = rows.map(({ outcome }) => (outcome === 'retry' ? RETRY : outcome === 'done'))
       if (!outcomes.includes(RETRY)) this.durableLoads = Math.max(this.durableLoads, loads)
@@ -126,23 +129,24 @@ function toPage(
   return keys.length < limit ? { keys } : { keys, cursor: cursorAfter(rows[rows.length - 1]) }
 }
 
-/** Sends a batch. If one of its rows makes the statement fail, finds that row by bisection. */
-async function isolateBadRows<Request, Result>(
-  requests: readonly Request[],
-  send: (part: readonly Request[]) => Promise<Outcome<Result>[]>,
+/** Sends a batch. If one of its rows makes the statement fail, converts the error to outcomes. */
+async function catchRowErrors<Result>(
+  requests: readonly unknown[],
+  send: () => Promise<Outcome<Result>[]>,
 ): Promise<Outcome<Result>[]> {
   try {
-    return await send(requests)
+    return await send()
   } catch (error) {
-    if (!ROW_ERROR.test(errorCode(error))) throw error
-    if (requests.length === 1) {
-      if (errorCode(error).startsWith('40')) return [RETRY]
-      const reason = errorMessage(error)
-      const message = `PostgreSQL rejected the row of an entity: ${reason}; check the table's constraints and triggers, and the server's log`
-      return [new GyreError('BAD_STORE', message, { cause: error })]
-    }
-    const half = requests.length >> 1
-    const first = await isolateBadRows(requests.slice(0, half), send)
-    return first.concat(await isolateBadRows(requests.slice(half), send))
+    const code = errorCode(error)
+    if (!ROW_ERROR.test(code)) throw error
+    if (requests.length > 1) return requests.map(() => SPLIT)
+    if (code.startsWith('40')) return [RETRY]
+    const advice =
+      code === UNTRANSLATABLE_CHARACTER
+        ? 'use a database whose encoding is UTF8'
+        : "check the table's constraints and triggers, and the server's log"
+    const message = `PostgreSQL rejected the row of an entity: ${errorMessage(error)}; ${advice}`
+    const rejection = new GyreError('BAD_STORE', message, { cause: error })
+    return [Object.assign(rejection, { isPermanent: true })]
   }
 }

@@ -4,7 +4,7 @@ import { BatchedTable, resolveTimeout } from '../batching/index.js'
 import type { EntityStore } from '../../index.js'
 import { entityStatements } from './entity-statements.js'
 import { PostgresRows } from './postgres-rows.js'
-import { checkTableName, type Query } from './query.js'
+import type { Query } from './query.js'
 
 export interface PostgresStoreOptions {
   /** Runs one parameterised SQL statement, like the `query` method of a `pg` pool. */
@@ -50,9 +50,8 @@ export function postgresStore(options: PostgresStoreOptions): PostgresStore {
   }
   checkOptionNames({ query: true, table: true, timeoutMs: true }, options)
   const { query, table = 'gyre_entities' } = options
-  checkTableName(table)
-  const timeoutMs = resolveTimeout(options.timeoutMs)
   const statements = entityStatements(table)
+  const timeoutMs = resolveTimeout(options.timeoutMs)
   return {
     schema: statements.schema,
     description: `the PostgreSQL table ${table}`,

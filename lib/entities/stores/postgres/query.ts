@@ -9,9 +9,14 @@ export type Query = (
 /** PostgreSQL's error code for a table that does not exist. */
 const UNDEFINED_TABLE = '42P01'
 
-/** Rejects a table name that is not safe to insert into a statement. */
-export function checkTableName(table: string): void {
-  if (/^([a-z_][a-z0-9_]*\.)?[a-z_][a-z0-9_]*$/i.test(table)) return
+/**
+ * Validates a table name, and quotes it so that it may be a reserved word. The name is converted to
+ * lower case, as PostgreSQL does with a name without quotes.
+ */
+export function quoteTableName(table: string): string {
+  if (typeof table === 'string' && /^([a-z_][a-z0-9_]*\.)?[a-z_][a-z0-9_]*$/i.test(table)) {
+    return table.toLowerCase().replaceAll(/\w+/g, '"$&"')
+  }
   throw new GyreError(
     'BAD_OPTION',
     `table: expected an SQL table name, got ${JSON.stringify(table)}`,
@@ -23,6 +28,17 @@ export function errorCode(error: unknown): string {
   return String((Object(error) as { readonly code?: unknown }).code)
 }
 
+/** Runs a statement, and checks that the user's function has returned a result like that of `pg`. */
+async function queryRows(query: Query, text: string, values: unknown[]): ReturnType<Query> {
+  const result = await query(text, values)
+  if (Array.isArray(result?.rows)) return result
+  const got = Array.isArray(result) ? 'an array' : `${typeof result} without rows`
+  throw new GyreError(
+    'BAD_OPTION',
+    `query: expected a function that resolves with { rows }, got ${got} as its result; with postgres.js, pass async (text, values) => ({ rows: await sql.unsafe(text, values) })`,
+  )
+}
+
 /** Runs a statement. If its table is missing, runs `schema` and then retries the statement. */
 export async function queryCreatingTable(
   query: Query,
@@ -31,14 +47,14 @@ export async function queryCreatingTable(
   values: unknown[],
 ): ReturnType<Query> {
   try {
-    return await query(text, values)
+    return await queryRows(query, text, values)
   } catch (error) {
     if (errorCode(error) !== UNDEFINED_TABLE) throw error
     // Several members may try to create the table concurrently. Those that lose the race just
     // retry the query.
     let reason = error
     await query(schema, []).catch((cause: unknown) => void (reason = cause))
-    return query(text, values).catch((again: unknown) => {
+    return queryRows(query, text, values).catch((again: unknown) => {
       // If the table is still missing, report why it could not be created. Since PostgreSQL 15,
       // most roles cannot create tables in the `public` schema.
       throw errorCode(again) === UNDEFINED_TABLE ? reason : again

@@ -42,8 +42,12 @@ end`)
 
 /**
  * Takes the action, key, expected etag, new head and new data of each change. Replies with `done`,
- * `conflict` or an error message for each change. A server that is out of memory rejects only the
- * first write of a script, so a row is never written in part.
+ * `conflict` or an error message for each change.
+ *
+ * A server that is out of memory rejects only the first write of a script, so `SETNX` tests for that
+ * condition, and a row is never written in part. The script then still accepts the writes that free
+ * memory, after an `HDEL` that changes nothing but counts as the first write. These are the writes
+ * that do not enlarge a record, and those that remove its state, although they add a receipt.
  */
 export const COMMIT: string = script(`local function index(command, key, head)
   local time = string.sub(head, 1, ${TIME_LENGTH})
@@ -51,17 +55,34 @@ export const COMMIT: string = script(`local function index(command, key, head)
   if command == 'ZADD' then redis.call(command, due, 0, time .. key)
   else redis.call(command, due, time .. key) end
 end
-local written = false
+local refusal
+for i = 1, #ARGV, 5 do
+  if ARGV[i] == 'write' then
+    local result = redis.pcall('SETNX', KEYS[1], '${LAYOUT}')
+    if type(result) == 'table' then refusal = result.err end
+    break
+  end
+end
+local function hasState(record)
+  return string.find(record, ',"state":', 1, true) or string.find(record, ',"encoded":', 1, true)
+end
+local function freesMemory(key, value)
+  local old = redis.call('HGET', data, key) or ''
+  return #value <= #old or (hasState(old) and not hasState(value))
+end
 local function apply(action, key, expected, head, value)
   local old = redis.call('HGET', heads, key) or ''
   if string.sub(old, ${TIME_LENGTH + 1}) ~= expected then return 'conflict' end
   if action == 'write' then
+    if refusal then
+      if not (string.find(refusal, 'OOM') and freesMemory(key, value)) then return refusal end
+      redis.call('HDEL', heads, '')
+    end
     local result = redis.pcall('HSET', data, key, value)
     if type(result) == 'table' then return result.err end
     redis.call('HSET', heads, key, head)
     index('ZREM', key, old)
     index('ZADD', key, head)
-    written = true
   elseif action == 'delete' then
     redis.call('HDEL', data, key)
     redis.call('HDEL', heads, key)
@@ -69,8 +90,7 @@ local function apply(action, key, expected, head, value)
   end
   return 'done'
 end
-for i = 1, #ARGV, 5 do reply[#reply + 1] = apply(unpack(ARGV, i, i + 4)) end
-if written then redis.call('SETNX', KEYS[1], '${LAYOUT}') end`)
+for i = 1, #ARGV, 5 do reply[#reply + 1] = apply(unpack(ARGV, i, i + 4)) end`)
 
 /** Takes a range and a limit, and replies with the members of `due` in that range. */
 export const DUE: string =
