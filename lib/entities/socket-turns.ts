@@ -1,19 +1,23 @@
-import { badOption } from '../base/error.js'
+import { GyreError, badOption } from '../base/error.js'
 import { OwnerRetryPolicy } from '../base/owner-retry-policy.js'
+import { ReportThrottle } from '../base/report-throttle.js'
 import type { SlotContext } from '../index.js'
-import { FLAG, checkKey, isRetry } from './calls/call.js'
+import { FLAG, checkKey, entityName, isRetry } from './calls/call.js'
 import { CallSequence } from './calls/call-sequence.js'
 import type { EntityType } from './entity-type.js'
 import { type Connection, SERVICE_RESTART, type SocketEvent } from './host/socket-registry.js'
 import { receivers } from './host/turn.js'
 
 const INTERNAL_ERROR = 1011
+const REPORT_INTERVAL_MS = 30_000
 
 /** @internal Runs the events of a type's WebSockets as turns. */
 export class SocketTurns {
   readonly timeoutMs: number
+  readonly drainMs: number
   private readonly type: EntityType
   private readonly sequence = new CallSequence()
+  private readonly dropReports = new ReportThrottle(REPORT_INTERVAL_MS)
 
   /** @throws GyreError `BAD_OPTION` unless `entities` is a result of `entities()` */
   constructor(entities: object) {
@@ -21,6 +25,7 @@ export class SocketTurns {
     if (type === undefined) throw badOption('entitySockets: expected the result of entities()')
     this.type = type
     this.timeoutMs = type.definition.timeoutMs
+    this.drainMs = type.definition.drainMs
   }
 
   /** @throws GyreError `BAD_KEY` */
@@ -31,9 +36,15 @@ export class SocketTurns {
 
   /**
    * Runs the handler of an event at most once. If the handler is not known to be committed, closes
-   * the connection and resolves with false. Never rejects.
+   * the connection and resolves with false. Never rejects. Once `isTooLate` returns true, the handler
+   * no longer starts, even if it is already waiting behind other turns.
    */
-  async run(key: string, event: SocketEvent, own: SlotContext): Promise<boolean> {
+  async run(
+    key: string,
+    event: SocketEvent,
+    own: SlotContext,
+    isTooLate?: () => boolean,
+  ): Promise<boolean> {
     const { clock } = this.type.ring.peers
     const endsAt = clock.now() + this.timeoutMs
     const ticket = this.sequence.take(key)
@@ -43,8 +54,9 @@ export class SocketTurns {
     for (;;) {
       const leftMs = endsAt - clock.now()
       const call = { key, method: event.method, args: [], chain: [], leftMs, ...identity }
-      const outcome = await this.type.host.serveEvent(call, event, own)
-      if (isRetry(outcome) && !outcome.mayHaveRun && leftMs > 0 && own.check()) {
+      const context = isTooLate === undefined ? own : restrict(own, isTooLate)
+      const outcome = await this.type.host.serveEvent(call, event, context)
+      if (isRetry(outcome) && !outcome.mayHaveRun && leftMs > 0 && !isLost(own) && !isTooLate?.()) {
         const delayMs = (retries ??= new OwnerRetryPolicy()).nextDelayMs(false)
         await new Promise<void>((resolve) => void clock.after(delayMs, resolve))
         continue
@@ -56,8 +68,29 @@ export class SocketTurns {
     }
   }
 
+  /** Reports that a handoff could not wait for all messages of a client. */
+  reportDropped(key: string): void {
+    const { definition, ring } = this.type
+    if (!this.dropReports.admit(ring.peers.clock.now())) return
+    const problem = `messages from a WebSocket client of ${entityName(definition.name, key)} were dropped`
+    const reason = `the entity could not run them within the ${this.drainMs} ms of its handoff`
+    const advice = 'make onMessage faster, or increase ring.drainMs'
+    ring.peers.fault(new GyreError('MESSAGES_LOST', `${problem}, because ${reason}; ${advice}`))
+  }
+
   /** Removes a closed connection from its entity, even if its last turn could not run. */
   forget(key: string, connection: Connection): void {
     this.type.host.sockets.delete(key, connection)
   }
+}
+
+/** After a pause of the process, `check` is false until the member knows that it still owns the slot. */
+function isLost(own: SlotContext): boolean {
+  return !own.check() && own.signal.aborted
+}
+
+/** Returns a context that no longer permits work once `isTooLate` returns true. */
+function restrict(own: SlotContext, isTooLate: () => boolean): SlotContext {
+  const { slot, term, token, signal, moving } = own
+  return { slot, term, token, signal, moving, check: () => !isTooLate() && own.check() }
 }

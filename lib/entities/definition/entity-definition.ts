@@ -1,3 +1,4 @@
+import { DEFAULT_DRAIN_MS } from '../../base/drain-timeout.js'
 import { badOption } from '../../base/error.js'
 import {
   type NamesOf,
@@ -77,9 +78,6 @@ export interface EntityOptions<Env = unknown> {
 
 type Limit = 'version' | 'timeoutMs' | 'idleMs' | 'maxActive' | 'maxAlarms'
 
-/** The default of the ring's option. */
-const DRAIN_MS = 10_000
-
 const LIMIT_SPECS: OptionSpecs<Limit> = {
   version: { range: [1, 1_000_000], whole: true, default: 1 },
   timeoutMs: { range: [100, 300_000], whole: true, default: 30_000 },
@@ -145,7 +143,7 @@ export function define(
   return {
     ...limits,
     containErrors,
-    drainMs: options.ring?.drainMs ?? DRAIN_MS,
+    drainMs: options.ring?.drainMs ?? DEFAULT_DRAIN_MS,
     name,
     Class,
     methods,

@@ -6,6 +6,12 @@ import type { Connection, SocketEvent, SocketTurns } from '../index.js'
 
 /** Reading pauses while this many messages of one client are waiting for their turns. */
 const MAX_WAITING_MESSAGES = 4
+/** The limits on the messages of one client that are read ahead during a handoff. */
+const MAX_HANDOFF_MESSAGES = 16_384
+const MAX_HANDOFF_LENGTH = 4 * 2 ** 20
+/** The part of `drainMs` in which messages may start. The rest is for the last turn and `onClose`. */
+const MESSAGE_SHARE_OF_DRAIN = 0.8
+const ABNORMAL_CLOSURE = 1006
 /** How long a client has to complete a closing handshake that the server has started. */
 const CLOSE_TIMEOUT_MS = 1_000
 
@@ -28,7 +34,13 @@ export class ClientConnection implements Connection {
   private readonly deps: ClientConnectionDeps
   private readonly socket: WebSocket
   private lastTurn: Promise<unknown>
+  /** The number and the total length of the messages that have been read but have not finished. */
   private waiting = 0
+  private waitingLength = 0
+  /** The moving average of the time from the start of a message's turn to its commit. */
+  private paceMs = 0
+  /** The time after which no message may start. It is set when a handoff is planned. */
+  private cutoffAt = Infinity
   /** Whether the server has closed the socket. Messages that have not run are then dropped. */
   private isRejected = false
   private hasResponded = true
@@ -39,15 +51,22 @@ export class ClientConnection implements Connection {
     this.socket = socket
     this.data = deps.data
     this.cancelTimer = deps.clock.after(deps.pingMs, this.ping)
-    const connected = (this.lastTurn = this.run('onConnect'))
+    const connected = (this.lastTurn = this.run('onConnect', []))
     // `ws` closes the socket after an invalid frame, but would throw without a listener.
     socket.on('error', () => this.close(1002, ''))
     raw.on('data', () => (this.hasResponded = true))
+    // `ws` responds to every ping, and its older versions do not limit the unsent responses.
+    socket.on('ping', () => this.limitBuffer())
+    deps.own.moving.addEventListener('abort', this.startHandoff)
     socket.on('message', (bytes: Buffer, isBinary) => this.receive(isBinary ? bytes : `${bytes}`))
     this.finished = new Promise<number>((resolve) => socket.once('close', resolve)).then(
       async (code) => {
+        const hasUnreadData = code === ABNORMAL_CLOSURE && socket.isPaused
+        if (hasUnreadData && this.cutoffAt < Infinity && deps.own.check())
+          deps.turns.reportDropped(deps.key)
         await this.lastTurn
-        if (await connected) await this.run('onClose', code)
+        deps.own.moving.removeEventListener('abort', this.startHandoff)
+        if (await connected) await this.run('onClose', [code])
         this.cancelTimer()
         return deps.turns.forget(deps.key, this)
       },
@@ -56,8 +75,8 @@ export class ClientConnection implements Connection {
 
   write(bytes: Uint8Array, isBinary: boolean): void {
     const { socket } = this
-    if (socket.bufferedAmount > this.deps.maxBufferedBytes) socket.terminate()
-    else if (socket.readyState === socket.OPEN) socket.send(bytes, { binary: isBinary })
+    this.limitBuffer()
+    if (socket.readyState === socket.OPEN) socket.send(bytes, { binary: isBinary })
   }
 
   close(code: number, reason: string): void {
@@ -68,17 +87,62 @@ export class ClientConnection implements Connection {
     this.cancelTimer = this.deps.clock.after(CLOSE_TIMEOUT_MS, () => this.socket.terminate())
   }
 
+  private limitBuffer(): void {
+    if (this.socket.bufferedAmount > this.deps.maxBufferedBytes) this.socket.terminate()
+  }
+
   private receive(message: string | Uint8Array): void {
-    if (++this.waiting === MAX_WAITING_MESSAGES) this.socket.pause()
+    this.waiting++
+    this.waitingLength += message.length
+    if (!this.mayRead()) this.socket.pause()
     this.lastTurn = this.lastTurn.then(async () => {
-      if (!this.isRejected) await this.run('onMessage', message)
-      return --this.waiting === 0 && this.socket.resume()
+      if (!this.isRejected) await this.runMessage(message)
+      this.waiting--
+      this.waitingLength -= message.length
+      return this.resumeIfPossible()
     })
   }
 
-  private run(method: SocketEvent['method'], ...args: unknown[]): Promise<boolean> {
+  private async runMessage(message: string | Uint8Array): Promise<void> {
+    const { turns, key, clock } = this.deps
+    const startedAt = clock.now()
+    const isCommitted = await this.run('onMessage', [message], this.isPastCutoff)
+    this.paceMs += (clock.now() - startedAt - this.paceMs) / 4
+    if (!isCommitted && this.isPastCutoff()) turns.reportDropped(key)
+  }
+
+  /**
+   * A handoff closes the connection, and whatever is unread by then is lost. Reading therefore
+   * continues for as long as the messages are expected to be committed in time.
+   */
+  private mayRead(): boolean {
+    const { waiting, cutoffAt } = this
+    if (waiting < MAX_WAITING_MESSAGES) return true
+    const isSmall = waiting < MAX_HANDOFF_MESSAGES && this.waitingLength < MAX_HANDOFF_LENGTH
+    return (
+      cutoffAt < Infinity && isSmall && this.deps.clock.now() + waiting * this.paceMs < cutoffAt
+    )
+  }
+
+  private resumeIfPossible(): void {
+    if (this.socket.isPaused && this.mayRead()) this.socket.resume()
+  }
+
+  private readonly startHandoff = (): void => {
+    const { clock, turns } = this.deps
+    this.cutoffAt = clock.now() + MESSAGE_SHARE_OF_DRAIN * turns.drainMs
+    this.resumeIfPossible()
+  }
+
+  private readonly isPastCutoff = (): boolean => this.deps.clock.now() >= this.cutoffAt
+
+  private run(
+    method: SocketEvent['method'],
+    args: unknown[],
+    isTooLate?: () => boolean,
+  ): Promise<boolean> {
     const { turns, key, own } = this.deps
-    return turns.run(key, { connection: this, method, args }, own)
+    return turns.run(key, { connection: this, method, args }, own, isTooLate)
   }
 
   /** Detects clients that have vanished without closing their connection. */
