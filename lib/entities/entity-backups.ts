@@ -9,6 +9,7 @@ import {
   importFromFiles,
 } from './backups/index.js'
 import { isDestroyed } from './operations/entity-details.js'
+import { normalizeRecord } from './records/record-normalizer.js'
 import type { EntityType } from './entity-type.js'
 
 /**
@@ -47,7 +48,12 @@ export async function importEntities(
   files: string | readonly string[],
   options: BackupOptions = {},
 ): Promise<ImportResult[]> {
-  return importFromFiles((type) => backupServiceOf(cluster, type), [files].flat(), options)
+  return importFromFiles(
+    normalizeRecord,
+    (type) => backupServiceOf(cluster, type),
+    [files].flat(),
+    options,
+  )
 }
 
 /** Lets this member take part in exports and imports of a type, until the type's ring closes. */

@@ -46,3 +46,6 @@ export { containStrayError } from './host/stray-errors.js'
 export { SocketTurns } from './socket-turns.js'
 /** @internal */
 export type { Connection, SocketEvent } from './host/socket-registry.js'
+// The `gyre` command validates the records that it imports.
+/** @internal */
+export { normalizeRecord } from './records/record-normalizer.js'

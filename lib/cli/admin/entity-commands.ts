@@ -1,4 +1,5 @@
 import { type BackupEndpoint, exportToFile, importFromFiles } from '../../entities/backups/index.js'
+import { normalizeRecord } from '../../entities/index.js'
 import { jsonLine, printable } from '../../base/printable.js'
 import { type Terminal, UsageError, parse } from '../../terminal/index.js'
 import { ADDRESS_FLAGS, type AdminClient, DEFAULT_ADMIN_URL } from './admin-client.js'
@@ -48,7 +49,8 @@ export async function entitiesCommand(
     print({ type, exported }, `exported ${exported} entities of "${type}" to ${file}`)
     return 0
   }
-  for (const result of await importFromFiles((type) => endpointOf(admin, type), rest, options)) {
+  const targetOf = (type: string): BackupEndpoint => endpointOf(admin, type)
+  for (const result of await importFromFiles(normalizeRecord, targetOf, rest, options)) {
     const { type, imported, skipped } = result
     const kept = `; skipped ${skipped} that exist with different contents (replace them with --overwrite)`
     print(result, `imported ${imported} entities of "${type}"${skipped > 0 ? kept : ''}`)

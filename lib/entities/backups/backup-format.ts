@@ -1,14 +1,18 @@
 import { createHash } from 'node:crypto'
-import { GyreError } from '../../base/error.js'
+import { GyreError, errorMessage } from '../../base/error.js'
+import { type JsonLine, MAX_LINE_BYTES, readJsonLines } from './line-reader.js'
 
 // docs/operations/entity-backups.md specifies the format that this file reads and writes.
 
 const FORMAT = 'gyre-entities'
 const VERSION = 1
 const MAX_KEY_BYTES = 1_024
-/** A longer line could not be sent to the entity's owner in one message. */
-const MAX_LINE_BYTES = 8 * 1_024 * 1_024 - 4_096
-const NOT_A_BACKUP = "it was not written by 'gyre entities export'"
+const NOT_A_BACKUP = "its first line was not written by 'gyre entities export'"
+/** The fields of the first line, in the order in which an export writes them. */
+const HEADER_FIELDS = ['format', 'version', 'type', 'stateVersion', 'cluster', 'exportedAt']
+const ENTITY_FIELDS = `"key" must be a string of 1 to ${MAX_KEY_BYTES} bytes, "data" a string that contains the record, and "wakeAt" absent or a non-negative integer`
+
+type Fields = Readonly<Record<string, unknown>>
 
 /** The fields of the first line that describe the entities. */
 export interface BackupHeader {
@@ -22,6 +26,22 @@ export interface SavedEntity {
   readonly key: string
   readonly data: string
   readonly wakeAt?: number | undefined
+}
+
+/**
+ * Validates a record, and returns its canonical form, its wake time and the version of its state.
+ * @throws Error with the reason if the record cannot be imported
+ */
+export type NormalizeRecord = (data: string) => {
+  readonly data: string
+  readonly wakeAt: number | undefined
+  readonly stateVersion: number
+}
+
+/** The result of reading a backup. `stateVersion` is the highest in the header and the records. */
+export interface BackupSummary extends BackupHeader {
+  /** The number of the first line that has this version. */
+  readonly versionLine: number
 }
 
 /** Returns whether a value is an entity that every store can hold. */
@@ -69,93 +89,89 @@ export class BackupEncoder {
 }
 
 /**
- * Reads a backup, calls `onEntity` for each entity, and resolves with the header. A truncated or
- * altered file is detected only at its end, so read a file once before you act on its entities.
+ * Reads a backup, and calls `onEntity` for each entity. A truncated or altered file is detected only
+ * at its end, so read a file once before you act on its entities.
  * @throws GyreError `BACKUP_INVALID`
  */
 export async function decodeBackup(
   name: string,
   chunks: AsyncIterable<Uint8Array>,
+  normalize: NormalizeRecord,
   onEntity: (entity: SavedEntity) => void | Promise<void>,
-): Promise<BackupHeader> {
+): Promise<BackupSummary> {
   const invalid = (why: string): GyreError => {
     return new GyreError('BACKUP_INVALID', `cannot import ${name}, because ${why}`)
   }
-  const hash = createHash('sha256')
-  let header: BackupHeader | undefined
-  let trailer: Readonly<Record<string, unknown>> | undefined
-  let [number, count] = [0, 0]
-  for await (const line of linesOf(chunks)) {
-    number++
-    if (line?.trim() === '') continue
+  // The second hash covers the lines as an export would write them, so reformatting does not change it.
+  const [hash, canonicalHash] = [createHash('sha256'), createHash('sha256')]
+  let summary: BackupSummary | undefined
+  let trailer: Fields | undefined
+  let count = 0
+  for await (const line of readJsonLines(chunks)) {
+    const { number } = line
+    if (trailer !== undefined) throw invalid(`line ${number} follows the end of the backup`)
     const fields = parseLine(line)
-    if (header === undefined) header = readHeader(fields, invalid)
-    else if (trailer !== undefined) throw invalid(`line ${number} follows the end of the backup`)
-    else if (fields.end === true) trailer = fields
-    else if (isSavedEntity(fields)) {
+    if (summary === undefined) {
+      summary = { ...readHeader(fields ?? {}, invalid), versionLine: number }
+      canonicalHash.update(`${JSON.stringify(fields, HEADER_FIELDS)}\n`)
+    } else if (fields === undefined) {
+      throw invalid(`line ${number} is damaged: ${line.problem ?? 'it is not one JSON object'}`)
+    } else if (fields.end === true) {
+      trailer = fields
+      continue
+    } else {
+      const saved = { key: fields.key, data: fields.data, wakeAt: fields.wakeAt ?? undefined }
+      if (!isSavedEntity(saved)) throw invalid(`line ${number} is damaged: ${ENTITY_FIELDS}`)
+      let record: ReturnType<NormalizeRecord>
+      try {
+        record = normalize(saved.data)
+      } catch (error) {
+        throw invalid(`line ${number} has an invalid record: ${errorMessage(error)}`)
+      }
+      const { data, wakeAt, stateVersion } = record
+      if (stateVersion > summary.stateVersion) {
+        summary = { type: summary.type, stateVersion, versionLine: number }
+      }
       count++
-      await onEntity({ key: fields.key, data: fields.data, wakeAt: fields.wakeAt })
-    } else throw invalid(`line ${number} is damaged or truncated`)
-    if (trailer === undefined) hash.update(`${line}\n`)
+      canonicalHash.update(`${JSON.stringify(saved)}\n`)
+      await onEntity({ key: saved.key, data, wakeAt })
+    }
+    hash.update(`${line.text}\n`)
   }
-  if (header === undefined) throw invalid('it is empty')
+  if (summary === undefined) throw invalid('it is empty')
   if (trailer === undefined) throw invalid(`it is truncated after ${count} entities`)
   if (trailer.count !== count) {
-    throw invalid(`it contains ${count} entities, but its last line counts ${trailer.count}`)
+    const counted = JSON.stringify(trailer.count)
+    throw invalid(`it contains ${count} entities, but its last line counts ${counted}`)
   }
-  if ('sha256' in trailer && trailer.sha256 !== hash.digest('hex')) {
+  const digests: unknown[] = [hash.digest('hex'), canonicalHash.digest('hex')]
+  if ('sha256' in trailer && !digests.includes(trailer.sha256)) {
     throw invalid(
       'it has changed since the export; if you edited it, remove "sha256" from its last line',
     )
   }
-  return header
+  return summary
 }
 
 function readHeader(
-  { format, version, type, stateVersion }: Readonly<Record<string, unknown>>,
+  { format, version, type, stateVersion }: Fields,
   invalid: (why: string) => GyreError,
 ): BackupHeader {
   if (format !== FORMAT) throw invalid(NOT_A_BACKUP)
   if (version !== VERSION) {
-    throw invalid(`it has format version ${version}, but this release of gyre reads ${VERSION}`)
+    const found = JSON.stringify(version)
+    throw invalid(`it has format version ${found}, but this release of gyre reads ${VERSION}`)
   }
   if (typeof type === 'string' && typeof stateVersion === 'number') return { type, stateVersion }
   throw invalid('its first line is damaged')
 }
 
-/** Returns the fields of a line, or no fields if the line is not a JSON object. */
-function parseLine(line: string = ''): Readonly<Record<string, unknown>> {
+/** Returns the fields of a line, or undefined if the line is not a JSON object. */
+function parseLine({ text, problem }: JsonLine): Fields | undefined {
+  if (problem !== undefined || !text.trimStart().startsWith('{')) return undefined
   try {
-    return Object(JSON.parse(line))
+    return JSON.parse(text)
   } catch {
-    return {}
-  }
-}
-
-/**
- * Splits UTF-8 text, or UTF-16 text with a little-endian byte order mark, into lines. Yields
- * undefined and stops if a line is too long. Invalid bytes become NUL, which no valid line contains.
- */
-async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string | undefined> {
-  let decoder: InstanceType<typeof TextDecoder> | undefined
-  let rest = ''
-  for await (const chunk of chunks) {
-    decoder ??= new TextDecoder(chunk[0] === 0xff ? 'utf-16le' : 'utf-8', { fatal: true })
-    const lines = decodeChunk(decoder, chunk).split('\n')
-    lines[0] = rest + lines[0]
-    rest = lines.pop() as string
-    for (const line of lines) {
-      yield Buffer.byteLength(line) > MAX_LINE_BYTES ? undefined : line.replace(/\r$/, '')
-    }
-    if (rest.length > MAX_LINE_BYTES) break
-  }
-  yield rest.length > MAX_LINE_BYTES ? undefined : rest
-}
-
-function decodeChunk(decoder: InstanceType<typeof TextDecoder>, chunk: Uint8Array): string {
-  try {
-    return decoder.decode(chunk, { stream: true })
-  } catch {
-    return '\0\n'
+    return undefined
   }
 }

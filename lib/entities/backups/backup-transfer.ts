@@ -1,10 +1,14 @@
 import { randomUUID } from 'node:crypto'
-import { existsSync } from 'node:fs'
-import { type FileHandle, open, rename, rm } from 'node:fs/promises'
-import { dirname } from 'node:path'
+import { type FileHandle, open, readlink, rename, rm, stat } from 'node:fs/promises'
+import { dirname, isAbsolute, sep } from 'node:path'
 import { GyreError, badOption, describeSystemError, errorMessage } from '../../base/error.js'
 import { checkOption, checkOptionNames } from '../../base/option-validation.js'
-import { BackupEncoder, type SavedEntity, decodeBackup } from './backup-format.js'
+import {
+  BackupEncoder,
+  type NormalizeRecord,
+  type SavedEntity,
+  decodeBackup,
+} from './backup-format.js'
 import {
   type BackupEndpoint,
   MAX_BATCH_ENTITIES,
@@ -55,22 +59,39 @@ export async function exportToFile(
   options: BackupOptions,
 ): Promise<ExportResult> {
   checkArguments([path], options)
-  if (!options.overwrite && existsSync(path)) {
-    throw badOption(`${path} already exists; choose another file, or set overwrite (--overwrite)`)
-  }
-  const partial = `${path}.${randomUUID().slice(0, 8)}.partial`
+  await checkDestination(path, options)
+  const destination = await followLinks(path)
+  const partial = `${destination}.${randomUUID().slice(0, 8)}.partial`
   const file = await open(partial, 'wx', 0o600).catch((cause: unknown) => {
-    throw badOption(`cannot write ${path}: ${describeSystemError(cause)}`)
+    throw unwritable(path, cause)
   })
   try {
     const exported = await writeBackup(source, type, file, options).finally(() => file.close())
-    await rename(partial, path)
-    await syncDirectory(dirname(path))
+    await rename(partial, destination)
+    await syncDirectory(dirname(destination))
     return { exported }
   } catch (cause) {
     await rm(partial, { force: true })
     throw failure(`the export of "${type}" failed, and ${path} was not written`, cause)
   }
+}
+
+async function checkDestination(path: string, { overwrite }: BackupOptions): Promise<void> {
+  const stats = await stat(path).catch((cause: NodeJS.ErrnoException) => {
+    if (cause.code !== 'ENOENT') throw unwritable(path, cause)
+  })
+  if (stats === undefined) return
+  if (!stats.isFile()) throw badOption(`${path} is not a regular file; choose another path`)
+  if (overwrite) return
+  throw badOption(`${path} already exists; choose another file, or set overwrite (--overwrite)`)
+}
+
+/** Returns the file to which a path finally points. `checkDestination` has ruled out a cycle. */
+async function followLinks(path: string): Promise<string> {
+  const target = await readlink(path).catch(() => undefined)
+  if (target === undefined) return path
+  // The path is not normalised, because the meaning of `..` depends on links among the folders.
+  return followLinks(isAbsolute(target) ? target : `${dirname(path)}${sep}${target}`)
 }
 
 async function writeBackup(
@@ -105,6 +126,7 @@ async function syncDirectory(path: string): Promise<void> {
 interface CheckedBackup {
   readonly path: string
   readonly file: FileHandle
+  readonly normalize: NormalizeRecord
   readonly type: string
   readonly target: BackupEndpoint
 }
@@ -116,6 +138,7 @@ interface CheckedBackup {
  * @throws GyreError `BAD_OPTION`, `BACKUP_INVALID`, `BACKUP_FAILED`
  */
 export async function importFromFiles(
+  normalize: NormalizeRecord,
   targetOf: (type: string) => BackupEndpoint,
   paths: readonly string[],
   options: BackupOptions,
@@ -129,7 +152,7 @@ export async function importFromFiles(
         throw unreadable(path, cause)
       })
       files.push(file)
-      backups.push(await check(path, file, targetOf))
+      backups.push(await check(path, file, normalize, targetOf))
     }
     const results: ImportResult[] = []
     const mode = options.overwrite ? 'overwrite' : 'create'
@@ -144,22 +167,24 @@ export async function importFromFiles(
 async function check(
   path: string,
   file: FileHandle,
+  normalize: NormalizeRecord,
   targetOf: (type: string) => BackupEndpoint,
 ): Promise<CheckedBackup> {
-  const { type, stateVersion } = await decodeBackup(path, chunksOf(path, file), () => {})
+  const summary = await decodeBackup(path, chunksOf(path, file), normalize, () => {})
+  const { type, stateVersion, versionLine } = summary
   const target = targetOf(type)
   const own = await target.describe().catch((cause: unknown) => {
     throw failure(`the import of ${path} could not start`, cause)
   })
-  if (stateVersion <= own.stateVersion) return { path, file, type, target }
+  if (stateVersion <= own.stateVersion) return { path, file, normalize, type, target }
   throw new GyreError(
     'BACKUP_INVALID',
-    `cannot import ${path}, because its state has version ${stateVersion}, but "${type}" is registered with version ${own.stateVersion}; deploy the newer code first`,
+    `cannot import ${path}, because line ${versionLine} has version ${stateVersion}, but "${type}" is registered with version ${own.stateVersion}; deploy the newer code first`,
   )
 }
 
 async function writeEntities(
-  { path, file, type, target }: CheckedBackup,
+  { path, file, normalize, type, target }: CheckedBackup,
   mode: WriteMode,
   { signal }: BackupOptions,
 ): Promise<ImportResult> {
@@ -180,7 +205,7 @@ async function writeEntities(
     length += entity.data.length
   }
   try {
-    await decodeBackup(path, chunksOf(path, file), add)
+    await decodeBackup(path, chunksOf(path, file), normalize, add)
     await flush()
     return { type, imported, skipped: count - imported }
   } catch (cause) {
@@ -206,6 +231,10 @@ function checkArguments(paths: readonly unknown[], options: BackupOptions): void
   checkOption('overwrite', { choices: [false, true] }, options.overwrite ?? false)
   if (paths.length > 0 && paths.every((path) => typeof path === 'string' && path !== '')) return
   throw badOption('expected the path of a file')
+}
+
+function unwritable(path: string, cause: unknown): GyreError {
+  return badOption(`cannot write ${path}: ${describeSystemError(cause)}`)
 }
 
 function unreadable(path: string, cause: unknown): GyreError {

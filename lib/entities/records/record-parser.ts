@@ -1,44 +1,139 @@
+import { membersOfJson } from '../../base/json-scanner.js'
 import { isCount, isKey, isString, isStrings } from '../calls/call.js'
 import {
+  type Alarm,
   type CallerReceipts,
   type EntityRecord,
   FORMAT,
   type OutboxMessage,
+  type Receipt,
   STATE_MEMBER,
   type StoredReceipts,
 } from './entity-record.js'
-import { CODEC_MARK } from './value-codec.js'
+import { CODEC_MARK, checkJson } from './value-codec.js'
+
+/** The parsed members of a record, which have not been validated. */
+type Members = Readonly<Record<string, unknown>>
+
+const KNOWN_MEMBERS: ReadonlySet<string> = new Set([
+  'format',
+  'version',
+  'receipts',
+  'expiredUpTo',
+  'alarm',
+  'outbox',
+])
 
 /**
- * Reads the data of a row. The state stays encoded.
+ * Reads the data of a row, which may be any JSON text that is equivalent to what `rowOf` writes. The
+ * state stays encoded, exactly as it was written.
  * @throws Error if the record is damaged or has a newer format
  */
 export function parseRecord(data: string): EntityRecord {
-  // The other members contain users' text only inside strings, where quotes are escaped.
-  const stateAt = data.indexOf(STATE_MEMBER)
-  const header = JSON.parse(stateAt < 0 ? data : `${data.slice(0, stateAt)}}`)
-  const { format, version, alarm, receipts, expiredUpTo = 0, outbox = [], encoded } = header
+  const [members, json] = splitCanonical(data) ?? splitAny(data)
+  const { format, version, alarm, receipts, expiredUpTo = 0, outbox = [], encoded } = members
+  expectValid('format', isCount(format))
   if (format !== FORMAT) {
     throw new Error(`the record has format ${format}, but this release of gyre reads ${FORMAT}`)
   }
-  const isValid =
-    isCount(version) &&
-    isCount(expiredUpTo) &&
-    (alarm === undefined || isCount(alarm.at)) &&
-    receipts.every(isStoredReceipts) &&
-    outbox.every(isMessage)
-  if (!isValid) throw new Error('the record is damaged')
-  const json = stateAt < 0 ? '' : data.slice(stateAt + STATE_MEMBER.length, -1)
+  expectValid('version', isCount(version))
+  expectValid('receipts', isArrayOf(receipts, isStoredReceipts))
+  expectValid('expiredUpTo', isCount(expiredUpTo))
+  expectValid('alarm', alarm === undefined || isAlarm(alarm))
+  expectValid('outbox', isArrayOf(outbox, isMessage))
+  expectValid('encoded', encoded === undefined || (isString(encoded) && json === ''))
   const state = encoded === undefined ? json : `${CODEC_MARK}${encoded}`
+  if (state === '') rejectUnknownMembers(members)
   return { state, version, alarm, receipts: receipts.map(decodeReceipts), expiredUpTo, outbox }
 }
 
-function isStoredReceipts([caller, floor, expiresAt, receipts]: StoredReceipts): boolean {
-  return isString(caller) && isCount(floor) && isCount(expiresAt) && receipts.every(Array.isArray)
+/** Splits a record in which the state is absent or last. Returns undefined for any other text. */
+function splitCanonical(data: string): [Members, state: string] | undefined {
+  const stateAt = data.indexOf(STATE_MEMBER)
+  if (!data.endsWith('}')) return undefined
+  try {
+    // Both parts are valid JSON only if the text was split between two members of the record itself.
+    const members = JSON.parse(stateAt < 0 ? data : `${data.slice(0, stateAt)}}`)
+    if (members.state !== undefined) return undefined
+    return [members, stateAt < 0 ? '' : checkJson(data.slice(stateAt + STATE_MEMBER.length, -1))]
+  } catch {
+    return undefined
+  }
 }
 
-function isMessage({ type, key, method, args, caller, seq }: OutboxMessage): boolean {
-  return [type, method, caller].every(isString) && isKey(key) && isStrings(args) && isCount(seq)
+function splitAny(data: string): [Members, state: string] {
+  let members: Members
+  try {
+    members = JSON.parse(data)
+  } catch {
+    // The parser's own message would quote the user's data.
+    throw damaged('it is not valid JSON')
+  }
+  if (!data.trimStart().startsWith('{')) throw damaged('it is not a JSON object')
+  const states = membersOfJson(data).filter(([name]) => name === 'state')
+  if (states.length > 1) throw damaged('it contains "state" more than once')
+  return [members, states[0]?.[1] ?? '']
+}
+
+/** In a record without state, an unknown member may be the state under a misspelt name. */
+function rejectUnknownMembers(members: Members): void {
+  const unknown = Object.keys(members).find((name) => !KNOWN_MEMBERS.has(name))
+  if (unknown === undefined) return
+  throw damaged(`it has no "state", but the unknown member ${JSON.stringify(unknown.slice(0, 64))}`)
+}
+
+function expectValid(name: string, isValid: boolean): asserts isValid {
+  if (!isValid) throw damaged(`"${name}" is missing or invalid`)
+}
+
+function damaged(reason: string): Error {
+  return new Error(`the record is damaged: ${reason}`)
+}
+
+function isArrayOf<T>(value: unknown, isElement: (element: unknown) => element is T): value is T[] {
+  return Array.isArray(value) && value.every(isElement)
+}
+
+function isOptionalCount(value: unknown): boolean {
+  return value === undefined || isCount(value)
+}
+
+function isAlarm(alarm: unknown): alarm is Alarm {
+  const { at, failures, attempts, caller, seq }: Members = Object(alarm)
+  const isIdentityValid = caller === undefined || (isString(caller) && isCount(seq))
+  return isCount(at) && isIdentityValid && [failures, attempts].every(isOptionalCount)
+}
+
+function isStoredReceipts(entry: unknown): entry is StoredReceipts {
+  if (!Array.isArray(entry)) return false
+  const [caller, floor, expiresAt, list, counts] = entry
+  return (
+    isString(caller) &&
+    isCount(floor) &&
+    isCount(expiresAt) &&
+    isArrayOf(list, isReceipt) &&
+    (counts === undefined || isArrayOf(counts, isCount))
+  )
+}
+
+function isReceipt(receipt: unknown): receipt is Receipt {
+  if (!Array.isArray(receipt)) return false
+  const [seq, step, outcome, count] = receipt
+  const isOutcomeValid =
+    isString(outcome) || outcome === null || (isString(outcome?.name) && isString(outcome.message))
+  return isCount(seq) && isString(step) && isOutcomeValid && isOptionalCount(count)
+}
+
+function isMessage(message: unknown): message is OutboxMessage {
+  const { type, key, method, args, caller, seq, sentAt, retryAt, attempts }: Members =
+    Object(message)
+  return (
+    [type, method, caller].every(isString) &&
+    isKey(key) &&
+    isStrings(args) &&
+    isCount(seq) &&
+    [sentAt, retryAt, attempts].every(isOptionalCount)
+  )
 }
 
 function decodeReceipts([

@@ -14,7 +14,28 @@ export interface EntityCodec {
 export const MAX_VALUE_BYTES: number = 1_024 * 1_024
 /** Marks the text of a custom codec. No JSON text starts with this character. */
 export const CODEC_MARK = '~'
-const MAX_DEPTH = 500
+export const MAX_DEPTH = 500
+
+/** The text that `checkJson` parsed last, and its value, until `decode` takes that value. */
+let checkedText: string | undefined
+let checkedValue: unknown
+
+/**
+ * Returns `text` if it is valid JSON. A record's state is usually decoded right after it has been
+ * checked, so the parsed value is kept for one call of `ValueCodec.decode`.
+ * @throws SyntaxError
+ */
+export function checkJson(text: string): string {
+  checkedValue = JSON.parse(text)
+  return (checkedText = text)
+}
+
+function decodeJson(text: string): unknown {
+  if (text !== checkedText) return JSON.parse(text)
+  const value = checkedValue
+  checkedText = checkedValue = undefined
+  return value
+}
 
 /**
  * Encodes values as strings, and rejects every value that would not be decoded unchanged. An
@@ -60,7 +81,7 @@ export class ValueCodec {
   /** @throws GyreError `BAD_VALUE`, or the error of the codec */
   decode(text: string): unknown {
     if (text === '') return undefined
-    if (!text.startsWith(CODEC_MARK)) return JSON.parse(text)
+    if (!text.startsWith(CODEC_MARK)) return decodeJson(text)
     if (this.custom !== undefined) return this.custom.parse(text.slice(1))
     const problem = `${this.type}: cannot decode a value that was written with a codec`
     throw new GyreError('BAD_VALUE', `${problem}; set the same codec option on every member`)
@@ -96,7 +117,8 @@ function formatPath(path: Path): string {
   return steps.join('')
 }
 
-function encodeJson(value: unknown): string {
+/** @throws Error if JSON cannot represent the value */
+export function encodeJson(value: unknown): string {
   return inspect(value, []) ? stringifySigned(value) : JSON.stringify(value)
 }
 

@@ -5,6 +5,7 @@ import {
   type SavedEntity,
   decodeBackup,
 } from '../../../lib/entities/backups/backup-format.js'
+import { normalizeRecord } from '../../../lib/entities/records/record-normalizer.js'
 
 const FIXTURE = readFileSync('test/fixtures/entity-backup-1.jsonl', 'utf8').replaceAll('\r', '')
 const LINES = FIXTURE.trimEnd().split('\n')
@@ -28,8 +29,9 @@ async function decode(content: string | Buffer, chunkBytes = 7) {
   async function* chunks(): AsyncGenerator<Uint8Array> {
     for (let at = 0; at < bytes.length; at += chunkBytes) yield bytes.subarray(at, at + chunkBytes)
   }
-  const header = await decodeBackup('the file', chunks(), (one) => void entities.push(one))
-  return { header, entities }
+  const add = (one: SavedEntity): void => void entities.push(one)
+  const { type, stateVersion } = await decodeBackup('the file', chunks(), normalizeRecord, add)
+  return { header: { type, stateVersion }, entities }
 }
 
 t.test('the encoder writes exactly the stored fixture of version 1', (t) => {

@@ -1,0 +1,80 @@
+import { measureJson } from '../../base/json-scanner.js'
+
+/** A longer line could not be sent to the entity's owner in one message. */
+export const MAX_LINE_BYTES: number = 8 * 1_024 * 1_024 - 4_096
+/** A line needs only one object. Millions of them would exhaust the heap while it is parsed. */
+const MAX_CONTAINERS = 1_000
+const LINE_FEED = 0x0a
+const ENCODINGS: Readonly<Record<number, string>> = { 0xff: 'utf-16le', 0xfe: 'utf-16be' }
+
+/** One JSON value of a file. `problem` is the reason why the value could not be read. */
+export interface JsonLine {
+  /** The number of the line on which the value starts. */
+  readonly number: number
+  readonly text: string
+  readonly problem?: string | undefined
+}
+
+/**
+ * Yields the JSON values of a file without parsing them, and skips blank lines. A value can span
+ * several lines, because `jq` and other formatters indent by default. The caller must stop at the
+ * first value that has a problem.
+ */
+export async function* readJsonLines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<JsonLine> {
+  let [number, start, bytes, containers, unclosed] = [0, 0, 0, 0, 0]
+  let parts: string[] = []
+  for await (const line of readLines(chunks)) {
+    number++
+    if (line === undefined) {
+      return yield { number, text: '', problem: 'it is not valid Unicode; save the file as UTF-8' }
+    }
+    if (parts.length === 0) {
+      if (line.trim() === '') continue
+      ;[start, bytes, containers, unclosed] = [number, -1, 0, 0]
+    } else if (line.startsWith('{')) break // The previous value has been cut off.
+    const measured = measureJson(line)
+    parts.push(line)
+    bytes += Buffer.byteLength(line) + 1
+    containers += measured.containers
+    unclosed += measured.unclosed
+    const problem = problemOf(bytes, containers)
+    if (unclosed > 0 && problem === undefined) continue
+    yield { number: start, text: parts.join('\n'), problem }
+    parts = []
+  }
+  if (parts.length > 0) yield { number: start, text: '', problem: 'it is incomplete' }
+}
+
+function problemOf(bytes: number, containers: number): string | undefined {
+  if (bytes > MAX_LINE_BYTES) return `it is longer than ${MAX_LINE_BYTES} bytes`
+  if (containers <= MAX_CONTAINERS) return undefined
+  return `it contains more than ${MAX_CONTAINERS} arrays and objects`
+}
+
+/**
+ * Splits UTF-8 text, or UTF-16 text with a byte order mark, into lines. Stops after a line that is
+ * too long. Yields undefined and stops if a line contains invalid bytes.
+ */
+async function* readLines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string | undefined> {
+  let decoder: InstanceType<typeof TextDecoder> | undefined
+  let rest = ''
+  for await (const chunk of chunks) {
+    decoder ??= new TextDecoder(ENCODINGS[chunk[0]] ?? 'utf-8', { fatal: true })
+    // Decoding one line at a time attributes invalid bytes to the right line.
+    for (let at = 0; at < chunk.length;) {
+      const end = chunk.indexOf(LINE_FEED, at) + 1 || chunk.length
+      let lines: string[]
+      try {
+        lines = decoder.decode(chunk.subarray(at, end), { stream: true }).split('\n')
+      } catch {
+        return yield undefined
+      }
+      at = end
+      lines[0] = rest + lines[0]
+      rest = lines.pop() as string
+      for (const line of lines) yield line.replace(/\r$/, '')
+    }
+    if (rest.length > MAX_LINE_BYTES) break
+  }
+  yield rest
+}

@@ -1,0 +1,79 @@
+import { measureJson, scanJson } from '../../base/json-scanner.js'
+import { FORMAT, rowOf } from './entity-record.js'
+import { parseRecord } from './record-parser.js'
+import { CODEC_MARK, MAX_DEPTH, MAX_VALUE_BYTES, encodeJson } from './value-codec.js'
+
+/** More arrays and objects than fit into a valid record. Parsing them could exhaust the heap. */
+const MAX_CONTAINERS = 2 ** 19
+/** Matches, at `lastIndex`, an integer literal that is long enough to lose digits in a double. */
+const LONG_INTEGER = /(?<![\d.eE]|[eE][+-])\d{16,}(?![\d.eE])/y
+
+/**
+ * Validates a record that another tool may have written, and returns it as `rowOf` writes it, because
+ * earlier releases read no other form. `stateVersion` is 0 if the record has no state.
+ * @throws Error if the record is damaged, or if its entity could not use it
+ */
+export function normalizeRecord(text: string): {
+  readonly data: string
+  readonly wakeAt: number | undefined
+  readonly stateVersion: number
+} {
+  checkStructure('the record', text, MAX_DEPTH + 1)
+  const record = parseRecord(text)
+  const { version, outbox, receipts } = record
+  record.state = normalizeValue('the state', record.state)
+  for (const { args } of outbox) {
+    checkSize('the list of arguments of a message', args.join(''))
+    for (const value of args) normalizeValue('an argument of a message', value)
+  }
+  for (const [, , outcome] of receipts.flatMap(({ list }) => list)) {
+    if (typeof outcome === 'string') normalizeValue('a result in "receipts"', outcome)
+  }
+  const row = rowOf(record, '')
+  return {
+    data: row?.data ?? JSON.stringify({ format: FORMAT, version, receipts }),
+    wakeAt: row?.wakeAt,
+    stateVersion: record.state === '' ? 0 : version,
+  }
+}
+
+/** Returns an encoded value as an entity would encode it. The text of a custom codec is opaque. */
+function normalizeValue(name: string, text: string): string {
+  if (text === '' || text.startsWith(CODEC_MARK)) return checkSize(name, text)
+  checkStructure(name, text, MAX_DEPTH)
+  let normalized: string
+  try {
+    normalized = encodeJson(JSON.parse(text))
+  } catch (error) {
+    const problem =
+      error instanceof SyntaxError ? 'is not valid JSON' : 'contains an infinite number'
+    throw new Error(`${name} ${problem}`, { cause: error })
+  }
+  if (normalized !== text) checkIntegers(name, text)
+  return checkSize(name, normalized)
+}
+
+function checkStructure(name: string, text: string, allowedDepth: number): void {
+  const { containers, maxDepth } = measureJson(text)
+  if (maxDepth > allowedDepth)
+    throw new Error(`${name} is nested more than ${MAX_DEPTH} levels deep`)
+  if (containers > MAX_CONTAINERS) throw new Error(`${name} contains too many arrays and objects`)
+}
+
+/** Rejects an integer, such as a 64-bit id, that would silently become another integer. */
+function checkIntegers(name: string, text: string): void {
+  scanJson(text, (_character, index) => {
+    LONG_INTEGER.lastIndex = index
+    const digits = LONG_INTEGER.exec(text)?.[0]
+    if (digits === undefined) return
+    const value = Number(digits)
+    if (String(value) === digits || BigInt(value) === BigInt(digits)) return
+    throw new Error(`${name} contains an integer that JavaScript would round; write it as a string`)
+  })
+}
+
+function checkSize(name: string, text: string): string {
+  const bytes = Buffer.byteLength(text)
+  if (bytes <= MAX_VALUE_BYTES) return text
+  throw new Error(`${name} has ${bytes} bytes, but the limit is ${MAX_VALUE_BYTES}`)
+}
