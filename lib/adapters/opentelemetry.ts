@@ -69,8 +69,8 @@ function instrumentOf(meter: Meter, { type, help: description }: Family, name: s
 const MAX_CONTEXT_LENGTH = 32_768
 
 /**
- * Creates an OpenTelemetry span for each request, query and reliable message between members, and
- * for each request that a ring forwards. The handler's span is a child of the caller's span, even
+ * Creates an OpenTelemetry span for each request, query and reliable message between members, for
+ * each request that a ring forwards, and for each call, commit and message of an entity. The handler's span is a child of the caller's span, even
  * on another member. This has no effect unless an OpenTelemetry SDK is installed.
  *
  * @example

@@ -1,5 +1,5 @@
 import { GyreError } from '../base/error.js'
-import type { AdapterStatus, Cluster, ClusterRing, Member, RingPart } from '../index.js'
+import type { AdapterStatus, Cluster, ClusterRing, Member, RingPart, Tracing } from '../index.js'
 import { checkKey, entityName } from './calls/call.js'
 import { serveSessions } from './calls/call-session.js'
 import { Deadlines } from './calls/deadlines.js'
@@ -136,26 +136,43 @@ export class EntityType implements Receiver {
   }
 
   private readonly invoke: Invoke = (key, method, values) => {
-    const { client, definition } = this
+    const { definition, ring } = this
+    const { tracing } = ring.peers
     let args: string[]
     try {
       args = definition.codec.encodeArguments(values, method)
     } catch (error) {
       return Promise.reject(error)
     }
-    const turn = currentTurn()
-    if (turn === undefined) return client.call(key, method, args)
-    const target = entityName(definition.name, key)
-    return turn.nest(target, method, (origin) => client.call(key, method, args, origin))
+    return tracing ? this.traceCall(tracing, key, method, args) : this.call(key, method, args)
   }
 
-  private readonly deliver: Deliver = async ({ type, key, method, args }, origin) => {
+  private call(key: string, method: string, args: string[], trace?: string): Promise<unknown> {
+    const { client, definition } = this
+    const turn = currentTurn()
+    if (turn === undefined) return client.call(key, method, args, undefined, trace)
+    const target = entityName(definition.name, key)
+    return turn.nest(target, method, (origin) => client.call(key, method, args, origin, trace))
+  }
+
+  private async traceCall(
+    tracing: Tracing,
+    key: string,
+    method: string,
+    args: string[],
+  ): Promise<unknown> {
+    const peer = this.ring.owner(key)?.member.id ?? ''
+    const about = { topic: `${this.definition.name}.${method}`, kind: 'request', peer } as const
+    return tracing.outgoing(about, (trace) => this.call(key, method, args, trace))
+  }
+
+  private readonly deliver: Deliver = async ({ type, key, method, args, trace }, origin) => {
     const receiver = openTypes(this.cluster).get(type)
     if (receiver === undefined) {
       throw new GyreError('NO_HANDLER', `this member has not called entities() for "${type}"`)
     }
     const endsAt = this.ring.peers.clock.now() + receiver.definition.timeoutMs
-    return receiver.client.call(key, method, args, { ...origin, endsAt })
+    return receiver.client.call(key, method, args, { ...origin, endsAt }, trace)
   }
 }
 

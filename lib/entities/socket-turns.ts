@@ -50,10 +50,11 @@ export class SocketTurns {
     const ticket = this.sequence.take(key)
     const { caller, seq, floor, rootFloor } = ticket
     const identity = { caller, seq, step: '', floor, rootFloor, flags: FLAG.message, startedAt: 0 }
+    const finished = ticket.summarise()
     let retries: OwnerRetryPolicy | undefined
     for (;;) {
       const leftMs = endsAt - clock.now()
-      const call = { key, method: event.method, args: [], chain: [], leftMs, ...identity }
+      const call = { finished, key, method: event.method, args: [], chain: [], leftMs, ...identity }
       const context = isTooLate === undefined ? own : restrict(own, isTooLate)
       const outcome = await this.type.host.serveEvent(call, event, context)
       if (isRetry(outcome) && !outcome.mayHaveRun && leftMs > 0 && !isLost(own) && !isTooLate?.()) {

@@ -126,12 +126,13 @@ function isNumberedOutcome(value: unknown): boolean {
   return Array.isArray(value) && isCount(value[0]) && isOutcome(value[1])
 }
 
-type Serve = (call: Call, attempt: Attempt) => void
+/** Runs an attempt that the member `from` has made. */
+export type Serve = (call: Call, attempt: Attempt, from: string) => void
 
 /** Serves the sessions of other members. Returns a function that stops serving. */
 export function serveSessions(peers: RingPeers, deadlines: Deadlines, serve: Serve): () => void {
   const sessions = new Map<string, ServedSession>()
-  return peers.handle(TOPIC, (body) => {
+  return peers.handle(TOPIC, (body, from) => {
     const request = decode(body)
     const [id, earlier, firstId, packed] = Array.isArray(request) ? request : []
     const calls = Array.isArray(packed) ? packed.map(unpackCall) : [undefined]
@@ -145,7 +146,7 @@ export function serveSessions(peers: RingPeers, deadlines: Deadlines, serve: Ser
       session = new ServedSession(peers, deadlines, () => sessions.delete(id))
       sessions.set(id, session)
     }
-    return session.accept(firstId, calls as Call[], serve)
+    return session.accept(firstId, calls as Call[], serve, from)
   })
 }
 
@@ -173,7 +174,7 @@ class ServedSession {
     this.idle = { endsAt: 0, position: 0, expire: forget }
   }
 
-  accept(firstId: number, calls: readonly Call[], serve: Serve): Promise<Uint8Array> {
+  accept(firstId: number, calls: readonly Call[], serve: Serve, from: string): Promise<Uint8Array> {
     this.respond()
     const now = this.clock.now()
     this.idle.endsAt = now + SESSION_IDLE_MS
@@ -189,7 +190,7 @@ class ServedSession {
         if (--unfinished === 0) this.responseJob.schedule()
         else this.linger.wait()
       }
-      serve(call, { settle })
+      serve(call, { settle }, from)
     })
     return response
   }

@@ -1,11 +1,11 @@
-import { GyreError, type GyreErrorCode, errorMessage } from '../../base/error.js'
+import { GyreError, type GyreErrorCode } from '../../base/error.js'
 import { formatValue } from '../../base/option-validation.js'
+import { type Failure, isFailure } from './failure.js'
 import type { FinishedCalls } from './finished-calls.js'
 
 /** The highest time that a `Date` can represent. */
 export const MAX_TIME_MS = 8.64e15
 const MAX_KEY_BYTES = 1_024
-const MAX_ERROR_TEXT_LENGTH = 8_192
 
 /** The flags of a call. */
 export const FLAG = {
@@ -48,18 +48,12 @@ export interface Call {
   readonly startedAt: number
   /** The finished calls above `rootFloor`. Only some calls carry this summary. */
   readonly finished?: FinishedCalls | undefined
+  /** The trace context of the caller, if the `tracing` option is set. */
+  readonly trace?: string | undefined
   /** The name of the entity that has sent the message. */
   readonly from?: string | undefined
   /** The message that must have been handled before this message may run. */
   readonly after?: readonly [caller: string, seq: number] | undefined
-}
-
-/** An error that a turn has thrown. */
-export interface Failure {
-  readonly name: string
-  readonly message: string
-  readonly code?: string | number | undefined
-  readonly stack?: string | undefined
 }
 
 /** Tells the caller to try again. */
@@ -104,37 +98,6 @@ export function entityName(type: string, key: string): string {
   return `${type}(${JSON.stringify(key)})`
 }
 
-/** Describes any thrown value. This function never throws. */
-export function failureOf(thrown: unknown): Failure {
-  const read = (property: string): unknown => {
-    try {
-      return (thrown as Record<string, unknown>)[property]
-    } catch {
-      return undefined
-    }
-  }
-  const text = (property: string): string | undefined => {
-    const value = read(property)
-    return typeof value === 'string' ? value.slice(0, MAX_ERROR_TEXT_LENGTH) : undefined
-  }
-  const code = read('code')
-  return {
-    name: text('name') ?? 'Error',
-    message: text('message') ?? errorMessage(thrown).slice(0, MAX_ERROR_TEXT_LENGTH),
-    code: Number.isFinite(code) ? (code as number) : text('code'),
-    stack: text('stack'),
-  }
-}
-
-/** Creates the error that the caller receives, which is the same for local and remote entities. */
-export function errorOf({ name, message, code, stack }: Failure): Error {
-  const error =
-    name === 'GyreError' ? new GyreError(code as GyreErrorCode, message) : new Error(message)
-  Object.defineProperty(error, 'name', { value: name, writable: true, configurable: true })
-  if (stack !== undefined) error.stack = stack
-  return code === undefined ? error : Object.assign(error, { code })
-}
-
 /** Returns a nested call to its turn, which must verify its record before it uses a later `startedAt`. */
 export class EarlyStartError extends Error {
   readonly startedAt: number
@@ -167,7 +130,7 @@ export function isCrashError(error: unknown): boolean {
 /** Converts a call to the array that represents it on the wire. New fields can be appended. */
 export function packCall(call: Call): unknown[] {
   const { key, method, args, caller, seq, step, floor, rootFloor, flags, chain, leftMs } = call
-  const { startedAt, finished, from, after } = call
+  const { startedAt, finished, from, trace, after } = call
   const packed: unknown[] = [
     key,
     method,
@@ -182,7 +145,7 @@ export function packCall(call: Call): unknown[] {
     leftMs,
     startedAt,
   ]
-  if (finished !== undefined || from !== undefined) packed.push({ finished, from })
+  if ((finished ?? from ?? trace) !== undefined) packed.push({ finished, from, trace })
   // An earlier release would ignore `after`. It finds no method instead, and refuses the call.
   if (after !== undefined) Object.assign(packed, { 1: '', 13: [method, ...after] })
   return packed
@@ -193,7 +156,7 @@ export function unpackCall(packed: unknown): Call | undefined {
   if (!Array.isArray(packed)) return undefined
   const [key, , args, caller, seq, step, floor, rootFloor, flags, chain, leftMs] = packed
   const startedAt = packed[11] ?? 0
-  const { finished, from } = packed[12] ?? {}
+  const { finished, from, trace } = packed[12] ?? {}
   const method = Array.isArray(packed[13]) ? packed[13][0] : packed[1]
   const after = Array.isArray(packed[13]) ? ([packed[13][1], packed[13][2]] as const) : undefined
   const isValid =
@@ -204,6 +167,7 @@ export function unpackCall(packed: unknown): Call | undefined {
     isTime(startedAt) &&
     (finished === undefined || (Array.isArray(finished) && finished.every(isCount))) &&
     (from === undefined || isString(from)) &&
+    (trace === undefined || isString(trace)) &&
     (after === undefined || (isString(after[0]) && isCount(after[1])))
   if (!isValid) return undefined
   return {
@@ -221,6 +185,7 @@ export function unpackCall(packed: unknown): Call | undefined {
     startedAt,
     finished,
     from,
+    trace,
     after,
   }
 }
@@ -228,9 +193,9 @@ export function unpackCall(packed: unknown): Call | undefined {
 export function isOutcome(value: unknown): value is Outcome {
   if (isString(value)) return true
   if (typeof value !== 'object' || value === null) return false
-  const { name, message, startedAt = 0 } = value as Partial<Failure & Retry>
+  const { startedAt = 0 } = value as Partial<Retry>
   if ('retry' in value) return isString(value.retry) && isTime(startedAt)
-  return isString(name) && isString(message)
+  return isFailure(value)
 }
 
 function isTime(value: unknown): boolean {

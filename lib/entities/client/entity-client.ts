@@ -8,20 +8,19 @@ import {
   type Call,
   EarlyStartError,
   FLAG,
-  type Failure,
   type Outcome,
   type Retry,
   entityName,
-  errorOf,
   isRetry,
   unfinishedCallError,
 } from '../calls/call.js'
+import { type Failure, errorOf, rejectWithCallers } from '../calls/failure.js'
 import { CallSequence, type Ticket } from '../calls/call-sequence.js'
 import {
-  type Attempt,
   CallSession,
   MAX_BATCH_LENGTH,
   type SentAttempt,
+  type Serve,
 } from '../calls/call-session.js'
 import type { Deadlines } from '../calls/deadlines.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
@@ -68,7 +67,7 @@ interface EntityClientDeps {
   readonly ring: ClusterRing
   readonly deadlines: Deadlines
   /** Serves a call to an entity that this member is believed to own. */
-  readonly serve: (call: Call, attempt: Attempt) => void
+  readonly serve: Serve
 }
 
 /** A call of this member, across all of its attempts. */
@@ -87,6 +86,7 @@ class OutgoingCall implements SentAttempt {
   startedAt = 0
   finished: FinishedCalls | undefined = undefined
   from: string | undefined = undefined
+  trace: string | undefined = undefined
   after: Call['after'] = undefined
   crashes: CrashLimit | undefined = undefined
   isWanted: (() => boolean) | undefined = undefined
@@ -108,7 +108,6 @@ class OutgoingCall implements SentAttempt {
   cancelRetry: (() => void) | undefined = undefined
   isOver = false
   resolve!: (result: unknown) => void
-  reject!: (error: unknown) => void
   private readonly client: EntityClient
 
   constructor(client: EntityClient, key: string, method: string, args: readonly string[]) {
@@ -124,6 +123,10 @@ class OutgoingCall implements SentAttempt {
 
   interrupt(retry: Retry, isLost: boolean): void {
     if (!this.isOver) this.client.interrupt(this, retry, isLost)
+  }
+
+  reject(error: unknown): void {
+    this.resolve(rejectWithCallers(error))
   }
 
   expire(): void {
@@ -166,10 +169,11 @@ export class EntityClient {
     method: string,
     args: readonly string[],
     origin?: CallOrigin,
+    trace?: string,
   ): Promise<unknown> {
     const { definition, deadlines } = this.deps
     const call = new OutgoingCall(this, key, method, args)
-    return new Promise((resolve, reject) => {
+    return new Promise((resolve) => {
       // The later messages of a batch must leave room for the application's calls.
       if (origin?.after !== undefined && this.size >= MAX_CALLS / 2) return resolve(false)
       this.counters.calls++
@@ -182,7 +186,7 @@ export class EntityClient {
         call.startedAt = this.clock.wallMs()
       } else Object.assign(call, origin, { isRoot: false })
       call.resolve = resolve
-      call.reject = reject
+      call.trace = trace
       this.size++
       deadlines.add(call)
       this.enqueue(call)
@@ -335,7 +339,7 @@ export class EntityClient {
       batches.get(target)?.push(call)
     }
     for (const [target, batch] of batches) if (target !== id) this.send(target, batch)
-    for (const call of batches.get(id) ?? []) serve(call, call)
+    for (const call of batches.get(id) ?? []) serve(call, call, id)
   })
 
   /** Returns the id of the member that receives the next attempt, or undefined if none does. */
@@ -375,8 +379,9 @@ export class EntityClient {
     sessions.set(member, session)
     let start = 0
     let length = 0
-    calls.forEach(({ key, args, chain, finished, from }, index) => {
-      length += key.length + 8 * (finished?.length ?? 0) + (from?.length ?? 0)
+    calls.forEach(({ key, args, chain, finished, from, trace }, index) => {
+      length +=
+        key.length + 8 * (finished?.length ?? 0) + (from?.length ?? 0) + (trace?.length ?? 0)
       for (const text of args) length += text.length
       for (const text of chain) length += text.length
       if (length < MAX_BATCH_LENGTH && index + 1 < calls.length) return

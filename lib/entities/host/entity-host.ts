@@ -16,6 +16,7 @@ import type { EntityRecord } from '../records/entity-record.js'
 import type { EntityRow, EntityTable } from '../stores/entity-store.js'
 import { FailureLog } from './failure-log.js'
 import type { Deliver, Outbox } from './outbox.js'
+import { type TurnTrace, TurnTracing } from './turn-tracing.js'
 import { type SocketEvent, SocketRegistry } from './socket-registry.js'
 import { WakeScheduler } from './wake-scheduler.js'
 
@@ -90,6 +91,7 @@ export class EntityHost implements LaneHost {
   readonly reporter: TurnReporter
   readonly wakes: WakeScheduler
   readonly handoffs: HandoffGuard
+  readonly tracing: TurnTracing | undefined
   readonly outboxes: Set<Outbox> = new Set()
   conflicts = 0
   storeOperations = 0
@@ -129,6 +131,8 @@ export class EntityHost implements LaneHost {
       fault: (error) => this.fault(error),
       log: deps.log,
     })
+    const { tracing, self } = ring.peers
+    this.tracing = tracing && new TurnTracing(tracing, definition.name, self.id)
     this.handoffs = new HandoffGuard(ring, definition.drainMs)
     this.wakes = new WakeScheduler({
       ring,
@@ -158,9 +162,14 @@ export class EntityHost implements LaneHost {
   }
 
   /** Runs a call if this member owns its key, and settles the attempt exactly once. */
-  serve(call: Call, attempt: Attempt): void {
+  serve(call: Call, attempt: Attempt, from: string): void {
     const { name, methods } = this.definition
-    if (methods.has(call.method)) return this.admit(call, attempt, false, undefined)
+    if (methods.has(call.method)) {
+      if (this.tracing === undefined) return this.admit(call, attempt, false)
+      return this.tracing.serve(call, from, attempt, (traced, trace) => {
+        this.admit(call, traced, false, undefined, trace)
+      })
+    }
     const problem = `the class of "${name}" on the key's owner has no method "${call.method}"`
     attempt.settle({ retry: `${problem}; finish the deployment`, isLasting: true })
   }
@@ -177,6 +186,7 @@ export class EntityHost implements LaneHost {
         isWake: false,
         event,
         rewrite: undefined,
+        trace: undefined,
         outcome: '',
         resolve,
       })
@@ -307,11 +317,27 @@ export class EntityHost implements LaneHost {
   }
 
   /** Runs the call as a run of the ring, so that a handoff waits for the call's commit. */
-  private admit(call: Call, attempt: Attempt, isWake: boolean, rewrite: Rewrite | undefined): void {
+  private admit(
+    call: Call,
+    attempt: Attempt,
+    isWake: boolean,
+    rewrite?: Rewrite,
+    trace?: TurnTrace,
+  ): void {
     const endsAt = this.now() + call.leftMs
     const work = (own: SlotContext): Promise<Outcome> => {
       return new Promise((resolve) => {
-        this.enqueue({ call, own, endsAt, isWake, event: undefined, rewrite, outcome: '', resolve })
+        this.enqueue({
+          call,
+          own,
+          endsAt,
+          isWake,
+          event: undefined,
+          rewrite,
+          trace,
+          outcome: '',
+          resolve,
+        })
       })
     }
     this.ring.peers.runLeaf(call.key, work).then(

@@ -1,5 +1,6 @@
 import { GyreError, errorMessage } from '../../base/error.js'
-import { FLAG, type Outcome, type Retry, entityName, failureOf, isRetry } from '../calls/call.js'
+import { FLAG, type Outcome, type Retry, entityName, isRetry } from '../calls/call.js'
+import { failureOf } from '../calls/failure.js'
 import type { Deadlines } from '../calls/deadlines.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
 import { type EntityRecord, emptyRecord, rowOf } from '../records/entity-record.js'
@@ -24,6 +25,7 @@ import { runStoreOperation } from './store-operation.js'
 import { type Identity, Turn, type TurnOwner } from './turn.js'
 import { outcomeOf } from './turn-outcome.js'
 import type { TurnReporter } from './turn-reporter.js'
+import type { TurnTracing } from './turn-tracing.js'
 
 /** The maximum number of unfinished calls for one key. Callers retry further calls. */
 const MAX_JOBS = 1_024
@@ -45,6 +47,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
   readonly deadlines: Deadlines
   readonly sockets: SocketRegistry
   readonly reporter: TurnReporter
+  readonly tracing: TurnTracing | undefined
   private readonly host: LaneHost
   private readonly entity: CachedEntity
   private readonly queue: Job[] = []
@@ -72,6 +75,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     this.deadlines = host.deadlines
     this.sockets = host.sockets
     this.reporter = host.reporter
+    this.tracing = host.tracing
     this.record = entity.record
     entity.record = undefined
   }
@@ -241,7 +245,9 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     const endsAt = isWake ? host.now() + this.definition.timeoutMs : job.endsAt
     const turn = new Turn(this, call, endsAt, isWake ? undefined : record.alarm?.at)
     this.running = { turn, job, record }
-    if (turn.run(record, job.event)) return this.finish(turn)
+    const trace = job.trace ?? this.tracing?.untraced
+    const hasEnded = trace?.run(() => turn.run(record, job.event)) ?? turn.run(record, job.event)
+    if (hasEnded) return this.finish(turn)
     this.hasWaited = true
     host.handoffs.started(this.entity.slot, this)
   }
@@ -275,6 +281,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     if (turn.output && typeof job.outcome === 'string') this.release(turn.output, record)
     // The record already determines when the alarm runs again.
     if (job.isWake) job.outcome = ''
+    job.trace?.traceCommit()
     this.release(job, record)
     const ticket = alarm?.ticketWaiter()
     if (ticket !== undefined) this.release(ticket, record)

@@ -11,6 +11,7 @@ import type { HandoffGuard } from './handoff-guard.js'
 import type { OutboxHost } from './outbox.js'
 import type { SocketEvent, SocketRegistry } from './socket-registry.js'
 import type { TurnReporter } from './turn-reporter.js'
+import type { TurnTrace, TurnTracing } from './turn-tracing.js'
 import type { WakeScheduler } from './wake-scheduler.js'
 
 /** Waits until the changes of all earlier turns are committed. */
@@ -33,6 +34,7 @@ export interface Job extends Waiter {
   readonly event?: SocketEvent | undefined
   /** The repair, if the job replaces the record instead of running a method. */
   readonly rewrite?: Rewrite | undefined
+  readonly trace?: TurnTrace | undefined
 }
 
 /** What the owner remembers about an entity while the entity is idle. */
@@ -65,6 +67,7 @@ export interface LaneHost extends OutboxHost {
   readonly wakes: WakeScheduler
   readonly handoffs: HandoffGuard
   readonly reporter: TurnReporter
+  readonly tracing: TurnTracing | undefined
   /** The durations of the commits that have changed a row. */
   readonly commitMs: Histogram
   /** How long after their time the alarms have started. */

@@ -1,4 +1,5 @@
-import { FLAG, type Failure, type Outcome, failureOf } from '../calls/call.js'
+import { FLAG, type Outcome } from '../calls/call.js'
+import { type Failure, failureOf } from '../calls/failure.js'
 import type { EntityRecord } from '../records/entity-record.js'
 import { fitsOutbox, outboxLimitError } from './outbox.js'
 import type { Turn } from './turn.js'

@@ -1,7 +1,8 @@
 import { GyreError, errorMessage } from '../../base/error.js'
 import { ReportThrottle } from '../../base/report-throttle.js'
 import type { Cluster } from '../../index.js'
-import { type Call, FLAG, type Failure, entityName, errorOf } from '../calls/call.js'
+import { type Call, FLAG, entityName } from '../calls/call.js'
+import { type Failure, errorOf } from '../calls/failure.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
 import type { FailureKind, FailureLog } from './failure-log.js'
 

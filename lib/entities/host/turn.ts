@@ -6,14 +6,13 @@ import {
   type Call,
   EarlyStartError,
   FLAG,
-  type Failure,
   MAX_TIME_MS,
   checkKey,
   entityName,
-  failureOf,
   isCrashError,
   isUnfinishedCallError,
 } from '../calls/call.js'
+import { type Failure, failureOf } from '../calls/failure.js'
 import type { Deadlines } from '../calls/deadlines.js'
 import {
   type Entity,
@@ -28,6 +27,8 @@ import { type SocketEvent, SocketOutput, type SocketRegistry } from './socket-re
 import type { Invoke } from '../client/stub-factory.js'
 import { type StrayVerdict, type TurnScope, outsideTurn, turns } from './turn-context.js'
 import type { TurnReporter } from './turn-reporter.js'
+import type { TurnTracing } from './turn-tracing.js'
+import { withMigrationHint } from './migration-hint.js'
 
 const MAX_CALL_DEPTH = 32
 /** What `send` returns to code that has outlived its turn. Its methods do nothing. */
@@ -60,6 +61,7 @@ export interface TurnOwner {
   readonly deadlines: Deadlines
   readonly sockets: SocketRegistry
   readonly reporter: TurnReporter
+  readonly tracing: TurnTracing | undefined
   /** Resolves once the state on which the turn is based is committed and known to be current. */
   beforeNestedCall(): Promise<Identity>
   /** Called once when a turn has ended for which `run` returned false. */
@@ -103,6 +105,8 @@ export class Turn implements TurnContext, TurnScope {
   private entity!: Entity
   /** The encoded state that the method received. */
   private before = ''
+  /** The initial state, if stored state has replaced it. */
+  private initial: unknown
   private isDestroyed = false
   private nestedCalls = 0
   private control: AbortController | undefined
@@ -200,7 +204,8 @@ export class Turn implements TurnContext, TurnScope {
     return receiver.createStub(key, (_, method, args) => {
       if (!this.allows('send')) return
       const encoded = this.limited(() => codec.encodeArguments(args, method))
-      const message = { type: name, key, method, args: encoded }
+      const trace = this.owner.tracing?.contextOfMessage(name, method)
+      const message = { type: name, key, method, args: encoded, trace }
       ;(this.messages ??= []).push(message)
     })
   }
@@ -286,6 +291,7 @@ export class Turn implements TurnContext, TurnScope {
       const values = event ? this.openOutput().begin(event) : args.map((text) => codec.decode(text))
       const entity = (this.entity = construct(definition.Class, this))
       const isCurrent = state !== '' && version === definition.version
+      if (state !== '') this.initial = entity.state
       if (isCurrent) entity.state = codec.decode(state)
       else if (state !== '') entity.state = definition.migrate?.(codec.decode(state), version)
       this.before = isCurrent ? state : this.encodeState()
@@ -310,7 +316,14 @@ export class Turn implements TurnContext, TurnScope {
 
   private fail(error: unknown): void {
     this.hasReturned = true
-    this.outcome ??= failureOf(error)
+    this.outcome ??= this.describe(error)
+  }
+
+  private describe(error: unknown): Failure {
+    const failure = failureOf(error)
+    if (this.initial === undefined || this.before === '') return failure
+    const { codec } = this.owner.definition
+    return withMigrationHint(failure, this.initial, () => codec.decode(this.before))
   }
 
   private openOutput(): SocketOutput {

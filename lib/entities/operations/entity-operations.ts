@@ -1,7 +1,8 @@
 import { errorMessage } from '../../base/error.js'
 import type { Cluster, ClusterRing } from '../../index.js'
 import { addOperations, limitStoreTime } from '../backups/index.js'
-import { type Outcome, checkKey, entityName, failureOf } from '../calls/call.js'
+import { type Outcome, checkKey, entityName } from '../calls/call.js'
+import { failureOf } from '../calls/failure.js'
 import type {
   EntityDetails,
   EntityRepair,

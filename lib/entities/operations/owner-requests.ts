@@ -2,7 +2,8 @@ import { Backoff } from '../../base/backoff.js'
 import { GyreError, errorMessage } from '../../base/error.js'
 import type { ClusterRing } from '../../index.js'
 import { TIMEOUT_MS, unsupportedBy } from '../backups/index.js'
-import { type Failure, type Retry, errorOf } from '../calls/call.js'
+import type { Retry } from '../calls/call.js'
+import { type Failure, errorOf } from '../calls/failure.js'
 
 const INITIAL_DELAY_MS = 10
 const MAX_DELAY_MS = 250

@@ -1,4 +1,4 @@
-import type { Failure } from '../calls/call.js'
+import type { Failure } from '../calls/failure.js'
 import type { FinishedCalls } from '../calls/finished-calls.js'
 import type { EntityRow } from '../stores/entity-store.js'
 import { CODEC_MARK } from './value-codec.js'
@@ -48,6 +48,8 @@ export interface OutboxMessage {
   readonly seq: number
   /** When the message was sent, in milliseconds since the Unix epoch. Earlier releases omit it. */
   readonly sentAt?: number | undefined
+  /** The trace context of the turn that has sent the message. */
+  readonly trace?: string | undefined
   /** The number of counted deliveries that have not finished, and the earliest time of the next. */
   attempts?: number | undefined
   retryAt?: number | undefined

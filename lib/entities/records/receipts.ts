@@ -1,5 +1,6 @@
 import { hash32String } from '../../base/hash.js'
-import { type Call, FLAG, type Failure, type Outcome } from '../calls/call.js'
+import { type Call, FLAG, type Outcome } from '../calls/call.js'
+import { type Failure, withoutStacks } from '../calls/failure.js'
 import { endOf, hasFinished } from '../calls/finished-calls.js'
 import type { CallerReceipts, EntityRecord, Receipt } from './entity-record.js'
 import { MAX_VALUE_BYTES } from './value-codec.js'
@@ -111,7 +112,7 @@ export function addReceipt(
   }
   const retentionMs = flags & FLAG.durable ? DURABLE_RETENTION_MS : RETENTION_MS
   entry.expiresAt = Math.max(entry.expiresAt, Math.max(wallMs, startedAt) + retentionMs)
-  const kept = typeof outcome === 'string' ? outcome : { ...outcome, stack: undefined }
+  const kept = typeof outcome === 'string' ? outcome : withoutStacks(outcome)
   const stored = flags & FLAG.message ? '' : kept
   entry.list.push(step === '' ? [seq, step, stored] : [seq, step, stored, hashOf(args)])
   entry.json = undefined
@@ -165,5 +166,6 @@ function lengthOf(receipt: Receipt): number {
 }
 
 function textOf({ 2: outcome }: Receipt): string {
-  return typeof outcome === 'string' ? outcome : (outcome?.message ?? '')
+  if (outcome === null) return ''
+  return typeof outcome === 'string' ? outcome : JSON.stringify(outcome)
 }

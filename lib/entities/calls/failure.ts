@@ -1,0 +1,122 @@
+import { isDeepStrictEqual } from 'node:util'
+import { GyreError, type GyreErrorCode, errorMessage } from '../../base/error.js'
+
+const MAX_TEXT_LENGTH = 8_192
+/** The most causes that are copied. The limit also ends a circular chain. */
+const MAX_CAUSES = 4
+const STANDARD_NAMES = ['name', 'message', 'code', 'stack']
+
+/** An error that a turn has thrown. */
+export interface Failure {
+  readonly name: string
+  readonly message: string
+  readonly code?: string | number | undefined
+  readonly stack?: string | undefined
+  /** The cause, if it is an error. Any other cause is one of the properties. */
+  readonly cause?: Failure | undefined
+  /** The error's other own properties that JSON can represent. */
+  readonly properties?: Readonly<Record<string, unknown>> | undefined
+}
+
+/** Describes any thrown value. This function never throws. */
+export function failureOf(thrown: unknown, causes: number = MAX_CAUSES): Failure {
+  const text = (property: string): string | undefined => {
+    const value = read(thrown, property)
+    return typeof value === 'string' ? value.slice(0, MAX_TEXT_LENGTH) : undefined
+  }
+  const [code, cause] = [read(thrown, 'code'), read(thrown, 'cause')]
+  const isCausedByError = typeof read(cause, 'stack') === 'string'
+  const properties = propertiesOf(thrown, isCausedByError)
+  return {
+    name: text('name') ?? 'Error',
+    message: text('message') ?? errorMessage(thrown).slice(0, MAX_TEXT_LENGTH),
+    code: Number.isFinite(code) ? (code as number) : text('code'),
+    stack: text('stack'),
+    ...(isCausedByError && causes > 0 && { cause: failureOf(cause, causes - 1) }),
+    ...(properties !== undefined && { properties }),
+  }
+}
+
+/** Creates the error that the caller receives, which is the same for local and remote entities. */
+export function errorOf({ name, message, code, stack, cause, properties }: Failure): Error {
+  const options = cause && { cause: errorOf(cause) }
+  const error =
+    name === 'GyreError'
+      ? new GyreError(code as GyreErrorCode, message, options)
+      : new Error(message, options)
+  const field = { writable: true, configurable: true }
+  Object.defineProperty(error, 'name', { ...field, value: name })
+  if (stack !== undefined) error.stack = stack
+  // The copy keeps a local caller from changing the receipt.
+  for (const [key, value] of Object.entries(structuredClone(properties ?? {}))) {
+    Object.defineProperty(error, key, { ...field, value, enumerable: true })
+  }
+  return code === undefined ? error : Object.assign(error, { code })
+}
+
+/** Validates a failure from the network. */
+export function isFailure(value: unknown, causes: number = MAX_CAUSES): value is Failure {
+  const { name, message, cause, properties = {} } = (value ?? {}) as Partial<Failure>
+  const hasValidCause = cause === undefined || (causes > 0 && isFailure(cause, causes - 1))
+  const hasText = typeof name === 'string' && typeof message === 'string'
+  return hasText && typeof properties === 'object' && hasValidCause
+}
+
+/** Returns the form of a failure that a receipt stores. */
+export function withoutStacks({ cause, ...failure }: Failure): Failure {
+  return { ...failure, stack: undefined, ...(cause && { cause: withoutStacks(cause) }) }
+}
+
+/**
+ * Rejects with the error after adding the functions that are awaiting the result to its stack. V8 finds
+ * those functions by following the promises, so a call that succeeds pays nothing for a stack trace.
+ */
+export async function rejectWithCallers(error: unknown): Promise<never> {
+  // The caller's promise follows this function's promise only after the next microtask.
+  await Promise.resolve().then()
+  const callers = new Error().stack?.split('\n').filter((line) => line.includes(' at async '))
+  const stack = read(error, 'stack')
+  if (typeof stack === 'string' && callers?.length) {
+    Reflect.set(error as Error, 'stack', [stack, ...callers].join('\n'))
+  }
+  throw error
+}
+
+function read(value: unknown, property: string): unknown {
+  try {
+    return (value as Record<string, unknown>)[property]
+  } catch {
+    return undefined
+  }
+}
+
+/** Copies the properties that survive JSON unchanged, up to a total size. */
+function propertiesOf(thrown: unknown, isCausedByError: boolean): Failure['properties'] {
+  const entries: [string, unknown][] = []
+  let length = 0
+  for (const name of namesOf(thrown)) {
+    if (STANDARD_NAMES.includes(name) || (name === 'cause' && isCausedByError)) continue
+    const json = toJson(read(thrown, name))
+    if (json === undefined || length + name.length + json.length > MAX_TEXT_LENGTH) continue
+    length += name.length + json.length
+    entries.push([name, JSON.parse(json)])
+  }
+  return entries.length > 0 ? Object.fromEntries(entries) : undefined
+}
+
+function namesOf(thrown: unknown): Iterable<string> {
+  try {
+    return typeof thrown === 'object' ? new Set([...Object.keys(thrown as object), 'cause']) : []
+  } catch {
+    return []
+  }
+}
+
+function toJson(value: unknown): string | undefined {
+  try {
+    const json = JSON.stringify(value)
+    return json !== undefined && isDeepStrictEqual(value, JSON.parse(json)) ? json : undefined
+  } catch {
+    return undefined
+  }
+}

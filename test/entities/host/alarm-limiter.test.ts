@@ -1,0 +1,99 @@
+import t from 'tap'
+import { AlarmLimiter } from '../../../lib/entities/host/alarm-limiter.js'
+import { Entity } from '../../../lib/entities/index.js'
+import { type Members, sleep, withMembers } from '../members.js'
+
+let [running, peak] = [0, 0]
+const startedAt = new Map<string, number[]>()
+class Job extends Entity {
+  state = 0
+  schedule(ms: number) {
+    this.setAlarm(Date.now() + ms)
+  }
+  count() {
+    return this.state
+  }
+  async alarm() {
+    startedAt.set(this.key, [...(startedAt.get(this.key) ?? []), Date.now()])
+    peak = Math.max(peak, ++running)
+    await sleep(this.key.startsWith('slow') ? 20_000 : 1_000)
+    running--
+    this.state++
+  }
+}
+t.beforeEach(() => {
+  running = peak = 0
+  startedAt.clear()
+})
+const putAlarm = (members: Members, key: string, alarm: object) => {
+  const data = JSON.stringify({ format: 1, version: 1, receipts: [], alarm })
+  return members.put('jobs', key, data, 0)
+}
+
+t.test('maxAlarms limits the running alarms, and a waiting alarm blocks no call', async (t) => {
+  await withMembers(1, async (members, world) => {
+    const [jobs] = await members.open('jobs', Job, { maxAlarms: 2 })
+    const keys = [...'abcdefgh']
+    for (const key of keys) await jobs.get(key).schedule(100)
+    await world.sleep(500)
+    const before = Date.now()
+    t.equal(await jobs.get('h').count(), 0)
+    t.ok(Date.now() - before < 50)
+    await jobs.get('g').schedule(60_000)
+    await world.sleep(5_000)
+    t.same([peak, [...startedAt.keys()].join('')], [2, 'abcdefh'])
+  })
+})
+
+t.test('slow retries fill only their own pool, and do not delay a healthy alarm', async (t) => {
+  await withMembers(1, async (members, world) => {
+    const [jobs] = await members.open('jobs', Job)
+    const alarm = { at: Date.now(), failures: 1 }
+    await Promise.all(
+      Array.from({ length: 1_600 }, (_, i) => putAlarm(members, `slow ${i}`, alarm)),
+    )
+    await world.sleep(2_000)
+    const dueAt = Date.now() + 4_000
+    await jobs.get('healthy').schedule(4_000)
+    await world.sleep(5_000)
+    t.ok(startedAt.get('healthy')![0] - dueAt < 100)
+    t.equal(peak, 1_025)
+  })
+})
+
+t.test('alarms with an unfinished attempt are reported, and run one at a time', async (t) => {
+  await withMembers(1, async (members, world) => {
+    const [jobs] = await members.open('jobs', Job)
+    const at = Date.now() + 8_000
+    for (const key of 'abc') await putAlarm(members, key, { at, attempts: 1 })
+    await world.sleep(6_000)
+    t.equal(members.faults.length, 3)
+    t.match(members.faults[0].message, /\.alarm\(\) was running when its owner stopped/)
+    t.equal(startedAt.size, 0)
+    await world.sleep(6_000)
+    t.same([peak, startedAt.size, await jobs.get('c').count()], [1, 3, 1])
+  })
+})
+
+t.test('an ordinary alarm costs one commit, and an inherited alarm is counted first', async (t) => {
+  await withMembers(2, async (members, world) => {
+    const jobs = await members.open('jobs', Job)
+    await jobs[0].get('a').schedule(3_000)
+    members.writes = 0
+    await world.sleep(5_000)
+    t.equal(members.writes, 1)
+    await jobs[0].get('a').schedule(0)
+    await world.sleep(500)
+    world.kill(jobs.findIndex(({ ring }) => ring.owns('a')))
+    await world.until(() => startedAt.get('a')?.length === 3, 3_000)
+    t.match(JSON.parse((await members.row('jobs', 'a'))!.data).alarm, { attempts: 1 })
+    await world.sleep(1_500)
+    t.equal(JSON.parse((await members.row('jobs', 'a'))!.data).alarm, undefined)
+  })
+})
+
+t.test('the number of waiting alarms is bounded', async (t) => {
+  const limiter = new AlarmLimiter(1, () => {})
+  for (let i = 0; i <= 100_001; i++) limiter.admit(`${i}`, 'punctual')
+  t.same([limiter.isWaiting('100000'), limiter.isWaiting('100001')], [true, false])
+})

@@ -1,0 +1,111 @@
+import t from 'tap'
+import { Entity } from '../../../lib/entities/index.js'
+import { simulate } from '../../../sim/index.js'
+import { Members, type World, never, sleep } from '../members.js'
+
+// Members 0 and 1 host the entities that start the work, and all other members host the targets.
+
+let crash: (index: number) => unknown
+class Target extends Entity<any> {
+  state: unknown[] = []
+  async take(value: unknown) {
+    if (value === 'poison') await crash(this.env.id)
+    return this.state.push(value)
+  }
+  read() {
+    return this.state
+  }
+}
+class Source extends Entity<any> {
+  state = 0
+  post(values: unknown[]) {
+    for (const value of values) this.send<Target>(this.env.targets, 't').take(value)
+  }
+  nest() {
+    return this.env.targets.get('t').take('poison')
+  }
+  postNest() {
+    this.send<Source>(this.env.sources, 'relay').nest()
+  }
+  schedule() {
+    this.setAlarm(Date.now())
+  }
+  alarm() {
+    return this.nest()
+  }
+}
+
+async function withMembers(nodes: number, body: (members: Members, world: World) => Promise<void>) {
+  await simulate({ nodes, seed: 1 }, async (world) => {
+    const join = (_: unknown, i: number) => world.join(i, { roles: [i < 2 ? 'source' : 'target'] })
+    const clusters = await Promise.all(Array.from({ length: nodes }, join))
+    await world.sleep(2_000)
+    await body(new Members(world, clusters), world)
+  })
+}
+
+async function setUp(members: Members, world: World, hangs = false) {
+  const exits: number[] = []
+  crash = (index) => {
+    exits.push(Date.now())
+    if (hangs) world.stall(index, 3_600_000)
+    else world.kill(index)
+    return never()
+  }
+  const targets = await members.open('targets', Target, { ring: { slots: 4, role: 'target' } })
+  const sources = await members.open('sources', Source, { ring: { slots: 4, role: 'source' } })
+  return { exits, sources, source: sources[0].get('s'), target: targets[0].get('t') }
+}
+
+for (const hangs of [false, true]) {
+  t.test(`a call fails once two owners have ${hangs ? 'hung' : 'died'}`, async (t) => {
+    await withMembers(6, async (members, world) => {
+      const { exits, target } = await setUp(members, world, hangs)
+      await t.rejects(target.take('poison'), { code: 'CALL_LOST', message: /two owners died/ })
+      t.same([exits.length, await target.take('next')], [2, 1])
+    })
+  })
+}
+
+const STARTS: Record<string, (source: any) => Promise<unknown>> = {
+  'a message in a batch': (source) => source.post([1, 2, 3, 'poison', 4]),
+  'the nested call of an alarm': (source) => source.schedule(),
+  'the nested call of a message': (source) => source.postNest(),
+}
+for (const [name, start] of Object.entries(STARTS)) {
+  t.test(`${name} ends two members, and is then retried slowly`, async (t) => {
+    await withMembers(7, async (members, world) => {
+      const { exits, source, target } = await setUp(members, world)
+      await start(source)
+      await world.sleep(9_000)
+      t.equal(exits.length, 2)
+      await world.sleep(100_000)
+      t.equal(exits.length, 3)
+      t.match(
+        members.faults.map(({ message }) => message).join(),
+        /may have caused that|two owners/,
+      )
+      crash = () => {}
+      await world.sleep(70_000)
+      t.same(await target.read(), name.includes('batch') ? [1, 2, 3, 'poison', 4] : ['poison'])
+    })
+  })
+}
+
+t.test('a new owner counts the messages that it inherits before it delivers them', async (t) => {
+  await withMembers(4, async (members, world) => {
+    const { sources, source } = await setUp(members, world)
+    const owner = sources.findIndex(({ ring }) => ring.owns('s'))
+    const outbox = async () => JSON.parse((await members.row('sources', 's'))!.data).outbox
+    crash = () => sleep(4_000)
+    await source.post(['poison', 'next'])
+    await world.sleep(100)
+    t.equal((await outbox())[0].attempts, undefined)
+    world.kill(owner)
+    await world.sleep(2_500)
+    t.match(await outbox(), [{ attempts: 1 }, { attempts: 1 }])
+    await world.sleep(3_000)
+    t.equal(await outbox(), undefined)
+    t.match((await members.row('targets', 't'))?.data, '"state":["poison","next"]')
+  })
+})
