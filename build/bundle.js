@@ -1,10 +1,13 @@
 // Bundles the code of the package into a few ES modules.
-import { build } from 'esbuild'
+import { build, transform } from 'esbuild'
 import { readFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
+import { chunkRenamer } from './chunk-names.js'
 import { embedFiles } from './embedded-files.js'
 import { inlinePackages } from './inline-packages.js'
 import { NEEDS_REQUIRE, REQUIRE_SHIM } from './require-shim.js'
+
+const TARGET = 'node20.19'
 
 /** Returns the relative URL by which the file `from` refers to the file or folder `to`. */
 const relativeUrl = (from, to) => {
@@ -33,9 +36,8 @@ const markRelativeUrls = {
 
 /** Resolves the `IN_DIST` placeholders in code that will be written to `path`. */
 export function placeIn(path, text) {
-  // esbuild may wrap a long line inside the path string, using a backslash and a line break.
-  const code = text.replaceAll(/IN_DIST\(\s*"(.*?)"\s*\)/gs, (_, target) => {
-    return JSON.stringify(relativeUrl(path, join('dist', target.replaceAll('\\\n', ''))))
+  const code = text.replaceAll(/IN_DIST\("(.*?)"\)/g, (_, target) => {
+    return JSON.stringify(relativeUrl(path, join('dist', target)))
   })
   if (/\bIN_DIST\(/.test(code)) {
     throw new Error(`could not resolve an IN_DIST() placeholder in "${path}"`)
@@ -58,8 +60,19 @@ export function prepareForBundlers(path, text) {
   const code = text
     .replaceAll(/\bimport\((?=\s*"\.)/g, 'import(/* webpackMode: "eager" */')
     .replaceAll(/\bcreateRequire\d*\(\s*import\.\s*meta\.\s*url\s*\)/g, HIDDEN_REQUIRE)
-  if (!NEEDS_REQUIRE.test(code.replaceAll('\\\n', ''))) return code
-  return `import${JSON.stringify(relativeUrl(path, REQUIRE_SHIM))};${code}`
+  if (!NEEDS_REQUIRE.test(code)) return code
+  return `import ${JSON.stringify(relativeUrl(path, REQUIRE_SHIM))};\n${code}`
+}
+
+/**
+ * Removes the comments, which Node.js would have to read at every start, except those that name the source file of
+ * the code below them. esbuild drops comments only together with the whitespace, so a second pass restores the layout.
+ */
+async function removeComments(text) {
+  const options = { target: TARGET, legalComments: 'inline' }
+  const marked = text.replaceAll(/^\/\/ (?=\S+\.[cm]?[jt]s$)/gm, '//! ')
+  const { code } = await transform(marked, { ...options, minifyWhitespace: true })
+  return (await transform(code, options)).code
 }
 
 /**
@@ -71,25 +84,27 @@ export async function bundle(entryPoints) {
     entryPoints,
     outbase: '.',
     outdir: 'dist',
-    chunkNames: 'chunks/[name]-[hash]',
+    chunkNames: 'chunks/chunk-[hash]',
     bundle: true,
     splitting: true,
     format: 'esm',
     platform: 'node',
-    target: 'node20.19',
+    target: TARGET,
     packages: 'external',
     legalComments: 'none',
-    // Removing whitespace halves the code that Node.js must read. Names are kept and lines stay short, so
-    // that stack traces remain readable.
-    minifyWhitespace: true,
-    lineLimit: 120,
     plugins: [embedFiles, markRelativeUrls, inlinePackages],
     metafile: true,
     write: false,
   })
-  return outputFiles.map(({ path: absolute, text }) => {
+  const rename = chunkRenamer(metafile.outputs)
+  const files = outputFiles.map(async ({ path: absolute, text }) => {
     const path = relative('.', absolute).replaceAll('\\', '/')
     const imports = metafile.outputs[path].imports.filter(({ external }) => !external)
-    return { path, text, imports: imports.map((one) => one.path) }
+    return {
+      path: rename(path),
+      text: rename(await removeComments(text)),
+      imports: imports.map((one) => rename(one.path)),
+    }
   })
+  return Promise.all(files)
 }

@@ -13,8 +13,6 @@ async function convert({ path, text }) {
     supported: { 'dynamic-import': false },
     define: { 'import.meta.url': '__moduleUrl' },
     banner: `"use strict";const __moduleUrl=require("node:url").pathToFileURL(__filename).href;`,
-    minifyWhitespace: true,
-    lineLimit: 120,
   })
   return [inCopy(path), code]
 }

@@ -1,5 +1,6 @@
 // Builds dist/ from lib/ and sim/. Type declarations are emitted per file, but the code is bundled
 // into a few files. The bundle loads three times as fast as hundreds of separate files would.
+// It is not minified, and its files are named after their sources, so that stack traces are readable.
 //
 // With --check, nothing is written. The script type-checks the whole repository instead, and checks
 // that each pure layer compiles without the Node.js types.

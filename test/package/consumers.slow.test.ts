@@ -40,7 +40,7 @@ t.test('the package is small and passes publint and attw', async (t) => {
   ]
   await run('npm', pack)
   const tarball = join(dir, 'gyre-0.1.0.tgz')
-  t.ok(statSync(tarball).size < 2_000_000, 'the tarball is smaller than 2 MB')
+  t.ok(statSync(tarball).size < 2_100_000, 'the tarball is smaller than 2.1 MB')
   const bin = (name: string): string => `node_modules/.bin/${name}`
   // Only Jest's module mapper loads gyre/commonjs. TypeScript code always imports the ordinary names.
   const attw = [tarball, '--profile', 'esm-only', '--exclude-entrypoints', 'commonjs']
