@@ -22,6 +22,7 @@ const CHECKS = {
     '--minutes',
     '10',
   ],
+  'negative-controls': ['dist/lib/cli/main.js', 'sim', 'run', 'negative-controls'],
   planned: sweep('planned', 1_000),
   'planned-leave': sweep('planned-leave', 1_000),
   available: sweep('ring-swarm', 1_000),

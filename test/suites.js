@@ -1,6 +1,6 @@
 // Defines which test files each npm script runs. The suffix of a file is its kind:
 //
-//     NAME.test.ts         A quick test. The quick tests of one folder share a process.
+//     NAME.test.ts         A quick test, which needs none of the extras.
 //     NAME.slow.test.ts    Needs much CPU time, and passes however slowly it runs.
 //     NAME.real.test.ts    Uses real time, sockets or processes, and mostly waits.
 //     NAME.alone.test.ts   Uses real time, and cannot run beside another file that does.
@@ -19,6 +19,15 @@ const isIn = (file, ...folders) => folders.includes(file.split(/[/.]/)[1])
 export function kindOf(file) {
   const suffix = /\.(slow|real|alone)\.test\.ts$/.exec(file)?.[1]
   return suffix ?? (isIn(file, 'released') ? 'real' : 'quick')
+}
+
+/**
+ * Returns the name of the process that runs a file. Loading and optimising the code takes seconds,
+ * so quick files share a process for each top-level folder, and slow files for each of its folders.
+ */
+export function processOf(file) {
+  const depth = { quick: 2, slow: 3 }[kindOf(file)]
+  return file.split('/', depth).join('/')
 }
 
 /** Whether a test file runs more seeds or rounds if TEST_ROUNDS is "all". */

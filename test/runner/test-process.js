@@ -38,6 +38,12 @@ function entryOf({ name, files }) {
   return entry
 }
 
+function flagsOf({ kind }) {
+  // Simulations create short-lived objects at a high rate, so a larger young generation saves time.
+  const heap = ['quick', 'slow'].includes(kind) ? ['--min-semi-space-size=16'] : []
+  return [...heap, '--import=./test/typescript.mjs']
+}
+
 /** Returns the seconds that the tests after each marker took, by file. */
 function secondsByFile(output) {
   const sections = output.split(/^# file: /m).slice(1)
@@ -63,7 +69,7 @@ export async function runTestProcess(job, isBackground) {
   // With a pipe instead of a file, a leaked grandchild could keep the job from finishing.
   const descriptor = openSync(log, 'w')
   const startMs = performance.now()
-  const child = spawn(process.execPath, ['--import=./test/typescript.mjs', entryOf(job)], {
+  const child = spawn(process.execPath, [...flagsOf(job), entryOf(job)], {
     env: { ...process.env, ...job.env, TAP_TIMEOUT: String(job.timeoutSeconds) },
     stdio: ['ignore', descriptor, descriptor],
     timeout: (job.timeoutSeconds + KILL_DELAY_SECONDS) * 1_000,

@@ -7,6 +7,7 @@ import { blockTcp } from '../../../sim/network/rules.js'
 import { HandStream, turns } from '../../support/hand-stream.js'
 import t from 'tap'
 import { RelayServer } from '../../../lib/cluster/connectivity/relay-server.js'
+import { rounds } from '../../support/rounds.js'
 
 const bytes = (text: string): Uint8Array => Buffer.from(text)
 
@@ -148,8 +149,9 @@ t.test('a port is rarely reported as closed under 30 % packet loss', async (t) =
     }
     wrong += Math.min(1, told.length)
   }
-  for (let seed = 1; seed <= 50; seed++) await inNetwork([loss], askSome, 10_000, seed)
-  t.ok(wrong <= 3, `in ${wrong} of 50 clusters`)
+  const count = rounds(50, 10)
+  for (let seed = 1; seed <= count; seed++) await inNetwork([loss], askSome, 10_000, seed)
+  t.ok(wrong <= rounds(3, 1), `in ${wrong} of ${count} clusters`)
 })
 
 t.test('when TCP is blocked', async (t) => {

@@ -7,7 +7,6 @@ import { bench, benchExitCode, formatWorkload } from '../../../sim/command/bench
 import { ownershipLines } from '../../../sim/command/explore-command.js'
 import { EventQueueBenchmark } from '../../../sim/runs/event-queue-benchmark.js'
 import { call } from '../../support/sim-terminal.js'
-import '../../support/children.js'
 
 const dir = mkdtempSync(join(tmpdir(), 'gyre-sim-'))
 t.teardown(() => rmSync(dir, { recursive: true }))

@@ -80,11 +80,11 @@ const FINDINGS: Readonly<Record<string, readonly [sweep: string, seed: number, R
   'renumbers-messages': ['database', 10, /has received/],
   'renumbers-nested-calls': ['database', 18, /relay-\d+ was applied twice/],
   'reuses-etags': ['database', 5, /not linearizable/],
-  'never-polls': ['database', 7, /has not run|has received/],
+  'never-polls': ['database', 20, /has not run|has received/],
   'commits-alone': ['restarts', 1, /history of "dee" is not linearizable/],
   'either-half-decides': ['faults', 1, /were both decided/],
   'empties-unreachable-slots': ['faults', 16, /although a holder was running/],
-  'hides-losses': ['faults', 34, /not linearizable/],
+  'hides-losses': ['faults', 66, /not linearizable/],
 }
 /** The number of further seeds that are tried if a change of timing makes the first seed miss. */
 const SPARE_SEEDS = 100

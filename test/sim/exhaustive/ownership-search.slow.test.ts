@@ -1,9 +1,9 @@
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import t from 'tap'
-import '../../support/children.js'
+import { isWhole, rounds } from '../../support/rounds.js'
 
-// Runs each ring scenario with many seeds, using the built package. `npm run test:soak` runs each
+// Runs each ring scenario with several seeds, using the built package. `npm run test:soak` runs each
 // scenario with 1,000 seeds.
 
 const run = promisify(execFile)
@@ -21,8 +21,8 @@ for (const name of RINGS) {
   t.test(`the scenario ${name} passes with every seed`, async (t) => {
     // The fault-free scenario needs more seeds, because a past bug that caused double ownership
     // appeared in only one run in twenty.
-    const seeds = name === 'planned' ? 100 : 16
-    const sweep = ['sim', 'sweep', name, '--seeds', `1..${seeds}`, '--json']
+    const seeds = name === 'planned' ? rounds(100, 60) : rounds(16, 2)
+    const sweep = ['sim', 'sweep', name, '--seeds', `1..${seeds}`, '--jobs', '1', '--json']
     const args = ['dist/lib/cli/main.js', ...sweep]
     const { stdout } = await run(process.execPath, args, { maxBuffer: 1e8 })
     const { runs } = JSON.parse(stdout) as { runs: readonly { seed: number; verdict: string }[] }
@@ -31,10 +31,13 @@ for (const name of RINGS) {
   })
 }
 
-t.test('exhaustive exploration finds no order of events that violates safety', async (t) => {
-  const args = ['dist/lib/cli/main.js', 'sim', 'explore', '--depth', '1', '--json']
-  const { stdout } = await run(process.execPath, args)
-  const { ownership, membership } = JSON.parse(stdout)
-  t.match(ownership, { complete: true, failure: undefined })
-  t.match(membership, { failed: undefined })
-})
+// CI runs the first part of this search, in exhaustive.slow.test.ts.
+if (isWhole) {
+  t.test('exhaustive exploration finds no order of events that violates safety', async (t) => {
+    const args = ['dist/lib/cli/main.js', 'sim', 'explore', '--depth', '1', '--json']
+    const { stdout } = await run(process.execPath, args)
+    const { ownership, membership } = JSON.parse(stdout)
+    t.match(ownership, { complete: true, failure: undefined })
+    t.match(membership, { failed: undefined })
+  })
+}

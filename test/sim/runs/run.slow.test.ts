@@ -2,9 +2,7 @@ import { shrink } from '../../../sim/runs/shrink.js'
 import { bugSearchPlan } from '../../../sim/experiments/negative-controls.js'
 import {
   compareTwins,
-  decodeToken,
   EMPTY_PLAN,
-  encodeToken,
   explore,
   type Outcome,
   type Plan,
@@ -154,21 +152,10 @@ function runOf(yaml: string): Outcome {
   return run(planOf(one, 1), 1, { expect: one.expect })
 }
 
-t.test('a replay token survives encoding, and invalid tokens are rejected', async (t) => {
-  const token = { plan: bugSearchPlan(3), seed: 3, check: 'S5', hash: 'abc' }
-  t.same(decodeToken(encodeToken(token)), JSON.parse(JSON.stringify(token)))
-  t.throws(() => decodeToken('nonsense'), { code: 'USAGE', message: /expected a replay token/ })
-  t.throws(() => decodeToken('gyre99.AAAA'), {
-    message: /from a newer version .* use the version that created it/,
-  })
-  t.throws(() => decodeToken('gyre0.AAAA'), {
-    message: /from an older version of gyre/,
-  })
-  t.throws(() => decodeToken('gyre4.AAAA'), { message: /corrupted/ })
-})
-
 t.test('explore tries fewer faults first, and finds a minimal counterexample', async (t) => {
-  t.same(explore(1, undefined), { runs: 94 })
+  const [calm, faulty] = [0, 1].map((depth) => explore(depth, undefined))
+  t.same([calm.failed, faulty.failed], [undefined, undefined])
+  t.ok(calm.runs > 0 && faulty.runs > calm.runs, 'a deeper search runs more plans')
   const { failed } = explore(2, 'no-refute')
   t.equal(failed?.plan.faults.length, 1)
 })

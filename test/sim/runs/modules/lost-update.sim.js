@@ -1,7 +1,9 @@
 // A counter with a lost-update bug: another node can write between one node's read and its write.
 import { simulation } from 'gyre/sim'
 
-export default simulation({ nodes: 4, swarm: { faults: 3 }, durationMs: 30_000 }, async (world) => {
+const swarm = { faults: 3, fromMs: 1_000, untilMs: 2_000 }
+
+export default simulation({ nodes: 4, swarm, durationMs: 3_000 }, async (world) => {
   await world.joinAll()
   const add = async (index) => {
     const { store } = world.node(index)

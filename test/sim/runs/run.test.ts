@@ -1,0 +1,30 @@
+import t from 'tap'
+import { bugSearchPlan } from '../../../sim/experiments/negative-controls.js'
+import { EMPTY_PLAN, type Plan, run } from '../../../sim/index.js'
+import { decodeToken, encodeToken } from '../../../sim/runs/token.js'
+
+t.test(
+  'a run passes its checks, and its trace depends only on the plan and the seed',
+  async (t) => {
+    const faults: Plan['faults'] = [{ kind: 'kill', atMs: 1_000, nodes: [1] }]
+    const plan: Plan = { ...EMPTY_PLAN, nodes: 3, durationMs: 3_000, faults }
+    const [first, repeated, other] = [1, 1, 2].map((seed) => run(plan, seed))
+    t.equal(first.verdict, 'pass')
+    t.ok(first.figures.detectionMs > 0, 'the run measures the detection of the kill')
+    t.equal(repeated.hash, first.hash)
+    t.not(other.hash, first.hash)
+  },
+)
+
+t.test('a replay token survives encoding, and invalid tokens are rejected', async (t) => {
+  const token = { plan: bugSearchPlan(3), seed: 3, check: 'S5', hash: 'abc' }
+  t.same(decodeToken(encodeToken(token)), JSON.parse(JSON.stringify(token)))
+  t.throws(() => decodeToken('nonsense'), { code: 'USAGE', message: /expected a replay token/ })
+  t.throws(() => decodeToken('gyre99.AAAA'), {
+    message: /from a newer version .* use the version that created it/,
+  })
+  t.throws(() => decodeToken('gyre0.AAAA'), {
+    message: /from an older version of gyre/,
+  })
+  t.throws(() => decodeToken('gyre4.AAAA'), { message: /corrupted/ })
+})
