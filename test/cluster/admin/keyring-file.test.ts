@@ -20,7 +20,7 @@ import { onWindows, posix } from '../../support/systems.js'
 
 /**
  * Makes keyring writes synchronous, because simulated time would not wait for a real disk. Slow
- * disks are covered by test/files/file-durability.slow.test.ts.
+ * disks are covered by test/files/file-durability.test.ts.
  */
 function standStill(t: Test): void {
   const { persist: keep } = KeyringFile.prototype

@@ -1,12 +1,12 @@
 import t from 'tap'
-import type { OwnershipProtocol } from '../../../lib/rings/ownership/index.js'
+import type { OwnershipProtocol } from '../../../../lib/rings/ownership/index.js'
 import {
   SlotOwnershipCheck,
   type CheckedMember,
-} from '../../../sim/checks/rings/slot-ownership-check.js'
-import { World } from '../../../sim/index.js'
-import * as Partitions from '../../../sim/network/partitions.js'
-import * as Rules from '../../../sim/network/rules.js'
+} from '../../../../sim/checks/rings/slot-ownership-check.js'
+import { World } from '../../../../sim/index.js'
+import * as Partitions from '../../../../sim/network/partitions.js'
+import * as Rules from '../../../../sim/network/rules.js'
 
 /** Creates a fake ring member that claims to own the given slots. */
 function actor(index: number, slots: readonly number[], term = 1n): CheckedMember {
