@@ -4,7 +4,10 @@
 import { spawn } from 'node:child_process'
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
+import { dirname } from 'node:path'
 import { parseArgs } from 'node:util'
+import { LAYERS } from '../../rules.js'
+import { SUITES } from '../suites.js'
 import { mutantsOf, sampleOf } from './mutants.js'
 
 const { values, positionals } = parseArgs({
@@ -55,14 +58,20 @@ function scriptFails(script, mutant, args) {
   })
 }
 
+/** Returns the folder of the innermost layer in rules.js that contains a file. */
+function layerOf(file) {
+  const folders = LAYERS.map(({ path }) => path).filter((path) => file.startsWith(`${path}/`))
+  return folders.toSorted((a, b) => b.length - a.length)[0] ?? dirname(file)
+}
+
+/** Returns the tests in the folder that mirrors a layer, except for those that use real time. */
 function testsOf(layer) {
-  return readdirSync(`test/${layer}`, { recursive: true })
-    .filter((name) => name.endsWith('.test.ts'))
-    .map((name) => `test/${layer}/${name}`)
+  const folder = `test/${layer}/`.replace('/lib/', '/')
+  return SUITES.systems.files.filter((file) => file.startsWith(folder))
 }
 
 async function verdictOf(mutant) {
-  const [, layer] = mutant.file.split('/')
+  const layer = layerOf(mutant.file)
   const tests = testsOf(layer)
   if (
     values.only !== 'sweeps' &&
@@ -92,7 +101,7 @@ const chosen =
     ? survivors
     : sampleOf(all, Number(values.sample ?? all.length), Number(values.seed))
 // Run once without a mutant, because tests that already fail would report every mutant as detected.
-for (const layer of new Set(chosen.map(({ file }) => file.split('/')[1]))) {
+for (const layer of new Set(chosen.map(({ file }) => layerOf(file)))) {
   const scripts = [
     ['tests', 'test/mutate/run-test-files.js', testsOf(layer)],
     ['sweeps', 'test/mutate/sweeps.js', [layer]],

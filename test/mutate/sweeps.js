@@ -22,7 +22,7 @@ const LONG = [
   'heal-split',
 ]
 
-const ofRings = ['ownership', 'ring', 'state'].includes(layer)
+const ofRings = /^lib\/(rings|state)\b/.test(layer)
 const rank = ({ name, plan }) =>
   (LONG.includes(name) ? 4 : 0) + ((plan.ring !== undefined) === ofRings ? 0 : 1)
 const scenarios = shippedScenarios().toSorted((a, b) => rank(a) - rank(b))
