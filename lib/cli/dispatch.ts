@@ -56,7 +56,7 @@ const verbs = Object.keys(ADMIN_COMMANDS).map((name): [string, Command] => {
   return [name, withHelp(helpOf(name), (args, terminal) => runAdminCommand(name, args, terminal))]
 })
 
-const COMMANDS: Commands = {
+export const COMMANDS: Commands = {
   agent: withHelp(AGENT_HELP, agent),
   init: withHelp(INIT_HELP, init),
   // The large commands are imported on demand, so that agents start faster.

@@ -34,7 +34,7 @@ interface ActionRequest {
 type Action = (cluster: Cluster, request: ActionRequest) => unknown
 
 /** The actions that an operator can run, by name. */
-const ACTIONS: Readonly<Record<string, Action>> = {
+export const ACTIONS: Readonly<Record<string, Action>> = {
   /** Moves all slots to other members without leaving the cluster. */
   drain: (_, { setTraits }) => setTraits({ weight: 0 }),
   weight: (_, { of, setTraits }) => setTraits({ weight: of.trim() === '' ? NaN : Number(of) }),

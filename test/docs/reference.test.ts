@@ -12,6 +12,8 @@ import {
   membersOf,
 } from '../../docs/generator/public-api.js'
 import { FAMILIES } from '../../lib/observe/metrics.js'
+import { ACTIONS } from '../../lib/observe/operator-actions.js'
+import { COMMANDS } from '../../lib/cli/dispatch.js'
 import { ADMIN_COMMANDS } from '../../lib/cli/admin/admin-commands.js'
 
 // These tests check that the pages in docs/reference are complete and up to date. Each test takes a
@@ -198,8 +200,7 @@ t.test('exactly the experimental protocol options are marked with a category', a
 })
 
 t.test('every command is on the command line page', async (t) => {
-  const [table] = findAll(read('lib/cli/dispatch.ts'), /^const COMMANDS\b.*\n([^]*?)^\}/gm)
-  const commands = [...findAll(table, /^ {2}(\w+):/gm), ...Object.keys(ADMIN_COMMANDS)]
+  const commands = Object.keys({ ...COMMANDS, ...ADMIN_COMMANDS })
   t.same(differences(commands, findAll(page('cli'), /^### gyre (\w+)$/gm)), [])
 })
 
@@ -212,9 +213,7 @@ t.test('every read-only route is on the admin API page', async (t) => {
 })
 
 t.test('every action is on the admin API page', async (t) => {
-  const source = read('lib/observe/operator-actions.ts')
-  const [table] = findAll(source, /^const ACTIONS\b.*\n([^]*?)^\}/gm)
-  const actions = findAll(table, /^ {2}(?:async )?'?([\w-]+)'?[:(]/gm)
+  const actions = Object.keys(ACTIONS)
   t.same(differences(actions, findAll(page('admin-api'), /^### `POST \/actions\/([\w-]+)/gm)), [])
 })
 

@@ -10,7 +10,7 @@ t.test('a paused machine queues its inputs until the receive buffer is full', as
   t.equal(machine.overflowed, 300 - Math.floor(212_992 / 768))
   t.notOk(machine.catchUp(50))
   t.ok(machine.catchUp(100))
-  t.equal(done.length, 277)
+  t.equal(done.length, 300 - machine.overflowed)
   machine.slowUs = 10
   machine.frozenUntil = 0
   machine.defer(1, () => done.push(-1))
