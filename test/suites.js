@@ -33,8 +33,9 @@ export function processOf(file) {
 /** Whether a test file runs more seeds or rounds if TEST_ROUNDS is "all". */
 const hasRounds = (file) => readFileSync(file, 'utf8').includes("/support/rounds.js'")
 
-/** Whether a file tests the product in virtual time, so that it runs on every operating system. */
+/** Whether a file tests the product, and needs neither the extras nor a particular system. */
 function isPortable(file) {
+  if (isIn(file, 'sim') || file.startsWith('test/site/playground.')) return true
   if (isIn(file, 'architecture', 'docs', 'package', 'site')) return false
   return ['quick', 'slow'].includes(kindOf(file))
 }

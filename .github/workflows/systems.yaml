@@ -1,5 +1,5 @@
-# Runs the demo and the portable tests on every supported operating system and Node.js version. The checks of the
-# repository itself and the long tests run only on Linux, in .ci/run.
+# Runs the demo and the portable tests on every supported operating system and Node.js version. These include all quick
+# and virtual-time tests of membership, rings, entities and replication. The other checks run only on Linux, in .ci/run.
 name: systems
 on:
   push: { branches: [main] }
