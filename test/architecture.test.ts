@@ -212,3 +212,16 @@ t.test('every source file is imported by a test, directly or indirectly', async 
   const offenders = sources.filter((file) => !reached.has(file) && !entryPoints.includes(file))
   t.same(offenders, [])
 })
+
+t.test('npm test runs a test of every source folder', async (t) => {
+  const isQuick = (file: string): boolean => /(?<!\.slow|\.real|\.alone)\.test\.ts$/.test(file)
+  const testFolderOf = (file: string): string => join('test', dirname(file).replace(/^lib/, ''))
+  // An index only exports names, so it needs no test of its own.
+  const untested = sources
+    .filter((file) => !file.endsWith('/index.ts'))
+    .filter((file) => {
+      const mirrors = tests.filter((test) => isQuick(test) && dirname(test) === testFolderOf(file))
+      return mirrors.length === 0
+    })
+  t.same([...new Set(untested.map(testFolderOf))], [], 'each of these folders needs a NAME.test.ts')
+})

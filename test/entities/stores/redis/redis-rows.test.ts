@@ -1,0 +1,38 @@
+import t from 'tap'
+import { LAYOUT } from '../../../../lib/entities/stores/redis/entity-scripts.js'
+import { RedisRows } from '../../../../lib/entities/stores/redis/redis-rows.js'
+
+// These tests use a fake server. test/entities/stores/database-stores.real.test.ts uses a real one.
+
+const replying = (...reply: string[]) => new RedisRows(async () => reply, 'app:', 'carts')
+
+/** Returns the head and the data that a commit of the row sends to the server. */
+async function encode(row: { etag: string; data: string; wakeAt?: number }): Promise<string[]> {
+  let sent: string[] = []
+  const evaluate = async (_script: string, _keys: unknown, args: readonly string[]) => {
+    sent = args.slice(-2)
+    return [LAYOUT, 'done']
+  }
+  const change = { action: 'write', key: 'ann', expected: '', row }
+  await new RedisRows(evaluate, 'app:', 'carts').commit([change as never])
+  return sent
+}
+
+t.test('a committed row is loaded unchanged, and wake times sort as strings', async (t) => {
+  const rows = [-1.5, 0, 9, 10, 1e13].map((wakeAt) => ({ etag: 'e', data: '{}', wakeAt }))
+  const encoded = await Promise.all(rows.map(encode))
+  const keys = rows.map((_, index) => `key ${index}`)
+  t.strictSame(await replying(LAYOUT, ...encoded.flat()).load(keys), rows)
+  const heads = encoded.map(([head]) => head)
+  t.same(heads.toSorted(), heads)
+})
+
+t.test('a missing row is undefined, and a partly evicted row is an error', async (t) => {
+  const [missing, evicted] = await replying(LAYOUT, '', '', '', '{}').load(['ann', 'bob'])
+  t.equal(missing, undefined)
+  t.match(evicted, { code: 'BAD_STORE' })
+})
+
+t.test('data with a newer layout is rejected', async (t) => {
+  await t.rejects(replying('99').load(['ann']), /99/)
+})
