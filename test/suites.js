@@ -1,6 +1,6 @@
 // Defines which test files each npm script runs. The suffix of a file is its kind:
 //
-//     NAME.test.ts         A quick test. The quick tests of one folder share a process.
+//     NAME.test.ts         A quick test, which needs none of the extras.
 //     NAME.slow.test.ts    Needs much CPU time, and passes however slowly it runs.
 //     NAME.real.test.ts    Uses real time, sockets or processes, and mostly waits.
 //     NAME.alone.test.ts   Uses real time, and cannot run beside another file that does.
@@ -21,11 +21,21 @@ export function kindOf(file) {
   return suffix ?? (isIn(file, 'released') ? 'real' : 'quick')
 }
 
+/**
+ * Returns the name of the process that runs a file. Loading and optimising the code takes seconds,
+ * so quick files share a process for each top-level folder, and slow files for each of its folders.
+ */
+export function processOf(file) {
+  const depth = { quick: 2, slow: 3 }[kindOf(file)]
+  return file.split('/', depth).join('/')
+}
+
 /** Whether a test file runs more seeds or rounds if TEST_ROUNDS is "all". */
 const hasRounds = (file) => readFileSync(file, 'utf8').includes("/support/rounds.js'")
 
-/** Whether a file tests the product in virtual time, so that it runs on every operating system. */
+/** Whether a file tests the product, and needs neither the extras nor a particular system. */
 function isPortable(file) {
+  if (isIn(file, 'sim') || file.startsWith('test/site/playground.')) return true
   if (isIn(file, 'architecture', 'docs', 'package', 'site')) return false
   return ['quick', 'slow'].includes(kindOf(file))
 }
