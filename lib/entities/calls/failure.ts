@@ -71,15 +71,15 @@ export function withoutStacks({ cause, ...failure }: Failure): Failure {
  * Rejects with the error after adding the functions that are awaiting the result to its stack. V8 finds
  * those functions by following the promises, so a call that succeeds pays nothing for a stack trace.
  */
-export async function rejectWithCallers(error: unknown): Promise<never> {
+export async function rejectWithCallers(reason: unknown): Promise<never> {
   // The caller's promise follows this function's promise only after the next microtask.
   await Promise.resolve().then()
   const callers = new Error().stack?.split('\n').filter((line) => line.includes(' at async '))
-  const stack = read(error, 'stack')
+  const stack = read(reason, 'stack')
   if (typeof stack === 'string' && callers?.length) {
-    Reflect.set(error as Error, 'stack', [stack, ...callers].join('\n'))
+    Reflect.set(reason as Error, 'stack', [stack, ...callers].join('\n'))
   }
-  throw error
+  throw reason
 }
 
 function read(value: unknown, property: string): unknown {

@@ -8,7 +8,7 @@ let inTurn = (): void => {}
 class Probe extends Entity {
   state = {}
   async run() {
-    await null
+    await Promise.resolve()
     inTurn()
   }
 }
