@@ -1,10 +1,10 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
-import { createServer, type AddressInfo } from 'node:net'
 import { join as pathTo } from 'node:path'
 import t from 'tap'
 import { stringify } from 'yaml'
+import { freePort } from '../support/free-port.js'
 import { until } from '../support/until.js'
 import { type Agent, startAgent } from '../support/agent.js'
 
@@ -22,15 +22,6 @@ function shortened(rules: string): string {
   return rules.replaceAll(/\b(\d+)([mh])\b/g, (_, count: string, unit: string) => {
     return `${(Number(count) * (unit === 'm' ? 60 : 3_600)) / SHORTER}s`
   })
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const { port } = server.address() as AddressInfo
-  server.close()
-  await once(server, 'close')
-  return port
 }
 
 t.test(
@@ -103,7 +94,7 @@ t.test(
 
     agents[3].child.kill('SIGKILL')
     const firing = 'ALERTS{alertstate="firing"}'
-    await until(async () => (await ask(firing)).length > 0, 30_000)
+    await until(async () => (await ask(firing)).length > 0)
     t.same(await ask(everFired), [{ alertname: 'GyreMembersFaulty', member: 'shop-3' }])
     await start(3)
     await until(async () => (await ask(firing)).length === 0)

@@ -1,30 +1,43 @@
 import { once } from 'node:events'
-import { createServer } from 'node:net'
+import { createServer, type Server } from 'node:net'
 
 /**
  * The range of ports that tests may use. It is below the ephemeral ports (32,768 and above on
  * Linux), because an outgoing connection could take an ephemeral port before the test binds it.
- * Each process starts at a different offset in the range.
  */
 const [FIRST, COUNT] = [12_000, 20_000]
-let next = (process.pid * 101) % COUNT
+/**
+ * A port stays unbound until its program has started, and again while the program restarts. Each
+ * process therefore reserves whole blocks of ports, by listening on the first port of each block.
+ */
+const BLOCK_SIZE = 20
+
+async function listen(port: number): Promise<Server | undefined> {
+  const server = createServer((socket) => socket.destroy()).listen(port, '127.0.0.1')
+  return once(server, 'listening').then(
+    () => server,
+    () => undefined,
+  )
+}
+
+async function* reservedPorts(): AsyncGenerator<number, never> {
+  for (let block = process.pid; ; block++) {
+    const first = FIRST + ((block * BLOCK_SIZE) % COUNT)
+    const reservation = await listen(first)
+    if (reservation === undefined) continue
+    reservation.unref()
+    for (let port = first + 1; port < first + BLOCK_SIZE; port++) {
+      const probe = await listen(port)
+      if (probe === undefined) continue
+      await once(probe.close(), 'close')
+      yield port
+    }
+  }
+}
+
+const ports = reservedPorts()
 
 /** Returns an unused TCP port on 127.0.0.1, for a program that needs to be given a fixed port. */
 export async function freePort(): Promise<number> {
-  for (;;) {
-    next = (next + 1) % COUNT
-    // Store the port in a constant, because a concurrent call can advance `next` while this call is
-    // waiting.
-    const port = FIRST + next
-    const server = createServer()
-    server.listen(port, '127.0.0.1')
-    const isFree = await once(server, 'listening').then(
-      () => true,
-      () => false,
-    )
-    if (!isFree) continue
-    server.close()
-    await once(server, 'close')
-    return port
-  }
+  return (await ports.next()).value
 }

@@ -1,4 +1,4 @@
-import { execFileSync, spawn, type ChildProcess } from 'node:child_process'
+import { execFile, execFileSync, spawn, type ChildProcess } from 'node:child_process'
 import {
   chownSync,
   existsSync,
@@ -8,11 +8,15 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs'
-import { createServer, type AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
+import { promisify } from 'node:util'
 import './children.js'
+import { freePort } from './free-port.js'
+import { until } from './until.js'
+
+// Slow commands run asynchronously, because the process may be running other tests meanwhile.
+const run = promisify(execFile)
 
 const HOME = '/usr/lib/postgresql'
 
@@ -63,10 +67,10 @@ export async function startPostgres(primary?: PostgresServer): Promise<PostgresS
   const options = { ...as, cwd: dir, stdio: 'ignore' } as const
   const data = join(dir, 'data')
   if (primary === undefined) {
-    execFileSync(`${bin}/initdb`, ['-D', data, '-U', 'gyre', '-A', 'trust', '--no-sync'], options)
+    await run(`${bin}/initdb`, ['-D', data, '-U', 'gyre', '-A', 'trust', '--no-sync'], options)
   } else {
     const copy = ['-d', primary.url, '-D', data, '-R', '-c', 'fast', '--no-sync']
-    execFileSync(`${bin}/pg_basebackup`, copy, options)
+    await run(`${bin}/pg_basebackup`, copy, options)
   }
   const port = await freePort()
   const fast = ['-c', 'fsync=off', '-c', 'listen_addresses=127.0.0.1']
@@ -74,7 +78,7 @@ export async function startPostgres(primary?: PostgresServer): Promise<PostgresS
   let server: ChildProcess
   const up = async (): Promise<void> => {
     server = spawn(`${bin}/postgres`, args, options)
-    for (let i = 0; i < 200 && !isReady(bin, port); i++) await sleep(50)
+    await until(() => isReady(bin, port))
   }
   const end = async (signal: NodeJS.Signals): Promise<void> => {
     if (server.exitCode !== null || server.signalCode !== null) return
@@ -163,19 +167,9 @@ function asPostgres(): { readonly uid?: number; readonly gid?: number } {
   return { uid: id('-u'), gid: id('-g') }
 }
 
-function isReady(bin: string, port: number): boolean {
-  try {
-    execFileSync(`${bin}/pg_isready`, ['-h', '127.0.0.1', '-p', String(port)], { stdio: 'ignore' })
-    return true
-  } catch {
-    return false
-  }
-}
-
-async function freePort(): Promise<number> {
-  const probe = createServer()
-  await new Promise<void>((resolve) => void probe.listen(0, '127.0.0.1', resolve))
-  const { port } = probe.address() as AddressInfo
-  await new Promise((resolve) => probe.close(resolve))
-  return port
+function isReady(bin: string, port: number): Promise<boolean> {
+  return run(`${bin}/pg_isready`, ['-h', '127.0.0.1', '-p', String(port)]).then(
+    () => true,
+    () => false,
+  )
 }
