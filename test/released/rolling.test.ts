@@ -7,7 +7,7 @@ import '../support/children.js'
 import { newKey } from '../../lib/index.js'
 import { freePort } from '../support/free-port.js'
 import { until } from '../support/until.js'
-import { built, nameOf, RELEASES } from './releases.js'
+import { built, nameOf, RELEASES_WITH_OWN_FORMATS } from './releases.js'
 
 // Performs a rolling upgrade of a service while clients send requests. The service is upgraded from
 // an earlier release to the current build.
@@ -52,7 +52,7 @@ async function manifest(t: Test): Promise<(id: string, folder: string) => Promis
   const key = newKey()
   return async (id, folder) => {
     const args = [folder, id, places.get(id)!, join(home, id), seeds, key, JSON.stringify(VOTING)]
-    const child = fork('test/released/member.js', args)
+    const child = fork('test/released/member.js', args, { execArgv: [] })
     t.teardown(() => child.kill('SIGKILL'))
     const [{ address }] = await once(child, 'message')
     return { child, address }
@@ -95,10 +95,13 @@ async function originsOf(members: Iterable<Member>): Promise<Record<string, stri
   return Object.fromEntries(entries)
 }
 
-for (const commit of RELEASES) {
+// The updates mostly wait until a restarted voter can vote again, so they run at the same time.
+t.jobs = RELEASES_WITH_OWN_FORMATS.length
+
+for (const commit of RELEASES_WITH_OWN_FORMATS) {
   // A complete rollback is tested only for the latest release, because that is the release to which
   // operators are most likely to roll back.
-  const rolledBack = commit === RELEASES.at(-1) ? IDS : ['b']
+  const rolledBack = commit === RELEASES_WITH_OWN_FORMATS.at(-1) ? IDS : ['b']
   t.test(
     `members of ${nameOf(commit)} are updated and rolled back without a failed request or a lost state`,
     async (t) => {
@@ -115,6 +118,7 @@ for (const commit of RELEASES) {
       const failed: string[] = []
       const counts = new Map<string, number>()
       let asked = 0
+      let isHandingOver = false
       const over = new AbortController()
       const ask = async (path: string, by: number): Promise<number> => {
         const { address } = [...members.values()][asked++ % members.size]
@@ -130,7 +134,8 @@ for (const commit of RELEASES) {
             () => counts.set(path, (counts.get(path) ?? 0) + 1),
             (error) => failed.push(`${path}: ${error.message} ${error.cause ?? ''}`),
           )
-          await sleep(5)
+          // The requests that matter are those during a handoff, so the others are kept rare.
+          await sleep(isHandingOver ? 15 : 200)
         }
       }
       const clients = ['open', 'sure', 'open', 'sure'].map(client)
@@ -141,6 +146,8 @@ for (const commit of RELEASES) {
       const replace = async (id: string, folder: string): Promise<void> => {
         const isVoter = VOTING.voters.includes(id)
         if (isVoter) await sleep(Math.max(0, voteAgainAt - Date.now()))
+        isHandingOver = true
+        await sleep(200)
         const { child } = members.get(id)!
         members.delete(id)
         const ended = once(child, 'exit')
@@ -150,6 +157,7 @@ for (const commit of RELEASES) {
         members.set(id, await start(id, folder))
         if (isVoter) voteAgainAt = Date.now() + VOTING.takeAfterMs
         await until(() => isWhole([...members.values()]))
+        isHandingOver = false
       }
       for (const id of IDS) await replace(id, now)
       t.strictSame(await originsOf(members.values()), origins, 'the update lost no state')
@@ -159,7 +167,7 @@ for (const commit of RELEASES) {
       over.abort()
       await Promise.all(clients)
       t.same(failed, [])
-      t.ok(asked > 500, `${asked} requests`)
+      t.ok(asked > 200, `${asked} requests`)
       for (const [path, count] of counts) t.equal(await ask(path, 0), count, path)
       for (const [id, member] of members) {
         const { wire, faults } = await reportOf(member)
