@@ -1,6 +1,9 @@
 // Builds the documentation site into site/dist, which any static web server can serve. Run it with
 // `npm run site`. The API reference is generated from the doc comments of the public types, and the
 // playground bundles gyre's real protocol code.
+//
+// Rendering every page takes minutes. For a quick preview, name the pages to render, as in
+// `node site/build.js index.md docs/tutorial.md`.
 import { build as bundle } from 'esbuild'
 import { execFileSync } from 'node:child_process'
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -126,4 +129,11 @@ const options = {
 writeFileSync(join(pages, 'typedoc.json'), JSON.stringify(options))
 runTool('typedoc', 'bin/typedoc', '--options', join(pages, 'typedoc.json'))
 
+const selected = process.argv.slice(2).map((name) => join(pages, name))
+if (selected.length > 0) {
+  for (const name of readdirSync(pages, { recursive: true })) {
+    if (name.endsWith('.md') && !selected.includes(join(pages, name))) rmSync(join(pages, name))
+  }
+  process.env.SITE_IS_PARTIAL = '1'
+}
 runTool('vitepress', 'bin/vitepress.js', 'build', pages, '--outDir', join(site, 'dist'))

@@ -30,8 +30,13 @@ export default defineConfig({
     theme: { light: 'github-light-high-contrast', dark: 'github-dark-high-contrast' },
     anchor: { slugify },
   },
-  // These files are served unchanged, so VitePress does not know them as pages.
-  ignoreDeadLinks: [/proto\/gyre\.proto$/, /LICENSE$/, /deploy\/(Dockerfile|gyre\.(service|lua))$/],
+  // These files are served unchanged, so VitePress does not know them as pages. A partial build
+  // also lacks most pages.
+  ignoreDeadLinks: process.env.SITE_IS_PARTIAL === '1' || [
+    /proto\/gyre\.proto$/,
+    /LICENSE$/,
+    /deploy\/(Dockerfile|gyre\.(service|lua))$/,
+  ],
   themeConfig: {
     search: { provider: 'local' },
     nav: [

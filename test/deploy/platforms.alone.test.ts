@@ -6,6 +6,7 @@ import ts from 'typescript'
 import { newKey } from '../../lib/index.js'
 import { type HostOptions, type HostProcess, NamedHosts } from '../support/named-hosts.js'
 import { withoutNamespaces } from '../support/namespace.js'
+import { isSoak } from '../support/soak.js'
 import { until } from '../support/until.js'
 import { blocksIn, documentsIn } from './platforms/files.js'
 
@@ -165,7 +166,7 @@ for (const [file, name] of Object.entries(MANIFESTS)) {
 /** Waits until a replica has printed a matching line. On failure, shows what it has printed. */
 async function prints(replica: HostProcess, pattern: RegExp): Promise<void> {
   const { child } = replica
-  await until(() => pattern.test(replica.output) || child.stdout!.closed, 20_000).catch(() => {})
+  await until(() => pattern.test(replica.output) || child.stdout!.closed).catch(() => {})
   if (!pattern.test(replica.output)) throw new Error(`expected ${pattern} in:\n${replica.output}`)
 }
 
@@ -204,7 +205,7 @@ async function check(t: Test, model: Model): Promise<void> {
 
 t.jobs = 2
 t.setTimeout(300_000)
-const SELECTED = process.argv.includes('all') ? /./ : /Swarm|ECS|IPv6 pods/
+const SELECTED = isSoak ? /./ : /Swarm|ECS|IPv6 pods/
 for (const [title, model] of Object.entries(MODELS).filter(([name]) => SELECTED.test(name))) {
   t.test(
     `replicas find each other: ${title}`,

@@ -7,12 +7,12 @@ import t, { type Test } from 'tap'
 import '../support/children.js'
 import { type Build, COMMON_BUILDS, OTHER_BUILDS, run, TOOLS } from './bundlers/bundlers.js'
 import { freePort } from '../support/free-port.js'
+import { isSoak } from '../support/soak.js'
 import { until } from '../support/until.js'
 
 // Builds the service that `gyre init` writes, and runs each build away from node_modules. With the
 // argument "all", which `npm run test:soak -- bundlers` passes, the test covers every tool.
 
-const isFull = process.argv.includes('all')
 const root = mkdtempSync(join(tmpdir(), 'gyre-bundlers-'))
 const project = join(root, 'service')
 t.setTimeout(900_000)
@@ -21,7 +21,7 @@ t.teardown(() => rmSync(root, { recursive: true }))
 await run(root, [process.execPath, resolve('dist/lib/cli/main.js'), 'init', 'service'])
 await run(project, ['npm', 'install', '--prefer-offline', '--no-audit', '--no-fund'])
 await run(project, [resolve('node_modules/typescript-native/bin/tsc')])
-if (isFull)
+if (isSoak)
   await run('extras/bundlers', ['npm', 'ci', '--ignore-scripts', '--no-audit', '--no-fund'])
 
 /** Starts a build of the service, and resolves once the service listens. */
@@ -80,7 +80,7 @@ async function deploy(build: Build): Promise<[folder: string, command: string[]]
   return [folder, command]
 }
 
-for (const [name, build] of Object.entries({ ...COMMON_BUILDS, ...(isFull && OTHER_BUILDS) })) {
+for (const [name, build] of Object.entries({ ...COMMON_BUILDS, ...(isSoak && OTHER_BUILDS) })) {
   await t.test(`${name}: the service joins, serves its page and survives a block`, async (t) => {
     t.setTimeout(400_000)
     const [folder, command] = await deploy(build)
@@ -104,7 +104,7 @@ await t.test('gyre can be required from a module loader that has no ES modules',
   t.equal((await run(project, [process.execPath, ...flags])).stdout, 'simulated\n')
 })
 
-if (isFull) {
+if (isSoak) {
   await t.test('without the thread, the same block gets a copy declared faulty', async (t) => {
     t.setTimeout(400_000)
     const [folder, command] = await deploy(COMMON_BUILDS['esbuild (ES module)'])

@@ -7,9 +7,12 @@ import t from 'tap'
 // @ts-expect-error -- rules.js is plain JavaScript, because the linter's configuration imports it too.
 import { EXTENSIONS } from '../../rules.js'
 import '../support/children.js'
+import { isSoak } from '../support/soak.js'
 import { complaints, TSC, TSC_6 } from './consumers/project.js'
 
 const run = promisify(execFile)
+
+t.setTimeout(600_000)
 
 t.test('a strict program compiles with bundler module resolution', async (t) => {
   t.equal(await complaints(t, TSC, '--module', 'esnext', '--moduleResolution', 'bundler'), '')
@@ -42,8 +45,12 @@ t.test('the package is small and passes publint and attw', async (t) => {
   const tarball = join(dir, 'gyre-0.1.0.tgz')
   t.ok(statSync(tarball).size < 2_100_000, 'the tarball is smaller than 2.1 MB')
   const bin = (name: string): string => `node_modules/.bin/${name}`
-  // Only Jest's module mapper loads gyre/commonjs. TypeScript code always imports the ordinary names.
-  const attw = [tarball, '--profile', 'esm-only', '--exclude-entrypoints', 'commonjs']
+  // attw compiles each entry point separately, so only `npm run test:soak -- consumers` checks all of
+  // them. Only Jest's module mapper loads gyre/commonjs. TypeScript code imports the ordinary names.
+  const entries = isSoak
+    ? ['--exclude-entrypoints', 'commonjs']
+    : ['--entrypoints', '.', 'entities']
+  const attw = [tarball, '--profile', 'esm-only', ...entries]
   const [{ stdout }] = await Promise.all([
     run(bin('publint'), ['--strict', tarball]),
     t.resolves(run(bin('attw'), attw)),

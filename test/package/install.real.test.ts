@@ -11,9 +11,11 @@ import { promisify } from 'node:util'
 import t, { type Test } from 'tap'
 import '../support/children.js'
 import { freePort } from '../support/free-port.js'
+import { isSoak } from '../support/soak.js'
 
-// Installs gyre outside its repository with each common package manager. After each installation,
-// the demo and the first program of the README must work.
+// Installs gyre outside its repository, and runs the first program of the README. CI installs a tarball
+// with npm. `npm run test:soak -- install` also installs from a Git URL, a folder and a registry, each
+// of which builds gyre again, uses pnpm and yarn, and runs the demo after each installation.
 
 /** Maximum number of packages that installing gyre may add, including gyre itself. */
 const MAX_PACKAGES = 13
@@ -40,6 +42,9 @@ const env = {
   ...Object.fromEntries(
     Object.entries(process.env).filter(([key]) => !/^(INIT_CWD|npm_(?!config_))/.test(key)),
   ),
+  npm_config_prefer_offline: 'true',
+  npm_config_audit: 'false',
+  npm_config_fund: 'false',
   PATH: `${join(tools, 'node_modules/.bin')}:${process.env.PATH}`,
   // Keep the caches and state of pnpm and yarn inside the test folder.
   XDG_CACHE_HOME: join(dir, 'cache'),
@@ -62,11 +67,14 @@ function project(name: string): string {
 }
 
 /**
- * Checks that an installation works. Runs a small demo, and then runs the README's first program in
- * two processes.
+ * Checks that an installation works. Runs the `gyre` command, and then runs the README's first
+ * program in two processes.
  */
 async function works(t: Test, cwd: string): Promise<void> {
-  t.match(await run(cwd, 'npx', 'gyre', 'demo', '--nodes', '3', '--slots', '64'), /all well/)
+  t.match(await run(cwd, 'npx', 'gyre', 'version'), /^\d+\.\d+\.\d+/)
+  if (isSoak) {
+    t.match(await run(cwd, 'npx', 'gyre', 'demo', '--nodes', '3', '--slots', '64'), /all well/)
+  }
   const programs = readFileSync('README.md', 'utf8').match(/(?<=^```js\n)[^]*?(?=^```)/gm) ?? []
   const program = programs.find((text) => text.includes('slots: 8'))!
   const ports = { 7001: await freePort(), 7002: await freePort() }
@@ -95,6 +103,8 @@ async function works(t: Test, cwd: string): Promise<void> {
   }
 }
 
+t.setTimeout(1_800_000)
+
 t.before(async () => {
   const listed = execFileSync('git', ['ls-files', '-zco', '--exclude-standard'], {
     encoding: 'utf8',
@@ -113,8 +123,6 @@ t.before(async () => {
   await run(clone, 'git', 'add', '-A')
   const author = ['-c', 'user.name=test', '-c', 'user.email=test@localhost']
   await run(clone, 'git', ...author, 'commit', '-qm', 'All')
-  project('tools')
-  await run(tools, 'npm', 'install', 'pnpm@10', 'yarn@1')
 })
 
 t.test('installing a clone that has not been built explains how to build it', async (t) => {
@@ -127,21 +135,8 @@ t.test('installing a clone that has not been built explains how to build it', as
   )
 })
 
-t.test('npm installs gyre from a Git URL', async (t) => {
-  const cwd = project('git')
-  await run(cwd, 'npm', 'install', `git+${pathToFileURL(clone)}`)
-  await works(t, cwd)
-})
-
-t.test('npm installs gyre from a local clone after `npm ci`', async (t) => {
-  await run(clone, 'npm', 'install', '--no-package-lock')
-  const cwd = project('folder')
-  await run(cwd, 'npm', 'install', '../gyre')
-  await works(t, cwd)
-  t.equal(await run(clone, 'git', 'status', '--short'), '', 'nothing in the clone has changed')
-})
-
-t.test('npm, pnpm and yarn install the tarball without running a script', async (t) => {
+t.test('npm installs the tarball without running a script', async (t) => {
+  await run(clone, 'npm', 'install', '--no-package-lock', '--ignore-scripts')
   await run(clone, 'npm', 'pack', '--pack-destination', dir)
   t.equal(await run(clone, 'git', 'status', '--short'), '', 'nothing in the clone has changed')
   const cwd = project('npm')
@@ -149,12 +144,6 @@ t.test('npm, pnpm and yarn install the tarball without running a script', async 
   const [, packages] = /^\s*added (\d+) packages in \w+\s*$/.exec(said) ?? []
   t.ok(Number(packages) <= MAX_PACKAGES, said)
   await works(t, cwd)
-  const others = ['pnpm', 'yarn'].map(async (manager) => {
-    const other = project(manager)
-    await run(other, manager, 'add', tarball)
-    await works(t, other)
-  })
-  await Promise.all(others)
 })
 
 t.test(
@@ -209,33 +198,59 @@ async function build(service: string): Promise<string> {
   return image
 }
 
-t.test(
-  '`gyre init` from a published package depends on the registry version of gyre',
-  async (t) => {
-    const published: string[] = []
-    const registry = createServer((request, response) => {
-      let body = ''
-      request.setEncoding('utf8').on('data', (data) => (body += data))
-      request.on('end', () => {
-        if (request.method === 'PUT') published.push(body)
-        response.writeHead(request.method === 'PUT' ? 201 : 404, {
-          'content-type': 'application/json',
+if (isSoak) {
+  t.test('npm installs gyre from a Git URL', async (t) => {
+    const cwd = project('git')
+    await run(cwd, 'npm', 'install', `git+${pathToFileURL(clone)}`)
+    await works(t, cwd)
+  })
+
+  t.test('npm installs gyre from a local clone after `npm ci`', async (t) => {
+    rmSync(join(clone, 'dist'), { recursive: true })
+    await run(clone, 'npm', 'install', '--no-package-lock')
+    const cwd = project('folder')
+    await run(cwd, 'npm', 'install', '../gyre')
+    await works(t, cwd)
+    t.equal(await run(clone, 'git', 'status', '--short'), '', 'the clone is unchanged')
+  })
+
+  t.test('pnpm and yarn install the tarball', async (t) => {
+    await run(project('tools'), 'npm', 'install', 'pnpm@10', 'yarn@1')
+    for (const manager of ['pnpm', 'yarn']) {
+      const cwd = project(manager)
+      await run(cwd, manager, 'add', tarball)
+      await works(t, cwd)
+    }
+  })
+
+  t.test(
+    '`gyre init` from a published package depends on the registry version of gyre',
+    async (t) => {
+      const published: string[] = []
+      const registry = createServer((request, response) => {
+        let body = ''
+        request.setEncoding('utf8').on('data', (data) => (body += data))
+        request.on('end', () => {
+          if (request.method === 'PUT') published.push(body)
+          response.writeHead(request.method === 'PUT' ? 201 : 404, {
+            'content-type': 'application/json',
+          })
+          response.end('{}')
         })
-        response.end('{}')
-      })
-    }).listen(0, '127.0.0.1')
-    await once(registry, 'listening')
-    t.teardown(() => registry.close())
-    const host = `127.0.0.1:${(registry.address() as AddressInfo).port}`
-    const settings = [`--registry=http://${host}`, `--//${host}/:_authToken=test`]
-    await run(clone, 'npm', 'publish', ...settings)
-    const [{ data }] = Object.values(JSON.parse(published[0])._attachments) as { data: string }[]
-    writeFileSync(join(dir, 'published.tgz'), data, 'base64')
-    const cwd = project('published')
-    await run(cwd, 'npm', 'install', '../published.tgz')
-    await run(cwd, 'npx', 'gyre', 'init', 'shop')
-    const { dependencies } = JSON.parse(readFileSync(join(cwd, 'shop/package.json'), 'utf8'))
-    t.same(dependencies, { gyre: '^0.1.0' })
-    t.notOk(readdirSync(join(cwd, 'shop')).some((name) => name.endsWith('.tgz')))
-  },
-)
+      }).listen(0, '127.0.0.1')
+      await once(registry, 'listening')
+      t.teardown(() => registry.close())
+      const host = `127.0.0.1:${(registry.address() as AddressInfo).port}`
+      const settings = [`--registry=http://${host}`, `--//${host}/:_authToken=test`]
+      await run(clone, 'npm', 'publish', ...settings)
+      const [{ data }] = Object.values(JSON.parse(published[0])._attachments) as { data: string }[]
+      writeFileSync(join(dir, 'published.tgz'), data, 'base64')
+      const cwd = project('published')
+      await run(cwd, 'npm', 'install', '../published.tgz')
+      await run(cwd, 'npx', 'gyre', 'init', 'shop')
+      const { dependencies } = JSON.parse(readFileSync(join(cwd, 'shop/package.json'), 'utf8'))
+      t.same(dependencies, { gyre: '^0.1.0' })
+      t.notOk(readdirSync(join(cwd, 'shop')).some((name) => name.endsWith('.tgz')))
+    },
+  )
+}

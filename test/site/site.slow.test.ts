@@ -8,9 +8,11 @@ import { gzipSync } from 'node:zlib'
 import { chromium, type Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import '../support/children.js'
+import { isSoak } from '../support/soak.js'
 
 // Opens the output of `npm run site` in a browser, in both colour schemes and at narrow and wide
-// viewports.
+// viewports. CI generates the whole API reference, but renders only the pages that it opens.
+// `npm run test:soak -- site` renders every page, which also checks the links, and opens more of them.
 
 const CHROMIUM = '/usr/bin/chromium'
 const DIST = 'site/dist'
@@ -21,15 +23,9 @@ const TYPES: Readonly<Record<string, string>> = {
   '.svg': 'image/svg+xml',
   '.woff2': 'font/woff2',
 }
-const PAGES = [
-  '',
-  'README',
-  'docs/guides/requests',
-  'docs/operations/runbooks',
-  'docs/reference/configuration',
-  'api/',
-  'playground',
-]
+const LONG_PAGES = ['README', 'docs/operations/runbooks', 'docs/reference/configuration']
+const PAGES = ['', 'docs/guides/requests', 'api/', ...(isSoak ? LONG_PAGES : []), 'playground']
+const sourceOf = (path: string): string => `${path.replace(/(?<=^|\/)$/, 'index')}.md`
 
 /** A static file server that appends `.html` to paths without an extension, as web hosts do. */
 const server = createServer((request, response) => {
@@ -92,11 +88,13 @@ async function plays(t: Test, page: Page): Promise<void> {
   await page.getByText('The key is in slot 53').waitFor()
 }
 
+t.setTimeout(900_000)
 t.test(
   'the site is accessible, fits a phone screen, and has a working playground',
-  { skip: existsSync(CHROMIUM) ? false : 'needs Debian’s chromium' },
+  { skip: existsSync(CHROMIUM) ? false : 'needs Debian’s chromium', timeout: 900_000 },
   async (t) => {
-    await promisify(execFile)('npm', ['run', 'site'], { maxBuffer: 1e8 })
+    const selection = isSoak ? [] : PAGES.map(sourceOf)
+    await promisify(execFile)('npm', ['run', 'site', '--', ...selection], { maxBuffer: 1e8 })
     await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve))
     t.teardown(() => server.close().closeAllConnections())
     const { port } = server.address() as AddressInfo
@@ -104,6 +102,8 @@ t.test(
     t.teardown(() => browser.close())
     for (const colorScheme of ['light', 'dark'] as const) {
       const page = await browser.newPage({ colorScheme })
+      // The test runs at a low priority, so a busy machine can delay the browser for a long time.
+      page.setDefaultTimeout(180_000)
       const errors: string[] = []
       let bytes = 0
       page.on('pageerror', ({ message }) => void errors.push(message))
@@ -129,7 +129,7 @@ t.test(
           await page.screenshot({ path: `${name}-1280.png` })
         }
       }
-      await plays(t, page)
+      if (isSoak || colorScheme === 'light') await plays(t, page)
       t.same(errors, [], 'no error, and no request to another host')
       await page.close()
     }

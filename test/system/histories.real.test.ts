@@ -5,7 +5,8 @@ import { withoutNamespaces } from '../support/namespace.js'
 import { noPostgres } from '../support/postgres.js'
 import { noRedis } from '../support/redis.js'
 
-// `npm run test:soak` runs the same test for ten minutes.
+// The run is long enough to start each kind of fault about once. `npm run test:soak -- histories` runs
+// for ten minutes.
 
 const skip = withoutNamespaces() || noPostgres || noRedis
 
@@ -14,7 +15,7 @@ t.test('no write is lost or applied twice under random faults', { skip }, async 
     '--import=./test/typescript.mjs',
     'test/system/histories/history.js',
     '--minutes',
-    '1',
+    '0.6',
   ]
   const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' })
   t.comment(stdout)

@@ -5,18 +5,22 @@ import { checkPartitionHeals } from '../support/network-partition.js'
 import { checkPacketLoss } from '../support/packet-loss.js'
 import { withoutNamespaces } from '../support/namespace.js'
 
-// Runs real processes behind a real firewall. `npm run test:networks` makes each fault last longer,
-// up to two minutes.
+// Runs real processes behind a real firewall. `npm run test:networks` uses more members, and makes each
+// fault last longer, up to two minutes.
 
 const skip = withoutNamespaces()
-const [cutMs, lossyMs, pulledMs] =
-  process.env.NETWORKS === 'slow' ? [60_000, 120_000, 40_000] : [15_000, 20_000, 15_000]
+const isLong = process.env.NETWORKS === 'slow'
+const [cutMs, lossyMs, pulledMs] = isLong ? [60_000, 120_000, 40_000] : [15_000, 20_000, 15_000]
+const [splitMembers, lossyMembers] = isLong ? [16, 32] : [6, 10]
+
+// The short tests mostly wait, so they run at the same time.
+t.jobs = isLong ? 1 : 3
 
 t.test(
   `a cluster that is split in half for ${cutMs / 1_000} s heals automatically`,
   { skip },
   (t) => {
-    return checkPartitionHeals(t, 16, cutMs)
+    return checkPartitionHeals(t, splitMembers, cutMs)
   },
 )
 
@@ -24,7 +28,7 @@ t.test(
   `no member is declared faulty during ${lossyMs / 1_000} s of 20 % packet loss`,
   { skip },
   (t) => {
-    return checkPacketLoss(t, 32, lossyMs)
+    return checkPacketLoss(t, lossyMembers, lossyMs)
   },
 )
 
