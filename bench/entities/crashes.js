@@ -28,10 +28,10 @@ const REPLACEMENTS = [
 ]
 
 /** Kills processes under load. A quarter of the kills happen in a cluster of two members. */
-export function measureKills({ stores, kills }) {
+export function measureKills({ stores, kills, callers }) {
   const killRepeatedly = (system, size, count) => {
     return withService(system, size, async (service) => {
-      await service.startLoad(KEYS)
+      await service.startLoad(KEYS, callers)
       await service.prepareReplacement()
       for (let trial = 0; trial < count; trial++) {
         const replacement = REPLACEMENTS[trial % REPLACEMENTS.length]
@@ -54,10 +54,10 @@ export function measureKills({ stores, kills }) {
 }
 
 /** Restarts each of three members in turn, and waits only until its replacement is ready. */
-export function measureRollingRestarts({ stores, rollouts }) {
+export function measureRollingRestarts({ stores, rollouts, callers }) {
   return forEachStore(stores, (system) => {
     return withService(system, 3, async (service) => {
-      await service.startLoad(KEYS)
+      await service.startLoad(KEYS, callers)
       const from = now()
       for (let restart = 0; restart < 3 * rollouts; restart++) {
         await service.prepareReplacement()

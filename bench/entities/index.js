@@ -178,6 +178,8 @@ const DEFAULTS = {
   peers: ['redlock', 'redlock-tuned', 'workerd'],
   kills: 100,
   rollouts: 2,
+  // The callers on each member during the parts `kills` and `rolling`.
+  callers: 8,
   pauseKills: 11,
   release: '79058e3',
   releaseKills: 21,

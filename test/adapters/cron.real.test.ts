@@ -15,11 +15,11 @@ t.test(
     t.teardown(() => all.forEach(({ child }) => child.kill('SIGKILL')))
     const runs = (): string[] =>
       all.flatMap(({ lines }) => lines.flatMap(({ ran }) => (ran ? [String(ran)] : [])))
-    await until(() => runs().length >= 2, 20_000)
+    await until(() => runs().length >= 2)
     const before = runs()
     const owner = all.find(({ lines }) => lines.some(({ ran }) => ran)) ?? first
     await stopExample(owner, 'SIGKILL')
-    await until(() => runs().length >= before.length + 3, 20_000)
+    await until(() => runs().length >= before.length + 3)
     const after = runs()
     t.equal(new Set(after).size, after.length, 'no run executes twice')
   },

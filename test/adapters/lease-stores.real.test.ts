@@ -187,6 +187,9 @@ function areRefused(members: readonly Member[], reason: RegExp): Promise<void> {
   })
 }
 
+// The tests mostly wait for outages to end, so they run at the same time.
+t.jobs = 2
+
 t.test('a member recovers from PostgreSQL outages', { skip: noPostgres }, async (t) => {
   let server = await startPostgres()
   t.teardown(() => server.stop())

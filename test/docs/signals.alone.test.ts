@@ -45,7 +45,7 @@ t.test('the programs that handle signals are found in the documentation', async 
   t.match(Object.keys(PROGRAMS).join(), /README\.md.*jobs\.mjs.*tutorial\.md.*server\.mjs/)
 })
 
-t.jobs = 3
+t.jobs = 5
 for (const [name, argsFor] of Object.entries(PROGRAMS)) {
   t.test(
     `${name} leaves gracefully on repeated signals and on SIGHUP`,

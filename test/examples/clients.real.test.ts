@@ -112,6 +112,9 @@ t.test('every example with a server is listed', async (t) => {
   )
 })
 
+// The servers mostly wait for clients that do not read, so several run at the same time.
+t.jobs = 3
+
 for (const [file, example] of Object.entries(SERVERS)) {
   const { path, socketPath, args, skip = false } = example
   t.test(`${file} survives bad clients, and exits cleanly on SIGTERM`, { skip }, async (t) => {

@@ -5,13 +5,7 @@ import { startExample, stopExample, type ExampleProcess } from '../support/examp
 
 async function start(id: string, seed?: string): Promise<ExampleProcess> {
   const seeds = seed === undefined ? [] : ['--seed', seed]
-  return startExample('../test/examples/visit-counter.js', [
-    '--id',
-    id,
-    '--profile',
-    'local',
-    ...seeds,
-  ])
+  return startExample('../test/examples/visit-counter.js', ['--id', id, ...seeds])
 }
 
 /**
@@ -48,7 +42,7 @@ export async function sessions(t: Test, restarts: number): Promise<void> {
         if (count !== before + 1) wrong.push(`${name} ${before} → ${count}`)
         counted.set(name, count)
       }
-      await sleep(4)
+      await sleep(50)
     }
   }
   const startedAt = performance.now()

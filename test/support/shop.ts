@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join as pathTo, resolve } from 'node:path'
 import type { Test } from 'tap'
-import { parse, stringify } from 'yaml'
+import { parse } from 'yaml'
 import { entities } from '../../lib/entities/index.js'
 import { FAMILIES } from '../../lib/observe/index.js'
 import type { Cluster, ClusterOptions, ClusterRingOptions } from '../../lib/index.js'
@@ -258,9 +258,10 @@ export async function tell(
     },
   )
   const file = pathTo(t.testdir(), 'tests.yaml')
+  // JSON is valid YAML, and is much faster to write.
   writeFileSync(
     file,
-    stringify({ rule_files: [RULES_PATH], evaluation_interval: '15s', tests: [test] }),
+    JSON.stringify({ rule_files: [RULES_PATH], evaluation_interval: '15s', tests: [test] }),
   )
   const { status, stdout, stderr } = spawnSync('promtool', ['test', 'rules', file])
   t.equal(status, 0, `${String(stdout)}${String(stderr)}`)

@@ -1,6 +1,5 @@
 import { once } from 'node:events'
 import { request, type IncomingMessage } from 'node:http'
-import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { pathPart } from '../../../lib/adapters/http/index.js'
 import { ownerHeader, parseOwnerHeader } from '../../../lib/adapters/http/headers.js'
@@ -63,23 +62,25 @@ t.test(
 )
 
 t.test('headers and early hints are forwarded without waiting for the body', async (t) => {
-  const all = await webNodes(t, 2, () => async (_asked, response) => {
+  let isBodyHeld = true
+  let sendBody = (): void => {}
+  const all = await webNodes(t, 2, () => (_asked, response) => {
     response.writeEarlyHints({ link: '</style.css>; rel=preload; as=style' })
     response.writeHead(200, { 'x-first': 'yes' }).flushHeaders()
-    await sleep(1_500)
-    response.end('late')
+    sendBody = () => void response.end('late')
+    if (!isBodyHeld) sendBody()
   })
   for (const owner of ['m0', 'm1']) {
     const asked = request({ port: all[0].port, path: pathOf(all[0].ring, owner) }).end()
-    const from = performance.now()
     const answered = once(asked, 'response') as Promise<[IncomingMessage]>
     const [{ headers, statusCode }] = (await once(asked, 'information')) as [IncomingMessage]
     t.match([statusCode, headers.link], [103, /style.css/])
     const [answer] = await answered
     t.equal(answer.headers['x-first'], 'yes')
-    t.ok(performance.now() - from < 1_000, owner)
+    sendBody()
     t.equal(String((await answer.toArray())[0]), 'late')
   }
+  isBodyHeld = false
   const old = await raw(all[0].port, `GET ${pathOf(all[0].ring, 'm1')} HTTP/1.0\r\n\r\n`)
   t.match(old, /^HTTP\/1.1 200 /, 'an HTTP/1.0 client receives no early hints')
 })

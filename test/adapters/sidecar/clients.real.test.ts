@@ -168,7 +168,7 @@ t.test('a wrong health check path is reported immediately', async (t) => {
   const { sidecar, service, lines } = await checked(t, '/health', (_asked, response) => {
     response.writeHead(404).end()
   })
-  await until(() => lines.length > 0, 1_000)
+  await until(() => lines.length > 0)
   await sleep(600)
   t.same(lines, [
     'gyre: the health check /health returned status 404; the service will not be assigned any slots until its health check returns a 2xx status',
@@ -179,7 +179,7 @@ t.test('a wrong health check path is reported immediately', async (t) => {
   t.same([answer.status, answer.headers.get('retry-after')], [503, '1'])
   t.ok(performance.now() - asked < 5_000, 'the error is reported without a wait')
   service.close().closeAllConnections()
-  await until(() => lines.length > 1, 15_000)
+  await until(() => lines.length > 1)
   t.match(lines[1], 'gyre: the service is not responding at http://127.0.0.1:')
 })
 

@@ -47,8 +47,8 @@ const TIMEOUT_MS = 60_000
 const CLIENTS = 8
 const PATHS_PER_CLIENT = 8
 /** The pause between the requests of one client, which leaves CPU time for the starting processes. */
-const PAUSE_MS = 10
-const SCRAPE_PAUSE_MS = 50
+const PAUSE_MS = 40
+const SCRAPE_PAUSE_MS = 200
 
 /** A folder with the documented files, and clients that count on the service that they start. */
 export class WorkerService {

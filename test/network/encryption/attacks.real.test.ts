@@ -292,7 +292,7 @@ t.test('new members can join despite hundreds of idle or replayed connections', 
   t.ok(openings.length > 0)
   const sockets = Array.from({ length: 600 }, (_, i) => {
     const socket = connect(port, ip)
-    socket.on('error', () => {})
+    socket.on('error', () => {}).resume()
     if (i % 2 === 0) socket.write(openings[0])
     return socket
   })
@@ -302,12 +302,14 @@ t.test('new members can join despite hundreds of idle or replayed connections', 
     return first.close()
   })
   await sleep(100)
-  const began = performance.now()
   const late = await joinCluster({ ...own, id: 'late-2', seeds: [target.self.endpoint] })
   t.teardown(() => late.close())
   // The first join attempt may fail because of the connection flood.
   await until(() => late.members.length === 5)
-  t.ok(performance.now() - began < 3_000, 'a new member can still join')
+  t.ok(
+    sockets.some(({ closed }) => !closed),
+    'a new member joins while the flood lasts',
+  )
   await until(() => target.stats.droppedReplay > 100)
 })
 

@@ -1,11 +1,16 @@
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
+import { connect } from 'node:net'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { run } from '../../../lib/cli/dispatch.js'
 import { FakeTerminal } from '../../cli/terminal.js'
-import { cluster } from '../../support/real-cluster.js'
+import '../../support/children.js'
+import { freePort } from '../../support/free-port.js'
+import { join as joinMember } from '../../support/real-cluster.js'
+import { until } from '../../support/until.js'
 
 // Tests the Wireshark dissector, deploy/gyre.lua, on packets from real members and on packets
 // exported by the simulator.
@@ -50,20 +55,34 @@ t.test(
   { skip: hasTshark && isRoot ? false : 'needs tshark, as root' },
   async (t) => {
     const file = join(t.testdir(), 'real.pcap')
-    const capture = spawn('tshark', ['-i', 'lo', '-w', file], {
-      stdio: ['ignore', 'ignore', 'pipe'],
+    const ports = [await freePort(), await freePort()]
+    const [first, second] = ports.map((port) => `127.0.0.1:${port}`)
+    // The filter excludes the traffic of other tests. tshark prints the payload of each packet that it
+    // has written to the file.
+    const filter = `host 127.0.0.1 and (port ${ports[0]} or port ${ports[1]})`
+    const print = ['-P', '-l', '-T', 'fields', '-e', 'udp.payload', '-e', 'tcp.payload']
+    const capture = spawn('tshark', ['-i', 'lo', '-f', filter, '-w', file, ...print], {
+      stdio: ['ignore', 'pipe', 'ignore'],
     })
     t.teardown(() => capture.kill())
-    while (!/Capturing on/.test(String((await once(capture.stderr, 'data'))[0])));
-    // tshark prints "Capturing on" shortly before it actually starts capturing.
-    await new Promise((resolve) => setTimeout(resolve, 300))
-    const [one, other] = await cluster(t, 2, { keys: undefined })
+    let payloads = ''
+    capture.stdout.on('data', (text) => (payloads += text))
+    // tshark starts capturing some time after it reports that it has started.
+    await until(async () => {
+      await once(connect(ports[0], '127.0.0.1'), 'error')
+      await sleep(100)
+      return payloads !== ''
+    })
+    const one = await joinMember(t, { bind: first })
+    const other = await joinMember(t, { bind: second, seeds: [first] })
     one.handle('hello', () => Buffer.from('you'))
     await other.request(one.id, 'hello', Buffer.of())
-    await new Promise((resolve) => setTimeout(resolve, 700))
+    const hasDatagram = /^\w+\t$/m
+    await until(
+      () => payloads.includes(Buffer.from('hello').toString('hex')) && hasDatagram.test(payloads),
+    )
     capture.kill('SIGINT')
     await once(capture, 'exit')
-    const ports = [one, other].map(({ self }) => Number(self.endpoint.split(':')[1]))
     const text = shown(file, ports)
     t.match(text, /gyre \d+ ping/, 'the checksum does not prevent decoding')
     t.match(text, /Message: gyre\.StreamMessage[^]*Field\(3\): topic = hello/)
