@@ -65,10 +65,10 @@ t.test('every code block runs on four simulated members', async (t) => {
   t.ok(left.length <= 2, 'at most two code blocks are not run')
   for (const block of BLOCKS) {
     const { where, notRun, needsSockets } = block
-    // test/docs/snippets.alone.test.ts runs the blocks that need sockets, and test/examples/examples.real.test.ts
+    // test/docs/snippets.real.test.ts runs the blocks that need sockets, and test/examples/examples.real.test.ts
     // runs the README's programs.
     if (notRun !== undefined || needsSockets || /^(README|docs\/tutorial)/.test(where)) continue
-    // test/deploy/node-cluster.alone.test.ts runs the files of the PM2 page together.
+    // test/deploy/node-cluster.real.test.ts runs the files of the PM2 page together.
     if (where.includes('/pm2.md')) continue
     await t.resolves(runBlock(block), where)
   }

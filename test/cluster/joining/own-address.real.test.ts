@@ -14,7 +14,7 @@ import { FakeTerminal } from '../../cli/terminal.js'
 import { join } from '../../support/real-cluster.js'
 import { until } from '../../support/until.js'
 
-// Chooses addresses on this machine's loopback interface. test/cluster/joining/two-interfaces.alone.test.ts uses several
+// Chooses addresses on this machine's loopback interface. test/cluster/joining/two-interfaces.real.test.ts uses several
 // hosts.
 
 const keys = newKey()

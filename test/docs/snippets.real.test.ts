@@ -16,7 +16,7 @@ import { noRedis, startRedis } from '../support/redis.js'
 
 const blocks = BLOCKS.filter(({ where, notRun }) => {
   // test/examples/examples.real.test.ts runs the README's program, and test/docs/tutorial.real.test.ts runs the tutorial.
-  // test/deploy/node-cluster.alone.test.ts runs the files of the PM2 page.
+  // test/deploy/node-cluster.real.test.ts runs the files of the PM2 page.
   return notRun === undefined && !/^(README|docs\/tutorial)|\/pm2\.md/.test(where)
 })
 
