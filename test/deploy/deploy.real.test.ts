@@ -126,9 +126,10 @@ t.test('every deployment file sets a cluster name', (t) => {
   t.end()
 })
 
-t.test('systemd-analyze accepts the unit file', async (t) => {
-  const analyze = (args: string[]) => spawnSync('systemd-analyze', args, { encoding: 'utf8' })
-  if (analyze(['--version']).status !== 0) return t.pass('systemd-analyze is not installed')
+const analyze = (args: string[]) => spawnSync('systemd-analyze', args, { encoding: 'utf8' })
+const noAnalyzer = analyze(['--version']).status !== 0 && 'no systemd-analyze'
+
+t.test('systemd-analyze accepts the unit file', { skip: noAnalyzer }, async (t) => {
   const unit = pathTo(t.testdir(), 'gyre.service')
   writeFileSync(unit, read('gyre.service'))
   const { stderr } = analyze(['verify', unit])
