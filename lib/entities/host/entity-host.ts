@@ -9,6 +9,7 @@ import type { Attempt } from '../calls/call-session.js'
 import type { Deadlines } from '../calls/deadlines.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
 import { EntityLane } from './entity-lane.js'
+import { EntityStatistics } from './entity-statistics.js'
 import { HandoffGuard } from './handoff-guard.js'
 import type { CachedEntity, Job, Lane, LaneHost, Rewrite } from './lane-host.js'
 import { type HostCounters, TurnReporter } from './turn-reporter.js'
@@ -88,6 +89,7 @@ export class EntityHost implements LaneHost {
     commitsFailed: 0,
     strayErrors: 0,
   }
+  readonly statistics: EntityStatistics
   readonly reporter: TurnReporter
   readonly wakes: WakeScheduler
   readonly handoffs: HandoffGuard
@@ -121,6 +123,7 @@ export class EntityHost implements LaneHost {
     this.ring = ring
     this.clock = clock
     this.openedAt = clock.now()
+    this.statistics = new EntityStatistics(this.openedAt)
     const { idleMs, maxActive: max } = definition
     this.activations = new ActivationTable({ clock, idleMs, max })
     this.reporter = new TurnReporter({
@@ -148,8 +151,9 @@ export class EntityHost implements LaneHost {
     ring.on('change', ({ lost }) => {
       // The next owner reports the failures that continue.
       if (lost.length === 0) return
-      for (const { key, kind } of this.failures.list())
-        if (!ring.owns(key)) this.failures.clear(key, kind)
+      const hasMoved = (key: string): boolean => !ring.owns(key)
+      this.failures.forget(hasMoved)
+      this.statistics.forget(hasMoved)
     })
     ring.on('acquire', ({ slots }) => {
       for (const slot of slots) this.acquiredAt.set(slot, clock.now())
@@ -188,7 +192,10 @@ export class EntityHost implements LaneHost {
         rewrite: undefined,
         trace: undefined,
         outcome: '',
-        resolve,
+        resolve: (outcome) => {
+          this.measure(call, endsAt)
+          resolve(outcome)
+        },
       })
     })
   }
@@ -341,11 +348,18 @@ export class EntityHost implements LaneHost {
       })
     }
     this.ring.peers.runLeaf(call.key, work).then(
-      (outcome) => attempt.settle(outcome),
+      (outcome) => {
+        if (!isWake && rewrite === undefined) this.measure(call, endsAt)
+        return attempt.settle(outcome)
+      },
       ({ message }: GyreError) => {
         attempt.settle({ retry: message, owner: this.ring.owner(call.key)?.member.id })
       },
     )
+  }
+
+  private measure({ key, leftMs }: Call, endsAt: number): void {
+    this.statistics.served(key, Math.max(0, this.now() - (endsAt - leftMs)))
   }
 
   private enqueue(job: Job): void {

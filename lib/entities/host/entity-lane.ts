@@ -168,6 +168,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     try {
       this.record = row === null ? emptyRecord() : parseRecord(row.data)
       this.host.failures.clear(key, 'record')
+      if (this.record.version <= this.definition.version) this.host.failures.clear(key, 'version')
     } catch (error) {
       const reason = `the stored record cannot be read: ${errorMessage(error)}`
       this.reporter.unusable(key, 'record', reason)
@@ -432,6 +433,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
         entity.row = row
         host.commitMs.add(host.now() - startedAt)
       }
+      host.statistics.stored(entity.key, entity.row?.data.length ?? 0)
       if (entity.soloTurns > 0) entity.soloTurns -= this.committing.filter(isJob).length
       this.reporter.committed(entity, row !== undefined)
       if (alarm !== undefined && this.alarm === undefined) host.wakes.expect(entity.key, alarm.at)

@@ -2,6 +2,8 @@
 const MAX_FAILURES = 1_024
 /** How long a failure is retained unless it recurs. It exceeds the longest ordinary backoff. */
 const RETENTION_MS = 150_000
+/** An unusable record fails only when it is called, but it stays unusable until somebody acts. */
+const RECORD_RETENTION_MS = 3_600_000
 const MAX_MESSAGE_LENGTH = 1_024
 
 /**
@@ -53,15 +55,32 @@ export class FailureLog {
     const { count = 0, since = at } = earlier && earlier.expiresAt > at ? earlier.failure : {}
     const text = message.slice(0, MAX_MESSAGE_LENGTH).toWellFormed()
     const failure = { key, kind, message: text, count: count + 1, since, at }
+    const retentionMs = kind === 'record' || kind === 'version' ? RECORD_RETENTION_MS : RETENTION_MS
     this.byKind.set(kind, entries)
     entries.delete(key)
-    entries.set(key, { failure, expiresAt: at + delayMs + RETENTION_MS })
+    entries.set(key, { failure, expiresAt: at + delayMs + retentionMs })
     if (entries.size > MAX_FAILURES) entries.delete(entries.keys().next().value as string)
   }
 
   /** Records that the work has succeeded, or has been removed. */
   clear(key: string, kind: FailureKind): void {
     this.byKind.get(kind)?.delete(key)
+  }
+
+  /** Discards the failures of the keys that another member may have served or repaired. */
+  forget(isStale: (key: string) => boolean): void {
+    for (const entries of this.byKind.values()) {
+      for (const key of entries.keys()) if (isStale(key)) entries.delete(key)
+    }
+  }
+
+  /** Returns the current failures of one kind, and deletes those that have expired. */
+  ofKind(kind: FailureKind): EntityFailure[] {
+    const entries = this.byKind.get(kind)
+    if (entries === undefined) return []
+    const now = this.wallMs()
+    for (const [key, { expiresAt }] of entries) if (expiresAt <= now) entries.delete(key)
+    return Array.from(entries.values(), ({ failure }) => failure)
   }
 
   /** Returns the current failures of one entity or of all entities, most recent first. */

@@ -7,6 +7,7 @@ import type { Deadlines } from '../calls/deadlines.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
 import type { EntityRecord } from '../records/entity-record.js'
 import type { EntityRow, EntityTable } from '../stores/entity-store.js'
+import type { EntityStatistics } from './entity-statistics.js'
 import type { HandoffGuard } from './handoff-guard.js'
 import type { OutboxHost } from './outbox.js'
 import type { SocketEvent, SocketRegistry } from './socket-registry.js'
@@ -66,6 +67,7 @@ export interface LaneHost extends OutboxHost {
   readonly sockets: SocketRegistry
   readonly wakes: WakeScheduler
   readonly handoffs: HandoffGuard
+  readonly statistics: EntityStatistics
   readonly reporter: TurnReporter
   readonly tracing: TurnTracing | undefined
   /** The durations of the commits that have changed a row. */
