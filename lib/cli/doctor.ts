@@ -16,9 +16,8 @@ import { ownAddresses, systemRuntime } from '../runtime/index.js'
 import { type Discovery, seedsOf, withDefaultPort } from '../membership/discovery/index.js'
 import { parseFlags, type Terminal } from '../terminal/index.js'
 import { bindUdp } from '../network/transport/index.js'
-import { withHost } from './admin/admin-client.js'
-import { messageWithFlag } from './flag-errors.js'
-import { UNAUTHENTICATED_WARNING, outsideOptions } from './key-files.js'
+import { messageWithFlag, withHost } from './flags/flag-errors.js'
+import { UNAUTHENTICATED_WARNING, outsideOptions } from './flags/key-files.js'
 
 export const DOCTOR_HELP = `gyre doctor — diagnose why a member cannot join or is declared faulty
 

@@ -16,7 +16,7 @@ import { basename, dirname, join, resolve } from 'node:path'
 import { GyreError } from '../base/error.js'
 import { newKey } from '../network/encryption/index.js'
 import { parse, UsageError, type Terminal } from '../terminal/index.js'
-import { writeSecret } from './key-files.js'
+import { writeSecret } from './flags/key-files.js'
 
 export const INIT_HELP = `gyre init FOLDER — create a new service from a template
 

@@ -3,7 +3,7 @@ import { permissiveMode } from '../base/text-file.js'
 import { newIdentity, newKey } from '../index.js'
 import { SigningIdentity } from '../network/encryption/index.js'
 import { type Terminal, rejectPositionals, parse } from '../terminal/index.js'
-import { writeSecret } from './key-files.js'
+import { writeSecret } from './flags/key-files.js'
 
 export const KEYGEN_HELP = `gyre keygen [FILE] — generate an encryption key for a cluster
 

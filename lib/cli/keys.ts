@@ -5,7 +5,7 @@ import { type Terminal, UsageError, rejectPositionals, parse, table } from '../t
 import { MemberClient } from './admin/member-client.js'
 import { ADDRESS_HELP, addressFrom } from './admin/admin-client.js'
 import { MEMBER_FLAGS, type ClusterStatuses, fetchStatuses } from './cluster-status.js'
-import { outsideOptions, readSecrets, checkKey } from './key-files.js'
+import { outsideOptions, readSecrets, checkKey } from './flags/key-files.js'
 
 export const KEYS_HELP: string = `gyre keys — list or rotate the encryption keys of a running cluster
 

@@ -8,7 +8,7 @@ import {
   tableWidth,
   widthOf,
 } from '../terminal/index.js'
-import { UNAUTHENTICATED_WARNING } from './key-files.js'
+import { UNAUTHENTICATED_WARNING } from './flags/key-files.js'
 import { abbreviateIds, ID_ORDER } from './status-summary.js'
 
 /** The size and capabilities of the screen. A width or height of 0 means that it is unlimited. */

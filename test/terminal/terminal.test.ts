@@ -4,7 +4,7 @@ import { describeSystemError, GyreError, OptionError } from '../../lib/base/erro
 import { truncate } from '../../lib/cli/demo/demo-display.js'
 import { spawnMemberProcess } from '../../lib/cli/demo/member-process.js'
 import { explanationLines } from '../../lib/cli/explain.js'
-import { messageWithFlag } from '../../lib/cli/flag-errors.js'
+import { messageWithFlag } from '../../lib/cli/flags/flag-errors.js'
 import {
   truncateToWidth,
   processTerminal,

@@ -1,6 +1,7 @@
-import { isLoopback, parseEndpoint } from '../../base/endpoint.js'
+import { isLoopback } from '../../base/endpoint.js'
 import { GyreError, errorMessage, type GyreErrorCode } from '../../base/error.js'
 import { UsageError, readText } from '../../terminal/index.js'
+import { withHost } from '../flags/flag-errors.js'
 
 /**
  * The default URL of the admin server. It matches an agent that was started with `gyre agent
@@ -26,18 +27,6 @@ export function addressFrom(flags: { readonly member?: string; readonly at?: str
     throw new UsageError('--at is an alias for --member; specify only one of them')
   }
   return member ?? at ?? (process.env.GYRE_PAGE || DEFAULT_ADMIN_URL)
-}
-
-/**
- * Rewrites `:PORT` and `localhost:PORT` to `127.0.0.1:PORT`, and puts an IP address and a port into
- * the form that a URL requires. Any other text is returned unchanged.
- */
-export function withHost(place: string): string {
-  try {
-    return parseEndpoint(place)
-  } catch {
-    return place.replace(/^(localhost)?(?=:\d+\/?$)/i, '127.0.0.1')
-  }
 }
 
 /** A response body. `isData` is true if it was parsed from JSON, and false if it is plain text. */

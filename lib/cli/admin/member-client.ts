@@ -1,7 +1,8 @@
 import { type Endpoint, parseEndpoint } from '../../base/endpoint.js'
 import { GyreError, errorMessage } from '../../base/error.js'
 import type { ClusterStatus } from '../../cluster/index.js'
-import { withHost, AdminClient } from './admin-client.js'
+import { withHost } from '../flags/flag-errors.js'
+import { AdminClient } from './admin-client.js'
 
 /**
  * Queries a member through either its cluster port or its admin server. The given address may refer

@@ -1,7 +1,6 @@
-import { parseEndpoint, type Endpoint } from '../base/endpoint.js'
-import { GyreError, OptionError } from '../base/error.js'
-import { FlagError, UsageError } from '../terminal/index.js'
-import { withHost } from './admin/admin-client.js'
+import { parseEndpoint, type Endpoint } from '../../base/endpoint.js'
+import { GyreError, OptionError } from '../../base/error.js'
+import { FlagError, UsageError } from '../../terminal/index.js'
 
 /** Maps each library option to the command-line flag that sets it. */
 const FLAGS: Readonly<Record<string, string>> = {
@@ -50,6 +49,18 @@ export function flagProblemOf(error: unknown): Pick<FlagError, 'flag' | 'problem
 export function messageWithFlag(error: GyreError): string {
   const found = flagProblemOf(error)
   return found === undefined ? error.message : `--${found.flag}: ${found.problem}`
+}
+
+/**
+ * Rewrites `:PORT` and `localhost:PORT` to `127.0.0.1:PORT`, and puts an IP address and a port into
+ * the form that a URL requires. Any other text is returned unchanged.
+ */
+export function withHost(place: string): string {
+  try {
+    return parseEndpoint(place)
+  } catch {
+    return place.replace(/^(localhost)?(?=:\d+\/?$)/i, '127.0.0.1')
+  }
 }
 
 /**
