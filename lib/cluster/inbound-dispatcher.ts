@@ -1,3 +1,4 @@
+import { ADMIN_ADDRESS_TOPIC } from '../base/admin-address.js'
 import { GyreError } from '../base/error.js'
 import { ReportThrottle } from '../base/report-throttle.js'
 import {
@@ -236,6 +237,7 @@ export class InboundDispatcher implements DriverListener {
     const { driver, messenger, shutdown } = this.deps
     const { name, runtime, roster, rings, keys, open, networkFaults, reachability } = this.deps
     const stats = statsOf(driver, messenger.counters)
+    const adminAddress = messenger.handlers.get(ADMIN_ADDRESS_TOPIC) as (() => Buffer) | undefined
     const seen = statusOf({
       name,
       runtime,
@@ -251,7 +253,8 @@ export class InboundDispatcher implements DriverListener {
       alone: this.alone,
       adapters: this.deps.adapters.statuses(),
     })
-    return { ...seen, troubles: this.deps.diagnosis.troubles(seen) }
+    const admin = adminAddress && { adminAddress: String(adminAddress()) }
+    return { ...seen, ...admin, troubles: this.deps.diagnosis.troubles(seen) }
   }
 
   /** Writes a log entry on behalf of an adapter or operator. */

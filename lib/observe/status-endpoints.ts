@@ -1,5 +1,6 @@
 import { performance } from 'node:perf_hooks'
 import { clearTimeout, setTimeout } from 'node:timers'
+import { ADMIN_ADDRESS_TOPIC } from '../base/admin-address.js'
 import { endpointOf, parseEndpoint, splitEndpoint } from '../base/endpoint.js'
 import { GyreError } from '../base/error.js'
 import type { Agreement, Cluster, ClusterRing, Endpoint, StatusAnswer } from '../index.js'
@@ -195,8 +196,6 @@ export class StatusEndpoints {
   }
 }
 
-/** Topic on which members ask each other for the listening address of their admin servers. */
-export const ADMIN_ADDRESS_TOPIC = 'gyre:page'
 /**
  * Maximum number of members that are asked for their admin address, and the timeout for that query.
  */

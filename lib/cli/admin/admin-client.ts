@@ -1,21 +1,34 @@
 import { isLoopback } from '../../base/endpoint.js'
 import { GyreError, errorMessage, type GyreErrorCode } from '../../base/error.js'
-import { UsageError, readText } from '../../terminal/index.js'
+import { type Terminal, UsageError, readText } from '../../terminal/index.js'
 import { withHost } from '../flags/flag-errors.js'
+import { outsideOptions } from '../flags/key-files.js'
+import { locateAdminServer } from './admin-locator.js'
 
 /**
  * The default URL of the admin server. It matches an agent that was started with `gyre agent
  * --observe 127.0.0.1:9700`.
  */
-export const DEFAULT_ADMIN_URL = 'http://127.0.0.1:9700/'
+const DEFAULT_ADMIN_URL = 'http://127.0.0.1:9700/'
 
-/** The two equivalent flags that select the member to contact. */
-export const ADDRESS_FLAGS = { member: { type: 'string' }, at: { type: 'string' } } as const
+/** The flags that `connectToAdmin` reads. */
+export const CONNECTION_FLAGS = {
+  member: { type: 'string' },
+  at: { type: 'string' },
+  'key-file': { type: 'string' },
+  cluster: { type: 'string' },
+  'token-file': { type: 'string' },
+} as const
 
 export const ADDRESS_HELP: string = `\
   --member HOST:PORT    Member to query, given as its cluster address or admin server address
                         (default: the GYRE_PAGE environment variable, or ${DEFAULT_ADMIN_URL}).
   --at HOST:PORT        Alias for --member.`
+
+export const CONNECTION_HELP: string = `${ADDRESS_HELP}
+  --key-file FILE       File with the cluster's encryption keys. Required only if --member is the
+                        cluster address of a member of an encrypted cluster.
+  --cluster NAME        Name of the cluster, for use with --key-file (default: gyre).`
 
 /**
  * Returns the member's address from the flags, the environment or the default.
@@ -27,6 +40,25 @@ export function addressFrom(flags: { readonly member?: string; readonly at?: str
     throw new UsageError('--at is an alias for --member; specify only one of them')
   }
   return member ?? at ?? (process.env.GYRE_PAGE || DEFAULT_ADMIN_URL)
+}
+
+/** Creates the client that the flags describe, and warns if it would expose the admin token. */
+export function connectToAdmin(
+  flags: Partial<Readonly<Record<keyof typeof CONNECTION_FLAGS, string>>>,
+  terminal: Terminal,
+): AdminClient {
+  const [url, tokenFile] = [addressFrom(flags), flags['token-file']]
+  const options = outsideOptions(flags, terminal)
+  const locate = (): Promise<string | undefined> => locateAdminServer(url, options)
+  const admin = new AdminClient({ url, tokenFile, locate })
+  if (admin.isPlaintextRemote && tokenFile !== undefined) {
+    const { host } = admin
+    const way = `ssh -L 9700:${host} HOST`
+    terminal.err(
+      `warning: the admin token is sent to ${host} in plaintext; to protect it, run '${way}' and use --member localhost:9700`,
+    )
+  }
+  return admin
 }
 
 /** A response body. `isData` is true if it was parsed from JSON, and false if it is plain text. */
@@ -48,11 +80,14 @@ interface AdminClientOptions {
   readonly url: string
   readonly tokenFile?: string | undefined
   readonly timeoutMs?: number | undefined
+  /** Called if the first request fails. Resolves with the address to use instead, if there is one. */
+  readonly locate?: (() => Promise<string | undefined>) | undefined
 }
 
 /** HTTP client for the admin server that a member starts with `--observe`. */
 export class AdminClient {
-  private readonly url: URL
+  private url: URL
+  private locate: AdminClientOptions['locate']
   private readonly headers: Readonly<Record<string, string>>
   private readonly timeoutMs: number
 
@@ -60,12 +95,13 @@ export class AdminClient {
    * `tokenFile` is required for actions.
    * @throws UsageError if the URL or the token file is invalid
    */
-  constructor({ url, tokenFile, timeoutMs: answerMs = DEFAULT_TIMEOUT_MS }: AdminClientOptions) {
-    this.timeoutMs = answerMs
+  constructor({ url, tokenFile, timeoutMs = DEFAULT_TIMEOUT_MS, locate }: AdminClientOptions) {
+    this.timeoutMs = timeoutMs
+    this.locate = locate
     const full = /^https?:\/\//i.test(url) ? url : `http://${withHost(url)}`
     const base = full.endsWith('/') ? full : `${full}/`
     if (!URL.canParse(base) || (full !== url && !/:\d+\/$/.test(base))) {
-      throw new UsageError(`--at: expected HOST:PORT or http://HOST:PORT, got "${url}"`)
+      throw new UsageError(`--member: expected HOST:PORT or http://HOST:PORT, got "${url}"`)
     }
     this.url = new URL(base)
     this.headers =
@@ -102,7 +138,16 @@ export class AdminClient {
   async act(action: string, body: string | Uint8Array = '', operator?: string): Promise<unknown> {
     const headers: Record<string, string> =
       operator === undefined ? {} : { 'gyre-operator': operator }
-    return (await this.request(`actions/${action}`, { method: 'POST', body, headers })).answer
+    return this.post(`actions/${action}`, body, headers)
+  }
+
+  /** Sends a POST request to a path. @throws GyreError */
+  async post(
+    path: string,
+    body: string | Uint8Array,
+    headers: Record<string, string> = {},
+  ): Promise<unknown> {
+    return (await this.request(path, { method: 'POST', body, headers })).answer
   }
 
   /**
@@ -150,13 +195,24 @@ export class AdminClient {
     const headers = { ...this.headers, ...(init.headers as Record<string, string>) }
     // Never follow a redirect, because it could send the token or state values to another host.
     const asked = fetch(new URL(path, this.url), { ...init, headers, redirect: 'error' })
-    const answer = await asked.catch((cause: unknown) => {
-      throw this.unreachable(cause)
-    })
+    const { locate } = this
+    this.locate = undefined
+    let answer: Response
+    try {
+      answer = await asked
+    } catch (cause) {
+      // An address that turns out to be a cluster port cannot have run the request.
+      const address = await locate?.()
+      if (address === undefined) throw this.unreachable(cause)
+      this.url = new URL(`http://${address}/`)
+      return this.fetch(path, init)
+    }
     if (answer.ok) return answer
     const why = (await answer.text()).trim()
 
-    const advice = answer.status === 401 ? '; pass the admin token with --token-file' : ''
+    const isUnknownRoute = answer.status === 404 && path.startsWith('entities/')
+    const upgrade = isUnknownRoute ? '; the member may run an older release of gyre' : ''
+    const advice = answer.status === 401 ? '; pass the admin token with --token-file' : upgrade
     const code = (answer.headers.get('gyre-error') ?? 'BAD_OPTION') as GyreErrorCode
     throw new GyreError(code, `${this.url.host} rejected the request: ${why}${advice}`)
   }

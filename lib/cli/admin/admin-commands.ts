@@ -14,10 +14,10 @@ import {
   type Terminal,
 } from '../../terminal/index.js'
 import {
-  ADDRESS_FLAGS,
-  DEFAULT_ADMIN_URL,
-  AdminClient,
-  addressFrom,
+  type AdminClient,
+  CONNECTION_FLAGS,
+  CONNECTION_HELP,
+  connectToAdmin,
   readHeaderValue,
 } from './admin-client.js'
 
@@ -348,20 +348,17 @@ function write(file: string, result: object): void {
 }
 
 const ACTION_FLAGS = {
-  'token-file': { type: 'string' },
   'operator-file': { type: 'string' },
   json: { type: 'boolean', default: false },
 } as const
 
-export const COMMON_FLAGS: typeof ADDRESS_FLAGS & typeof ACTION_FLAGS = {
-  ...ADDRESS_FLAGS,
+export const COMMON_FLAGS: typeof CONNECTION_FLAGS & typeof ACTION_FLAGS = {
+  ...CONNECTION_FLAGS,
   ...ACTION_FLAGS,
 }
 
 export const COMMON_HELP: string = `\
-  --member HOST:PORT    Address of the member's admin server (default: the GYRE_PAGE environment
-                        variable, or ${DEFAULT_ADMIN_URL}).
-  --at HOST:PORT        Alias for --member.
+${CONNECTION_HELP}
   --token-file FILE     File with the admin token. Required for actions and for reading state
                         values.
   --operator-file FILE  File with the operator's secret. Required only for 'gyre forget' in a
@@ -392,22 +389,6 @@ export async function runAdminCommand(
   const lines = values.json ? [jsonOf(command, answer)] : linesOf(command, answer)
   for (const line of lines) terminal.out(line)
   return (command.isFailure as ((answer: unknown) => boolean) | undefined)?.(answer) ? 1 : 0
-}
-
-/** Creates the client that the flags describe, and warns if it would expose the admin token. */
-export function connectToAdmin(
-  flags: { readonly member?: string; readonly at?: string; readonly 'token-file'?: string },
-  terminal: Terminal,
-): AdminClient {
-  const admin = new AdminClient({ url: addressFrom(flags), tokenFile: flags['token-file'] })
-  if (admin.isPlaintextRemote && flags['token-file'] !== undefined) {
-    const { host } = admin
-    const way = `ssh -L 9700:${host} HOST`
-    terminal.err(
-      `warning: the admin token is sent to ${host} in plaintext; to protect it, run '${way}' and use --member localhost:9700`,
-    )
-  }
-  return admin
 }
 
 function jsonOf({ isSaved = false }: AdminCommand, answer: unknown): string {

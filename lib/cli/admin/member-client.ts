@@ -1,8 +1,8 @@
-import { type Endpoint, parseEndpoint } from '../../base/endpoint.js'
-import { GyreError, errorMessage } from '../../base/error.js'
+import type { Endpoint } from '../../base/endpoint.js'
+import { GyreError } from '../../base/error.js'
 import type { ClusterStatus } from '../../cluster/index.js'
-import { withHost } from '../flags/flag-errors.js'
 import { AdminClient } from './admin-client.js'
+import { resolveMember } from './admin-locator.js'
 
 /**
  * Queries a member through either its cluster port or its admin server. The given address may refer
@@ -37,11 +37,7 @@ export class MemberClient {
       const { id, members } = await this.read<ClusterStatus>('status', 'members')
       return (members.find((one) => one.id === id) as (typeof members)[number]).endpoint
     }
-    try {
-      return parseEndpoint(withHost(this.address))
-    } catch (cause) {
-      throw new GyreError('BAD_ENDPOINT', `--member: ${errorMessage(cause)}`, { cause })
-    }
+    return resolveMember(this.address)
   }
 
   /**

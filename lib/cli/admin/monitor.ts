@@ -1,7 +1,7 @@
 import { jsonLine, printable } from '../../base/printable.js'
 import type { SeenPacket } from '../../cluster/index.js'
 import { parseFlags, type Terminal } from '../../terminal/index.js'
-import { AdminClient, addressFrom } from './admin-client.js'
+import { connectToAdmin } from './admin-client.js'
 import { COMMON_FLAGS, COMMON_HELP } from './admin-commands.js'
 
 export const MONITOR_HELP: string = `gyre monitor — print cluster events as they occur, until you press Ctrl-C
@@ -14,7 +14,7 @@ ${COMMON_HELP}`
 export async function monitor(args: readonly string[], terminal: Terminal): Promise<number> {
   const flags = { ...COMMON_FLAGS, packets: { type: 'boolean', default: false } } as const
   const values = parseFlags(args, flags)
-  const page = new AdminClient({ url: addressFrom(values), tokenFile: values['token-file'] })
+  const page = connectToAdmin(values, terminal)
   const path = values.packets ? 'events?packets' : 'events'
   await page.events(path, terminal.interrupted, (event, data) => {
     const { at, by, ...rest } = JSON.parse(data) as Record<string, string>

@@ -121,6 +121,11 @@ export interface ClusterStatus {
    * runs an older release of gyre.
    */
   readonly open?: boolean | undefined
+  /**
+   * The address on which the member's admin server listens. Undefined if the server was not started
+   * with `listen`, or if the member runs an older release of gyre.
+   */
+  readonly adminAddress?: string | undefined
 }
 
 /** The package version. It is repeated here because package.json is not available in a bundle. */

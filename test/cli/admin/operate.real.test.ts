@@ -345,7 +345,7 @@ t.test('usage errors are reported in one line, with exit code 64', async (t) => 
   t.match(await call('drain', 'now'), { code: 64, err: /drain: expected no argument/ })
   t.match(await call('ring', 'a', '--at', 'nowhere'), {
     code: 64,
-    err: /--at: expected HOST:PORT or http:\/\/HOST:PORT, got "nowhere"/,
+    err: /--member: expected HOST:PORT or http:\/\/HOST:PORT, got "nowhere"/,
   })
   t.match(await call('drain', '--token-file', '/none'), {
     code: 64,
