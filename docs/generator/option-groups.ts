@@ -132,7 +132,7 @@ export const OPTION_GROUPS: readonly OptionGroup[] = [
   group(
     'Entity keys',
     ['gyre/entities', 'EntityKeysOptions'],
-    'Pass this option to `Entities.keys`.',
+    'Pass these options to `Entities.keys`.',
   ),
   group(
     'Entity backups',

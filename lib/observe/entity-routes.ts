@@ -11,10 +11,15 @@ export const ENTITY_READ_PATHS: readonly string[] = ['/entities/keys', '/entitie
  */
 export async function readEntities(cluster: Cluster, url: URL): Promise<AdminResponse> {
   const query = Object.fromEntries([...url.searchParams].filter(([, value]) => value !== ''))
-  const { type = '', key = '', prefix, cursor, limit } = query
+  const { type = '', key = '', prefix, cursor, limit, failing } = query
   if (url.pathname === '/entities/inspect') {
     return [200, await runOperation(cluster, type, 'inspect', { key })]
   }
-  const count = /^\d+$/.test(limit) ? Number(limit) : limit
-  return [200, await runOperation(cluster, type, 'keys', { prefix, cursor, limit: count })]
+  const request = { prefix, cursor, limit: typed(limit), failing: typed(failing) }
+  return [200, await runOperation(cluster, type, 'keys', request)]
+}
+
+/** Converts an integer or a boolean. The operation rejects a value of the wrong type. */
+function typed(text: string): unknown {
+  return /^(0|[1-9]\d{0,8}|true|false)$/.test(text) ? JSON.parse(text) : text
 }

@@ -79,7 +79,8 @@ export interface Entities<E> {
    * @example
    * await carts.repair('ann', { action: 'cancel', target: 'alarm' })
    *
-   * @throws GyreError `BAD_OPTION`, `BAD_VALUE`, `MESSAGE_TOO_LARGE`, or the errors of `inspect`
+   * @throws GyreError `BAD_OPTION`, `BAD_VALUE`, `MESSAGE_TOO_LARGE`, `CALL_CYCLE`, or the errors
+   * of `inspect`
    */
   repair(
     key: string,

@@ -5,6 +5,12 @@ export interface EntityKeysOptions {
    * @default all keys
    */
   readonly prefix?: string | undefined
+  /**
+   * Lists only the entities whose owner currently remembers a failure of their alarm, messages or
+   * record. Errors of calls are ignored, because their callers have received them.
+   * @default false
+   */
+  readonly failing?: boolean | undefined
 }
 
 /** What `Entities.inspect` reports about an entity. Times are milliseconds since the Unix epoch. */
@@ -48,9 +54,9 @@ export interface EntityMessage {
   /** Each argument as JSON, or as the text of the receiver's codec. It is empty for `undefined`. */
   readonly args: readonly string[]
   /** When the message was sent. It is absent if an earlier release of gyre sent the message. */
-  readonly sentAt?: number
-  /** When the next attempt is due, if an attempt has failed. */
-  readonly retryAt?: number
+  readonly sentAt?: number | undefined
+  /** The earliest time of the next attempt, if a member may have crashed during an attempt. */
+  readonly retryAt?: number | undefined
 }
 
 /** The consecutive failures of one kind of an entity. */

@@ -36,8 +36,8 @@ function describeRecord(record: EntityRecord): StoredDetails {
 }
 
 function describeMessage(message: OutboxMessage): EntityMessage {
-  const { type, key, method, args } = message
-  return { id: messageId(message), type, key, method, args: args.map(withoutMark) }
+  const { type, key, method, args, sentAt, retryAt } = message
+  return { id: messageId(message), type, key, method, args: args.map(withoutMark), sentAt, retryAt }
 }
 
 function withoutMark(text: string): string {

@@ -1,15 +1,14 @@
-import { errorMessage } from '../../base/error.js'
+import { GyreError, errorMessage } from '../../base/error.js'
 import type { Cluster, ClusterRing } from '../../index.js'
 import { addOperations, limitStoreTime } from '../backups/index.js'
-import { type Outcome, checkKey, entityName } from '../calls/call.js'
-import { failureOf } from '../calls/failure.js'
+import { checkKey, entityName } from '../calls/call.js'
 import type {
   EntityDetails,
   EntityRepair,
   EntityRepairResult,
 } from '../definition/operation-types.js'
 import type { EntityHost } from '../host/entity-host.js'
-import { type EntityRecord, rowOf } from '../records/entity-record.js'
+import { currentTurn } from '../host/turn.js'
 import type { EntityRow } from '../stores/entity-store.js'
 import { describeRow } from './entity-details.js'
 import { KeyListing } from './key-listing.js'
@@ -38,7 +37,7 @@ export class EntityOperations {
     this.cluster = cluster
     this.ring = ring
     this.host = host
-    this.listing = new KeyListing(ring, host.table)
+    this.listing = new KeyListing(ring, host.table, host.failures)
     this.inspections = new OwnerRequests(ring, 'entities.inspect', this.inspectOnOwner)
     this.repairs = new OwnerRequests(ring, 'entities.repair', this.repairOnOwner)
     addOperations(cluster, ring, {
@@ -57,6 +56,7 @@ export class EntityOperations {
   async repair(key: string, request: EntityRepair): Promise<EntityRepairResult> {
     const { name } = this.ring
     checkKey(name, key)
+    checkNotWaitingFor(entityName(name, key))
     const repair = prepareRepair(this.host.definition, request)
     return this.repairs.send({ key, repair }, (mayHaveRun) => {
       const effect = mayHaveRun ? 'may or may not have taken effect' : 'has not taken effect'
@@ -88,42 +88,38 @@ export class EntityOperations {
   ): Promise<OwnerResponse<EntityRepairResult>> => {
     const { host, ring } = this
     let changed = true
-    const outcome = await this.rewrite(key, (row) => {
+    const rewriting = host.rewrite(key, (row) => {
       const record = applyRepair(repair, row, host.wallMs())
       changed = record !== undefined
       // Throwing leaves the row as it is.
       if (record === undefined) throw new Error('there is nothing to change')
       return record
     })
-    if (!changed) return { result: { changed } }
-    if (typeof outcome !== 'string') return outcome
+    // The commit can still succeed after the request has timed out.
+    void rewriting.then((outcome) => outcome === '' && this.logRepair(key, repair, by))
+    const outcome = await limitStoreTime(ring, rewriting).catch((error: Error) => {
+      return { retry: error.message, mayHaveRun: true }
+    })
+    // The next repair must load the row again, because an operator may edit the database first.
+    if (!changed || typeof outcome !== 'string') host.evict(key)
+    return changed && typeof outcome !== 'string' ? outcome : { result: { changed } }
+  }
+
+  private logRepair(key: string, repair: Repair, by: string): void {
+    const { name } = this.ring
     const { action } = repair
     const target = 'target' in repair ? repair.target : ''
     const what = `${action} ${target}`.trim()
-    const message = `repaired ${entityName(ring.name, key)} (${what}) as requested by member "${by}"`
-    this.cluster.log('info', { event: 'repair', type: ring.name, key, action, target, by }, message)
-    return { result: { changed } }
+    const message = `repaired ${entityName(name, key)} (${what}) as requested by member "${by}"`
+    this.cluster.log('info', { event: 'repair', type: name, key, action, target, by }, message)
   }
+}
 
-  private async rewrite(
-    key: string,
-    change: (row: EntityRow | undefined) => EntityRecord,
-  ): Promise<Outcome> {
-    const { host, ring } = this
-    if (!ring.owns(key)) return { retry: 'the entity is moving to another member' }
-    try {
-      const row = await host.table.load(key)
-      let record: EntityRecord
-      try {
-        record = change(row)
-      } catch (error) {
-        return failureOf(error)
-      }
-      const isStored = await host.table.commit(key, row?.etag, rowOf(record, host.newEtag()))
-      host.evict(key)
-      return isStored ? '' : { retry: 'the entity keeps changing' }
-    } catch (error) {
-      return { retry: `the store failed: ${errorMessage(error)}`, mayHaveRun: true }
-    }
-  }
+/** The repair would roll back the turn that has requested it, and the repeated turn would do the same. */
+function checkNotWaitingFor(entity: string): void {
+  const turn = currentTurn()
+  if (turn === undefined) return
+  if (!turn.name.startsWith(`${entity}.`) && !turn.call.chain.includes(entity)) return
+  const problem = `${turn.name} cannot repair ${entity}, because that entity is waiting for it`
+  throw new GyreError('CALL_CYCLE', `${problem}; change the state in the method instead`)
 }

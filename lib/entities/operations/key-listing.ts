@@ -4,6 +4,7 @@ import type { ClusterRing } from '../../index.js'
 import { OwnerScan, type ScanPosition, TIMEOUT_MS } from '../backups/index.js'
 import { isCount, isString } from '../calls/call.js'
 import type { EntityKeysOptions } from '../definition/operation-types.js'
+import type { FailureLog } from '../host/failure-log.js'
 import type { EntityTable, KeyPage } from '../stores/entity-store.js'
 import { isDestroyed } from './entity-details.js'
 
@@ -21,8 +22,12 @@ interface PageOptions extends EntityKeysOptions {
   readonly limit?: number | undefined
 }
 
-interface OwnerRequest {
+interface Selection {
   readonly prefix: string
+  readonly failing: boolean
+}
+
+interface OwnerRequest extends Selection {
   readonly limit: number
   /** The cursor of the owner's store. */
   readonly after: string | undefined
@@ -36,9 +41,11 @@ interface Position extends ScanPosition {
 export class KeyListing {
   private readonly ring: ClusterRing
   private readonly table: EntityTable
+  private readonly failures: FailureLog
   private readonly scan: OwnerScan<OwnerRequest, KeyPage>
 
-  constructor(ring: ClusterRing, table: EntityTable) {
+  constructor(ring: ClusterRing, table: EntityTable, failures: FailureLog) {
+    this.failures = failures
     this.ring = ring
     this.table = table
     this.scan = new OwnerScan(ring, TOPIC, this.readOnOwner)
@@ -46,8 +53,8 @@ export class KeyListing {
 
   /** @throws GyreError `BAD_OPTION` */
   stream(options: EntityKeysOptions): AsyncIterableIterator<string> {
-    checkOptionNames({ prefix: true }, options, `${this.ring.name}.keys`)
-    return this.allPages(checkPrefix(options.prefix))
+    checkOptionNames({ prefix: true, failing: true }, options, `${this.ring.name}.keys`)
+    return this.allPages(selectionOf(options))
   }
 
   /**
@@ -56,7 +63,7 @@ export class KeyListing {
    */
   async page({ cursor, limit = DEFAULT_LIMIT, ...options }: PageOptions): Promise<KeyPage> {
     const { clock } = this.ring.peers
-    const prefix = checkPrefix(options.prefix)
+    const selection = selectionOf(options)
     checkOption('limit', { range: [1, MAX_LIMIT], whole: true }, limit)
     if (cursor === undefined) await this.ring.settled({ timeoutMs: TIMEOUT_MS })
     let at: Position | undefined = cursor === undefined ? this.scan.start() : parseCursor(cursor)
@@ -65,7 +72,7 @@ export class KeyListing {
     do {
       // The local store may respond without yielding to the event loop.
       await new Promise<void>((resolve) => clock.soon(resolve))
-      const request: OwnerRequest = { prefix, limit: limit - keys.length, after: at.after }
+      const request: OwnerRequest = { ...selection, limit: limit - keys.length, after: at.after }
       const { page, following } = await this.scan.read(at, request)
       for (const key of page.keys) keys.push(key)
       at = page.cursor === undefined ? following : { ...at, after: page.cursor }
@@ -74,22 +81,27 @@ export class KeyListing {
     return { keys, cursor: Buffer.from(JSON.stringify(at)).toString('base64url') }
   }
 
-  private async *allPages(prefix: string): AsyncGenerator<string> {
+  private async *allPages(selection: Selection): AsyncGenerator<string> {
     let cursor: string | undefined
     do {
-      const page = await this.page({ prefix, cursor, limit: MAX_LIMIT })
+      const page = await this.page({ ...selection, cursor, limit: MAX_LIMIT })
       yield* page.keys
       cursor = page.cursor
     } while (cursor !== undefined)
   }
 
   private readonly readOnOwner = async (
-    { prefix, limit, after }: OwnerRequest,
+    { prefix, failing, limit, after }: OwnerRequest,
     isIncluded: (key: string) => boolean,
   ): Promise<KeyPage> => {
+    const isSelected = (key: string): boolean => key.startsWith(prefix) && isIncluded(key)
+    if (failing) {
+      const failures = this.failures.list().filter(({ kind }) => kind !== 'call')
+      return { keys: [...new Set(failures.map(({ key }) => key))].filter(isSelected) }
+    }
     const list = async (count: number): Promise<KeyPage> => {
       const { keys, cursor } = await this.table.keys({ cursor: after, limit: count })
-      return { keys: keys.filter((key) => key.startsWith(prefix) && isIncluded(key)), cursor }
+      return { keys: keys.filter(isSelected), cursor }
     }
     // Most of the keys may belong to other owners or lack the prefix, so a large page is tried first.
     let page = await list(MAX_SCANNED_KEYS)
@@ -113,8 +125,9 @@ export class KeyListing {
   }
 }
 
-function checkPrefix(prefix: unknown = ''): string {
-  if (isString(prefix)) return prefix
+function selectionOf({ prefix = '', failing = false }: EntityKeysOptions): Selection {
+  checkOption('failing', { choices: [false, true] }, failing)
+  if (isString(prefix)) return { prefix, failing }
   throw badOption(`prefix: expected a string, got ${typeof prefix}`)
 }
 

@@ -1,5 +1,5 @@
 import { Backoff } from '../../base/backoff.js'
-import { GyreError, errorMessage } from '../../base/error.js'
+import { GyreError } from '../../base/error.js'
 import type { ClusterRing } from '../../index.js'
 import { TIMEOUT_MS, unsupportedBy } from '../backups/index.js'
 import type { Retry } from '../calls/call.js'
@@ -47,23 +47,24 @@ export class OwnerRequests<Request extends { readonly key: string }, Result> {
     const backoff = new Backoff(INITIAL_DELAY_MS, MAX_DELAY_MS)
     const endsAt = clock.now() + TIMEOUT_MS
     let [mayHaveRun, unsupported] = [false, 0]
+    let reason: string | undefined
     const fail = ({ code, message }: Pick<GyreError, 'code' | 'message'>): GyreError => {
       return new GyreError(code, `${problem(mayHaveRun)}: ${message}`)
     }
     while (!this.isClosed) {
       const owner = this.ring.owner(request.key)?.member.id
       const response = await this.attempt(owner, body, endsAt).catch((error: GyreError): Retry => {
-        if (error.code !== 'NO_HANDLER') return { retry: errorMessage(error), mayHaveRun: true }
-        if (++unsupported < MAX_UNSUPPORTED_ATTEMPTS) return { retry: error.message }
+        // The timeout of the last attempt must not hide the reason why earlier attempts have failed.
+        const retry = (error.code === 'DEADLINE' && reason) || error.message
+        if (error.code !== 'NO_HANDLER') return { retry, mayHaveRun: true }
+        if (++unsupported < MAX_UNSUPPORTED_ATTEMPTS) return { retry }
         throw fail(unsupportedBy(owner as string))
       })
       if ('result' in response) return response.result
       if (!('retry' in response)) throw fail(errorOf(response) as GyreError)
       mayHaveRun ||= response.mayHaveRun === true
-      // A last attempt without enough time would report only its own timeout.
-      if (clock.now() + 2 * MAX_DELAY_MS >= endsAt) {
-        throw fail({ code: 'DEADLINE', message: response.retry })
-      }
+      reason = response.retry
+      if (clock.now() + MAX_DELAY_MS >= endsAt) throw fail({ code: 'DEADLINE', message: reason })
       await new Promise<void>((resolve) => void clock.after(backoff.next(), resolve))
     }
     throw fail({ code: 'CLOSED', message: 'this member has closed the entity type' })

@@ -99,9 +99,10 @@ function change(record: EntityRecord, repair: Change, wallMs: number): boolean {
   switch (repair.action) {
     case 'retry': {
       // An alarm that has never failed is not waiting for a retry, and may be meant for next month.
-      const hasFailed = alarm !== undefined && Boolean(alarm.failures)
-      if (hasFailed) record.alarm = { ...alarm, at: wallMs }
-      return hasFailed || outbox.length > 0
+      const isWaiting = alarm && Boolean(alarm.failures || alarm.attempts || alarm.at <= wallMs)
+      if (isWaiting) record.alarm = { ...alarm, at: Math.min(alarm.at, wallMs) }
+      for (const message of outbox) message.retryAt = undefined
+      return isWaiting || outbox.length > 0
     }
     case 'cancel': {
       const { target } = repair

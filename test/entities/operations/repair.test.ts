@@ -1,0 +1,26 @@
+import t from 'tap'
+import { applyRepair } from '../../../lib/entities/operations/repair.js'
+import { rowOf } from '../../../lib/entities/records/entity-record.js'
+
+const NOW = 1_000_000
+const rowWith = (members: object): { etag: string; data: string } => {
+  return { etag: 'e', data: JSON.stringify({ format: 1, version: 1, receipts: [], ...members }) }
+}
+
+t.test('a retry brings forward only an alarm that has failed', async (t) => {
+  const retry = (alarm: object): unknown => {
+    return applyRepair({ id: 'r', action: 'retry' }, rowWith({ alarm }), NOW)?.alarm
+  }
+  t.same(retry({ at: NOW + 5, failures: 2 }), { at: NOW, failures: 2 })
+  t.same(retry({ at: NOW - 5 }), { at: NOW - 5 })
+  t.equal(retry({ at: NOW + 5 }), undefined)
+})
+
+t.test('a repeated repair keeps the state that a call has written in between', async (t) => {
+  const repair = { id: 'r', action: 'delete' } as const
+  const deleted = applyRepair(repair, rowWith({ state: 1 }), NOW)!
+  t.equal(deleted.state, '')
+  const later = rowOf({ ...deleted, state: '2' }, 'later')!
+  t.equal(applyRepair(repair, later, NOW)?.state, '2')
+  t.equal(applyRepair({ ...repair, id: 'other' }, later, NOW)?.state, '')
+})
