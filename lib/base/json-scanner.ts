@@ -44,3 +44,22 @@ export function membersOfJson(text: string): [name: string, text: string][] {
   })
   return members
 }
+
+/** Matches, at `lastIndex`, an integer literal that is long enough to lose digits in a double. */
+const LONG_INTEGER = /(?<![\d.eE]|[eE][+-])\d{16,}(?![\d.eE])/y
+
+/**
+ * Returns whether parsing would silently turn an integer, such as a 64-bit id, into another integer.
+ * The text must be valid JSON whose numbers are finite.
+ */
+export function hasRoundedInteger(text: string): boolean {
+  let isRounded = false
+  scanJson(text, (_character, index) => {
+    LONG_INTEGER.lastIndex = index
+    const digits = LONG_INTEGER.exec(text)?.[0]
+    if (digits === undefined) return
+    const value = Number(digits)
+    isRounded ||= String(value) !== digits && BigInt(value) !== BigInt(digits)
+  })
+  return isRounded
+}

@@ -2,7 +2,7 @@
 // commands.
 
 /** Matches characters that break a line, control a terminal, or change the text direction. */
-const CONTROL_CHARACTERS = /[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]/gu
+const CONTROL_CHARACTERS = /[\p{Cc}\u2028\u2029\p{Bidi_Control}]/gu
 
 /**
  * Escapes control characters, so that untrusted text cannot forge log lines or send escape

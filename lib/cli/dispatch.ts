@@ -1,5 +1,6 @@
 import { createRequire } from 'node:module'
 import { didYouMean } from '../base/option-validation.js'
+import { printable } from '../base/printable.js'
 import { GyreError } from '../base/error.js'
 import { EXIT_USAGE, UsageError, type Terminal } from '../terminal/index.js'
 import { agent, AGENT_HELP } from './agent.js'
@@ -38,10 +39,10 @@ These commands query a member on its cluster port or its admin server (--member 
   gyre explain     explain a member's state (alive, suspect, faulty or left)
   gyre keys        list or rotate the encryption keys of a running cluster
 
-These commands require a member that runs an admin server (--observe):
+These commands accept the same addresses, but the member must run an admin server (--observe):
 
   gyre monitor${' '.repeat(18)}print cluster events as they occur
-  gyre entities${' '.repeat(17)}export entities to a file, or import them
+  gyre entities${' '.repeat(17)}list, inspect, repair, export or import entities
 ${Object.entries(ADMIN_COMMANDS)
   .map(
     ([name, { usage: takes, summary: says }]) => `  gyre ${`${name} ${takes}`.padEnd(24)} ${says}`,
@@ -120,7 +121,7 @@ export async function run(args: readonly string[], terminal: Terminal): Promise<
  */
 function reportError(error: unknown, terminal: Terminal, help: string): number {
   if (error instanceof UsageError) {
-    terminal.err(`gyre: ${error.message} (see 'gyre ${help}')`)
+    terminal.err(`gyre: ${printable(error.message)} (see 'gyre ${help}')`)
     return EXIT_USAGE
   }
   if (!(error instanceof GyreError)) throw error

@@ -1,61 +1,225 @@
-import { type BackupEndpoint, exportToFile, importFromFiles } from '../../entities/backups/index.js'
-import { normalizeRecord } from '../../entities/index.js'
+import { errorMessage } from '../../base/error.js'
+import { hasRoundedInteger } from '../../base/json-scanner.js'
+import { didYouMean } from '../../base/option-validation.js'
 import { jsonLine, printable } from '../../base/printable.js'
-import { type Terminal, UsageError, parse } from '../../terminal/index.js'
-import { ADDRESS_FLAGS, type AdminClient, DEFAULT_ADMIN_URL } from './admin-client.js'
-import { connectToAdmin } from './admin-commands.js'
+import { type BackupEndpoint, exportToFile, importFromFiles } from '../../entities/backups/index.js'
+import {
+  type EntityDetails,
+  type EntityRepair,
+  type EntityRepairResult,
+  type KeyPage,
+  normalizeRecord,
+} from '../../entities/index.js'
+import { type Terminal, UsageError, parse, readText } from '../../terminal/index.js'
+import {
+  type AdminClient,
+  CONNECTION_FLAGS,
+  CONNECTION_HELP,
+  connectToAdmin,
+} from './admin-client.js'
+import { entityLines, entityName } from './entity-view.js'
 
-export const ENTITIES_HELP: string = `gyre entities — back up the entities of a running cluster, or restore them
+export const ENTITIES_HELP: string = `gyre entities — list, inspect, repair, export or import the entities of a running cluster
 
-  gyre entities export TYPE FILE   Write all entities of a type to a file.
-  gyre entities import FILE...     Import files into the stores of their entity types. Import types
-                                   that call each other in one command.
+  gyre entities list TYPE                Print the keys of a type, one per line.
+  gyre entities show TYPE KEY            Show the errors, alarm, outbox and state of an entity.
+  gyre entities retry TYPE KEY           Retry a failed alarm and all undelivered messages now.
+  gyre entities cancel TYPE KEY TARGET   Cancel the "alarm", all "messages", or one message by its id.
+  gyre entities replace TYPE KEY FILE    Replace the state with the JSON value in a file.
+  gyre entities delete TYPE KEY          Delete the state, the alarm and the undelivered messages.
+  gyre entities export TYPE FILE         Write all entities of a type to a file.
+  gyre entities import FILE...           Import files into the stores of their entity types. Import
+                                         types that call each other in one command.
 
-  --member HOST:PORT    Address of the member's admin server (default: the GYRE_PAGE environment
-                        variable, or ${DEFAULT_ADMIN_URL}).
-  --at HOST:PORT        Alias for --member.
+${CONNECTION_HELP}
   --token-file FILE     File with the admin token. Required.
+  --prefix TEXT         List only the keys that start with this text (list).
+  --failing             List only the entities whose alarm, messages or record are failing (list).
+  --encoded             The file contains the text of the type's codec instead of JSON (replace).
   --overwrite           Replace an existing file (export) or existing entities (import).
-  --json                Print JSON instead of text.
+  --json                Print JSON instead of text, with one object per line.
 
-The files are on the machine that runs this command. An incomplete export writes no file.`
+The files are on the machine that runs this command. An incomplete export writes no file. If a key
+starts with a dash, put the flags first, followed by -- and the arguments. 'show' exits with 1 if the
+entity does not exist.`
 
-const FLAGS = {
-  ...ADDRESS_FLAGS,
-  'token-file': { type: 'string' },
+/** The flags that only some subcommands accept. */
+const OWN_FLAGS = {
+  prefix: { type: 'string' },
+  failing: { type: 'boolean' },
+  encoded: { type: 'boolean' },
   overwrite: { type: 'boolean' },
-  json: { type: 'boolean' },
 } as const
+const FLAGS = { ...CONNECTION_FLAGS, ...OWN_FLAGS, json: { type: 'boolean' } } as const
+const KEYS_PER_REQUEST = 1_000
+
+interface Context {
+  readonly admin: AdminClient
+  readonly flags: ReturnType<typeof parse<typeof FLAGS>>['values']
+  readonly terminal: Terminal
+  /** Prints the result with `--json`, and the lines otherwise. */
+  readonly print: (result: object, lines: readonly string[]) => void
+}
+
+interface Subcommand {
+  /** The names of the arguments. A name that ends with dots can be repeated. */
+  readonly usage: string
+  readonly flags?: readonly string[]
+  /** Resolves with the exit code, or with undefined for 0. */
+  run(context: Context, args: readonly string[]): Promise<number | void>
+}
+
+const SUBCOMMANDS: Readonly<Record<string, Subcommand>> = {
+  list: { usage: 'TYPE', flags: ['prefix', 'failing'], run: list },
+  show: { usage: 'TYPE KEY', run: show },
+  retry: { usage: 'TYPE KEY', run: retry },
+  cancel: { usage: 'TYPE KEY TARGET', run: cancel },
+  replace: { usage: 'TYPE KEY FILE', flags: ['encoded'], run: replace },
+  delete: { usage: 'TYPE KEY', run: remove },
+  export: { usage: 'TYPE FILE', flags: ['overwrite'], run: exportType },
+  import: { usage: 'FILE...', flags: ['overwrite'], run: importFiles },
+}
 
 /** Runs `gyre entities` and resolves with the exit code. */
 export async function entitiesCommand(
   args: readonly string[],
   terminal: Terminal,
 ): Promise<number> {
-  const { values, positionals } = parse(args, FLAGS)
-  const [verb, ...rest] = positionals
-  if (!(verb === 'export' ? rest.length === 2 : verb === 'import' && rest.length > 0)) {
-    const got = positionals.join(' ')
-    throw new UsageError(`entities: expected export TYPE FILE or import FILE..., got "${got}"`)
+  const { values: flags, positionals } = parse(args, FLAGS)
+  const [name = '', ...rest] = positionals
+  const subcommand = findSubcommand(name, rest, Object.keys(flags))
+  const print: Context['print'] = (result, lines) => {
+    for (const line of flags.json ? [jsonLine(result)] : lines) terminal.out(printable(line))
   }
-  const admin = connectToAdmin(values, terminal)
-  const options = { overwrite: values.overwrite, signal: terminal.interrupted }
-  const print = (result: object, text: string): void => {
-    terminal.out(values.json ? jsonLine(result) : printable(text))
+  const admin = connectToAdmin(flags, terminal)
+  return (await subcommand.run({ admin, flags, terminal, print }, rest)) ?? 0
+}
+
+/** @throws UsageError unless the arguments and flags suit the subcommand */
+function findSubcommand(
+  name: string,
+  args: readonly string[],
+  flags: readonly string[],
+): Subcommand {
+  const names = Object.keys(SUBCOMMANDS)
+  if (!names.includes(name)) {
+    const hint = didYouMean(name, names)
+    throw new UsageError(`entities: expected one of ${names.join(', ')}, got "${name}"${hint}`)
   }
-  if (verb === 'export') {
-    const [type, file] = rest
-    const { exported } = await exportToFile(endpointOf(admin, type), type, file, options)
-    print({ type, exported }, `exported ${exported} entities of "${type}" to ${file}`)
-    return 0
+  const subcommand = SUBCOMMANDS[name]
+  const { usage } = subcommand
+  if (usage.endsWith('...') ? args.length === 0 : args.length !== usage.split(' ').length) {
+    throw new UsageError(`entities: expected ${name} ${usage}, got "${[name, ...args].join(' ')}"`)
   }
+  const stray = flags.find((flag) => flag in OWN_FLAGS && !subcommand.flags?.includes(flag))
+  if (stray === undefined) return subcommand
+  throw new UsageError(`entities: ${name} does not accept --${stray}`)
+}
+
+async function list(
+  { admin, flags, terminal, print }: Context,
+  [type]: readonly string[],
+): Promise<number> {
+  const { prefix = '', failing = false } = flags
+  const selection = { type, prefix, failing: `${failing}`, limit: `${KEYS_PER_REQUEST}` }
+  const { interrupted } = terminal
+  let cursor: string | undefined = ''
+  while (cursor !== undefined && !interrupted.aborted) {
+    const query: URLSearchParams = new URLSearchParams({ ...selection, cursor })
+    const page = (await admin.get(`entities/keys?${query}`)) as KeyPage
+    for (const key of page.keys) print({ key }, [key])
+    cursor = page.cursor
+  }
+  return cursor === undefined ? 0 : 1
+}
+
+async function show({ admin, print }: Context, [type, key]: readonly string[]): Promise<number> {
+  const query = new URLSearchParams({ type, key })
+  const details = (await admin.get(`entities/inspect?${query}`)) as EntityDetails
+  print(details, entityLines(details, Date.now()))
+  return details.exists ? 0 : 1
+}
+
+function retry(context: Context, args: readonly string[]): Promise<void> {
+  const unchanged = 'has no failed alarm and no undelivered messages'
+  return repair(context, args, { action: 'retry' }, 'retrying the background work of', unchanged)
+}
+
+function cancel(context: Context, args: readonly string[]): Promise<void> {
+  const target = args[2]
+  const what = target === 'alarm' || target === 'messages' ? target : `message ${target}`
+  const done = `cancelled the ${what} of`
+  return repair(context, args, { action: 'cancel', target }, done, `has no ${what}`)
+}
+
+function replace(context: Context, args: readonly string[]): Promise<void> {
+  const file = args[2]
+  const state = context.flags.encoded
+    ? { encodedState: readText(file).replace(/\r?\n$/, '') }
+    : { state: readState(file) }
+  return repair(context, args, { action: 'replace', ...state }, 'replaced the state of')
+}
+
+function remove(context: Context, args: readonly string[]): Promise<void> {
+  return repair(context, args, { action: 'delete' }, 'deleted', 'does not exist')
+}
+
+/** `done` precedes the entity's name in the output, and `unchanged` follows it. */
+async function repair(
+  { admin, print }: Context,
+  [type, key]: readonly string[],
+  change: EntityRepair,
+  done: string,
+  unchanged?: string,
+): Promise<void> {
+  const body = JSON.stringify({ type, key, ...change })
+  const { changed } = (await admin.post('entities/repair', body)) as EntityRepairResult
+  const name = entityName({ type, key })
+  const line = changed ? `${done} ${name}` : `nothing changed, because ${name} ${unchanged}`
+  print({ type, key, action: change.action, changed }, [line])
+}
+
+/** @throws UsageError */
+function readState(file: string): unknown {
+  const text = readText(file)
+  let state: unknown
+  try {
+    state = JSON.parse(text, (_, value) => {
+      // The request would otherwise contain null instead.
+      if (value === Infinity || value === -Infinity) throw new Error('a number is too large')
+      return value
+    })
+    if (hasRoundedInteger(text))
+      throw new Error('JavaScript would round an integer; write it as a string')
+  } catch (error) {
+    throw new UsageError(`${file}: expected the state as JSON: ${errorMessage(error)}`)
+  }
+  if (!['ownerVersion', 'lastErrors'].every((name) => name in Object(state))) return state
+  throw new UsageError(
+    `${file}: expected only the state, got the whole output of 'gyre entities show'; extract it with 'jq .state'`,
+  )
+}
+
+async function exportType(
+  { admin, flags, terminal, print }: Context,
+  [type, file]: readonly string[],
+): Promise<void> {
+  const options = { overwrite: flags.overwrite, signal: terminal.interrupted }
+  const { exported } = await exportToFile(endpointOf(admin, type), type, file, options)
+  print({ type, exported }, [`exported ${exported} entities of "${type}" to ${file}`])
+}
+
+async function importFiles(
+  { admin, flags, terminal, print }: Context,
+  files: readonly string[],
+): Promise<void> {
+  const options = { overwrite: flags.overwrite, signal: terminal.interrupted }
   const targetOf = (type: string): BackupEndpoint => endpointOf(admin, type)
-  for (const result of await importFromFiles(normalizeRecord, targetOf, rest, options)) {
+  for (const result of await importFromFiles(normalizeRecord, targetOf, files, options)) {
     const { type, imported, skipped } = result
     const kept = `; skipped ${skipped} that exist with different contents (replace them with --overwrite)`
-    print(result, `imported ${imported} entities of "${type}"${skipped > 0 ? kept : ''}`)
+    print(result, [`imported ${imported} entities of "${type}"${skipped > 0 ? kept : ''}`])
   }
-  return 0
 }
 
 function endpointOf(admin: AdminClient, type: string): BackupEndpoint {

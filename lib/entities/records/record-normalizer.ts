@@ -1,12 +1,10 @@
-import { measureJson, scanJson } from '../../base/json-scanner.js'
+import { hasRoundedInteger, measureJson } from '../../base/json-scanner.js'
 import { FORMAT, rowOf } from './entity-record.js'
 import { parseRecord } from './record-parser.js'
 import { CODEC_MARK, MAX_DEPTH, MAX_VALUE_BYTES, encodeJson } from './value-codec.js'
 
 /** More arrays and objects than fit into a valid record. Parsing them could exhaust the heap. */
 const MAX_CONTAINERS = 2 ** 19
-/** Matches, at `lastIndex`, an integer literal that is long enough to lose digits in a double. */
-const LONG_INTEGER = /(?<![\d.eE]|[eE][+-])\d{16,}(?![\d.eE])/y
 
 /**
  * Validates a record that another tool may have written, and returns it as `rowOf` writes it, because
@@ -49,7 +47,9 @@ function normalizeValue(name: string, text: string): string {
       error instanceof SyntaxError ? 'is not valid JSON' : 'contains an infinite number'
     throw new Error(`${name} ${problem}`, { cause: error })
   }
-  if (normalized !== text) checkIntegers(name, text)
+  if (normalized !== text && hasRoundedInteger(text)) {
+    throw new Error(`${name} contains an integer that JavaScript would round; write it as a string`)
+  }
   return checkSize(name, normalized)
 }
 
@@ -58,18 +58,6 @@ function checkStructure(name: string, text: string, allowedDepth: number): void 
   if (maxDepth > allowedDepth)
     throw new Error(`${name} is nested more than ${MAX_DEPTH} levels deep`)
   if (containers > MAX_CONTAINERS) throw new Error(`${name} contains too many arrays and objects`)
-}
-
-/** Rejects an integer, such as a 64-bit id, that would silently become another integer. */
-function checkIntegers(name: string, text: string): void {
-  scanJson(text, (_character, index) => {
-    LONG_INTEGER.lastIndex = index
-    const digits = LONG_INTEGER.exec(text)?.[0]
-    if (digits === undefined) return
-    const value = Number(digits)
-    if (String(value) === digits || BigInt(value) === BigInt(digits)) return
-    throw new Error(`${name} contains an integer that JavaScript would round; write it as a string`)
-  })
 }
 
 function checkSize(name: string, text: string): string {

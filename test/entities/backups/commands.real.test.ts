@@ -56,8 +56,8 @@ t.test('the commands export and import, and change nothing after a mistake', asy
     [['export', 'carts', cut], /^64 .*already exists/],
     [['export', 'carts', pathTo(file, 'file')], /^64 .*cannot write/],
     [['export', 'carts', ''], /^64 .*expected the path of a file/],
-    [['export', 'carts'], /^64 .*expected export TYPE FILE or import FILE/],
-    [['import'], /^64 .*expected export TYPE FILE/],
+    [['export', 'carts'], /^64 .*expected export TYPE FILE/],
+    [['import'], /^64 .*expected import FILE/],
   ]
   for (const [args, output] of mistakes) t.match(await gyre(args), output)
   t.match(await gyre(['export', 'carts', file], []), /^64 .*admin token is missing/)

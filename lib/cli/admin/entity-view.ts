@@ -1,0 +1,72 @@
+import { printable } from '../../base/printable.js'
+import type { EntityDetails, EntityMessage } from '../../entities/index.js'
+import { formatDuration } from '../../terminal/index.js'
+
+const LABEL_WIDTH = 8
+const MAX_LISTED_MESSAGES = 20
+const MAX_ARGUMENTS_LENGTH = 80
+
+/** Names an entity as gyre's errors and log entries do. */
+export function entityName({ type, key }: { readonly type: string; readonly key: string }): string {
+  return `${type}(${JSON.stringify(key)})`
+}
+
+/** Formats the output of `gyre entities show`. The lines are safe to print to a terminal. */
+export function entityLines(details: EntityDetails, now: number): string[] {
+  const { owner, exists, alarm, outbox, lastErrors, unreadable } = details
+  const when = (at: number): string => {
+    return at > now ? `in ${formatDuration(at - now)}` : `${formatDuration(now - at)} ago`
+  }
+  const errors = lastErrors.map(({ kind, count, since, at, message }) => {
+    const repeats = count > 1 ? ` (${count} times, first ${when(since)})` : ''
+    return `${kind} failed ${when(at)}${repeats}: ${message}`
+  })
+  const failed = alarm?.failures ? `, after ${countOf(alarm.failures, 'failed attempt')}` : ''
+  const stored = unreadable
+    ? section('record', [`cannot be read: ${unreadable.reason}`, unreadable.data])
+    : [
+        ...section('alarm', alarm ? [`due ${when(alarm.at)}${failed}`] : []),
+        ...section('outbox', outboxLines(outbox, when)),
+        ...section('state', stateLines(details)),
+      ]
+  return [
+    `${entityName(details)} ${exists ? 'is' : 'does not exist; its key is'} owned by member "${owner}"`,
+    ...(exists || errors.length > 0 ? section('errors', errors) : []),
+    ...(exists ? stored : []),
+  ].map(printable)
+}
+
+function section(label: string, lines: readonly string[]): string[] {
+  return (lines.length === 0 ? ['none'] : lines).map((line, index) => {
+    return `  ${(index === 0 ? label : '').padEnd(LABEL_WIDTH)}${line}`
+  })
+}
+
+function outboxLines(outbox: readonly EntityMessage[], when: (at: number) => string): string[] {
+  if (outbox.length === 0) return []
+  const lines = outbox.slice(0, MAX_LISTED_MESSAGES).map((message) => {
+    const { id, method, args, sentAt, retryAt } = message
+    const values = args.map((text) => text || 'undefined').join(', ')
+    const shown =
+      values.length > MAX_ARGUMENTS_LENGTH ? `${values.slice(0, MAX_ARGUMENTS_LENGTH)}…` : values
+    const sent = sentAt === undefined ? '' : `, sent ${when(sentAt)}`
+    const retry = retryAt === undefined ? '' : `, next attempt ${when(retryAt)}`
+    return `${id}  ${entityName(message)}.${method}(${shown})${sent}${retry}`
+  })
+  const rest =
+    outbox.length > lines.length ? `; --json lists more than the oldest ${lines.length}` : ''
+  return [`${countOf(outbox.length, 'undelivered message')}${rest}`, ...lines]
+}
+
+function stateLines(details: EntityDetails): string[] {
+  const { state, encodedState, stateBytes, version, ownerVersion } = details
+  if (version === undefined) return []
+  const mismatch = version === ownerVersion ? '' : `, but the owner runs version ${ownerVersion}`
+  const summary = `${countOf(stateBytes, 'byte')}, version ${version}${mismatch}`
+  if (encodedState !== undefined) return [`${summary}, written by a codec`, encodedState]
+  return [summary, ...JSON.stringify(state, undefined, 2).split('\n')]
+}
+
+function countOf(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? '' : 's'}`
+}

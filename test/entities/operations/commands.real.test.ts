@@ -1,0 +1,162 @@
+import { writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import t, { type Test } from 'tap'
+import { run } from '../../../lib/cli/dispatch.js'
+import type { EntityOptions } from '../../../lib/entities/index.js'
+import { FakeTerminal } from '../../cli/terminal.js'
+import { SharedStore, type Types, register } from '../../support/accounts.js'
+import { cluster } from '../../support/real-cluster.js'
+import { until } from '../../support/until.js'
+import { startAdminServer } from './admin-server.js'
+
+/** Starts two hosts, and a member without entities that serves the commands. */
+async function start(t: Test, options: EntityOptions<Types> = {}) {
+  const [folder, store] = [t.testdir(), new SharedStore()]
+  const [agent, ...hosts] = await cluster(t, 3)
+  for (const host of hosts) host.on('fault', () => {})
+  const { carts } = await register(hosts, ['carts'], { store, ...options })
+  await until(() => agent.members.filter(({ rings }) => rings.length > 0).length === 2)
+  const { url, tokenFile } = await startAdminServer(t, agent, folder)
+  /** Resolves with the exit code, followed by the output. */
+  const gyre = async (args: readonly string[], terminal = new FakeTerminal()): Promise<string> => {
+    const code = await run(
+      ['entities', '--member', url, '--token-file', tokenFile, ...args],
+      terminal,
+    )
+    return `${code} ${[...terminal.lines, ...terminal.errors].join('\n')}`
+  }
+  const file = (name: string, content: string): string => {
+    writeFileSync(join(folder, name), content)
+    return join(folder, name)
+  }
+  return { carts, rows: store.rows('carts'), gyre, file, folder }
+}
+
+t.test('a stuck entity is found, shown and repaired', async (t) => {
+  const { carts, rows, gyre, file, folder } = await start(t)
+  await carts.get('bob').add('tea')
+  const outbox = [1, 2].map((seq) => {
+    return { type: 'removed', key: 'x', method: 'add', args: [`${seq}`], caller: 'c', seq }
+  })
+  const alarm = { at: Date.now() + 3_600_000 }
+  const record = { format: 1, version: 1, receipts: [], alarm, outbox, state: { items: [] } }
+  rows.set('ann', { etag: 'e', data: JSON.stringify(record), wakeAt: 0 })
+  await until(async () => (await gyre(['list', 'carts', '--failing'])) === '0 ann')
+  t.same((await gyre(['list', 'carts'])).slice(2).split('\n').toSorted(), ['ann', 'bob'])
+  t.equal(await gyre(['list', 'carts', '--prefix', 'b', '--json']), '0 {"key":"bob"}')
+
+  const shown = await gyre(['show', 'carts', 'ann'])
+  t.match(
+    shown,
+    /^0 carts\("ann"\) is owned by member "m[12]"\n {2}errors {2}message failed .*"removed"/,
+  )
+  t.match(shown, /alarm {3}due in 60 min\n {2}outbox {2}2 undelivered messages\n/)
+  const [, id] = /(\w{12}) {2}removed\("x"\)\.add\(1\)/.exec(shown) ?? []
+  const steps: readonly (readonly [args: readonly string[], output: string])[] = [
+    [['retry'], 'retrying the background work of carts("ann")'],
+    [['cancel', id], `cancelled the message ${id} of carts("ann")`],
+    [['cancel', id], `nothing changed, because carts("ann") has no message ${id}`],
+    [['cancel', 'messages'], 'cancelled the messages of carts("ann")'],
+    [
+      ['retry'],
+      'nothing changed, because carts("ann") has no failed alarm and no undelivered messages',
+    ],
+    [
+      ['cancel', 'alarm', '--json'],
+      '{"type":"carts","key":"ann","action":"cancel","changed":true}',
+    ],
+    [
+      ['replace', file('ann.json', '{ "items": ["milk"] }\n')],
+      'replaced the state of carts("ann")',
+    ],
+  ]
+  for (const [[verb, ...rest], output] of steps) {
+    t.equal(await gyre([verb, 'carts', 'ann', ...rest]), `0 ${output}`)
+  }
+  t.same(await carts.get('ann').list(), ['milk'])
+  t.equal(await gyre(['list', 'carts', '--failing']), '0 ')
+  const json = await gyre(['show', 'carts', 'ann', '--json'])
+  t.same(JSON.parse(json.slice(2)), await carts.inspect('ann'))
+
+  const mistakes: readonly (readonly [args: readonly string[], output: RegExp])[] = [
+    [[], /^64 .*expected one of list, show, /],
+    [['shwo', 'carts', 'ann'], /^64 .*did you mean show\?/],
+    [['delete', 'carts'], /^64 .*expected delete TYPE KEY, got "delete carts"/],
+    [['delete', 'carts', 'ann', '--prefix', 'a'], /^64 .*delete does not accept --prefix/],
+    [['cancel', 'carts', 'ann', 'all'], /^64 .*expected "alarm", "messages" or the id/],
+    [['list', 'cart'], /^64 .*has not registered the entity type "cart"/],
+    [['replace', 'carts', 'ann', file('cut', '{')], /^64 .*cut: expected the state as JSON/],
+    [['replace', 'carts', 'ann', file('huge', '[-1e999]')], /^64 .*a number is too large/],
+    [['replace', 'carts', 'ann', file('id', '[9007199254740993]')], /^64 .*would round an integer/],
+    [['replace', 'carts', 'ann', file('all', json.slice(2))], /^64 .*expected only the state/],
+    [
+      ['replace', 'carts', 'ann', file('big', `"${'x'.repeat(2 ** 20)}"`)],
+      /^1 .*MESSAGE_TOO_LARGE/,
+    ],
+    [['replace', 'carts', 'ann', file('text', '1'), '--encoded'], /^1 .*codec.*BAD_VALUE/],
+  ]
+  for (const [args, output] of mistakes) t.match(await gyre(args), output)
+  t.same(await carts.get('ann').list(), ['milk'])
+
+  t.match(await gyre(['export', 'carts', join(folder, 'backup')]), /^0 exported 2 entities/)
+  t.equal(await gyre(['delete', 'carts', 'ann']), '0 deleted carts("ann")')
+  t.match(await gyre(['delete', 'carts', 'ann']), /^0 nothing changed, .* does not exist$/)
+  t.match(await gyre(['show', 'carts', 'ann']), /^1 carts\("ann"\) does not exist; .*"m[12]"$/)
+  t.equal(await gyre(['list', 'carts']), '0 bob')
+  t.match(await gyre(['import', join(folder, 'backup')]), /^0 imported 2 entities/)
+  t.same(await carts.get('ann').list(), ['milk'])
+
+  const closedPipe = new FakeTerminal()
+  closedPipe.interrupt()
+  t.equal(await gyre(['list', 'carts'], closedPipe), '1 ', 'an incomplete listing is a failure')
+})
+
+t.test("users' text cannot control the terminal", async (t) => {
+  const { carts, rows, gyre } = await start(t)
+  const text = '-\u001b[2J\u009b\u202e\u200f\u061c\r\n&key=%#'
+  await carts.get(text).add(text)
+  rows.set(`${text}!`, { etag: 'e', data: text })
+  for (const flags of [[], ['--json']]) {
+    const commands = [
+      ['list'],
+      ['show', text],
+      ['show', `${text}!`],
+      ['retry', text],
+      ['retry', `${text}!`],
+      ['cancel', 'a', text],
+      ['retry', 'a', text],
+    ]
+    for (const [verb, ...rest] of commands) {
+      const terminal = new FakeTerminal()
+      const output = await gyre([...flags, '--', verb, 'carts', ...rest], terminal)
+      t.match(output, String.raw`\u001b[2J\u009b\u202e\u200f\u061c`, verb)
+      t.match([...terminal.lines, ...terminal.errors].join(''), /^[ -~]+$/, verb)
+    }
+  }
+  const json = await gyre(['--json', '--', 'show', 'carts', text])
+  t.match(JSON.parse(json.slice(2)), { key: text, state: { items: [text] } })
+})
+
+t.test('the state of a type with a codec is shown and replaced as text', async (t) => {
+  const codec = {
+    stringify: (value: unknown) => `v1:${JSON.stringify(value)}`,
+    parse: (text: string) => JSON.parse(text.slice(3)),
+  }
+  const { carts, gyre, file } = await start(t, { codec })
+  await carts.get('ann').add('tea')
+  t.match(await gyre(['show', 'carts', 'ann']), /written by a codec\n +v1:{"items":\["tea"\]}$/)
+  await gyre(['replace', 'carts', 'ann', file('state', 'v1:{"items":["milk"]}\n'), '--encoded'])
+  t.same(await carts.get('ann').list(), ['milk'])
+})
+
+t.test('an admin server without the entity routes is reported as an older release', async (t) => {
+  const server = createServer((_, response) => response.writeHead(404).end('not found'))
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+  t.teardown(() => server.close().closeAllConnections())
+  const member = `:${(server.address() as AddressInfo).port}`
+  const terminal = new FakeTerminal()
+  t.equal(await run(['entities', 'list', 'carts', '--member', member], terminal), 64)
+  t.match(terminal.errors, [/not found; the member may run an older release of gyre/])
+})
