@@ -46,10 +46,8 @@ export function problemLines(all: readonly Pick<StatusSummary, 'id' | 'troubles'
   const first = new Map<string, StatusSummary['troubles'][number]>()
   for (const { id, troubles } of all) {
     for (const trouble of troubles) {
-      const { code, ring, members, isFault, message } = trouble
-      // For a network fault, include the message in the deduplication key, because different
-      // members describe the same fault differently.
-      const key = JSON.stringify([code, ring, members, isFault && message])
+      const { code, ring, members, message } = trouble
+      const key = JSON.stringify([code, ring, members, message])
       reporters.set(key, [...(reporters.get(key) ?? []), id])
       if (!first.has(key)) first.set(key, trouble)
     }

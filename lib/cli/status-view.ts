@@ -209,18 +209,26 @@ function ringLines(rings: readonly RingStatus[], rows: number): string[] {
   return more > 0 ? [...lines, `${more} more rings`] : lines
 }
 
+/** Figures of which the maximum is shown. Every member counts the same loss, and ages do not add up. */
+const NOT_ADDITIVE: ReadonlySet<string> = new Set([
+  'slotsLost',
+  'possibleLosses',
+  'oldestMessageSeconds',
+])
+
 /**
  * Formats one line for each adapter in the reports of one or more members. Gauges and counters are
  * added up, and a histogram is shown as its mean and its maximum.
  */
-function adapterLines(reports: readonly AdapterStatus[], where: string): string[] {
+export function adapterLines(reports: readonly AdapterStatus[], where: string): string[] {
   const titleOf = ({ adapter, name }: AdapterStatus): string => `${adapter} ${name}`
   return [...new Set(reports.map(titleOf))].map((title) => {
     const own = reports.filter((report) => titleOf(report) === title)
     const totals = new Map<string, number>()
     for (const { gauges, counters } of own) {
       for (const [key, value] of Object.entries({ ...gauges, ...counters })) {
-        totals.set(key, (totals.get(key) ?? 0) + value)
+        const total = totals.get(key) ?? 0
+        totals.set(key, NOT_ADDITIVE.has(key) ? Math.max(total, value) : total + value)
       }
     }
     const histograms = own.flatMap((report) => Object.entries({ ...report.histograms }))
