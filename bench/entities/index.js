@@ -13,6 +13,7 @@ import {
   measureRollingRestarts,
   measureScale,
 } from './crashes.js'
+import { measureListing } from './listing.js'
 
 const LABELS = {
   memory: 'Entities, memory store',
@@ -158,6 +159,31 @@ function describeScale(result) {
   ]
 }
 
+function describeListing(stores) {
+  const rows = Object.entries(stores).map(([store, result]) => {
+    const { keys, ms, blockMs, blockCpuMs, retainedBytes } = result
+    return [
+      label(store),
+      formatNumber(keys),
+      formatNumber(ms / 1_000, 1),
+      formatNumber(blockMs),
+      formatNumber(blockCpuMs),
+      formatNumber(retainedBytes / 2 ** 20, 1),
+    ]
+  })
+  return table('Listing all keys on three members', [
+    [
+      'System',
+      'Keys',
+      'Duration (s)',
+      'Longest block (ms)',
+      'Most CPU time in a block (ms)',
+      'Heap growth (MB)',
+    ],
+    ...rows,
+  ])
+}
+
 const PARTS = {
   kills: [measureKills, describeKills],
   rolling: [measureRollingRestarts, describeRollingRestarts],
@@ -166,6 +192,7 @@ const PARTS = {
   throughput: [measureThroughput, describeThroughput],
   heap: [measureHeap, describeHeap],
   scale: [measureScale, describeScale],
+  listing: [measureListing, describeListing],
 }
 
 /** The parts, which can be measured and saved separately. */
@@ -189,6 +216,9 @@ const DEFAULTS = {
   heapEntities: 50_000,
   scaleEntities: 1_000_000,
   scaleSamples: 200_000,
+  listedKeys: 1_000_000,
+  // The part `listing` fails if a member computes for longer without a break.
+  maxBlockMs: 100,
 }
 
 /** Whether a result, or any result within it, counts a violation of the guarantees. */

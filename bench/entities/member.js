@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { loadBuild } from './build.js'
 import { now } from './history.js'
 
-const { joinCluster, Entity, entities, exportEntities, postgresStore, redisStore } =
+const { joinCluster, Entity, entities, exportEntities, memoryStore, postgresStore, redisStore } =
   await loadBuild(process.argv[2])
 const require = createRequire(import.meta.url)
 // If the parent has disconnected, this process is about to exit, so a failed send does not matter.
@@ -100,7 +100,7 @@ const PEERS = {
   },
 }
 
-let cluster, ring, getLog, increment
+let cluster, ring, getLog, increment, handle, table, listing
 const faults = []
 
 /** Runs `task` for the numbers from `from` up to `to`, in steps of `step`, 256 at a time. */
@@ -185,8 +185,12 @@ const COMMANDS = {
       increment = forward
       return
     }
-    const store = STORES[system](address)
-    const handle = entities(cluster, type, workload === 'counter' ? Counter : Log, { store })
+    let store = STORES[system](address)
+    if (workload === 'rows') {
+      const inner = store ?? memoryStore()
+      store = { ...inner, open: (context) => (table = inner.open(context)) }
+    }
+    handle = entities(cluster, type, workload === 'counter' ? Counter : Log, { store })
     ring = handle.ring
     getLog = (key) => handle.get(key)
     increment = (key) => handle.get(key).add()
@@ -258,6 +262,31 @@ const COMMANDS = {
     })
     return missing
   },
+
+  /** Writes this member's share of the rows directly to the store, which is faster than calls. */
+  writeRows({ keys }) {
+    const data = JSON.stringify({ format: 1, version: 1, receipts: [], state: { ids: [] } })
+    return forEachNumber({ to: keys }, (at) => {
+      return ring.owns(`k${at}`) && table.commit(`k${at}`, undefined, { etag: 'first', data })
+    })
+  },
+
+  startListing({ keys }) {
+    listing = { keys: handle.keys(), isSeen: new Uint8Array(keys), lost: keys, duplicated: 0 }
+  },
+
+  /** Reads further keys, and counts the keys that have not appeared yet or have appeared twice. */
+  async continueListing({ count = Infinity }) {
+    for (let read = 0; read < count; read++) {
+      const { value, done } = await listing.keys.next()
+      if (done) break
+      if (listing.isSeen[Number(value.slice(1))]++ === 0) listing.lost--
+      else listing.duplicated++
+    }
+    return { lost: listing.lost, duplicated: listing.duplicated }
+  },
+
+  heapBytes,
 
   createCounters: ({ keys }) => forEachNumber({ to: keys }, (at) => increment(`k${at}`)),
 

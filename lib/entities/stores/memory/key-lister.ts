@@ -83,12 +83,32 @@ export class KeyLister {
     for (const slot of slots) {
       if (!view?.slots[slot].holders.includes(name)) return { keys: undefined }
       const all = dueAt === undefined ? rows[slot].keys() : rows[slot].due(dueAt)
-      const remaining = after?.[0] === slot ? all.filter((key) => key > after[1]) : all
-      for (const key of remaining.sort().slice(0, limit - keys.length)) keys.push([slot, key])
+      const start = after?.[0] === slot ? after[1] : undefined
+      for (const key of firstKeys(all, start, limit - keys.length)) keys.push([slot, key])
       if (keys.length === limit) break
     }
     return { keys }
   }
+}
+
+/**
+ * Returns the first `count` keys that follow `start`, in order. Sorting all keys of a large slot for
+ * every page would block the event loop.
+ */
+export function firstKeys(
+  all: readonly string[],
+  start: string | undefined,
+  count: number,
+): string[] {
+  const candidates: string[] = []
+  let last: string | undefined
+  for (const key of all) {
+    if ((start !== undefined && key <= start) || (last !== undefined && key > last)) continue
+    if (candidates.push(key) < 2 * count) continue
+    candidates.sort().length = count
+    last = candidates[count - 1]
+  }
+  return candidates.sort().slice(0, count)
 }
 
 function parseCursor(cursor: string): Position {
