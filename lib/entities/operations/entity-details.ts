@@ -1,12 +1,15 @@
 import { createHash } from 'node:crypto'
 import { errorMessage } from '../../base/error.js'
+import { measureJson } from '../../base/json-scanner.js'
 import type { EntityDetails, EntityMessage } from '../definition/operation-types.js'
 import { type EntityRecord, type OutboxMessage, emptyRecord } from '../records/entity-record.js'
 import { parseRecord } from '../records/record-parser.js'
-import { CODEC_MARK } from '../records/value-codec.js'
+import { CODEC_MARK, MAX_DEPTH, MAX_VALUE_BYTES } from '../records/value-codec.js'
 import type { EntityRow } from '../stores/entity-store.js'
 
 const MAX_UNREADABLE_LENGTH = 65_536
+/** A state that exceeds its limit is still shown, as long as it fits into a message between members. */
+const MAX_SHOWN_BYTES = 4 * MAX_VALUE_BYTES
 
 type StoredDetails = Omit<EntityDetails, 'type' | 'key' | 'owner' | 'ownerVersion' | 'lastErrors'>
 
@@ -24,6 +27,7 @@ export function describeRow(row: EntityRow | undefined): StoredDetails {
 
 function describeRecord(record: EntityRecord): StoredDetails {
   const { state, version, alarm, outbox } = record
+  checkShowable(state)
   const text = withoutMark(state)
   const value = text === state ? state && { state: JSON.parse(text) } : { encodedState: text }
   return {
@@ -33,6 +37,16 @@ function describeRecord(record: EntityRecord): StoredDetails {
     ...(alarm && { alarm: { at: alarm.at, failures: alarm.failures ?? 0 } }),
     outbox: outbox.map(describeMessage),
   }
+}
+
+/** Only an edit in the database can produce a state that a response cannot contain. */
+function checkShowable(state: string): void {
+  const bytes = Buffer.byteLength(state)
+  if (bytes > MAX_SHOWN_BYTES) {
+    throw new Error(`the state has ${bytes} bytes, but the limit is ${MAX_VALUE_BYTES}`)
+  }
+  if (state.startsWith(CODEC_MARK) || measureJson(state).maxDepth <= MAX_DEPTH) return
+  throw new Error(`the state is nested more than ${MAX_DEPTH} levels deep`)
 }
 
 function describeMessage(message: OutboxMessage): EntityMessage {

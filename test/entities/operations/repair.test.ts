@@ -1,4 +1,5 @@
 import t from 'tap'
+import { describeRow } from '../../../lib/entities/operations/entity-details.js'
 import { applyRepair } from '../../../lib/entities/operations/repair.js'
 import { rowOf } from '../../../lib/entities/records/entity-record.js'
 
@@ -24,3 +25,22 @@ t.test('a repeated repair keeps the state that a call has written in between', a
   t.equal(applyRepair(repair, later, NOW)?.state, '2')
   t.equal(applyRepair({ ...repair, id: 'other' }, later, NOW)?.state, '')
 })
+
+t.test(
+  'a state that no response could contain is shown as unreadable, and is deleted',
+  async (t) => {
+    const nested = (depth: number): string => `${'['.repeat(depth)}${']'.repeat(depth)}`
+    const rowWithState = (text: string) => {
+      return { etag: 'e', data: rowWith({ state: 'TEXT' }).data.replace('"TEXT"', text) }
+    }
+    t.notOk(describeRow(rowWithState(nested(500))).unreadable)
+    t.notOk(describeRow(rowWith({ encoded: nested(501) })).unreadable)
+    for (const [text, reason] of [
+      [nested(501), /nested more than 500 levels/],
+      [`"${'x'.repeat(2 ** 22)}"`, /has 4194306 bytes/],
+    ] as const) {
+      t.match(describeRow(rowWithState(text)).unreadable?.reason, reason)
+      t.equal(applyRepair({ id: 'r', action: 'delete' }, rowWithState(text), NOW)?.state, '')
+    }
+  },
+)
