@@ -11,7 +11,7 @@ export const COMMON_NAMES: readonly string[] = words(`
   EachSlot StateTransferHooks Finalizer Finalization
   Topic ClusterState SharedStateEntry StateChange
   newKey GyreError
-  entities memoryStore Entities Entity EntitySender EntitySocket EntityStub entitySockets
+  entities memoryStore outsideTurn Entities Entity EntitySender EntitySocket EntityStub entitySockets
   objectsOnRing CloseReason ObjectContext RingObjects
   fetchOnRing httpOnRing ownOf pathPart FetchHandler HttpHandler RingListener UpgradeHandler
   exportMetrics observe AdminServer meterCluster traceMessages

@@ -72,8 +72,9 @@ export function withoutStacks({ cause, ...failure }: Failure): Failure {
  * those functions by following the promises, so a call that succeeds pays nothing for a stack trace.
  */
 export async function rejectWithCallers(reason: unknown): Promise<never> {
-  // The caller's promise follows this function's promise only after the next microtask.
-  await Promise.resolve().then()
+  // The caller's promise starts to follow this function's promise in the second microtask.
+  await Promise.resolve()
+  await Promise.resolve()
   const callers = new Error().stack?.split('\n').filter((line) => line.includes(' at async '))
   const stack = read(reason, 'stack')
   if (typeof stack === 'string' && callers?.length) {

@@ -107,7 +107,7 @@ export class TurnReporter {
     this.methodsWithOtherArguments.add(call.method)
     log(
       'warn',
-      { event: 'nestedCallDiffers', type: definition.name, method: call.method },
+      { event: 'entities-arguments-differ', type: definition.name, method: call.method },
       `${this.nameOf(call)} was not run, because a repeated turn of ${call.chain.at(-1)} had already made this call with other arguments; derive the arguments from the state, and run shared code with outsideTurn`,
     )
   }

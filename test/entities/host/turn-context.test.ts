@@ -110,7 +110,7 @@ t.test('a repeated nested call with other arguments is logged once for each meth
     t.same(logged, [])
     failures = 2
     t.equal(await things.get('a').run(false), 2)
-    t.same(logged, ['nestedCallDiffers'])
+    t.same(logged, ['entities-arguments-differ'])
   })
 })
 
