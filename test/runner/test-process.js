@@ -8,6 +8,20 @@ import { dirname } from 'node:path'
 /** A process that ignores tap's own timeout, as an endless loop does, is killed this much later. */
 const KILL_DELAY_SECONDS = 10
 
+/**
+ * A test process is too short-lived to repay the optimising compiler's default effort, and has no
+ * idle core for parallel garbage collection. Later versions of Node.js lack some of these flags.
+ */
+const COMPILER_FLAGS = process.version.startsWith('v20.')
+  ? [
+      '--always-sparkplug',
+      '--interrupt-budget=250000',
+      '--max-inlined-bytecode-size=60',
+      '--max-inlined-bytecode-size-cumulative=200',
+      '--single-threaded-gc',
+    ]
+  : []
+
 const children = new Set()
 for (const signal of ['SIGINT', 'SIGTERM']) {
   process.once(signal, () => {
@@ -40,8 +54,8 @@ function entryOf({ name, files }) {
 
 function flagsOf({ kind }) {
   // Simulations create short-lived objects at a high rate, so a larger young generation saves time.
-  const heap = ['quick', 'slow'].includes(kind) ? ['--min-semi-space-size=16'] : []
-  return [...heap, '--import=./test/typescript.mjs']
+  const tuning = ['--min-semi-space-size=16', ...COMPILER_FLAGS]
+  return [...(['quick', 'slow'].includes(kind) ? tuning : []), '--import=./test/typescript.mjs']
 }
 
 /** Returns the seconds that the tests after each marker took, by file. */
@@ -76,7 +90,7 @@ export async function runTestProcess(job, isBackground) {
     killSignal: 'SIGKILL',
   })
   closeSync(descriptor)
-  if (isBackground) setPriority(child.pid, constants.priority.PRIORITY_LOW)
+  if (isBackground) setPriority(child.pid, constants.priority.PRIORITY_BELOW_NORMAL)
   children.add(child)
   const [code, signal] = await once(child, 'exit')
   children.delete(child)
