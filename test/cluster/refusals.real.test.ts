@@ -279,7 +279,7 @@ t.test('Event listeners and shutdown', async (t) => {
     one.ring('jobs').on('change', () => {
       throw new Error('in a ring')
     })
-    const message = /^gyre: a listener of "change" threw: in a ring\n +at .*refusals\.test/
+    const message = /^gyre: a listener of "change" threw: in a ring\n +at .*refusals\.real\.test/
     t.match(await warned, [{ name: 'GyreWarning', message }])
   })
 

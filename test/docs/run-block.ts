@@ -1,9 +1,9 @@
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Cluster } from 'gyre'
 import { simulate, type SimulatedNode, type Simulation } from 'gyre/sim'
 import ts from 'typescript'
+import { makeMemoryFolder } from '../support/memory-folder.js'
 import { rounds } from '../support/rounds.js'
 import type { Block } from './blocks.js'
 
@@ -78,7 +78,7 @@ const declares = ({ code }: Block, name: string): boolean => {
  */
 export async function runBlock(block: Block): Promise<void> {
   if (block.code.includes("from 'gyre/sim'")) return runSimulation(block)
-  const dir = mkdtempSync(join(tmpdir(), 'gyre-block-'))
+  const dir = makeMemoryFolder('gyre-block-')
   try {
     await simulate({ nodes: IDS.length, seed: 1 }, async (world) => {
       const faults: Error[] = []

@@ -16,7 +16,11 @@ let browser: Browser
 async function openPage(t: Test, url: string): Promise<Page & { readonly errors: string[] }> {
   browser ??= await chromium.launch({ executablePath: CHROMIUM, args: ['--no-sandbox'] })
   const page = await browser.newPage({ viewport: { width: 360, height: 800 } })
-  t.teardown(() => page.close())
+  t.teardown(async () => {
+    // The page keeps polling, and closing it would make a route handler that is in flight throw.
+    await page.unrouteAll({ behavior: 'ignoreErrors' })
+    await page.close()
+  })
   const errors: string[] = []
   page.on('pageerror', ({ message }) => void errors.push(message))
   await page.goto(url)

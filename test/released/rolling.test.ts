@@ -1,11 +1,13 @@
 import { fork, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
+import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import '../support/children.js'
 import { newKey } from '../../lib/index.js'
 import { freePort } from '../support/free-port.js'
+import { makeMemoryFolder } from '../support/memory-folder.js'
 import { until } from '../support/until.js'
 import { built, nameOf, RELEASES_WITH_OWN_FORMATS } from './releases.js'
 
@@ -45,7 +47,8 @@ const KEYS = Array.from({ length: 40 }, (_, i) => `user-${i}`)
  * as a deployment would.
  */
 async function manifest(t: Test): Promise<(id: string, folder: string) => Promise<Member>> {
-  const home = t.testdir()
+  const home = makeMemoryFolder('gyre-rolling-')
+  t.teardown(() => rmSync(home, { recursive: true }))
   const places = new Map<string, string>()
   for (const id of IDS) places.set(id, `127.0.0.1:${await freePort()}`)
   const seeds = [...places.values()].join()

@@ -1,5 +1,6 @@
 import t from 'tap'
 import { ExitVerifier } from '../../../lib/membership/conversations/exit-verifier.js'
+import { ClusterEvents } from '../../../sim/entities/cluster-events.js'
 import { JournalService } from '../../../sim/entities/journal-service.js'
 import { PAIRS, sequencePlan } from '../../../sim/entities/sequence-plan.js'
 import { simulate } from '../../../sim/index.js'
@@ -40,6 +41,28 @@ async function findViolation(kinds: string, members: number, plant?: string): Pr
   }
   return 'no violation'
 }
+
+t.test('a leave during a partition passes', async (t) => {
+  const seeds = Array.from({ length: PAIRS }, (_, index) => index + 1)
+  const seed = seeds.find((one) => {
+    const { members, events } = sequencePlan(one)
+    return members === 3 && String(events.map(({ kind }) => kind)) === 'partition,leave'
+  })
+  t.equal(await violationOf(seed!), undefined)
+})
+
+t.test('a process that does not leave within the grace period is killed', async (t) => {
+  await simulate({ nodes: 1, checks: false }, async (world) => {
+    const plan = { members: 1, backups: 1, isGuaranteed: false, hasFreshIds: false }
+    const service = new JournalService(world, { ...plan, store: 'memory' })
+    const events = new ClusterEvents(world, service)
+    await world.node(0).run(() => service.serve(world.node(0)))
+    world.stall(0, 60_000)
+    await events.apply('leave', [0], async () => {})
+    t.equal(events.abruptEnds, 1)
+    t.notOk(world.node(0).up)
+  })
+})
 
 t.test('the pairs find a loss that is not reported', async (t) => {
   t.match(await findViolation('pause,kill', 2, 'trusts-unheard-voters'), /not linearizable/)

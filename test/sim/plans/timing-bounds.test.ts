@@ -13,6 +13,11 @@ t.test('the formulas give the values on the guarantees page', async (t) => {
   }
   t.same(valuesOf(32, 1), [368, 4_915, 3_033])
   t.same(valuesOf(6, 75), [844, 4_425, 3_255])
+  const fast = { ...bounds.conditionsOf({ ...EMPTY_PLAN, nodes: 32 }), oneWayMs: 75, slowestMs: 75 }
+  t.ok(
+    bounds.detectionMs('kill', { ...fast, slowestMs: 500 }) > bounds.detectionMs('kill', fast),
+    'a slow witness delays the detection',
+  )
   const network = { latency: { kind: 'exponential', minMs: 0, meanMs: 1 } } as const
   t.equal(bounds.conditionsOf({ ...EMPTY_PLAN, network }).oneWayMs, Infinity)
 })

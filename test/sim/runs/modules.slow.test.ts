@@ -35,7 +35,7 @@ t.test('a user’s simulation is swept, replayed and shrunk like a scenario', as
   const one = await call(['run', '--module', module('lost-update'), ...sets, ...planted])
   t.match(JSON.parse(one.out[0]), {
     plan: { nodes: 3, durationMs: 5_000, network: { loss: 0.001 }, plant: 'no-refute' },
-    violations: [{ check: 'test' }],
+    violations: [{ check: 'S5' }],
   })
   t.equal((await call(['run', module('endless'), '--quiet'])).code, 0)
   const thrown = await call(['run', module('endless'), '--seed', '4'])

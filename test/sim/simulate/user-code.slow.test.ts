@@ -16,6 +16,12 @@ for (const [name, simulation] of USER_CODE_SWEEPS) {
   })
 }
 
+t.test('a slot whose acquire hook has failed may be released without state', async (t) => {
+  const name = 'user-code-lease'
+  const { violations } = await perform(modulePlan(name, USER_CODE_SWEEPS.get(name)!, 7), 7)
+  t.same(violations, [])
+})
+
 t.test('the command lists and sweeps the shipped simulations', async (t) => {
   t.match(
     (await call(['list'])).out.join('\n'),

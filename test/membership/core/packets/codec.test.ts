@@ -200,6 +200,13 @@ t.test('protobufjs accepts every packet that the reader accepts', async () => {
   if (accepted < RUNS / 50) throw new Error(`too few to say anything: ${accepted}`)
 })
 
+t.test('an explicit false in the field degraded is read as false', async (t) => {
+  const reader = new PacketReader()
+  const bytes = packet('b', { updates: [{ ...alive('c', 9), degraded: false }] })
+  t.ok(reader.read(bytes, bytes.length))
+  t.equal(reader.updates[0].degraded, 0)
+})
+
 t.test('unknown fields of every wire type are skipped', async (t) => {
   const reader = new PacketReader()
   const known = packet('b', {
