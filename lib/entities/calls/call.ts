@@ -52,6 +52,8 @@ export interface Call {
   readonly trace?: string | undefined
   /** The name of the entity that has sent the message. */
   readonly from?: string | undefined
+  /** The only process instance that may run the attempt. It is set once an owner has been lost. */
+  readonly instance?: string | undefined
   /** The message that must have been handled before this message may run. */
   readonly after?: readonly [caller: string, seq: number] | undefined
 }
@@ -66,6 +68,8 @@ export interface Retry {
   readonly isLasting?: boolean | undefined
   /** Whether a nested call has reached its `CrashLimit`, so that the caller must not retry. */
   readonly hasCrashed?: boolean | undefined
+  /** Whether the response comes from another process instance than the attempt has named. */
+  readonly hasRestarted?: boolean | undefined
   /** The member that is believed to own the key. */
   readonly owner?: string | undefined
   /** A later `startedAt` for the next attempt, because the caller's clock seems to be behind. */
@@ -130,7 +134,7 @@ export function isCrashError(error: unknown): boolean {
 /** Converts a call to the array that represents it on the wire. New fields can be appended. */
 export function packCall(call: Call): unknown[] {
   const { key, method, args, caller, seq, step, floor, rootFloor, flags, chain, leftMs } = call
-  const { startedAt, finished, from, trace, after } = call
+  const { startedAt, finished, from, trace, instance, after } = call
   const packed: unknown[] = [
     key,
     method,
@@ -145,7 +149,9 @@ export function packCall(call: Call): unknown[] {
     leftMs,
     startedAt,
   ]
-  if ((finished ?? from ?? trace) !== undefined) packed.push({ finished, from, trace })
+  if ((finished ?? from ?? trace ?? instance) !== undefined) {
+    packed.push({ finished, from, trace, instance })
+  }
   // An earlier release would ignore `after`. It finds no method instead, and refuses the call.
   if (after !== undefined) Object.assign(packed, { 1: '', 13: [method, ...after] })
   return packed
@@ -156,7 +162,7 @@ export function unpackCall(packed: unknown): Call | undefined {
   if (!Array.isArray(packed)) return undefined
   const [key, , args, caller, seq, step, floor, rootFloor, flags, chain, leftMs] = packed
   const startedAt = packed[11] ?? 0
-  const { finished, from, trace } = packed[12] ?? {}
+  const { finished, from, trace, instance } = packed[12] ?? {}
   const method = Array.isArray(packed[13]) ? packed[13][0] : packed[1]
   const after = Array.isArray(packed[13]) ? ([packed[13][1], packed[13][2]] as const) : undefined
   const isValid =
@@ -168,6 +174,7 @@ export function unpackCall(packed: unknown): Call | undefined {
     (finished === undefined || (Array.isArray(finished) && finished.every(isCount))) &&
     (from === undefined || isString(from)) &&
     (trace === undefined || isString(trace)) &&
+    (instance === undefined || isString(instance)) &&
     (after === undefined || (isString(after[0]) && isCount(after[1])))
   if (!isValid) return undefined
   return {
@@ -186,6 +193,7 @@ export function unpackCall(packed: unknown): Call | undefined {
     finished,
     from,
     trace,
+    instance,
     after,
   }
 }

@@ -87,6 +87,7 @@ class OutgoingCall implements SentAttempt {
   finished: FinishedCalls | undefined = undefined
   from: string | undefined = undefined
   trace: string | undefined = undefined
+  instance: string | undefined = undefined
   after: Call['after'] = undefined
   crashes: CrashLimit | undefined = undefined
   isWanted: (() => boolean) | undefined = undefined
@@ -206,7 +207,7 @@ export class EntityClient {
 
   settle(call: OutgoingCall, outcome: Outcome): void {
     this.endAttempt(call)
-    call.crashes?.responded(call.target as Process)
+    if (!(outcome as Retry).hasRestarted) call.crashes?.responded(call.target as Process)
     if (isRetry(outcome)) return this.retry(call, outcome, true)
     this.finish(call)
     if (call.flags & FLAG.message) call.resolve(undefined)
@@ -362,6 +363,8 @@ export class EntityClient {
     this.unsettled++
     call.leftMs = Math.max(0, call.endsAt - now)
     if (call.crashes?.count) call.flags |= FLAG.crashed
+    // A restarted owner can respond before gossip reports it, and would be taken for a survivor.
+    if (call.flags & FLAG.crashed) call.instance = (call.target as Process).instance
     if (!call.isRoot) return
     const ticket = (call.ticket ??= this.sequence.take(call.key))
     call.caller = ticket.caller

@@ -168,6 +168,9 @@ export class EntityHost implements LaneHost {
   /** Runs a call if this member owns its key, and settles the attempt exactly once. */
   serve(call: Call, attempt: Attempt, from: string): void {
     const { name, methods } = this.definition
+    if (call.instance !== undefined && call.instance !== this.ring.peers.self.instance) {
+      return attempt.settle({ retry: "the key's owner has restarted", hasRestarted: true })
+    }
     if (methods.has(call.method)) {
       if (this.tracing === undefined) return this.admit(call, attempt, false)
       return this.tracing.serve(call, from, attempt, (traced, trace) => {

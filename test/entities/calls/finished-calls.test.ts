@@ -70,11 +70,18 @@ t.test('a summary discards receipts, and a late copy of a finished call is refus
 })
 
 t.test('the optional fields of a call survive the wire, and are validated', async (t) => {
-  const call = nested(5, { finished: [1, 1, 4], from: 'a', trace: 't', after: ['c', 4] })
+  const names = { from: 'a', trace: 't', instance: 'i' }
+  const call = nested(5, { ...names, finished: [1, 1, 4], after: ['c', 4] })
   const packed = JSON.parse(JSON.stringify(packCall(call)))
   t.strictSame(unpackCall(packed), call)
   t.equal(packed[1], '', 'an earlier release cannot run a message out of order')
-  for (const more of [{ finished: [-1] }, { finished: 1 }, { from: 1 }, { trace: 1 }]) {
+  for (const more of [
+    { finished: [-1] },
+    { finished: 1 },
+    { from: 1 },
+    { trace: 1 },
+    { instance: 1 },
+  ]) {
     t.equal(unpackCall(packed.with(12, more)), undefined)
   }
   t.equal(unpackCall(packed.with(13, ['add', 'c', 'x'])), undefined)

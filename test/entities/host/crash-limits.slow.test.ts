@@ -67,6 +67,23 @@ for (const hangs of [false, true]) {
   })
 }
 
+t.test('an owner that is restarted immediately is not taken for a survivor', async (t) => {
+  await withMembers(4, async (members, world) => {
+    const { exits, target } = await setUp(members, world)
+    const exit = crash
+    crash = (index) => {
+      world.at(world.now + 200, async () => {
+        members.clusters[index] = await world.join(index, { roles: ['target'] })
+        const options = { env: { id: index }, ring: { slots: 4, role: 'target' } }
+        members.openOn(index, 'targets', Target, options)
+      })
+      return exit(index)
+    }
+    await t.rejects(target.take('poison'), { code: 'CALL_LOST', message: /two owners died/ })
+    t.equal(exits.length, 2)
+  })
+})
+
 const STARTS: Record<string, (source: any) => Promise<unknown>> = {
   'a message in a batch': (source) => source.post([1, 2, 3, 'poison', 4]),
   'the nested call of an alarm': (source) => source.schedule(),
