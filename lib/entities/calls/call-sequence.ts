@@ -2,7 +2,7 @@ import { type FinishedCalls, summarise } from './finished-calls.js'
 
 /** How far the floor may be behind before calls carry summaries. */
 const MIN_LAG = 512
-/** A summary is sent once per this many calls, or more rarely if many calls are unfinished. */
+/** A summary is sent once per this many attempts, or more rarely if it is large. */
 const MIN_SUMMARY_INTERVAL = 16
 /** The most runs in a summary, which keeps a summary below 256 kB. */
 const MAX_SUMMARY_RUNS = 32_768
@@ -44,7 +44,10 @@ export class CallSequence {
   private readonly all = new Link(0)
   private readonly byTarget = new Map<string, Link>()
   private count = 0
-  private nextSummaryAt = 0
+  private summary: FinishedCalls = []
+  /** The `count` from which the summary must be updated. */
+  private summaryOutdatedAt = 0
+  private attemptsUntilSummary = 0
 
   /** Numbers a new call to `target`. */
   take(target: string): Ticket {
@@ -58,14 +61,22 @@ export class CallSequence {
   /** Occasionally returns the finished calls, if a slow call is holding back the floor. */
   summarise(): FinishedCalls | undefined {
     const { all, count } = this
-    if (count < this.nextSummaryAt || count - all.next.seq < MIN_LAG) return undefined
+    if (count - all.next.seq < MIN_LAG || --this.attemptsUntilSummary > 0) return undefined
+    if (count >= this.summaryOutdatedAt) this.updateSummary()
+    const { summary } = this
+    // A fixed interval could always pick the same kind of call from a regular workload.
+    const interval = Math.max(MIN_SUMMARY_INTERVAL, summary.length / 32)
+    this.attemptsUntilSummary = interval * (1 + Math.random())
+    return summary.length <= MAX_SUMMARY_RUNS ? summary : undefined
+  }
+
+  /** An update visits every unfinished call, so a summary is reused if there are many. */
+  private updateSummary(): void {
+    const { all, count } = this
     const unfinished: number[] = []
     for (let link = all.next; link !== all; link = link.next) unfinished.push(link.seq)
-    // A fixed interval could always pick the same kind of call from a regular workload.
-    const interval = Math.max(MIN_SUMMARY_INTERVAL, unfinished.length / 32) * (1 + Math.random())
-    this.nextSummaryAt = count + interval
-    const finished = summarise(unfinished, count + 1)
-    return finished.length <= MAX_SUMMARY_RUNS ? finished : undefined
+    this.summary = summarise(unfinished, count + 1)
+    this.summaryOutdatedAt = count + unfinished.length / 32
   }
 }
 

@@ -50,7 +50,21 @@ t.test('summaries are sent only occasionally, and only if they are small', async
     sequence.take('slow')
     sequence.take('fast').finish()
   }
-  t.equal(slow.summarise(), undefined)
+  t.notOk(Array.from({ length: 32 }, () => slow.summarise()).some(Boolean))
+})
+
+t.test('the retries of many failing calls leave summaries for the other calls', async (t) => {
+  const sequence = new CallSequence()
+  const failing = Array.from({ length: 10_000 }, () => sequence.take('failing'))
+  const summaries = Array.from({ length: 2_000 }, (_, index) => {
+    const ticket = sequence.take('healthy')
+    failing[index].summarise()
+    const summary = ticket.summarise()
+    ticket.finish()
+    return summary
+  }).filter(Boolean)
+  t.ok(summaries.length > 20)
+  t.ok(endOf(summaries.at(-1)) > 11_000, 'the summaries are updated')
 })
 
 t.test('a summary discards receipts, and a late copy of a finished call is refused', async (t) => {
