@@ -2,6 +2,7 @@ import { AsyncResource } from 'node:async_hooks'
 import type { Cluster, ClusterOptions } from '../../lib/cluster/index.js'
 import { SimError } from '../plans/sim-error.js'
 import { currentContext, type ProcessContext } from './process-context.js'
+import { guarded } from './stray-errors.js'
 
 // These functions create the replacements for Node.js globals that simulated processes use. Each
 // factory receives the real function. Outside a simulation, the replacement simply calls that
@@ -66,7 +67,7 @@ export function virtualTimeout(
     const waitMs = Math.max(minMs, ms)
     // As in Node.js, the callback runs in the async context in which the timer was set. This
     // preserves the user's `AsyncLocalStorage` values and the simulated process.
-    const call = AsyncResource.bind(callback)
+    const call = AsyncResource.bind(guarded(callback))
     return new VirtualTimer(() => {
       const next = (): (() => void) => {
         return context.after(waitMs, () => {

@@ -18,6 +18,8 @@ export interface ProcessContext {
   fetch(input: string | URL | Request, init?: RequestInit): Promise<Response>
   /** Joins a cluster on the simulated network, like `joinCluster`. */
   join(options: ClusterOptions): Promise<Cluster>
+  /** Ends the process because of an uncaught error. The test function itself has no process. */
+  exitWith?(error: unknown): void
 }
 
 const storage = new AsyncLocalStorage<ProcessContext>()

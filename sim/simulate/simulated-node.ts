@@ -5,6 +5,7 @@ import type { Disk, UserProcessManager } from './user-process-manager.js'
 import { NEVER, type SimulatedDatabase } from './simulated-database.js'
 import { runIn, currentContext } from './process-context.js'
 import type { WebHandler } from './simulated-http.js'
+import { guardedHere } from './stray-errors.js'
 
 /**
  * One node of a simulation. The same object represents the node across restarts of its process.
@@ -118,7 +119,7 @@ export class SimulatedNode {
    * const cancel = node.after(500, () => flush())
    */
   after(ms: number, callback: () => void): () => void {
-    return this.instance.after(ms, callback)
+    return this.instance.after(ms, guardedHere(callback))
   }
 
   /**

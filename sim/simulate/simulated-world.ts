@@ -426,7 +426,9 @@ export class SimulatedWorld extends UserProcessManager {
 
   /** Describes each member's view of the cluster, for the error message of a failed test. */
   private describe(): string {
-    const lines = this.instances.slice(0, 16).map(({ index, name, alive, cluster }) => {
+    const lines = this.instances.slice(0, 16).map(({ index, name, alive, cluster, fatalError }) => {
+      if (fatalError !== undefined)
+        return `  ${name} has exited with an uncaught error: ${fatalError}`
       if (!alive) return `  ${name} has exited`
       if (cluster === undefined) return `  ${name} has not joined`
       const seen = cluster.members.map(({ id, state }) =>

@@ -82,7 +82,8 @@ export abstract class UserProcessManager extends SafetyCheckAdapter {
     for (let i = 0; i < this.nodes; i++) {
       const machine = new SimulatedMachine()
       const joinCluster = (given: ClusterOptions): Promise<Cluster> => this.joinAs(i, given)
-      const node = { machine, drawCount: 0, joinCluster, addressTable: this.addresses }
+      const kill = (): void => this.kill(i)
+      const node = { machine, drawCount: 0, joinCluster, kill, addressTable: this.addresses }
       this.instances.push(new UserProcess(i, this, this.instances, node))
       this.disks.push(new Map())
       this.disksAtLastStart.push(new Map())

@@ -1,3 +1,4 @@
+import { errorMessage } from '../../lib/base/error.js'
 import type { Cluster, ClusterOptions, Runtime } from '../../lib/cluster/index.js'
 import type { Endpoint } from '../../lib/membership/core/index.js'
 import {
@@ -21,7 +22,10 @@ import { SimulatedHttp } from './simulated-http.js'
 const PURPOSE = 0x67756573
 
 /** The state of a node that carries over from one process instance to the next. */
-type NodeState = Pick<UserProcess, 'machine' | 'drawCount' | 'joinCluster' | 'addressTable'>
+type NodeState = Pick<
+  UserProcess,
+  'machine' | 'drawCount' | 'joinCluster' | 'kill' | 'addressTable'
+>
 
 /**
  * One process instance in a user's simulation, from its start until it exits. It provides the
@@ -39,6 +43,8 @@ export class UserProcess implements Transport, Runtime, SocketHost, ProcessConte
   alive = true
   /** Whether the host has failed too. A failed host neither accepts nor refuses connections. */
   hostIsGone = false
+  /** The uncaught error that has ended the process, if there was one. */
+  fatalError: string | undefined
   /** Whether a firewall is refusing connections to this process. */
   refuses = false
   /** The cluster that this process joined most recently. */
@@ -51,6 +57,8 @@ export class UserProcess implements Transport, Runtime, SocketHost, ProcessConte
   private receiver: Receiver | undefined
   /** Implements `joinCluster` for code that runs in this process. */
   readonly joinCluster: (options: ClusterOptions) => Promise<Cluster>
+  /** Kills the node's current process. */
+  readonly kill: () => void
   /** Maps network addresses to node indexes. */
   readonly addressTable: AddressTable
   /** Number of random values drawn so far. A restarted process continues the same sequence. */
@@ -69,6 +77,7 @@ export class UserProcess implements Transport, Runtime, SocketHost, ProcessConte
     this.machine = node.machine
     this.drawCount = node.drawCount
     this.joinCluster = node.joinCluster
+    this.kill = node.kill
     this.addressTable = node.addressTable
     this.http = new SimulatedHttp(this, fabric, (host) => this.processWithHost(host)?.http)
   }
@@ -96,6 +105,12 @@ export class UserProcess implements Transport, Runtime, SocketHost, ProcessConte
 
   join(options: ClusterOptions): Promise<Cluster> {
     return this.alive ? this.joinCluster(options) : NEVER
+  }
+
+  exitWith(error: unknown): void {
+    if (!this.alive) return
+    this.fatalError = errorMessage(error)
+    this.kill()
   }
 
   now(): number {

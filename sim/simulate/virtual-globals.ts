@@ -19,6 +19,7 @@ import {
 } from './global-replacements.js'
 import { currentContext } from './process-context.js'
 import { detectRealTimers } from './real-timer-detector.js'
+import { guardedEmit, guardedQueue } from './stray-errors.js'
 
 // Replaces globals such as `setTimeout`, `Date` and `fetch` while a simulation is running, so that
 // production code runs unchanged. Code in a simulated process gets virtual time, and all other code
@@ -121,6 +122,9 @@ function installReplacements(): void {
   replace(Date.prototype as { constructor: unknown }, 'constructor', () => Date)
   replace(process, 'hrtime', virtualHrtime)
   replace(process, 'exit', forbiddenExit)
+  replace(process as unknown as Record<string, AnyFunction>, 'emit', guardedEmit)
+  replace(process, 'nextTick', guardedQueue)
+  replace(globalThis, 'queueMicrotask', guardedQueue)
   replace(globalThis.performance, 'now', (real) => {
     return () => currentContext()?.now() ?? real.call(globalThis.performance)
   })
