@@ -3,6 +3,7 @@ import type { SimulatedWorld } from '../simulate/simulated-world.js'
 import { Journal } from './journal.js'
 import type { JournalService, JournalProcess } from './journal-service.js'
 import type { Expectation } from './loss-audit.js'
+import { findWronglyLostCall } from './lost-calls.js'
 import { findUnsettled, KEYS, oneOf } from './workload.js'
 import type { AdapterStatus, Cluster } from '../../lib/cluster/index.js'
 
@@ -83,7 +84,10 @@ export class FinalAudit {
     const { workload, losses } = this.service
     const problem = await this.recover()
     const violation =
-      losses.findFalseReport(isHarmless) ?? workload.findViolation(this.expectationFor) ?? problem
+      losses.findFalseReport(isHarmless) ??
+      workload.findViolation(this.expectationFor) ??
+      findWronglyLostCall(workload.lostCalls, this.service) ??
+      problem
     forbid(violation !== undefined, String(violation))
   }
 

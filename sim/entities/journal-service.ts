@@ -28,7 +28,7 @@ interface Disturbance {
 }
 
 /** The periods in which members may have been unable to communicate. */
-class Disturbances {
+export class Disturbances {
   private readonly all: Disturbance[] = []
 
   get isEmpty(): boolean {
@@ -49,6 +49,12 @@ class Disturbances {
     )
   }
 
+  /** Returns how many owners may have seemed to hang in a period. A network fault can hide all. */
+  countHangs(fromMs: number, untilMs: number): number {
+    if (this.losesPackets(fromMs - DISCOVERY_MS, untilMs)) return Infinity
+    return this.all.filter((one) => one.fromMs <= untilMs && one.untilMs >= fromMs).length
+  }
+
   /** Returns whether running members have had the time to find each other. */
   isCalm(nowMs: number): boolean {
     return this.all.every(({ fromMs, untilMs }) => fromMs > nowMs || untilMs + DISCOVERY_MS < nowMs)
@@ -65,11 +71,13 @@ export interface JournalProcess extends ReplicaHost {
   endedAtMs?: number
   /** Whether the process ended because its host failed. */
   hasVanished: boolean
+  /** Whether the process ended after it had left the cluster. */
+  hasLeft?: boolean
 }
 
 /** The processes of one run, which host the journals and also call them. */
 export class JournalService {
-  readonly workload: Workload = new Workload()
+  readonly workload: Workload
   readonly views: ViewMonitor
   /** The indexes of the nodes that should run a member. */
   readonly wanted: Set<number>
@@ -86,6 +94,7 @@ export class JournalService {
   constructor(world: SimulatedWorld, plan: ServicePlan) {
     this.world = world
     this.plan = plan
+    this.workload = new Workload(world)
     this.wanted = new Set(others(plan.members, []))
     this.views = new ViewMonitor((violation) => world.fail(new Error(violation)))
     this.losses = new LossAudit(this.views)
@@ -138,7 +147,8 @@ export class JournalService {
       },
     } as JournalProcess
     intercept(instance, 'end', (end, hostIsGone) => {
-      if (instance.alive) Object.assign(host, { endedAtMs: world.now, hasVanished: hostIsGone })
+      const ending = { endedAtMs: world.now, hasVanished: hostIsGone, hasLeft: cluster.closed }
+      if (instance.alive) Object.assign(host, ending)
       end(hostIsGone)
     })
     const injector = world.callbackFaults[node.index]

@@ -1,3 +1,4 @@
+import type { GyreError } from '../../lib/base/error.js'
 import type { Entities } from '../../lib/entities/index.js'
 import { findDisorder, findForeignItem, findLostItem } from '../histories/append-log.js'
 import { History } from '../histories/history.js'
@@ -18,14 +19,28 @@ const SWAP: Model<string, string, string> = {
   keyOf: (state) => state,
 }
 
+/** A call that gyre has given up, because two owners seemed to have died or hung during it. */
+export interface LostCall {
+  readonly error: string
+  readonly fromMs: number
+  readonly untilMs: number
+}
+
 /** Makes random calls to the journals, records them, and checks the results. */
 export class Workload {
   /** The errors of the calls that failed although their method did not throw. */
   readonly failures: string[] = []
+  /** The failed calls that have blamed two owners. */
+  readonly lostCalls: LostCall[] = []
+  private readonly clock: { readonly now: number }
   /** A logical clock orders even the events that happen at the same virtual time. */
   private ticks = 0
   private readonly lists = new History<string | undefined, string[]>(() => ++this.ticks)
   private readonly swaps = new History<string, string>(() => ++this.ticks)
+
+  constructor(clock: { readonly now: number }) {
+    this.clock = clock
+  }
 
   /** Makes one random call. The promise never rejects. */
   call(journals: Entities<Journal>): Promise<unknown> {
@@ -38,7 +53,7 @@ export class Workload {
     if (kind === 'swap' || kind === 'destroy') {
       const value = kind === 'swap' ? item : ''
       const swap = (): Promise<string> => journals.get(SWAPPED_KEY).swap(value)
-      return this.swaps.call(0, SWAPPED_KEY, value, swap, this.isRolledBack)
+      return this.swaps.call(0, SWAPPED_KEY, value, swap, this.judge())
     }
     const calls: Record<string, () => Promise<string[]>> = {
       append: () => journal.append(item),
@@ -47,13 +62,7 @@ export class Workload {
       post: () => journal.post(item, to),
       remind: () => journal.remind(item, MAX_REMINDER_MS * Math.random()),
     }
-    return this.lists.call(
-      0,
-      key,
-      kind === 'read' ? undefined : item,
-      calls[kind],
-      this.isRolledBack,
-    )
+    return this.lists.call(0, key, kind === 'read' ? undefined : item, calls[kind], this.judge())
   }
 
   /** Writes to every journal. Returns whether all calls have succeeded. */
@@ -61,9 +70,9 @@ export class Workload {
     const item = `final-${++this.ticks}`
     const swap = (): Promise<string> => journals.get(SWAPPED_KEY).swap(item)
     const appends = KEYS.map((key) => {
-      return this.lists.call(0, key, item, () => journals.get(key).append(item), this.isRolledBack)
+      return this.lists.call(0, key, item, () => journals.get(key).append(item), this.judge())
     })
-    const swapped = this.swaps.call(0, SWAPPED_KEY, item, swap, this.isRolledBack)
+    const swapped = this.swaps.call(0, SWAPPED_KEY, item, swap, this.judge())
     return !(await Promise.all([swapped, ...appends])).includes(undefined)
   }
 
@@ -88,16 +97,23 @@ export class Workload {
   private relay(journals: Entities<Journal>, item: string, [key, to]: string[]): Promise<unknown> {
     const both = journals.get(key).relay(item, to)
     return Promise.all([
-      this.lists.call(0, key, item, async () => (await both)[0], this.isRolledBack),
+      this.lists.call(0, key, item, async () => (await both)[0], this.judge()),
       // A nested call is not rolled back with its parent, so its outcome is then unknown.
       this.lists.call(0, to, item, async () => (await both)[1]),
     ])
   }
 
-  private readonly isRolledBack = (error: unknown): boolean => {
-    const isThrown = String(error).includes('the injected fault')
-    if (!isThrown) this.failures.push(String(error))
-    return isThrown
+  /** Returns a function that records the error of a new call, and returns true for a rollback. */
+  private judge(): (cause: unknown) => boolean {
+    const fromMs = this.clock.now
+    return (cause) => {
+      const error = String(cause)
+      if (error.includes('the injected fault')) return true
+      const isLost = (cause as GyreError).code === 'CALL_LOST' && error.includes('two owners')
+      if (isLost) this.lostCalls.push({ error, fromMs, untilMs: this.clock.now })
+      this.failures.push(error)
+      return false
+    }
   }
 }
 

@@ -40,7 +40,7 @@ t.test('the writes to a second history must survive unless they are reported', a
   audit.note({ code: 'STATE_LOST', slots: [0] } as never)
   t.same([audit.findFalseReport(false), audit.expectationFor(0)], [undefined, 'nothing'])
   for (const isKept of [true, false]) {
-    const workload = new Workload()
+    const workload = new Workload({ now: 0 })
     const lists: Record<string, string[]> = {}
     const get = (key: string) => ({
       append: async (item: string) => (lists[key] = [...(isKept ? (lists[key] ?? []) : []), item]),
