@@ -73,6 +73,8 @@ after about 5 ms. Redis runs without persistence and PostgreSQL without \`fsync\
 process that is called over HTTP and stores each Durable Object in SQLite on disk. It therefore does more disk I/O than the other systems,
 and its results do not describe Cloudflare's hosted service. To include it, run \`npm ci --prefix bench/peers\`.
 
+The trial with messages compares concurrent calls with the messages of one turn. Each duration is the median of 7 trials, and ends when the receiver has committed all operations.
+
 The trial with a million entities kills and replaces one member, and then also reads back every fifth entity. A block is the time between two ticks of a 2 ms timer. Other programs can lengthen a block, but not its CPU time. Each block is the median of the longest blocks in 3 trials.
 
 In the listing trial, one member reads all keys with \`keys()\`. The blocks and the heap growth are the largest on any member. The heap is measured after a garbage collection at each quarter of the listing.`,

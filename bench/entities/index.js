@@ -14,6 +14,7 @@ import {
   measureScale,
 } from './crashes.js'
 import { measureListing } from './listing.js'
+import { describeMessages, measureMessages } from './messages.js'
 
 const LABELS = {
   memory: 'Entities, memory store',
@@ -190,6 +191,7 @@ const PARTS = {
   pauses: [measurePauses, describePauses],
   release: [measureAgainstRelease, describeAgainstRelease],
   throughput: [measureThroughput, describeThroughput],
+  messages: [measureMessages, describeMessages],
   heap: [measureHeap, describeHeap],
   scale: [measureScale, describeScale],
   listing: [measureListing, describeListing],
@@ -213,6 +215,7 @@ const DEFAULTS = {
   manyEntities: 100_000,
   rounds: 3,
   seconds: 1,
+  messageRounds: 7,
   heapEntities: 50_000,
   scaleEntities: 1_000_000,
   scaleSamples: 200_000,

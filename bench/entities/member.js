@@ -41,6 +41,21 @@ class Counter extends Entity {
   }
 }
 
+class Mailbox extends Entity {
+  state = { count: 0 }
+  receive(_text) {
+    this.state.count++
+  }
+  post(to, count, bytes) {
+    for (let i = 0; i < count; i++) this.send(handle, to).receive('x'.repeat(bytes))
+  }
+  count() {
+    return this.state.count
+  }
+}
+
+const CLASSES = { counter: Counter, mailbox: Mailbox }
+
 function connectRedis(path, options) {
   const { Redis } = require('ioredis')
   return new Redis({ path, ...options })
@@ -190,7 +205,7 @@ const COMMANDS = {
       const inner = store ?? memoryStore()
       store = { ...inner, open: (context) => (table = inner.open(context)) }
     }
-    handle = entities(cluster, type, workload === 'counter' ? Counter : Log, { store })
+    handle = entities(cluster, type, CLASSES[workload] ?? Log, { store })
     ring = handle.ring
     getLog = (key) => handle.get(key)
     increment = (key) => handle.get(key).add()
@@ -313,6 +328,25 @@ const COMMANDS = {
       sum += value - 1
     })
     return sum
+  },
+
+  /** Returns the time until an entity on another member has committed `count` calls or messages. */
+  async deliver({ how, count, bytes }) {
+    const newKey = (isLocal) => {
+      for (;;) {
+        const key = `k${pick(2 ** 40)}`
+        if (ring.owns(key) === isLocal) return key
+      }
+    }
+    const [from, to] = [newKey(true), newKey(false)]
+    const receiver = handle.get(to)
+    const start = now()
+    if (how === 'messages') await handle.get(from).post(to, count, bytes)
+    else await Promise.all(Array.from({ length: count }, () => receiver.receive('x'.repeat(bytes))))
+    let received
+    while ((received = await receiver.count()) < count) await sleep(2)
+    if (received > count) throw new Error(`${count} ${how} were received ${received} times`)
+    return now() - start
   },
 
   /** Returns the heap per new entity, and the heap per state object without gyre. */
