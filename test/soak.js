@@ -52,6 +52,18 @@ const CHECKS = {
   // The first 2,904 seeds are all pairs of events, and the remaining seeds are triples.
   'entities-sequences': sweep('entities-sequences', 3_500),
   'entities-aged': sweep('entities-aged', 20),
+  // The first 136 seeds have up to 10,000 misbehaving entities, and the next 136 have one.
+  'entities-isolation': sweep('entities-isolation', 272),
+  'poisoned-cluster': [
+    '--import=./test/typescript.mjs',
+    'test/entities/host/poisoned-cluster.real.test.ts',
+    'all',
+  ],
+  'stray-errors': [
+    '--import=./test/typescript.mjs',
+    'test/entities/host/stray-program.real.test.ts',
+    'all',
+  ],
   replication: ['dist/lib/cli/main.js', 'sim', 'explore', 'replication', '--depth', '3'],
   'slow-acquire': [
     '--import=./test/typescript.mjs',

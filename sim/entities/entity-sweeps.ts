@@ -4,7 +4,14 @@ import type { SimulatedNode } from '../simulate/simulated-node.js'
 import type { SimulatedWorld } from '../simulate/simulated-world.js'
 import type { ShippedSimulation } from '../simulate/user-code-sweeps.js'
 import { EntitySweep } from './entity-sweep.js'
-import type { JournalService } from './journal-service.js'
+import {
+  HOUR_MS,
+  ISOLATION_CASES,
+  type IsolationPlan,
+  isolationPlan,
+} from './isolation/isolation-plan.js'
+import { IsolationRun } from './isolation/isolation-run.js'
+import { ISOLATION_NODES } from './isolation/subject-service.js'
 import { PAIRS, sequencePlan } from './sequence-plan.js'
 import { SEQUENCE_NODES, SequenceRun } from './sequence-run.js'
 import { durationOf, MAX_MEMBERS, type SweepKind, sweepPlan } from './sweep-plan.js'
@@ -16,19 +23,19 @@ const DESCRIPTIONS: Readonly<Record<SweepKind, string>> = {
   aged: 'entities in memory keep their guarantees after eleven minutes of kills and restarts',
 }
 
-/** The service of the run to which a node belongs. */
-const services = new WeakMap<SimulatedNode, JournalService>()
-
 /** A run that disturbs a service and audits it. */
-type Run = EntitySweep | SequenceRun
+type Run = EntitySweep | SequenceRun | IsolationRun
+
+/** The service of the run to which a node belongs. */
+const services = new WeakMap<SimulatedNode, Run['service']>()
 
 function shipped(
   says: string,
-  options: Pick<SimulateOptions, 'nodes' | 'durationMs'>,
+  options: Pick<SimulateOptions, 'nodes' | 'durationMs' | 'limitMs' | 'checks'>,
   runOf: (world: SimulatedWorld) => Run,
 ): ShippedSimulation {
   const program = (node: SimulatedNode): Promise<void> => {
-    return (services.get(node) as JournalService).serve(node)
+    return (services.get(node) as Run['service']).serve(node)
   }
   const main = (world: SimulatedWorld): Promise<void> => {
     const run = runOf(world)
@@ -52,10 +59,20 @@ const SEQUENCES = shipped(
   (world) => new SequenceRun(world, sequencePlan(world.seed)),
 )
 
-/** The built-in simulations that check the histories of entities, by name. */
+/** Returns the isolation check with the plans that `planOf` derives from the seeds. */
+export function isolationCheck(planOf: (seed: number) => IsolationPlan): ShippedSimulation {
+  return shipped(
+    `misbehaving entities cost other keys neither data nor latency (seeds 1 to ${ISOLATION_CASES})`,
+    { nodes: ISOLATION_NODES, limitMs: 2 * HOUR_MS, checks: false },
+    (world) => new IsolationRun(world, planOf(world.seed)),
+  )
+}
+
+/** The built-in simulations that check entities, by name. */
 export const ENTITY_SWEEPS: ReadonlyMap<string, ShippedSimulation> = new Map([
   ...(Object.keys(DESCRIPTIONS) as SweepKind[]).map((kind) => {
     return [`entities-${kind}`, sweepOf(kind)] as const
   }),
   ['entities-sequences', SEQUENCES],
+  ['entities-isolation', isolationCheck(isolationPlan)],
 ])
