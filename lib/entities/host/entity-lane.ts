@@ -443,7 +443,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     }
     const commit = (): Promise<boolean> => host.table.commit(entity.key, entity.row?.etag, row)
     runStoreOperation(host, commit, committed, (reason, isPermanent) => {
-      this.reporter.commitFailed(entity, reason, isPermanent)
+      this.reporter.commitFailed(entity, reason, isPermanent, row !== undefined)
       if (isPermanent) this.reject(reason)
       this.reset(reason)
       this.storeFinished()

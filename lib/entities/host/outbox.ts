@@ -127,6 +127,8 @@ export class Outbox {
   /** Starts the deliveries that are possible now that the store holds exactly these messages. */
   committed(messages: readonly OutboxMessage[]): void {
     if (!this.isWanted()) return
+    // The failure may have been recorded by an earlier outbox of the entity.
+    if (messages.length === 0) this.host.failures.clear(this.entity.key, 'message')
     const batches = new Map<string, OutboxMessage[]>()
     for (const message of messages) {
       const receiver = receiverOf(message)

@@ -38,8 +38,10 @@ export class TurnReporter {
   private readonly deps: TurnReporterDeps
   private readonly throttles = new Map<string, ReportThrottle>()
   private readonly methodsWithOtherArguments = new Set<string>()
-  /** The number of commits that have failed since a commit of the same entity has succeeded. */
+  /** The number of commits that have failed since a write of the same entity has succeeded. */
   private readonly failedCommits = new WeakMap<object, number>()
+  /** The entities whose writes the store has rejected permanently or more than once. */
+  private readonly rejected = new WeakSet<object>()
 
   constructor(deps: TurnReporterDeps) {
     this.deps = deps
@@ -129,10 +131,16 @@ export class TurnReporter {
     this.retrying(kind, new GyreError('BAD_STORE', problem))
   }
 
-  commitFailed(entity: { readonly key: string }, reason: string, isPermanent: boolean): void {
+  commitFailed(
+    entity: { readonly key: string },
+    reason: string,
+    isPermanent: boolean,
+    isWrite: boolean,
+  ): void {
     const { definition, failures, counters } = this.deps
     const count = (this.failedCommits.get(entity) ?? 0) + 1
     this.failedCommits.set(entity, count)
+    if (isWrite && (isPermanent || count > 1)) this.rejected.add(entity)
     counters.commitsFailed++
     failures.add(entity.key, 'commit', reason)
     if (count < MIN_FAILED_COMMITS && !isPermanent) return
@@ -140,9 +148,10 @@ export class TurnReporter {
     this.retrying('commit', new GyreError('BAD_STORE', problem))
   }
 
-  /** Records a successful commit. Only a write shows that the store accepts the entity again. */
+  /** Records a successful commit. After rejected writes, only a write shows that the store has recovered. */
   committed(entity: { readonly key: string }, isWrite: boolean): void {
-    if (isWrite && this.failedCommits.delete(entity)) this.deps.failures.clear(entity.key, 'commit')
+    if (isWrite && this.failedCommits.delete(entity)) this.rejected.delete(entity)
+    if (isWrite || !this.rejected.has(entity)) this.deps.failures.clear(entity.key, 'commit')
   }
 
   private nameOf({ key, method }: Pick<Call, 'key' | 'method'>): string {
