@@ -24,6 +24,7 @@ import { MergeDetector } from './diagnostics/merge-detector.js'
 import { AdapterReports } from './diagnostics/adapter-reports.js'
 import { ProcessTracker } from './members/process-tracker.js'
 import { ClusterDiagnosis } from './diagnostics/cluster-diagnosis.js'
+import { RemoteProblems } from './diagnostics/remote-problems.js'
 import { ClusterKeys } from './admin/cluster-keys.js'
 import { NetworkDiagnosis } from './diagnostics/network-diagnosis.js'
 import { PacketWatcher } from './diagnostics/packet-watcher.js'
@@ -256,7 +257,8 @@ export function createComponents(
   })
   const keys = keyring && new ClusterKeys({ driver, roster, runtime, notifier, keyring })
   const hasSeeds = settings.hasSeeds || past.endpoints.length > 0
-  const diagnosis = new ClusterDiagnosis({ runtime, roster, node, messenger })
+  const remote = new RemoteProblems({ id, runtime, roster, messenger })
+  const diagnosis = new ClusterDiagnosis({ runtime, roster, node, messenger, remote })
   const open = isOpen(settings, transport.endpoint)
   const inboundDeps = {
     id,

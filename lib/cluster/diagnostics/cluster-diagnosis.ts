@@ -11,8 +11,9 @@ import type { Member } from '../members/member.js'
 import type { MemberRoster } from '../members/member-roster.js'
 import { type Messenger, gatherReplies } from '../messages/messenger.js'
 import type { RingStatus } from '../rings/slots/ring-status.js'
-import type { AdapterStatus } from './adapter-reports.js'
+import type { AdapterProblem, AdapterStatus } from './adapter-reports.js'
 import type { NetworkFault } from './network-diagnosis.js'
+import type { RemoteProblems } from './remote-problems.js'
 
 /**
  * A problem in the cluster, as seen by one member. The status page, `/status` and `gyre status` all
@@ -36,12 +37,17 @@ export interface Trouble {
     | 'VIEWS_DIFFER'
     | 'VOTERS_FEW'
     | 'WORKERS_STUCK'
+    | 'ALARMS_FAILING'
     | 'BACKUPS_MISSING'
     | 'BACKUP_STALLED'
+    | 'COMMITS_REJECTED'
     | 'DATABASE_UNREACHABLE'
     | 'ENTITIES_LOST'
+    | 'MESSAGES_STUCK'
     | 'POSSIBLE_LOSS'
+    | 'RECORDS_DAMAGED'
     | 'SLOTS_WAITING'
+    | 'STATE_TOO_NEW'
   /**
    * Whether an operator needs to act. A problem is not urgent if it does not interrupt work, or if
    * it usually resolves itself.
@@ -198,6 +204,7 @@ interface ClusterDiagnosisDeps {
   readonly roster: Pick<MemberRoster, 'all' | 'live'>
   readonly messenger: Pick<Messenger, 'callInternal'>
   readonly node: Pick<SwimNode, 'difference' | 'table'>
+  readonly remote: Pick<RemoteProblems, 'list'>
 }
 
 /**
@@ -214,7 +221,8 @@ const COMPARISON_TTL_MS = 60_000
  *
  *     members, rings and network faults ────┐
  *     view hashes in pings and acks ────────┼─► problems, each with the time it was first noticed
- *     cluster-wide comparison of views ─────┘
+ *     cluster-wide comparison of views ─────┤
+ *     problems that others broadcast ───────┘
  */
 export class ClusterDiagnosis {
   private readonly deps: ClusterDiagnosisDeps
@@ -248,14 +256,25 @@ export class ClusterDiagnosis {
    */
   troubles(seen: DiagnosedStatus): readonly Trouble[] {
     const now = this.deps.runtime.now()
-    const all = urgentFirst([...diagnose(seen), ...this.viewProblems(seen, now)])
+    const own = [...diagnose(seen), ...this.viewProblems(seen, now)]
+    const all = urgentFirst([...own, ...this.remoteProblems(own)])
     const before = this.noticed
-    const keyOf = ({ code, ring, members }: Problem): string => `${code} ${ring ?? members.join()}`
     this.noticed = new Map(all.map((one) => [keyOf(one), before.get(keyOf(one)) ?? now]))
     return all.map((one) => {
       const noticedMs = now - (this.noticed.get(keyOf(one)) as number)
       return Object.assign(one, { sinceMs: Math.round(Math.max(one.sinceMs, noticedMs)) })
     })
+  }
+
+  /** Returns the problems that only other members have detected, each of them once. */
+  private remoteProblems(own: readonly Problem[]): Problem[] {
+    const found = new Map<string, Problem>()
+    for (const { name, problems } of this.deps.remote.list()) {
+      for (const one of problems.map((problem) => adapterProblem(problem, name)))
+        found.set(keyOf(one), one)
+    }
+    for (const one of own) found.delete(keyOf(one))
+    return [...found.values()]
   }
 
   /**
@@ -281,6 +300,10 @@ export class ClusterDiagnosis {
     const both = [id, node.table.id(met.member)]
     return [viewsDiffer(`${formatIds(both)} see different member lists`, now - met.since, both)]
   }
+}
+
+function keyOf({ code, ring, members }: Problem): string {
+  return `${code} ${ring ?? members.join()}`
 }
 
 function viewsDiffer(message: string, sinceMs: number, members: readonly string[]): Problem {
@@ -379,11 +402,16 @@ function adapterProblems(
   rings: readonly RingStatus[],
 ): Problem[] {
   const ring = rings.find((one) => one.name === name)?.name
-  return problems.map(({ code, message, effect, help, urgent, alert }) => {
-    // The type lists only gyre's own codes, because widening it to `string` would break programs.
-    const fields = { code: code as Trouble['code'], message, effect, help, urgent, alert, ring }
-    return { ...PROBLEM_DEFAULTS, ...fields }
-  })
+  return problems.map((problem) => adapterProblem(problem, ring))
+}
+
+function adapterProblem(
+  { code, message, effect, help, urgent, alert }: AdapterProblem,
+  ring: string | undefined,
+): Problem {
+  // The type lists only gyre's own codes, because widening it to `string` would break programs.
+  const fields = { code: code as Trouble['code'], message, effect, help, urgent, alert, ring }
+  return { ...PROBLEM_DEFAULTS, ...fields }
 }
 
 function urgentFirst(problems: readonly Problem[]): Trouble[] {

@@ -203,7 +203,8 @@ t.test('a problem reports how long ago it was first detected', async (t) => {
     return handleViewRequest(seen as unknown as Parameters<typeof handleViewRequest>[0], question)
   }
   const node = { difference: () => undefined }
-  const parts = { runtime: { now: () => now }, roster, messenger: { callInternal }, node }
+  const remote = { list: () => [] }
+  const parts = { runtime: { now: () => now }, roster, messenger: { callInternal }, node, remote }
   const judging = new ClusterDiagnosis(
     parts as unknown as ConstructorParameters<typeof ClusterDiagnosis>[0],
   )
