@@ -5,6 +5,11 @@ import { code, listItem } from './markdown.js'
 
 const HISTOGRAM = { atMost: [], sum: 0, count: 0 }
 
+/** Returns measurements that have one listed name, and the same value under every other name. */
+function everyName(value: unknown): object {
+  return new Proxy({ other: value }, { get: () => value })
+}
+
 /**
  * A fake cluster member that provides a sample of every metric. The label names are read from these
  * samples.
@@ -22,9 +27,9 @@ const SAMPLE_CLUSTER = {
     adapters: ['entities', 'other'].map((adapter) => ({
       adapter,
       name: 'carts',
-      gauges: { active: 0, records: 0, slotsWithoutBackup: 0, slotsWaiting: 0 },
-      counters: { calls: 0, callsFailed: 0, commits: 0, conflicts: 0, slotsLost: 0 },
-      histograms: { commitMs: HISTOGRAM },
+      gauges: everyName(0),
+      counters: everyName(0),
+      histograms: everyName(HISTOGRAM),
     })),
     members: [{ id: 'b', state: 'faulty' }],
     troubles: [{ code: 'ALONE' }],

@@ -5,6 +5,7 @@ import type { Entities, Entity, EntityStub } from './definition/entity.js'
 import { type EntityOptions, define } from './definition/entity-definition.js'
 import { EntityType, openTypes } from './entity-type.js'
 import { EntityOperations } from './operations/entity-operations.js'
+import { serveOverview } from './operations/type-overview.js'
 import { receivers } from './host/turn.js'
 
 /** The type of the `env` option that an entity class expects. */
@@ -32,6 +33,8 @@ export function entities<E extends Entity>(
     throw badOption(`entities "${name}" are already registered; reuse the result of the first call`)
   }
   const ring = cluster.ring(name, options.ring)
+  // The type's own listeners must not use up the limit at which Node.js warns of a leak.
+  ring.setMaxListeners(2 * ring.getMaxListeners())
   let type: EntityType
   try {
     type = new EntityType(cluster, ring, definition)
@@ -41,6 +44,7 @@ export function entities<E extends Entity>(
     throw error
   }
   serveBackups(cluster, type)
+  serveOverview(cluster, ring, type.host)
   const operations = new EntityOperations(cluster, ring, type.host)
   const handle: Entities<E> = {
     name,

@@ -1,10 +1,11 @@
 import { GyreError } from '../base/error.js'
-import type { AdapterStatus, Cluster, ClusterRing, Member, RingPart, Tracing } from '../index.js'
+import type { Cluster, ClusterRing, Member, RingPart, Tracing } from '../index.js'
 import { checkKey, entityName } from './calls/call.js'
 import { serveSessions } from './calls/call-session.js'
 import { Deadlines } from './calls/deadlines.js'
 import { EntityClient } from './client/entity-client.js'
 import type { EntityDefinition } from './definition/entity-definition.js'
+import { EntityStatus } from './entity-status.js'
 import { EntityHost } from './host/entity-host.js'
 import type { EntityTable } from './stores/entity-store.js'
 import type { Deliver } from './host/outbox.js'
@@ -62,13 +63,21 @@ export class EntityType implements Receiver {
       log: (...entry) => cluster.log(...entry),
       tick: () => {
         this.client.forgetDeparted()
+        status.tick()
         void storeCheck.update()
       },
     })
     const serve = this.host.serve.bind(this.host)
     this.client = new EntityClient({ definition, id: cluster.id, ring, deadlines, serve })
     const stopServing = serveSessions(ring.peers, deadlines, serve)
-    const stopReporting = cluster.addStatus(() => this.status())
+    const status = new EntityStatus({
+      cluster,
+      ring,
+      host: this.host,
+      client: this.client,
+      monitor: this.monitor,
+    })
+    const stopReporting = cluster.addStatus(() => status.report())
     const stopWatching = definition.containErrors ? watchStrayErrors() : undefined
     ring.beforeLeave(({ signal }) => this.finishCalls(signal))
     ring.once('closed', () => {
@@ -77,6 +86,7 @@ export class EntityType implements Receiver {
       storeCheck.close()
       this.monitor.close()
       stopReporting()
+      status.close()
       return this.close()
     })
     openTypes(cluster).set(definition.name, this)
@@ -88,22 +98,10 @@ export class EntityType implements Receiver {
     return this.createStub(key, this.invoke)
   }
 
-  /** Makes the next call to an entity load its row again. */
+  /** Makes the next call to an entity load its row again, because an import has replaced it. */
   evict(key: string): void {
     this.host.evict(key)
-  }
-
-  private status(): AdapterStatus {
-    const { host, client } = this
-    const commitMs = host.commitMs.view
-    return {
-      adapter: 'entities',
-      name: this.definition.name,
-      gauges: { active: host.size },
-      counters: { ...client.counters, commits: commitMs.count, conflicts: host.conflicts },
-      histograms: { commitMs },
-      problems: this.monitor.problems(),
-    }
+    this.host.forgetFailures(key)
   }
 
   /** Delays a leave, so that each call of this member either finishes or is never sent. */

@@ -3,7 +3,11 @@ import type { Cluster } from '../index.js'
 import type { AdminResponse } from './status-endpoints.js'
 
 /** The paths of the routes that return keys or state, and that therefore require the admin token. */
-export const ENTITY_READ_PATHS: readonly string[] = ['/entities/keys', '/entities/inspect']
+export const ENTITY_READ_PATHS: readonly string[] = [
+  '/entities/keys',
+  '/entities/inspect',
+  '/entities/notable',
+]
 
 /**
  * Responds to one of `ENTITY_READ_PATHS`. An empty parameter is treated as absent.
@@ -14,6 +18,9 @@ export async function readEntities(cluster: Cluster, url: URL): Promise<AdminRes
   const { type = '', key = '', prefix, cursor, limit, failing } = query
   if (url.pathname === '/entities/inspect') {
     return [200, await runOperation(cluster, type, 'inspect', { key })]
+  }
+  if (url.pathname === '/entities/notable') {
+    return [200, await runOperation(cluster, type, 'notable', {})]
   }
   const request = { prefix, cursor, limit: typed(limit), failing: typed(failing) }
   return [200, await runOperation(cluster, type, 'keys', request)]

@@ -416,6 +416,7 @@ const NOT_ADDITIVE: ReadonlySet<string> = new Set([
   'gyre_ring_size',
   'gyre_ring_slots_unowned',
   'gyre_ring_minority',
+  'gyre_entities_outbox_age_seconds',
 ])
 
 /** The members whose samples each registered metric reports. */

@@ -1,0 +1,183 @@
+import { shellQuote } from '../base/printable.js'
+import { PROBLEMS_REPEAT_MS, PROBLEMS_TOPIC } from '../base/problems-topic.js'
+import type { AdapterProblem, AdapterStatus, Cluster, ClusterRing } from '../index.js'
+import type { EntityClient } from './client/entity-client.js'
+import type { EntityHost } from './host/entity-host.js'
+import type { EntityFailure, FailureKind } from './host/failure-log.js'
+import type { StoreMonitor } from './stores/store-monitor.js'
+
+/** Work is a problem once it has failed this often, and has not succeeded for `REPEATED_MS`. */
+const REPEATED_FAILURES = 3
+const REPEATED_MS = 5_000
+/** Work that has failed less often is a problem once it has not succeeded for this long. */
+const UNRESOLVED_MS = 30_000
+/**
+ * How long a failed commit counts. Nothing repeats the commit of a call that has failed, so a success
+ * may never follow. The time exceeds the longest backoff of alarms and messages.
+ */
+const MAX_COMMIT_AGE_MS = 90_000
+
+/** How one kind of failure is reported. Anyone can read the texts, so they contain no key or error. */
+interface Report extends Omit<AdapterProblem, 'message' | 'urgent'> {
+  readonly kind: FailureKind
+  /** The gauge that counts the affected entities. */
+  readonly gauge: string
+  readonly describe: (entities: string) => string
+}
+
+/** The most severe kind comes first. A method that throws at its caller is not a problem. */
+const REPORTS: readonly Report[] = [
+  {
+    kind: 'record',
+    gauge: 'damagedRecords',
+    code: 'RECORDS_DAMAGED',
+    alert: 'GyreRecordsDamaged',
+    describe: (entities) => `some ${entities} have a damaged record`,
+    effect: 'their calls fail, and their alarms and messages wait',
+    help: 'replace their state, or delete them',
+  },
+  {
+    kind: 'commit',
+    gauge: 'rejectedRecords',
+    code: 'COMMITS_REJECTED',
+    alert: 'GyreCommitsRejected',
+    describe: (entities) => `the store rejects commits of some ${entities}`,
+    effect: 'calls that change these entities fail',
+    help: "fix the cause that the store's error names",
+  },
+  {
+    kind: 'version',
+    gauge: 'newerRecords',
+    code: 'STATE_TOO_NEW',
+    alert: 'GyreStateTooNew',
+    describe: (entities) => `the state of some ${entities} is newer than the running code`,
+    effect: 'their calls fail, and their alarms and messages wait',
+    help: 'deploy the newer version on every member, or replace their state',
+  },
+  {
+    kind: 'alarm',
+    gauge: 'failingAlarms',
+    code: 'ALARMS_FAILING',
+    alert: 'GyreAlarmsFailing',
+    describe: (entities) => `the alarms of some ${entities} keep failing`,
+    effect: 'the alarms are retried, but their work is not being done',
+    help: 'fix the cause, then retry or cancel the alarms',
+  },
+  {
+    kind: 'message',
+    gauge: 'stuckOutboxes',
+    code: 'MESSAGES_STUCK',
+    alert: 'GyreMessagesStuck',
+    describe: (entities) => `some ${entities} cannot deliver their messages`,
+    effect: 'the messages are retried, and later messages to the same receivers wait',
+    help: 'fix the receiver, then retry or cancel the messages',
+  },
+]
+
+interface EntityStatusDeps {
+  readonly cluster: Pick<Cluster, 'broadcast'>
+  readonly ring: ClusterRing
+  readonly host: EntityHost
+  readonly client: EntityClient
+  readonly monitor: StoreMonitor
+}
+
+/**
+ * Reports the measurements of one entity type on one member, and the work that keeps failing. The
+ * problems are also broadcast, so that the status of every member includes them.
+ */
+export class EntityStatus {
+  private readonly deps: EntityStatusDeps
+  /** When the database was last unreachable, in milliseconds since the Unix epoch. */
+  private outageAt = -Infinity
+  /** The codes of the problems in the latest broadcast, and the time of that broadcast. */
+  private announced = { codes: '', at: 0 }
+
+  constructor(deps: EntityStatusDeps) {
+    this.deps = deps
+  }
+
+  /** Must be called about once per second. */
+  tick(): void {
+    const { host, monitor } = this.deps
+    host.statistics.tick(host.now())
+    if (monitor.problems().length > 0) this.outageAt = host.wallMs()
+    this.announce(this.problemsOf(this.failingCounts()))
+  }
+
+  close(): void {
+    this.announce([])
+  }
+
+  report(): AdapterStatus {
+    const { ring, host, client, monitor } = this.deps
+    const failing = this.failingCounts()
+    const now = host.wallMs()
+    const commitMs = host.commitMs.view
+    const { messages, oldestSentAt = now } = host.backlog()
+    const gauges = {
+      active: host.size,
+      outboxMessages: messages,
+      oldestMessageSeconds: Math.max(0, Math.floor((now - oldestSentAt) / 1_000)),
+      ...failing,
+    }
+    const commits = { commits: commitMs.count, conflicts: host.conflicts }
+    return {
+      adapter: 'entities',
+      name: ring.name,
+      gauges,
+      counters: { ...client.counters, ...commits, ...host.counters },
+      histograms: {
+        callMs: host.statistics.callMs.view,
+        commitMs,
+        alarmLateMs: host.alarmLateMs.view,
+      },
+      problems: [...monitor.problems(), ...this.problemsOf(failing)],
+    }
+  }
+
+  /** Returns the number of entities that keep failing, by the name of each kind's gauge. */
+  private failingCounts(): Record<string, number> {
+    const { host } = this.deps
+    const now = host.wallMs()
+    const counts: Record<string, number> = {}
+    for (const { kind, gauge } of REPORTS) {
+      counts[gauge] = host.failures.ofKind(kind).filter((one) => this.isPersistent(one, now)).length
+    }
+    return counts
+  }
+
+  private problemsOf(counts: Readonly<Record<string, number>>): AdapterProblem[] {
+    const reports = REPORTS.filter(({ gauge }) => counts[gauge] > 0)
+    const { name } = this.deps.ring
+    return reports.map(({ code, alert, describe, effect, help }) => {
+      const message = describe(`entities of type "${name}"`)
+      const find = `to find the keys, run gyre entities list ${shellQuote(name)} --failing`
+      return { code, alert, message, effect, help: `${help}; ${find}`, urgent: true }
+    })
+  }
+
+  /** Broadcasts the problems whenever they change, and regularly while there are any. */
+  private announce(problems: readonly AdapterProblem[]): void {
+    const { cluster, ring, host } = this.deps
+    const codes = problems.map(({ code }) => code).join()
+    const isDue = codes !== '' && host.now() - this.announced.at >= PROBLEMS_REPEAT_MS
+    if (codes === this.announced.codes && !isDue) return
+    const report = { adapter: 'entities', name: ring.name, problems, at: host.wallMs() }
+    try {
+      void cluster.broadcast(PROBLEMS_TOPIC, Buffer.from(JSON.stringify(report)))
+      this.announced = { codes, at: host.now() }
+    } catch {
+      // The member has shut down, or its queue of broadcasts is full and the next tick retries.
+    }
+  }
+
+  /** A success removes a failure from the log, so the age of a failure is the time without one. */
+  private isPersistent({ key, kind, count, since, at }: EntityFailure, now: number): boolean {
+    if (!this.deps.ring.owns(key)) return false
+    if (kind === 'record') return true
+    // An outage of the database is a problem of its own.
+    if (kind === 'commit' && at <= Math.max(this.outageAt, now - MAX_COMMIT_AGE_MS)) return false
+    return now - since >= (count >= REPEATED_FAILURES ? REPEATED_MS : UNRESOLVED_MS)
+  }
+}

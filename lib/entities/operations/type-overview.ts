@@ -1,0 +1,103 @@
+import type { AdapterStatus, Cluster, ClusterRing, ClusterStatus, Trouble } from '../../index.js'
+import { addOperations } from '../backups/index.js'
+import type { EntityHost } from '../host/entity-host.js'
+import { type Rankings, mergeRankings } from '../host/entity-statistics.js'
+import type { EntityFailure } from '../host/failure-log.js'
+
+const FIGURES_TOPIC = 'entities.figures'
+const NOTABLE_TOPIC = 'entities.notable'
+/** The most failures of each kind that are listed, so that one kind cannot hide another. */
+const MAX_FAILURES_PER_KIND = 10
+/** How long a status is reused. A status covers all types, and each type is requested separately. */
+const STATUS_REUSE_MS = 250
+
+/** The measurements and problems of an entity type on one member. They contain no keys. */
+interface Figures extends Pick<AdapterStatus, 'gauges' | 'counters' | 'histograms'> {
+  /** The time of the measurements on the member's monotonic clock, in milliseconds. */
+  readonly at: number
+  readonly troubles: readonly Trouble[]
+}
+
+interface NotableKeys extends Rankings {
+  readonly failing: readonly EntityFailure[]
+}
+
+interface Responses<T> {
+  readonly members: readonly (T & { readonly member: string })[]
+  /** The members that have not responded in time, or that run a release without this request. */
+  readonly silent: readonly string[]
+}
+
+const statuses = new WeakMap<Cluster, { readonly at: number; readonly status: ClusterStatus }>()
+
+/** Lets the admin server collect the figures and notable keys of a type, until its ring closes. */
+export function serveOverview(cluster: Cluster, ring: ClusterRing, host: EntityHost): void {
+  const figures = collector(ring, FIGURES_TOPIC, () => figuresOf(cluster, ring))
+  const notable = collector(ring, NOTABLE_TOPIC, (): NotableKeys => {
+    const failures = host.failures.list().filter(({ key }) => ring.owns(key))
+    return { ...host.statistics.rankings(host.now()), failing: limitFailures(failures) }
+  })
+  addOperations(cluster, ring, {
+    figures,
+    async notable() {
+      const { members, silent } = await notable()
+      const failing = limitFailures(members.flatMap((one) => one.failing))
+      return { ...mergeRankings(members), failing, silent }
+    },
+  })
+}
+
+/**
+ * Serves `measure` to other members, and returns a function that collects it from all members.
+ * Concurrent collections share one round of requests.
+ */
+function collector<T>(
+  ring: ClusterRing,
+  topic: string,
+  measure: () => T,
+): () => Promise<Responses<T>> {
+  const { peers } = ring
+  const respond = (): Uint8Array => {
+    return Buffer.from(JSON.stringify({ member: peers.self.id, ...measure() }))
+  }
+  const collect = async (): Promise<Responses<T>> => {
+    const ids = peers.members.map(({ id }) => id)
+    const bodies = [respond(), ...(await peers.requestAll(topic, new Uint8Array(0)))]
+    const members = bodies.map((body) => JSON.parse(String(Buffer.from(body))))
+    const responded = new Set(members.map(({ member }) => member))
+    return { members, silent: ids.filter((id) => !responded.has(id)) }
+  }
+  let pending: Promise<Responses<T>> | undefined
+  ring.once('closed', peers.handle(topic, respond))
+  return () => (pending ??= collect().finally(() => (pending = undefined)))
+}
+
+/** Reads the member's status rather than the host, because the store adds to the same report. */
+function figuresOf(cluster: Cluster, { name, peers }: ClusterRing): Figures {
+  const now = peers.clock.now()
+  let latest = statuses.get(cluster)
+  if (latest === undefined || now - latest.at >= STATUS_REUSE_MS) {
+    statuses.set(cluster, (latest = { at: now, status: cluster.status() }))
+  }
+  const { adapters, troubles } = latest.status
+  const reports = adapters as readonly AdapterStatus[]
+  const report = reports.find((one) => one.adapter === 'entities' && one.name === name)
+  const { gauges, counters, histograms, problems = [] } = report ?? {}
+  const isOwn = ({ code, ring }: Trouble): boolean => {
+    return ring === name && problems.some((problem) => problem.code === code)
+  }
+  return { at: latest.at, gauges, counters, histograms, troubles: troubles.filter(isOwn) }
+}
+
+/** Keeps the most frequent failures, and lists the failures of calls last. */
+function limitFailures(failures: readonly EntityFailure[]): EntityFailure[] {
+  const counts = new Map<string, number>()
+  const isCall = ({ kind }: EntityFailure): number => Number(kind === 'call')
+  return failures
+    .toSorted((a, b) => isCall(a) - isCall(b) || b.count - a.count)
+    .filter(({ kind }) => {
+      const count = (counts.get(kind) ?? 0) + 1
+      counts.set(kind, count)
+      return count <= MAX_FAILURES_PER_KIND
+    })
+}
