@@ -227,3 +227,57 @@ groups:
             All copies of some slots were lost in the last hour, and their entities have restarted
             with their initial state. Restore them with gyre entities import.
           runbook: docs/operations/runbooks.md#gyreentitieslost
+      - alert: GyreRecordsDamaged
+        expr: >
+          sum by (namespace, job, cluster, exported_cluster, type) (gyre_entities_damaged_records) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: 'Some entities of type "{{ $labels.type }}" have a damaged record'
+          description: >-
+            Calls to these entities fail. The status page lists their keys. Replace their state, or
+            delete them.
+          runbook: docs/operations/runbooks.md#gyrerecordsdamaged
+      - alert: GyreCommitsRejected
+        expr: >
+          sum by (namespace, job, cluster, exported_cluster, type) (gyre_entities_rejected_records) > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: 'The store rejects commits of entities of type "{{ $labels.type }}"'
+          description: >-
+            Calls that change these entities fail. The status page lists their keys, and the store's
+            error.
+          runbook: docs/operations/runbooks.md#gyrecommitsrejected
+      - alert: GyreStateTooNew
+        expr: >
+          sum by (namespace, job, cluster, exported_cluster, type) (gyre_entities_newer_records) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Some entities of type "{{ $labels.type }}" have a newer version than the code'
+          description: >-
+            Calls to these entities fail, usually because a deployment was rolled back or has not
+            finished. Deploy the newer version on every member.
+          runbook: docs/operations/runbooks.md#gyrestatetoonew
+      - alert: GyreAlarmsFailing
+        expr: >
+          sum by (namespace, job, cluster, exported_cluster, type) (gyre_entities_failing_alarms) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Alarms of entities of type "{{ $labels.type }}" keep failing'
+          description: >-
+            The alarms are retried, but their work is not being done. The status page lists the keys
+            and the errors.
+          runbook: docs/operations/runbooks.md#gyrealarmsfailing
+      - alert: GyreMessagesStuck
+        expr: >
+          sum by (namespace, job, cluster, exported_cluster, type) (gyre_entities_stuck_outboxes) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Entities of type "{{ $labels.type }}" cannot deliver their messages'
+          description: >-
+            The messages are retried, and later messages to the same receivers wait behind them. The
+            status page lists the senders and the errors.
+          runbook: docs/operations/runbooks.md#gyremessagesstuck

@@ -4,6 +4,7 @@ import t from 'tap'
 import { Entity, entities } from '../../lib/entities/index.js'
 import type { Cluster } from '../../lib/index.js'
 import type { Fault } from '../../sim/index.js'
+import { FAULTS, FailingEntities } from '../support/failing-entities.js'
 import { fired, type Firing, RULES, tell } from '../support/shop.js'
 
 // These tests check when each Prometheus alert fires, when it resolves, and when it stays silent.
@@ -329,6 +330,32 @@ t.test('GyreBackupStalled fires while a backup confirms no writes', { skip }, as
     )
     await shop.run(2 * MINUTE, [['GyreBackupStalled', { member: 'shop-0' }]])
     peers.request = request
+    await shop.run(MINUTE, [])
+  })
+})
+
+t.test('each fault of an entity fires one alert, which names its type', { skip }, async (t) => {
+  await tell(t, 3, async (shop) => {
+    await shop.startAll(3)
+    const failing = new FailingEntities([...shop.running.values()], (index, work) => {
+      return shop.world.node(index).run(work)
+    })
+    const [record, , version, alarm, message] = FAULTS
+    const firing = FAULTS.map(({ alert, type }) => [alert, { type }] as const)
+    await failing.start()
+    await shop.run(MINUTE, [])
+    await failing.fail()
+    for (const count of [1, 1, 2, 2, 5]) {
+      await shop.run(count === 1 ? 55_000 : 80_000, firing.slice(0, count))
+      await failing.call()
+    }
+    const { types } = failing
+    await types[record.type].repair(record.key, { action: 'delete' })
+    await types[alarm.type].repair(alarm.key, { action: 'cancel', target: 'alarm' })
+    await types[message.type].repair(message.key, { action: 'cancel', target: 'messages' })
+    await types[version.type].repair(version.key, { action: 'replace', state: { items: [] } })
+    failing.outages.delete('database')
+    await failing.call()
     await shop.run(MINUTE, [])
   })
 })
