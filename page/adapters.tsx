@@ -1,8 +1,10 @@
-import type { AdapterStatus, Status } from './data.ts'
+import { formatMs, type AdapterStatus, type Status } from './data.ts'
+import { FAILURE_GAUGES } from './entity-figures.ts'
 import { Id } from './id.tsx'
 
 /** The measurements that indicate a problem unless they are 0. */
-const WARNINGS = [
+export const WARNINGS: readonly string[] = [
+  ...Object.values(FAILURE_GAUGES),
   'slotsWithoutBackup',
   'slotsWaiting',
   'slotsLost',
@@ -16,30 +18,57 @@ function labelOf(name: string): string {
   return `${words[0].toUpperCase()}${words.slice(1)}`
 }
 
-function Figures({ report: { gauges, counters, histograms } }: { readonly report: AdapterStatus }) {
+interface Figure {
+  /** The name in camel case, from which the label is derived. */
+  readonly name: string
+  readonly suffix?: string
+  readonly text: string
+  readonly isBad?: boolean
+}
+
+export function Figures({ figures }: { readonly figures: readonly Figure[] }) {
   return (
     <dl class="figures">
-      {Object.entries({ ...gauges, ...counters }).map(([key, value]) => (
-        <div class={value > 0 && WARNINGS.includes(key) ? 'bad' : ''}>
-          <dt>{labelOf(key)}</dt>
-          <dd>{value.toLocaleString()}</dd>
-        </div>
-      ))}
-      {Object.entries({ ...histograms }).map(([key, { count, sum }]) => (
-        <div>
-          <dt>{labelOf(key.replace(/Ms$/, ''))} time, mean</dt>
-          <dd>{count === 0 ? '–' : `${(sum / count).toFixed(1)} ms`}</dd>
+      {figures.map(({ name, suffix, text, isBad }) => (
+        <div class={isBad ? 'bad' : ''}>
+          <dt>
+            {labelOf(name)}
+            {suffix}
+          </dt>
+          <dd>
+            <bdi>{text}</bdi>
+          </dd>
         </div>
       ))}
     </dl>
   )
 }
 
-/** Shows the measurements that adapters, such as `gyre/entities`, report on this member. */
-export function Adapters({ status: { id, adapters = [] } }: { readonly status: Status }) {
+function figuresOf({ gauges, counters, histograms }: AdapterStatus): Figure[] {
+  const counts = Object.entries({ ...gauges, ...counters }).map(([name, value]) => {
+    return { name, text: value.toLocaleString(), isBad: value > 0 && WARNINGS.includes(name) }
+  })
+  const durations = Object.entries({ ...histograms }).map(([name, { count, sum }]) => {
+    const text = formatMs(count === 0 ? undefined : sum / count)
+    return { name: name.replace(/Ms$/, ''), suffix: ' time, mean', text }
+  })
+  return [...counts, ...durations]
+}
+
+interface AdaptersProps {
+  readonly status: Status
+  /** The entity types that the view of the whole cluster shows instead. */
+  readonly types: readonly string[]
+}
+
+/** Shows the measurements that adapters report on this member. */
+export function Adapters({ status: { id, adapters = [] }, types }: AdaptersProps) {
+  const reports = adapters.filter(
+    ({ adapter, name }) => adapter !== 'entities' || !types.includes(name),
+  )
   return (
     <>
-      {adapters.map((report) => (
+      {reports.map((report) => (
         <section class="card" key={`${report.adapter} ${report.name}`}>
           <h2>
             {labelOf(report.adapter)} <bdi>{report.name}</bdi>
@@ -47,7 +76,7 @@ export function Adapters({ status: { id, adapters = [] } }: { readonly status: S
           <p class="quiet">
             On <Id id={id} /> only. Totals and means are since the member started.
           </p>
-          <Figures report={report} />
+          <Figures figures={figuresOf(report)} />
         </section>
       ))}
     </>

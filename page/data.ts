@@ -39,13 +39,20 @@ export interface Trouble {
   readonly ring?: string
 }
 
+/** A distribution. `atMost` lists the upper bound of each bucket with its cumulative count. */
+export interface HistogramView {
+  readonly count: number
+  readonly sum: number
+  readonly atMost: readonly (readonly [bound: number, count: number])[]
+}
+
 /** The measurements that an adapter reports. Histograms are in milliseconds. */
 export interface AdapterStatus {
   readonly adapter: string
   readonly name: string
   readonly gauges?: Readonly<Record<string, number>>
   readonly counters?: Readonly<Record<string, number>>
-  readonly histograms?: Readonly<Record<string, { readonly count: number; readonly sum: number }>>
+  readonly histograms?: Readonly<Record<string, HistogramView>>
 }
 
 export interface Status {
@@ -81,8 +88,13 @@ export type Pages = Readonly<Record<string, string>>
 export const REQUEST_TIMEOUT_MS = 3_000
 
 /** Fetches JSON from the admin server that serves this page. */
-export async function read<T>(path: string): Promise<T> {
-  const answer = await fetch(path, { signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS) })
+export async function read<T>(
+  path: string,
+  token?: string,
+  timeoutMs: number = REQUEST_TIMEOUT_MS,
+): Promise<T> {
+  const headers = token === undefined ? undefined : { authorization: `Bearer ${token}` }
+  const answer = await fetch(path, { headers, signal: AbortSignal.timeout(timeoutMs) })
   if (!answer.ok) throw new Error(await answer.text())
   return (await answer.json()) as T
 }
@@ -94,6 +106,23 @@ export function formatDuration(ms: number): string {
   if (seconds < 3_600) return `${Math.floor(seconds / 60)} min`
   if (seconds < 172_800) return `${Math.floor(seconds / 3_600)} h`
   return `${Math.floor(seconds / 86_400)} d`
+}
+
+/** Formats a short duration, such as `2.5 ms`. `prefix` is omitted if there is no duration. */
+export function formatMs(ms: number | undefined, prefix: string = ''): string {
+  if (ms === undefined) return '–'
+  return prefix + (ms < 1_000 ? `${formatRate(ms)} ms` : `${formatRate(ms / 1_000)} s`)
+}
+
+/** Formats a number with one decimal place if it is small. Only 0 itself is shown as 0. */
+export function formatRate(value: number | undefined): string {
+  if (value === undefined) return '–'
+  if (value > 0 && value < 0.05) return `< ${formatRate(0.1)}`
+  return value.toLocaleString(undefined, { maximumFractionDigits: value < 10 ? 1 : 0 })
+}
+
+export function formatSize(bytes: number): string {
+  return bytes < 1_000 ? `${bytes} B` : `${formatRate(bytes / 1_000)} kB`
 }
 
 /** Compares strings in natural order, so that shop-2 sorts before shop-10. */

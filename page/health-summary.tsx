@@ -9,6 +9,7 @@ import {
   type Status,
   type Trouble,
 } from './data.ts'
+import { FAILURE_GAUGES } from './entity-figures.ts'
 import { Id, Ids, Message } from './id.tsx'
 import { MemberHistory } from './members.tsx'
 
@@ -25,12 +26,14 @@ export function headlineOf({ members, phase, troubles }: Status): string {
 interface HealthSummaryProps {
   readonly status: Status
   act(request: ActionRequest): void
+  /** Opens the keys of an entity type. */
+  showType(type: string): void
 }
 
 /**
  * Summarises the cluster's health. Each problem is shown with its duration, its impact and advice.
  */
-export function HealthSummary({ status, act }: HealthSummaryProps) {
+export function HealthSummary({ status, act, showType }: HealthSummaryProps) {
   const { troubles } = status
   const [first, ...more] = troubles
   const drained = status.members.filter((one) => isLive(one) && one.weight === 0)
@@ -44,7 +47,7 @@ export function HealthSummary({ status, act }: HealthSummaryProps) {
         </b>{' '}
         {first && <Since trouble={first} />}
       </p>
-      {first && <Advice trouble={first} act={act} />}
+      {first && <Advice trouble={first} act={act} showType={showType} />}
       {more.slice(0, MAX_PROBLEMS - 1).map((trouble) => (
         <div class="more">
           <p>
@@ -53,7 +56,7 @@ export function HealthSummary({ status, act }: HealthSummaryProps) {
             </b>{' '}
             <Since trouble={trouble} />
           </p>
-          <Advice trouble={trouble} act={act} />
+          <Advice trouble={trouble} act={act} showType={showType} />
         </div>
       ))}
       {drained.length > 0 && (
@@ -94,11 +97,9 @@ function Since({ trouble: { sinceMs } }: { readonly trouble: Trouble }) {
 function Advice({
   trouble,
   act,
-}: {
-  readonly trouble: Trouble
-  act(request: ActionRequest): void
-}) {
-  const { code, effect, help, members } = trouble
+  showType,
+}: Omit<HealthSummaryProps, 'status'> & { readonly trouble: Trouble }) {
+  const { code, effect, help, members, ring } = trouble
   const [why, setWhy] = useState<string>()
   const isOfMembers = code === 'MEMBERS_FAULTY' || code === 'MEMBERS_SUSPECT'
   return (
@@ -109,6 +110,13 @@ function Advice({
       <p>
         <b>What to do:</b> <Message text={help} ids={members} isWhole />.
       </p>
+      {code in FAILURE_GAUGES && ring !== undefined && (
+        <p>
+          <button onClick={() => showType(ring)}>
+            Show the failing keys of <bdi>{ring}</bdi>
+          </button>
+        </p>
+      )}
       {isOfMembers && (
         <p>
           {members.slice(0, 3).map((id) => (

@@ -2,6 +2,7 @@ import { render } from 'preact'
 import { useState } from 'preact/hooks'
 import { Actions, type ActionRequest } from './actions.tsx'
 import { Adapters } from './adapters.tsx'
+import { AdminToken } from './admin-token.ts'
 import { Agreement } from './agreement.tsx'
 import {
   REQUEST_TIMEOUT_MS,
@@ -12,6 +13,9 @@ import {
   type Status,
 } from './data.ts'
 import { Changes } from './changes.tsx'
+import { Entities, type TypeRequest } from './entities.tsx'
+import { type Sample, type TypeFigures, addSample, withStoreTroubles } from './entity-figures.ts'
+import { ENTITY_TIMEOUT_MS } from './entity-route.ts'
 import { Id } from './id.tsx'
 import { Members } from './members.tsx'
 import { usePolling } from './polling.ts'
@@ -37,6 +41,9 @@ function Page() {
   const [pages, setPages] = useState<Pages>({})
   const [lost, setLost] = useState<string>()
   const [wish, setWish] = useState<ActionRequest>()
+  const [samples, setSamples] = useState<readonly Sample[]>([])
+  const [typeRequest, setTypeRequest] = useState<TypeRequest>()
+  const [token, setToken] = useState('')
   const [now, setNow] = useState(Date.now())
   usePolling(async () => {
     try {
@@ -59,6 +66,18 @@ function Page() {
     const asked = told?.views.reduce((sum, { observers }) => sum + observers.length, 0)
     return everyMs(asked ?? 0)
   })
+  // The headline includes the stores' problems on other members, so the title depends on this.
+  usePolling(async () => {
+    const types = await read<TypeFigures[]>('entities', undefined, ENTITY_TIMEOUT_MS).catch(
+      () => undefined,
+    )
+    if (types) setSamples((earlier) => addSample(earlier, { types, at: Date.now() }))
+    const requests = types?.reduce(
+      (sum, { members, silent }) => sum + members.length + silent.length,
+      0,
+    )
+    return 2 * everyMs(requests ?? 0)
+  }, true)
   // Fetch the URLs of the other members' status pages in advance, so that the page can link to them
   // if this member stops responding.
   usePolling(async () => {
@@ -75,8 +94,9 @@ function Page() {
     if (lost === undefined) return <p role="status">Loading the cluster status …</p>
     return <NoResponse status={undefined} ageMs={0} reason={lost} pages={pages} />
   }
-  const { status, at } = seen
-  const ageMs = Math.max(0, now - at)
+  const types = samples.at(-1)?.types ?? []
+  const status = withStoreTroubles(seen.status, types)
+  const ageMs = Math.max(0, now - seen.at)
   document.title = `${status.cluster}: ${lost === undefined ? headlineOf(status) : 'no response'}`
   const act = (next: ActionRequest): void => setWish({ ...next })
   return (
@@ -84,7 +104,7 @@ function Page() {
       <header>
         <h1>{status.cluster}</h1>
         {lost === undefined ? (
-          <HealthSummary status={status} act={act} />
+          <HealthSummary status={status} act={act} showType={(type) => setTypeRequest({ type })} />
         ) : (
           <NoResponse status={status} ageMs={ageMs} reason={lost} pages={pages} />
         )}
@@ -102,7 +122,10 @@ function Page() {
           <Members status={status} pages={pages} act={act} />
           <Changes />
         </div>
-        <Adapters status={status} />
+        <AdminToken.Provider value={{ token, setToken }}>
+          <Entities status={status} samples={samples} request={typeRequest} show={setTypeRequest} />
+        </AdminToken.Provider>
+        <Adapters status={status} types={types.map(({ type }) => type)} />
         <Rings status={status} />
         {agreed && <Agreement agreed={agreed} />}
         <Actions status={status} request={wish} />

@@ -20,7 +20,8 @@ export function usePolling(poll: () => Promise<number>, isForTitle: boolean = fa
       isPolling = true
       const waitMs = await poll()
       isPolling = false
-      if (!isOver) timer = setTimeout(() => void run(), document.hidden ? HIDDEN_MS : waitMs)
+      if (!isOver)
+        timer = setTimeout(() => void run(), Math.max(document.hidden ? HIDDEN_MS : 0, waitMs))
     }
     const shown = (): void => void (document.hidden || run())
     document.addEventListener('visibilitychange', shown)

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { chromium } from 'playwright-core'
 import t from 'tap'
 import { NetworkNamespace, withoutNamespaces } from '../support/namespace.js'
+import { saveAsWebp } from '../support/screenshot.js'
 import { until } from '../support/until.js'
 
 // This test watches the status page through a crash, a partition and the recovery. It runs eight
@@ -54,21 +55,7 @@ t.test('the status page shows a crash, a partition and the recovery', { skip }, 
     await page.setViewportSize(size)
     const { y, height } = (await page.locator(upTo).boundingBox())!
     const clip = { x: 0, y: 0, ...size, height: Math.min(size.height, Math.ceil(y + height) + 8) }
-    const png = (await page.screenshot({ clip })).toString('base64')
-    // WebP halves the file size. The conversion runs in a blank page, because the status page would
-    // refuse to load the image.
-    const blank = await browser.newPage()
-    const webp = await blank.evaluate<string>(`(async () => {
-      const image = new Image()
-      image.src = 'data:image/png;base64,${png}'
-      await image.decode()
-      const canvas = new OffscreenCanvas(image.width, image.height)
-      canvas.getContext('2d').drawImage(image, 0, 0)
-      const blob = await canvas.convertToBlob({ type: 'image/webp', quality: 0.9 })
-      return btoa(String.fromCharCode(...new Uint8Array(await blob.arrayBuffer())))
-    })()`)
-    await blank.close()
-    writeFileSync(join(to, `${name}.webp`), Buffer.from(webp, 'base64'))
+    await saveAsWebp(browser, await page.screenshot({ clip }), join(to, `${name}.webp`))
     await page.setViewportSize(guide)
   }
   const shows = async (text: string | RegExp): Promise<void> => {

@@ -1,0 +1,131 @@
+import { useEffect, useRef } from 'preact/hooks'
+import { Figures, WARNINGS } from './adapters.tsx'
+import { formatDuration, formatMs, formatRate, type Status } from './data.ts'
+import { FAILURE_GAUGES, type Sample, TypeSummary, WINDOW_MS } from './entity-figures.ts'
+import { EntityKeys } from './entity-keys.tsx'
+import { Ids } from './id.tsx'
+
+/** A request to show one entity type. A new object scrolls to the type again. */
+export interface TypeRequest {
+  readonly type: string
+}
+
+interface EntitiesProps {
+  readonly status: Status
+  readonly samples: readonly Sample[]
+  readonly request: TypeRequest | undefined
+  show(request: TypeRequest): void
+}
+
+/** Shows the entity types of the whole cluster, and the figures and keys of one of them. */
+export function Entities({ status, samples, request, show }: EntitiesProps) {
+  const heading = useRef<HTMLHeadingElement>(null)
+  useEffect(() => {
+    if (request === undefined) return
+    heading.current?.focus({ preventScroll: true })
+    heading.current?.closest('section')?.scrollIntoView()
+  }, [request])
+  const all = (samples.at(-1)?.types ?? []).map((figures) => new TypeSummary(figures, samples))
+  if (all.length === 0) return null
+  const selected = all.find(({ figures }) => figures.type === request?.type) ?? all[0]
+  const { type, silent, error } = selected.figures
+  return (
+    <section class="card entities" aria-label="Entities">
+      <h2>Entities</h2>
+      <p class="quiet">
+        All members. Rates and latencies cover up to {formatDuration(WINDOW_MS)}. Select a type to
+        see its keys.
+      </p>
+      <div class="scroll">
+        <table>
+          <thead>
+            <tr>
+              <th scope="col">Type</th>
+              <th scope="col">Health</th>
+              {COLUMNS.map(([title]) => (
+                <th scope="col" class="number">
+                  {title}
+                </th>
+              ))}
+            </tr>
+          </thead>
+          <tbody>
+            {all.map((summary) => (
+              <tr key={summary.figures.type}>
+                <th scope="row">
+                  <button
+                    aria-pressed={summary === selected}
+                    onClick={() => show({ type: summary.figures.type })}
+                  >
+                    <bdi>{summary.figures.type}</bdi>
+                  </button>
+                </th>
+                <Health summary={summary} status={status} />
+                {COLUMNS.map(([, format]) => (
+                  <td class="number">{format(summary)}</td>
+                ))}
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      </div>
+      <h3 ref={heading} tabIndex={-1}>
+        Type <bdi>{type}</bdi>
+      </h3>
+      {error !== undefined && <p class="busy">The figures cannot be read: {error}</p>}
+      {silent.length > 0 && (
+        <p class="busy">
+          Not included: <Ids ids={silent} /> (no response, or an older release of gyre).
+        </p>
+      )}
+      <Figures figures={figuresOf(selected)} />
+      <EntityKeys key={type} type={type} members={status.members.length} />
+    </section>
+  )
+}
+
+const COLUMNS: readonly (readonly [title: string, format: (of: TypeSummary) => string])[] = [
+  ['Calls/s', (of) => formatRate(of.rate('calls'))],
+  ['Failed/s', (of) => formatRate(of.rate('callsFailed'))],
+  ['Mean latency', (of) => formatMs(of.latency('callMs')?.mean)],
+  ['p99', (of) => formatMs(of.latency('callMs')?.p99, '≤ ')],
+  ['Commits/s', (of) => formatRate(of.rate('commits'))],
+  ['Alarms/s', (of) => formatRate(of.rate('alarms'))],
+  ['Messages/s', (of) => formatRate(of.rate('messages'))],
+  ['Active', (of) => of.total('active').toLocaleString()],
+]
+
+function Health({ summary, status }: { readonly summary: TypeSummary; readonly status: Status }) {
+  const { type, silent, error } = summary.figures
+  const failing = Object.values(FAILURE_GAUGES).reduce((sum, name) => sum + summary.total(name), 0)
+  const trouble = status.troubles.find(({ ring }) => ring === type)
+  if (failing > 0) return <td class="bad">✕ {failing.toLocaleString()} failing</td>
+  if (trouble?.urgent) return <td class="bad">✕ problem</td>
+  if (trouble !== undefined) return <td class="busy">◐ degraded</td>
+  if (silent.length > 0 || error !== undefined) return <td class="busy">◐ incomplete</td>
+  return <td class="fine">✓ healthy</td>
+}
+
+/** Lists the figures that the table lacks. A warning or a total is listed only if it is not 0. */
+function figuresOf(summary: TypeSummary): Parameters<typeof Figures>[0]['figures'] {
+  const unlessZero = (name: string, suffix: string = '', isBad: boolean = false) => {
+    const value = summary.total(name)
+    return value === 0 ? [] : [{ name, suffix, isBad, text: value.toLocaleString() }]
+  }
+  const waiting = summary.total('outboxMessages')
+  const oldest = formatDuration(1_000 * summary.max('oldestMessageSeconds'))
+  const totals = ['alarmsFailed', 'messagesRetried', 'messagesDropped', 'commitsFailed']
+  return [
+    ...WARNINGS.flatMap((name) => unlessZero(name, '', true)),
+    ...unlessZero('records'),
+    { name: 'commitTime', suffix: ', mean', text: formatMs(summary.latency('commitMs')?.mean) },
+    {
+      name: 'alarmLateness',
+      suffix: ', mean',
+      text: formatMs(summary.latency('alarmLateMs')?.mean),
+    },
+    { name: 'undeliveredMessages', text: waiting.toLocaleString() },
+    ...(waiting > 0 ? [{ name: 'oldestMessage', text: oldest }] : []),
+    ...[...totals, 'conflicts', 'strayErrors'].flatMap((name) => unlessZero(name, ', total')),
+  ]
+}

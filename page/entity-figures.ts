@@ -1,0 +1,139 @@
+// Turns the responses of `GET /entities` into the totals, rates and problems of the whole cluster.
+import type { AdapterStatus, HistogramView, Status, Trouble } from './data.ts'
+
+/** The period over which rates and latencies are computed. */
+export const WINDOW_MS = 30_000
+
+/** The gauges that count failing entities, by the code of their problem. */
+export const FAILURE_GAUGES: Readonly<Record<string, string>> = {
+  RECORDS_DAMAGED: 'damagedRecords',
+  COMMITS_REJECTED: 'rejectedRecords',
+  STATE_TOO_NEW: 'newerRecords',
+  ALARMS_FAILING: 'failingAlarms',
+  MESSAGES_STUCK: 'stuckOutboxes',
+}
+
+interface MemberFigures extends Omit<AdapterStatus, 'adapter' | 'name'> {
+  readonly member: string
+  /** The time of the measurements on the member's own clock. */
+  readonly at: number
+  readonly troubles: readonly Trouble[]
+}
+
+/** The figures of one entity type, as each of its members has reported them. */
+export interface TypeFigures {
+  readonly type: string
+  readonly members: readonly MemberFigures[]
+  readonly silent: readonly string[]
+  readonly error?: string
+}
+
+/** One response of `GET /entities`, and the time at which it arrived. */
+export interface Sample {
+  readonly types: readonly TypeFigures[]
+  readonly at: number
+}
+
+/** Appends a sample, and drops those that have left the window. The previous sample always stays. */
+export function addSample(samples: readonly Sample[], sample: Sample): Sample[] {
+  const isNeeded = ({ at }: Sample, index: number): boolean => {
+    return sample.at - at <= WINDOW_MS || index === samples.length - 1
+  }
+  return [...samples.filter(isNeeded), sample]
+}
+
+const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0)
+
+/** The distribution of a duration within the window. `p99` is the upper bound of a bucket. */
+export interface Latency {
+  readonly mean: number
+  readonly p99: number
+}
+
+/** The cluster-wide figures of one entity type. */
+export class TypeSummary {
+  readonly figures: TypeFigures
+  /** The earliest and the latest figures of each process within the window. */
+  private readonly spans: (readonly [first: MemberFigures, last: MemberFigures])[]
+
+  constructor(figures: TypeFigures, samples: readonly Sample[]) {
+    const history = Map.groupBy(
+      samples.flatMap(
+        ({ types }) => types.find(({ type }) => type === figures.type)?.members ?? [],
+      ),
+      ({ member }) => member,
+    )
+    this.figures = figures
+    this.spans = figures.members.flatMap((last) => {
+      const own = history.get(last.member) ?? []
+      const restart = own.findLastIndex((one, at) => at > 0 && hasRestarted(own[at - 1], one))
+      const first = own[Math.max(0, restart)]
+      return first.at < last.at ? [[first, last] as const] : []
+    })
+  }
+
+  /** Returns the sum of a gauge or a counter over all members. */
+  total(name: string): number {
+    return sum(this.figures.members.map((one) => one.gauges?.[name] ?? one.counters?.[name] ?? 0))
+  }
+
+  /** Returns the highest value of a gauge. */
+  max(name: string): number {
+    return Math.max(0, ...this.figures.members.map(({ gauges }) => gauges?.[name] ?? 0))
+  }
+
+  /** Returns the increase of a counter per second, or undefined until there are two samples. */
+  rate(name: string): number | undefined {
+    const rates = this.spans.map(([first, last]) => {
+      const increase = (last.counters?.[name] ?? 0) - (first.counters?.[name] ?? 0)
+      return (1_000 * increase) / (last.at - first.at)
+    })
+    return rates.length === 0 ? undefined : sum(rates)
+  }
+
+  /** Returns undefined if nothing was measured within the window. */
+  latency(name: string): Latency | undefined {
+    const increase = (read: (view: HistogramView) => number): number => {
+      const of = ({ histograms }: MemberFigures): number => {
+        return histograms?.[name] === undefined ? 0 : read(histograms[name])
+      }
+      return sum(this.spans.map(([first, last]) => of(last) - of(first)))
+    }
+    const count = increase((view) => view.count)
+    if (count === 0) return undefined
+    const countUpTo = (ms: number): number => {
+      return increase(({ atMost }) => atMost.findLast(([bound]) => bound <= ms)?.[1] ?? 0)
+    }
+    const bounds = Array.from({ length: 23 }, (_, power) => 2 ** power)
+    const p99 = bounds.find((ms) => countUpTo(ms) >= 0.99 * count) ?? Infinity
+    return { mean: increase((view) => view.sum) / count, p99 }
+  }
+}
+
+/** A restarted process starts its clock and its counters again. */
+function hasRestarted(before: MemberFigures, after: MemberFigures): boolean {
+  const hasFallen = ([name, value]: [string, number]): boolean => {
+    return (after.counters?.[name] ?? 0) < value
+  }
+  return after.at < before.at || Object.entries({ ...before.counters }).some(hasFallen)
+}
+
+/**
+ * Adds the problems that other members have with the store of a type. The status itself already
+ * includes the entities that are failing on other members.
+ */
+export function withStoreTroubles(status: Status, types: readonly TypeFigures[]): Status {
+  const troubles = [...status.troubles]
+  for (const { member, troubles: own } of types.flatMap(({ members }) => members)) {
+    // The status is more recent than the figures of the same member.
+    for (const trouble of member === status.id ? [] : own) {
+      const isKnown = troubles.some(
+        ({ code, ring }) => code === trouble.code && ring === trouble.ring,
+      )
+      if (isKnown || trouble.code in FAILURE_GAUGES) continue
+      const message = `${trouble.message} (reported by ${member})`
+      troubles.push({ ...trouble, message, members: [member] })
+    }
+  }
+  return { ...status, troubles: troubles.toSorted((a, b) => Number(b.urgent) - Number(a.urgent)) }
+}

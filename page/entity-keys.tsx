@@ -1,0 +1,178 @@
+import { useContext, useRef, useState } from 'preact/hooks'
+import { AdminToken } from './admin-token.ts'
+import { formatMs, formatRate, formatSize, read } from './data.ts'
+import { type EntityError, EntityDetails, Failures } from './entity-details.tsx'
+import { ENTITY_TIMEOUT_MS, useEntityRoute } from './entity-route.ts'
+
+const KEYS_PER_PAGE = 50
+
+type Ranking = readonly (readonly [key: string, value: number])[]
+
+/** The response of `GET /entities/notable`. */
+interface NotableKeys {
+  readonly busiest: Ranking
+  readonly slowest: Ranking
+  readonly largest: Ranking
+  readonly failing: readonly (EntityError & { readonly key: string })[]
+}
+
+interface EntityKeysProps {
+  readonly type: string
+  /** The size of the cluster. Each refresh queries every member. */
+  readonly members: number
+}
+
+/** Shows the keys of an entity type, once the user has entered the admin token. */
+export function EntityKeys(props: EntityKeysProps) {
+  const { token } = useContext(AdminToken)
+  return token === '' ? <TokenForm type={props.type} /> : <Keys {...props} />
+}
+
+function TokenForm({ type }: { readonly type: string }) {
+  const { setToken } = useContext(AdminToken)
+  const [error, setError] = useState<string>()
+  const field = useRef<HTMLInputElement>(null)
+  const submit = async (event: Event): Promise<void> => {
+    event.preventDefault()
+    const token = field.current?.value.trim() ?? ''
+    try {
+      await read(`entities/notable?${new URLSearchParams({ type })}`, token, ENTITY_TIMEOUT_MS)
+      setToken(token)
+    } catch (cause) {
+      setError(`The keys cannot be read: ${(cause as Error).message}`)
+    }
+  }
+  return (
+    <form onSubmit={(event) => void submit(event)}>
+      <label>
+        Keys, errors and state require the admin token{' '}
+        <input ref={field} type="password" autocomplete="off" required />
+      </label>
+      <button>Show keys</button>
+      <output class="bad">{error}</output>
+    </form>
+  )
+}
+
+function Keys({ type, members }: EntityKeysProps) {
+  const { setToken } = useContext(AdminToken)
+  const everyMs = Math.max(2_000, 40 * members)
+  const { data, error } = useEntityRoute<NotableKeys>('notable', { type }, everyMs)
+  const [shown, setShown] = useState<{ readonly key: string }>()
+  const link = (key: string) => (
+    <button class="key" title={key} onClick={() => setShown({ key })}>
+      <bdi>{key}</bdi>
+    </button>
+  )
+  const ranking = (title: string, rows: Ranking, format: (value: number) => string) => (
+    <table>
+      <caption>{title}</caption>
+      <tbody>
+        {rows.map(([key, value]) => (
+          <tr key={key}>
+            <th scope="row">{link(key)}</th>
+            <td class="number">{format(value)}</td>
+          </tr>
+        ))}
+        {rows.length === 0 && (
+          <tr>
+            <td class="quiet">None</td>
+          </tr>
+        )}
+      </tbody>
+    </table>
+  )
+  return (
+    <>
+      {error !== undefined && <p class="bad">The keys cannot be refreshed: {error}</p>}
+      {data && data.failing.length > 0 && (
+        <Failures title="Failing keys" failures={data.failing} link={link} />
+      )}
+      {shown && (
+        <EntityDetails
+          key={shown.key}
+          type={type}
+          request={shown}
+          close={() => setShown(undefined)}
+        />
+      )}
+      {data && (
+        <div class="rankings">
+          {ranking(
+            'Busiest keys, last minute',
+            data.busiest,
+            (rate) => `${formatRate(rate)} calls/s`,
+          )}
+          {ranking('Slowest keys, last minute', data.slowest, formatMs)}
+          {ranking('Largest keys', data.largest, formatSize)}
+        </div>
+      )}
+      <KeySearch type={type} link={link} inspect={(key) => setShown({ key })} />
+      <p>
+        <button onClick={() => setToken('')}>Hide keys</button>
+      </p>
+    </>
+  )
+}
+
+interface KeySearchProps {
+  readonly type: string
+  link(key: string): preact.ComponentChild
+  inspect(key: string): void
+}
+
+/** One page of keys, and the request that produced it. */
+interface Listing {
+  readonly prefix: string
+  readonly keys: readonly string[]
+  readonly cursor?: string
+  readonly note?: string
+}
+
+function KeySearch({ type, link, inspect }: KeySearchProps) {
+  const { token } = useContext(AdminToken)
+  const [text, setText] = useState('')
+  const [listing, setListing] = useState<Listing>()
+  const latest = useRef(0)
+  const list = async (prefix: string, cursor: string = ''): Promise<void> => {
+    const query = new URLSearchParams({ type, prefix, cursor, limit: `${KEYS_PER_PAGE}` })
+    const request = ++latest.current
+    setListing({ prefix, keys: [], note: 'Loading …' })
+    const page = await read<Listing>(`entities/keys?${query}`, token, ENTITY_TIMEOUT_MS).catch(
+      ({ message }: Error) => ({ keys: [], note: `The keys cannot be listed: ${message}` }),
+    )
+    if (request === latest.current) setListing({ ...page, prefix })
+  }
+  const submit = (event: Event): void => {
+    event.preventDefault()
+    void list(text)
+  }
+  const none = listing?.cursor === undefined ? 'No keys found.' : 'No keys found on this page.'
+  return (
+    <>
+      <form onSubmit={submit}>
+        <label>
+          Key or prefix{' '}
+          <input value={text} onInput={(event) => setText(event.currentTarget.value)} />
+        </label>
+        <button>List keys</button>
+        <button type="button" disabled={text === ''} onClick={() => inspect(text)}>
+          Show entity
+        </button>
+      </form>
+      {listing && (
+        <ul class="keys" aria-label="Keys">
+          {listing.keys.map((key) => (
+            <li>{link(key)}</li>
+          ))}
+          {listing.keys.length === 0 && <li class="quiet">{listing.note ?? none}</li>}
+          {listing.cursor !== undefined && (
+            <li>
+              <button onClick={() => void list(listing.prefix, listing.cursor)}>Next page</button>
+            </li>
+          )}
+        </ul>
+      )}
+    </>
+  )
+}

@@ -1,0 +1,33 @@
+import { useContext, useState } from 'preact/hooks'
+import { AdminToken } from './admin-token.ts'
+import { read } from './data.ts'
+import { usePolling } from './polling.ts'
+
+/** Longer than the members' own time limit, so that their error arrives instead of a timeout. */
+export const ENTITY_TIMEOUT_MS = 15_000
+
+/** The latest response of a route, and the error if the latest request has failed. */
+interface RouteState<T> {
+  readonly data?: T
+  readonly error?: string
+}
+
+/** Polls a route below `/entities` with the admin token. The arguments must not change. */
+export function useEntityRoute<T>(
+  route: string,
+  query: Record<string, string>,
+  everyMs: number,
+): RouteState<T> {
+  const { token } = useContext(AdminToken)
+  const [state, setState] = useState<RouteState<T>>({})
+  usePolling(async () => {
+    try {
+      const path = `entities/${route}?${new URLSearchParams(query)}`
+      setState({ data: await read<T>(path, token, ENTITY_TIMEOUT_MS) })
+    } catch (error) {
+      setState(({ data }) => ({ data, error: (error as Error).message }))
+    }
+    return everyMs
+  })
+  return state
+}
