@@ -242,7 +242,10 @@ export function adapterLines(reports: readonly AdapterStatus[], where: string): 
         ? []
         : [`${name} time ${mean.toFixed(1)} ms (at most ${Math.ceil(max)} ms)`]
     })
-    const counts = [...totals].map(([key, total]) => `${total} ${wordsOf(key)}`)
+    // An entity type has about twenty figures, and most of them are 0 while it is healthy.
+    const counts = [...totals]
+      .filter(([key, total]) => total !== 0 || key === 'active' || own[0].adapter !== 'entities')
+      .map(([key, total]) => `${total} ${wordsOf(key)}`)
     return `${title} ${where}: ${[...counts, ...durations].join(', ') || 'no measurements'}`
   })
 }

@@ -11,6 +11,16 @@ t.test('a loss that every member reports is counted once', async (t) => {
   ])
 })
 
+t.test('the figures of entities that are 0 are omitted', async (t) => {
+  const reports = ['entities', 'queue'].map((adapter) => {
+    return { adapter, name: 'carts', gauges: { active: 0, failingAlarms: 0 } }
+  })
+  t.same(adapterLines(reports, 'on a'), [
+    'entities carts on a: 0 active',
+    'queue carts on a: 0 active, 0 failing alarms',
+  ])
+})
+
 t.test('problems with the same code are merged only if their messages are equal', async (t) => {
   const all = ['lost 3 slots', 'lost 3 slots', 'lost 9 slots'].map((message, index) => {
     const trouble = { code: 'ENTITIES_LOST', message, help: 'restore', members: [], sinceMs: 0 }

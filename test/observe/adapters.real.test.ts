@@ -31,7 +31,7 @@ t.test('gyre status and the metrics show the figures of entities and other adapt
   }
   t.match(await status(), /^entities carts on m1: \d+ active, 20 calls, /m)
   const all = await status('--all')
-  t.match(all, /^entities carts on 2 members: 20 active, 20 calls, .* 20 commits, .* commit time/m)
+  t.match(all, /^entities carts on 2 members: 20 active, 20 calls, 20 commits, .* commit time/m)
   t.match(all, ' on 2 members: 6 queued mails, 2 sent, wait time 4.0 ms (at most 6 ms)\n')
   t.match(all, 'queue empty on 2 members: no measurements')
   t.notMatch(all, '\u001b')
