@@ -29,7 +29,8 @@ export async function schedule(jobs, run) {
     await runInPool(ofKind('alone'), 1, (job) => run(job, false))
     await runInPool(ofKind('real'), CORES + 1, (job) => run(job, false))
   }
+  // Without real-time processes, a further process fills the gaps in which the others read files.
   const runCpuBound = () =>
-    runInPool(ofKind('quick', 'slow'), CORES, (job) => run(job, hasRealTime))
+    runInPool(ofKind('quick', 'slow'), CORES + Number(!hasRealTime), (job) => run(job, hasRealTime))
   await Promise.all([runRealTime(), runCpuBound()])
 }

@@ -134,7 +134,8 @@ export class WakeScheduler {
     const failures = (backoffs.get(key)?.failures ?? 0) + 1
     // After one failure, which is often only a stale cache, the next poll is late enough.
     const until = this.clock.now() + (failures > 1 ? backgroundDelayMs(failures - 1) : 0)
-    if (backoffs.size < MAX_DELAYS || backoffs.has(key)) backoffs.set(key, { until, failures })
+    backoffs.delete(key)
+    if (backoffs.size < MAX_DELAYS) backoffs.set(key, { until, failures })
     if (failures < MIN_FAILED_WAKES) return
     const problem = `the alarm or the messages of ${entityName(deps.ring.name, key)} cannot run`
     deps.failed('wake', new GyreError('BAD_STORE', `${problem}: ${outcome.retry}`))

@@ -1,5 +1,10 @@
 import t from 'tap'
-import { errorOf as rebuild, failureOf, isFailure } from '../../../lib/entities/calls/failure.js'
+import {
+  errorOf as rebuild,
+  failureOf,
+  isFailure,
+  withoutStacks,
+} from '../../../lib/entities/calls/failure.js'
 import { Entity } from '../../../lib/entities/index.js'
 import { errorOf, keyOn, withMembers } from '../members.js'
 
@@ -24,6 +29,14 @@ t.test('an error keeps its causes and its JSON properties, and names its caller'
       t.match(error.stack, /Stock\.reserve[^]*at async checkoutHandler/)
     }
   })
+})
+
+t.test('a receipt stores no stack of an error or of its causes', async (t) => {
+  const stored = withoutStacks(failureOf(new Error('outer', { cause: new Error('inner') })))
+  t.equal(
+    JSON.stringify(stored),
+    JSON.stringify({ name: 'Error', message: 'outer', cause: { name: 'Error', message: 'inner' } }),
+  )
 })
 
 t.test('a hostile error is copied within limits', async (t) => {

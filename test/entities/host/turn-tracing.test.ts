@@ -95,3 +95,13 @@ t.test('one trace follows a call into its commit, its nested calls and its messa
     await t.rejects(orders.get('order').add(), { message: 'the hook is broken' })
   })
 })
+
+t.test('a call is traced even if its key has no owner', async (t) => {
+  await simulate({ nodes: 1, seed: 1 }, async (world) => {
+    const members = new Members(world, [await world.join(0, { tracing })])
+    const orders = members.openOn(0, 'orders', Order, { timeoutMs: 100, ring: { role: 'absent' } })
+    spans.length = 0
+    await t.rejects(orders.get('order').add(), { message: /no member hosts/ })
+    t.same(spans, [' > add failed'])
+  })
+})
