@@ -99,7 +99,7 @@ await simulate({ nodes: 4, seed: 1 }, async (world) => {
 }).catch((error) => fail(error.message))
 
 process.env.LIARS ??= '6'
-await import('../membership/core/liars.test.ts')
+await import('../membership/core/liars.slow.test.ts')
 
 function fail(what) {
   console.log(what)
