@@ -128,6 +128,9 @@ t.test('a single rejected commit is a problem only if no success follows', async
     await counters.get('a').add()
     await world.sleep(20_000)
     t.equal(metric(members.clusters, 'rejected_records', 'counters'), 1)
+    // A commit can fail after its slot has moved, and only the new owner reports the entity.
+    counters.ring.owns = () => false
+    t.same(problemsOf(members.clusters), [])
   })
 })
 
