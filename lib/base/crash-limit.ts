@@ -7,6 +7,10 @@ export interface Process {
   readonly instance?: string | undefined
 }
 
+interface Peers {
+  hasLeft(id: string): boolean
+}
+
 /**
  * Stops the retries of a request that may be ending the processes that receive it. Without a limit,
  * the request would follow its key from owner to owner until no member is left.
@@ -39,15 +43,28 @@ export class CrashLimit {
     this.suspects.push(owner)
   }
 
+  /** Returns a copy in which an attempt that is still in flight on `owner` has been lost. */
+  including(owner: Process): CrashLimit {
+    const copy = new CrashLimit(this.earlier)
+    copy.suspects = this.suspects
+    copy.lost(owner)
+    return copy
+  }
+
   /** Records that a process has responded, and has therefore survived the earlier attempts. */
   responded(owner: Process): void {
     this.suspects = this.suspects.filter((suspect) => !isSame(suspect, owner))
   }
 
-  /** Returns whether an attempt may be sent to `next`. A member that has left did not crash. */
-  allows(next: Process, peers: { hasLeft(id: string): boolean }): boolean {
+  /** Returns whether too many processes are suspected. A member that has left did not crash. */
+  isReached(peers: Peers): boolean {
     this.suspects = this.suspects.filter(({ id }) => !peers.hasLeft(id))
-    return this.count < MAX_CRASHES || this.suspects.some((suspect) => isSame(suspect, next))
+    return this.count >= MAX_CRASHES
+  }
+
+  /** Returns whether an attempt may be sent to `next`. */
+  allows(next: Process, peers: Peers): boolean {
+    return !this.isReached(peers) || this.suspects.some((suspect) => isSame(suspect, next))
   }
 }
 

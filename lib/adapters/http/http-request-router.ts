@@ -132,7 +132,7 @@ export class HttpRequestRouter {
       await search.pause()
       if (await this.tryLocally(key)) return
     }
-    if (search.losses > 0) return this.failLost()
+    if (search.isLost) return this.failLost(search)
     if (!client.gone && search.leftMs === 0) deps.unowned.report(search.failure)
     this.fail(503, 'no owner of the key accepted the request in time')
   }
@@ -252,8 +252,9 @@ export class HttpRequestRouter {
     }
     if (passed.outcome === 'refused') search.refused(owner, passed.owner)
     else if (passed.sent) {
-      const again = search.lost(owner) && body.whole && idempotent
-      if (!again) this.failLost()
+      search.lost(owner)
+      const again = !search.isExhausted && body.whole && idempotent
+      if (!again) this.failLost(search)
       return !again
     } else search.unreached(owner, deps.upstream.unreached(owner))
     return false
@@ -267,8 +268,8 @@ export class HttpRequestRouter {
     response.writeHead(MISDIRECTED, headers).end()
   }
 
-  private failLost(): void {
-    this.fail(502, 'the owner of the key did not respond; it may have handled the request')
+  private failLost(search: OwnerSearch): void {
+    this.fail(502, search.explainLoss(this.deps.unowned))
   }
 
   private fail(status: number, why: string): void {

@@ -110,7 +110,10 @@ export class UpgradeRouter {
     while (search.leftMs > 0 && !socket.destroyed && !deps.ring.closed) {
       const owner = search.next()
       if (owner !== undefined && (await this.tryOwner(owner, key, search))) return
-      if (search.losses > 1) return this.answer(502, { 'retry-after': '1' })
+      if (search.isExhausted && !socket.destroyed) {
+        const headers = { 'retry-after': '1', 'content-type': 'text/plain' }
+        return this.answer(502, headers, `${search.explainLoss(deps.unowned)}\n`)
+      }
       await search.pause()
       if (await this.tryLocally(key)) return
     }
@@ -250,13 +253,14 @@ export class UpgradeRouter {
     })
   }
 
-  /** Rejects the upgrade with an empty response, and closes the connection. */
-  private answer(status: number, headers: IncomingHttpHeaders = {}): void {
+  /** Rejects the upgrade with an ASCII body, and closes the connection. */
+  private answer(status: number, headers: IncomingHttpHeaders = {}, body: string = ''): void {
     writeResponseHead(this.socket, status, {
       ...headers,
       connection: 'close',
-      'content-length': '0',
+      'content-length': `${body.length}`,
     })
+    this.socket.write(body)
     endUnread(this.socket)
   }
 }

@@ -94,7 +94,16 @@ export class ChannelPool {
       this.retire(id)
       this.begin(id, this.verifyOrReconnect(id, opened))
     }
-    return this.opened.get(id)?.call(outgoing) ?? this.callFirst(id, outgoing)
+    const channel = this.opened.get(id)
+    return channel === undefined ? this.callFirst(id, outgoing) : this.send(id, channel, outgoing)
+  }
+
+  private send(id: string, channel: RpcChannel, outgoing: Outgoing): Promise<Uint8Array> {
+    const { instance } = outgoing
+    // A process does not name itself while its metadata leaves no room for the instance id.
+    const actual = instance && this.instances.get(channel)
+    if (actual === undefined || actual === instance) return channel.call(outgoing)
+    return Promise.reject(new GyreError('UNREACHABLE', `member "${id}" has restarted`))
   }
 
   /** Sends a call that gets no reply. Returns false if no open channel has room for it. */
@@ -113,7 +122,7 @@ export class ChannelPool {
     const body = Buffer.from(outgoing.body)
     const channel = await this.open(id, outgoing)
     const timeoutMs = Math.max(1, outgoing.timeoutMs - (runtime.now() - from))
-    return channel.call({ ...outgoing, body, timeoutMs })
+    return this.send(id, channel, { ...outgoing, body, timeoutMs })
   }
 
   /**

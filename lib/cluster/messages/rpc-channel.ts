@@ -84,6 +84,11 @@ export interface Outgoing {
    * a call fails with `CALL_LOST` as soon as another connection to the member is available.
    */
   readonly mayResend?: boolean | undefined
+  /**
+   * The only process that may receive the call. Without it, a call that is waiting for a connection
+   * can reach the successor of a process that has died.
+   */
+  readonly instance?: string | undefined
 }
 
 /** Called once a second while calls with `mayResend` wait on an unresponsive connection. */

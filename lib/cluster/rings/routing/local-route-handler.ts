@@ -164,7 +164,8 @@ export interface RouteOptions {
   /**
    * Whether a request can safely be handled twice. An idempotent request is retried if its
    * connection breaks or the key's owner is declared dead. It is also retried if the connection is
-   * unresponsive and another path works.
+   * unresponsive and another path works. It fails once two members have died or hung while it was
+   * in flight.
    * @default false
    */
   readonly idempotent?: boolean | undefined

@@ -1,4 +1,5 @@
 import * as envelope from '../../../network/wire/index.js'
+import { CrashLimit, type Process } from '../../../base/crash-limit.js'
 import { GyreError, type GyreErrorCode } from '../../../base/error.js'
 import { type NamesOf, checkOptionNames, checkOption } from '../../../base/option-validation.js'
 import { type RingKey, hashKey } from '../../../rings/placement/index.js'
@@ -38,7 +39,8 @@ const NO_HINT: envelope.ForwardReply = { refused: '' }
 export interface ForwardOptions extends CallOptions {
   /**
    * Whether the request can safely be handled twice. If true and the owner dies, the request is
-   * retried on the next owner instead of failing with `CALL_LOST`.
+   * retried on the next owner instead of failing with `CALL_LOST`. It still fails if that owner dies
+   * too, because the request itself may be the cause.
    * @default the route's `idempotent` option if the route is registered on this member, otherwise
    * false
    */
@@ -61,6 +63,8 @@ interface OutboundRequest extends envelope.Forwarded, CallOptions {
   resent: number
   /** The error of the last attempt, if there was one. */
   failure: GyreError | undefined
+  /** The processes that stopped responding during an attempt. */
+  crashes: CrashLimit | undefined
 }
 
 interface RequestRouterDeps extends Pick<
@@ -153,6 +157,7 @@ export class RequestRouter {
       mayResend: isIdempotent,
       resent: 0,
       failure: undefined,
+      crashes: undefined,
     }
     const window = route?.window ?? Infinity
     const ticket = this.order.enter(hash, name)
@@ -163,6 +168,9 @@ export class RequestRouter {
     try {
       for (; now < endsAt; now = runtime.now()) {
         const to = this.pickTarget(request, hint)
+        if (to !== undefined && !this.mayReceive(to, request.crashes)) {
+          throw this.crashError(request)
+        }
         request.timeoutMs = endsAt - now
         const isAdmitted = to !== undefined && this.order.admit(ticket, to, window)
         let reply = NO_HINT
@@ -202,6 +210,17 @@ export class RequestRouter {
     return hint ?? ownerLookup.ownerOfSlot(slot)?.member.id
   }
 
+  private mayReceive(id: string, crashes: CrashLimit | undefined): boolean {
+    if (crashes === undefined) return true
+    const { roster } = this.deps
+    const peers = { hasLeft: (other: string) => roster.get(other)?.state === 'left' }
+    return crashes.allows(this.processOf(id), peers)
+  }
+
+  private processOf(id: string): Process {
+    return this.deps.roster.get(id) ?? { id }
+  }
+
   /** Sends the request to one member. */
   private attempt(to: string, request: OutboundRequest): Promise<envelope.ForwardReply> {
     request.failure = undefined
@@ -229,7 +248,12 @@ export class RequestRouter {
     const replicas = this.deps.currentGeneration().ring.owners(request.key, 2)
     const replica = replicas.find((id) => id !== to && roster.isKnown(id))
     if (replica === undefined) return first
+    const owner = this.processOf(to)
     return this.hedged(first, to, () => {
+      // The request may have stopped the suspect owner, and would then stop the replica as well.
+      // The owner counts only once its attempt is lost, because the attempt may not have been sent.
+      request.crashes ??= new CrashLimit()
+      if (!this.mayReceive(replica, request.crashes.including(owner))) return first
       return this.sendTo(replica, { ...request, hedged: true, resent: ++request.resent })
     })
   }
@@ -238,15 +262,25 @@ export class RequestRouter {
     const { messenger } = this.deps
     const { route, key, body, hedged, mayResend, resent } = request
     const bytes = envelope.encodeForwarded({ key, body, hedged, resent, runs: enclosingRunIds() })
+    const receiver = this.processOf(member)
+    // After a loss, a restarted process must not receive an attempt that was meant for its predecessor.
+    const instance = request.crashes && receiver.instance
     return messenger
-      .request(member, this.topic(route), bytes, request, mayResend)
-      .then((answer) => {
-        const reply = envelope.decodeForwardReply(answer)
-        if (reply !== undefined) return reply
-        messenger.counters.messagesMalformed++
-        const problem = `member "${member}" sent a malformed response on route "${route}"; the request may have been handled`
-        throw new GyreError('CALL_LOST', problem)
-      })
+      .request(member, this.topic(route), bytes, request, { mayResend, instance })
+      .then(
+        (answer) => {
+          request.crashes?.responded(receiver)
+          const reply = envelope.decodeForwardReply(answer)
+          if (reply !== undefined) return reply
+          messenger.counters.messagesMalformed++
+          const problem = `member "${member}" sent a malformed response on route "${route}"; the request may have been handled`
+          throw new GyreError('CALL_LOST', problem)
+        },
+        (error: GyreError) => {
+          if (error.code === 'CALL_LOST') (request.crashes ??= new CrashLimit()).lost(receiver)
+          throw error
+        },
+      )
   }
 
   /**
@@ -316,6 +350,17 @@ export class RequestRouter {
       this.lastRoute = { name: route, topic: `${this.topicPrefix}${route}` }
     }
     return this.lastRoute.topic
+  }
+
+  private crashError({ route, key, crashes }: OutboundRequest): GyreError {
+    const slots = [this.deps.currentGeneration().ring.slotOf(key)]
+    const problem = `a request on route "${route}" of ring "${this.name}" may have been handled, and is not retried`
+    const cause = `two members died or hung while it was in flight (${(crashes as CrashLimit).names})`
+    const advice = 'check whether the handler exhausts the memory, loops forever or exits'
+    return new GyreError('CALL_LOST', `${problem}, because ${cause}; ${advice}`, {
+      ring: this.name,
+      slots,
+    })
   }
 
   /** Builds the error for a request whose timeout has expired between two attempts. */

@@ -1,0 +1,152 @@
+import t from 'tap'
+import type { ClusterRing, RouteOptions } from '../../../../lib/index.js'
+import { type SimulatedWorld, simulate } from '../../../../sim/index.js'
+import { isWhole } from '../../../support/rounds.js'
+
+const NOTHING = new Uint8Array(0)
+const NODES = 5
+
+interface Service {
+  readonly world: SimulatedWorld
+  /** The ring of node 0, which owns no slots and sends the requests. */
+  readonly ring: ClusterRing
+  /** Resolves with undefined, or with the error of the request. */
+  readonly send: (key: string) => Promise<any>
+}
+
+/** Runs a test on members whose idempotent route calls `work` with the index of their node. */
+async function withService(
+  work: (world: SimulatedWorld, index: number) => unknown,
+  test: (service: Service) => Promise<void>,
+  options: RouteOptions & { seed?: number } = {},
+): Promise<void> {
+  const { seed = 1, ...route } = options
+  let current!: SimulatedWorld
+  const program: NonNullable<Parameters<typeof simulate>[0]['program']> = async (node) => {
+    const cluster = await node.join({ weight: node.index === 0 ? 0 : 1 })
+    const handle = async (): Promise<void> => void (await work(current, node.index))
+    cluster
+      .ring('jobs', { slots: 16, drainMs: 500 })
+      .handle('work', handle, { idempotent: true, ...route })
+  }
+  await simulate({ nodes: NODES, seed, program }, async (world) => {
+    current = world
+    await world.sleep(6_000)
+    const ring = world.node(0).cluster!.ring('jobs')
+    const send = (key: string): Promise<unknown> => {
+      const sent = world
+        .node(0)
+        .run(() => ring.forward('work', key, NOTHING, { timeoutMs: 30_000 }))
+      return sent.then(
+        () => undefined,
+        (error) => error,
+      )
+    }
+    await test({ world, ring, send })
+  })
+}
+
+const FAULTS: Record<string, (world: SimulatedWorld, index: number) => void> = {
+  exits: (world, index) => world.kill(index),
+  vanishes: (world, index) => world.crash(index),
+  freezes: (world, index) => world.freeze(index, 600_000),
+  'exits and is restarted': (world, index) => {
+    world.kill(index)
+    void world.node(0).run(() => world.sleep(50).then(() => world.start(index)))
+  },
+}
+
+for (const [name, fault] of Object.entries(FAULTS)) {
+  for (const hedge of isWhole || name === 'freezes' ? [false, true] : [false]) {
+    t.test(
+      `a request whose receiver ${name} reaches two processes (hedge: ${hedge})`,
+      async (t) => {
+        let victims = 0
+        const work = (world: SimulatedWorld, index: number): Promise<never> => {
+          victims++
+          fault(world, index)
+          return new Promise(() => {})
+        }
+        const test = async ({ ring, send }: Service): Promise<void> => {
+          const message = /two members died or hung .*\("node-\d" and "node-\d"\); check whether/
+          t.match(await send('poison'), {
+            code: 'CALL_LOST',
+            message,
+            slots: [ring.slotOf('poison')],
+          })
+          t.equal(victims, 2)
+        }
+        await withService(work, test, { hedge })
+      },
+    )
+  }
+}
+
+t.test('an attempt that could not be sent does not count', async (t) => {
+  let attempts = 0
+  const work = (world: SimulatedWorld, index: number): unknown => {
+    if (++attempts > 1) return undefined
+    world.kill(index)
+    return new Promise(() => {})
+  }
+  await withService(work, async ({ world, ring, send }) => {
+    world.kill(Number(ring.owner('key')!.member.id.slice(-1)))
+    await world.sleep(5)
+    t.equal(await send('key'), undefined)
+    t.equal(attempts, 2)
+  })
+})
+
+t.test('an owner that vanished before it was contacted does not count after a hedge', async (t) => {
+  let attempts = 0
+  const work = (world: SimulatedWorld, index: number): unknown => {
+    if (++attempts > 1) return undefined
+    world.kill(index)
+    return new Promise(() => {})
+  }
+  const test = async ({ world, ring, send }: Service): Promise<void> => {
+    // The request waits for a connection to the owner, so the owner never receives it.
+    world.crash(Number(ring.owner('key')!.member.id.slice(-1)))
+    t.same([await send('key'), attempts], [undefined, 2])
+  }
+  await withService(work, test, { hedge: true })
+})
+
+t.test('owners that leave during a request do not count', async (t) => {
+  let attempts = 0
+  const work = (world: SimulatedWorld, index: number): unknown => {
+    if (++attempts > 3) return undefined
+    void world.node(0).run(async () => {
+      await world.node(index).cluster!.leave()
+      world.kill(index)
+    })
+    return new Promise(() => {})
+  }
+  await withService(work, async ({ send }) => {
+    t.same([await send('key'), attempts], [undefined, 4])
+  })
+})
+
+t.test('single crashes and a rolling restart fail no request', async (t) => {
+  const test = async ({ world, send }: Service): Promise<void> => {
+    const state = { isOver: false, errors: [] as unknown[], sent: 0 }
+    const callers = Array.from({ length: 8 }, async () => {
+      while (!state.isOver) state.errors.push(...[(await send(`key-${state.sent++}`)) ?? []].flat())
+    })
+    for (const stop of ['kill', 'crash', 'leave'] as const) {
+      for (let index = 1; index < (isWhole || stop === 'leave' ? NODES : 3); index++) {
+        if (stop === 'leave') await world.node(index).cluster!.leave()
+        world[stop === 'leave' ? 'kill' : stop](index)
+        await world.sleep(index % 2 === 0 ? 20 : 5_000)
+        world.start(index)
+        await world.sleep(stop === 'leave' ? 500 : 3_000)
+      }
+    }
+    state.isOver = true
+    await Promise.all(callers)
+    t.same(state.errors, [])
+    t.ok(state.sent > 100)
+  }
+  for (const seed of isWhole ? [1, 2] : [1])
+    await withService((world) => world.sleep(700), test, { seed, hedge: seed === 2 })
+})
