@@ -15,18 +15,25 @@ class FakeSocket extends EventEmitter {
   send(): void {}
 }
 
-function connect() {
+function connect(turnMs = 0) {
   const [socket, raw] = [new FakeSocket(), new EventEmitter()]
   const events: string[] = []
+  const handoff = new AbortController()
   let timer: () => void
+  let now = 0
   const deps = {
+    own: { moving: handoff.signal, check: () => true },
     turns: {
+      drainMs: 10_000,
+      reportDropped: () => void events.push('dropped'),
       run: async (_key: string, { method, args }: SocketEvent) => {
+        now += turnMs
         return events.push([method, ...args].join(' ')) > 0
       },
       forget: () => void events.push('forgotten'),
     },
     clock: {
+      now: () => now,
       after(_ms: number, callback: () => void) {
         timer = callback
         return () => {}
@@ -35,7 +42,13 @@ function connect() {
     maxBufferedBytes: 100,
   }
   const connection = new ClientConnection(socket as never, raw as never, deps as never)
-  return { connection, socket, raw, events, expireTimer: () => timer() }
+  /** Delivers messages until the connection stops reading, and returns their number. */
+  const fill = (message: Buffer): number => {
+    let count = 0
+    for (; !socket.isPaused && count < 100_000; count++) socket.emit('message', message, true)
+    return count
+  }
+  return { connection, socket, raw, events, handoff, fill, expireTimer: () => timer() }
 }
 
 t.test('the events of a socket run as turns, in order', async (t) => {
@@ -52,6 +65,36 @@ t.test('reading pauses while many messages wait for their turns', async (t) => {
   t.ok(socket.isPaused)
   await settle()
   t.notOk(socket.isPaused)
+})
+
+t.test('a handoff reads ahead only as far as the entity can commit in time', async (t) => {
+  const { socket, handoff, fill } = connect(100)
+  for (let round = 0; round < 10; round++) {
+    t.equal(fill(Buffer.of(1)), 4)
+    await settle()
+  }
+  handoff.abort()
+  const count = fill(Buffer.of(1))
+  t.ok(count === 80 || count === 81, `${count} turns of 100 ms fit into 80 % of drainMs`)
+  t.ok(socket.isPaused)
+})
+
+t.test('a handoff limits the size of the messages that it reads ahead', async (t) => {
+  const { handoff, fill } = connect()
+  handoff.abort()
+  t.equal(fill(Buffer.alloc(2 ** 18)), 16)
+})
+
+t.test('data that a handoff leaves unread is reported, and onClose still runs', async (t) => {
+  const { connection, socket, events, handoff, fill } = connect()
+  handoff.abort()
+  t.equal(fill(Buffer.of()), 16_384)
+  socket.emit('close', 1006)
+  await connection.finished
+  t.same(
+    events.filter((event) => !event.startsWith('onMessage')),
+    ['onConnect', 'dropped', 'onClose 1006', 'forgotten'],
+  )
 })
 
 t.test('a client that stops reading is disconnected', async (t) => {
