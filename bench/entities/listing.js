@@ -23,14 +23,16 @@ export async function measureListing({ stores, ...settings }) {
 
 async function listKeys(service, { listedKeys: keys, maxBlockMs }) {
   const [lister] = service.members
-  await service.callAll('writeRows', { keys })
+  const written = (await service.callAll('writeRows', { keys })).reduce((a, b) => a + b)
+  if (written !== keys) throw new Error(`only ${written} of ${keys} rows were written`)
   await lister.call('startListing', { keys })
   await service.callAll('longestBlock')
   const heapsBefore = await service.callAll('heapBytes')
   const result = { keys, ms: 0, blockMs: 0, blockCpuMs: 0, retainedBytes: 0 }
   for (let stage = 1; stage <= STAGES; stage++) {
-    // The timer that detects a block must first have noticed the forced collection.
+    // A forced collection is not part of the listing, and can be long enough to cause a suspicion.
     await sleep(50)
+    await service.stabilise()
     await service.callAll('longestBlock')
     const start = performance.now()
     const count = stage === STAGES ? undefined : Math.floor(keys / STAGES)

@@ -278,12 +278,17 @@ const COMMANDS = {
     return missing
   },
 
-  /** Writes this member's share of the rows directly to the store, which is faster than calls. */
-  writeRows({ keys }) {
+  /** Writes the rows of this member's slots directly to the store, and returns their number. */
+  async writeRows({ keys }) {
     const data = JSON.stringify({ format: 1, version: 1, receipts: [], state: { ids: [] } })
-    return forEachNumber({ to: keys }, (at) => {
-      return ring.owns(`k${at}`) && table.commit(`k${at}`, undefined, { etag: 'first', data })
+    // `ring.owns` would be false for a moment after the process has been short of CPU time.
+    const owners = [...ring.slotOwners]
+    let written = 0
+    await forEachNumber({ to: keys }, async (at) => {
+      if (owners[ring.slotOf(`k${at}`)] !== cluster.id) return
+      if (await table.commit(`k${at}`, undefined, { etag: 'first', data })) written++
     })
+    return written
   },
 
   startListing({ keys }) {
