@@ -297,7 +297,8 @@ t.test('the admin client distinguishes a timeout from a server that is not gyre'
     page.events('events', new AbortController().signal, () => {}),
     late,
   )
-  await t.rejects(page.get('b'), { code: 'UNREACHABLE', message: /is not a gyre admin server/ })
+  const patient = new AdminClient({ url: `http://127.0.0.1:${port}` })
+  await t.rejects(patient.get('b'), { code: 'UNREACHABLE', message: /not a gyre admin server/ })
 })
 
 t.test(
