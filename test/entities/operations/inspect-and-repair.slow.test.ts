@@ -346,6 +346,14 @@ t.test('the errors name the cause, and whether a repair may have taken effect', 
     await t.rejects(logs.inspect(key), deadline(/the store did not respond in time/))
     members.intercept = {}
 
+    const misdirected = Buffer.from(JSON.stringify({ key: keyOn(logs) }))
+    const response = await logs.ring.peers.request('node-1', 'entities.inspect', misdirected)
+    t.match(
+      String(Buffer.from(response)),
+      '"retry":"the entity is moving',
+      'only the owner responds',
+    )
+
     const unhosted = members.openOn(0, 'unhosted', Log, { ring: { role: 'storage' } })
     await t.rejects(unhosted.inspect('ann'), deadline(/no member hosts the type "unhosted"/))
     await unhosted.close()
