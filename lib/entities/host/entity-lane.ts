@@ -443,7 +443,8 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     }
     const commit = (): Promise<boolean> => host.table.commit(entity.key, entity.row?.etag, row)
     runStoreOperation(host, commit, committed, (reason, isPermanent) => {
-      this.reporter.commitFailed(entity, reason, isPermanent, row !== undefined)
+      const attempt = { isWrite: row !== undefined, elapsedMs: host.now() - startedAt }
+      this.reporter.commitFailed(entity, reason, isPermanent, attempt)
       if (isPermanent) this.reject(reason)
       this.reset(reason)
       this.storeFinished()

@@ -10,6 +10,8 @@ import type { FailureKind, FailureLog } from './failure-log.js'
 const REPORT_INTERVAL_MS = 30_000
 /** The number of consecutive failed commits at which a fault is emitted. A failover causes fewer. */
 const MIN_FAILED_COMMITS = 4
+/** If a commit fails only after this time, half as many failures suffice. */
+const SLOW_FAILURE_MS = 5_000
 
 /** Totals of the background work and of the failures of one type on this member. */
 export type HostCounters = Record<
@@ -135,7 +137,7 @@ export class TurnReporter {
     entity: { readonly key: string },
     reason: string,
     isPermanent: boolean,
-    isWrite: boolean,
+    { isWrite, elapsedMs }: { readonly isWrite: boolean; readonly elapsedMs: number },
   ): void {
     const { definition, failures, counters } = this.deps
     const count = (this.failedCommits.get(entity) ?? 0) + 1
@@ -143,7 +145,8 @@ export class TurnReporter {
     if (isWrite && (isPermanent || count > 1)) this.rejected.add(entity)
     counters.commitsFailed++
     failures.add(entity.key, 'commit', reason)
-    if (count < MIN_FAILED_COMMITS && !isPermanent) return
+    const minCount = elapsedMs < SLOW_FAILURE_MS ? MIN_FAILED_COMMITS : MIN_FAILED_COMMITS / 2
+    if (count < minCount && !isPermanent) return
     const problem = `${entityName(definition.name, entity.key)} cannot be committed: ${reason}`
     this.retrying('commit', new GyreError('BAD_STORE', problem))
   }

@@ -25,7 +25,7 @@ const CASES: readonly Case[] = [
   ['broadcasts late', 'message', 'database', 2],
   ['is rejected by the store', 'call', 'database', 2],
   ['cannot commit', 'call', 'database', 32],
-  ['gets no response from the store', 'call', 'database', 4],
+  ['gets no response from the store', 'alarm', 'database', 24],
   ['has a damaged record', 'message', 'database', 4],
   ['has a newer format', 'call', 'memory', 4],
   ['has a newer version', 'alarm', 'database', 2],
