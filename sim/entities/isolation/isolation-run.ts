@@ -163,10 +163,13 @@ export class IsolationRun {
   /** Repeats an audit until it finds nothing, and returns what it still finds in the end. */
   private async settle(find: () => Promise<string | undefined>): Promise<string | undefined> {
     const { world } = this
-    for (const endMs = world.now + RECOVERY_MS; ; await world.sleep(4 * POLL_MS)) {
-      const found = await find().catch(String)
-      if (found === undefined || world.now >= endMs) return found
+    const endMs = world.now + RECOVERY_MS
+    let found = await find().catch(String)
+    while (found !== undefined && world.now < endMs) {
+      await world.sleep(4 * POLL_MS)
+      found = await find().catch(String)
     }
+    return found
   }
 
   private async waitFor(holds: () => boolean): Promise<void> {

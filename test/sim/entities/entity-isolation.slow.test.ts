@@ -89,3 +89,11 @@ t.test('the check finds work that is lost', async (t) => {
     /"good message \d+" has counted 0 of \d+ operations; "bad 1.0" has counted 0 instead of 1/,
   )
 })
+
+t.test('the check finds healthy calls that fail', async (t) => {
+  t.capture(Subject.prototype, 'relay', () => Promise.reject(new Error('broken')))
+  await t.rejects(
+    check(planOf(['throws', 'call', 'database', 1])),
+    /healthy calls have failed: Error: broken/,
+  )
+})
