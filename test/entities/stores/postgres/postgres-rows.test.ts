@@ -1,4 +1,5 @@
 import t from 'tap'
+import { SPLIT } from '../../../../lib/entities/stores/batching/index.js'
 import {
   entityStatements,
   LAYOUT,
@@ -28,16 +29,14 @@ t.test('a load returns each row with its wake time, and undefined for a missing 
   ])
 })
 
-t.test('a corrupt row fails only its own request', async (t) => {
+t.test('a corrupt row splits its batch, and then fails only its own request', async (t) => {
   const table = tableOf((key) => {
     if (key === 'corrupt') throw Object.assign(new Error('bad page'), { code: 'XX001' })
     return { etag: '1', data: key, wake_at: null }
   })
-  t.match(await table.load(['a', 'corrupt', 'b']), [
-    { data: 'a' },
-    { code: 'BAD_STORE' },
-    { data: 'b' },
-  ])
+  t.strictSame(await table.load(['a', 'corrupt']), [SPLIT, SPLIT])
+  t.match(await table.load(['a']), [{ data: 'a' }])
+  t.match(await table.load(['corrupt']), [{ code: 'BAD_STORE', isPermanent: true }])
 })
 
 t.test('a table with a newer layout is rejected', async (t) => {
