@@ -246,10 +246,23 @@ export class Turn implements TurnContext, TurnScope {
     try {
       const origin = { step, chain, startedAt: this.call.startedAt }
       return await outsideTurn(() => this.sendNested(send, origin))
+    } catch (error) {
+      if (this.hasReturned) this.awaitStrayErrors()
+      throw error
     } finally {
-      this.nestedCalls--
-      this.endIfDone()
+      this.nestedCallEnded()
     }
+  }
+
+  /** Prolongs the turn until Node.js has reported the rejections that nothing handles. */
+  private awaitStrayErrors(): void {
+    this.nestedCalls++
+    this.owner.deadlines.add({ endsAt: 0, position: 0, expire: () => this.nestedCallEnded() })
+  }
+
+  private nestedCallEnded(): void {
+    this.nestedCalls--
+    this.endIfDone()
   }
 
   private async sendNested(

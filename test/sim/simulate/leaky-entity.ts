@@ -1,4 +1,4 @@
-import { Entity, type EntityStub, entities } from '../../../lib/entities/index.js'
+import { Entity, type Entities, type EntityStub, entities } from '../../../lib/entities/index.js'
 import { type SimulatedNode, type SimulatedWorld, simulate } from '../../../sim/index.js'
 
 function fail(): never {
@@ -16,6 +16,8 @@ export const ESCAPES: Record<string, (node: SimulatedNode) => unknown> = {
   'an abort listener': () => AbortSignal.timeout(1).addEventListener('abort', fail),
 }
 
+const typesByNode = new WeakMap<SimulatedNode, Entities<Leaky>>()
+
 /** An entity whose errors escape on node 1. Its next owner therefore survives a repeated call. */
 export class Leaky extends Entity<SimulatedNode> {
   state = { count: 0 }
@@ -25,6 +27,17 @@ export class Leaky extends Entity<SimulatedNode> {
     this.state.count++
     ESCAPES[how](this.env)
     await this.env.sleep(50)
+  }
+
+  /** Calls another entity, which throws, and does not await the call. */
+  forgetCall(isHandled: boolean): void {
+    this.state.count++
+    const called = typesByNode.get(this.env)!.get('other').refuse()
+    if (isHandled) called.catch(() => {})
+  }
+
+  refuse(): void {
+    fail()
   }
 
   throwLater(): void {
@@ -48,7 +61,9 @@ export async function openLeaks(world: SimulatedWorld, containErrors: boolean) {
     cluster.on('fault', ({ message }) => faults[index].push(message))
     const env = world.node(index)
     const options = { env, containErrors, store: env.store.entities, ring: { slots: 8 } }
-    return env.run(() => entities(cluster, 'leaks', Leaky, options))
+    const type = env.run(() => entities(cluster, 'leaks', Leaky, options))
+    typesByNode.set(env, type)
+    return type
   })
   await world.until(() => types.every(({ ring }) => ring.owned.length >= 2), 10_000)
   let number = 0

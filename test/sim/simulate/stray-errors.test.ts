@@ -21,6 +21,19 @@ for (const how of Object.keys(ESCAPES)) {
   })
 }
 
+t.test('the failure of a nested call that nothing handles rolls its caller back', async (t) => {
+  await simulate({ nodes: 3 }, async (world) => {
+    const { call, faults } = await openLeaks(world, true)
+    await t.rejects(
+      call((stub) => stub.forgetCall(false)),
+      /escaped/,
+    )
+    t.match(faults[1], [/forgetCall\(\) left an error unhandled and was rolled back/])
+    await call((stub) => stub.forgetCall(true))
+    t.equal(await call((stub) => stub.read()), 1, 'a handled failure does not prevent the commit')
+  })
+})
+
 t.test('a run with stray errors has the same trace each time', async (t) => {
   for (const containErrors of [true, false]) {
     const first = await escapeFromTurn('a forgotten await', containErrors)
