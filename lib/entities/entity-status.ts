@@ -173,9 +173,12 @@ export class EntityStatus {
   }
 
   /** A success removes a failure from the log, so the age of a failure is the time without one. */
-  private isPersistent({ key, kind, count, since, at }: EntityFailure, now: number): boolean {
+  private isPersistent(
+    { key, kind, count, since, at, isCrash }: EntityFailure,
+    now: number,
+  ): boolean {
     if (!this.deps.ring.owns(key)) return false
-    if (kind === 'record') return true
+    if (kind === 'record' || isCrash) return true
     // An outage of the database is a problem of its own.
     if (kind === 'commit' && at <= Math.max(this.outageAt, now - MAX_COMMIT_AGE_MS)) return false
     return now - since >= (count >= REPEATED_FAILURES ? REPEATED_MS : UNRESOLVED_MS)

@@ -30,6 +30,8 @@ export interface EntityFailure {
   readonly since: number
   /** The time of the latest failure. */
   readonly at: number
+  /** Set if the work may have ended a process. */
+  readonly isCrash?: true
 }
 
 interface Entry {
@@ -48,13 +50,27 @@ export class FailureLog {
   }
 
   /** Records a failure. `delayMs` is the time until the next attempt, if that can be long. */
-  add(key: string, kind: FailureKind, message: string, delayMs: number = 0): void {
+  add(
+    key: string,
+    kind: FailureKind,
+    message: string,
+    delayMs: number = 0,
+    isCrash: boolean = false,
+  ): void {
     const at = this.wallMs()
     const entries = this.byKind.get(kind) ?? new Map<string, Entry>()
     const earlier = entries.get(key)
     const { count = 0, since = at } = earlier && earlier.expiresAt > at ? earlier.failure : {}
     const text = message.slice(0, MAX_MESSAGE_LENGTH).toWellFormed()
-    const failure = { key, kind, message: text, count: count + 1, since, at }
+    const failure = {
+      key,
+      kind,
+      message: text,
+      count: count + 1,
+      since,
+      at,
+      ...(isCrash && { isCrash }),
+    }
     const retentionMs = kind === 'record' || kind === 'version' ? RECORD_RETENTION_MS : RETENTION_MS
     this.byKind.set(kind, entries)
     entries.delete(key)

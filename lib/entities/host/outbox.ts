@@ -271,7 +271,13 @@ export class Outbox {
     const { host, entity } = this
     const from = entityName(host.definition.name, entity.key)
     const text = `the message ${receiverOf(message)}.${message.method}() ${problem} (the sender is ${from})`
-    host.failures.add(entity.key, 'message', text, host.definition.timeoutMs)
+    host.failures.add(
+      entity.key,
+      'message',
+      text,
+      host.definition.timeoutMs,
+      message.attempts !== undefined,
+    )
     host.reporter.retrying('message', new GyreError(code, text))
   }
 

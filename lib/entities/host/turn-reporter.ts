@@ -122,7 +122,7 @@ export class TurnReporter {
     if (failures.list(key).some(({ kind }) => kind === 'alarm')) return
     const name = this.nameOf({ key, method: 'alarm' })
     const problem = `${name} was running when its owner stopped, and may have caused that (unfinished attempts: ${attempts}); it will be retried in ${Math.ceil(delayMs / 1_000)} s`
-    failures.add(key, 'alarm', problem, delayMs)
+    failures.add(key, 'alarm', problem, delayMs, true)
     fault(new GyreError('HANDLER_FAILED', problem))
   }
 

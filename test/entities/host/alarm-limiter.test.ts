@@ -69,6 +69,7 @@ t.test('alarms with an unfinished attempt are reported, and run one at a time', 
     await world.sleep(6_000)
     t.equal(members.faults.length, 3)
     t.match(members.faults[0].message, /\.alarm\(\) was running when its owner stopped/)
+    t.match(members.clusters[0].status().troubles, [{ code: 'ALARMS_FAILING' }])
     t.equal(startedAt.size, 0)
     await world.sleep(6_000)
     t.same([peak, startedAt.size, await jobs.get('c').count()], [1, 3, 1])
