@@ -54,6 +54,10 @@ export async function runOperation(
     const result = await relay(cluster, id, Buffer.from(JSON.stringify({ type, name, request })))
     if (result !== undefined) return result
   }
+  if (!typesByCluster.has(cluster) && relays.length === 0) {
+    const problem = `member "${cluster.id}" has not registered the entity type "${type}"`
+    throw badOption(`${problem}, and neither has any other running member; check the name`)
+  }
   return runLocally(cluster, type, name, request)
 }
 

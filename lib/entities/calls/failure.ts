@@ -29,7 +29,7 @@ export function failureOf(thrown: unknown, causes: number = MAX_CAUSES): Failure
   const properties = propertiesOf(thrown, isCausedByError)
   return {
     name: text('name') ?? 'Error',
-    message: text('message') ?? errorMessage(thrown).slice(0, MAX_TEXT_LENGTH),
+    message: text('message') ?? describe(thrown).slice(0, MAX_TEXT_LENGTH),
     code: Number.isFinite(code) ? (code as number) : text('code'),
     stack: text('stack'),
     ...(isCausedByError && causes > 0 && { cause: failureOf(cause, causes - 1) }),
@@ -81,6 +81,11 @@ export async function rejectWithCallers(reason: unknown): Promise<never> {
     Reflect.set(reason as Error, 'stack', [stack, ...callers].join('\n'))
   }
   throw reason
+}
+
+/** Describes a thrown value that has no message. A plain object would be "[object Object]". */
+function describe(thrown: unknown): string {
+  return (typeof thrown === 'object' ? toJson(thrown) : undefined) ?? errorMessage(thrown)
 }
 
 function read(value: unknown, property: string): unknown {

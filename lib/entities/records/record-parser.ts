@@ -39,7 +39,7 @@ export function parseRecord(data: string): EntityRecord {
   expectValid('version', isCount(version))
   expectValid('receipts', isArrayOf(receipts, isStoredReceipts))
   expectValid('expiredUpTo', isCount(expiredUpTo))
-  expectValid('alarm', alarm === undefined || isAlarm(alarm))
+  expectValid('alarm', alarm === undefined || isAlarm(alarm), '; its numbers must be integers')
   expectValid('outbox', isArrayOf(outbox, isMessage))
   expectValid('encoded', encoded === undefined || (isString(encoded) && json === ''))
   const state = encoded === undefined ? json : `${CODEC_MARK}${encoded}`
@@ -82,8 +82,8 @@ function rejectUnknownMembers(members: Members): void {
   throw damaged(`it has no "state", but the unknown member ${JSON.stringify(unknown.slice(0, 64))}`)
 }
 
-function expectValid(name: string, isValid: boolean): asserts isValid {
-  if (!isValid) throw damaged(`"${name}" is missing or invalid`)
+function expectValid(name: string, isValid: boolean, advice: string = ''): asserts isValid {
+  if (!isValid) throw damaged(`"${name}" is missing or invalid${advice}`)
 }
 
 function damaged(reason: string): Error {

@@ -39,6 +39,12 @@ t.test('a receipt stores no stack of an error or of its causes', async (t) => {
   )
 })
 
+t.test('a thrown value without a message is described', async (t) => {
+  const thrown = [{ status: 402 }, 'declined', null, new Map()]
+  const messages = thrown.map((value) => failureOf(value).message)
+  t.same(messages, ['{"status":402}', 'declined', 'null', '[object Map]'])
+})
+
 t.test('a hostile error is copied within limits', async (t) => {
   const circular = new Error('again')
   circular.cause = circular
