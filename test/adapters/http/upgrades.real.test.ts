@@ -108,8 +108,10 @@ t.test('An upgrade request', async (t) => {
 
   t.test('is closed on both sides when either side closes or resets the connection', async (t) => {
     let gone = 0
+    // The timeout must also leave a busy machine the time to forward the requests that succeed.
+    const timeoutMs = 2_500
     const all = await pair({
-      timeoutMs: 300,
+      timeoutMs,
       upgrade: (incoming, socket) => {
         socket.on('close', () => void gone++)
         socket.resume().on('end', () => socket.end())
@@ -137,7 +139,7 @@ t.test('An upgrade request', async (t) => {
     early.write(`${get}${upgrade}`)
     await sleep(50)
     early.destroy()
-    await sleep(400)
+    await sleep(timeoutMs + 100)
     t.equal(gone, 3, 'the upgrade of a disconnected client reaches no handler')
   })
 

@@ -30,7 +30,7 @@ t.test(
     down = false
     t.same(await leases.acquire(request), { slots: [], seen: 0n })
     t.same(asked, ['insert', 'insert', 'with'])
-    t.match(leases.schema, /^create table if not exists ours.leases/)
+    t.match(leases.schema, /^create table if not exists "ours"\."leases"/)
     // Simulate a database that goes down immediately after creating the table.
     const answers = [{ code: '42P01' }, undefined, new Error('connection lost')]
     const dying = postgresLeases({
