@@ -57,7 +57,8 @@ export const SUITES = {
   },
   long: {
     files: testFiles.filter((file) => kindOf(file) !== 'quick' && !isIn(file, 'released')),
-    timeoutSeconds: 1_200,
+    // The CPU-bound files can wait for most of the run, because they have the lowest priority.
+    timeoutSeconds: 2_400,
     isCovered: true,
   },
   released: { files: testFiles.filter((file) => isIn(file, 'released')), timeoutSeconds: 900 },

@@ -1,6 +1,6 @@
 // Decides when each test process starts. Two queues are worked off at the same time:
 //
-//     real time    alone, alone, ... │ real, real, real, ...    one more than there are cores
+//     real time    alone, alone, ... │ real, real, real, ...    one for each core
 //     CPU-bound    quick and slow, one for each core            at a low priority
 //
 // The CPU-bound processes therefore mostly use the time during which the others wait. That keeps the
@@ -27,7 +27,7 @@ export async function schedule(jobs, run) {
   const hasRealTime = ofKind('alone', 'real').length > 0
   const runRealTime = async () => {
     await runInPool(ofKind('alone'), 1, (job) => run(job, false))
-    await runInPool(ofKind('real'), CORES + 1, (job) => run(job, false))
+    await runInPool(ofKind('real'), CORES, (job) => run(job, false))
   }
   // Without real-time processes, a further process fills the gaps in which the others read files.
   const runCpuBound = () =>

@@ -90,7 +90,7 @@ export async function runTestProcess(job, isBackground) {
     killSignal: 'SIGKILL',
   })
   closeSync(descriptor)
-  if (isBackground) setPriority(child.pid, constants.priority.PRIORITY_BELOW_NORMAL)
+  if (isBackground) setPriority(child.pid, constants.priority.PRIORITY_LOW)
   children.add(child)
   const [code, signal] = await once(child, 'exit')
   children.delete(child)
