@@ -243,13 +243,14 @@ export class Turn implements TurnContext, TurnScope {
     const path = JSON.stringify([this.call.step, self, method, count])
     const step = createHash('sha256').update(path).digest('base64url').slice(0, 16)
     this.nestedCalls++
+    let hasFailed = true
     try {
       const origin = { step, chain, startedAt: this.call.startedAt }
-      return await outsideTurn(() => this.sendNested(send, origin))
-    } catch (error) {
-      if (this.hasReturned) this.awaitStrayErrors()
-      throw error
+      const result = await outsideTurn(() => this.sendNested(send, origin))
+      hasFailed = false
+      return result
     } finally {
+      if (hasFailed && this.hasReturned) this.awaitStrayErrors()
       this.nestedCallEnded()
     }
   }

@@ -9,6 +9,10 @@ class Invoice extends Entity<any> {
     runs.push(text)
     return this.state.push(text)
   }
+  announce(text: string) {
+    this.broadcast(text)
+    this.add(text)
+  }
   take() {
     return this.state.pop()
   }
@@ -70,6 +74,7 @@ t.test('a permanent rejection promptly fails only the call that has caused it', 
       errors.map((error) => error?.code),
       [undefined, 'BAD_STORE', undefined],
     )
+    await t.rejects(invoices.get('a').announce('BAD'), { code: 'BAD_STORE' })
     t.equal(await invoices.get('a').add('3'), 3)
     await invoices.get('a').post('bad')
     await world.sleep(5_000)

@@ -74,6 +74,11 @@ t.test('a counted delivery times out after a commit of its sender has failed', a
     onTake = () => attempts++ === 0 && never()
     await inherit(members)
     await world.until(() => attempts === 1, 5_000)
+    t.match(
+      members.clusters[0].status().adapters,
+      [{ gauges: { outboxMessages: 1, oldestMessageSeconds: 0 } }],
+      'the message of an earlier release is counted, but has no age',
+    )
     const hasFailed = failOnce(members, (data) => data.includes('touched'))
     await feeds.get('source').touch()
     await world.sleep(20_000)

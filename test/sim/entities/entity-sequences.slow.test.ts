@@ -64,6 +64,30 @@ t.test('a process that does not leave within the grace period is killed', async 
   })
 })
 
+t.test('a leave ignores a process that has ended, or that ends during the leave', async (t) => {
+  await simulate({ nodes: 2, checks: false }, async (world) => {
+    const plan = { members: 2, backups: 1, isGuaranteed: false, hasFreshIds: false }
+    const events = new ClusterEvents(world, new JournalService(world, { ...plan, store: 'memory' }))
+    await world.joinAll()
+    world.kill(0)
+    await events.apply('leave', [0], async () => {})
+    const left = events.apply('leave', [1], async () => {})
+    world.kill(1)
+    await left
+    t.equal(events.abruptEnds, 0)
+  })
+})
+
+t.test('a one-way cut takes either direction', async (t) => {
+  await simulate({ nodes: 2, checks: false }, async (world) => {
+    const plan = { members: 2, backups: 1, isGuaranteed: false, hasFreshIds: false }
+    const events = new ClusterEvents(world, new JournalService(world, { ...plan, store: 'memory' }))
+    const cuts = t.capture(world, 'cut', () => () => {})
+    for (let i = 0; i < 12; i++) await events.apply('one-way cut', [0], async () => {})
+    t.same(new Set(cuts().map(({ args }) => String(args))), new Set(['0,1', '1,0']))
+  })
+})
+
 t.test('the pairs find a loss that is not reported', async (t) => {
   t.match(await findViolation('pause,kill', 2, 'trusts-unheard-voters'), /not linearizable/)
 })

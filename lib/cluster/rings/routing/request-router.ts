@@ -218,7 +218,7 @@ export class RequestRouter {
   }
 
   private processOf(id: string): Process {
-    return this.deps.roster.get(id) ?? { id }
+    return { id, instance: this.deps.roster.get(id)?.instance }
   }
 
   /** Sends the request to one member. */

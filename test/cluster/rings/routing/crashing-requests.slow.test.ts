@@ -82,6 +82,22 @@ for (const [name, fault] of Object.entries(FAULTS)) {
   }
 }
 
+t.test('a request that has ended one owner and blocks the next is not hedged', async (t) => {
+  let victims = 0
+  const work = (world: SimulatedWorld, index: number): Promise<never> => {
+    // The replica of the first owner survives, so that the request reaches the second owner.
+    const isReplica = !world.node(index).cluster!.ring('jobs').owns('poison')
+    if (isReplica && victims === 1) throw new Error('not the owner')
+    FAULTS[++victims === 1 ? 'exits' : 'freezes'](world, index)
+    return new Promise(() => {})
+  }
+  const test = async ({ send }: Service): Promise<void> => {
+    t.match(await send('poison'), { code: 'CALL_LOST' })
+    t.equal(victims, 2)
+  }
+  await withService(work, test, { hedge: true })
+})
+
 t.test('an attempt that could not be sent does not count', async (t) => {
   let attempts = 0
   const work = (world: SimulatedWorld, index: number): unknown => {
