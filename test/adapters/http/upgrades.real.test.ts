@@ -108,8 +108,8 @@ t.test('An upgrade request', async (t) => {
 
   t.test('is closed on both sides when either side closes or resets the connection', async (t) => {
     let gone = 0
-    // The timeout must also leave a busy machine the time to forward the requests that succeed.
-    const timeoutMs = 2_500
+    // A busy machine needs this long to forward a request. After 2 s, a lost request is retried.
+    const timeoutMs = 1_500
     const all = await pair({
       timeoutMs,
       upgrade: (incoming, socket) => {
