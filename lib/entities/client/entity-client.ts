@@ -306,7 +306,9 @@ export class EntityClient {
     const delayMs = (call.retries ??= new OwnerRetryPolicy()).nextDelayMs(isRedirected)
     if (!isLasting) return delayMs
     const ageMs = this.deps.definition.timeoutMs - (call.endsAt - this.clock.now())
-    return Math.max(delayMs, Math.min(MAX_LASTING_DELAY_MS, Math.floor(ageMs / 8)))
+    // No caller waits for a message, and its outbox repeats the whole delivery after the deadline.
+    const share = call.flags & FLAG.message ? 1 : 1 / 8
+    return Math.max(delayMs, Math.min(MAX_LASTING_DELAY_MS, Math.floor(ageMs * share)))
   }
 
   /**

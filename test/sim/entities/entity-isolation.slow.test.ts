@@ -26,7 +26,7 @@ const CASES: readonly Case[] = [
   ['is rejected by the store', 'call', 'database', 2],
   ['cannot commit', 'call', 'database', 32],
   ['gets no response from the store', 'alarm', 'database', 24],
-  ['has a damaged record', 'message', 'database', 4],
+  ['has a damaged record', 'message', 'database', 40],
   ['has a newer format', 'call', 'memory', 4],
   ['has a newer version', 'alarm', 'database', 2],
   ['floods a receiver', 'call', 'database', 2],
