@@ -98,9 +98,7 @@ async function originsOf(members: Iterable<Member>): Promise<Record<string, stri
   return Object.fromEntries(entries)
 }
 
-// The updates mostly wait until a restarted voter can vote again, so they run at the same time.
-t.jobs = RELEASES_WITH_OWN_FORMATS.length
-
+// The releases take turns. Twelve members on two cores would miss the deadlines of their snapshots.
 for (const commit of RELEASES_WITH_OWN_FORMATS) {
   // A complete rollback is tested only for the latest release, because that is the release to which
   // operators are most likely to roll back.
