@@ -12,8 +12,8 @@ const REPEATED_MS = 5_000
 /** Work that has failed less often is a problem once it has not succeeded for this long. */
 const UNRESOLVED_MS = 30_000
 /**
- * How long a failed commit counts. Nothing repeats the commit of a call that has failed, so a success
- * may never follow. The time exceeds the longest backoff of alarms and messages.
+ * How long a failed commit is reported. The commit of a failed call is not retried, so a success
+ * may never clear the report. The time exceeds the longest backoff of alarms and messages.
  */
 const MAX_COMMIT_AGE_MS = 90_000
 

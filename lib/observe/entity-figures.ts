@@ -35,7 +35,7 @@ export class EntityFigures {
     return (await Promise.all(all)).flat()
   }
 
-  /** Only its members know whether a ring that this member does not use is an entity type. */
+  /** Returns the rings that may be entity types. Only the members of a ring know whether it is one. */
   private candidates(): string[] {
     const { cluster, plainRings } = this
     if (performance.now() >= this.recheckAt) {

@@ -9,7 +9,7 @@ export const OPERATIONS = ['call', 'nested call', 'message', 'alarm'] as const
 
 export type Operation = (typeof OPERATIONS)[number]
 
-/** What the healthy keys have experienced in one period. */
+/** The measurements of the healthy keys in one period. */
 export interface Experience {
   /** The latencies in milliseconds. That of an alarm counts from the time at which it was due. */
   readonly latencies: Readonly<Record<Operation, number[]>>

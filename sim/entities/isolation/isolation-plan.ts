@@ -16,10 +16,10 @@ const LIVENESS_DELAYS_MS = [10_000, 20_000, 40_000]
 /** The number of combinations. The seeds from 1 to this number enumerate them. */
 export const ISOLATION_CASES: number = KINDS.length * TRIGGERS.length * STORES.length
 
-/** What one seed of the isolation check does. */
+/** The parameters of one seed of the isolation check. */
 export interface IsolationPlan {
   readonly kind: Kind
-  /** What makes the misbehaving method run. */
+  /** The kind of work that runs the misbehaving method. */
   readonly trigger: (typeof TRIGGERS)[number]
   readonly store: (typeof STORES)[number]
   /** The number of misbehaving entities. */

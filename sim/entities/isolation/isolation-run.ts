@@ -96,7 +96,7 @@ export class IsolationRun {
     }
   }
 
-  /** Brings the entities into the state in which they misbehave, and resolves when they must start. */
+  /** Prepares the misbehaving entities, and resolves when their work is due to start. */
   private async prepare(): Promise<void> {
     const { world, plan, service, keys } = this
     const { header } = this.misbehaviour

@@ -27,7 +27,7 @@ export type Kind =
 export interface Misbehaviour {
   /** How many entities misbehave at the same time. */
   readonly count: number
-  /** What the error of a direct call must contain. The call must succeed if there is no cause. */
+  /** The pattern that the error of a direct call must match. Without it, the call must succeed. */
   readonly cause?: RegExp
   /** Whether a call must fail long before its deadline. */
   readonly failsPromptly?: boolean

@@ -28,7 +28,7 @@ const COMMIT_FAILURES: Partial<Record<Kind, () => Promise<never>>> = {
   'gets no response from the store': () => NEVER,
 }
 
-/** What has really happened to one key. */
+/** The ground truth of one key, recorded independently of gyre's own reports. */
 export interface Usage {
   /** The times at which a misbehaving method has started. */
   readonly runs: number[]

@@ -6,7 +6,7 @@ import { FLOOD_MESSAGES, INJECTED, type Kind, MESSAGE_BYTES, SLOW_MS } from './m
 const FULL_BYTES = 1_000_000
 const GROWTH_BYTES = 100_000
 
-/** What a subject needs from its process. */
+/** The dependencies that a process provides to its subjects. */
 export interface SubjectEnv {
   readonly subjects: Entities<Subject>
   /** Records a run of a misbehaving entity's method. Returns how it must misbehave, if at all. */
