@@ -202,7 +202,11 @@ t.test('protobufjs accepts every packet that the reader accepts', async () => {
 
 t.test('an explicit false in the field degraded is read as false', async (t) => {
   const reader = new PacketReader()
-  const bytes = packet('b', { updates: [{ ...alive('c', 9), degraded: false }] })
+  const bytes = packet('b', { updates: [{ ...alive('c', 9), degraded: true }] })
+  t.ok(reader.read(bytes, bytes.length))
+  t.equal(reader.updates[0].degraded, 1)
+  // protobufjs omits a false value, so the test overwrites the last field, which is this flag.
+  bytes[bytes.length - 1] = 0
   t.ok(reader.read(bytes, bytes.length))
   t.equal(reader.updates[0].degraded, 0)
 })
