@@ -31,7 +31,7 @@ export function processOf(file) {
 }
 
 /** Whether a test file runs more seeds or rounds if TEST_ROUNDS is "all". */
-const hasRounds = (file) => readFileSync(file, 'utf8').includes("/support/rounds.js'")
+const hasRounds = (file) => /\/support\/(rounds|fast-check)\.js'/.test(readFileSync(file, 'utf8'))
 
 /** Whether a file tests the product, and needs neither the extras nor a particular system. */
 function isPortable(file) {

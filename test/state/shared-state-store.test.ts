@@ -1,7 +1,7 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { StateGossipQueue } from '../../lib/cluster/dissemination/state-gossip-queue.js'
 import { MAX_STATE_BYTES, SharedStateStore, type Facts } from '../../lib/state/index.js'
+import { fc } from '../support/fast-check.js'
 
 const bytes = (text: string): Uint8Array => Buffer.from(text)
 const shown = (states: SharedStateStore, owner: string): Record<string, string> => {

@@ -11,8 +11,8 @@ import {
   encodeUserPacket,
 } from '../../../lib/network/wire/user-packet-codec.js'
 import { simulate, type SimulatedWorld } from '../../../sim/index.js'
-import fc from 'fast-check'
 import t from 'tap'
+import { fc } from '../../support/fast-check.js'
 import { componentsOf } from '../../support/components.js'
 import { isWhole } from '../../support/rounds.js'
 

@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util'
 import { runInNewContext } from 'node:vm'
-import fc from 'fast-check'
 import t from 'tap'
 import { ValueCodec } from '../../../lib/entities/records/value-codec.js'
+import { fc } from '../../support/fast-check.js'
 
 const json = new ValueCodec('carts', undefined)
 const encode = (value: unknown, codec = json): string => codec.encode(value, 'add', 'state')
@@ -76,7 +76,7 @@ t.test('every value is either rejected or restored exactly', async (t) => {
       return error.code === 'BAD_VALUE'
     }
   }
-  fc.assert(fc.property(values, check), { numRuns: 200, seed: 1 })
+  fc.assert(fc.property(values, check), { numRuns: 200 })
   t.equal(encode({ a: [-0, null, '\ud800\0'], b: undefined }), '{"a":[-0,null,"\\ud800\\u0000"]}')
   t.equal(encode(runInNewContext('({ a: [1] })')), '{"a":[1]}', 'data from another realm is plain')
 })

@@ -1,4 +1,3 @@
-import fc from 'fast-check'
 import t from 'tap'
 import {
   DatagramCipher,
@@ -21,6 +20,7 @@ import {
   type EncryptedStreamDeps,
 } from '../../../lib/network/encryption/encrypted-stream.js'
 import { type Stream, withChecksum, withoutChecksum } from '../../../lib/network/transport/index.js'
+import { fc } from '../../support/fast-check.js'
 
 const [one, two] = [parseKey(newKey()), parseKey(newKey())]
 let last = 0

@@ -1,4 +1,3 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { keyOfHash } from '../../../lib/rings/placement/key-hash.js'
 import {
@@ -18,6 +17,7 @@ import {
   ringSeed,
   slotHash,
 } from '../../../lib/rings/placement/score.js'
+import { fc } from '../../support/fast-check.js'
 
 const named = (...ids: string[]): { id: string }[] => ids.map((id) => ({ id }))
 const many = (n: number): { id: string }[] => named(...Array.from({ length: n }, (_, i) => `m${i}`))

@@ -2,8 +2,8 @@ import { MachineClock } from '../../../sim/time/machine-clock.js'
 import { HeapScheduler } from '../../../sim/time/heap-scheduler.js'
 import type { Scheduler } from '../../../sim/time/scheduler.js'
 import { TimingWheel } from '../../../sim/time/timing-wheel.js'
-import fc from 'fast-check'
 import t from 'tap'
+import { fc } from '../../support/fast-check.js'
 
 for (const [name, make] of [
   ['heap', () => new HeapScheduler()],

@@ -3,8 +3,8 @@ import * as core from '../../../../lib/membership/core/index.js'
 import { PROFILES } from '../../../../lib/membership/core/options/protocol-options.js'
 import type { MemberIndex } from '../../../../lib/membership/core/view/member-directory.js'
 import { accuser, alive, claim, Rig, type Sent } from '../rig.js'
-import fc from 'fast-check'
 import t from 'tap'
+import { fc } from '../../../support/fast-check.js'
 
 const { LEFT, SUSPECT } = core
 

@@ -1,5 +1,4 @@
 import { gyre } from '#proto/gyre'
-import fc from 'fast-check'
 import t from 'tap'
 import { decodeStream, encodeStream } from '../../../../lib/network/wire/stream-codec.js'
 import * as core from '../../../../lib/membership/core/index.js'
@@ -7,6 +6,7 @@ import { PACKET, PacketReader } from '../../../../lib/membership/core/packets/pa
 import { PacketWriter } from '../../../../lib/membership/core/packets/packet-writer.js'
 import { MemberDirectory } from '../../../../lib/membership/core/view/member-directory.js'
 import { DenseMemberTable } from '../../../../lib/membership/core/view/dense-member-table.js'
+import { fc } from '../../../support/fast-check.js'
 import { rounds } from '../../../support/rounds.js'
 import { alive, claim, endpointOfName, packet, Rig } from '../rig.js'
 

@@ -6,8 +6,8 @@ import { RoundTripTable } from '../../../../lib/membership/core/time/round-trip-
 import { createTimers } from '../../../../lib/membership/core/time/timers.js'
 import type { MemberIndex } from '../../../../lib/membership/core/view/member-directory.js'
 import { accuser, dead, alive, claim, endpointOfName, Rig } from '../rig.js'
-import fc from 'fast-check'
 import t from 'tap'
+import { fc } from '../../../support/fast-check.js'
 
 const { ALIVE, FAULTY, SUSPECT, suspicionSpan, watchedBy } = core
 

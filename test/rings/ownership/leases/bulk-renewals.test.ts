@@ -1,10 +1,10 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { LeaseGrantTable } from '../../../../lib/rings/ownership/leases/lease-grant-table.js'
 import {
   LeaseQuorum,
   type OutgoingAsk,
 } from '../../../../lib/rings/ownership/leases/lease-quorum.js'
+import { fc } from '../../../support/fast-check.js'
 import { rounds } from '../../../support/rounds.js'
 
 const VOTERS = ['a', 'b', 'c']
@@ -121,6 +121,6 @@ t.test('a lease never lasts longer on the owner than on a majority of the voters
     }
   }
   const steps = fc.array(step, { minLength: 30, maxLength: 80 })
-  fc.assert(fc.property(steps, holds), { numRuns: rounds(3_000, 200), seed: 1 })
+  fc.assert(fc.property(steps, holds), { numRuns: rounds(3_000, 200) })
   t.ok(bulkRounds > 1_000, 'the runs include bulk renewals')
 })
