@@ -5,7 +5,8 @@ import { type JsonLine, MAX_LINE_BYTES, readJsonLines } from './line-reader.js'
 // docs/operations/entity-backups.md specifies the format that this file reads and writes.
 
 const FORMAT = 'gyre-entities'
-const VERSION = 1
+/** Version 2 is used only if a record has a newer format than 1, so that a rollback can read the rest. */
+const VERSIONS: readonly unknown[] = [1, 2]
 const MAX_KEY_BYTES = 1_024
 const NOT_A_BACKUP = "its first line was not written by 'gyre entities export'"
 /** The fields of the first line, in the order in which an export writes them. */
@@ -59,31 +60,52 @@ function isStorableText(text: unknown): boolean {
   return typeof text === 'string' && text !== '' && !text.includes('\0') && text.isWellFormed()
 }
 
+/** Returns whether a record has format 2, and may therefore contain logs or tasks. */
+export function isExtendedRecord(data: string): boolean {
+  return !data.startsWith('{"format":1,') && parseLine({ number: 0, text: data })?.format === 2
+}
+
 /** Produces the lines of a backup. */
 export class BackupEncoder {
   count = 0
-  private readonly hash = createHash('sha256')
+  /** The first line and the hash of the file for each version, because the version is known last. */
+  private readonly variants = VERSIONS.map((version) => {
+    return { version, header: '', hash: createHash('sha256') }
+  })
+  private variant = this.variants[0]
 
+  /** Returns a provisional first line, which must be overwritten with `finalHeader`. */
   header(fields: BackupHeader & { readonly cluster: string; readonly exportedAt: string }): string {
-    return this.line({ format: FORMAT, version: VERSION, ...fields })
+    for (const variant of this.variants) {
+      variant.header = `${JSON.stringify({ format: FORMAT, version: variant.version, ...fields })}\n`
+      variant.hash.update(variant.header)
+    }
+    return this.finalHeader
+  }
+
+  /** The first line for the entities so far. Its length never changes. */
+  get finalHeader(): string {
+    return this.variant.header
   }
 
   /** @throws Error if the entity could not be imported again */
   entity({ key, data, wakeAt }: SavedEntity): string {
     const line = this.line({ key, data, wakeAt })
     this.count++
+    if (isExtendedRecord(data)) this.variant = this.variants[1]
     if (isSavedEntity({ key, data, wakeAt }) && Buffer.byteLength(line) <= MAX_LINE_BYTES)
       return line
     throw new Error(`the row of the key ${JSON.stringify(key)} is invalid or too large`)
   }
 
   trailer(): string {
-    return `${JSON.stringify({ end: true, count: this.count, sha256: this.hash.digest('hex') })}\n`
+    const sha256 = this.variant.hash.digest('hex')
+    return `${JSON.stringify({ end: true, count: this.count, sha256 })}\n`
   }
 
   private line(fields: object): string {
     const line = `${JSON.stringify(fields)}\n`
-    this.hash.update(line)
+    for (const { hash } of this.variants) hash.update(line)
     return line
   }
 }
@@ -158,9 +180,9 @@ function readHeader(
   invalid: (why: string) => GyreError,
 ): BackupHeader {
   if (format !== FORMAT) throw invalid(NOT_A_BACKUP)
-  if (version !== VERSION) {
+  if (!VERSIONS.includes(version)) {
     const found = JSON.stringify(version)
-    throw invalid(`it has format version ${found}, but this release of gyre reads ${VERSION}`)
+    throw invalid(`it has format version ${found}, but this release of gyre reads 1 and 2`)
   }
   if (typeof type === 'string' && typeof stateVersion === 'number') return { type, stateVersion }
   throw invalid('its first line is damaged')

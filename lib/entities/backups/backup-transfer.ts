@@ -112,6 +112,7 @@ async function writeBackup(
     cursor = page.cursor
   } while (cursor !== undefined)
   await file.writeFile(encoder.trailer())
+  await file.write(encoder.finalHeader, 0)
   await file.sync()
   return encoder.count
 }

@@ -6,6 +6,7 @@ import type {
   EntityRepair,
   EntityRepairResult,
 } from './operation-types.js'
+import type { TurnPart, TurnPartClass } from './turn-part.js'
 
 /** A WebSocket of an entity. Its methods take effect once the current call is committed. */
 export interface EntitySocket<Data = unknown> {
@@ -103,7 +104,20 @@ export interface TurnContext {
   destroy(): void
   readonly sockets: EntitySocket[]
   broadcast(data: string | Uint8Array): void
+  /** Returns the turn's part of this class, which is created when it is first needed. */
+  part<Part extends TurnPart>(Class: TurnPartClass<Part>): Part
 }
+
+/**
+ * Returns the turn of an instance, for objects such as `new EntityLog(this, name)`. It is not a member
+ * of `Entity`, because a subclass may already use any name.
+ * @throws GyreError `BAD_OPTION` if the instance was not created for a turn
+ */
+export function turnOf(entity: Entity): TurnContext {
+  return readTurn(entity)
+}
+
+let readTurn: (entity: Entity) => TurnContext
 
 /** The turn for which an entity is being constructed. */
 let constructing: TurnContext | undefined
@@ -137,6 +151,10 @@ export abstract class Entity<Env = unknown> {
   /** The data that is stored after each call. It must be plain JSON data unless you set a codec. */
   abstract state: unknown
   readonly #context = constructing
+
+  static {
+    readTurn = (entity) => entity.#turn
+  }
 
   /** The key of this entity. */
   protected get key(): string {

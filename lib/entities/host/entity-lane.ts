@@ -290,9 +290,11 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
   /** Writes the effects of a turn and its receipt to the working copy. */
   private apply({ call, outcome, isWake }: Job, turn: Turn, record: EntityRecord): void {
     const hasSucceeded = typeof outcome === 'string'
+    const hasChangedParts = hasSucceeded && turn.applyParts(record)
     const isChanged =
       hasSucceeded &&
-      (turn.isChanged ||
+      (hasChangedParts ||
+        turn.isChanged ||
         turn.alarmAt !== record.alarm?.at ||
         turn.messages !== undefined ||
         isWake) &&

@@ -14,6 +14,8 @@ export function outcomeOf(turn: Turn, record: EntityRecord, isLeaving: () => boo
   if (turn.isInterrupted && isLeaving()) {
     return { retry: 'the owner left during a nested call', mayHaveRun: true }
   }
+  const obstacle = turn.obstacle()
+  if (obstacle !== undefined) return { retry: obstacle, mayHaveRun: true }
   const outcome = turn.outcome as string | Failure
   if (typeof outcome !== 'string') {
     // Only the method itself may drop a message, and not a shutdown, a limit or a faulty `migrate`.

@@ -22,6 +22,7 @@ import {
 } from '../definition/entity.js'
 import type { CallOrigin } from '../client/entity-client.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
+import type { TurnPart, TurnPartClass } from '../definition/turn-part.js'
 import type { EntityRecord, OutboxMessage } from '../records/entity-record.js'
 import { type SocketEvent, SocketOutput, type SocketRegistry } from './socket-registry.js'
 import type { Invoke } from '../client/stub-factory.js'
@@ -101,13 +102,17 @@ export class Turn implements TurnContext, TurnScope {
   hasCrashedOthers = false
   /** Whether the state or a message was too large. */
   hasExceededLimit = false
-  private readonly owner: TurnOwner
+  /** The working copy on which the turn is based. The turn and its parts only read it. */
+  record!: EntityRecord
+  isDestroyed = false
+  readonly owner: TurnOwner
+  /** The parts that the method has used. It is undefined if there were none. */
+  private parts: Map<TurnPartClass<TurnPart>, TurnPart> | undefined
   private entity!: Entity
   /** The encoded state that the method received. */
   private before = ''
   /** The initial state, if stored state has replaced it. */
   private initial: unknown
-  private isDestroyed = false
   private nestedCalls = 0
   private control: AbortController | undefined
   /** The error that the method's further calls receive, once its effects are certain to be discarded. */
@@ -142,6 +147,7 @@ export class Turn implements TurnContext, TurnScope {
 
   /** Starts the method. Returns true if the turn has already ended. */
   run(record: EntityRecord, event: SocketEvent | undefined): boolean {
+    this.record = record
     turns.run(this, () => this.start(record, event))
     if (this.hasReturned && this.nestedCalls === 0) return (this.hasEnded = true)
     this.owner.deadlines.add(this)
@@ -220,6 +226,24 @@ export class Turn implements TurnContext, TurnScope {
 
   destroy(): void {
     if (this.allows('destroy')) this.isDestroyed = true
+  }
+
+  part<Part extends TurnPart>(Class: TurnPartClass<Part>): Part {
+    const parts = (this.parts ??= new Map())
+    if (!parts.has(Class)) parts.set(Class, new (Class as TurnPartClass<Part, Turn>)(this))
+    return parts.get(Class)
+  }
+
+  /** Returns the reason why one of the parts prevents a commit, if there is one. */
+  obstacle(): string | undefined {
+    if (this.parts === undefined) return undefined
+    return [...this.parts.values()].map((part) => part.obstacle?.()).find(Boolean)
+  }
+
+  /** Writes the effects of all parts to the working copy, and returns whether there were any. */
+  applyParts(record: EntityRecord): boolean {
+    if (this.parts === undefined) return false
+    return [...this.parts.values()].map((part) => part.apply(record)).includes(true)
   }
 
   /**
@@ -351,7 +375,7 @@ export class Turn implements TurnContext, TurnScope {
   }
 
   /** Runs an encoding, and notes whether it fails because of a size limit. */
-  private limited<T>(encode: () => T): T {
+  limited<T>(encode: () => T): T {
     try {
       return encode()
     } catch (error) {
@@ -379,7 +403,7 @@ export class Turn implements TurnContext, TurnScope {
   }
 
   /** Returns whether the method may still request effects. gyre never throws at late code. */
-  private allows(action: string): boolean {
+  allows(action: string): boolean {
     if (this.cancellation !== undefined) return false
     if (this.hasReturned && !this.hasReportedLateness) {
       this.hasReportedLateness = true

@@ -6,6 +6,8 @@ import { CODEC_MARK } from './value-codec.js'
 // docs/reference/entity-records.md specifies the format that this file writes.
 
 export const FORMAT = 1
+/** The format of a record that has logs or tasks. Earlier releases would drop them, but refuse it. */
+export const EXTENDED_FORMAT = 2
 export const STATE_MEMBER = ',"state":'
 /** The clean-up of results is rounded up to this interval, so that most writes keep their wake time. */
 const CLEANUP_INTERVAL_MS = 600_000
@@ -79,6 +81,10 @@ export interface EntityRecord {
   expiredUpTo: number
   /** The array is replaced instead of modified, so that a commit can remember its contents. */
   outbox: readonly OutboxMessage[]
+  /** The logs by name. The object is never empty, and is replaced instead of modified. */
+  logs?: Readonly<Record<string, unknown>> | undefined
+  /** The tasks by name. The object is never empty, and is replaced instead of modified. */
+  tasks?: Readonly<Record<string, unknown>> | undefined
 }
 
 export function emptyRecord(): EntityRecord {
@@ -87,10 +93,11 @@ export function emptyRecord(): EntityRecord {
 
 /** Converts a record to a row, or to null if there is nothing to store. */
 export function rowOf(record: EntityRecord, etag: string): EntityRow | null {
-  const { state, version, alarm, receipts, expiredUpTo, outbox } = record
+  const { state, version, alarm, receipts, expiredUpTo, outbox, logs, tasks } = record
   const wakeAt = wakeTimeOf(record)
   if (state === '' && wakeAt === undefined) return null
-  const parts = [`{"format":${FORMAT},"version":${version},"receipts":[`]
+  const format = (logs ?? tasks) === undefined ? FORMAT : EXTENDED_FORMAT
+  const parts = [`{"format":${format},"version":${version},"receipts":[`]
   for (const entry of receipts) {
     if (parts.length > 1) parts.push(',')
     parts.push((entry.json ??= encodeReceipts(entry)))
@@ -99,6 +106,8 @@ export function rowOf(record: EntityRecord, etag: string): EntityRow | null {
   if (expiredUpTo > 0) parts.push(`,"expiredUpTo":${expiredUpTo}`)
   if (alarm !== undefined) parts.push(',"alarm":', JSON.stringify(alarm))
   if (outbox.length > 0) parts.push(',"outbox":', JSON.stringify(outbox))
+  if (logs !== undefined) parts.push(',"logs":', JSON.stringify(logs))
+  if (tasks !== undefined) parts.push(',"tasks":', JSON.stringify(tasks))
   if (state.startsWith(CODEC_MARK)) parts.push(',"encoded":', JSON.stringify(state.slice(1)))
   else if (state !== '') parts.push(STATE_MEMBER, state)
   parts.push('}')

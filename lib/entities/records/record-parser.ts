@@ -4,6 +4,7 @@ import {
   type Alarm,
   type CallerReceipts,
   type EntityRecord,
+  EXTENDED_FORMAT,
   FORMAT,
   type OutboxMessage,
   type Receipt,
@@ -22,6 +23,8 @@ const KNOWN_MEMBERS: ReadonlySet<string> = new Set([
   'expiredUpTo',
   'alarm',
   'outbox',
+  'logs',
+  'tasks',
 ])
 
 /**
@@ -33,8 +36,9 @@ export function parseRecord(data: string): EntityRecord {
   const [members, json] = splitCanonical(data) ?? splitAny(data)
   const { format, version, alarm, receipts, expiredUpTo = 0, outbox = [], encoded } = members
   expectValid('format', isCount(format))
-  if (format !== FORMAT) {
-    throw new Error(`the record has format ${format}, but this release of gyre reads ${FORMAT}`)
+  if (format !== FORMAT && format !== EXTENDED_FORMAT) {
+    const known = `${FORMAT} and ${EXTENDED_FORMAT}`
+    throw new Error(`the record has format ${format}, but this release of gyre reads ${known}`)
   }
   expectValid('version', isCount(version))
   expectValid('receipts', isArrayOf(receipts, isStoredReceipts))
@@ -44,7 +48,27 @@ export function parseRecord(data: string): EntityRecord {
   expectValid('encoded', encoded === undefined || (isString(encoded) && json === ''))
   const state = encoded === undefined ? json : `${CODEC_MARK}${encoded}`
   if (state === '') rejectUnknownMembers(members)
-  return { state, version, alarm, receipts: receipts.map(decodeReceipts), expiredUpTo, outbox }
+  const decoded = receipts.map(decodeReceipts)
+  const record: EntityRecord = { state, version, alarm, receipts: decoded, expiredUpTo, outbox }
+  if (members.logs !== undefined) record.logs = readNamed('logs', members.logs, isPresent)
+  if (members.tasks !== undefined) record.tasks = readNamed('tasks', members.tasks, isPresent)
+  return record
+}
+
+/** Validates a member whose values are keyed by name. Returns undefined if it has no values. */
+function readNamed<T>(
+  name: string,
+  member: unknown,
+  isValid: (value: unknown) => value is T,
+): Readonly<Record<string, T>> | undefined {
+  expectValid(name, typeof member === 'object' && member !== null && !Array.isArray(member))
+  const values = Object.values(member)
+  expectValid(name, values.every(isValid))
+  return values.length > 0 ? (member as Record<string, T>) : undefined
+}
+
+function isPresent(value: unknown): value is unknown {
+  return value !== null
 }
 
 /** Splits a record in which the state is absent or last. Returns undefined for any other text. */

@@ -77,7 +77,7 @@ t.test('a foreign or damaged file is rejected with the reason', async (t) => {
     ['id,name\n1,ann\n', /not written by 'gyre entities export'/],
     ['null', /not written by/],
     [Buffer.of(0x1f, 0x8b, 8, 0), /not written by/],
-    [header.replace('"version":1', '"version":2'), /format version 2, but this release/],
+    [header.replace('"version":1', '"version":3'), /format version 3, but this release/],
     [header.replace('"carts"', '7'), /first line is damaged/],
     [`${header}\n${first}\n`, /truncated after 1 entities/],
     [[header, first, trailer].join('\n'), /contains 1 entities, but its last line counts 2/],

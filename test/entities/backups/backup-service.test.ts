@@ -76,7 +76,7 @@ t.test('an import keeps existing entities, and repeating it has no effect', asyn
   await withService(async (service, store) => {
     const rows = store.rows('carts')
     rows.set('destroyed', { etag: 'e', data: '{"format":1,"version":1,"receipts":[]}' })
-    rows.set('unreadable', { etag: 'e', data: '{"format":2}' })
+    rows.set('unreadable', { etag: 'e', data: '{"format":3}' })
     const entities = ['key-0', 'new', 'destroyed', 'unreadable'].map((key) => {
       return { key, data: record('saved'), wakeAt: 2 ** 50 }
     })

@@ -69,7 +69,7 @@ t.test('an invalid line is named, and nothing is written', async (t) => {
   const cases: readonly (readonly [unknown, RegExp])[] = [
     [withData(SECOND.data.replace(/}$/, ',}')), /line 4 has an invalid record: .*not valid JSON/],
     [withData('{"items":["tea"]}'), /line 4 has an invalid record: .*"format" is missing/],
-    [withData('{"format":2}'), /line 4 has an invalid record: the record has format 2/],
+    [withData('{"format":3}'), /line 4 has an invalid record: the record has format 3/],
     [withData(FIRST.data.replace('tea', 'x'.repeat(2 ** 20))), /line 4 .*limit is 1048576/],
     [withData(FIRST.data.replace('"version":1', '"version":3')), /line 4 has version 3, but/],
     [withData(JSON.parse(SECOND.data)), /line 4 is damaged: .*"data" a string/],

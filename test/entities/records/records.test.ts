@@ -77,7 +77,7 @@ t.test('a damaged record and a record of a newer format are never overwritten', 
   await withMembers(1, async (members) => {
     const [counters] = await members.open('counters', Counter, { timeoutMs: 100 })
     const cases = [
-      ['{"format":2}', /has format 2, but this release of gyre reads 1/],
+      ['{"format":3}', /has format 3, but this release of gyre reads 1 and 2/],
       ['{"format":1,"version":"x"}', /the record is damaged/],
       ['{"format":1,"version":1,"receipts":[],"expiredUpTo":"x"}', /the record is damaged/],
       ['{"format"', /cannot be read/],
