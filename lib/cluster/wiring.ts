@@ -41,6 +41,7 @@ export interface ClusterEnvironment {
   readonly transport: Transport
   /** The address that this member advertises. */
   readonly endpoint: Endpoint
+  readonly isOnlyMachine?: boolean
   readonly engineOf?: EngineOf
   readonly ownershipDriverOf?: OwnershipDriverFactory
   readonly versions?: WireVersions
@@ -291,7 +292,8 @@ export function createComponents(
 
   const packets = new PacketWatcher({ driver, runtime, notifier })
   const evictor = new MemberEvictor({ driver, roster, processes, name, identity })
-  const standalone = !hasSeeds && settings.transport === undefined && isLoopback(transport.endpoint)
+  const isLocal = settings.transport === undefined && isLoopback(transport.endpoint)
+  const standalone = !hasSeeds && (isLocal || environment.isOnlyMachine === true)
   const own = { settings, versions, instance, standalone, traits: ownTraits }
   return { ...inboundDeps, ...own, packets, evictor, inbound }
 }

@@ -122,6 +122,7 @@ export abstract class UserProcessManager extends SafetyCheckAdapter {
     const surroundings = {
       runtime: instance,
       bind: async () => instance,
+      isOnlyMachine: this.nodes === 1,
       engineOf,
       ownershipDriverOf: this.slotChecks?.driverOf(instance, driverOf) ?? driverOf,
     }

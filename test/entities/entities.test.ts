@@ -24,3 +24,16 @@ t.test('with the default store, an entity keeps its state when its owner is kill
     t.equal(await add(), 2)
   })
 })
+
+t.test('with the default store, entities work in a simulation with one node', async (t) => {
+  await simulate({ nodes: 1 }, async (world) => {
+    const [cluster] = await world.joinAll()
+    const counter = entities(cluster, 'counter', Counter, { ring: { slots: 8 } }).get('key')
+    t.same([await counter.add(), await counter.add()], [1, 2])
+    await world.sleep(15_000)
+    t.same(
+      cluster.status().adapters!.flatMap(({ problems = [] }: any) => problems),
+      [],
+    )
+  })
+})

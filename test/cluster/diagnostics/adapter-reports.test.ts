@@ -105,7 +105,7 @@ t.test('a member is standalone only without seeds and on loopback', async (t) =>
   const second = await joinCluster({ bind: '127.0.0.1:0', seeds: [first.self.endpoint] })
   t.teardown(() => second.close())
   t.same([first.standalone, second.standalone], [true, false])
-  await simulate({ nodes: 1, seed: 1 }, async (world) => {
+  await simulate({ nodes: 2, seed: 1 }, async (world) => {
     t.equal(
       (await world.join(0, { seeds: [] })).standalone,
       false,
