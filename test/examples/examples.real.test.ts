@@ -128,9 +128,11 @@ t.test('the programs in the README behave as described', async (t) => {
   const folder = programsOf(t, ports)
 
   t.test('carts.mjs: the surviving process continues with the next number', async (t) => {
-    const both = Object.values(ports).map((port) =>
-      started(t, folder, 'carts.mjs', `127.0.0.1:${port}`),
-    )
+    const start = (port: string) => started(t, folder, 'carts.mjs', `127.0.0.1:${ports[port]}`)
+    const first = start('7001')
+    await until(() => first.lines.length > 0, 60_000)
+    t.equal(first.lines[0], 'items in the cart: 1', 'the first process serves alone')
+    const both = [first, start('7002')]
     const counts = (): string[] =>
       both.flatMap(({ lines }) => lines.map((line) => line.split(': ')[1]))
     const [victim, survivor] = both
