@@ -12,6 +12,7 @@ export const COMMON_NAMES: readonly string[] = words(`
   Topic ClusterState SharedStateEntry StateChange
   newKey GyreError
   entities memoryStore Entities Entity EntitySender EntitySocket EntityStub entitySockets
+  EntityTask TaskContext TaskOutcome
   objectsOnRing CloseReason ObjectContext RingObjects
   fetchOnRing httpOnRing ownOf pathPart FetchHandler HttpHandler RingListener UpgradeHandler
   exportMetrics observe AdminServer meterCluster traceMessages

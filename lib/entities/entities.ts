@@ -1,14 +1,11 @@
 import { badOption } from '../base/error.js'
 import type { Cluster } from '../index.js'
 import { serveBackups } from './entity-backups.js'
-import type { Entities, Entity, EntityStub } from './definition/entity.js'
+import type { Entities, Entity, EntityStub, EnvOf } from './definition/entity.js'
 import { type EntityOptions, define } from './definition/entity-definition.js'
 import { EntityType, openTypes } from './entity-type.js'
 import { EntityOperations } from './operations/entity-operations.js'
 import { receivers } from './host/turn.js'
-
-/** The type of the `env` option that an entity class expects. */
-type EnvOf<E> = E extends Entity<infer Env> ? Env : never
 
 /**
  * Registers a type of entity, which is an object per key that any member can call. Calls to one key

@@ -13,6 +13,7 @@ import { StoreMonitor } from './stores/store-monitor.js'
 import { type Invoke, stubFactory } from './client/stub-factory.js'
 import { watchStrayErrors } from './host/stray-errors.js'
 import { type Receiver, currentTurn } from './host/turn.js'
+import { TaskRunner } from './tasks/task-runner.js'
 
 /** How long a leaving member keeps accepting new calls while earlier calls are unfinished. */
 const LEAVE_GRACE_MS = 500
@@ -60,6 +61,7 @@ export class EntityType implements Receiver {
       deliver: this.deliver,
       storeResponded: this.monitor.responded,
       log: (...entry) => cluster.log(...entry),
+      openTasks: (host) => new TaskRunner(ring, host, this.createStub),
       tick: () => {
         this.client.forgetDeparted()
         void storeCheck.update()
@@ -99,7 +101,7 @@ export class EntityType implements Receiver {
     return {
       adapter: 'entities',
       name: this.definition.name,
-      gauges: { active: host.size },
+      gauges: { active: host.size, ...host.tasks.gauges() },
       counters: { ...client.counters, commits: commitMs.count, conflicts: host.conflicts },
       histograms: { commitMs },
       problems: this.monitor.problems(),

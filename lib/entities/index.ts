@@ -21,8 +21,10 @@ export type {
   EntityMessage,
   EntityRepair,
   EntityRepairResult,
+  EntityTaskDetails,
 } from './definition/operation-types.js'
 export { memoryStore, type MemoryStoreOptions } from './stores/memory/memory-store.js'
+export { EntityTask, type TaskContext, type TaskOutcome } from './tasks/entity-task.js'
 export { outsideTurn } from './host/turn-context.js'
 export type { EntityCodec } from './records/value-codec.js'
 export type {

@@ -64,6 +64,12 @@ export interface EntityOptions<Env = unknown> {
    */
   readonly maxAlarms?: number | undefined
   /**
+   * The maximum number of tasks of this type that run at once on this member. Further tasks wait in
+   * order. Each running task can retain 256 KiB of its broadcasts. Range 1…1,000,000.
+   * @default 1,000
+   */
+  readonly maxTasks?: number | undefined
+  /**
    * Whether an unhandled rejection or an uncaught exception from a method becomes a `fault` and rolls
    * the turn back. If it is false, such an error ends the process, as any other does.
    * @default true
@@ -76,7 +82,7 @@ export interface EntityOptions<Env = unknown> {
   readonly ring?: ClusterRingOptions | undefined
 }
 
-type Limit = 'version' | 'timeoutMs' | 'idleMs' | 'maxActive' | 'maxAlarms'
+type Limit = 'version' | 'timeoutMs' | 'idleMs' | 'maxActive' | 'maxAlarms' | 'maxTasks'
 
 const LIMIT_SPECS: OptionSpecs<Limit> = {
   version: { range: [1, 1_000_000], whole: true, default: 1 },
@@ -84,6 +90,7 @@ const LIMIT_SPECS: OptionSpecs<Limit> = {
   idleMs: { range: [1, 86_400_000], whole: true, default: 60_000 },
   maxActive: { range: [1, 10_000_000], whole: true, default: 100_000 },
   maxAlarms: { range: [1, 10_000_000], whole: true, default: 50_000 },
+  maxTasks: { range: [1, 1_000_000], whole: true, default: 1_000 },
 }
 
 const OPTION_NAMES: NamesOf<EntityOptions> = {

@@ -38,6 +38,9 @@ export type EntityStub<E> = {
     : never
 }
 
+/** The type of the `env` option that an entity class expects. */
+export type EnvOf<E> = E extends Entity<infer Env> ? Env : never
+
 /** Adds one-way calls to the outbox of the running turn. See `Entity.send`. */
 export type EntitySender<E> = {
   readonly [K in MethodName<E>]: E[K] extends (...args: infer A) => unknown
@@ -122,6 +125,11 @@ let readTurn: (entity: Entity) => TurnContext
 /** The turn for which an entity is being constructed. */
 let constructing: TurnContext | undefined
 
+/** Returns whether the current code runs in a field initialiser or the constructor of an entity. */
+export function isConstructing(): boolean {
+  return constructing !== undefined
+}
+
 /** Creates the instance for a turn. Its field initialisers can already use `key` and `env`. */
 export function construct(Class: new () => Entity, turn: TurnContext): Entity {
   constructing = turn
@@ -202,7 +210,7 @@ export abstract class Entity<Env = unknown> {
   }
 
   /**
-   * Deletes the state and the alarm when the current call succeeds. Messages that were sent are
+   * Deletes the state, the alarm and the tasks when the current call succeeds. Messages that were sent are
    * still delivered. The next call starts with the initial state.
    */
   protected destroy(): void {

@@ -30,6 +30,8 @@ export interface EntityDetails {
   readonly alarm?: { readonly at: number; readonly failures: number }
   /** The messages that the entity has sent, and that have not been delivered yet. Oldest first. */
   readonly outbox: readonly EntityMessage[]
+  /** The tasks that are running, and those whose callback has not been committed. */
+  readonly tasks: readonly EntityTaskDetails[]
   /** The last error of each kind, most recent first. Only the current owner remembers errors. */
   readonly lastErrors: readonly EntityError[]
   /** Present if the record is damaged or has a newer format. `data` is its first 65,536 characters. */
@@ -53,13 +55,31 @@ export interface EntityMessage {
   readonly retryAt?: number
 }
 
+/** A task of an entity. */
+export interface EntityTaskDetails {
+  readonly name: string
+  /** Any status other than `waiting` and `running` is an outcome whose callback has not been committed. */
+  readonly status: 'waiting' | 'running' | 'completed' | 'failed' | 'stopped' | 'replaced'
+  /** Each argument as JSON, or as the text of the codec. It is empty for `undefined`. */
+  readonly args: readonly string[]
+  readonly startedAt: number
+  /** The number of the latest attempt, or 0 if there has been none. */
+  readonly attempt: number
+  /** The number of recent crashes during the task's function or callback. */
+  readonly crashes: number
+  /** The number of consecutive attempts of the callback that have failed. */
+  readonly failures: number
+  /** When the next attempt is due, if it has been delayed. */
+  readonly retryAt?: number
+}
+
 /** The consecutive failures of one kind of an entity. */
 export interface EntityError {
   /**
-   * What has failed: a `call`, the `alarm`, the delivery of a `message`, a `commit`, reading the
+   * What has failed: a `call`, the `alarm`, the delivery of a `message`, a `task`, a `commit`, reading the
    * `record`, or running state with a newer `version`.
    */
-  readonly kind: 'call' | 'alarm' | 'message' | 'commit' | 'record' | 'version'
+  readonly kind: 'call' | 'alarm' | 'message' | 'task' | 'commit' | 'record' | 'version'
   /** The message of the latest error. */
   readonly message: string
   /** The number of consecutive failures. */
@@ -73,10 +93,11 @@ export interface EntityError {
 /**
  * A change that `Entities.repair` makes to one entity:
  *
- * - `retry` ends the backoff of a failed alarm and of all undelivered messages.
- * - `cancel` removes its `target`, which is `'alarm'`, `'messages'` or the id of one message.
+ * - `retry` ends the backoff of a failed alarm, of all tasks and of all undelivered messages.
+ * - `cancel` removes its `target`, which is `'alarm'`, `'tasks'`, `'messages'` or the id of one
+ *   message. The callbacks of cancelled tasks do not run.
  * - `replace` stores a new `state`. With a codec, you can pass its text as `encodedState` instead.
- * - `delete` removes the state, the alarm and the undelivered messages.
+ * - `delete` removes the state, the alarm, the tasks and the undelivered messages.
  */
 export type EntityRepair<State = unknown> =
   | { readonly action: 'retry' | 'delete' }

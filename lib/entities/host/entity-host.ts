@@ -18,6 +18,7 @@ import { FailureLog } from './failure-log.js'
 import type { Deliver, Outbox } from './outbox.js'
 import { type TurnTrace, TurnTracing } from './turn-tracing.js'
 import { type SocketEvent, SocketRegistry } from './socket-registry.js'
+import type { TaskCall, TaskService } from './task-hooks.js'
 import { WakeScheduler } from './wake-scheduler.js'
 
 /** How long turns may run before the event loop gets a break. */
@@ -62,6 +63,7 @@ interface EntityHostDeps {
   readonly deliver: Deliver
   readonly storeResponded: () => void
   readonly log: Cluster['log']
+  readonly openTasks: (host: EntityHost) => TaskService
   /** Called about once per second. */
   readonly tick: () => void
 }
@@ -87,10 +89,14 @@ export class EntityHost implements LaneHost {
     messagesDropped: 0,
     commitsFailed: 0,
     strayErrors: 0,
+    tasks: 0,
+    tasksRestarted: 0,
+    tasksFailed: 0,
   }
   readonly reporter: TurnReporter
   readonly wakes: WakeScheduler
   readonly handoffs: HandoffGuard
+  readonly tasks: TaskService
   readonly tracing: TurnTracing | undefined
   readonly outboxes: Set<Outbox> = new Set()
   conflicts = 0
@@ -134,6 +140,7 @@ export class EntityHost implements LaneHost {
     const { tracing, self } = ring.peers
     this.tracing = tracing && new TurnTracing(tracing, definition.name, self.id)
     this.handoffs = new HandoffGuard(ring, definition.drainMs)
+    this.tasks = deps.openTasks(this)
     this.wakes = new WakeScheduler({
       ring,
       table,
@@ -193,6 +200,21 @@ export class EntityHost implements LaneHost {
     })
   }
 
+  /** Runs a call that a task on this member makes to its own entity. */
+  serveTask(call: TaskCall): Promise<Outcome> {
+    return new Promise((settle) => this.admit(call, { settle }, false))
+  }
+
+  /** Lets `edit` replace `record.tasks` between two turns, and commits or verifies the record. */
+  editTasks(key: string, edit: (record: EntityRecord) => void): Promise<Outcome> {
+    const prepare = (record: EntityRecord): Outcome => {
+      edit(record)
+      return ''
+    }
+    const leftMs = this.definition.timeoutMs
+    return this.serveTask({ ...WAKE_CALL, method: 'task', key, leftMs, task: { prepare } })
+  }
+
   /**
    * Replaces the record of an entity in one commit, without running any of the user's code. A running
    * turn is rolled back and repeated afterwards. Resolves with an empty string on success, and with a
@@ -223,6 +245,7 @@ export class EntityHost implements LaneHost {
     this.isClosed = true
     this.wakes.close()
     this.handoffs.close()
+    this.tasks.close()
     this.activations.clear()
   }
 

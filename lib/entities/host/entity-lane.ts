@@ -22,7 +22,8 @@ import type { CachedEntity, Job, Lane, LaneHost, Rewrite, Waiter } from './lane-
 import { Outbox } from './outbox.js'
 import { SocketOutput, type SocketRegistry } from './socket-registry.js'
 import { runStoreOperation } from './store-operation.js'
-import { type Identity, Turn, type TurnOwner } from './turn.js'
+import type { Identity, TaskService } from './task-hooks.js'
+import { Turn, type TurnOwner } from './turn.js'
 import { outcomeOf } from './turn-outcome.js'
 import type { TurnReporter } from './turn-reporter.js'
 import type { TurnTracing } from './turn-tracing.js'
@@ -80,6 +81,10 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     entity.record = undefined
   }
 
+  get tasks(): TaskService {
+    return this.host.tasks
+  }
+
   add(job: Job): void {
     if (job.rewrite !== undefined) return this.addRewrite(job)
     const jobs = this.queue.length + this.waiting.length + this.committing.length
@@ -107,9 +112,9 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
 
   async beforeNestedCall(): Promise<Identity> {
     const { job, record } = this.running as NonNullable<EntityLane['running']>
-    const { alarm } = record
-    const identity = this.alarm?.identify() ?? job.call
-    this.isDirty ||= record === this.record && record.alarm !== alarm
+    const { alarm, tasks } = record
+    const identity = this.alarm?.identify() ?? job.call.task?.identify?.(record) ?? job.call
+    this.isDirty ||= record === this.record && (record.alarm !== alarm || record.tasks !== tasks)
     const outcome = await new Promise<Outcome>((resolve) => {
       this.release({ outcome: '', resolve }, record)
       // The method may still be on the stack of `resume`.
@@ -237,6 +242,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
       this.isDirty ||= !this.entity.isConfirmed
       return this.release(job, record)
     }
+    if (call.task !== undefined && this.preparesTask(job, record)) return this.release(job, record)
     // A deleted row leaves no trace of its receipts, so only the clock limits what has expired.
     const expiredUpTo = this.entity.row === null ? host.wallMs() : record.expiredUpTo
     const tooOld = refuseIfTooOld(call, expiredUpTo)
@@ -252,6 +258,15 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     host.handoffs.started(this.entity.slot, this)
   }
 
+  /** Lets a task check or edit the record. Returns true if that has determined the job's outcome. */
+  private preparesTask(job: Job, record: EntityRecord): boolean {
+    const { tasks } = record
+    const outcome = job.call.task?.prepare(record)
+    this.isDirty ||= record.tasks !== tasks
+    job.outcome = outcome ?? ''
+    return outcome !== undefined
+  }
+
   /** Deletes what has expired. The commit then resumes the outbox, and sets a timer for the alarm. */
   private wake(job: Job, record: EntityRecord): void {
     const { host, entity } = this
@@ -263,7 +278,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
       this.reporter.unfinishedAlarm(entity.key, alarm.attempts, Math.max(0, untilAlarmMs))
     }
     // Every poll would otherwise list the entity and verify its record, although nothing can be done.
-    const isWaiting = this.outbox?.deliveries || alarm?.attempts !== undefined
+    const isWaiting = this.outbox?.deliveries || record.tasks || alarm?.attempts !== undefined
     const graceMs = hasExpired(record, wallMs) ? host.receiptGraceMs(entity.slot) : 0
     host.wakes.snooze(entity.key, isWaiting ? SNOOZE_MS : graceMs, untilAlarmMs)
     this.release(job, record)
@@ -325,6 +340,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     // Destroying an entity that has no stored state changes nothing.
     if (state === '' && record.state === '' && !isAlarmChanged && !messages) return false
     record.state = state
+    if (state === '') record.tasks &&= undefined
     record.version = this.definition.version
     if (isAlarmChanged) {
       record.alarm = alarmAt === undefined ? undefined : { at: alarmAt }
@@ -417,7 +433,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
   commit(): void {
     const { host, entity } = this
     const record = this.record as EntityRecord
-    const { outbox, alarm } = record
+    const { outbox, alarm, tasks } = record
     const row = this.isDirty ? this.encode(record) : undefined
     const startedAt = host.now()
     this.isDirty = false
@@ -437,6 +453,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
       if (entity.soloTurns > 0) entity.soloTurns -= this.committing.filter(isJob).length
       this.reporter.committed(entity, row !== undefined)
       if (alarm !== undefined && this.alarm === undefined) host.wakes.expect(entity.key, alarm.at)
+      host.tasks.confirmed(entity.key, tasks)
       for (const waiter of this.committing.splice(0)) waiter.resolve(waiter.outcome)
       if (outbox.length > 0 || this.outbox !== undefined) this.openOutbox(record).committed(outbox)
       this.storeFinished()

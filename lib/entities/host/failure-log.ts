@@ -10,11 +10,12 @@ const MAX_MESSAGE_LENGTH = 1_024
  * - `call`: A method has thrown, has timed out, or has left a stray error.
  * - `alarm`: The alarm has failed, or has not finished before a crash.
  * - `message`: A message in the entity's outbox cannot be delivered.
+ * - `task`: A task cannot start or has crashed repeatedly, or its callback has failed.
  * - `commit`: The store does not accept the entity's record.
  * - `record`: The stored record is damaged, or has a newer format.
  * - `version`: The stored state has a higher version than the owner's code.
  */
-export type FailureKind = 'call' | 'alarm' | 'message' | 'commit' | 'record' | 'version'
+export type FailureKind = 'call' | 'alarm' | 'message' | 'task' | 'commit' | 'record' | 'version'
 
 /** The consecutive failures of one kind of one entity. Times are milliseconds since the Unix epoch. */
 export interface EntityFailure {

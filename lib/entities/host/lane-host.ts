@@ -1,7 +1,7 @@
 import type { GyreError } from '../../base/error.js'
 import type { Histogram } from '../../membership/core/index.js'
 import type { SlotContext } from '../../index.js'
-import type { Call, Outcome } from '../calls/call.js'
+import type { Outcome } from '../calls/call.js'
 import type { DurableSequence } from '../calls/call-sequence.js'
 import type { Deadlines } from '../calls/deadlines.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
@@ -10,6 +10,7 @@ import type { EntityRow, EntityTable } from '../stores/entity-store.js'
 import type { HandoffGuard } from './handoff-guard.js'
 import type { OutboxHost } from './outbox.js'
 import type { SocketEvent, SocketRegistry } from './socket-registry.js'
+import type { TaskCall, TaskService } from './task-hooks.js'
 import type { TurnReporter } from './turn-reporter.js'
 import type { TurnTrace, TurnTracing } from './turn-tracing.js'
 import type { WakeScheduler } from './wake-scheduler.js'
@@ -25,7 +26,7 @@ export type Rewrite = (row: EntityRow | undefined) => EntityRecord
 
 /** A call that has been admitted on the owner. */
 export interface Job extends Waiter {
-  readonly call: Call
+  readonly call: TaskCall
   readonly own: SlotContext
   readonly endsAt: number
   /** Whether the job only runs the alarm if it is due, and resumes the entity's other work. */
@@ -66,6 +67,7 @@ export interface LaneHost extends OutboxHost {
   readonly sockets: SocketRegistry
   readonly wakes: WakeScheduler
   readonly handoffs: HandoffGuard
+  readonly tasks: TaskService
   readonly reporter: TurnReporter
   readonly tracing: TurnTracing | undefined
   /** The durations of the commits that have changed a row. */

@@ -23,10 +23,17 @@ export interface SocketEvent {
 
 /** The connections of each entity. They do not depend on whether the entity is active. */
 export class SocketRegistry {
+  /** The connections whose `onConnect` has not been committed. */
+  readonly joining: WeakSet<Connection> = new WeakSet()
   private readonly byKey = new Map<string, Set<Connection>>()
 
   of(key: string): Connection[] {
     return [...(this.byKey.get(key) ?? [])]
+  }
+
+  /** Returns the connections that may receive output that does not wait for a commit. */
+  accepted(key: string): Connection[] {
+    return this.of(key).filter((connection) => !this.joining.has(connection))
   }
 
   add(key: string, connection: Connection): void {
@@ -37,6 +44,15 @@ export class SocketRegistry {
     const connections = this.byKey.get(key)
     if (connections?.delete(connection) && connections.size === 0) this.byKey.delete(key)
   }
+}
+
+/** @throws GyreError `BAD_VALUE` */
+export function encodeMessage(data: string | Uint8Array): Uint8Array {
+  if (data instanceof Uint8Array || (typeof data === 'string' && data.isWellFormed())) {
+    return Buffer.from(data)
+  }
+  const expected = 'a string without lone surrogates, or a Uint8Array'
+  throw new GyreError('BAD_VALUE', `expected a socket message to be ${expected}`)
 }
 
 /** Holds back what one turn sends to sockets until the turn is committed. */
@@ -60,7 +76,11 @@ export class SocketOutput {
    * first turn, so it receives exactly the broadcasts that the state of that turn does not reflect.
    */
   begin({ connection, method, args }: SocketEvent): unknown[] {
-    if (method === 'onConnect') this.registry.add(this.key, connection)
+    if (method === 'onConnect') {
+      this.registry.add(this.key, connection)
+      this.registry.joining.add(connection)
+      this.actions.push([[connection], () => this.registry.joining.delete(connection)])
+    }
     if (method === 'onClose') this.registry.delete(this.key, connection)
     return [this.handleOf(connection), ...args]
   }
@@ -71,6 +91,13 @@ export class SocketOutput {
 
   broadcast(data: string | Uint8Array): void {
     if (this.allows('broadcast')) this.send(this.registry.of(this.key), data)
+  }
+
+  /** Runs an action on the connection of a socket when the output is released. */
+  defer(socket: EntitySocket, action: (connection: Connection) => void): void {
+    const [connection] = [...this.handles].find(([, handle]) => handle === socket) ?? []
+    if (connection === undefined) throw badOption('expected a socket of this turn')
+    if (this.allows('a method of a socket')) this.actions.push([[connection], action])
   }
 
   /** Releases the output. If the commit's outcome is unknown, the receivers must reconnect instead. */
@@ -97,11 +124,7 @@ export class SocketOutput {
   private send(connections: Connection[], data: string | Uint8Array): void {
     if (!this.allows('a method of a socket')) return
     const isBinary = data instanceof Uint8Array
-    if (!isBinary && !(typeof data === 'string' && data.isWellFormed())) {
-      const expected = 'a string without lone surrogates, or a Uint8Array'
-      throw new GyreError('BAD_VALUE', `expected a socket message to be ${expected}`)
-    }
-    const bytes = Buffer.from(data)
+    const bytes = encodeMessage(data)
     this.actions.push([connections, (connection) => connection.write(bytes, isBinary)])
   }
 

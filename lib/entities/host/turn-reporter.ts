@@ -20,7 +20,10 @@ export type HostCounters = Record<
   | 'messagesRetried'
   | 'messagesDropped'
   | 'commitsFailed'
-  | 'strayErrors',
+  | 'strayErrors'
+  | 'tasks'
+  | 'tasksRestarted'
+  | 'tasksFailed',
   number
 >
 

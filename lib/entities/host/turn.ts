@@ -3,7 +3,6 @@ import { CrashLimit } from '../../base/crash-limit.js'
 import { GyreError, badOption } from '../../base/error.js'
 import { formatValue } from '../../base/option-validation.js'
 import {
-  type Call,
   EarlyStartError,
   FLAG,
   MAX_TIME_MS,
@@ -26,6 +25,7 @@ import type { TurnPart, TurnPartClass } from '../definition/turn-part.js'
 import type { EntityRecord, OutboxMessage } from '../records/entity-record.js'
 import { type SocketEvent, SocketOutput, type SocketRegistry } from './socket-registry.js'
 import type { Invoke } from '../client/stub-factory.js'
+import type { Identity, TaskCall, TaskService } from './task-hooks.js'
 import { type StrayVerdict, type TurnScope, outsideTurn, turns } from './turn-context.js'
 import type { TurnReporter } from './turn-reporter.js'
 import type { TurnTracing } from './turn-tracing.js'
@@ -53,9 +53,6 @@ export interface Receiver {
 /** The receivers, by the objects that `entities()` has returned. */
 export const receivers: WeakMap<object, Receiver> = new WeakMap()
 
-/** The part of a call's identity that its nested calls inherit. */
-export type Identity = Pick<Call, 'caller' | 'seq' | 'rootFloor' | 'flags' | 'finished'>
-
 /** The lane in which a turn runs. */
 export interface TurnOwner {
   readonly definition: EntityDefinition
@@ -63,6 +60,7 @@ export interface TurnOwner {
   readonly sockets: SocketRegistry
   readonly reporter: TurnReporter
   readonly tracing: TurnTracing | undefined
+  readonly tasks: TaskService
   /** Resolves once the state on which the turn is based is committed and known to be current. */
   beforeNestedCall(): Promise<Identity>
   /** Called once when a turn has ended for which `run` returned false. */
@@ -75,7 +73,7 @@ export interface TurnOwner {
  * outlives its turn cannot affect the entity.
  */
 export class Turn implements TurnContext, TurnScope {
-  readonly call: Call
+  readonly call: TaskCall
   readonly endsAt: number
   position = 0
   /** The encoded result or the error. It is undefined until the method has returned or failed. */
@@ -121,7 +119,7 @@ export class Turn implements TurnContext, TurnScope {
   private hasReportedLateness = false
   private lastStray: readonly [error: unknown, verdict: StrayVerdict] | undefined
 
-  constructor(owner: TurnOwner, call: Call, endsAt: number, alarmAt: number | undefined) {
+  constructor(owner: TurnOwner, call: TaskCall, endsAt: number, alarmAt: number | undefined) {
     this.owner = owner
     this.call = call
     this.endsAt = endsAt
@@ -321,7 +319,8 @@ export class Turn implements TurnContext, TurnScope {
       this.before = isCurrent ? state : this.encodeState()
       // The copy keeps the method from changing an initial state that instances share.
       if (!isCurrent) entity.state = codec.decode(this.before)
-      const body = (definition.Class.prototype as Record<string, unknown>)[method]
+      const body =
+        this.call.task?.body ?? (definition.Class.prototype as Record<string, unknown>)[method]
       // The handlers of sockets are optional.
       if (body === undefined && event !== undefined) return this.succeed(undefined)
       if (typeof body !== 'function') throw new TypeError(`the class has no method "${method}"`)
@@ -350,7 +349,7 @@ export class Turn implements TurnContext, TurnScope {
     return withMigrationHint(failure, this.initial, () => codec.decode(this.before))
   }
 
-  private openOutput(): SocketOutput {
+  openOutput(): SocketOutput {
     const allows = (action: string): boolean => this.allows(action)
     return (this.output ??= new SocketOutput(this.owner.sockets, this.key, allows))
   }

@@ -1,8 +1,13 @@
 import { createHash } from 'node:crypto'
 import { errorMessage } from '../../base/error.js'
-import type { EntityDetails, EntityMessage } from '../definition/operation-types.js'
+import type {
+  EntityDetails,
+  EntityMessage,
+  EntityTaskDetails,
+} from '../definition/operation-types.js'
 import { type EntityRecord, type OutboxMessage, emptyRecord } from '../records/entity-record.js'
 import { parseRecord } from '../records/record-parser.js'
+import type { StoredTask } from '../records/stored-tasks.js'
 import { CODEC_MARK } from '../records/value-codec.js'
 import type { EntityRow } from '../stores/entity-store.js'
 
@@ -18,7 +23,7 @@ export function describeRow(row: EntityRow | undefined): StoredDetails {
   } catch (error) {
     const data = row.data.slice(0, MAX_UNREADABLE_LENGTH)
     const unreadable = { reason: errorMessage(error), data }
-    return { exists: true, stateBytes: 0, outbox: [], unreadable }
+    return { exists: true, stateBytes: 0, outbox: [], tasks: [], unreadable }
   }
 }
 
@@ -32,12 +37,22 @@ function describeRecord(record: EntityRecord): StoredDetails {
     stateBytes: Buffer.byteLength(text),
     ...(alarm && { alarm: { at: alarm.at, failures: alarm.failures ?? 0 } }),
     outbox: outbox.map(describeMessage),
+    tasks: Object.entries(record.tasks ?? {}).flatMap(([name, list]) => {
+      return list.map((task) => describeTask(name, task))
+    }),
   }
 }
 
 function describeMessage(message: OutboxMessage): EntityMessage {
   const { type, key, method, args } = message
   return { id: messageId(message), type, key, method, args: args.map(withoutMark) }
+}
+
+function describeTask(name: string, task: StoredTask): EntityTaskDetails {
+  const { args, startedAt, attempt, outcome, run, crashes = 0, failures = 0, retryAt } = task
+  const status = outcome?.status ?? (run === undefined ? 'waiting' : 'running')
+  const counts = { attempt, crashes, failures, ...(retryAt !== undefined && { retryAt }) }
+  return { name, status, args: args.map(withoutMark), startedAt, ...counts }
 }
 
 function withoutMark(text: string): string {

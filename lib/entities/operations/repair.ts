@@ -7,6 +7,7 @@ import type { EntityRepair } from '../definition/operation-types.js'
 import { type EntityRecord, emptyRecord } from '../records/entity-record.js'
 import { addReceipt, findOutcome } from '../records/receipts.js'
 import { parseRecord } from '../records/record-parser.js'
+import { mapTasks } from '../records/stored-tasks.js'
 import { CODEC_MARK } from '../records/value-codec.js'
 import type { EntityRow } from '../stores/entity-store.js'
 import { MESSAGE_ID, isEmpty, messageId } from './entity-details.js'
@@ -18,6 +19,8 @@ type Change =
 
 /** A validated repair. All attempts of one repair have the same `id`. */
 export type Repair = Change & { readonly id: string }
+
+const TARGETS = ['alarm', 'tasks', 'messages']
 
 const FIELDS = {
   retry: {},
@@ -41,9 +44,9 @@ export function prepareRepair(definition: EntityDefinition, request: EntityRepai
   }
   if (request.action !== 'cancel') return { id, action: request.action }
   const { target } = request
-  if (target === 'alarm' || target === 'messages' || (isString(target) && MESSAGE_ID.test(target)))
+  if (TARGETS.includes(target) || (isString(target) && MESSAGE_ID.test(target)))
     return { id, action: 'cancel', target }
-  const expected = '"alarm", "messages" or the id of a message'
+  const expected = '"alarm", "tasks", "messages" or the id of a message'
   throw badOption(`${context}: target: expected ${expected}, got ${formatValue(target)}`)
 }
 
@@ -95,20 +98,24 @@ function readRecord({ action }: Repair, row: EntityRow): EntityRecord | undefine
 
 /** Modifies the record, and returns whether the repair has found anything to change. */
 function change(record: EntityRecord, repair: Change, wallMs: number): boolean {
-  const { alarm, outbox } = record
+  const { alarm, outbox, tasks } = record
   switch (repair.action) {
     case 'retry': {
       // An alarm that has never failed is not waiting for a retry, and may be meant for next month.
       const hasFailed = alarm !== undefined && Boolean(alarm.failures)
       if (hasFailed) record.alarm = { ...alarm, at: wallMs }
-      return hasFailed || outbox.length > 0
+      record.tasks = mapTasks(tasks, (one) => (one.retryAt ? { ...one, retryAt: undefined } : one))
+      return hasFailed || outbox.length > 0 || record.tasks !== tasks
     }
     case 'cancel': {
       const { target } = repair
       if (target === 'alarm') record.alarm = undefined
+      else if (target === 'tasks') record.tasks = undefined
       else
         record.outbox = outbox.filter((one) => target !== 'messages' && target !== messageId(one))
-      return record.alarm !== alarm || record.outbox.length < outbox.length
+      return (
+        record.alarm !== alarm || record.tasks !== tasks || record.outbox.length < outbox.length
+      )
     }
     case 'replace':
       record.state = repair.state
@@ -116,7 +123,7 @@ function change(record: EntityRecord, repair: Change, wallMs: number): boolean {
       return true
     case 'delete': {
       const existed = !isEmpty(record)
-      Object.assign(record, { state: '', alarm: undefined, outbox: [] })
+      Object.assign(record, { state: '', alarm: undefined, outbox: [], tasks: undefined })
       return existed
     }
   }

@@ -1,6 +1,7 @@
 import type { Failure } from '../calls/failure.js'
 import type { FinishedCalls } from '../calls/finished-calls.js'
 import type { EntityRow } from '../stores/entity-store.js'
+import type { StoredTasks } from './stored-tasks.js'
 import { CODEC_MARK } from './value-codec.js'
 
 // docs/reference/entity-records.md specifies the format that this file writes.
@@ -84,7 +85,7 @@ export interface EntityRecord {
   /** The logs by name. The object is never empty, and is replaced instead of modified. */
   logs?: Readonly<Record<string, unknown>> | undefined
   /** The tasks by name. The object is never empty, and is replaced instead of modified. */
-  tasks?: Readonly<Record<string, unknown>> | undefined
+  tasks?: StoredTasks | undefined
 }
 
 export function emptyRecord(): EntityRecord {
@@ -122,7 +123,8 @@ function encodeReceipts({ caller, floor, expiresAt, list, finished }: CallerRece
 }
 
 /** Returns when the entity must deliver messages, run its alarm, or remove results or its record. */
-function wakeTimeOf({ state, alarm, receipts, outbox }: EntityRecord): number | undefined {
+function wakeTimeOf({ state, alarm, receipts, outbox, tasks }: EntityRecord): number | undefined {
+  if (tasks !== undefined) return 0
   // A new owner must report an unfinished attempt, although the alarm is not due yet.
   if (outbox.length > 0 || alarm?.attempts !== undefined) return 0
   let wakeAt = alarm?.at ?? Infinity

@@ -29,6 +29,11 @@ export function normalizeRecord(text: string): {
   for (const [, , outcome] of receipts.flatMap(({ list }) => list)) {
     if (typeof outcome === 'string') normalizeValue('a result in "receipts"', outcome)
   }
+  for (const { args, outcome } of Object.values(record.tasks ?? {}).flat()) {
+    checkSize('the list of arguments of a task', args.join(''))
+    for (const value of args) normalizeValue('an argument of a task', value)
+    if (outcome?.status === 'completed') normalizeValue('the result of a task', outcome.result)
+  }
   const row = rowOf(record, '')
   return {
     data: row?.data ?? JSON.stringify({ format: FORMAT, version, receipts }),

@@ -11,6 +11,7 @@ import {
   STATE_MEMBER,
   type StoredReceipts,
 } from './entity-record.js'
+import { isTaskList } from './stored-tasks.js'
 import { CODEC_MARK, checkJson } from './value-codec.js'
 
 /** The parsed members of a record, which have not been validated. */
@@ -51,7 +52,8 @@ export function parseRecord(data: string): EntityRecord {
   const decoded = receipts.map(decodeReceipts)
   const record: EntityRecord = { state, version, alarm, receipts: decoded, expiredUpTo, outbox }
   if (members.logs !== undefined) record.logs = readNamed('logs', members.logs, isPresent)
-  if (members.tasks !== undefined) record.tasks = readNamed('tasks', members.tasks, isPresent)
+  if (members.tasks !== undefined) record.tasks = readNamed('tasks', members.tasks, isTaskList)
+  expectValid('state', state !== '' || record.tasks === undefined)
   return record
 }
 

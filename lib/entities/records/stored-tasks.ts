@@ -1,0 +1,96 @@
+import { isCount, isString, isStrings } from '../calls/call.js'
+import { type Failure, isFailure } from '../calls/failure.js'
+
+/** How a task has ended. `result` is an encoded value. */
+export type StoredOutcome =
+  | { readonly status: 'completed'; readonly result: string }
+  | { readonly status: 'failed'; readonly error: Failure }
+  | { readonly status: 'stopped' | 'replaced' }
+
+/** A task, from the commit of its start until the commit of its callback. */
+export interface StoredTask {
+  readonly id: string
+  readonly args: readonly string[]
+  readonly startedAt: number
+  /** The number of the latest attempt of the function, or 0 if there has been none. */
+  readonly attempt: number
+  /** Present once the task has ended. The following fields then describe its callback. */
+  readonly outcome?: StoredOutcome | undefined
+  /** The id of the run that has claimed the task. A claim that outlives its owner reveals a crash. */
+  readonly run?: string | undefined
+  readonly crashes?: number | undefined
+  /** The number of consecutive attempts of the callback that have failed. */
+  readonly failures?: number | undefined
+  /** The earliest time of the next attempt. */
+  readonly retryAt?: number | undefined
+  /** The identity from which the nested calls of the callback derive their identities. */
+  readonly caller?: string | undefined
+  readonly seq?: number | undefined
+}
+
+/**
+ * The tasks of an entity by name, oldest first. Only the last task of a name can lack an outcome. The
+ * object is replaced instead of modified, so that a commit can remember its contents.
+ */
+export type StoredTasks = Readonly<Record<string, readonly StoredTask[]>>
+
+export function tasksNamed(tasks: StoredTasks | undefined, name: string): readonly StoredTask[] {
+  return tasks !== undefined && Object.hasOwn(tasks, name) ? tasks[name] : []
+}
+
+/** Returns a copy in which `name` has these tasks, or undefined if no task is left. */
+export function withTasks(
+  tasks: StoredTasks | undefined,
+  name: string,
+  list: readonly StoredTask[],
+): StoredTasks | undefined {
+  const entries = Object.entries({ ...tasks, [name]: list }).filter(([, { length }]) => length > 0)
+  return entries.length > 0 ? Object.fromEntries(entries) : undefined
+}
+
+/** Passes every task through `change`. Returns the same object if no task has changed. */
+export function mapTasks(
+  tasks: StoredTasks | undefined,
+  change: (task: StoredTask) => StoredTask,
+): StoredTasks | undefined {
+  let result = tasks
+  for (const [name, list] of Object.entries(tasks ?? {})) {
+    const changed = list.map(change)
+    if (changed.some((task, at) => task !== list[at])) result = withTasks(result, name, changed)
+  }
+  return result
+}
+
+/** Returns a task that has ended. `run` claims its callback. */
+export function withOutcome(
+  { id, args, startedAt, attempt }: StoredTask,
+  outcome: StoredOutcome,
+  run: string | undefined,
+): StoredTask {
+  return { id, args, startedAt, attempt, outcome, run }
+}
+
+/** Validates the tasks of one name. */
+export function isTaskList(list: unknown): list is StoredTask[] {
+  if (!Array.isArray(list) || list.length === 0 || !list.every(isTask)) return false
+  const hasUniqueIds = new Set(list.map(({ id }) => id)).size === list.length
+  return hasUniqueIds && list.slice(0, -1).every(({ outcome }) => outcome !== undefined)
+}
+
+function isTask(task: unknown): task is StoredTask {
+  const { id, args, startedAt, attempt, outcome, run = '', caller, seq } = Object(task)
+  const { crashes = 0, failures = 0, retryAt = 0 } = Object(task)
+  return (
+    [id, run].every(isString) &&
+    isStrings(args) &&
+    [startedAt, attempt, crashes, failures, retryAt].every(isCount) &&
+    (caller === undefined || (isString(caller) && isCount(seq))) &&
+    (outcome === undefined || isOutcome(outcome))
+  )
+}
+
+function isOutcome(outcome: unknown): boolean {
+  const { status, result, error } = Object(outcome)
+  if (status === 'completed') return isString(result)
+  return status === 'failed' ? isFailure(error) : status === 'stopped' || status === 'replaced'
+}

@@ -1,0 +1,144 @@
+import { badOption } from '../../base/error.js'
+import { formatValue } from '../../base/option-validation.js'
+import {
+  Entity,
+  type EntitySocket,
+  type EnvOf,
+  type HOOK_NAMES,
+  isConstructing,
+  turnOf,
+} from '../definition/entity.js'
+import { declare } from './task-declarations.js'
+import { TurnTasks } from './turn-tasks.js'
+
+const NAME = /^[\w.-]{1,64}$/
+
+/**
+ * Unlike `EntityStub`, this type does not examine every field to find the methods. The type of the
+ * field that holds a task would otherwise depend on itself.
+ */
+type TaskStub<E> = {
+  readonly [K in Exclude<keyof E, 'state' | (typeof HOOK_NAMES)[number]>]: E[K] extends (
+    ...args: infer A
+  ) => infer R
+    ? (...args: A) => Promise<Awaited<R>>
+    : never
+}
+
+/** Keeps TypeScript from inferring the polymorphic type `this`, whose methods are unknown. */
+type NotInferred<T> = [T][T extends unknown ? 0 : never]
+
+/** The first argument of a task's function. `E` is the class of the task's entity. */
+export interface TaskContext<E> {
+  /**
+   * A stub for the task's entity. Its calls are rejected with the signal's reason once this run has
+   * been stopped, replaced or moved.
+   */
+  readonly self: TaskStub<E>
+  /** The key of the entity. */
+  readonly key: string
+  /** The `env` option of the member on which the task is running. */
+  readonly env: EnvOf<E>
+  /** Aborted when the task ends, is stopped or replaced, or when its entity is destroyed or moves. */
+  readonly signal: AbortSignal
+  /** Starts at 1, and is higher after each crash or handoff. */
+  readonly attempt: number
+  /**
+   * Sends a message to the entity's WebSockets immediately. The message is not stored.
+   * @throws GyreError `BAD_VALUE`
+   */
+  readonly broadcast: (data: string | Uint8Array) => void
+}
+
+/** How a task has ended. `args` are the arguments with which it was started. */
+export type TaskOutcome<Args, Result> = { readonly args: Args } & (
+  | { readonly status: 'completed'; readonly result: Result; readonly error?: undefined }
+  | { readonly status: 'failed'; readonly result?: undefined; readonly error: Error }
+  | {
+      readonly status: 'stopped' | 'replaced'
+      readonly result?: undefined
+      readonly error?: undefined
+    }
+)
+
+/**
+ * Long work that runs on an entity's owner, outside its turns, and starts again on the next owner
+ * after a crash or a handoff. Declare a task in a field of the entity.
+ *
+ * @example
+ * class Video extends Entity {
+ *   state = { url: null }
+ *   render = new EntityTask(this, 'render', renderVideo, ({ result }) => {
+ *     this.state.url = result ?? null
+ *   })
+ *   publish(script) {
+ *     this.render.start(script)
+ *   }
+ * }
+ */
+export class EntityTask<E extends Entity, Args extends unknown[], Result> {
+  readonly #entity: Entity
+  readonly #name: string
+  readonly #isField = isConstructing()
+
+  /**
+   * `name` is stored, and consists of 1 to 64 letters, digits, dots, hyphens and underscores. `work`
+   * receives a `TaskContext` and the arguments of `start`. `onEnd` runs as a turn when the task has
+   * ended, and is retried until that turn is committed.
+   * @throws GyreError `BAD_OPTION`
+   */
+  constructor(
+    entity: NotInferred<E>,
+    name: string,
+    work: (context: TaskContext<E>, ...args: Args) => Result | PromiseLike<Result>,
+    onEnd: (outcome: TaskOutcome<Args, Result>) => unknown = () => {},
+  ) {
+    if (!((entity as unknown) instanceof Entity))
+      throw badOption('EntityTask: expected `this` of an entity first')
+    if (typeof name !== 'string' || !NAME.test(name)) {
+      const expected = 'a name of 1 to 64 letters, digits, dots, hyphens and underscores'
+      throw badOption(`EntityTask: expected ${expected}, got ${formatValue(name)}`)
+    }
+    if (typeof work !== 'function' || typeof onEnd !== 'function') {
+      throw badOption(`EntityTask "${name}": expected a function for the work and for the callback`)
+    }
+    this.#entity = entity
+    this.#name = name
+    declare(entity, name, { work, onEnd })
+  }
+
+  /** Whether the task has been started and has not ended. It may still be waiting for its turn to run. */
+  get isRunning(): boolean {
+    return this.#tasks.isRunning(this.#name)
+  }
+
+  /**
+   * Starts the task once the current call is committed. A task of this name that is still running is
+   * replaced.
+   * @throws GyreError `BAD_VALUE`, `MESSAGE_TOO_LARGE`
+   */
+  start(...args: Args): void {
+    this.#tasks.start(this.#name, args)
+  }
+
+  /** Stops the task once the current call is committed. Returns false if the task is not running. */
+  stop(): boolean {
+    return this.#tasks.stop(this.#name)
+  }
+
+  /**
+   * Sends a socket what the current attempt has broadcast so far, once the current call is committed.
+   * Call it in `onConnect`. Beyond 256 KiB, only the first message and the latest messages are sent.
+   * @throws GyreError `BAD_OPTION`
+   */
+  replay(socket: EntitySocket): void {
+    this.#tasks.replay(this.#name, socket)
+  }
+
+  get #tasks(): TurnTasks {
+    const turn = turnOf(this.#entity)
+    if (this.#isField && !isConstructing()) return turn.part(TurnTasks)
+    const advice = 'declare it in a field, and use it in methods instead of the constructor'
+    throw badOption(`the task "${this.#name}" cannot be used here; ${advice}`)
+  }
+}

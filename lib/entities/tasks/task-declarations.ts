@@ -1,0 +1,48 @@
+import { badOption } from '../../base/error.js'
+import type { Call } from '../calls/call.js'
+import { type Entity, construct } from '../definition/entity.js'
+import type { EntityHost } from '../host/entity-host.js'
+import { Turn, type TurnOwner } from '../host/turn.js'
+import { turns } from '../host/turn-context.js'
+
+/** The function and the callback that an `EntityTask` was constructed with. */
+interface Declaration {
+  readonly work: (context: never, ...args: never) => unknown
+  readonly onEnd: (outcome: never) => unknown
+}
+
+export type TaskFunction = (context: object, ...args: unknown[]) => unknown
+
+const declarations = new WeakMap<Entity, Map<string, Declaration>>()
+
+/** @throws GyreError `BAD_OPTION` */
+export function declare(entity: Entity, name: string, declaration: Declaration): void {
+  const byName = declarations.get(entity) ?? new Map<string, Declaration>()
+  if (byName.has(name)) throw badOption(`two tasks have the name "${name}"; rename one of them`)
+  declarations.set(entity, byName.set(name, declaration))
+}
+
+/** @throws GyreError `BAD_OPTION` */
+export function declarationOf(entity: Entity, name: string): Declaration {
+  const declaration = declarations.get(entity)?.get(name)
+  if (declaration !== undefined) return declaration
+  throw badOption(`the class declares no task "${name}"; finish the deployment, or cancel the task`)
+}
+
+/**
+ * Returns the function of a task. It comes from an instance whose turn is already over, because an
+ * arrow function could otherwise read stale state through `this`.
+ * @throws GyreError `BAD_OPTION`, or the error of the class's constructor
+ */
+export function functionOf(host: EntityHost, key: string, name: string): TaskFunction {
+  const owner = Object.assign(Object.create(host) as TurnOwner, { turnEnded: () => {} })
+  const turn = new Turn(owner, { key, method: 'constructor' } as Call, 0, undefined)
+  turn.hasReturned = true
+  const entity = turns.run(turn, () => construct(host.definition.Class, turn))
+  const get = (): never => {
+    throw badOption('a task cannot use this.state; call a method through self instead')
+  }
+  Object.defineProperty(entity, 'state', { get, set: get })
+  Object.defineProperty(turn, 'record', { get })
+  return declarationOf(entity, name).work as TaskFunction
+}

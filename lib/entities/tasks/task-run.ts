@@ -1,0 +1,117 @@
+import { GyreError, errorMessage } from '../../base/error.js'
+import type { Expiring } from '../calls/deadlines.js'
+import { failureOf } from '../calls/failure.js'
+import type { EntityHost } from '../host/entity-host.js'
+import { type StrayVerdict, type TurnScope, outsideTurn, turns } from '../host/turn-context.js'
+import type { StoredOutcome } from '../records/stored-tasks.js'
+
+/** How long after an abort an exception is blamed on the run, because streams fail asynchronously. */
+const ABORT_ERRORS_MS = 1_000
+
+/** Calls a task's function, contains its stray errors, and limits the wait for it after an abort. */
+export class TaskRun implements TurnScope {
+  /** A task is not a turn, so its calls to other entities are ordinary calls. */
+  readonly hasReturned = true
+  /** Resolves once the function has settled, or has ignored its signal for too long. */
+  readonly finished: Promise<void>
+  private readonly host: EntityHost
+  private readonly key: string
+  private readonly name: string
+  private readonly title: string
+  private readonly control = new AbortController()
+  private settle!: (outcome: StoredOutcome) => void
+  private finish!: () => void
+  /** The limit on the wait for the function after an abort. */
+  private patience: Expiring | undefined
+  private hasSettled = false
+  private abortedAt = -Infinity
+  private lastStray: readonly [error: unknown, verdict: StrayVerdict] | undefined
+
+  constructor(host: EntityHost, key: string, name: string, title: string) {
+    this.host = host
+    this.key = key
+    this.name = name
+    this.title = title
+    this.finished = new Promise((resolve) => (this.finish = resolve))
+  }
+
+  get signal(): AbortSignal {
+    return this.control.signal
+  }
+
+  /** Whether the function is running, and its outcome is still wanted. */
+  get isActive(): boolean {
+    return !this.hasSettled && !this.signal.aborted
+  }
+
+  /** Resolves with the outcome. A stray error or an abort determines it before the function does. */
+  start(work: () => unknown): Promise<StoredOutcome> {
+    const { definition, deadlines, tracing } = this.host
+    const call = async (): Promise<StoredOutcome> => {
+      try {
+        const result = definition.codec.encode(await work(), this.name, 'result')
+        return { status: 'completed', result }
+      } catch (error) {
+        return { status: 'failed', error: failureOf(error) }
+      }
+    }
+    const enter = (): Promise<StoredOutcome> => turns.run(this, call)
+    return new Promise((resolve) => {
+      this.settle = resolve
+      void (tracing?.untraced.run(enter) ?? enter()).then((outcome) => {
+        this.hasSettled = true
+        if (this.patience !== undefined) deadlines.delete(this.patience)
+        this.finish()
+        return resolve(outcome)
+      })
+    })
+  }
+
+  abort(reason: GyreError): void {
+    const { host } = this
+    if (this.signal.aborted) return
+    this.abortedAt = host.now()
+    this.settle({ status: 'stopped' })
+    if (!this.hasSettled) {
+      const endsAt = this.abortedAt + host.definition.timeoutMs
+      host.deadlines.add((this.patience = { endsAt, position: 0, expire: () => this.giveUp() }))
+    }
+    // The error of a listener is then a stray error of this run.
+    turns.run(this, () => this.control.abort(reason))
+  }
+
+  /** Connections inherit the context of a run, so a later exception may not be the run's fault. */
+  judgeStrayError(error: unknown, isRejection: boolean): StrayVerdict {
+    const { host } = this
+    if (this.lastStray !== undefined && this.lastStray[0] === error) return this.lastStray[1]
+    const isRecent = !this.hasSettled || host.now() - this.abortedAt < ABORT_ERRORS_MS
+    const isContained = host.definition.containErrors && (isRejection || isRecent)
+    this.lastStray = [error, isContained ? 'contained' : 'fatal']
+    // After an abort, every call through `self` that nobody awaits is rejected with the reason.
+    const isExpected = this.signal.aborted && error === this.signal.reason
+    if (isContained && !isExpected) outsideTurn(() => this.contain(error))
+    return this.lastStray[1]
+  }
+
+  private contain(cause: unknown): void {
+    const advice = 'await every promise that the function starts, or handle its error'
+    const problem = `${this.title} left an error unhandled: ${errorMessage(cause)}; ${advice}`
+    const error = new GyreError('HANDLER_FAILED', problem, { cause })
+    this.host.counters.strayErrors++
+    this.report(error)
+    if (!this.isActive) return
+    this.settle({ status: 'failed', error: failureOf(cause) })
+    this.abort(error)
+  }
+
+  private giveUp(): void {
+    const problem = `${this.title} is still running, although it was aborted timeoutMs ago`
+    this.report(new GyreError('DEADLINE', `${problem}; make the function observe its signal`))
+    this.finish()
+  }
+
+  private report(error: GyreError): void {
+    this.host.failures.add(this.key, 'call', error.message)
+    this.host.fault(error)
+  }
+}

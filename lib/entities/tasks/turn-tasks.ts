@@ -1,0 +1,101 @@
+import { randomId } from '../calls/call-sequence.js'
+import { errorOf } from '../calls/failure.js'
+import type { EntitySocket } from '../definition/entity.js'
+import type { TurnPart } from '../definition/turn-part.js'
+import type { Turn } from '../host/turn.js'
+import type { EntityRecord } from '../records/entity-record.js'
+import {
+  type StoredOutcome,
+  type StoredTask,
+  type StoredTasks,
+  tasksNamed,
+  withOutcome,
+  withTasks,
+} from '../records/stored-tasks.js'
+import { MAX_VALUE_BYTES } from '../records/value-codec.js'
+
+/** The most ended tasks of one name that wait for their callbacks before a start must wait too. */
+const MAX_WAITING_CALLBACKS = 64
+
+/** Collects what one turn does to the tasks of its entity. */
+export class TurnTasks implements TurnPart {
+  private readonly turn: Turn
+  private readonly before: StoredTasks | undefined
+  private tasks: StoredTasks | undefined
+
+  constructor(turn: Turn) {
+    this.turn = turn
+    this.tasks = this.before = turn.record.tasks
+  }
+
+  isRunning(name: string): boolean {
+    return tasksNamed(this.tasks, name).some(({ outcome }) => outcome === undefined)
+  }
+
+  start(name: string, values: readonly unknown[]): void {
+    const { turn } = this
+    const { definition, tasks: service } = turn.owner
+    if (!turn.allows(`${name}.start`)) return
+    const args = turn.limited(() => definition.codec.encodeArguments(values, `${name}.start`))
+    const run = service.claimFor(turn.key, false)
+    const attempt = run === undefined ? 0 : 1
+    const task = { id: randomId(), args, startedAt: service.wallMs(), attempt, run }
+    this.tasks = withTasks(this.tasks, name, [...this.ended(name, 'replaced'), task])
+  }
+
+  stop(name: string): boolean {
+    if (!this.turn.allows(`${name}.stop`) || !this.isRunning(name)) return false
+    this.tasks = withTasks(this.tasks, name, this.ended(name, 'stopped'))
+    return true
+  }
+
+  replay(name: string, socket: EntitySocket): void {
+    const { turn } = this
+    turn.openOutput().defer(socket, (to) => turn.owner.tasks.replay(turn.key, name, to))
+  }
+
+  /** Removes the oldest task of a name, which has ended, and returns the argument of its callback. */
+  takeOutcome(name: string): object {
+    const { codec } = this.turn.owner.definition
+    const [task, ...later] = tasksNamed(this.tasks, name)
+    const outcome = task.outcome as StoredOutcome
+    this.tasks = withTasks(this.tasks, name, later)
+    return {
+      status: outcome.status,
+      args: task.args.map((text) => codec.decode(text)),
+      ...(outcome.status === 'completed' && { result: codec.decode(outcome.result) }),
+      ...(outcome.status === 'failed' && { error: errorOf(outcome.error) }),
+    }
+  }
+
+  /** Only a turn that lengthens a full list waits, so a callback can always start its task again. */
+  obstacle(): string | undefined {
+    const { before, tasks } = this
+    if (tasks === before || this.turn.isDestroyed) return undefined
+    const name = Object.keys(tasks ?? {}).find((one) => {
+      const earlier = tasksNamed(before, one)
+      return tasksNamed(tasks, one).length > earlier.length && isFull(earlier)
+    })
+    return name && `too many callbacks of the task "${name}" are waiting`
+  }
+
+  apply(record: EntityRecord): boolean {
+    if (this.tasks === this.before || this.turn.isDestroyed) return false
+    record.tasks = this.tasks
+    return true
+  }
+
+  /** Returns the tasks of a name after the running task, if there is one, has ended. */
+  private ended(name: string, status: 'stopped' | 'replaced'): StoredTask[] {
+    const { owner, key } = this.turn
+    return tasksNamed(this.tasks, name).map((task) => {
+      return task.outcome ? task : withOutcome(task, { status }, owner.tasks.claimFor(key, true))
+    })
+  }
+}
+
+function isFull(list: readonly StoredTask[]): boolean {
+  const ended = list.filter(({ outcome }) => outcome !== undefined)
+  if (ended.length >= MAX_WAITING_CALLBACKS) return true
+  return Buffer.byteLength(JSON.stringify(ended)) > MAX_VALUE_BYTES
+}
