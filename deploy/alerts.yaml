@@ -186,6 +186,17 @@ groups:
             Calls to the member's entities fail unless other members have taken over its slots. Run
             gyre status --all, and check the database and the member's connection to it.
           runbook: docs/operations/runbooks.md#gyredatabaseunreachable
+      - alert: GyreStoresDiffer
+        expr: >
+          max by (namespace, job, cluster, exported_cluster) (gyre_trouble{code="STORES_DIFFER"})
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: Members store the same entities in different databases
+          description: >-
+            An entity changes its state when it moves between these members. Run gyre status --all
+            to find out which members differ, and connect them to the same database.
+          runbook: docs/operations/runbooks.md#gyrestoresdiffer
       - alert: GyreBackupStalled
         expr: >
           max by (namespace, job, cluster, exported_cluster, member) (

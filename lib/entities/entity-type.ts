@@ -10,6 +10,7 @@ import type { EntityTable } from './stores/entity-store.js'
 import type { Deliver } from './host/outbox.js'
 import { StoreCheck } from './stores/store-check.js'
 import { StoreMonitor } from './stores/store-monitor.js'
+import { TokenCheck } from './stores/token-check.js'
 import { type Invoke, stubFactory } from './client/stub-factory.js'
 import { watchStrayErrors } from './host/stray-errors.js'
 import { type Receiver, currentTurn } from './host/turn.js'
@@ -41,6 +42,7 @@ export class EntityType implements Receiver {
   private readonly deadlines: Deadlines
   private readonly client: EntityClient
   private readonly monitor: StoreMonitor
+  private readonly tokenCheck: TokenCheck | undefined
 
   constructor(cluster: Cluster, ring: ClusterRing, definition: EntityDefinition) {
     const deadlines = new Deadlines(ring.peers.clock)
@@ -52,6 +54,8 @@ export class EntityType implements Receiver {
     this.deadlines = deadlines
     this.createStub = stubFactory(definition.methods)
     const storeCheck = new StoreCheck(ring, definition.store)
+    const { store } = definition
+    this.tokenCheck = store.shared === true ? new TokenCheck({ cluster, ring, store }) : undefined
     this.monitor = new StoreMonitor({ cluster, ring, table, deadlines })
     this.host = new EntityHost({
       definition,
@@ -65,6 +69,7 @@ export class EntityType implements Receiver {
       tick: () => {
         this.client.forgetDeparted()
         void storeCheck.update()
+        void this.tokenCheck?.update()
       },
     })
     const serve = this.host.serve.bind(this.host)
@@ -104,7 +109,7 @@ export class EntityType implements Receiver {
       gauges: { active: host.size, ...host.tasks.gauges() },
       counters: { ...client.counters, commits: commitMs.count, conflicts: host.conflicts },
       histograms: { commitMs },
-      problems: this.monitor.problems(),
+      problems: [...this.monitor.problems(), ...(this.tokenCheck?.problems() ?? [])],
     }
   }
 
@@ -134,7 +139,7 @@ export class EntityType implements Receiver {
     this.client.close()
     this.host.close()
     this.deadlines.close()
-    await this.table.close?.()
+    await Promise.all([this.tokenCheck?.close(), this.table.close?.()])
   }
 
   private readonly invoke: Invoke = (key, method, values) => {

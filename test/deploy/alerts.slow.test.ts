@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { Entity, entities } from '../../lib/entities/index.js'
+import { Entity, type EntityStore, entities } from '../../lib/entities/index.js'
 import type { Cluster } from '../../lib/index.js'
 import type { Fault } from '../../sim/index.js'
 import { fired, type Firing, RULES, tell } from '../support/shop.js'
@@ -271,6 +271,27 @@ t.test('GyreDatabaseUnreachable fires for a member without its database', { skip
     await shop.run(MINUTE, [])
   })
 })
+
+t.test(
+  'GyreStoresDiffer fires until the member with its own database stops',
+  { skip },
+  async (t) => {
+    await tell(t, 3, async (shop) => {
+      await shop.startAll(3)
+      for (const [index, cluster] of shop.running) {
+        const node = shop.world.node(index)
+        const open: EntityStore['open'] = (context) => {
+          return node.store.entities.open({ ...context, type: `${index === 2} ${context.type}` })
+        }
+        const options = { store: { shared: true, open }, ring: { slots: 16 } }
+        node.run(() => entities(cluster, 'carts', Cart, options))
+      }
+      await shop.run(2 * MINUTE, [['GyreStoresDiffer']])
+      await shop.remove(2)
+      await shop.run(MINUTE, [])
+    })
+  },
+)
 
 t.test('GyreEntitiesLost fires after both copies of a slot are lost', { skip }, async (t) => {
   await tell(t, 5, async (shop) => {

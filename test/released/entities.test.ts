@@ -1,6 +1,8 @@
-import { readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
+// @ts-expect-error -- The benchmarks have no type declarations.
+import { loadBuild } from '../../bench/entities/build.js'
 import { parseRecord } from '../../lib/entities/records/record-parser.js'
 import { FrameReader } from '../../lib/entities/stores/memory/frame.js'
 import { decodeEnvelope } from '../../lib/entities/stores/memory/message-codec.js'
@@ -91,7 +93,19 @@ for (const commit of RELEASES_WITH_ENTITIES) {
 
   const checkRollback = async (t: Test, store: StoreFactory): Promise<void> => {
     await withBank(today, store, 'writer', fillBank)
-    t.strictSame(await withBank(old, store, 'reader', readBank), BANK_CONTENTS, 'after a rollback')
+    // A member that is killed while it compares databases leaves such a token behind.
+    const token = { etag: 'left-token', data: '{}', wakeAt: 0 }
+    const tokens = (store(await loadBuild(today)) as any).open({ type: 'gyre:tokens' })
+    t.ok(await tokens.commit(token.etag, undefined, token))
+    const folder = t.testdir()
+    const contents = await withBank(old, store, 'reader', async (bank) => {
+      await exportBank(bank, folder)
+      return readBank(bank)
+    })
+    t.strictSame(contents, BANK_CONTENTS, 'after a rollback')
+    const exported = readdirSync(folder).map((file) => readFileSync(join(folder, file), 'utf8'))
+    t.match(exported.join(), 'payer')
+    t.notMatch(exported.join(), token.etag)
   }
 
   t.test(

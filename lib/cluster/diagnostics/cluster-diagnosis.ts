@@ -42,6 +42,7 @@ export interface Trouble {
     | 'ENTITIES_LOST'
     | 'POSSIBLE_LOSS'
     | 'SLOTS_WAITING'
+    | 'STORES_DIFFER'
   /**
    * Whether an operator needs to act. A problem is not urgent if it does not interrupt work, or if
    * it usually resolves itself.

@@ -74,6 +74,15 @@ export interface EntityStore {
    * @default 'a custom store'
    */
   readonly description?: string | undefined
-  /** Opens the table of one entity type. `entities()` calls this method once on each member. */
+  /**
+   * Whether all members are meant to use the same rows, as the clients of one database do. If true,
+   * the members verify this with temporary rows of the type `gyre:tokens`, and report a difference.
+   * @default false
+   */
+  readonly shared?: boolean | undefined
+  /**
+   * Opens the table of one entity type. `entities()` calls this method once on each member. If the
+   * store is `shared`, it also opens the type `gyre:tokens`, with the same ring.
+   */
   open(context: EntityStoreContext): EntityTable
 }

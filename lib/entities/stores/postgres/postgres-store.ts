@@ -55,6 +55,7 @@ export function postgresStore(options: PostgresStoreOptions): PostgresStore {
   return {
     schema: statements.schema,
     description: `the PostgreSQL table ${table}`,
+    shared: true,
     open: ({ type }) => new BatchedTable(new PostgresRows(query, statements, type), timeoutMs),
   }
 }

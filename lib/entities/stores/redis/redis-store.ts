@@ -54,6 +54,7 @@ export function redisStore(options: RedisStoreOptions): EntityStore {
   const timeoutMs = resolveTimeout(options.timeoutMs)
   return {
     description: `Redis with the prefix ${JSON.stringify(prefix)}`,
+    shared: true,
     open: ({ type }) => new BatchedTable(new RedisRows(evaluate, prefix, type), timeoutMs),
   }
 }

@@ -1,0 +1,179 @@
+import { randomUUID } from 'node:crypto'
+import { GyreError } from '../../base/error.js'
+import type { AdapterProblem, Cluster, ClusterRing } from '../../index.js'
+import type { EntityStore, EntityTable } from './entity-store.js'
+
+const TOPIC = 'entity-store-token'
+/** Tokens have an entity type of their own, so that no release lists, exports or wakes them. */
+const TOKEN_TYPE = 'gyre:tokens'
+const CHECK_INTERVAL_MS = 30_000
+/** The interval after a check that has found a difference, or that had no other owner to use. */
+const RECHECK_INTERVAL_MS = 2_000
+/** The interval after a check that has failed, and while a difference is being reported. */
+const RETRY_INTERVAL_MS = 10_000
+/** Fewer differences can occur while the members reconnect after a failover of the database. */
+const MIN_DIFFERENCES = 3
+const REQUEST_TIMEOUT_MS = 15_000
+/** The number of owners that a check tries, because members of earlier releases cannot respond. */
+const MAX_PEERS = 3
+/** After this time, any member deletes a token that a crash or an outage has left behind. */
+const TOKEN_LIFETIME_MS = 600_000
+const MAX_EXPIRED_TOKENS = 32
+
+/** The responses to a request, as the value of their only byte. */
+const [MISSING, FOUND, FAILED] = [0, 1, 2]
+
+interface TokenCheckDeps {
+  readonly cluster: Cluster
+  readonly ring: ClusterRing
+  readonly store: EntityStore
+}
+
+/**
+ * Detects members whose stores have the same description but different rows, such as two SQLite files
+ * or a database and its clone. A stored identity would not do, because a clone shares it.
+ *
+ *     this member   writes a random token ──┐                      ┌──► deletes the token
+ *     next owner                            └──► looks it up ──────┘
+ *
+ * The owners of slots form a cycle in the order of their ids, and each owner checks the next one. If
+ * the owners use several databases, at least one member of each database therefore notices.
+ */
+export class TokenCheck {
+  private readonly deps: TokenCheckDeps
+  private readonly stopServing: () => void
+  /** Opened on first use, because a single process never needs it. */
+  private tokens: EntityTable | undefined
+  private nextCheckAt = 0
+  /** The number of consecutive checks that have found a difference, and the peer of the latest. */
+  private differences = 0
+  private peer = ''
+
+  constructor(deps: TokenCheckDeps) {
+    this.deps = deps
+    this.stopServing = deps.ring.peers.handle(TOPIC, async (body) => {
+      return Uint8Array.of(await this.lookUp(String(Buffer.from(body))))
+    })
+  }
+
+  /** Runs a check if one is due. Call this method periodically. Never rejects. */
+  async update(): Promise<void> {
+    const { clock } = this.deps.ring.peers
+    if (clock.now() < this.nextCheckAt) return
+    // A store that never responds delays the next check by no more than this interval.
+    this.nextCheckAt = clock.now() + CHECK_INTERVAL_MS
+    const delayMs = await this.check().catch(() => RETRY_INTERVAL_MS)
+    this.nextCheckAt = clock.now() + delayMs
+  }
+
+  problems(): AdapterProblem[] {
+    if (this.differences < MIN_DIFFERENCES) return []
+    return [
+      {
+        code: 'STORES_DIFFER',
+        message: this.describe(),
+        effect: 'An entity changes its state when it moves between these members.',
+        help: 'Connect all members to the same database. A SQLite file serves only one host.',
+        urgent: true,
+        alert: 'GyreStoresDiffer',
+      },
+    ]
+  }
+
+  async close(): Promise<void> {
+    this.stopServing()
+    await this.tokens?.close?.()
+  }
+
+  /** Resolves with the delay before the next check. A failure of the store or a peer proves nothing. */
+  private async check(): Promise<number> {
+    const peers = this.nextOwners()
+    if (peers.length === 0) {
+      this.differences = 0
+      return RECHECK_INTERVAL_MS
+    }
+    const tokens = this.openTokens()
+    const token = randomUUID()
+    const wakeAt = this.deps.ring.peers.clock.wallMs() + TOKEN_LIFETIME_MS
+    await tokens.commit(token, undefined, { etag: token, data: '{}', wakeAt })
+    const { peer, response } = await this.requestLookUp(peers, token)
+    // If the token has gone from this member's own database, as after a failover, the peer may be right.
+    const wasStored = await tokens.commit(token, token, null)
+    if (!wasStored || response === FAILED) return RETRY_INTERVAL_MS
+    this.record(response === MISSING ? peer : undefined)
+    await this.deleteExpired(tokens)
+    if (this.differences === 0) return CHECK_INTERVAL_MS
+    return this.differences < MIN_DIFFERENCES ? RECHECK_INTERVAL_MS : RETRY_INTERVAL_MS
+  }
+
+  /** A member without slots is left out, because it may not be meant to have access to the store. */
+  private nextOwners(): string[] {
+    const { ring, cluster } = this.deps
+    if (ring.owned.length === 0 || ring.peers.members.length === 0) return []
+    const others = [...new Set(ring.slotOwners)]
+      .filter((id) => id !== '' && id !== cluster.id)
+      .sort()
+    const later = others.filter((id) => id > cluster.id)
+    return [...later, ...others].slice(0, Math.min(others.length, MAX_PEERS))
+  }
+
+  /** Resolves with the response of the first peer that supports the check, or with nothing. */
+  private async requestLookUp(
+    peers: readonly string[],
+    token: string,
+  ): Promise<{ readonly peer?: string; readonly response?: number }> {
+    const options = { timeoutMs: REQUEST_TIMEOUT_MS }
+    for (const peer of peers) {
+      try {
+        const [response] = await this.deps.ring.peers.request(
+          peer,
+          TOPIC,
+          Buffer.from(token),
+          options,
+        )
+        return { peer, response }
+      } catch (error) {
+        if ((error as GyreError).code !== 'NO_HANDLER') return { response: FAILED }
+      }
+    }
+    return {}
+  }
+
+  /** Uses a comparison, because a load may return outdated rows from a replica. */
+  private async lookUp(token: string): Promise<number> {
+    try {
+      return (await this.openTokens().commit(token, token)) ? FOUND : MISSING
+    } catch {
+      return FAILED
+    }
+  }
+
+  /** Records the outcome of a check. `peer` is undefined unless its store differs. */
+  private record(peer: string | undefined): void {
+    if (peer === undefined) {
+      this.differences = 0
+      return
+    }
+    this.peer = peer
+    if (++this.differences !== MIN_DIFFERENCES) return
+    const effect = 'so an entity changes its state when it moves between them'
+    const advice = 'connect all members to the same database, and use SQLite on only one host'
+    const message = `${this.describe()}, ${effect}; ${advice}`
+    this.deps.ring.peers.fault(new GyreError('RING_MISMATCH', message))
+  }
+
+  private async deleteExpired(tokens: EntityTable): Promise<void> {
+    const now = this.deps.ring.peers.clock.wallMs()
+    const { keys } = await tokens.due(now, { limit: MAX_EXPIRED_TOKENS })
+    await Promise.all(keys.map((token) => tokens.commit(token, token, null)))
+  }
+
+  private openTokens(): EntityTable {
+    const { store, cluster, ring } = this.deps
+    return (this.tokens ??= store.open({ type: TOKEN_TYPE, cluster, ring }))
+  }
+
+  private describe(): string {
+    return `this member and member "${this.peer}" store the entities "${this.deps.ring.name}" in different databases`
+  }
+}
