@@ -1,15 +1,16 @@
 import { execFile } from 'node:child_process'
-import { cpSync, existsSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import t from 'tap'
 import '../support/children.js'
+import { BUN, NEWEST_NODE } from '../support/runtimes.js'
 import { isSoak } from '../support/soak.js'
 
 // Runs the built package in the runtimes that docs/installation.md lists. Installing a runtime takes
-// longer than testing it, so CI uses only the newest Node.js and Bun. `npm run test:soak -- runtimes`
-// uses all of them.
+// longer than testing it, so CI uses only the Node.js and the Bun of extras/long-tests.
+// `npm run test:soak -- runtimes` installs and uses the latest versions of all of them.
 
 const run = promisify(execFile)
 
@@ -26,8 +27,17 @@ const RUNTIMES: Readonly<Record<string, readonly [spec: string, path: string, ..
     Deno: ['@deno/linux-x64-glibc', '@deno/linux-x64-glibc/deno', 'run', '-A'],
   }
 
-const selected = Object.entries(RUNTIMES).filter(([name]) => isSoak || /Node 26|Bun/.test(name))
 const isLinux = process.platform === 'linux' && process.arch === 'x64'
+
+/** Installs all runtimes in `dir`, and returns the command of each. */
+async function installAll(dir: string): Promise<(readonly [name: string, command: string[]])[]> {
+  const specs = Object.values(RUNTIMES).map(([spec]) => spec)
+  const flags = ['--no-save', '--no-audit', '--no-fund', '--ignore-scripts']
+  await run('npm', ['install', ...flags, ...specs], { cwd: dir })
+  return Object.entries(RUNTIMES).map(([name, [, path, ...args]]) => {
+    return [name, [join(dir, 'node_modules', path), ...args]]
+  })
+}
 
 t.setTimeout(600_000)
 t.test(
@@ -37,20 +47,17 @@ t.test(
     const dir = mkdtempSync(join(tmpdir(), 'gyre-runtimes-'))
     t.teardown(() => rmSync(dir, { recursive: true }))
     writeFileSync(join(dir, 'package.json'), '{}')
-    const specs = selected.map(([, [spec]]) => spec)
-    const flags = ['--no-save', '--no-audit', '--no-fund', '--ignore-scripts']
-    const installed = await run('npm', ['install', ...flags, ...specs], { cwd: dir }).then(
-      () => true,
-      () => false,
-    )
-    if (!installed) return t.comment('the runtimes cannot be installed')
+    const commands = isSoak
+      ? await installAll(dir)
+      : Object.entries({ 'Node 26': [NEWEST_NODE], Bun: [BUN] })
+    mkdirSync(join(dir, 'node_modules'), { recursive: true })
     symlinkSync(process.cwd(), join(dir, 'node_modules/gyre'))
     cpSync('test/package/consumers/everything.mjs', join(dir, 'everything.mjs'))
-    for (const [name, [, path, ...args]] of selected) {
-      t.test(name, async (t) => {
-        const program = join(dir, 'node_modules', path)
-        t.ok(existsSync(program))
-        const { stdout } = await run(program, [...args, 'everything.mjs'], { cwd: dir })
+    for (const [name, [program, ...args]] of commands) {
+      t.test(name, { skip: program === undefined && 'is not installed' }, async (t) => {
+        const { stdout } = await run(program!, [...(args as string[]), 'everything.mjs'], {
+          cwd: dir,
+        })
         t.equal(stdout, 'fine\n')
       })
     }
