@@ -73,6 +73,9 @@ after about 5 ms. Redis runs without persistence and PostgreSQL without \`fsync\
 process that is called over HTTP and stores each Durable Object in SQLite on disk. It therefore does more disk I/O than the other systems,
 and its results do not describe Cloudflare's hosted service. To include it, run \`npm ci --prefix bench/peers\`.
 
+The SQLite store flushes every commit to disk, and its three members share one file. Its results therefore depend on the disk, and it is compared with
+\`workerd\` in a run of its own. If the current Node.js lacks \`node:sqlite\`, the members use the newest Node.js instead.
+
 The trial with a million entities kills and replaces one member, and then also reads back every fifth entity. A block is the time between two ticks of a 2 ms timer. Other programs can lengthen a block, but not its CPU time. Each block is the median of the longest blocks in 3 trials.`,
   },
   stopped: {

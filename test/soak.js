@@ -77,6 +77,12 @@ const CHECKS = {
     '--set=parts=kills,rolling',
     '--set=rollouts=10',
   ],
+  'sqlite-kills': [
+    '--import=./test/typescript.mjs',
+    'bench/main.js',
+    'entities',
+    '--set=parts=sqliteKills',
+  ],
   'overlapping-faults': [
     '--import=./test/typescript.mjs',
     'test/system/overlapping-faults.alone.test.ts',

@@ -79,6 +79,11 @@ export async function measureThroughput({ stores, peers, ...settings }) {
   return Object.fromEntries(results.sort(([a], [b]) => names.indexOf(a) - names.indexOf(b)))
 }
 
+/** Compares the two systems that flush each commit to a SQLite file. */
+export function measureSqliteThroughput(settings) {
+  return measureThroughput({ ...settings, stores: ['sqlite'], peers: ['workerd'] })
+}
+
 function measureInTurns(names, { rounds, seconds }) {
   return withServers(names, async (systems) => {
     const runs = systems.map((options) => ({

@@ -5,17 +5,19 @@
 //
 // `DEFAULTS` lists the settings. The exit code is 1 if a part fails or a guarantee is violated.
 import { formatNumber, median, table } from '../report.js'
-import { measureHeap, measureThroughput, WORKLOADS } from './costs.js'
+import { measureHeap, measureSqliteThroughput, measureThroughput, WORKLOADS } from './costs.js'
 import {
   measureAgainstRelease,
   measureKills,
   measurePauses,
   measureRollingRestarts,
   measureScale,
+  measureSqliteKills,
 } from './crashes.js'
 
 const LABELS = {
   memory: 'Entities, memory store',
+  sqlite: 'Entities, SQLite store',
   redis: 'Entities, Redis store',
   postgres: 'Entities, PostgreSQL store',
   redlock: 'Redis with redlock',
@@ -36,6 +38,16 @@ function describeKills(stores) {
   })
   return table('Calls while processes are killed', [
     ['System', 'Members', 'Kills', ...COUNT_HEADINGS],
+    ...rows,
+  ])
+}
+
+function describeSqliteKills({ sqlite }) {
+  const rows = Object.entries({ 'One at a time': sqlite?.single, 'All at once': sqlite?.total })
+    .filter(([, result]) => result !== undefined)
+    .map(([name, result]) => [name, String(result.kills)].concat(countsOf(result)))
+  return table('Calls while four processes on one SQLite file are killed', [
+    ['Processes killed', 'Times', ...COUNT_HEADINGS],
     ...rows,
   ])
 }
@@ -89,7 +101,14 @@ function describeAgainstRelease({ release, kills, stores }) {
   ])
 }
 
-function describeThroughput(systems) {
+/** The rows that compare a store with a peer. */
+const RATIOS = [
+  ['Memory store ÷ redlock', 'memory', 'redlock'],
+  ['Memory store ÷ tuned redlock', 'memory', 'redlock-tuned'],
+  ['SQLite store ÷ workerd', 'sqlite', 'workerd'],
+]
+
+function describeThroughput(systems, title = 'Calls per second with 64 callers') {
   const headings = WORKLOADS.map(({ keys, processes }) => {
     const callers = processes === 1 ? '1 process' : `${processes} processes`
     return `${keys === 1 ? '1 key' : `${formatNumber(keys)} keys`}, ${callers}`
@@ -99,14 +118,14 @@ function describeThroughput(systems) {
       [label(system)].concat(results.map(format)),
     )
   }
-  const ratios = Object.entries({ redlock: 'redlock', 'redlock-tuned': 'tuned redlock' })
-    .filter(([peer]) => peer in systems && 'memory' in systems)
-    .map(([peer, name]) => {
+  const ratios = RATIOS.filter(([, store, peer]) => store in systems && peer in systems).map(
+    ([name, store, peer]) => {
       const ratio = ({ perSecond }, at) => formatNumber(perSecond / systems[peer][at].perSecond, 2)
-      return [`Memory store ÷ ${name}`].concat(systems.memory.map(ratio))
-    })
+      return [name].concat(systems[store].map(ratio))
+    },
+  )
   return [
-    ...table('Calls per second with 64 callers', [
+    ...table(title, [
       ['System', ...headings],
       ...rows(({ perSecond }) => formatNumber(perSecond)),
       ...ratios,
@@ -164,6 +183,11 @@ const PARTS = {
   pauses: [measurePauses, describePauses],
   release: [measureAgainstRelease, describeAgainstRelease],
   throughput: [measureThroughput, describeThroughput],
+  sqliteKills: [measureSqliteKills, describeSqliteKills],
+  sqliteThroughput: [
+    measureSqliteThroughput,
+    (systems) => describeThroughput(systems, 'Durable calls per second with 64 callers'),
+  ],
   heap: [measureHeap, describeHeap],
   scale: [measureScale, describeScale],
 }

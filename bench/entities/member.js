@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { loadBuild } from './build.js'
 import { now } from './history.js'
 
-const { joinCluster, Entity, entities, exportEntities, postgresStore, redisStore } =
+const { joinCluster, Entity, entities, exportEntities, postgresStore, redisStore, sqliteStore } =
   await loadBuild(process.argv[2])
 const require = createRequire(import.meta.url)
 // If the parent has disconnected, this process is about to exit, so a failed send does not matter.
@@ -49,6 +49,7 @@ function connectRedis(path, options) {
 /** The entity stores by name. `address` is the address of the store's server. */
 const STORES = {
   memory: () => undefined,
+  sqlite: (file) => sqliteStore(file),
   redis(address) {
     const client = connectRedis(address)
     const evaluate = (script, keys, args) => client.eval(script, keys.length, ...keys, ...args)

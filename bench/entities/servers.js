@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { noPostgres, startPostgres } from '../../test/support/postgres.js'
 import { noRedis, startRedis } from '../../test/support/redis.js'
+import { noSqlite } from '../../test/support/runtimes.js'
 import { until } from '../../test/support/until.js'
 import { freePort } from '../report.js'
 
@@ -71,6 +72,13 @@ const redis = {
 
 /** The server of each system that needs one. */
 const SERVERS = {
+  sqlite: {
+    isInstalled: noSqlite === undefined,
+    start() {
+      const folder = mkdtempSync(join(tmpdir(), 'gyre-sqlite-'))
+      return { address: join(folder, 'data.db'), stop: () => rmSync(folder, { recursive: true }) }
+    },
+  },
   redis,
   redlock: {
     isInstalled: redis.isInstalled,

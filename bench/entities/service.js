@@ -2,6 +2,7 @@ import { fork } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
+import { NODE_WITH_SQLITE } from '../../test/support/runtimes.js'
 import { freePort, sleep } from '../report.js'
 import { checkHistory } from './history.js'
 
@@ -15,11 +16,12 @@ class AppProcess {
   #pending = new Map()
   #nextId = 0
 
-  constructor(build, onOperations) {
+  constructor(build, execPath, onOperations) {
     // If ENTITY_PROFILES names a folder, each process that is not killed writes a CPU profile there.
     const folder = process.env.ENTITY_PROFILES
     const profile = folder === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${folder}`]
     this.child = fork(MEMBER, [build], {
+      execPath,
       execArgv: ['--expose-gc', ...profile],
       stdio: [0, 2, 2, 'ipc'],
     })
@@ -87,9 +89,12 @@ export class Service {
   }
 
   #spawn() {
-    const process = new AppProcess(this.build, (operations) => this.operations.push(...operations))
-    this.#processes.push(process)
-    return process
+    const node = this.#options.system === 'sqlite' ? NODE_WITH_SQLITE : process.execPath
+    const app = new AppProcess(this.build, node, (operations) =>
+      this.operations.push(...operations),
+    )
+    this.#processes.push(app)
+    return app
   }
 
   async #newIdentity() {

@@ -63,6 +63,7 @@ const ADAPTER_SECTIONS: readonly (readonly [title: string, entryPoint: string])[
   ['Scheduled jobs', 'gyre/cron'],
   ['Socket.IO', 'gyre/socket.io'],
   ['Fencing guards', 'gyre/guards'],
+  ['SQLite store', 'gyre/sqlite'],
   ['PostgreSQL stores', 'gyre/postgres'],
   ['Redis stores', 'gyre/redis'],
   ['Hyperswarm', 'gyre/hyperswarm'],

@@ -172,6 +172,11 @@ export const OPTION_GROUPS: readonly OptionGroup[] = [
     'Pass these options to `cacheOnRing` from `gyre/cache`.',
   ),
   group(
+    'SQLite entity store',
+    ['gyre/sqlite', 'SqliteStoreOptions'],
+    'Pass these options as the second argument of `sqliteStore` from `gyre/sqlite`.',
+  ),
+  group(
     'PostgreSQL entity store',
     ['gyre/postgres', 'PostgresStoreOptions'],
     'Pass these options to `postgresStore` from `gyre/postgres`.',

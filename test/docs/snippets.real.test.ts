@@ -1,7 +1,8 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { symlinkSync } from 'node:fs'
 import { createServer } from 'node:http'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import t, { type Test } from 'tap'
 import '../support/children.js'
@@ -10,6 +11,7 @@ import { BLOCKS, type Block } from './blocks.js'
 import { freePort } from '../support/free-port.js'
 import { noPostgres, startPostgres } from '../support/postgres.js'
 import { noRedis, startRedis } from '../support/redis.js'
+import { BETTER_SQLITE, NODE_WITH_SQLITE, noSqlite } from '../support/runtimes.js'
 
 // Runs the documentation's code blocks that need real sockets, each in its own process and with its
 // own servers.
@@ -24,9 +26,12 @@ const blocks = BLOCKS.filter(({ where, notRun }) => {
 async function run(
   t: Test,
   file: string,
-  { env = {}, flags = [] }: Started = {},
+  { env = {}, flags = [], node = process.execPath }: Started = {},
 ): Promise<readonly [code: number, printed: string]> {
-  const child = spawn(process.execPath, [...flags, file], { env: { ...process.env, ...env } })
+  const child = spawn(node, [...flags, file], {
+    cwd: dirname(file),
+    env: { ...process.env, ...env },
+  })
   t.teardown(() => child.kill('SIGKILL'))
   let printed = ''
   for (const stream of [child.stdout, child.stderr]) {
@@ -39,6 +44,7 @@ async function run(
 interface Started {
   readonly env?: NodeJS.ProcessEnv
   readonly flags?: readonly string[]
+  readonly node?: string | undefined
 }
 
 const folder = (t: Test, { code }: Block, after = ''): string => {
@@ -58,6 +64,7 @@ async function databaseFor(t: Test, { code }: Block): Promise<NodeJS.ProcessEnv 
     const { hostname, port, username } = new URL(server.url)
     return { PGHOST: hostname, PGPORT: port, PGUSER: username, PGDATABASE: 'postgres' }
   }
+  if (/gyre\/sqlite/.test(code)) return noSqlite === undefined ? {} : undefined
   if (!/redis/.test(code)) return {}
   if (noRedis !== undefined) return undefined
   const port = await freePort()
@@ -86,7 +93,10 @@ for (const block of blocks.filter(({ needsSockets }) => needsSockets)) {
     const file = folder(t, { ...block, code }, `await finish(${opened})`)
     const reader = pathToFileURL('test/docs/reader.js').href
     const env = { ...database, ...(listens && { SERVICE_PORT: port }) }
-    const [exit, printed] = await run(t, file, { env, flags: [`--import=${reader}`] })
+    if (code.includes('better-sqlite3'))
+      symlinkSync(BETTER_SQLITE!, join(dirname(file), 'node_modules/better-sqlite3'))
+    const node = code.includes('gyre/sqlite') ? NODE_WITH_SQLITE : undefined
+    const [exit, printed] = await run(t, file, { env, node, flags: [`--import=${reader}`] })
     t.equal(exit, 0, printed)
   })
 }

@@ -4,9 +4,10 @@ import t from 'tap'
 import '../support/children.js'
 import { noPostgres } from '../support/postgres.js'
 import { noRedis } from '../support/redis.js'
+import { noSqlite } from '../support/runtimes.js'
 
 // Kills and restarts real processes that host entities. `npm run test:soak -- entity-kills` runs the
-// same code with 100 kills for each store.
+// same code with 100 kills for each store, and so does `sqlite-kills`.
 
 const NO_VIOLATIONS = { lost: 0, duplicated: 0, failed: 0, inconsistent: 0 }
 
@@ -47,6 +48,20 @@ for (const [store, kills, skip] of [
     },
   )
 }
+
+t.test(
+  'killing one or all of four processes on a SQLite file loses nothing',
+  { skip: noSqlite },
+  async (t) => {
+    const [code, results, log] = await runParts('parts=sqliteKills', 'kills=1')
+    t.equal(code, 0, log)
+    const { single, total } = results.sqliteKills.sqlite
+    for (const run of [single, total]) {
+      t.has(run, { members: 4, kills: 1, ...NO_VIOLATIONS })
+      t.ok(run.calls > 0)
+    }
+  },
+)
 
 t.test('a store that loses data fails the same trial', async (t) => {
   const [code, results, log] = await runParts('parts=kills', 'stores=forgetful', 'kills=1')

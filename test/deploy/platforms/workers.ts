@@ -62,7 +62,7 @@ export class WorkerService {
   private isStopped = false
 
   /** Writes the files as documented, except that the service uses free ports on loopback. */
-  async install(): Promise<void> {
+  async install(store: 'memory' | 'sqlite' = 'memory'): Promise<void> {
     this.port = await freePort()
     do this.metricsPort = await freePort()
     while (this.metricsPort === this.port)
@@ -74,7 +74,8 @@ export class WorkerService {
       const local = code
         .replace('listen(8080)', `listen(${this.port}, '127.0.0.1')`)
         .replace('listen(9700', `listen(${this.metricsPort}`)
-      writeFileSync(join(this.dir, savedAs === 'app.mjs' ? 'carts.mjs' : savedAs!), local)
+      if (savedAs !== 'app.mjs') writeFileSync(join(this.dir, savedAs!), local)
+      else writeFileSync(join(this.dir, 'carts.mjs'), store === 'sqlite' ? onSqlite(local) : local)
     }
     writeFileSync(join(this.dir, 'app.mjs'), EXTENDED_APP)
   }
@@ -148,6 +149,11 @@ export class WorkerService {
     await until(() => this.requests >= wanted, TIMEOUT_MS)
   }
 
+  /** Adds an item to a cart that no client uses, and returns the number of its items. */
+  async addItem(): Promise<number> {
+    return Number(await send(this.port, '/carts/spare'))
+  }
+
   async stopClients(): Promise<void> {
     this.isStopped = true
     await Promise.all(this.clients)
@@ -156,6 +162,12 @@ export class WorkerService {
   remove(): void {
     rmSync(this.dir, { recursive: true })
   }
+}
+
+/** Makes the change that the page describes for keeping the carts in a file. */
+function onSqlite(app: string): string {
+  const changed = app.replace("'carts', Cart)", "'carts', Cart, { store: sqliteStore('data.db') })")
+  return `import { sqliteStore } from 'gyre/sqlite'\n${changed}`
 }
 
 /** Returns the body of a response. Rejects unless the status is 200. */

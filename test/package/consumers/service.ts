@@ -9,6 +9,7 @@ import { postgresLeases } from 'gyre/postgres'
 import { redisLeases } from 'gyre/redis'
 import { Ring } from 'gyre/ring'
 import { simulate } from 'gyre/sim'
+import { sqliteStore } from 'gyre/sqlite'
 import { joinCluster, type ClusterOptions } from 'gyre'
 
 /**
@@ -38,6 +39,7 @@ export const all: readonly unknown[] = [
     redisLeases,
     Ring,
     simulate,
+    sqliteStore,
     DSN,
   ],
 ]

@@ -1,0 +1,129 @@
+import { randomUUID } from 'node:crypto'
+import { errorMessage, GyreError } from '../../../base/error.js'
+import { newerLayoutError } from '../batching/index.js'
+import {
+  resultName,
+  select,
+  transact,
+  type SqliteDatabase,
+  type Statement,
+  type TransactionMode,
+} from './driver.js'
+import { TransactionQueue } from './transaction-queue.js'
+
+/** The version of the storage layout, which docs/guides/entity-stores.md describes. */
+const LAYOUT = '1'
+
+const SETTINGS = [
+  // Readers then never wait for a writer, and a commit needs only one write to the disk.
+  'journal_mode = wal',
+  // With a write-ahead log, `extra` equals `full`. It is also durable if the log is unavailable.
+  'synchronous = extra',
+  // On macOS, a plain fsync leaves the data in the drive's volatile cache.
+  'fullfsync = on',
+  // The log otherwise keeps the largest size that it has ever had.
+  `journal_size_limit = ${32 * 2 ** 20}`,
+]
+
+/** The compiled statements for one entity table. */
+export type Statements = Readonly<
+  Record<'layout' | 'load' | 'etag' | 'write' | 'delete' | 'due' | 'keys', Statement>
+>
+
+/** One connection to a SQLite database, which the entity types of a store share. */
+export class SqliteConnection {
+  /** Runs jobs that read the latest commit. They do not wait for a writer. */
+  readonly reads: TransactionQueue<Statements>
+  readonly writes: TransactionQueue<Statements>
+  private readonly database: SqliteDatabase
+  private readonly table: string
+  private statements: Statements | undefined
+
+  /** @throws GyreError `BAD_OPTION`, `BAD_STORE` */
+  constructor(database: SqliteDatabase, table: string, timeoutMs: number) {
+    this.database = database
+    this.table = table
+    this.reads = new TransactionQueue((work) => this.run('deferred', work), timeoutMs)
+    this.writes = new TransactionQueue((work) => this.run('immediate', work), timeoutMs)
+    try {
+      this.disableBlocking()
+      this.statements = this.setUp()
+    } catch (error) {
+      // If another process holds the lock, the first transaction repeats the setup.
+      if (resultName(error) !== 'BUSY') throw this.explain(error)
+    }
+  }
+
+  /** Adds the table's name and advice to an error of the driver. */
+  explain(error: unknown): GyreError {
+    if (error instanceof GyreError) return error
+    return new GyreError(
+      'BAD_STORE',
+      `cannot use the SQLite table ${this.table}: ${errorMessage(error)}; check that the file is a writable SQLite database on a local disk with free space, and that no other code uses or has closed the store's connection`,
+      { cause: error },
+    )
+  }
+
+  private run<T>(mode: TransactionMode, work: (statements: Statements) => T): T {
+    const statements = (this.statements ??= this.setUp())
+    return transact(this.database, mode, () => {
+      this.checkLayout(statements.layout)
+      return work(statements)
+    })
+  }
+
+  private disableBlocking(): void {
+    // The package `sqlite3` has the same methods, but passes its results to callbacks.
+    if (Array.isArray(this.database.prepare('pragma busy_timeout = 0').all())) return
+    throw new GyreError(
+      'BAD_OPTION',
+      'database: expected a database from node:sqlite, better-sqlite3 or bun:sqlite, got one with an asynchronous interface',
+    )
+  }
+
+  private setUp(): Statements {
+    const { database } = this
+    const table = `"${this.table}"`
+    for (const setting of SETTINGS) database.exec(`pragma ${setting}`)
+    return transact(database, 'immediate', () => {
+      // `data` comes last, so that reading the other columns never touches its overflow pages.
+      database.exec(`create table if not exists ${table} (
+        type text not null, key text not null, etag text not null, wake_at real, data text not null,
+        primary key (type, key))`)
+      const layout = database.prepare(
+        `select data from ${table} where type = '' and key = 'layout'`,
+      )
+      this.checkLayout(layout)
+      database.exec(`create index if not exists "${this.table}$due"
+        on ${table} (type, wake_at, key) where wake_at is not null`)
+      const statements = { layout, ...prepareRowStatements(database, table) }
+      // If a process was killed before it flushed its last commit, SQLite can recover that commit from
+      // the kernel's cache. This write flushes the whole log, so that every visible row is durable.
+      statements.write.run('', 'layout', randomUUID(), null, LAYOUT)
+      return statements
+    })
+  }
+
+  private checkLayout(statement: Statement): void {
+    const [[layout] = [LAYOUT]] = select<[string]>(statement)
+    if (layout !== LAYOUT) throw newerLayoutError(`the SQLite table ${this.table}`, layout, LAYOUT)
+  }
+}
+
+/** The first parameter of each statement is the entity type. */
+function prepareRowStatements(database: SqliteDatabase, table: string): Omit<Statements, 'layout'> {
+  const row = `from ${table} where type = ? and key = ?`
+  return {
+    load: database.prepare(`select etag, wake_at, data ${row}`),
+    etag: database.prepare(`select etag ${row}`),
+    delete: database.prepare(`delete ${row}`),
+    write: database.prepare(`insert into ${table} (type, key, etag, wake_at, data)
+      values (?, ?, ?, ?, ?) on conflict (type, key)
+      do update set etag = excluded.etag, wake_at = excluded.wake_at, data = excluded.data`),
+    due: database.prepare(`select wake_at, key from ${table}
+      where type = ? and wake_at <= ? and (wake_at, key) > (?, ?) order by wake_at, key limit ?`),
+    keys: database.prepare(
+      `select key from ${table} where type = ? and key > ? order by key limit ?`,
+    ),
+  }
+}
