@@ -39,7 +39,7 @@ export class CallbackWorker extends TaskWorker {
   private async attempt(): Promise<string | Failure | Retry> {
     const { name, host } = this
     const task: TaskCall['task'] = {
-      prepare: (record) => (this.findIn(record) === undefined ? '' : undefined),
+      prepare: (record) => this.refuseIfStale(record),
       identify: (record) => this.identify(record),
       // The callback's own result is ignored, so it need not be a storable value.
       async body(this: Entity) {
@@ -59,10 +59,7 @@ export class CallbackWorker extends TaskWorker {
   private identify(record: EntityRecord): Identity {
     let identity!: Identity
     this.changeIn(record, (task) => {
-      if (task.caller === undefined) {
-        if (this.ticket !== undefined) this.host.sequence.abandon(this.ticket)
-        this.ticket = this.host.sequence.take('')
-      }
+      if (task.caller === undefined) this.ticket ??= this.host.sequence.take('')
       const { caller, seq } = (task.caller === undefined ? this.ticket : task) as Ticket
       const flags = FLAG.durable | (task.crashes ? FLAG.crashed : 0)
       const rootFloor = this.ticket?.rootFloor ?? 0
@@ -81,7 +78,7 @@ export class CallbackWorker extends TaskWorker {
     const delayMs = crashes ? crashDelayMs(crashes) : backgroundDelayMs(failures)
     const retryAt = this.host.wallMs() + delayMs
     const cause = hasThrown ? errorOf(outcome) : outcome.retry
-    if (hasThrown || failures >= MIN_REPORTED_FAILURES) {
+    if (hasThrown || crashes || failures >= MIN_REPORTED_FAILURES) {
       this.report(`the callback of ${this.title} failed: ${errorMessage(cause)}`, delayMs, cause)
     }
     const identity = hasThrown ? { caller: undefined, seq: undefined } : {}

@@ -107,7 +107,7 @@ export class EntityTask<E extends Entity, Args extends unknown[], Result> {
     declare(entity, name, { work, onEnd })
   }
 
-  /** Whether the task has been started and has not ended. It may still be waiting for its turn to run. */
+  /** Whether the task has been started and has not ended. It may be waiting because of `maxTasks`. */
   get isRunning(): boolean {
     return this.#tasks.isRunning(this.#name)
   }

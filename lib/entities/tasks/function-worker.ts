@@ -1,6 +1,6 @@
 import { GyreError, errorMessage } from '../../base/error.js'
 import { OwnerRetryPolicy } from '../../base/owner-retry-policy.js'
-import { FLAG, type Outcome, entityName, isRetry } from '../calls/call.js'
+import { FLAG, entityName, isRetry } from '../calls/call.js'
 import { type Failure, errorOf } from '../calls/failure.js'
 import { backgroundDelayMs, rerunDelayMs } from '../calls/retry-delays.js'
 import { outsideTurn } from '../host/turn-context.js'
@@ -39,20 +39,22 @@ export class FunctionWorker extends TaskWorker {
     }
     // Only a dismissal ends the loop.
     this.verifyPeriodically().catch(() => {})
-    await this.store(await outcome)
+    return this.store(await outcome)
   }
 
   /** During a rolling deploy, this member's class may not declare the task yet. */
   private async findFunction(): Promise<TaskFunction> {
-    for (let failures = 1; ; failures++) {
-      const delayMs = backgroundDelayMs(failures)
+    let body: TaskFunction | undefined
+    for (let failures = 1; body === undefined; failures++) {
       try {
-        return functionOf(this.host, this.key, this.name)
+        body = functionOf(this.host, this.key, this.name)
       } catch (error) {
+        const delayMs = backgroundDelayMs(failures)
         this.report(`${this.title} cannot start: ${errorMessage(error)}`, delayMs, error)
+        await this.sleep(delayMs)
       }
-      await this.sleep(delayMs)
     }
+    return body
   }
 
   private execute(body: TaskFunction): Promise<StoredOutcome> {
@@ -103,11 +105,6 @@ export class FunctionWorker extends TaskWorker {
     throw new GyreError('DEADLINE', `${problem}, and may or may not have taken effect: ${reason}`)
   }
 
-  /** The commit that confirms a refusal also dismisses this worker, whose reason replaces it. */
-  private refuseIfStale(record: EntityRecord): Outcome | undefined {
-    return this.findIn(record) === undefined ? { retry: 'the task has ended' } : undefined
-  }
-
   /** The commits also reveal whether another owner has stopped a task that never calls `self`. */
   private async verifyPeriodically(): Promise<never> {
     for (;;) {
@@ -116,12 +113,12 @@ export class FunctionWorker extends TaskWorker {
     }
   }
 
-  private async store(first: StoredOutcome): Promise<void> {
+  private store(first: StoredOutcome): Promise<void> {
     let outcome = first
     const rejected = (error: Failure): void => void (outcome = { status: 'failed', error })
     this.dismissed.throwIfAborted()
     if (first.status === 'failed') this.reportFailure(first.error)
-    await this.edit(
+    return this.edit(
       (task) => withOutcome(task, outcome, this.shared.claimFor(this.key, true)),
       rejected,
     )

@@ -46,7 +46,7 @@ export class TaskRun implements TurnScope {
 
   /** Resolves with the outcome. A stray error or an abort determines it before the function does. */
   start(work: () => unknown): Promise<StoredOutcome> {
-    const { definition, deadlines, tracing } = this.host
+    const { definition, deadlines } = this.host
     const call = async (): Promise<StoredOutcome> => {
       try {
         const result = definition.codec.encode(await work(), this.name, 'result')
@@ -55,10 +55,9 @@ export class TaskRun implements TurnScope {
         return { status: 'failed', error: failureOf(error) }
       }
     }
-    const enter = (): Promise<StoredOutcome> => turns.run(this, call)
     return new Promise((resolve) => {
       this.settle = resolve
-      void (tracing?.untraced.run(enter) ?? enter()).then((outcome) => {
+      void turns.run(this, call).then((outcome) => {
         this.hasSettled = true
         if (this.patience !== undefined) deadlines.delete(this.patience)
         this.finish()

@@ -1,5 +1,5 @@
 import { GyreError } from '../../base/error.js'
-import type { ClusterRing, Share } from '../../index.js'
+import type { ClusterRing } from '../../index.js'
 import { entityName } from '../calls/call.js'
 import { CallSequence, randomId } from '../calls/call-sequence.js'
 import type { EntityHost } from '../host/entity-host.js'
@@ -40,7 +40,9 @@ export class TaskRunner implements TaskService, WorkerHost {
     this.ring = ring
     this.host = host
     this.limiter = new TaskLimiter(host.definition.maxTasks)
-    ring.on('release', (share) => this.release(share))
+    ring.on('release', ({ slots, reason }) => {
+      this.release(slots, reason === 'moved' || reason === 'leave')
+    })
     ring.on('acquire', ({ slots }) => slots.forEach((slot) => this.moving.delete(slot)))
     ring.on('change', ({ lost }) => lost.forEach((slot) => this.moving.delete(slot)))
     // A second owner may have stopped a task.
@@ -99,7 +101,7 @@ export class TaskRunner implements TaskService, WorkerHost {
   }
 
   close(): void {
-    for (const key of this.workers.keys()) this.dismissAll(key, 'CLOSED', 'this member has closed')
+    this.release([...this.prefixes.keys()], false)
   }
 
   private createWorker(key: string, name: string, task: StoredTask): TaskWorker | undefined {
@@ -121,11 +123,10 @@ export class TaskRunner implements TaskService, WorkerHost {
   }
 
   /** A handoff waits for the commits that withdraw the claims, but not for the functions. */
-  private release({ slots, reason }: Share): void {
-    const isPlanned = reason === 'moved' || reason === 'leave'
+  private release(slots: readonly number[], isPlanned: boolean): void {
     for (const key of this.keysIn(slots)) {
       if (isPlanned) this.withdrawClaims(key)
-      this.dismissAll(key, 'NOT_OWNER', 'the entity is moving to another member')
+      this.dismissAll(key)
     }
     for (const slot of slots) {
       this.prefixes.delete(slot)
@@ -147,9 +148,10 @@ export class TaskRunner implements TaskService, WorkerHost {
     return [...this.workers.keys()].filter((key) => included.has(this.ring.slotOf(key)))
   }
 
-  private dismissAll(key: string, code: GyreError['code'], reason: string): void {
+  private dismissAll(key: string): void {
+    const event = 'was aborted, because the entity is moving to another member'
     for (const worker of this.workers.get(key) as readonly TaskWorker[]) {
-      worker.dismiss(this.errorFor(worker, code, `was aborted, because ${reason}`))
+      worker.dismiss(this.errorFor(worker, 'NOT_OWNER', event))
     }
     this.workers.delete(key)
   }

@@ -116,8 +116,13 @@ export abstract class TaskWorker {
   }
 
   /** Returns this worker's task in the working copy, unless the worker may no longer act on it. */
-  protected findIn({ tasks }: EntityRecord): StoredTask | undefined {
+  private findIn({ tasks }: EntityRecord): StoredTask | undefined {
     return tasksNamed(tasks, this.name).find((task) => this.accepts(task))
+  }
+
+  /** Refuses a turn if the task has ended. The commit that confirms this dismisses the worker. */
+  protected refuseIfStale(record: EntityRecord): Outcome | undefined {
+    return this.findIn(record) === undefined ? { retry: 'the task has ended' } : undefined
   }
 
   /** Changes this worker's task in the working copy. `change` may return the task unchanged. */

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { Entity } from '../../../lib/entities/index.js'
+import { Entity, EntityTask } from '../../../lib/entities/index.js'
 import { simulate } from '../../../sim/index.js'
 import { Members, type World, never, sleep } from '../members.js'
 
@@ -18,6 +18,10 @@ class Target extends Entity<any> {
 }
 class Source extends Entity<any> {
   state = 0
+  task = new EntityTask(this, 'task', () => {}, this.nest)
+  startTask() {
+    this.task.start()
+  }
   post(values: unknown[]) {
     for (const value of values) this.send<Target>(this.env.targets, 't').take(value)
   }
@@ -71,6 +75,7 @@ const STARTS: Record<string, (source: any) => Promise<unknown>> = {
   'a message in a batch': (source) => source.post([1, 2, 3, 'poison', 4]),
   'the nested call of an alarm': (source) => source.schedule(),
   'the nested call of a message': (source) => source.postNest(),
+  "the nested call of a task's callback": (source) => source.startTask(),
 }
 for (const [name, start] of Object.entries(STARTS)) {
   t.test(`${name} ends two members, and is then retried slowly`, async (t) => {

@@ -135,6 +135,25 @@ t.test('destroy removes running and ended tasks without their callbacks', async 
   })
 })
 
+t.test('a callback that is waiting behind a destroy does not run', async (t) => {
+  await withWorkshop(1, async ({ world, script, get }) => {
+    script.onEnd = () => t.fail('the callback has run')
+    await get().start()
+    await Promise.all([get().stop(), get().remove(100)])
+    await world.sleep(1_000)
+    t.same(await get().read(), [])
+  })
+})
+
+t.test('a callback that has waited too long behind a slow call has not failed', async (t) => {
+  await withWorkshop(1, async ({ world, get, faults }) => {
+    await get().start()
+    await Promise.all([get().stop(), get().note('slow', 20_000)])
+    await world.sleep(500)
+    t.same([await get().read(), faults()], [['slow', 'stopped'], ''])
+  })
+})
+
 t.test('a callback that throws is retried with the stored outcome, in order', async (t) => {
   await withWorkshop(2, async ({ world, script, runs, types, get, ownerOf, faults }) => {
     const times: number[] = []

@@ -106,6 +106,19 @@ t.test('a callback that ends its owners is also delayed, and keeps its outcome',
   })
 })
 
+t.test('a callback that a handoff interrupts does not repeat its nested call', async (t) => {
+  await withWorkshop(2, async ({ world, types, script, get, ownerOf }) => {
+    const endings = [never, () => {}]
+    script.onEnd = (worker) => worker.noteOn('b', 'nested').then(endings.shift())
+    await get().start()
+    await get().stop()
+    await world.sleep(100)
+    await types[ownerOf()].close()
+    await world.sleep(2_000)
+    t.same([await get().read(), await get('b').read()], [['stopped'], ['nested']])
+  })
+})
+
 t.test('at most maxTasks tasks run, and the others start in order', async (t) => {
   const test = withWorkshop(
     1,

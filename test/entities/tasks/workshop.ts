@@ -69,7 +69,8 @@ export class Worker extends Entity<any> {
   startLate(): void {
     setTimeout(() => [this.job.start('late'), this.job.stop()], 1)
   }
-  remove(): void {
+  async remove(ms = 0): Promise<void> {
+    if (ms > 0) await sleep(ms)
     this.job.start('destroyed')
     this.destroy()
   }
