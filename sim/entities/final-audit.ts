@@ -114,6 +114,8 @@ export class FinalAudit {
       const states = rows.map((row) => JSON.parse(row?.data ?? '{}').state ?? new Journal().state)
       const unsettled = findUnsettled(states, (key) => this.expectationFor(key) !== 'linearizable')
       if (unsettled !== undefined) return unsettled
+      const ofTasks = await this.service.tasks.findProblem(journals, table, this.expectationFor)
+      if (ofTasks !== undefined) return ofTasks
       const isServing = await workload.writeAll(journals)
       forbid(
         !isServing,

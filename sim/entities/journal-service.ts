@@ -4,9 +4,11 @@ import { others } from '../plans/plan.js'
 import { intercept } from '../simulate/interception.js'
 import type { SimulatedNode } from '../simulate/simulated-node.js'
 import type { SimulatedWorld } from '../simulate/simulated-world.js'
-import { Journal, type JournalEnv } from './journal.js'
+import type { Journal, JournalEnv } from './journal.js'
 import { LossAudit } from './loss-audit.js'
 import type { SweepPlan } from './sweep-plan.js'
+import { TaskJournal } from './task-journal.js'
+import { MAX_TASKS, TaskWorkload } from './task-workload.js'
 import { type ReplicaHost, ViewMonitor } from './view-monitor.js'
 import { Workload } from './workload.js'
 
@@ -70,6 +72,7 @@ export interface JournalProcess extends ReplicaHost {
 /** The processes of one run, which host the journals and also call them. */
 export class JournalService {
   readonly workload: Workload = new Workload()
+  readonly tasks: TaskWorkload = new TaskWorkload()
   readonly views: ViewMonitor
   /** The indexes of the nodes that should run a member. */
   readonly wanted: Set<number>
@@ -143,16 +146,18 @@ export class JournalService {
     })
     const injector = world.callbackFaults[node.index]
     const env = {
+      runs: this.tasks,
       disturb: (body: () => unknown) => (injector ? injector.call('handlers', body) : body()),
     }
     const store =
       plan.store === 'memory'
         ? views.observe(memoryStore({ backups: plan.backups }), host)
         : node.store.entities
-    const journals: Entities<Journal> = entities(cluster, 'journals', Journal, {
+    const journals: Entities<TaskJournal> = entities(cluster, 'journals', TaskJournal, {
       store: { open: (context) => (host.table = store.open(context)) },
-      env: env as JournalEnv,
+      env: env as unknown as JournalEnv,
       timeoutMs: plan.isGuaranteed ? undefined : SHORT_TIMEOUT_MS,
+      maxTasks: MAX_TASKS,
       ring: { slots: SLOTS },
     })
     Object.assign(env, { journals })
@@ -168,6 +173,7 @@ export class JournalService {
         // The timer lets a paused process make its call only when it resumes.
         for (const { node, cluster, journals } of serving.splice(choice * serving.length, 1)) {
           node.after(0, () => cluster.phase !== 'leaving' && this.workload.call(journals))
+          node.after(0, () => cluster.phase !== 'leaving' && this.tasks.call(journals))
         }
       })
     }

@@ -6,6 +6,7 @@ import { PLACEMENT_PLANTS } from './placement-plants.js'
 import { PROBE_PLANTS } from './probe-plants.js'
 import { REPLICATION_PLANTS } from './replication-plants.js'
 import { RING_PLANTS } from './ring-plants.js'
+import { TASK_PLANTS } from './task-plants.js'
 import { WIRE_PLANTS } from './wire-plants.js'
 
 export { REPLICATION_PLANTS }
@@ -25,7 +26,12 @@ export const PLANTS: readonly Plant[] = [
 ]
 
 /** Every bug that `--plant` accepts. Only runs with entities can find the additional bugs. */
-export const ALL_PLANTS: readonly Plant[] = [...PLANTS, ...REPLICATION_PLANTS, ...ENTITY_PLANTS]
+export const ALL_PLANTS: readonly Plant[] = [
+  ...PLANTS,
+  ...REPLICATION_PLANTS,
+  ...ENTITY_PLANTS,
+  ...TASK_PLANTS,
+]
 
 /**
  * Injects the named bug and returns a function that removes it. The caller must ensure that the
