@@ -14,6 +14,7 @@ import {
   measureScale,
   measureSqliteKills,
 } from './crashes.js'
+import { describeTasks, measureTasks } from './tasks.js'
 
 const LABELS = {
   memory: 'Entities, memory store',
@@ -188,6 +189,7 @@ const PARTS = {
     measureSqliteThroughput,
     (systems) => describeThroughput(systems, 'Durable calls per second with 64 callers'),
   ],
+  tasks: [measureTasks, describeTasks],
   heap: [measureHeap, describeHeap],
   scale: [measureScale, describeScale],
 }
@@ -210,6 +212,7 @@ const DEFAULTS = {
   manyEntities: 100_000,
   rounds: 3,
   seconds: 1,
+  taskRounds: 1_000,
   heapEntities: 50_000,
   scaleEntities: 1_000_000,
   scaleSamples: 200_000,
