@@ -1,0 +1,79 @@
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises'
+import { Entity, EntityTask } from 'gyre/entities'
+
+const PARTS = 32
+/** A part saves its progress this many times, so a crash repeats at most one step of each part. */
+const STEPS = 8
+/** How many numbers are sieved without a break. */
+const SEGMENT = 2 ** 18
+
+/** Counts the primes below a limit. The job divides the range into parts, and adds up their counts. */
+export class Job extends Entity {
+  state = { limit: 0, searched: 0, primes: 0 }
+
+  start(limit) {
+    if (this.state.limit > 0) return
+    this.state.limit = limit
+    const bound = (part) => Math.floor((limit * part) / PARTS)
+    for (let part = 0; part < PARTS; part++) {
+      this.send(this.env.parts, `${this.key}/${part}`).start(this.key, bound(part), bound(part + 1))
+    }
+  }
+
+  add(searched, primes) {
+    this.state.searched += searched
+    this.state.primes += primes
+  }
+
+  progress() {
+    return this.state
+  }
+}
+
+/** One range of a job. Its key determines which process searches the range. */
+export class Part extends Entity {
+  state = { job: '', next: 0 }
+  search = new EntityTask(this, 'search', search, ({ status, args }) => {
+    if (status === 'completed') this.destroy()
+    else this.search.start(...args)
+  })
+
+  start(job, from, to) {
+    this.state = { job, next: from }
+    this.search.start(to, Math.ceil((to - from) / STEPS))
+  }
+
+  position() {
+    return this.state.next
+  }
+
+  /** One commit advances the position and sends the count, so no number is counted twice. */
+  save(next, primes) {
+    this.send(this.env.jobs, this.state.job).add(next - this.state.next, primes)
+    this.state.next = next
+  }
+}
+
+async function search({ self, signal }, end, step) {
+  for (let from = await self.position(); from < end; from += step) {
+    const to = Math.min(from + step, end)
+    let primes = 0
+    for (let low = from; low < to; low += SEGMENT) {
+      primes += countPrimes(low, Math.min(low + SEGMENT, to))
+      await yieldToEventLoop(undefined, { signal })
+    }
+    await self.save(to, primes)
+  }
+}
+
+/** Counts the primes from `low` up to but excluding `high`, with the sieve of Eratosthenes. */
+function countPrimes(low, high) {
+  const isPrime = new Uint8Array(high - low).fill(1, Math.max(0, 2 - low))
+  for (let factor = 2; factor * factor < high; factor += factor === 2 ? 1 : 2) {
+    const first = Math.max(factor, Math.ceil(low / factor)) * factor
+    for (let at = first - low; at < isPrime.length; at += factor) isPrime[at] = 0
+  }
+  let count = 0
+  for (let at = 0; at < isPrime.length; at++) count += isPrime[at]
+  return count
+}

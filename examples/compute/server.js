@@ -1,0 +1,39 @@
+// Counts primes on all processes of a cluster. Start three processes, start a job with a POST, and
+// follow its progress on any process:
+//
+//     node examples/compute/server.js --port 8061 --seed local:compute
+//     node examples/compute/server.js --port 8062 --seed local:compute
+//     node examples/compute/server.js --port 8063 --seed local:compute
+//     curl -X POST localhost:8061/10000000000
+//     curl localhost:8062/10000000000
+//
+// Kill a process or add one meanwhile. There are 455,052,511 primes below 10,000,000,000.
+import { entities } from 'gyre/entities'
+import { announceReady, join, leaveAndExit, listen, readOptions } from '../member.js'
+import { Job, Part } from './primes.js'
+
+const options = readOptions({ port: { type: 'string', default: '0' } })
+const { server, port } = await listen(options.port)
+const cluster = await join(options)
+const env = {}
+env.jobs = entities(cluster, 'jobs', Job, { env })
+// A process has one thread, so running more parts at once would only delay its calls.
+env.parts = entities(cluster, 'parts', Part, { env, maxTasks: 2 })
+
+server.on('request', async ({ method, url }, response) => {
+  if (!/^\/[1-9]\d{0,12}$/.test(url)) {
+    return response.writeHead(400).end('expected a limit of at most 13 digits, such as /1000000\n')
+  }
+  const limit = Number(url.slice(1))
+  const job = env.jobs.get(String(limit))
+  try {
+    if (method === 'POST') await job.start(limit)
+    const { searched, primes } = await job.progress()
+    response.end(`${JSON.stringify({ percent: Math.floor((100 * searched) / limit), primes })}\n`)
+  } catch (error) {
+    response.writeHead(503).end(`${error.message}\n`)
+  }
+})
+
+await env.parts.ring.settled()
+announceReady(cluster, () => leaveAndExit(cluster, server), { port })
