@@ -13,6 +13,7 @@ export const COMMON_NAMES: readonly string[] = words(`
   newKey GyreError
   entities memoryStore Entities Entity EntitySender EntitySocket EntityStub entitySockets
   EntityTask TaskContext TaskOutcome
+  EntityLog EntityLogEntry
   objectsOnRing CloseReason ObjectContext RingObjects
   fetchOnRing httpOnRing ownOf pathPart FetchHandler HttpHandler RingListener UpgradeHandler
   exportMetrics observe AdminServer meterCluster traceMessages

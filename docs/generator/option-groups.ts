@@ -135,6 +135,11 @@ export const OPTION_GROUPS: readonly OptionGroup[] = [
     'Pass this option to `Entities.keys`.',
   ),
   group(
+    'Entity logs',
+    ['gyre/entities', 'EntityLogReadOptions'],
+    'Pass these options to `EntityLog.read`.',
+  ),
+  group(
     'Entity backups',
     ['gyre/entities', 'BackupOptions'],
     'Pass these options to `exportEntities` or `importEntities` from `gyre/entities`.',

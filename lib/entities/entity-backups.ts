@@ -8,12 +8,13 @@ import {
   exportToFile,
   importFromFiles,
 } from './backups/index.js'
+import { LogBackups } from './logs/log-backups.js'
 import { isDestroyed } from './operations/entity-details.js'
 import { normalizeRecord } from './records/record-normalizer.js'
 import type { EntityType } from './entity-type.js'
 
 /**
- * Writes all entities of a type to a file, including their alarms and undelivered messages. The
+ * Writes all entities of a type to a file, including their logs, alarms and undelivered messages. The
  * entities keep serving calls, so the file is not a snapshot of one moment. If any slot cannot be
  * read, the export fails and writes no file.
  *
@@ -58,12 +59,13 @@ export async function importEntities(
 
 /** Lets this member take part in exports and imports of a type, until the type's ring closes. */
 export function serveBackups(cluster: Cluster, type: EntityType): void {
-  const { ring, table, definition } = type
+  const { ring, table, definition, host } = type
   const evict = (key: string): void => type.evict(key)
   new BackupService(cluster, {
     ring,
     table,
     stateVersion: definition.version,
+    logs: new LogBackups(host.pages, () => host.wallMs()),
     isDestroyed,
     evict,
   }).start()

@@ -7,6 +7,7 @@ import { EntityClient } from './client/entity-client.js'
 import type { EntityDefinition } from './definition/entity-definition.js'
 import { EntityHost } from './host/entity-host.js'
 import type { EntityTable } from './stores/entity-store.js'
+import { PAGES_PREFIX } from './stores/page-rows.js'
 import type { Deliver } from './host/outbox.js'
 import { StoreCheck } from './stores/store-check.js'
 import { StoreMonitor } from './stores/store-monitor.js'
@@ -43,6 +44,7 @@ export class EntityType implements Receiver {
   private readonly client: EntityClient
   private readonly monitor: StoreMonitor
   private readonly tokenCheck: TokenCheck | undefined
+  private pageTable: EntityTable | undefined
 
   constructor(cluster: Cluster, ring: ClusterRing, definition: EntityDefinition) {
     const deadlines = new Deadlines(ring.peers.clock)
@@ -61,6 +63,7 @@ export class EntityType implements Receiver {
       definition,
       ring,
       table,
+      pageTable: () => this.openPageTable(),
       deadlines,
       deliver: this.deliver,
       storeResponded: this.monitor.responded,
@@ -98,6 +101,13 @@ export class EntityType implements Receiver {
   /** Makes the next call to an entity load its row again. */
   evict(key: string): void {
     this.host.evict(key)
+  }
+
+  private openPageTable(): EntityTable {
+    const { cluster, ring, definition } = this
+    if (ring.closed) throw new GyreError('CLOSED', 'this member has closed the entity type')
+    const type = `${PAGES_PREFIX}${definition.name}`
+    return (this.pageTable ??= definition.store.open({ type, cluster, ring }))
   }
 
   private status(): AdapterStatus {
@@ -139,7 +149,7 @@ export class EntityType implements Receiver {
     this.client.close()
     this.host.close()
     this.deadlines.close()
-    await Promise.all([this.tokenCheck?.close(), this.table.close?.()])
+    await Promise.all([this.tokenCheck?.close(), this.table.close?.(), this.pageTable?.close?.()])
   }
 
   private readonly invoke: Invoke = (key, method, values) => {

@@ -23,6 +23,7 @@ export type {
   EntityRepairResult,
   EntityTaskDetails,
 } from './definition/operation-types.js'
+export { EntityLog, type EntityLogEntry, type EntityLogReadOptions } from './logs/entity-log.js'
 export { memoryStore, type MemoryStoreOptions } from './stores/memory/memory-store.js'
 export { EntityTask, type TaskContext, type TaskOutcome } from './tasks/entity-task.js'
 export { outsideTurn } from './host/turn-context.js'

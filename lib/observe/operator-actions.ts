@@ -78,6 +78,7 @@ export const ACTIONS: Readonly<Record<string, Action>> = {
   'entities-describe': (cluster, { of }) => runOperation(cluster, of, 'describe', {}),
   'entities-read': (cluster, { of, body }) => runOperation(cluster, of, 'read', jsonOf(body)),
   'entities-write': (cluster, { of, body }) => runOperation(cluster, of, 'write', jsonOf(body)),
+  'entities-pages': (cluster, { of, body }) => runOperation(cluster, of, 'pages', jsonOf(body)),
 }
 
 /** The action behind `POST /entities/repair`. */

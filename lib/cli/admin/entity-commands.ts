@@ -63,5 +63,10 @@ function endpointOf(admin: AdminClient, type: string): BackupEndpoint {
     const action = `entities-${operation}?${new URLSearchParams({ of: type })}`
     return (request: object = {}) => admin.act(action, JSON.stringify(request)) as Promise<never>
   }
-  return { describe: call('describe'), read: call('read'), write: call('write') }
+  return {
+    describe: call('describe'),
+    read: call('read'),
+    write: call('write'),
+    pages: call('pages'),
+  }
 }

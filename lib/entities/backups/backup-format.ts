@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
 import { GyreError, errorMessage } from '../../base/error.js'
 import { type JsonLine, MAX_LINE_BYTES, readJsonLines } from './line-reader.js'
+import { type PageCheck, type SavedPage, isExtendedRecord } from './saved-pages.js'
 
 // docs/operations/entity-backups.md specifies the format that this file reads and writes.
 
@@ -37,6 +38,8 @@ export type NormalizeRecord = (data: string) => {
   readonly data: string
   readonly wakeAt: number | undefined
   readonly stateVersion: number
+  /** Present if the record has logs. */
+  readonly pages?: PageCheck
 }
 
 /** The result of reading a backup. `stateVersion` is the highest in the header and the records. */
@@ -58,11 +61,6 @@ export function isSavedEntity(value: unknown): value is SavedEntity {
 
 function isStorableText(text: unknown): boolean {
   return typeof text === 'string' && text !== '' && !text.includes('\0') && text.isWellFormed()
-}
-
-/** Returns whether a record has format 2, and may therefore contain logs or tasks. */
-export function isExtendedRecord(data: string): boolean {
-  return !data.startsWith('{"format":1,') && parseLine({ number: 0, text: data })?.format === 2
 }
 
 /** Produces the lines of a backup. */
@@ -98,6 +96,20 @@ export class BackupEncoder {
     throw new Error(`the row of the key ${JSON.stringify(key)} is invalid or too large`)
   }
 
+  page({ key, log, first, entries }: SavedPage): string {
+    return this.line({ key, log, first, entries })
+  }
+
+  /** Returns a function that forgets the lines that are produced from now on. */
+  mark(): () => void {
+    const { count, variant, variants } = this
+    const hashes = variants.map(({ hash }) => hash.copy())
+    return () => {
+      Object.assign(this, { count, variant })
+      variants.forEach((one, index) => (one.hash = hashes[index]))
+    }
+  }
+
   trailer(): string {
     const sha256 = this.variant.hash.digest('hex')
     return `${JSON.stringify({ end: true, count: this.count, sha256 })}\n`
@@ -111,8 +123,8 @@ export class BackupEncoder {
 }
 
 /**
- * Reads a backup, and calls `onEntity` for each entity. A truncated or altered file is detected only
- * at its end, so read a file once before you act on its entities.
+ * Reads a backup, and calls `onEntity` for each entity, and then `onPage` for each of its pages. A
+ * truncated or altered file is detected only at its end, so read a file once before you act on it.
  * @throws GyreError `BACKUP_INVALID`
  */
 export async function decodeBackup(
@@ -120,6 +132,7 @@ export async function decodeBackup(
   chunks: AsyncIterable<Uint8Array>,
   normalize: NormalizeRecord,
   onEntity: (entity: SavedEntity) => void | Promise<void>,
+  onPage?: (page: SavedPage) => Promise<void> | undefined,
 ): Promise<BackupSummary> {
   const invalid = (why: string): GyreError => {
     return new GyreError('BACKUP_INVALID', `cannot import ${name}, because ${why}`)
@@ -129,6 +142,7 @@ export async function decodeBackup(
   let summary: BackupSummary | undefined
   let trailer: Fields | undefined
   let count = 0
+  let last: { readonly key: string; readonly pages: PageCheck | undefined } | undefined
   for await (const line of readJsonLines(chunks)) {
     const { number } = line
     if (trailer !== undefined) throw invalid(`line ${number} follows the end of the backup`)
@@ -138,6 +152,15 @@ export async function decodeBackup(
       canonicalHash.update(`${JSON.stringify(fields, HEADER_FIELDS)}\n`)
     } else if (fields === undefined) {
       throw invalid(`line ${number} is damaged: ${line.problem ?? 'it is not one JSON object'}`)
+    } else if (fields.entries !== undefined && fields.data === undefined) {
+      const { key, log, first, entries } = fields
+      const problem = problemOfPage(fields, key === last?.key ? last?.pages : undefined)
+      if (problem !== undefined) throw invalid(`line ${number} has an invalid page: ${problem}`)
+      canonicalHash.update(`${JSON.stringify({ key, log, first, entries })}\n`)
+      await onPage?.({ key, log, first, entries } as SavedPage)
+    } else if (last?.pages?.incompleteLog !== undefined) {
+      const log = `the log "${last.pages.incompleteLog}" of ${JSON.stringify(last.key)}`
+      throw invalid(`a page of ${log} is missing before line ${number}`)
     } else if (fields.end === true) {
       trailer = fields
       continue
@@ -155,6 +178,7 @@ export async function decodeBackup(
         summary = { type: summary.type, stateVersion, versionLine: number }
       }
       count++
+      last = { key: saved.key, pages: record.pages }
       canonicalHash.update(`${JSON.stringify(saved)}\n`)
       await onEntity({ key: saved.key, data, wakeAt })
     }
@@ -173,6 +197,15 @@ export async function decodeBackup(
     )
   }
   return summary
+}
+
+function problemOfPage(fields: Fields, check: PageCheck | undefined): string | undefined {
+  if (check === undefined) return 'it does not follow the record of its log'
+  try {
+    return void check.next(fields)
+  } catch (error) {
+    return errorMessage(error)
+  }
 }
 
 function readHeader(

@@ -4,6 +4,7 @@ import type { Cluster, ClusterRing, Route } from '../../index.js'
 import { type SavedEntity, isSavedEntity } from './backup-format.js'
 import { addOperations, operationsOf } from './operation-registry.js'
 import { OwnerScan, type ScanPosition, TIMEOUT_MS } from './owner-scan.js'
+import { type NamedPages, type SavedPage, isExtendedRecord } from './saved-pages.js'
 
 /**
  * How an imported entity is written. `create` and `overwrite` store its record without a wake time,
@@ -15,8 +16,8 @@ export type WriteMode = 'create' | 'overwrite' | 'wake'
 export interface BackupEndpoint {
   /** Waits until every slot has its owner, and describes the entity type. */
   describe(): Promise<{ readonly cluster: string; readonly stateVersion: number }>
-  /** Reads the next entities. The last page has no cursor. */
-  read(request: { readonly cursor?: string | undefined }): Promise<{
+  /** Reads the next entities. The last page has no cursor. Earlier releases omit `format`. */
+  read(request: { readonly cursor?: string | undefined; readonly format?: 2 }): Promise<{
     readonly entities: readonly SavedEntity[]
     readonly cursor?: string | undefined
   }>
@@ -25,6 +26,40 @@ export interface BackupEndpoint {
     readonly entities: readonly SavedEntity[]
     readonly mode: WriteMode
   }): Promise<{ readonly stored: number }>
+  /** Transfers the pages of one entity's logs. */
+  pages(request: PageRequest): Promise<PageResponse>
+}
+
+/**
+ * - `read` responds with the first pages of a range, and with none if the very first is missing.
+ * - `reload` responds with the entity as it is now, if it has a row.
+ * - `reserve` responds with the record under which pages can be written, unless the entity is kept.
+ * - `write` stores the first pages of a range.
+ */
+type PageRequest = { readonly key: string } & (
+  | { readonly action: 'read'; readonly range: NamedPages }
+  | { readonly action: 'reload' }
+  | { readonly action: 'reserve'; readonly data: string; readonly mode: WriteMode }
+  | { readonly action: 'write'; readonly range: NamedPages; readonly pages: readonly SavedPage[] }
+)
+
+interface PageResponse {
+  readonly pages?: readonly SavedPage[]
+  readonly entity?: SavedEntity | undefined
+}
+
+/** The logs of one entity type. `stored` is the record in the store, and `data` the imported record. */
+export interface BackedUpLogs {
+  readPages(key: string, range: NamedPages): Promise<SavedPage[]>
+  writePages(key: string, range: NamedPages, pages: readonly SavedPage[]): Promise<void>
+  /** Gives the imported logs new ids, and returns both records. */
+  reserve(stored: string | undefined, data: string): { stored: string; data: string }
+  /** Returns the record that replaces `stored`, and that deletes the pages of its logs. */
+  merge(stored: string | undefined, data: string): string
+  /** Compares records without their pending deletions, and optionally without their pages. */
+  isSame(stored: string, data: string, comparesPages: boolean): boolean
+  /** Returns when the logs of a record next have work, or Infinity. */
+  wakeTimeOf(data: string): number
 }
 
 interface Row extends Omit<SavedEntity, 'key'> {
@@ -43,6 +78,7 @@ interface BackedUpType {
       limit: number
     }): Promise<{ keys: readonly string[]; cursor?: string }>
   }
+  readonly logs: BackedUpLogs
   /** Returns whether a record only retains the receipts of a destroyed entity. */
   readonly isDestroyed: (data: string) => boolean
   /** Makes the next call to an entity load its row again. */
@@ -55,6 +91,7 @@ interface Position {
   readonly keys: readonly string[]
   /** The store's cursor. It is undefined at the start, and null once all keys have been listed. */
   readonly after?: string | null | undefined
+  readonly format?: 2 | undefined
 }
 
 interface Page extends Position {
@@ -63,6 +100,7 @@ interface Page extends Position {
 
 const EXPORT_TOPIC = 'entities.export'
 const IMPORT_ROUTE = 'gyre:import'
+const PAGES_ROUTE = 'gyre:pages'
 const MODES: readonly unknown[] = ['create', 'overwrite', 'wake'] satisfies WriteMode[]
 const KEYS_PER_PAGE = 512
 const CONCURRENT_LOADS = 64
@@ -84,12 +122,14 @@ export class BackupService implements BackupEndpoint {
   private readonly cluster: Cluster
   private readonly type: BackedUpType
   private readonly imports: Route<readonly [SavedEntity, WriteMode], boolean>
+  private readonly pageRequests: Route<PageRequest, PageResponse>
   private readonly scan: OwnerScan<Position, Page>
 
   constructor(cluster: Cluster, type: BackedUpType) {
     this.cluster = cluster
     this.type = type
     this.imports = type.ring.route(IMPORT_ROUTE)
+    this.pageRequests = type.ring.route(PAGES_ROUTE)
     this.scan = new OwnerScan(type.ring, EXPORT_TOPIC, this.readPage)
   }
 
@@ -97,10 +137,12 @@ export class BackupService implements BackupEndpoint {
   start(): void {
     const options = { idempotent: true, reportErrors: false }
     this.imports.handle(({ body }) => this.store(...body), options)
+    this.pageRequests.handle(({ body }) => this.servePages(body), options)
     addOperations(this.cluster, this.type.ring, {
       describe: () => this.describe(),
       read: (request) => this.read(request),
       write: (request) => this.write(request),
+      pages: (request) => this.pages(request),
     })
   }
 
@@ -111,10 +153,11 @@ export class BackupService implements BackupEndpoint {
 
   async read({
     cursor,
+    format,
   }: Parameters<BackupEndpoint['read']>[0]): ReturnType<BackupEndpoint['read']> {
     const at: ScanPosition & Position =
       cursor === undefined ? { ...this.scan.start(), keys: [] } : JSON.parse(cursor)
-    const { page, following } = await this.scan.read(at, { keys: at.keys, after: at.after })
+    const { page, following } = await this.scan.read(at, { keys: at.keys, after: at.after, format })
     const { entities, keys, after } = page
     const isOwnerDone = keys.length === 0 && after === null
     const next = isOwnerDone ? following && { ...following, keys } : { ...at, keys, after }
@@ -139,8 +182,28 @@ export class BackupService implements BackupEndpoint {
     return { stored: stored.filter(Boolean).length }
   }
 
+  pages(request: PageRequest): Promise<PageResponse> {
+    return this.pageRequests.forward(request.key, request, { timeoutMs: TIMEOUT_MS })
+  }
+
+  private async servePages(request: PageRequest): Promise<PageResponse> {
+    const { logs } = this.type
+    const { key } = request
+    switch (request.action) {
+      case 'read':
+        return { pages: await logs.readPages(key, request.range) }
+      case 'reload':
+        return { entity: await this.load(key) }
+      case 'reserve':
+        return { entity: await this.reserve({ key, data: request.data }, request.mode) }
+      default:
+        await logs.writePages(key, request.range, request.pages)
+        return {}
+    }
+  }
+
   private readonly readPage = async (
-    { keys, after }: Position,
+    { keys, after, format }: Position,
     isIncluded: (key: string) => boolean,
   ): Promise<Page> => {
     const { table } = this.type
@@ -160,6 +223,9 @@ export class BackupService implements BackupEndpoint {
         taken++
       }
     }
+    if (format === undefined && entities.some(({ data }) => isExtendedRecord(data))) {
+      throw new Error('some entities have logs or tasks; export them with a newer release of gyre')
+    }
     return { entities, keys: keys.slice(taken), after }
   }
 
@@ -174,22 +240,61 @@ export class BackupService implements BackupEndpoint {
 
   /** Resolves with whether the store now holds the record. Repeating a write has no effect. */
   private async store(entity: SavedEntity, mode: WriteMode): Promise<boolean> {
-    const { table, isDestroyed, evict } = this.type
+    const { logs } = this.type
     checkWrite(entity, mode)
-    const { key, data } = entity
-    const wakeAt = mode === 'wake' ? entity.wakeAt : undefined
+    let isStored = false
+    await this.update(entity.key, (row) => {
+      const isSame = row !== undefined && logs.isSame(row.data, entity.data, mode === 'overwrite')
+      isStored = isSame || (mode !== 'wake' && !this.isKept(row, mode))
+      if (!isStored || (isSame && mode !== 'wake')) return undefined
+      const data = isSame ? row.data : logs.merge(row?.data, entity.data)
+      // The logs need not wait for the last pass if nothing else can wake with them.
+      const mayWake = mode === 'wake' || entity.wakeAt === undefined
+      const wakeAt = mayWake ? earliest(entity.wakeAt, logs.wakeTimeOf(data)) : undefined
+      return isSame && (wakeAt ?? row.wakeAt) === row.wakeAt ? undefined : { data, wakeAt }
+    })
+    return isStored
+  }
+
+  private async reserve(entity: SavedEntity, mode: WriteMode): Promise<SavedEntity | undefined> {
+    const { logs } = this.type
+    const { key } = entity
+    checkWrite(entity, mode)
+    let reserved: SavedEntity | undefined
+    await this.update(key, (row) => {
+      if (this.isKept(row, mode)) return (reserved = undefined)
+      const { stored, data } = logs.reserve(row?.data, entity.data)
+      reserved = { key, data }
+      return { data: stored, wakeAt: earliest(row?.wakeAt, logs.wakeTimeOf(stored)) }
+    })
+    return reserved
+  }
+
+  private isKept(row: Row | undefined, mode: WriteMode): boolean {
+    return mode === 'create' && row !== undefined && !this.type.isDestroyed(row.data)
+  }
+
+  /** Replaces a row with the result of `change`, unless that is undefined. */
+  private async update(
+    key: string,
+    change: (row: Row | undefined) => Omit<Row, 'etag'> | undefined,
+  ): Promise<void> {
+    const { table, evict } = this.type
     for (let attempt = 0; attempt < MAX_WRITE_ATTEMPTS; attempt++) {
       const row = await table.load(key)
-      if (row?.data === data) {
-        if (wakeAt === undefined || wakeAt === row.wakeAt) return true
-      } else if (mode === 'wake' || (mode === 'create' && row && !isDestroyed(row.data)))
-        return false
+      const next = change(row)
+      if (next === undefined) return
+      const { data, wakeAt } = next
       const isStored = await table.commit(key, row?.etag, { etag: randomUUID(), data, wakeAt })
       evict(key)
-      if (isStored) return true
+      if (isStored) return
     }
     throw new Error(`the entity ${JSON.stringify(key)} keeps changing; stop the calls to it`)
   }
+}
+
+function earliest(time: number | undefined, other: number): number | undefined {
+  return other < (time ?? Infinity) ? other : time
 }
 
 function checkWrite(entity: unknown, mode: unknown): void {

@@ -15,6 +15,8 @@ import {
   MAX_BATCH_LENGTH,
   type WriteMode,
 } from './backup-service.js'
+import { type ExportSink, PageImport, exportWithPages } from './page-transfer.js'
+import { type SavedPage, namedPagesOf } from './saved-pages.js'
 
 /** Options of `exportEntities` and `importEntities`. */
 export interface BackupOptions {
@@ -103,15 +105,37 @@ async function writeBackup(
   const encoder = new BackupEncoder()
   const { cluster, stateVersion } = await source.describe()
   const exportedAt = new Date().toISOString()
-  await file.writeFile(encoder.header({ type, stateVersion, cluster, exportedAt }))
+  let size = 0
+  const append = async (text: string): Promise<void> => {
+    signal?.throwIfAborted()
+    const bytes = Buffer.from(text)
+    for (let at = 0; at < bytes.length;) {
+      at += (await file.write(bytes, at, bytes.length - at, size + at)).bytesWritten
+    }
+    size += bytes.length
+  }
+  const sink: ExportSink = {
+    write: (entity) => append(encoder.entity(entity)),
+    writePages: (pages) => append(pages.map((page) => encoder.page(page)).join('')),
+    mark: () => {
+      const [forget, marked] = [encoder.mark(), size]
+      return () => {
+        forget()
+        return file.truncate((size = marked))
+      }
+    },
+  }
+  await append(encoder.header({ type, stateVersion, cluster, exportedAt }))
   let cursor: string | undefined
   do {
-    signal?.throwIfAborted()
-    const page = await source.read({ cursor })
-    await file.writeFile(page.entities.map((entity) => encoder.entity(entity)).join(''))
+    const page = await source.read({ cursor, format: 2 })
+    const paged = new Set(page.entities.filter(({ data }) => namedPagesOf(data).length > 0))
+    const others = page.entities.filter((entity) => !paged.has(entity))
+    await append(others.map((entity) => encoder.entity(entity)).join(''))
+    for (const entity of paged) await exportWithPages(source, entity, sink)
     cursor = page.cursor
   } while (cursor !== undefined)
-  await file.writeFile(encoder.trailer())
+  await append(encoder.trailer())
   await file.write(encoder.finalHeader, 0)
   await file.sync()
   return encoder.count
@@ -191,8 +215,10 @@ async function writeEntities(
 ): Promise<ImportResult> {
   let [count, imported, length] = [0, 0, 0]
   const batch: SavedEntity[] = []
+  const pages = new PageImport(target)
   const flush = async (): Promise<void> => {
     signal?.throwIfAborted()
+    await pages.flush()
     count += batch.length
     length = 0
     imported += (await target.write({ entities: batch.splice(0), mode })).stored
@@ -202,11 +228,15 @@ async function writeEntities(
     if (batch.length === MAX_BATCH_ENTITIES || length + entity.data.length > MAX_BATCH_LENGTH) {
       await flush()
     }
-    batch.push(entity)
+    batch.push(await pages.start(entity, mode))
     length += entity.data.length
   }
+  const addPage = (page: SavedPage): Promise<void> => {
+    signal?.throwIfAborted()
+    return pages.add(page)
+  }
   try {
-    await decodeBackup(path, chunksOf(path, file), normalize, add)
+    await decodeBackup(path, chunksOf(path, file), normalize, add, addPage)
     await flush()
     return { type, imported, skipped: count - imported }
   } catch (cause) {

@@ -1,7 +1,13 @@
 // Export and import of entities, and the parts that they share with the other operations on entities.
 // `gyre/entities` runs a `BackupService` for each entity type. The functions that read and write the
 // files call the service directly, or through the admin server.
-export { BackupService, backupServiceOf, type BackupEndpoint } from './backup-service.js'
+export {
+  type BackedUpLogs,
+  type BackupEndpoint,
+  BackupService,
+  MAX_BATCH_LENGTH,
+  backupServiceOf,
+} from './backup-service.js'
 export {
   type BackupOptions,
   type ExportResult,
@@ -17,3 +23,4 @@ export {
   limitStoreTime,
   unsupportedBy,
 } from './owner-scan.js'
+export { type NamedPages, type PageCheck, type SavedPage, isExtendedRecord } from './saved-pages.js'

@@ -4,7 +4,7 @@ import type { Cluster, ClusterRing, Member } from '../../index.js'
 // The admin server finds the operations of an entity type here, so it does not have to load
 // `gyre/entities`. Requests and results are JSON objects, and each operation validates its request.
 
-type OperationName = 'describe' | 'read' | 'write' | 'keys' | 'inspect' | 'repair'
+type OperationName = 'describe' | 'read' | 'write' | 'pages' | 'keys' | 'inspect' | 'repair'
 type Operations = Partial<Record<OperationName, (request: never) => Promise<object>>>
 
 const RELAY_TOPIC = 'gyre:entities'

@@ -10,6 +10,7 @@ import type { ClusterRingOptions } from '../../index.js'
 import { Entity, HOOK_NAMES } from './entity.js'
 import type { EntityStore } from '../stores/entity-store.js'
 import { memoryStore } from '../stores/memory/memory-store.js'
+import { PAGES_PREFIX } from '../stores/page-rows.js'
 import { type EntityCodec, ValueCodec } from '../records/value-codec.js'
 
 /** Options of `entities()`. */
@@ -128,6 +129,10 @@ export function define(
     if (!isValid) throw badOption(`${context}: expected ${expected}`)
   }
   expect(Class?.prototype instanceof Entity, 'a class that extends Entity')
+  expect(
+    !String(name).startsWith(PAGES_PREFIX),
+    `a name that does not start with "${PAGES_PREFIX}"`,
+  )
   checkOptionNames(OPTION_NAMES, options, context)
   const limits = resolveOptions(LIMIT_SPECS, options, context) as Record<Limit, number>
   const { store = memoryStore(), env, migrate, codec, containErrors = true } = options

@@ -210,8 +210,8 @@ export abstract class Entity<Env = unknown> {
   }
 
   /**
-   * Deletes the state, the alarm and the tasks when the current call succeeds. Messages that were sent are
-   * still delivered. The next call starts with the initial state.
+   * Deletes the state, the logs, the alarm and the tasks when the current call succeeds. Messages that
+   * were sent are still delivered. The next call starts with the initial state.
    */
   protected destroy(): void {
     this.#turn.destroy()

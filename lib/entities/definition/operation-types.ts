@@ -32,6 +32,16 @@ export interface EntityDetails {
   readonly outbox: readonly EntityMessage[]
   /** The tasks that are running, and those whose callback has not been committed. */
   readonly tasks: readonly EntityTaskDetails[]
+  /**
+   * The entity's logs, if it has any. `start` is the position of the oldest entry, and `pages` is the
+   * number of rows that hold the older entries.
+   */
+  readonly logs?: readonly {
+    readonly name: string
+    readonly start: number
+    readonly length: number
+    readonly pages: number
+  }[]
   /** The last error of each kind, most recent first. Only the current owner remembers errors. */
   readonly lastErrors: readonly EntityError[]
   /** Present if the record is damaged or has a newer format. `data` is its first 65,536 characters. */
@@ -76,10 +86,10 @@ export interface EntityTaskDetails {
 /** The consecutive failures of one kind of an entity. */
 export interface EntityError {
   /**
-   * What has failed: a `call`, the `alarm`, the delivery of a `message`, a `task`, a `commit`, reading the
-   * `record`, or running state with a newer `version`.
+   * What has failed: a `call`, the `alarm`, the delivery of a `message`, a `task`, a `commit`, storing
+   * the pages of a `log`, reading the `record`, or running state with a newer `version`.
    */
-  readonly kind: 'call' | 'alarm' | 'message' | 'task' | 'commit' | 'record' | 'version'
+  readonly kind: 'call' | 'alarm' | 'message' | 'task' | 'commit' | 'log' | 'record' | 'version'
   /** The message of the latest error. */
   readonly message: string
   /** The number of consecutive failures. */
@@ -96,8 +106,9 @@ export interface EntityError {
  * - `retry` ends the backoff of a failed alarm, of all tasks and of all undelivered messages.
  * - `cancel` removes its `target`, which is `'alarm'`, `'tasks'`, `'messages'` or the id of one
  *   message. The callbacks of cancelled tasks do not run.
- * - `replace` stores a new `state`. With a codec, you can pass its text as `encodedState` instead.
- * - `delete` removes the state, the alarm, the tasks and the undelivered messages.
+ * - `replace` stores a new `state`, and keeps the logs. With a codec, you can pass the state's text as
+ *   `encodedState` instead.
+ * - `delete` removes the state, the logs, the alarm, the tasks and the undelivered messages.
  */
 export type EntityRepair<State = unknown> =
   | { readonly action: 'retry' | 'delete' }

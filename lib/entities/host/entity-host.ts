@@ -12,10 +12,12 @@ import { EntityLane } from './entity-lane.js'
 import { HandoffGuard } from './handoff-guard.js'
 import type { CachedEntity, Job, Lane, LaneHost, Rewrite } from './lane-host.js'
 import { type HostCounters, TurnReporter } from './turn-reporter.js'
+import { PageStore, type PageTable } from '../logs/page-store.js'
 import type { EntityRecord } from '../records/entity-record.js'
 import type { EntityRow, EntityTable } from '../stores/entity-store.js'
 import { FailureLog } from './failure-log.js'
 import type { Deliver, Outbox } from './outbox.js'
+import { awaitStoreOperation } from './store-operation.js'
 import { type TurnTrace, TurnTracing } from './turn-tracing.js'
 import { type SocketEvent, SocketRegistry } from './socket-registry.js'
 import type { TaskCall, TaskService } from './task-hooks.js'
@@ -59,6 +61,8 @@ interface EntityHostDeps {
   readonly definition: EntityDefinition
   readonly ring: ClusterRing
   readonly table: EntityTable
+  /** Returns the table that holds the pages of the type's logs. */
+  readonly pageTable: () => PageTable
   readonly deadlines: Deadlines
   readonly deliver: Deliver
   readonly storeResponded: () => void
@@ -73,6 +77,7 @@ export class EntityHost implements LaneHost {
   readonly definition: EntityDefinition
   readonly deadlines: Deadlines
   readonly table: EntityTable
+  readonly pages: PageStore
   readonly deliver: Deliver
   readonly storeResponded: () => void
   readonly sequence: DurableSequence = new DurableSequence()
@@ -122,6 +127,11 @@ export class EntityHost implements LaneHost {
     this.definition = definition
     this.deadlines = deadlines
     this.table = table
+    this.pages = new PageStore({
+      table: deps.pageTable,
+      run: (operation) => awaitStoreOperation(this, operation),
+      newEtag: () => this.newEtag(),
+    })
     this.deliver = deps.deliver
     this.storeResponded = storeResponded
     this.ring = ring

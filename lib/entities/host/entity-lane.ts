@@ -3,6 +3,10 @@ import { FLAG, type Outcome, type Retry, entityName, isRetry } from '../calls/ca
 import { failureOf } from '../calls/failure.js'
 import type { Deadlines } from '../calls/deadlines.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
+import { dropped, mapLogs, withRechecks } from '../logs/log-changes.js'
+import { isBacklogged } from '../logs/log-turn.js'
+import { type Committer, PageKeeper } from '../logs/page-keeper.js'
+import type { PageStore } from '../logs/page-store.js'
 import { type EntityRecord, emptyRecord, rowOf } from '../records/entity-record.js'
 import {
   addReceipt,
@@ -63,6 +67,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
   /** Whether a load or a commit is scheduled or in flight. */
   private isUsingStore = false
   private outbox: Outbox | undefined
+  private keeper: PageKeeper | undefined
   /** The attempt of the alarm that is running, or that the wake at the head of the queue will run. */
   private alarm: AlarmAttempt | undefined
   /** Whether a turn has awaited something, so that later calls may have had to wait for it. */
@@ -85,6 +90,10 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     return this.host.tasks
   }
 
+  get pages(): PageStore {
+    return this.host.pages
+  }
+
   add(job: Job): void {
     if (job.rewrite !== undefined) return this.addRewrite(job)
     const jobs = this.queue.length + this.waiting.length + this.committing.length
@@ -105,6 +114,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
       return host.commitSoon(this)
     }
     if (queue.length > 0 || this.running !== undefined || this.outbox?.deliveries) return
+    if (this.keeper?.isBusy) return
     this.isOver = true
     this.outbox?.abandon()
     host.idle(this.entity, this.record)
@@ -145,11 +155,17 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     return !this.isDirty && !this.isUsingStore && this.waiting.length === 0
   }
 
+  /** Whether the tails of the logs are about to shrink, so that a turn had better wait for that. */
+  private get isWritingPages(): boolean {
+    return !this.keeper?.failures && (this.keeper?.isBusy === true || !this.isSettled)
+  }
+
   /** Starts the job at the head of the queue. Returns false if the job must wait. */
   private startNext(job: Job): boolean {
     if (job.rewrite !== undefined) return this.rewrite(job, job.rewrite)
     const record = this.record ?? this.open()
     if (record === undefined || (this.entity.soloTurns > 0 && !this.isSettled)) return false
+    if (record.logs !== undefined && this.isWritingPages && isBacklogged(record.logs)) return false
     const refusal = this.refusalOf(job, record)
     if (refusal === undefined && (this.holdsAlarm(job, record) || !this.host.mayRunTurn(this))) {
       return false
@@ -172,6 +188,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     }
     try {
       this.record = row === null ? emptyRecord() : parseRecord(row.data)
+      this.record.logs &&= mapLogs(this.record.logs, (log) => withRechecks(log, this.host.wallMs()))
       this.host.failures.clear(key, 'record')
     } catch (error) {
       const reason = `the stored record cannot be read: ${errorMessage(error)}`
@@ -278,7 +295,8 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
       this.reporter.unfinishedAlarm(entity.key, alarm.attempts, Math.max(0, untilAlarmMs))
     }
     // Every poll would otherwise list the entity and verify its record, although nothing can be done.
-    const isWaiting = this.outbox?.deliveries || record.tasks || alarm?.attempts !== undefined
+    const isWaiting =
+      this.outbox?.deliveries || this.keeper?.isBusy || record.tasks || alarm?.attempts !== undefined
     const graceMs = hasExpired(record, wallMs) ? host.receiptGraceMs(entity.slot) : 0
     host.wakes.snooze(entity.key, isWaiting ? SNOOZE_MS : graceMs, untilAlarmMs)
     this.release(job, record)
@@ -339,6 +357,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     const isAlarmChanged = isAlarm || alarmAt !== record.alarm?.at
     // Destroying an entity that has no stored state changes nothing.
     if (state === '' && record.state === '' && !isAlarmChanged && !messages) return false
+    if (state === '') record.logs &&= mapLogs(record.logs, dropped)
     record.state = state
     if (state === '') record.tasks &&= undefined
     record.version = this.definition.version
@@ -362,13 +381,23 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
   }
 
   private openOutbox(record: EntityRecord): Outbox {
-    return (this.outbox ??= new Outbox(this.host, this.entity, record, {
+    return (this.outbox ??= new Outbox(this.host, this.entity, record, this.committerOf(record)))
+  }
+
+  private openKeeper(record: EntityRecord): PageKeeper {
+    const { host, entity } = this
+    return (this.keeper ??= new PageKeeper(host, entity.key, record, this.committerOf(record)))
+  }
+
+  /** Lets background work commit the working copy. */
+  private committerOf(record: EntityRecord): Committer {
+    return {
       commit: (isChanged, resolve) => {
         this.isDirty ||= isChanged
         this.release({ outcome: '', resolve }, record)
       },
       resume: () => this.resume(),
-    }))
+    }
   }
 
   /** A repair goes first, and must not wait for a turn that may be stuck. */
@@ -433,7 +462,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
   commit(): void {
     const { host, entity } = this
     const record = this.record as EntityRecord
-    const { outbox, alarm, tasks } = record
+    const { outbox, alarm, tasks, logs } = record
     const row = this.isDirty ? this.encode(record) : undefined
     const startedAt = host.now()
     this.isDirty = false
@@ -456,6 +485,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
       host.tasks.confirmed(entity.key, tasks)
       for (const waiter of this.committing.splice(0)) waiter.resolve(waiter.outcome)
       if (outbox.length > 0 || this.outbox !== undefined) this.openOutbox(record).committed(outbox)
+      if (logs !== undefined) this.openKeeper(record).committed(logs)
       this.storeFinished()
     }
     const commit = (): Promise<boolean> => host.table.commit(entity.key, entity.row?.etag, row)
@@ -496,7 +526,8 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     this.entity.row = this.record = undefined
     this.isDirty = false
     this.outbox?.abandon()
-    this.outbox = undefined
+    this.keeper?.abandon()
+    this.outbox = this.keeper = undefined
     this.host.wakes.snooze(this.entity.key, 0, 0)
   }
 

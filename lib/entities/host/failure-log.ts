@@ -12,10 +12,11 @@ const MAX_MESSAGE_LENGTH = 1_024
  * - `message`: A message in the entity's outbox cannot be delivered.
  * - `task`: A task cannot start or has crashed repeatedly, or its callback has failed.
  * - `commit`: The store does not accept the entity's record.
+ * - `log`: The pages of a log cannot be written or deleted.
  * - `record`: The stored record is damaged, or has a newer format.
  * - `version`: The stored state has a higher version than the owner's code.
  */
-export type FailureKind = 'call' | 'alarm' | 'message' | 'task' | 'commit' | 'record' | 'version'
+export type FailureKind = 'call' | 'alarm' | 'message' | 'task' | 'commit' | 'log' | 'record' | 'version'
 
 /** The consecutive failures of one kind of one entity. Times are milliseconds since the Unix epoch. */
 export interface EntityFailure {

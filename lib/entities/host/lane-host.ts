@@ -5,6 +5,7 @@ import type { Outcome } from '../calls/call.js'
 import type { DurableSequence } from '../calls/call-sequence.js'
 import type { Deadlines } from '../calls/deadlines.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
+import type { PageStore } from '../logs/page-store.js'
 import type { EntityRecord } from '../records/entity-record.js'
 import type { EntityRow, EntityTable } from '../stores/entity-store.js'
 import type { HandoffGuard } from './handoff-guard.js'
@@ -63,6 +64,7 @@ export interface LaneHost extends OutboxHost {
   readonly definition: EntityDefinition
   readonly deadlines: Deadlines
   readonly table: EntityTable
+  readonly pages: PageStore
   readonly sequence: DurableSequence
   readonly sockets: SocketRegistry
   readonly wakes: WakeScheduler

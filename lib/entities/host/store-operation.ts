@@ -1,5 +1,6 @@
 import { errorMessage } from '../../base/error.js'
 import type { LaneHost } from './lane-host.js'
+import { outsideTurn } from './turn-context.js'
 
 /**
  * Runs a load or a commit with a time limit that leaves the callers time for retries. Calls either
@@ -39,4 +40,12 @@ export function runStoreOperation<T>(
       fail(`the store failed: ${errorMessage(error)}`, error?.isPermanent === true)
     },
   )
+}
+
+/** Runs an operation as a promise. A store batches many entities, so it must not inherit a turn. */
+export function awaitStoreOperation<T>(host: LaneHost, operation: () => Promise<T>): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const fail = (reason: string): void => reject(new Error(reason))
+    outsideTurn(() => runStoreOperation(host, operation, resolve, fail))
+  })
 }

@@ -22,6 +22,7 @@ import {
 import type { CallOrigin } from '../client/entity-client.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
 import type { TurnPart, TurnPartClass } from '../definition/turn-part.js'
+import type { PageStore } from '../logs/page-store.js'
 import type { EntityRecord, OutboxMessage } from '../records/entity-record.js'
 import { type SocketEvent, SocketOutput, type SocketRegistry } from './socket-registry.js'
 import type { Invoke } from '../client/stub-factory.js'
@@ -58,6 +59,7 @@ export interface TurnOwner {
   readonly definition: EntityDefinition
   readonly deadlines: Deadlines
   readonly sockets: SocketRegistry
+  readonly pages: PageStore
   readonly reporter: TurnReporter
   readonly tracing: TurnTracing | undefined
   readonly tasks: TaskService

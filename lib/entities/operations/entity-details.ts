@@ -7,6 +7,7 @@ import type {
 } from '../definition/operation-types.js'
 import { type EntityRecord, type OutboxMessage, emptyRecord } from '../records/entity-record.js'
 import { parseRecord } from '../records/record-parser.js'
+import { endOf } from '../records/stored-logs.js'
 import type { StoredTask } from '../records/stored-tasks.js'
 import { CODEC_MARK } from '../records/value-codec.js'
 import type { EntityRow } from '../stores/entity-store.js'
@@ -31,6 +32,11 @@ function describeRecord(record: EntityRecord): StoredDetails {
   const { state, version, alarm, outbox } = record
   const text = withoutMark(state)
   const value = text === state ? state && { state: JSON.parse(text) } : { encodedState: text }
+  const logs = Object.entries(record.logs ?? {})
+    .filter(([, log]) => endOf(log) > 0)
+    .map(([name, log]) => {
+      return { name, start: log.start, length: endOf(log) - log.start, pages: log.to - log.from }
+    })
   return {
     exists: !isEmpty(record),
     ...(value && { ...value, version }),
@@ -40,6 +46,7 @@ function describeRecord(record: EntityRecord): StoredDetails {
     tasks: Object.entries(record.tasks ?? {}).flatMap(([name, list]) => {
       return list.map((task) => describeTask(name, task))
     }),
+    ...(logs.length > 0 && { logs }),
   }
 }
 

@@ -4,9 +4,10 @@ import { type Call, isString } from '../calls/call.js'
 import { randomId } from '../calls/call-sequence.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
 import type { EntityRepair } from '../definition/operation-types.js'
+import { dropped, mapLogs, withRechecks } from '../logs/log-changes.js'
 import { type EntityRecord, emptyRecord } from '../records/entity-record.js'
 import { addReceipt, findOutcome } from '../records/receipts.js'
-import { parseRecord } from '../records/record-parser.js'
+import { parseRecord, salvageLogs } from '../records/record-parser.js'
 import { mapTasks } from '../records/stored-tasks.js'
 import { CODEC_MARK } from '../records/value-codec.js'
 import type { EntityRow } from '../stores/entity-store.js'
@@ -77,7 +78,8 @@ export function applyRepair(
   wallMs: number,
 ): EntityRecord | undefined {
   const stored = row === undefined ? emptyRecord() : readRecord(repair, row)
-  const record = stored ?? emptyRecord()
+  const record = stored ?? { ...emptyRecord(), logs: salvageLogs((row as EntityRow).data) }
+  record.logs &&= mapLogs(record.logs, (log) => withRechecks(log, wallMs))
   const call = { caller: repair.id, seq: 0, step: '', floor: 0, flags: 0, startedAt: 0 } as Call
   if (findOutcome(record, call) !== undefined) return record
   if (!change(record, repair, wallMs) && stored !== undefined) return undefined
@@ -123,6 +125,7 @@ function change(record: EntityRecord, repair: Change, wallMs: number): boolean {
       return true
     case 'delete': {
       const existed = !isEmpty(record)
+      record.logs &&= mapLogs(record.logs, dropped)
       Object.assign(record, { state: '', alarm: undefined, outbox: [], tasks: undefined })
       return existed
     }

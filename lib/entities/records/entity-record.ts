@@ -1,6 +1,7 @@
 import type { Failure } from '../calls/failure.js'
 import type { FinishedCalls } from '../calls/finished-calls.js'
 import type { EntityRow } from '../stores/entity-store.js'
+import { type StoredLogs, wakeTimeOfLogs } from './stored-logs.js'
 import type { StoredTasks } from './stored-tasks.js'
 import { CODEC_MARK } from './value-codec.js'
 
@@ -83,7 +84,7 @@ export interface EntityRecord {
   /** The array is replaced instead of modified, so that a commit can remember its contents. */
   outbox: readonly OutboxMessage[]
   /** The logs by name. The object is never empty, and is replaced instead of modified. */
-  logs?: Readonly<Record<string, unknown>> | undefined
+  logs?: StoredLogs | undefined
   /** The tasks by name. The object is never empty, and is replaced instead of modified. */
   tasks?: StoredTasks | undefined
 }
@@ -122,8 +123,9 @@ function encodeReceipts({ caller, floor, expiresAt, list, finished }: CallerRece
   return JSON.stringify(finished === undefined ? stored : [...stored, finished])
 }
 
-/** Returns when the entity must deliver messages, run its alarm, or remove results or its record. */
-function wakeTimeOf({ state, alarm, receipts, outbox, tasks }: EntityRecord): number | undefined {
+/** Returns when the entity must deliver messages, run its alarm, or clean up its record or logs. */
+function wakeTimeOf(record: EntityRecord): number | undefined {
+  const { state, alarm, receipts, outbox, tasks, logs } = record
   if (tasks !== undefined) return 0
   // A new owner must report an unfinished attempt, although the alarm is not due yet.
   if (outbox.length > 0 || alarm?.attempts !== undefined) return 0
@@ -135,6 +137,7 @@ function wakeTimeOf({ state, alarm, receipts, outbox, tasks }: EntityRecord): nu
     const cleanupAt = Math.ceil(expiresAt / CLEANUP_INTERVAL_MS) * CLEANUP_INTERVAL_MS
     if (cleanupAt < wakeAt && list.some(containsText)) wakeAt = cleanupAt
   }
+  if (logs !== undefined) wakeAt = Math.min(wakeAt, wakeTimeOfLogs(logs))
   return wakeAt === Infinity ? undefined : wakeAt
 }
 

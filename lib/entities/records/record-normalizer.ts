@@ -1,6 +1,9 @@
 import { measureJson, scanJson } from '../../base/json-scanner.js'
+import type { PageCheck } from '../backups/index.js'
 import { FORMAT, rowOf } from './entity-record.js'
+import { PageSequence } from './page-check.js'
 import { parseRecord } from './record-parser.js'
+import { type StoredLogs, endOf } from './stored-logs.js'
 import { CODEC_MARK, MAX_DEPTH, MAX_VALUE_BYTES, encodeJson } from './value-codec.js'
 
 /** More arrays and objects than fit into a valid record. Parsing them could exhaust the heap. */
@@ -17,6 +20,7 @@ export function normalizeRecord(text: string): {
   readonly data: string
   readonly wakeAt: number | undefined
   readonly stateVersion: number
+  readonly pages?: PageCheck
 } {
   checkStructure('the record', text, MAX_DEPTH + 1)
   const record = parseRecord(text)
@@ -34,12 +38,26 @@ export function normalizeRecord(text: string): {
     for (const value of args) normalizeValue('an argument of a task', value)
     if (outcome?.status === 'completed') normalizeValue('the result of a task', outcome.result)
   }
+  if (record.logs !== undefined) record.logs = withoutDeletions(record.logs)
   const row = rowOf(record, '')
   return {
     data: row?.data ?? JSON.stringify({ format: FORMAT, version, receipts }),
     wakeAt: row?.wakeAt,
     stateVersion: record.state === '' ? 0 : version,
+    ...(record.logs && { pages: new PageSequence(record.logs, checkEntries) }),
   }
+}
+
+/** Pending deletions concern the store from which a record was exported. */
+function withoutDeletions(logs: StoredLogs): StoredLogs | undefined {
+  const kept = Object.entries(logs)
+    .filter(([, log]) => endOf(log) > 0)
+    .map(([name, log]) => [name, { ...log, deletions: [] }])
+  return kept.length > 0 ? Object.fromEntries(kept) : undefined
+}
+
+function checkEntries(entries: readonly string[]): void {
+  for (const entry of entries) normalizeValue('an entry of a log', entry)
 }
 
 /** Returns an encoded value as an entity would encode it. The text of a custom codec is opaque. */

@@ -11,6 +11,7 @@ import {
   STATE_MEMBER,
   type StoredReceipts,
 } from './entity-record.js'
+import { type StoredLogs, endOf, isStoredLog } from './stored-logs.js'
 import { isTaskList } from './stored-tasks.js'
 import { CODEC_MARK, checkJson } from './value-codec.js'
 
@@ -51,10 +52,23 @@ export function parseRecord(data: string): EntityRecord {
   if (state === '') rejectUnknownMembers(members)
   const decoded = receipts.map(decodeReceipts)
   const record: EntityRecord = { state, version, alarm, receipts: decoded, expiredUpTo, outbox }
-  if (members.logs !== undefined) record.logs = readNamed('logs', members.logs, isPresent)
+  if (members.logs !== undefined) record.logs = readNamed('logs', members.logs, isStoredLog)
   if (members.tasks !== undefined) record.tasks = readNamed('tasks', members.tasks, isTaskList)
   expectValid('state', state !== '' || record.tasks === undefined)
+  if (state === '' && record.logs && Object.values(record.logs).some((log) => endOf(log) > 0)) {
+    throw damaged('it has a log, but no "state"')
+  }
   return record
+}
+
+/** Returns the logs of a damaged record if they are intact, so that their pages are not forgotten. */
+export function salvageLogs(data: string): StoredLogs | undefined {
+  try {
+    const { format, logs } = JSON.parse(data)
+    return format === EXTENDED_FORMAT ? readNamed('logs', logs, isStoredLog) : undefined
+  } catch {
+    return undefined
+  }
 }
 
 /** Validates a member whose values are keyed by name. Returns undefined if it has no values. */
@@ -67,10 +81,6 @@ function readNamed<T>(
   const values = Object.values(member)
   expectValid(name, values.every(isValid))
   return values.length > 0 ? (member as Record<string, T>) : undefined
-}
-
-function isPresent(value: unknown): value is unknown {
-  return value !== null
 }
 
 /** Splits a record in which the state is absent or last. Returns undefined for any other text. */

@@ -58,7 +58,10 @@ export interface EntityTable {
 
 /** Describes the entity type for which a store opens a table. */
 export interface EntityStoreContext {
-  /** The name that was passed to `entities()`. Different types must not share rows. */
+  /**
+   * The name that was passed to `entities()`, or `gyre:pages:` followed by that name for the pages of
+   * the type's logs. Different types must not share rows.
+   */
   readonly type: string
   /** The local member. */
   readonly cluster: Cluster
@@ -82,7 +85,8 @@ export interface EntityStore {
   readonly shared?: boolean | undefined
   /**
    * Opens the table of one entity type. `entities()` calls this method once on each member. If the
-   * store is `shared`, it also opens the type `gyre:tokens`, with the same ring.
+   * store is `shared`, it also opens the type `gyre:tokens`, with the same ring. If the type uses logs,
+   * the method is later called again for the table of their pages.
    */
   open(context: EntityStoreContext): EntityTable
 }

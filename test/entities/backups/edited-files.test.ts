@@ -23,6 +23,7 @@ function endpoint(writes: SavedEntity[] = []): BackupEndpoint {
     describe: async () => ({ cluster: 'shop', stateVersion: 1 }),
     read: async () => ({ entities: [FIRST, SECOND] }),
     write: async ({ entities }) => ({ stored: writes.push(...entities) }),
+    pages: async () => ({}),
   }
 }
 

@@ -5,6 +5,8 @@ import type { ReplicaDriver } from './replica-driver.js'
 import { parseName } from './replica-name.js'
 import type { TablePeers } from './table-peers.js'
 
+/** Starts the key of every row that holds a page of a log. No entity key contains this character. */
+export const PAGE_MARK = '\0'
 const TOPIC = 'memory.list'
 const MAX_PAGE_KEYS = 1_000
 
@@ -64,8 +66,12 @@ export class KeyLister {
     }
     // The sort is stable, so the keys of each slot stay in order.
     const merged = listings.flatMap(({ keys }) => keys ?? []).sort(([one], [other]) => one - other)
-    const keys = merged.slice(0, limit).map(([, key]) => key)
-    return keys.length < limit ? { keys } : { keys, cursor: merged[limit - 1].join(':') }
+    // A primary that runs an earlier release also lists pages.
+    const keys = merged
+      .slice(0, limit)
+      .map(([, key]) => key)
+      .filter(isEntityKey)
+    return merged.length < limit ? { keys } : { keys, cursor: merged[limit - 1].join(':') }
   }
 
   private async listAt(primary: string | undefined, query: Query): Promise<Listing> {
@@ -82,13 +88,18 @@ export class KeyLister {
     const keys: Position[] = []
     for (const slot of slots) {
       if (!view?.slots[slot].holders.includes(name)) return { keys: undefined }
-      const all = dueAt === undefined ? rows[slot].keys() : rows[slot].due(dueAt)
+      const all =
+        dueAt === undefined ? rows[slot].keys().filter(isEntityKey) : rows[slot].due(dueAt)
       const remaining = after?.[0] === slot ? all.filter((key) => key > after[1]) : all
       for (const key of remaining.sort().slice(0, limit - keys.length)) keys.push([slot, key])
       if (keys.length === limit) break
     }
     return { keys }
   }
+}
+
+function isEntityKey(key: string): boolean {
+  return !key.startsWith(PAGE_MARK)
 }
 
 function parseCursor(cursor: string): Position {

@@ -6,6 +6,7 @@ import {
   resolveOptions,
 } from '../../../base/option-validation.js'
 import type { EntityStore } from '../entity-store.js'
+import { PAGES_PREFIX } from '../page-rows.js'
 import { MemoryTable } from './memory-table.js'
 
 /** Options of `memoryStore()`. All members should use the same options. */
@@ -49,6 +50,9 @@ const SPECS: OptionSpecs<'backups' | 'minMembers'> = {
 }
 const NAMES: NamesOf<MemoryStoreOptions> = { ...SPECS, lossAfterMs: true, quorumWaitMs: true }
 
+/** The table of each ring, which also holds the pages of its entities. */
+const tables = new WeakMap<object, MemoryTable>()
+
 /**
  * Creates a store that keeps entities in the members' memory, and replicates each commit to backup
  * members before it completes. The data survives the crash of any one member, and rolling restarts.
@@ -74,8 +78,12 @@ export function memoryStore(options: MemoryStoreOptions = {}): EntityStore {
   return {
     description: 'the memory store',
     open: (context) => {
+      const owner = context.type.includes(PAGES_PREFIX) ? tables.get(context.ring) : undefined
+      if (owner !== undefined) return owner.openPages()
       const required = context.cluster.standalone ? 1 : minMembers
-      return new MemoryTable({ ...context, ...waits, backups, minMembers: required })
+      const table = new MemoryTable({ ...context, ...waits, backups, minMembers: required })
+      tables.set(context.ring, table)
+      return table
     },
   }
 }

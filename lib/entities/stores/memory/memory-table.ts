@@ -2,7 +2,8 @@ import { GyreError, badOption } from '../../../base/error.js'
 import { newOperation, type Operation } from '../replication/index.js'
 import type { EntityRow, EntityTable, KeyPage, KeyPageRequest } from '../entity-store.js'
 import { MAX_DATA_BYTES, MAX_ETAG_LENGTH, MAX_KEY_LENGTH } from './frame.js'
-import { KeyLister } from './key-lister.js'
+import { routingKeyOf } from '../page-rows.js'
+import { KeyLister, PAGE_MARK } from './key-lister.js'
 import { LossReporter } from './loss-reporter.js'
 import { OperationRouter, type Result } from './operation-router.js'
 import { ReplicaDriver } from './replica-driver.js'
@@ -74,6 +75,28 @@ export class MemoryTable implements EntityTable {
     return this.lister.page(slots, page)
   }
 
+  /**
+   * Returns the table of this type's pages. A page is stored in the slot of its entity, so that both
+   * move, survive a crash or are lost together.
+   */
+  openPages(): EntityTable {
+    const { ring } = this.settings
+    const run = (kind: Operation['kind'], key: string, etag?: string, row?: EntityRow | null) => {
+      const slot = ring.slotOf(routingKeyOf(key))
+      // An earlier release exports the listed keys that it finds in the slots to which they hash.
+      let stored = PAGE_MARK + key
+      while (ring.slots > 1 && ring.slotOf(stored) === slot) stored = PAGE_MARK + stored
+      return this.run(kind, stored, etag, row, slot)
+    }
+    const listNothing = async (): Promise<KeyPage> => ({ keys: [] })
+    return {
+      load: (key) => run('load', key) as Promise<EntityRow | undefined>,
+      commit: (key, etag, row) => run('commit', key, etag, row) as Promise<boolean>,
+      due: listNothing,
+      keys: listNothing,
+    }
+  }
+
   close(): void {
     if (this.isClosed) return
     this.isClosed = true
@@ -91,11 +114,13 @@ export class MemoryTable implements EntityTable {
     key: string,
     etag?: string,
     row?: EntityRow | null,
+    slot?: number,
   ): Promise<Result> {
     try {
       this.checkUsable()
       checkLimits(key, etag, row)
-      return this.router.run(newOperation(kind, this.settings.ring.slotOf(key), key, etag, row))
+      slot ??= this.settings.ring.slotOf(key)
+      return this.router.run(newOperation(kind, slot, key, etag, row))
     } catch (error) {
       return Promise.reject(error)
     }

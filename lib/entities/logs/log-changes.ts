@@ -1,0 +1,103 @@
+import { randomId } from '../calls/call-sequence.js'
+import {
+  type Deletion,
+  type Page,
+  type StoredLog,
+  type StoredLogs,
+  endOf,
+  fullPagesOf,
+} from '../records/stored-logs.js'
+
+// These functions compute every change of a log. They return copies, so that a commit can remember
+// the logs that it has stored.
+
+/** How late the write of a page may arrive without leaving the page behind. */
+const RECHECK_DELAY_MS = 600_000
+
+/** Returns a log without entries. Its id is new, because a destroyed log may still have pages. */
+export function emptyLog(deletions: readonly Deletion[] = []): StoredLog {
+  const id = randomId()
+  return { id, from: 0, to: 0, start: 0, firstPageEnd: 0, tailStart: 0, tail: [], deletions }
+}
+
+export function logNamed(logs: StoredLogs | undefined, name: string): StoredLog | undefined {
+  return logs !== undefined && Object.hasOwn(logs, name) ? logs[name] : undefined
+}
+
+/** Changes each log, and omits the logs of which nothing remains. */
+export function mapLogs(
+  logs: StoredLogs | undefined,
+  change: (log: StoredLog, name: string) => StoredLog,
+): StoredLogs | undefined {
+  const changed = Object.entries(logs ?? {})
+    .map(([name, log]) => [name, change(log, name)] as const)
+    .filter(([, log]) => endOf(log) > 0 || log.deletions.length > 0)
+  return changed.length > 0 ? Object.fromEntries(changed) : undefined
+}
+
+/**
+ * Appends entries, and trims those before `start`. Trimmed entries stay in a tail that contains a full
+ * page, because a write of that page may be in flight, and all such writes must have the same content.
+ */
+export function edited(log: StoredLog, entries: readonly string[], start: number): StoredLog {
+  const tail = log.tail.concat(entries)
+  if (start < log.tailStart || fullPagesOf(log).length > 0) return { ...log, start, tail }
+  const rest = { start, tailStart: start, tail: tail.slice(start - log.tailStart) }
+  return { ...withoutPagesBefore(log, log.to, start), ...rest }
+}
+
+/** Removes the entries of the pages that have been written from the tail. */
+export function sealed(log: StoredLog, pages: readonly Page[]): StoredLog {
+  const tailStart = endOfPage(pages[pages.length - 1])
+  const firstPageEnd = log.from < log.to ? log.firstPageEnd : endOfPage(pages[0])
+  const tail = log.tail.slice(tailStart - log.tailStart)
+  return edited({ ...log, to: log.to + pages.length, firstPageEnd, tailStart, tail }, [], log.start)
+}
+
+/** Schedules the deletion of the pages before `from`, which contain only trimmed entries. */
+export function withoutPagesBefore(log: StoredLog, from: number, firstPageEnd: number): StoredLog {
+  if (from <= log.from) return log
+  return withDeletion({ ...log, from, firstPageEnd }, { id: log.id, from: log.from, to: from })
+}
+
+/** Returns an empty log that deletes the pages of `log`, including those that are being written. */
+export function dropped(log: StoredLog): StoredLog {
+  const { id, from, to, deletions } = log
+  return withDeletion(emptyLog(deletions), { id, from, to: to + fullPagesOf(log).length })
+}
+
+/**
+ * Schedules a second look at the pages that an earlier attempt may still be writing. Such a write can
+ * arrive after its page has been deleted, and the store cannot reject it, because it creates a row.
+ */
+export function withRechecks(log: StoredLog, wallMs: number): StoredLog {
+  const unsealed = { id: log.id, from: log.to, to: log.to + fullPagesOf(log).length }
+  return [unsealed, ...log.deletions.filter(({ at }) => at === undefined)]
+    .map(({ id, from, to }) => ({ id, from, to, at: wallMs + RECHECK_DELAY_MS }))
+    .reduce(withDeletion, log)
+}
+
+/** Ranges of one log are merged if they touch, so that repeated trims and retries add no entries. */
+export function withDeletion(log: StoredLog, added: Deletion): StoredLog {
+  if (added.from === added.to) return log
+  const touching = log.deletions.find(({ id, from, to, at }) => {
+    const isSameKind = id === added.id && (at === undefined) === (added.at === undefined)
+    return isSameKind && from <= added.to && added.from <= to
+  })
+  const { from, to } = touching ?? added
+  const merged = { ...added, from: Math.min(from, added.from), to: Math.max(to, added.to) }
+  return { ...log, deletions: [...log.deletions.filter((one) => one !== touching), merged] }
+}
+
+/** Records that the pages of `done` no longer exist. The pending range may have grown meanwhile. */
+export function withoutDeletion(log: StoredLog, done: Deletion): StoredLog {
+  const deletions = log.deletions.flatMap((one) => {
+    if (one.id !== done.id || one.from !== done.from || one.at !== done.at) return one
+    return done.to < one.to ? { ...one, from: done.to } : []
+  })
+  return { ...log, deletions }
+}
+
+export function endOfPage({ first, entries }: Page): number {
+  return first + entries.length
+}

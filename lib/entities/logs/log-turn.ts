@@ -1,0 +1,152 @@
+import { GyreError, badOption, errorMessage } from '../../base/error.js'
+import type { TurnPart } from '../definition/turn-part.js'
+import type { EntityRecord } from '../records/entity-record.js'
+import { ENTRY_OVERHEAD, type StoredLogs, endOf } from '../records/stored-logs.js'
+import { MAX_VALUE_BYTES, type ValueCodec } from '../records/value-codec.js'
+import { edited, emptyLog, logNamed } from './log-changes.js'
+import { MissingPageError, type PageStore } from './page-store.js'
+
+const MAX_LOGS = 32
+/** The total length of the tails from which appends wait. It exceeds `MAX_LOGS` incomplete pages. */
+const MAX_TAIL_LENGTH = 512 * 1_024
+/** The length with which a pending deletion counts towards that limit. It allows 256 deletions. */
+const DELETION_LENGTH = 2_048
+
+/** What the logs need from a `Turn`. */
+interface Turn {
+  readonly key: string
+  readonly name: string
+  readonly call: { readonly method: string }
+  readonly record: EntityRecord
+  readonly isDestroyed: boolean
+  readonly owner: { readonly definition: { readonly codec: ValueCodec }; readonly pages: PageStore }
+  isHindered: boolean
+  allows(action: string): boolean
+  limited<T>(encode: () => T): T
+}
+
+/** A log as one turn sees it. `entries` are the turn's own appends, and start at `storedEnd`. */
+interface Draft {
+  start: number
+  readonly storedEnd: number
+  readonly entries: string[]
+}
+
+/** Returns whether a record contains so much unfinished work that its logs must not grow. */
+export function isBacklogged(logs: StoredLogs): boolean {
+  let length = 0
+  for (const { tail, deletions } of Object.values(logs)) {
+    length += deletions.length * DELETION_LENGTH
+    for (const entry of tail) length += entry.length + ENTRY_OVERHEAD
+  }
+  return length > MAX_TAIL_LENGTH
+}
+
+/** Collects what one turn does to the logs of its entity. */
+export class LogTurn implements TurnPart {
+  private readonly turn: Turn
+  private readonly drafts = new Map<string, Draft>()
+  private appendedBytes = 0
+  private storeFailure: string | undefined
+
+  constructor(turn: Turn) {
+    this.turn = turn
+  }
+
+  /** Returns the position of the oldest entry, and the position of the next entry. */
+  bounds(name: string): readonly [start: number, end: number] {
+    const { start, storedEnd, entries } = this.draft(name)
+    return [start, storedEnd + entries.length]
+  }
+
+  append(name: string, value: unknown): number {
+    const [, position] = this.bounds(name)
+    if (!this.turn.allows('append')) return position
+    const text = this.turn.limited(() => this.encode(name, value))
+    if (position === 0) this.checkNewLog(name)
+    this.draft(name).entries.push(text)
+    return position
+  }
+
+  trim(name: string, before: number): void {
+    const [start, end] = this.bounds(name)
+    if (this.turn.allows('trim')) this.draft(name).start = Math.max(start, Math.min(before, end))
+  }
+
+  /** Returns the values from `start` to `end - 1`, as they are when this method is called. */
+  async read(name: string, start: number, end: number): Promise<unknown[]> {
+    const { key, record, owner } = this.turn
+    const { storedEnd, entries } = this.draft(name)
+    const log = logNamed(record.logs, name) ?? emptyLog()
+    const slice = (texts: readonly string[], first: number, last: number): string[] => {
+      return texts.slice(Math.max(0, start - first), Math.max(0, last - first))
+    }
+    const recent = [
+      ...slice(log.tail, log.tailStart, Math.min(end, storedEnd)),
+      ...slice(entries, storedEnd, end),
+    ]
+    const pagesEnd = Math.min(end, log.tailStart, storedEnd)
+    const older =
+      start < pagesEnd
+        ? await owner.pages.read(key, log, start, pagesEnd).catch((error) => this.fail(name, error))
+        : []
+    return [...older, ...recent].map((text) => owner.definition.codec.decode(text))
+  }
+
+  obstacle(): string | undefined {
+    const { record, isDestroyed } = this.turn
+    const isGrowing = this.appendedBytes > 0 && !isDestroyed
+    if (!isGrowing || !isBacklogged(record.logs ?? {})) return this.storeFailure
+    return "the entity's logs are waiting for the store to accept their pages"
+  }
+
+  apply(record: EntityRecord): boolean {
+    const before = record.logs
+    for (const [name, { start, entries }] of this.turn.isDestroyed ? [] : this.drafts) {
+      const log = logNamed(record.logs, name) ?? emptyLog()
+      if (entries.length === 0 && start === log.start) continue
+      record.logs = { ...record.logs, [name]: edited(log, entries, start) }
+    }
+    return record.logs !== before
+  }
+
+  private draft(name: string): Draft {
+    let draft = this.drafts.get(name)
+    if (draft === undefined) {
+      const log = logNamed(this.turn.record.logs, name)
+      draft = { start: log?.start ?? 0, storedEnd: log ? endOf(log) : 0, entries: [] }
+      this.drafts.set(name, draft)
+    }
+    return draft
+  }
+
+  private encode(name: string, value: unknown): string {
+    const { owner, call, name: turn } = this.turn
+    const text = owner.definition.codec.encode(value, call.method, `${name}.append(value): value`)
+    if (text === '')
+      throw new GyreError('BAD_VALUE', `${turn}: cannot append undefined to "${name}"`)
+    const bytes = this.appendedBytes + Buffer.byteLength(text) + ENTRY_OVERHEAD
+    if (bytes > MAX_VALUE_BYTES) {
+      const problem = `${turn} appended more than ${MAX_VALUE_BYTES} bytes to its logs`
+      throw new GyreError('MESSAGE_TOO_LARGE', `${problem}; append the rest in another call`)
+    }
+    this.appendedBytes = bytes
+    return text
+  }
+
+  private checkNewLog(name: string): void {
+    const names = [...Object.keys(this.turn.record.logs ?? {}), ...this.drafts.keys()]
+    if ([...new Set(names)].filter((one) => this.bounds(one)[1] > 0).length < MAX_LOGS) return
+    const problem = `${this.turn.name} cannot create the log "${name}"`
+    throw badOption(`${problem}, because the entity has ${MAX_LOGS} logs; use several entities`)
+  }
+
+  /** A failure of the store repeats the turn, even if the method handles the error. */
+  private fail(name: string, cause: unknown): never {
+    const problem = `${this.turn.name} cannot read the log "${name}": ${errorMessage(cause)}`
+    // A message must wait for its page to be restored, instead of being dropped.
+    this.turn.isHindered = true
+    if (!(cause instanceof MissingPageError)) this.storeFailure = problem
+    throw new GyreError('BAD_STORE', problem, { cause })
+  }
+}

@@ -1,0 +1,100 @@
+import { isCount, isString, isStrings } from '../calls/call.js'
+
+/** A page is full once its entries have this many characters. Every append rewrites half as many. */
+const PAGE_LENGTH = 8_192
+/** The quotes and the comma that each entry adds to its record or page. */
+export const ENTRY_OVERHEAD = 3
+
+/** The pages of the log `id` that are numbered from `from` to `to - 1`. */
+export interface PageRange {
+  readonly id: string
+  readonly from: number
+  readonly to: number
+}
+
+/** Pages that must be deleted, unless they are still part of the log. */
+export interface Deletion extends PageRange {
+  /** The earliest time of the deletion, if it must wait. */
+  readonly at?: number | undefined
+}
+
+/**
+ * The part of a log that is stored in the record. Its size does not depend on the log's length.
+ *
+ *     pages   [ from ]────────[ from + 1 ] … [ to - 1 ][ tail ]
+ *     positions   ▲ start     ▲ firstPageEnd           ▲ tailStart
+ */
+export interface StoredLog extends PageRange {
+  /** The position of the oldest entry that has not been trimmed. */
+  readonly start: number
+  /** The position that follows the first page. It has no meaning if there are no pages. */
+  readonly firstPageEnd: number
+  readonly tailStart: number
+  /** The encoded entries that follow the last page. */
+  readonly tail: readonly string[]
+  readonly deletions: readonly Deletion[]
+}
+
+export type StoredLogs = Readonly<Record<string, StoredLog>>
+
+/** An immutable row of consecutive entries. `first` is the position of its first entry. */
+export interface Page {
+  readonly first: number
+  readonly entries: readonly string[]
+}
+
+/** Returns the position that the next entry will have. */
+export function endOf({ tailStart, tail }: StoredLog): number {
+  return tailStart + tail.length
+}
+
+/** Returns the full pages at the start of the tail. Every owner derives the same pages. */
+export function fullPagesOf({ tail, tailStart }: StoredLog): Page[] {
+  const pages: Page[] = []
+  let [from, length] = [0, 0]
+  for (let index = 0; index < tail.length; index++) {
+    length += tail[index].length + ENTRY_OVERHEAD
+    if (length < PAGE_LENGTH) continue
+    pages.push({ first: tailStart + from, entries: tail.slice(from, index + 1) })
+    ;[from, length] = [index + 1, 0]
+  }
+  return pages
+}
+
+/** Returns whether the first page contains only trimmed entries. */
+export function hasTrimmedPage({ from, to, start, firstPageEnd }: StoredLog): boolean {
+  return from < to && start >= firstPageEnd
+}
+
+/** Returns when pages must next be written or deleted, or Infinity. */
+export function wakeTimeOfLogs(logs: StoredLogs = {}): number {
+  let wakeAt = Infinity
+  for (const log of Object.values(logs)) {
+    if (hasTrimmedPage(log) || fullPagesOf(log).length > 0) return 0
+    for (const { at = 0 } of log.deletions) wakeAt = Math.min(wakeAt, at)
+  }
+  return wakeAt
+}
+
+export function isStoredLog(log: unknown): log is StoredLog {
+  const { from, to, start, firstPageEnd, tailStart, tail, deletions } = Object(log)
+  return (
+    isPageRange(log) &&
+    [start, firstPageEnd, tailStart].every(isCount) &&
+    isStrings(tail) &&
+    start <= tailStart + tail.length &&
+    (from < to ? firstPageEnd <= tailStart : start >= tailStart) &&
+    Array.isArray(deletions) &&
+    deletions.every((one) => isPageRange(one) && isCount(one.at ?? 0))
+  )
+}
+
+export function isPageRange(range: unknown): boolean {
+  const { id, from, to } = Object(range)
+  return isString(id) && /^[\w-]{1,64}$/.test(id) && [from, to].every(isCount) && from <= to
+}
+
+export function isPage(page: unknown): page is Page {
+  const { first, entries } = Object(page)
+  return isCount(first) && isStrings(entries) && entries.length > 0
+}
