@@ -1,4 +1,4 @@
-// A chat server whose history survives a crash. Start at least two processes, and open any of them
+// A chat server whose whole history survives a crash. Start at least two processes, and open any of them
 // in a browser:
 //
 //     node examples/chat/server.js --port 8001 --seed local:chat

@@ -29,6 +29,7 @@ const SERVERS: Readonly<Record<string, ServerExample>> = {
     args: (t) => ['--dir', t.testdir()],
   },
   'chat/server.js': { path: '/', socketPath: '/rooms/tea' },
+  'files/server.js': { path: '/' },
   'jobs-postgres/worker.js': { path: '/jobs', args: databaseArguments, skip: noPostgres },
   'presence/server.js': { path: '/', socketPath: '/?name=ann' },
   'prices/server.js': { path: '/price?thing=tea' },

@@ -105,5 +105,16 @@ t.test('The web pages of the examples', { skip }, async (t) => {
       'a new page receives the same history',
     )
     await fits(bob.page)
+
+    const added = Array.from({ length: 100 }, (_, index) => `filler ${index}`)
+    await bob.page.evaluate(`for (const text of ${JSON.stringify(added)}) {
+      document.querySelector('input').value = text
+      document.querySelector('form').requestSubmit()
+    }`)
+    sent.push(...added)
+    await historyOf(bob.page)
+    const late = await open(bob.example, '#tea')
+    await late.getByRole('button', { name: 'Show earlier messages' }).click()
+    t.same(await historyOf(late), [...history, ...added], 'earlier messages can be loaded')
   })
 })
