@@ -2,7 +2,9 @@ import { forbid } from '../histories/forbid.js'
 import type { SimulatedWorld } from '../simulate/simulated-world.js'
 import { Journal } from './journal.js'
 import type { JournalService, JournalProcess } from './journal-service.js'
+import { LOG_KEYS } from './log-workload.js'
 import type { Expectation } from './loss-audit.js'
+import { findPageProblem } from './page-audit.js'
 import { findUnsettled, KEYS, oneOf } from './workload.js'
 import type { AdapterStatus, Cluster } from '../../lib/cluster/index.js'
 
@@ -83,7 +85,10 @@ export class FinalAudit {
     const { workload, losses } = this.service
     const problem = await this.recover()
     const violation =
-      losses.findFalseReport(isHarmless) ?? workload.findViolation(this.expectationFor) ?? problem
+      losses.findFalseReport(isHarmless) ??
+      workload.findViolation(this.expectationFor) ??
+      this.service.logs.findViolation(this.intactLogKeys) ??
+      problem
     forbid(violation !== undefined, String(violation))
   }
 
@@ -107,7 +112,8 @@ export class FinalAudit {
       const waiting = troubles.find(({ code }) => code === 'SLOTS_WAITING')?.message
       return `the members have not become ready, or have not restored all backups: ${waiting}`
     }
-    const { node, journals, table } = oneOf(serving)
+    const process = oneOf(serving)
+    const { node, journals, table } = process
     return node.run(async () => {
       // The rows are read directly, because a call would wake an entity that has been overlooked.
       const rows = await Promise.all(KEYS.map((key) => table.load(key)))
@@ -119,8 +125,23 @@ export class FinalAudit {
         !isServing,
         `calls still fail after the faults have ended: ${workload.failures.at(-1)}`,
       )
-      return undefined
+      return this.findLogProblem(process)
     })
+  }
+
+  private async findLogProblem(process: JournalProcess): Promise<string | undefined> {
+    const { serving, logs, workload } = this.service
+    for (const key of this.intactLogKeys) {
+      const problem = await findPageProblem(process, serving, key)
+      if (problem !== undefined) return problem
+    }
+    const isReadable = await logs.readAll(process.journals, this.intactLogKeys)
+    forbid(!isReadable, `a log cannot be read after the faults: ${workload.failures.at(-1)}`)
+    return undefined
+  }
+
+  private get intactLogKeys(): string[] {
+    return LOG_KEYS.filter((key) => this.expectationFor(key) === 'linearizable')
   }
 
   private readonly expectationFor = (key: string): Expectation => {

@@ -4,7 +4,9 @@ import { others } from '../plans/plan.js'
 import { intercept } from '../simulate/interception.js'
 import type { SimulatedNode } from '../simulate/simulated-node.js'
 import type { SimulatedWorld } from '../simulate/simulated-world.js'
-import { Journal, type JournalEnv } from './journal.js'
+import type { JournalEnv } from './journal.js'
+import { LogWorkload } from './log-workload.js'
+import { LoggingJournal } from './logging-journal.js'
 import { LossAudit } from './loss-audit.js'
 import type { SweepPlan } from './sweep-plan.js'
 import { type ReplicaHost, ViewMonitor } from './view-monitor.js'
@@ -60,7 +62,7 @@ export interface JournalProcess extends ReplicaHost {
   readonly node: SimulatedNode
   readonly cluster: Cluster
   readonly startedAtMs: number
-  journals: Entities<Journal>
+  journals: Entities<LoggingJournal>
   table: EntityTable
   endedAtMs?: number
   /** Whether the process ended because its host failed. */
@@ -71,6 +73,7 @@ export interface JournalProcess extends ReplicaHost {
 export class JournalService {
   readonly workload: Workload = new Workload()
   readonly views: ViewMonitor
+  readonly logs: LogWorkload
   /** The indexes of the nodes that should run a member. */
   readonly wanted: Set<number>
   /** The id of each node's member, if the run chooses the ids. */
@@ -86,6 +89,7 @@ export class JournalService {
   constructor(world: SimulatedWorld, plan: ServicePlan) {
     this.world = world
     this.plan = plan
+    this.logs = new LogWorkload(this.workload.failures)
     this.wanted = new Set(others(plan.members, []))
     this.views = new ViewMonitor((violation) => world.fail(new Error(violation)))
     this.losses = new LossAudit(this.views)
@@ -149,8 +153,14 @@ export class JournalService {
       plan.store === 'memory'
         ? views.observe(memoryStore({ backups: plan.backups }), host)
         : node.store.entities
-    const journals: Entities<Journal> = entities(cluster, 'journals', Journal, {
-      store: { open: (context) => (host.table = store.open(context)) },
+    const journals: Entities<LoggingJournal> = entities(cluster, 'journals', LoggingJournal, {
+      store: {
+        open: (context) => {
+          const table = store.open(context)
+          host.table ??= table
+          return table
+        },
+      },
       env: env as JournalEnv,
       timeoutMs: plan.isGuaranteed ? undefined : SHORT_TIMEOUT_MS,
       ring: { slots: SLOTS },
@@ -168,6 +178,7 @@ export class JournalService {
         // The timer lets a paused process make its call only when it resumes.
         for (const { node, cluster, journals } of serving.splice(choice * serving.length, 1)) {
           node.after(0, () => cluster.phase !== 'leaving' && this.workload.call(journals))
+          node.after(0, () => cluster.phase !== 'leaving' && this.logs.call(journals))
         }
       })
     }

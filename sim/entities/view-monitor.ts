@@ -69,6 +69,8 @@ export class ViewMonitor {
   observe(store: EntityStore, host: ReplicaHost): EntityStore {
     const open: EntityStore['open'] = (context) => {
       const table = store.open(context)
+      // The table of pages has no replica of its own.
+      if (!('driver' in table)) return table
       const replica: Replica = (table as Internals).driver.replica
       this.replicas.set(replica.name, { replica, host })
       intercept(replica, 'adopt', (adopt, view, isDecision) => {

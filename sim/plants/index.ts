@@ -1,5 +1,6 @@
 import { DRIVER_PLANTS } from './driver-plants.js'
 import { ENTITY_PLANTS } from './entity-plants.js'
+import { LOG_PLANTS } from './log-plants.js'
 import { MEMBERSHIP_PLANTS } from './membership-plants.js'
 import type { Plant } from './plant.js'
 import { PLACEMENT_PLANTS } from './placement-plants.js'
@@ -25,7 +26,12 @@ export const PLANTS: readonly Plant[] = [
 ]
 
 /** Every bug that `--plant` accepts. Only runs with entities can find the additional bugs. */
-export const ALL_PLANTS: readonly Plant[] = [...PLANTS, ...REPLICATION_PLANTS, ...ENTITY_PLANTS]
+export const ALL_PLANTS: readonly Plant[] = [
+  ...PLANTS,
+  ...REPLICATION_PLANTS,
+  ...ENTITY_PLANTS,
+  ...LOG_PLANTS,
+]
 
 /**
  * Injects the named bug and returns a function that removes it. The caller must ensure that the
