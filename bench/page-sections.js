@@ -76,7 +76,9 @@ and its results do not describe Cloudflare's hosted service. To include it, run 
 The SQLite store flushes every commit to disk, and its three members share one file. Its results therefore depend on the disk, and it is compared with
 \`workerd\` in a run of its own. If the current Node.js lacks \`node:sqlite\`, the members use the newest Node.js instead.
 
-The trial with a million entities kills and replaces one member, and then also reads back every fifth entity. A block is the time between two ticks of a 2 ms timer. Other programs can lengthen a block, but not its CPU time. Each block is the median of the longest blocks in 3 trials.`,
+The trial with a million entities kills and replaces one member, and then also reads back every fifth entity. A block is the time between two ticks of a 2 ms timer. Other programs can lengthen a block, but not its CPU time. Each block is the median of the longest blocks in 3 trials.
+
+The trials with logs append 1,000 entries of 200 random bytes, one per call, on the owner. Both members share one process, and the CPU time includes the database. The written bytes are those of the records and pages that the store receives. Each result is the median of 3 trials, in which the two logs take turns. To include SQLite, add it to \`stores\` and use a Node.js that has \`node:sqlite\`.`,
   },
   stopped: {
     heading: 'Paused processes',

@@ -21,7 +21,7 @@ export const WORKLOADS = [
 ]
 
 /** Returns the CPU time of a process's running descendants, in milliseconds. */
-function descendantCpuMs(pid = process.pid) {
+export function descendantCpuMs(pid = process.pid) {
   const read = (path) => {
     try {
       return readFileSync(path, 'utf8')

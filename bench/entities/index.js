@@ -14,6 +14,7 @@ import {
   measureScale,
   measureSqliteKills,
 } from './crashes.js'
+import { measureLogs } from './logs.js'
 
 const LABELS = {
   memory: 'Entities, memory store',
@@ -177,6 +178,25 @@ function describeScale(result) {
   ]
 }
 
+function describeLogs(stores) {
+  const size = (bytes) => (bytes < 1e6 ? `${bytes / 1e3} kB` : `${bytes / 1e6} MB`)
+  const rows = Object.entries(stores).flatMap(([store, logs]) => {
+    return logs.map((log) => [
+      label(store),
+      size(log.bytes),
+      formatNumber(log.appendMicros),
+      formatNumber(log.appendBytes),
+      `${formatNumber(log.newestMicros)} (${formatNumber(log.newestLoads)})`,
+      `${formatNumber(log.oldestMicros)} (${formatNumber(log.oldestLoads)})`,
+    ])
+  })
+  const reads = ['newest', 'oldest'].map((end) => `Read the ${end} 50: CPU µs (pages)`)
+  return table('Costs by the length of a log', [
+    ['System', 'Log', 'Append: CPU µs', 'Append: bytes written', ...reads],
+    ...rows,
+  ])
+}
+
 const PARTS = {
   kills: [measureKills, describeKills],
   rolling: [measureRollingRestarts, describeRollingRestarts],
@@ -190,6 +210,7 @@ const PARTS = {
   ],
   heap: [measureHeap, describeHeap],
   scale: [measureScale, describeScale],
+  logs: [measureLogs, describeLogs],
 }
 
 /** The parts, which can be measured and saved separately. */
@@ -213,6 +234,8 @@ const DEFAULTS = {
   heapEntities: 50_000,
   scaleEntities: 1_000_000,
   scaleSamples: 200_000,
+  logBytes: 100_000_000,
+  logAppends: 1_000,
 }
 
 /** Whether a result, or any result within it, counts a violation of the guarantees. */

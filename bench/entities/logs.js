@@ -1,0 +1,145 @@
+// The part of the entities benchmark that compares the costs of a short log and a long log.
+import { randomBytes } from 'node:crypto'
+import { createRequire } from 'node:module'
+import { until } from '../../test/support/until.js'
+import { median } from '../report.js'
+import { loadBuild } from './build.js'
+import { descendantCpuMs } from './costs.js'
+import { withServers } from './servers.js'
+
+const require = createRequire(import.meta.url)
+const SHORT_BYTES = 100_000
+const ENTRY_BYTES = 200
+/** The number of entries that one call appends while a log is being filled. */
+const FILL_ENTRIES = 2_000
+const READ_ENTRIES = 50
+
+/** Returns a store, and a function that closes its connections. */
+function connect(gyre, { system, address }) {
+  if (system === 'postgres') {
+    const pool = new (require('pg').Pool)({ connectionString: address })
+    return [gyre.postgresStore({ query: (...args) => pool.query(...args) }), () => pool.end()]
+  }
+  if (system === 'sqlite') return [gyre.sqliteStore(address), () => {}]
+  if (system !== 'redis') return [gyre.memoryStore(), () => {}]
+  const client = new (require('ioredis').Redis)({ path: address })
+  const evaluate = (script, keys, args) => client.eval(script, keys.length, ...keys, ...args)
+  return [gyre.redisStore({ evaluate }), () => client.quit()]
+}
+
+/** Returns a store that counts the bytes that are written to `store`, and the rows that are loaded. */
+function counting(store, counts) {
+  const open = (context) => {
+    const table = store.open(context)
+    return {
+      load: (key) => (counts.loads++, table.load(key)),
+      commit: (key, etag, row) => {
+        counts.bytes += row?.data.length ?? 0
+        return table.commit(key, etag, row)
+      },
+      due: (now, page) => table.due(now, page),
+      keys: (page) => table.keys(page),
+      close: () => table.close?.(),
+    }
+  }
+  return { open }
+}
+
+function defineRoom({ Entity, EntityLog }) {
+  return class Room extends Entity {
+    state = {}
+    history = new EntityLog(this, 'history')
+
+    /** The entries are random, so that a database cannot compress them. */
+    append(count) {
+      const text = randomBytes((count * ENTRY_BYTES * 3) / 4).toString('base64')
+      for (let at = 0; at < text.length; at += ENTRY_BYTES) {
+        this.history.append(text.slice(at, at + ENTRY_BYTES))
+      }
+    }
+
+    async read(from) {
+      const { length } = await this.history.read({ from, limit: READ_ENTRIES })
+      if (length !== READ_ENTRIES) throw new Error(`read ${length} entries`)
+    }
+  }
+}
+
+async function fill(room, bytes) {
+  for (let left = bytes / ENTRY_BYTES; left > 0; left -= FILL_ENTRIES) {
+    await room.append(Math.min(left, FILL_ENTRIES))
+  }
+}
+
+/** Returns the average costs of an operation. The CPU time includes that of the database. */
+async function average(counts, times, operation) {
+  const sample = () => {
+    const { user, system } = process.cpuUsage()
+    return { ...counts, cpuMicros: user + system + 1_000 * descendantCpuMs() }
+  }
+  const before = sample()
+  for (let count = 0; count < times; count++) await operation()
+  const after = Object.entries(sample())
+  return Object.fromEntries(after.map(([name, value]) => [name, (value - before[name]) / times]))
+}
+
+async function measureRoom(room, counts, appends) {
+  const append = await average(counts, appends, () => room.append(1))
+  const newest = await average(counts, appends / 4, () => room.read())
+  const oldest = await average(counts, appends / 4, () => room.read(0))
+  return {
+    appendMicros: append.cpuMicros,
+    appendBytes: append.bytes,
+    newestMicros: newest.cpuMicros,
+    newestLoads: newest.loads,
+    oldestMicros: oldest.cpuMicros,
+    oldestLoads: oldest.loads,
+  }
+}
+
+async function measureStore(gyre, server, { logBytes, logAppends, rounds }) {
+  const [store, disconnect] = connect(gyre, server)
+  const counts = { bytes: 0, loads: 0 }
+  const clusters = [await gyre.joinCluster({ bind: '127.0.0.1:0' })]
+  try {
+    const seeds = [clusters[0].self.endpoint]
+    clusters.push(await gyre.joinCluster({ bind: '127.0.0.1:0', seeds }))
+    const options = { store: counting(store, counts), ring: { slots: 16 } }
+    const types = clusters.map((one) => gyre.entities(one, 'rooms', defineRoom(gyre), options))
+    await until(() => types.every(({ ring }) => ring.owned.length === 8))
+    await until(() => clusters.every((cluster) => cluster.readiness().ready))
+    const roomOf = (key) => types.find(({ ring }) => ring.owns(key)).get(key)
+    await fill(roomOf('long'), logBytes)
+    const trials = { short: [], long: [] }
+    // The first round is a warm-up. Each round has a new short log, because the appends lengthen it.
+    for (let round = 0; round <= rounds; round++) {
+      await fill(roomOf(`short-${round}`), SHORT_BYTES)
+      trials.short.push(await measureRoom(roomOf(`short-${round}`), counts, logAppends))
+      trials.long.push(await measureRoom(roomOf('long'), counts, logAppends))
+    }
+    return [
+      { bytes: SHORT_BYTES, ...mediansOf(trials.short.slice(1)) },
+      { bytes: logBytes, ...mediansOf(trials.long.slice(1)) },
+    ]
+  } finally {
+    await Promise.all(clusters.map((cluster) => cluster.close()))
+    await disconnect()
+  }
+}
+
+function mediansOf(trials) {
+  const of = (name) => [name, median(trials.map((trial) => trial[name]))]
+  return Object.fromEntries(Object.keys(trials[0]).map(of))
+}
+
+/** Measures appends and reads on two members, which share this process. */
+export async function measureLogs(settings) {
+  const gyre = await loadBuild(process.cwd())
+  const results = {}
+  for (const system of settings.stores) {
+    await withServers([system], async (servers) => {
+      for (const server of servers) results[system] = await measureStore(gyre, server, settings)
+    })
+  }
+  return results
+}
