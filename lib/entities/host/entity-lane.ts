@@ -296,7 +296,10 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     }
     // Every poll would otherwise list the entity and verify its record, although nothing can be done.
     const isWaiting =
-      this.outbox?.deliveries || this.keeper?.isBusy || record.tasks || alarm?.attempts !== undefined
+      this.outbox?.deliveries ||
+      this.keeper?.isBusy ||
+      record.tasks ||
+      alarm?.attempts !== undefined
     const graceMs = hasExpired(record, wallMs) ? host.receiptGraceMs(entity.slot) : 0
     host.wakes.snooze(entity.key, isWaiting ? SNOOZE_MS : graceMs, untilAlarmMs)
     this.release(job, record)

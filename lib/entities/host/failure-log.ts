@@ -16,7 +16,8 @@ const MAX_MESSAGE_LENGTH = 1_024
  * - `record`: The stored record is damaged, or has a newer format.
  * - `version`: The stored state has a higher version than the owner's code.
  */
-export type FailureKind = 'call' | 'alarm' | 'message' | 'task' | 'commit' | 'log' | 'record' | 'version'
+export type FailureKind =
+  'call' | 'alarm' | 'message' | 'task' | 'commit' | 'log' | 'record' | 'version'
 
 /** The consecutive failures of one kind of one entity. Times are milliseconds since the Unix epoch. */
 export interface EntityFailure {
