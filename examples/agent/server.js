@@ -1,8 +1,8 @@
 // An assistant whose answers are streamed, can be stopped, and survive a crash. Start at least two
 // processes, and open any of them in a browser:
 //
-//     node examples/agent/server.js --port 8051 --seed local:agent
-//     node examples/agent/server.js --port 8052 --seed local:agent
+//     node examples/agent/server.js --port 8071 --seed local:agent
+//     node examples/agent/server.js --port 8072 --seed local:agent
 //
 // Each conversation is an entity (see agent.js), and the page shows which process owns it. Open the
 // page on the other process, and kill the owner in the middle of an answer.

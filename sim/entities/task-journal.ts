@@ -1,5 +1,6 @@
 import { EntityTask, type TaskContext, type TaskOutcome } from '../../lib/entities/index.js'
 import { Journal, type JournalState } from './journal.js'
+import { LoggingJournal } from './logging-journal.js'
 
 /** The key of the journal to which the callbacks make their nested calls. */
 export const WITNESS_KEY = 'kim'
@@ -30,7 +31,7 @@ export interface RunObserver {
 }
 
 /** A journal that also runs tasks, and records everything that happens to them. */
-export class TaskJournal extends Journal {
+export class TaskJournal extends LoggingJournal {
   override state: JournalState & { taskEvents?: TaskEvent[] } = new Journal().state
   private readonly work: EntityTask<TaskJournal, [id: string], string> = new EntityTask(
     this,

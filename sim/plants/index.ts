@@ -1,5 +1,6 @@
 import { DRIVER_PLANTS } from './driver-plants.js'
 import { ENTITY_PLANTS } from './entity-plants.js'
+import { LOG_PLANTS } from './log-plants.js'
 import { MEMBERSHIP_PLANTS } from './membership-plants.js'
 import type { Plant } from './plant.js'
 import { PLACEMENT_PLANTS } from './placement-plants.js'
@@ -30,6 +31,7 @@ export const ALL_PLANTS: readonly Plant[] = [
   ...PLANTS,
   ...REPLICATION_PLANTS,
   ...ENTITY_PLANTS,
+  ...LOG_PLANTS,
   ...TASK_PLANTS,
 ]
 
