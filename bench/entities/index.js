@@ -14,7 +14,9 @@ import {
   measureScale,
   measureSqliteKills,
 } from './crashes.js'
+import { measureListing } from './listing.js'
 import { measureLogs } from './logs.js'
+import { describeMessages, measureMessages } from './messages.js'
 import { describeTasks, measureTasks } from './tasks.js'
 
 const LABELS = {
@@ -198,6 +200,31 @@ function describeLogs(stores) {
   ])
 }
 
+function describeListing(stores) {
+  const rows = Object.entries(stores).map(([store, result]) => {
+    const { keys, ms, blockMs, blockCpuMs, retainedBytes } = result
+    return [
+      label(store),
+      formatNumber(keys),
+      formatNumber(ms / 1_000, 1),
+      formatNumber(blockMs),
+      formatNumber(blockCpuMs),
+      formatNumber(retainedBytes / 2 ** 20, 1),
+    ]
+  })
+  return table('Listing all keys on three members', [
+    [
+      'System',
+      'Keys',
+      'Duration (s)',
+      'Longest block (ms)',
+      'Most CPU time in a block (ms)',
+      'Heap growth (MB)',
+    ],
+    ...rows,
+  ])
+}
+
 const PARTS = {
   kills: [measureKills, describeKills],
   rolling: [measureRollingRestarts, describeRollingRestarts],
@@ -209,10 +236,12 @@ const PARTS = {
     measureSqliteThroughput,
     (systems) => describeThroughput(systems, 'Durable calls per second with 64 callers'),
   ],
+  messages: [measureMessages, describeMessages],
   tasks: [measureTasks, describeTasks],
   heap: [measureHeap, describeHeap],
   scale: [measureScale, describeScale],
   logs: [measureLogs, describeLogs],
+  listing: [measureListing, describeListing],
 }
 
 /** The parts, which can be measured and saved separately. */
@@ -233,10 +262,14 @@ const DEFAULTS = {
   manyEntities: 100_000,
   rounds: 3,
   seconds: 1,
-  taskRounds: 1_000,
+  messageRounds: 7,
   heapEntities: 50_000,
   scaleEntities: 1_000_000,
   scaleSamples: 200_000,
+  listedKeys: 1_000_000,
+  // The part `listing` fails if a member computes for longer without a break.
+  maxBlockMs: 100,
+  taskRounds: 1_000,
   logBytes: 100_000_000,
   logAppends: 1_000,
 }

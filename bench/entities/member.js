@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { loadBuild } from './build.js'
 import { now } from './history.js'
 
-const { joinCluster, Entity, entities, exportEntities, postgresStore, redisStore, sqliteStore } =
+const { joinCluster, Entity, entities, exportEntities, memoryStore, postgresStore, redisStore, sqliteStore } =
   await loadBuild(process.argv[2])
 const require = createRequire(import.meta.url)
 // If the parent has disconnected, this process is about to exit, so a failed send does not matter.
@@ -40,6 +40,21 @@ class Counter extends Entity {
     return ++this.state.count
   }
 }
+
+class Mailbox extends Entity {
+  state = { count: 0 }
+  receive(_text) {
+    this.state.count++
+  }
+  post(to, count, bytes) {
+    for (let i = 0; i < count; i++) this.send(handle, to).receive('x'.repeat(bytes))
+  }
+  count() {
+    return this.state.count
+  }
+}
+
+const CLASSES = { counter: Counter, mailbox: Mailbox }
 
 function connectRedis(path, options) {
   const { Redis } = require('ioredis')
@@ -101,7 +116,7 @@ const PEERS = {
   },
 }
 
-let cluster, ring, getLog, increment
+let cluster, ring, getLog, increment, handle, table, listing
 const faults = []
 
 /** Runs `task` for the numbers from `from` up to `to`, in steps of `step`, 256 at a time. */
@@ -186,8 +201,12 @@ const COMMANDS = {
       increment = forward
       return
     }
-    const store = STORES[system](address)
-    const handle = entities(cluster, type, workload === 'counter' ? Counter : Log, { store })
+    let store = STORES[system](address)
+    if (workload === 'rows') {
+      const inner = store ?? memoryStore()
+      store = { ...inner, open: (context) => (table = inner.open(context)) }
+    }
+    handle = entities(cluster, type, CLASSES[workload] ?? Log, { store })
     ring = handle.ring
     getLog = (key) => handle.get(key)
     increment = (key) => handle.get(key).add()
@@ -260,6 +279,36 @@ const COMMANDS = {
     return missing
   },
 
+  /** Writes the rows of this member's slots directly to the store, and returns their number. */
+  async writeRows({ keys }) {
+    const data = JSON.stringify({ format: 1, version: 1, receipts: [], state: { ids: [] } })
+    // `ring.owns` would be false for a moment after the process has been short of CPU time.
+    const owners = [...ring.slotOwners]
+    let written = 0
+    await forEachNumber({ to: keys }, async (at) => {
+      if (owners[ring.slotOf(`k${at}`)] !== cluster.id) return
+      if (await table.commit(`k${at}`, undefined, { etag: 'first', data })) written++
+    })
+    return written
+  },
+
+  startListing({ keys }) {
+    listing = { keys: handle.keys(), isSeen: new Uint8Array(keys), lost: keys, duplicated: 0 }
+  },
+
+  /** Reads further keys, and counts the keys that have not appeared yet or have appeared twice. */
+  async continueListing({ count = Infinity }) {
+    for (let read = 0; read < count; read++) {
+      const { value, done } = await listing.keys.next()
+      if (done) break
+      if (listing.isSeen[Number(value.slice(1))]++ === 0) listing.lost--
+      else listing.duplicated++
+    }
+    return { lost: listing.lost, duplicated: listing.duplicated }
+  },
+
+  heapBytes,
+
   createCounters: ({ keys }) => forEachNumber({ to: keys }, (at) => increment(`k${at}`)),
 
   /** Increments random counters for a while, and returns the number and latency of the calls. */
@@ -285,6 +334,25 @@ const COMMANDS = {
       sum += value - 1
     })
     return sum
+  },
+
+  /** Returns the time until an entity on another member has committed `count` calls or messages. */
+  async deliver({ how, count, bytes }) {
+    const newKey = (isLocal) => {
+      for (;;) {
+        const key = `k${pick(2 ** 40)}`
+        if (ring.owns(key) === isLocal) return key
+      }
+    }
+    const [from, to] = [newKey(true), newKey(false)]
+    const receiver = handle.get(to)
+    const start = now()
+    if (how === 'messages') await handle.get(from).post(to, count, bytes)
+    else await Promise.all(Array.from({ length: count }, () => receiver.receive('x'.repeat(bytes))))
+    let received
+    while ((received = await receiver.count()) < count) await sleep(2)
+    if (received > count) throw new Error(`${count} ${how} were received ${received} times`)
+    return now() - start
   },
 
   /** Returns the heap per new entity, and the heap per state object without gyre. */

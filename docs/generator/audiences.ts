@@ -11,7 +11,7 @@ export const COMMON_NAMES: readonly string[] = words(`
   EachSlot StateTransferHooks Finalizer Finalization
   Topic ClusterState SharedStateEntry StateChange
   newKey GyreError
-  entities memoryStore Entities Entity EntitySender EntitySocket EntityStub entitySockets
+  entities memoryStore outsideTurn Entities Entity EntitySender EntitySocket EntityStub entitySockets
   EntityTask TaskContext TaskOutcome
   EntityLog EntityLogEntry
   objectsOnRing CloseReason ObjectContext RingObjects
@@ -32,6 +32,7 @@ export const ADVANCED_NAMES: readonly string[] = words(`
   HedgedRequest Handler Message OrderedSender Codec json ClusterKeys newIdentity
   entityStoreTests exportEntities importEntities EntityCodec EntityRow EntityStore EntityStoreContext
   EntityStoreTest EntityTable ExportResult ImportResult KeyPage KeyPageRequest
+  EntityDetails EntityError EntityMessage EntityRepair EntityRepairResult
   FAMILIES Family Sample
   objectGuard tokenKeyOf Evaluate ObjectGuard QueryWithin
   postgresLeases PostgresLeases Query redisLeases

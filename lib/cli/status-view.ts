@@ -8,7 +8,7 @@ import {
   tableWidth,
   widthOf,
 } from '../terminal/index.js'
-import { UNAUTHENTICATED_WARNING } from './key-files.js'
+import { UNAUTHENTICATED_WARNING } from './flags/key-files.js'
 import { abbreviateIds, ID_ORDER } from './status-summary.js'
 
 /** The size and capabilities of the screen. A width or height of 0 means that it is unlimited. */
@@ -209,18 +209,26 @@ function ringLines(rings: readonly RingStatus[], rows: number): string[] {
   return more > 0 ? [...lines, `${more} more rings`] : lines
 }
 
+/** Figures of which the maximum is shown. Every member counts the same loss, and ages do not add up. */
+const NOT_ADDITIVE: ReadonlySet<string> = new Set([
+  'slotsLost',
+  'possibleLosses',
+  'oldestMessageSeconds',
+])
+
 /**
  * Formats one line for each adapter in the reports of one or more members. Gauges and counters are
  * added up, and a histogram is shown as its mean and its maximum.
  */
-function adapterLines(reports: readonly AdapterStatus[], where: string): string[] {
+export function adapterLines(reports: readonly AdapterStatus[], where: string): string[] {
   const titleOf = ({ adapter, name }: AdapterStatus): string => `${adapter} ${name}`
   return [...new Set(reports.map(titleOf))].map((title) => {
     const own = reports.filter((report) => titleOf(report) === title)
     const totals = new Map<string, number>()
     for (const { gauges, counters } of own) {
       for (const [key, value] of Object.entries({ ...gauges, ...counters })) {
-        totals.set(key, (totals.get(key) ?? 0) + value)
+        const total = totals.get(key) ?? 0
+        totals.set(key, NOT_ADDITIVE.has(key) ? Math.max(total, value) : total + value)
       }
     }
     const histograms = own.flatMap((report) => Object.entries({ ...report.histograms }))
@@ -234,7 +242,10 @@ function adapterLines(reports: readonly AdapterStatus[], where: string): string[
         ? []
         : [`${name} time ${mean.toFixed(1)} ms (at most ${Math.ceil(max)} ms)`]
     })
-    const counts = [...totals].map(([key, total]) => `${total} ${wordsOf(key)}`)
+    // An entity type has about twenty figures, and most of them are 0 while it is healthy.
+    const counts = [...totals]
+      .filter(([key, total]) => total !== 0 || key === 'active' || own[0].adapter !== 'entities')
+      .map(([key, total]) => `${total} ${wordsOf(key)}`)
     return `${title} ${where}: ${[...counts, ...durations].join(', ') || 'no measurements'}`
   })
 }

@@ -1,10 +1,11 @@
 import { GyreError } from '../base/error.js'
-import type { AdapterStatus, Cluster, ClusterRing, Member, RingPart, Tracing } from '../index.js'
+import type { Cluster, ClusterRing, Member, RingPart, Tracing } from '../index.js'
 import { checkKey, entityName } from './calls/call.js'
 import { serveSessions } from './calls/call-session.js'
 import { Deadlines } from './calls/deadlines.js'
 import { EntityClient } from './client/entity-client.js'
 import type { EntityDefinition } from './definition/entity-definition.js'
+import { EntityStatus } from './entity-status.js'
 import { EntityHost } from './host/entity-host.js'
 import type { EntityTable } from './stores/entity-store.js'
 import { PAGES_PREFIX } from './stores/page-rows.js'
@@ -71,6 +72,7 @@ export class EntityType implements Receiver {
       openTasks: (host) => new TaskRunner(ring, host, this.createStub),
       tick: () => {
         this.client.forgetDeparted()
+        status.tick()
         void storeCheck.update()
         void this.tokenCheck?.update()
       },
@@ -78,7 +80,15 @@ export class EntityType implements Receiver {
     const serve = this.host.serve.bind(this.host)
     this.client = new EntityClient({ definition, id: cluster.id, ring, deadlines, serve })
     const stopServing = serveSessions(ring.peers, deadlines, serve)
-    const stopReporting = cluster.addStatus(() => this.status())
+    const status = new EntityStatus({
+      cluster,
+      ring,
+      host: this.host,
+      client: this.client,
+      monitor: this.monitor,
+      tokenCheck: this.tokenCheck,
+    })
+    const stopReporting = cluster.addStatus(() => status.report())
     const stopWatching = definition.containErrors ? watchStrayErrors() : undefined
     ring.beforeLeave(({ signal }) => this.finishCalls(signal))
     ring.once('closed', () => {
@@ -87,6 +97,7 @@ export class EntityType implements Receiver {
       storeCheck.close()
       this.monitor.close()
       stopReporting()
+      status.close()
       return this.close()
     })
     openTypes(cluster).set(definition.name, this)
@@ -98,9 +109,10 @@ export class EntityType implements Receiver {
     return this.createStub(key, this.invoke)
   }
 
-  /** Makes the next call to an entity load its row again. */
+  /** Makes the next call to an entity load its row again, because an import has replaced it. */
   evict(key: string): void {
     this.host.evict(key)
+    this.host.forgetFailures(key)
   }
 
   private openPageTable(): EntityTable {
@@ -108,19 +120,6 @@ export class EntityType implements Receiver {
     if (ring.closed) throw new GyreError('CLOSED', 'this member has closed the entity type')
     const type = `${PAGES_PREFIX}${definition.name}`
     return (this.pageTable ??= definition.store.open({ type, cluster, ring }))
-  }
-
-  private status(): AdapterStatus {
-    const { host, client } = this
-    const commitMs = host.commitMs.view
-    return {
-      adapter: 'entities',
-      name: this.definition.name,
-      gauges: { active: host.size, ...host.tasks.gauges() },
-      counters: { ...client.counters, commits: commitMs.count, conflicts: host.conflicts },
-      histograms: { commitMs },
-      problems: [...this.monitor.problems(), ...(this.tokenCheck?.problems() ?? [])],
-    }
   }
 
   /** Delays a leave, so that each call of this member either finishes or is never sent. */

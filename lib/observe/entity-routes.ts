@@ -3,7 +3,11 @@ import type { Cluster } from '../index.js'
 import type { AdminResponse } from './status-endpoints.js'
 
 /** The paths of the routes that return keys or state, and that therefore require the admin token. */
-export const ENTITY_READ_PATHS: readonly string[] = ['/entities/keys', '/entities/inspect']
+export const ENTITY_READ_PATHS: readonly string[] = [
+  '/entities/keys',
+  '/entities/inspect',
+  '/entities/notable',
+]
 
 /**
  * Responds to one of `ENTITY_READ_PATHS`. An empty parameter is treated as absent.
@@ -11,10 +15,18 @@ export const ENTITY_READ_PATHS: readonly string[] = ['/entities/keys', '/entitie
  */
 export async function readEntities(cluster: Cluster, url: URL): Promise<AdminResponse> {
   const query = Object.fromEntries([...url.searchParams].filter(([, value]) => value !== ''))
-  const { type = '', key = '', prefix, cursor, limit } = query
+  const { type = '', key = '', prefix, cursor, limit, failing } = query
   if (url.pathname === '/entities/inspect') {
     return [200, await runOperation(cluster, type, 'inspect', { key })]
   }
-  const count = /^\d+$/.test(limit) ? Number(limit) : limit
-  return [200, await runOperation(cluster, type, 'keys', { prefix, cursor, limit: count })]
+  if (url.pathname === '/entities/notable') {
+    return [200, await runOperation(cluster, type, 'notable', {})]
+  }
+  const request = { prefix, cursor, limit: typed(limit), failing: typed(failing) }
+  return [200, await runOperation(cluster, type, 'keys', request)]
+}
+
+/** Converts an integer or a boolean. The operation rejects a value of the wrong type. */
+function typed(text: string): unknown {
+  return /^(0|[1-9]\d{0,8}|true|false)$/.test(text) ? JSON.parse(text) : text
 }

@@ -4,6 +4,7 @@ import { Journal } from './journal.js'
 import type { JournalService, JournalProcess } from './journal-service.js'
 import { LOG_KEYS } from './log-workload.js'
 import type { Expectation } from './loss-audit.js'
+import { findWronglyLostCall } from './lost-calls.js'
 import { findPageProblem } from './page-audit.js'
 import { findUnsettled, KEYS, oneOf } from './workload.js'
 import type { AdapterStatus, Cluster } from '../../lib/cluster/index.js'
@@ -87,6 +88,7 @@ export class FinalAudit {
     const violation =
       losses.findFalseReport(isHarmless) ??
       workload.findViolation(this.expectationFor) ??
+      findWronglyLostCall(workload.lostCalls, this.service) ??
       this.service.logs.findViolation(this.intactLogKeys) ??
       problem
     forbid(violation !== undefined, String(violation))

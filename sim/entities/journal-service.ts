@@ -32,7 +32,7 @@ interface Disturbance {
 }
 
 /** The periods in which members may have been unable to communicate. */
-class Disturbances {
+export class Disturbances {
   private readonly all: Disturbance[] = []
 
   get isEmpty(): boolean {
@@ -53,6 +53,12 @@ class Disturbances {
     )
   }
 
+  /** Returns how many owners may have seemed to hang in a period. A network fault can hide all. */
+  countHangs(fromMs: number, untilMs: number): number {
+    if (this.losesPackets(fromMs - DISCOVERY_MS, untilMs)) return Infinity
+    return this.all.filter((one) => one.fromMs <= untilMs && one.untilMs >= fromMs).length
+  }
+
   /** Returns whether running members have had the time to find each other. */
   isCalm(nowMs: number): boolean {
     return this.all.every(({ fromMs, untilMs }) => fromMs > nowMs || untilMs + DISCOVERY_MS < nowMs)
@@ -69,11 +75,13 @@ export interface JournalProcess extends ReplicaHost {
   endedAtMs?: number
   /** Whether the process ended because its host failed. */
   hasVanished: boolean
+  /** Whether the process ended after it had left the cluster. */
+  hasLeft?: boolean
 }
 
 /** The processes of one run, which host the journals and also call them. */
 export class JournalService {
-  readonly workload: Workload = new Workload()
+  readonly workload: Workload
   readonly tasks: TaskWorkload = new TaskWorkload()
   readonly views: ViewMonitor
   readonly logs: LogWorkload
@@ -92,6 +100,7 @@ export class JournalService {
   constructor(world: SimulatedWorld, plan: ServicePlan) {
     this.world = world
     this.plan = plan
+    this.workload = new Workload(world)
     this.logs = new LogWorkload(this.workload.failures)
     this.wanted = new Set(others(plan.members, []))
     this.views = new ViewMonitor((violation) => world.fail(new Error(violation)))
@@ -145,7 +154,8 @@ export class JournalService {
       },
     } as JournalProcess
     intercept(instance, 'end', (end, hostIsGone) => {
-      if (instance.alive) Object.assign(host, { endedAtMs: world.now, hasVanished: hostIsGone })
+      const ending = { endedAtMs: world.now, hasVanished: hostIsGone, hasLeft: cluster.closed }
+      if (instance.alive) Object.assign(host, ending)
       end(hostIsGone)
     })
     const injector = world.callbackFaults[node.index]

@@ -4,7 +4,8 @@ import type { Cluster, ClusterRing, Member } from '../../index.js'
 // The admin server finds the operations of an entity type here, so it does not have to load
 // `gyre/entities`. Requests and results are JSON objects, and each operation validates its request.
 
-type OperationName = 'describe' | 'read' | 'write' | 'pages' | 'keys' | 'inspect' | 'repair'
+type OperationName =
+  'describe' | 'read' | 'write' | 'pages' | 'keys' | 'inspect' | 'repair' | 'figures' | 'notable'
 type Operations = Partial<Record<OperationName, (request: never) => Promise<object>>>
 
 const RELAY_TOPIC = 'gyre:entities'
@@ -52,6 +53,10 @@ export async function runOperation(
   for (const { id } of relays.slice(0, MAX_RELAY_ATTEMPTS)) {
     const result = await relay(cluster, id, Buffer.from(JSON.stringify({ type, name, request })))
     if (result !== undefined) return result
+  }
+  if (!typesByCluster.has(cluster) && relays.length === 0) {
+    const problem = `member "${cluster.id}" has not registered the entity type "${type}"`
+    throw badOption(`${problem}, and neither has any other running member; check the name`)
   }
   return runLocally(cluster, type, name, request)
 }

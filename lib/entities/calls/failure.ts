@@ -29,7 +29,7 @@ export function failureOf(thrown: unknown, causes: number = MAX_CAUSES): Failure
   const properties = propertiesOf(thrown, isCausedByError)
   return {
     name: text('name') ?? 'Error',
-    message: text('message') ?? errorMessage(thrown).slice(0, MAX_TEXT_LENGTH),
+    message: text('message') ?? describe(thrown).slice(0, MAX_TEXT_LENGTH),
     code: Number.isFinite(code) ? (code as number) : text('code'),
     stack: text('stack'),
     ...(isCausedByError && causes > 0 && { cause: failureOf(cause, causes - 1) }),
@@ -72,14 +72,20 @@ export function withoutStacks({ cause, ...failure }: Failure): Failure {
  * those functions by following the promises, so a call that succeeds pays nothing for a stack trace.
  */
 export async function rejectWithCallers(reason: unknown): Promise<never> {
-  // The caller's promise follows this function's promise only after the next microtask.
-  await Promise.resolve().then()
+  // The caller's promise starts to follow this function's promise in the second microtask.
+  await Promise.resolve()
+  await Promise.resolve()
   const callers = new Error().stack?.split('\n').filter((line) => line.includes(' at async '))
   const stack = read(reason, 'stack')
   if (typeof stack === 'string' && callers?.length) {
     Reflect.set(reason as Error, 'stack', [stack, ...callers].join('\n'))
   }
   throw reason
+}
+
+/** Describes a thrown value that has no message. A plain object would be "[object Object]". */
+function describe(thrown: unknown): string {
+  return (typeof thrown === 'object' ? toJson(thrown) : undefined) ?? errorMessage(thrown)
 }
 
 function read(value: unknown, property: string): unknown {

@@ -9,6 +9,7 @@ import type { Attempt } from '../calls/call-session.js'
 import type { Deadlines } from '../calls/deadlines.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
 import { EntityLane } from './entity-lane.js'
+import { EntityStatistics } from './entity-statistics.js'
 import { HandoffGuard } from './handoff-guard.js'
 import type { CachedEntity, Job, Lane, LaneHost, Rewrite } from './lane-host.js'
 import { type HostCounters, TurnReporter } from './turn-reporter.js'
@@ -98,6 +99,7 @@ export class EntityHost implements LaneHost {
     tasksRestarted: 0,
     tasksFailed: 0,
   }
+  readonly statistics: EntityStatistics
   readonly reporter: TurnReporter
   readonly wakes: WakeScheduler
   readonly handoffs: HandoffGuard
@@ -137,6 +139,7 @@ export class EntityHost implements LaneHost {
     this.ring = ring
     this.clock = clock
     this.openedAt = clock.now()
+    this.statistics = new EntityStatistics(this.openedAt)
     const { idleMs, maxActive: max } = definition
     this.activations = new ActivationTable({ clock, idleMs, max })
     this.reporter = new TurnReporter({
@@ -165,8 +168,9 @@ export class EntityHost implements LaneHost {
     ring.on('change', ({ lost }) => {
       // The next owner reports the failures that continue.
       if (lost.length === 0) return
-      for (const { key, kind } of this.failures.list())
-        if (!ring.owns(key)) this.failures.clear(key, kind)
+      const hasMoved = (key: string): boolean => !ring.owns(key)
+      this.failures.forget(hasMoved)
+      this.statistics.forget(hasMoved)
     })
     ring.on('acquire', ({ slots }) => {
       for (const slot of slots) this.acquiredAt.set(slot, clock.now())
@@ -181,6 +185,9 @@ export class EntityHost implements LaneHost {
   /** Runs a call if this member owns its key, and settles the attempt exactly once. */
   serve(call: Call, attempt: Attempt, from: string): void {
     const { name, methods } = this.definition
+    if (call.instance !== undefined && call.instance !== this.ring.peers.self.instance) {
+      return attempt.settle({ retry: "the key's owner has restarted", hasRestarted: true })
+    }
     if (methods.has(call.method)) {
       if (this.tracing === undefined) return this.admit(call, attempt, false)
       return this.tracing.serve(call, from, attempt, (traced, trace) => {
@@ -205,7 +212,10 @@ export class EntityHost implements LaneHost {
         rewrite: undefined,
         trace: undefined,
         outcome: '',
-        resolve,
+        resolve: (outcome) => {
+          this.measure(call, endsAt)
+          resolve(outcome)
+        },
       })
     })
   }
@@ -374,11 +384,18 @@ export class EntityHost implements LaneHost {
       })
     }
     this.ring.peers.runLeaf(call.key, work).then(
-      (outcome) => attempt.settle(outcome),
+      (outcome) => {
+        if (!isWake && rewrite === undefined) this.measure(call, endsAt)
+        return attempt.settle(outcome)
+      },
       ({ message }: GyreError) => {
         attempt.settle({ retry: message, owner: this.ring.owner(call.key)?.member.id })
       },
     )
+  }
+
+  private measure({ key, leftMs }: Call, endsAt: number): void {
+    this.statistics.served(key, Math.max(0, this.now() - (endsAt - leftMs)))
   }
 
   private enqueue(job: Job): void {

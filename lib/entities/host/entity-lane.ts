@@ -190,6 +190,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
       this.record = row === null ? emptyRecord() : parseRecord(row.data)
       this.record.logs &&= mapLogs(this.record.logs, (log) => withRechecks(log, this.host.wallMs()))
       this.host.failures.clear(key, 'record')
+      if (this.record.version <= this.definition.version) this.host.failures.clear(key, 'version')
     } catch (error) {
       const reason = `the stored record cannot be read: ${errorMessage(error)}`
       this.reporter.unusable(key, 'record', reason)
@@ -482,6 +483,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
         entity.row = row
         host.commitMs.add(host.now() - startedAt)
       }
+      host.statistics.stored(entity.key, entity.row?.data.length ?? 0)
       if (entity.soloTurns > 0) entity.soloTurns -= this.committing.filter(isJob).length
       this.reporter.committed(entity, row !== undefined)
       if (alarm !== undefined && this.alarm === undefined) host.wakes.expect(entity.key, alarm.at)
@@ -493,7 +495,8 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     }
     const commit = (): Promise<boolean> => host.table.commit(entity.key, entity.row?.etag, row)
     runStoreOperation(host, commit, committed, (reason, isPermanent) => {
-      this.reporter.commitFailed(entity, reason, isPermanent)
+      const attempt = { isWrite: row !== undefined, elapsedMs: host.now() - startedAt }
+      this.reporter.commitFailed(entity, reason, isPermanent, attempt)
       if (isPermanent) this.reject(reason)
       this.reset(reason)
       this.storeFinished()

@@ -127,6 +127,8 @@ export class Outbox {
   /** Starts the deliveries that are possible now that the store holds exactly these messages. */
   committed(messages: readonly OutboxMessage[]): void {
     if (!this.isWanted()) return
+    // The failure may have been recorded by an earlier outbox of the entity.
+    if (messages.length === 0) this.host.failures.clear(this.entity.key, 'message')
     const batches = new Map<string, OutboxMessage[]>()
     for (const message of messages) {
       const receiver = receiverOf(message)
@@ -269,7 +271,13 @@ export class Outbox {
     const { host, entity } = this
     const from = entityName(host.definition.name, entity.key)
     const text = `the message ${receiverOf(message)}.${message.method}() ${problem} (the sender is ${from})`
-    host.failures.add(entity.key, 'message', text, host.definition.timeoutMs)
+    host.failures.add(
+      entity.key,
+      'message',
+      text,
+      host.definition.timeoutMs,
+      message.attempts !== undefined,
+    )
     host.reporter.retrying('message', new GyreError(code, text))
   }
 

@@ -10,6 +10,8 @@ import type { FailureKind, FailureLog } from './failure-log.js'
 const REPORT_INTERVAL_MS = 30_000
 /** The number of consecutive failed commits at which a fault is emitted. A failover causes fewer. */
 const MIN_FAILED_COMMITS = 4
+/** If a commit fails only after this time, half as many failures suffice. */
+const SLOW_FAILURE_MS = 5_000
 
 /** Totals of the background work and of the failures of one type on this member. */
 export type HostCounters = Record<
@@ -41,8 +43,10 @@ export class TurnReporter {
   private readonly deps: TurnReporterDeps
   private readonly throttles = new Map<string, ReportThrottle>()
   private readonly methodsWithOtherArguments = new Set<string>()
-  /** The number of commits that have failed since a commit of the same entity has succeeded. */
+  /** The number of commits that have failed since a write of the same entity has succeeded. */
   private readonly failedCommits = new WeakMap<object, number>()
+  /** The entities whose writes the store has rejected permanently or more than once. */
+  private readonly rejected = new WeakSet<object>()
 
   constructor(deps: TurnReporterDeps) {
     this.deps = deps
@@ -110,7 +114,7 @@ export class TurnReporter {
     this.methodsWithOtherArguments.add(call.method)
     log(
       'warn',
-      { event: 'nestedCallDiffers', type: definition.name, method: call.method },
+      { event: 'entities-arguments-differ', type: definition.name, method: call.method },
       `${this.nameOf(call)} was not run, because a repeated turn of ${call.chain.at(-1)} had already made this call with other arguments; derive the arguments from the state, and run shared code with outsideTurn`,
     )
   }
@@ -121,7 +125,7 @@ export class TurnReporter {
     if (failures.list(key).some(({ kind }) => kind === 'alarm')) return
     const name = this.nameOf({ key, method: 'alarm' })
     const problem = `${name} was running when its owner stopped, and may have caused that (unfinished attempts: ${attempts}); it will be retried in ${Math.ceil(delayMs / 1_000)} s`
-    failures.add(key, 'alarm', problem, delayMs)
+    failures.add(key, 'alarm', problem, delayMs, true)
     fault(new GyreError('HANDLER_FAILED', problem))
   }
 
@@ -132,20 +136,28 @@ export class TurnReporter {
     this.retrying(kind, new GyreError('BAD_STORE', problem))
   }
 
-  commitFailed(entity: { readonly key: string }, reason: string, isPermanent: boolean): void {
+  commitFailed(
+    entity: { readonly key: string },
+    reason: string,
+    isPermanent: boolean,
+    { isWrite, elapsedMs }: { readonly isWrite: boolean; readonly elapsedMs: number },
+  ): void {
     const { definition, failures, counters } = this.deps
     const count = (this.failedCommits.get(entity) ?? 0) + 1
     this.failedCommits.set(entity, count)
+    if (isWrite && (isPermanent || count > 1)) this.rejected.add(entity)
     counters.commitsFailed++
     failures.add(entity.key, 'commit', reason)
-    if (count < MIN_FAILED_COMMITS && !isPermanent) return
+    const minCount = elapsedMs < SLOW_FAILURE_MS ? MIN_FAILED_COMMITS : MIN_FAILED_COMMITS / 2
+    if (count < minCount && !isPermanent) return
     const problem = `${entityName(definition.name, entity.key)} cannot be committed: ${reason}`
     this.retrying('commit', new GyreError('BAD_STORE', problem))
   }
 
-  /** Records a successful commit. Only a write shows that the store accepts the entity again. */
+  /** Records a successful commit. After rejected writes, only a write shows that the store has recovered. */
   committed(entity: { readonly key: string }, isWrite: boolean): void {
-    if (isWrite && this.failedCommits.delete(entity)) this.deps.failures.clear(entity.key, 'commit')
+    if (isWrite && this.failedCommits.delete(entity)) this.rejected.delete(entity)
+    if (isWrite || !this.rejected.has(entity)) this.deps.failures.clear(entity.key, 'commit')
   }
 
   private nameOf({ key, method }: Pick<Call, 'key' | 'method'>): string {

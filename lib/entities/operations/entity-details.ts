@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import { errorMessage } from '../../base/error.js'
+import { measureJson } from '../../base/json-scanner.js'
 import type {
   EntityDetails,
   EntityMessage,
@@ -9,10 +10,12 @@ import { type EntityRecord, type OutboxMessage, emptyRecord } from '../records/e
 import { parseRecord } from '../records/record-parser.js'
 import { endOf } from '../records/stored-logs.js'
 import type { StoredTask } from '../records/stored-tasks.js'
-import { CODEC_MARK } from '../records/value-codec.js'
+import { CODEC_MARK, MAX_DEPTH, MAX_VALUE_BYTES } from '../records/value-codec.js'
 import type { EntityRow } from '../stores/entity-store.js'
 
 const MAX_UNREADABLE_LENGTH = 65_536
+/** A state that exceeds its limit is still shown, as long as it fits into a message between members. */
+const MAX_SHOWN_BYTES = 4 * MAX_VALUE_BYTES
 
 type StoredDetails = Omit<EntityDetails, 'type' | 'key' | 'owner' | 'ownerVersion' | 'lastErrors'>
 
@@ -30,6 +33,7 @@ export function describeRow(row: EntityRow | undefined): StoredDetails {
 
 function describeRecord(record: EntityRecord): StoredDetails {
   const { state, version, alarm, outbox } = record
+  checkShowable(state)
   const text = withoutMark(state)
   const value = text === state ? state && { state: JSON.parse(text) } : { encodedState: text }
   const logs = Object.entries(record.logs ?? {})
@@ -50,9 +54,19 @@ function describeRecord(record: EntityRecord): StoredDetails {
   }
 }
 
+/** Only an edit in the database can produce a state that a response cannot contain. */
+function checkShowable(state: string): void {
+  const bytes = Buffer.byteLength(state)
+  if (bytes > MAX_SHOWN_BYTES) {
+    throw new Error(`the state has ${bytes} bytes, but the limit is ${MAX_VALUE_BYTES}`)
+  }
+  if (state.startsWith(CODEC_MARK) || measureJson(state).maxDepth <= MAX_DEPTH) return
+  throw new Error(`the state is nested more than ${MAX_DEPTH} levels deep`)
+}
+
 function describeMessage(message: OutboxMessage): EntityMessage {
-  const { type, key, method, args } = message
-  return { id: messageId(message), type, key, method, args: args.map(withoutMark) }
+  const { type, key, method, args, sentAt, retryAt } = message
+  return { id: messageId(message), type, key, method, args: args.map(withoutMark), sentAt, retryAt }
 }
 
 function describeTask(name: string, task: StoredTask): EntityTaskDetails {

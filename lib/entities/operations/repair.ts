@@ -104,10 +104,11 @@ function change(record: EntityRecord, repair: Change, wallMs: number): boolean {
   switch (repair.action) {
     case 'retry': {
       // An alarm that has never failed is not waiting for a retry, and may be meant for next month.
-      const hasFailed = alarm !== undefined && Boolean(alarm.failures)
-      if (hasFailed) record.alarm = { ...alarm, at: wallMs }
+      const isWaiting = alarm && Boolean(alarm.failures || alarm.attempts || alarm.at <= wallMs)
+      if (isWaiting) record.alarm = { ...alarm, at: Math.min(alarm.at, wallMs) }
+      for (const message of outbox) message.retryAt = undefined
       record.tasks = mapTasks(tasks, (one) => (one.retryAt ? { ...one, retryAt: undefined } : one))
-      return hasFailed || outbox.length > 0 || record.tasks !== tasks
+      return isWaiting || outbox.length > 0 || record.tasks !== tasks
     }
     case 'cancel': {
       const { target } = repair

@@ -297,7 +297,8 @@ t.test('the admin client distinguishes a timeout from a server that is not gyre'
     page.events('events', new AbortController().signal, () => {}),
     late,
   )
-  await t.rejects(page.get('b'), { code: 'UNREACHABLE', message: /is not a gyre admin server/ })
+  const patient = new AdminClient({ url: `http://127.0.0.1:${port}` })
+  await t.rejects(patient.get('b'), { code: 'UNREACHABLE', message: /not a gyre admin server/ })
 })
 
 t.test(
@@ -345,7 +346,7 @@ t.test('usage errors are reported in one line, with exit code 64', async (t) => 
   t.match(await call('drain', 'now'), { code: 64, err: /drain: expected no argument/ })
   t.match(await call('ring', 'a', '--at', 'nowhere'), {
     code: 64,
-    err: /--at: expected HOST:PORT or http:\/\/HOST:PORT, got "nowhere"/,
+    err: /--member: expected HOST:PORT or http:\/\/HOST:PORT, got "nowhere"/,
   })
   t.match(await call('drain', '--token-file', '/none'), {
     code: 64,

@@ -50,7 +50,21 @@ t.test('summaries are sent only occasionally, and only if they are small', async
     sequence.take('slow')
     sequence.take('fast').finish()
   }
-  t.equal(slow.summarise(), undefined)
+  t.notOk(Array.from({ length: 32 }, () => slow.summarise()).some(Boolean))
+})
+
+t.test('the retries of many failing calls leave summaries for the other calls', async (t) => {
+  const sequence = new CallSequence()
+  const failing = Array.from({ length: 10_000 }, () => sequence.take('failing'))
+  const summaries = Array.from({ length: 2_000 }, (_, index) => {
+    const ticket = sequence.take('healthy')
+    failing[index].summarise()
+    const summary = ticket.summarise()
+    ticket.finish()
+    return summary
+  }).filter(Boolean)
+  t.ok(summaries.length > 20)
+  t.ok(endOf(summaries.at(-1)) > 11_000, 'the summaries are updated')
 })
 
 t.test('a summary discards receipts, and a late copy of a finished call is refused', async (t) => {
@@ -70,11 +84,18 @@ t.test('a summary discards receipts, and a late copy of a finished call is refus
 })
 
 t.test('the optional fields of a call survive the wire, and are validated', async (t) => {
-  const call = nested(5, { finished: [1, 1, 4], from: 'a', trace: 't', after: ['c', 4] })
+  const names = { from: 'a', trace: 't', instance: 'i' }
+  const call = nested(5, { ...names, finished: [1, 1, 4], after: ['c', 4] })
   const packed = JSON.parse(JSON.stringify(packCall(call)))
   t.strictSame(unpackCall(packed), call)
   t.equal(packed[1], '', 'an earlier release cannot run a message out of order')
-  for (const more of [{ finished: [-1] }, { finished: 1 }, { from: 1 }, { trace: 1 }]) {
+  for (const more of [
+    { finished: [-1] },
+    { finished: 1 },
+    { from: 1 },
+    { trace: 1 },
+    { instance: 1 },
+  ]) {
     t.equal(unpackCall(packed.with(12, more)), undefined)
   }
   t.equal(unpackCall(packed.with(13, ['add', 'c', 'x'])), undefined)
