@@ -292,3 +292,14 @@ groups:
             The messages are retried, and later messages to the same receivers wait behind them. The
             status page lists the senders and the errors.
           runbook: docs/operations/runbooks.md#gyremessagesstuck
+      - alert: GyreTasksStuck
+        expr: >
+          sum by (namespace, job, cluster, exported_cluster, type) (gyre_entities_stuck_tasks) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Tasks of entities of type "{{ $labels.type }}" cannot start or cannot finish'
+          description: >-
+            The tasks and their callbacks are retried, but their work is not being done. The status
+            page lists the keys and the errors.
+          runbook: docs/operations/runbooks.md#gyretasksstuck

@@ -126,6 +126,7 @@ function figuresOf(summary: TypeSummary): Parameters<typeof Figures>[0]['figures
     },
     { name: 'undeliveredMessages', text: waiting.toLocaleString() },
     ...(waiting > 0 ? [{ name: 'oldestMessage', text: oldest }] : []),
-    ...[...totals, 'conflicts', 'strayErrors'].flatMap((name) => unlessZero(name, ', total')),
+    ...['runningTasks', 'waitingTasks'].flatMap((name) => unlessZero(name)),
+    ...[...totals, 'tasksFailed', 'conflicts', 'strayErrors'].flatMap((name) => unlessZero(name, ', total')),
   ]
 }

@@ -26,6 +26,15 @@ interface Message {
   readonly sentAt?: number
 }
 
+interface Task {
+  readonly name: string
+  readonly status: string
+  readonly args: readonly string[]
+  readonly startedAt: number
+  readonly attempt: number
+  readonly retryAt?: number
+}
+
 /** The response of `GET /entities/inspect`. See `EntityDetails` in `gyre/entities`. */
 interface Details {
   readonly owner: string
@@ -37,6 +46,7 @@ interface Details {
   readonly version?: number
   readonly alarm?: { readonly at: number; readonly failures: number }
   readonly outbox: readonly Message[]
+  readonly tasks?: readonly Task[]
   readonly lastErrors: readonly EntityError[]
   readonly unreadable?: { readonly reason: string; readonly data: string }
 }
@@ -130,8 +140,40 @@ function Outbox({ messages }: { readonly messages: readonly Message[] }) {
   )
 }
 
+function Tasks({ tasks }: { readonly tasks: readonly Task[] }) {
+  return (
+    <div class="scroll">
+      <table>
+        <caption>Tasks</caption>
+        <thead>
+          <tr>
+            {['Status', 'Started', 'Attempt', 'Next attempt', 'Task'].map((title) => (
+              <th scope="col">{title}</th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {tasks.map(({ name, status, args, startedAt, attempt, retryAt }) => (
+            <tr>
+              <td>{status}</td>
+              <td>{formatTime(startedAt)}</td>
+              <td>{attempt}</td>
+              <td>{retryAt === undefined ? '–' : formatTime(retryAt)}</td>
+              <td class="text">
+                <code>
+                  {name}({shorten(args.join(', '), MAX_ARGUMENTS_LENGTH)})
+                </code>
+              </td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
+  )
+}
+
 function Contents({ details }: { readonly details: Details }) {
-  const { owner, ownerVersion, version, alarm, outbox, lastErrors, unreadable } = details
+  const { owner, ownerVersion, version, alarm, outbox, tasks = [], lastErrors, unreadable } = details
   const text = unreadable?.data ?? details.encodedState ?? JSON.stringify(details.state, null, 2)
   const isTooNew = (version ?? 0) > ownerVersion
   const failures = alarm?.failures ? `, after ${alarm.failures} failed attempts` : ''
@@ -147,6 +189,7 @@ function Contents({ details }: { readonly details: Details }) {
       {!details.exists && <p>This entity has no stored state, alarm or messages.</p>}
       {unreadable && <p class="bad">The stored record cannot be read: {unreadable.reason}</p>}
       {lastErrors.length > 0 && <Failures title="Errors" failures={lastErrors} />}
+      {tasks.length > 0 && <Tasks tasks={tasks} />}
       {outbox.length > 0 && <Outbox messages={outbox} />}
       {text !== undefined && (
         <figure>

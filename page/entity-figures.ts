@@ -11,6 +11,7 @@ export const FAILURE_GAUGES: Readonly<Record<string, string>> = {
   STATE_TOO_NEW: 'newerRecords',
   ALARMS_FAILING: 'failingAlarms',
   MESSAGES_STUCK: 'stuckOutboxes',
+  TASKS_STUCK: 'stuckTasks',
 }
 
 interface MemberFigures extends Omit<AdapterStatus, 'adapter' | 'name'> {

@@ -32,7 +32,7 @@ export const ADVANCED_NAMES: readonly string[] = words(`
   HedgedRequest Handler Message OrderedSender Codec json ClusterKeys newIdentity
   entityStoreTests exportEntities importEntities EntityCodec EntityRow EntityStore EntityStoreContext
   EntityStoreTest EntityTable ExportResult ImportResult KeyPage KeyPageRequest
-  EntityDetails EntityError EntityMessage EntityRepair EntityRepairResult
+  EntityDetails EntityError EntityMessage EntityRepair EntityRepairResult EntityTaskDetails
   FAMILIES Family Sample
   objectGuard tokenKeyOf Evaluate ObjectGuard QueryWithin
   postgresLeases PostgresLeases Query redisLeases

@@ -73,6 +73,15 @@ const REPORTS: readonly Report[] = [
     effect: 'the messages are retried, and later messages to the same receivers wait',
     help: 'fix the receiver, then retry or cancel the messages',
   },
+  {
+    kind: 'task',
+    gauge: 'stuckTasks',
+    code: 'TASKS_STUCK',
+    alert: 'GyreTasksStuck',
+    describe: (entities) => `the tasks of some ${entities} cannot start or cannot finish`,
+    effect: 'the tasks and their callbacks are retried, but their work is not being done',
+    help: 'fix the cause, then retry or cancel the tasks',
+  },
 ]
 
 interface EntityStatusDeps {
@@ -119,6 +128,7 @@ export class EntityStatus {
     const { messages, oldestSentAt = now } = host.backlog()
     const gauges = {
       active: host.size,
+      ...host.tasks.gauges(),
       outboxMessages: messages,
       oldestMessageSeconds: Math.max(0, Math.floor((now - oldestSentAt) / 1_000)),
       ...failing,

@@ -88,6 +88,22 @@ const ENTITIES: readonly Definition[] = [
     'outbox_age_seconds',
     'Age of the oldest undelivered message in seconds, or 0 if there is none.',
   ],
+  ['counter', 'tasks', 'tasks_total', 'Attempts to run the function of a task.'],
+  [
+    'counter',
+    'tasksRestarted',
+    'tasks_restarted_total',
+    'Attempts to run the function of a task after a crash or a handoff.',
+  ],
+  ['counter', 'tasksFailed', 'tasks_failed_total', 'Tasks whose function has failed.'],
+  ['gauge', 'runningTasks', 'running_tasks', 'Number of tasks that are running on this member.'],
+  ['gauge', 'waitingTasks', 'waiting_tasks', 'Number of tasks that wait because of maxTasks.'],
+  [
+    'gauge',
+    'stuckTasks',
+    'stuck_tasks',
+    'Number of entities with a task that cannot start, or whose callback keeps failing.',
+  ],
   [
     'counter',
     'strayErrors',

@@ -361,12 +361,12 @@ t.test('each fault of an entity fires one alert, which names its type', { skip }
     const failing = new FailingEntities([...shop.running.values()], (index, work) => {
       return shop.world.node(index).run(work)
     })
-    const [record, , version, alarm, message] = FAULTS
+    const [record, , version, alarm, message, task] = FAULTS
     const firing = FAULTS.map(({ alert, type }) => [alert, { type }] as const)
     await failing.start()
     await shop.run(MINUTE, [])
     await failing.fail()
-    for (const count of [1, 1, 2, 2, 5]) {
+    for (const count of [1, 1, 2, 2, 6]) {
       await shop.run(count === 1 ? 55_000 : 80_000, firing.slice(0, count))
       await failing.call()
     }
@@ -374,6 +374,7 @@ t.test('each fault of an entity fires one alert, which names its type', { skip }
     await types[record.type].repair(record.key, { action: 'delete' })
     await types[alarm.type].repair(alarm.key, { action: 'cancel', target: 'alarm' })
     await types[message.type].repair(message.key, { action: 'cancel', target: 'messages' })
+    await types[task.type].repair(task.key, { action: 'cancel', target: 'tasks' })
     await types[version.type].repair(version.key, { action: 'replace', state: { items: [] } })
     failing.outages.delete('database')
     await failing.call()

@@ -6,7 +6,7 @@ import { FAMILIES } from '../../lib/observe/index.js'
 import { FAULTS, FailingEntities } from '../support/failing-entities.js'
 import { type Members, errorOf, keyOn, withMembers } from './members.js'
 
-const [RECORD, , VERSION, ALARM, MESSAGE] = FAULTS
+const [RECORD, , VERSION, ALARM, MESSAGE, TASK] = FAULTS
 
 async function openShop({ clusters, world }: Members): Promise<FailingEntities> {
   const shop = new FailingEntities(clusters, (index, work) => world.node(index).run(work))
@@ -76,6 +76,7 @@ t.test(
         t.equal(metric(clusters, name, ALARM.type), 4, name)
       t.equal(metric(clusters, 'alarms_retried_total', ALARM.type), 3)
       t.equal(metric(clusters, 'call_seconds_count', ALARM.type), 1, 'an alarm is not a call')
+      for (const name of ['tasks_total', 'stuck_tasks']) t.equal(metric(clusters, name, TASK.type), 1)
       t.equal(metric(clusters, 'outbox_messages', MESSAGE.type), 1)
       t.ok(metric(clusters, 'outbox_age_seconds', MESSAGE.type) >= 10)
       t.ok(metric(clusters, 'messages_retried_total', MESSAGE.type) >= 3)

@@ -11,7 +11,7 @@ import { cluster } from '../support/real-cluster.js'
 import { saveScreenshot } from '../support/screenshot.js'
 import { until } from '../support/until.js'
 
-// An operator finds and repairs five faults with the status page and the runbooks. The page comes
+// An operator finds and repairs six faults with the status page and the runbooks. The page comes
 // from an agent of the built package. The agent hosts no entities, so everything that the page shows
 // must come from other members. test/deploy/alerts.slow.test.ts checks the alerts of the same faults.
 
@@ -117,7 +117,7 @@ t.test('the entities view', { skip }, async (t) => {
 
   await t.test('names the type of each fault, and leads to the key and the cause', async (t) => {
     await shop.fail()
-    for (const { type, key, kind, cause } of FAULTS) {
+    for (const { type, key, kind, cause } of [FAULTS[5], ...FAULTS.slice(0, 5)]) {
       await button(`Show the failing keys of ${type}`, verdict).click()
       await view.getByRole('heading', { name: `Type ${type}` }).waitFor()
       await rowOf(type).getByText('1 failing').waitFor()
@@ -127,6 +127,7 @@ t.test('the entities view', { skip }, async (t) => {
       await table('Errors').getByText(cause).waitFor()
       if (kind === 'record') await details.getByText('{"format":1,"sta', { exact: true }).waitFor()
       if (kind === 'alarm') await details.getByText(/after \d+ failed attempts/).waitFor()
+      if (kind === 'task') await table('Tasks').getByText('rendering()').waitFor()
       await saveScreenshot(view, `entities-${kind}`)
     }
     await table('Undelivered messages').getByText('reserve("teapot")').waitFor()
@@ -144,7 +145,7 @@ t.test('the entities view', { skip }, async (t) => {
   })
 
   await t.test('turns green when the runbooks have been followed', async (t) => {
-    const [record, commit, version, alarm, message] = FAULTS
+    const [record, commit, version, alarm, message, task] = FAULTS
     const clears = async ({ type }: { readonly type: string }): Promise<void> => {
       await button(`Show the failing keys of ${type}`, verdict).waitFor({ state: 'detached' })
     }
@@ -155,7 +156,8 @@ t.test('the entities view', { skip }, async (t) => {
     shop.outages.delete('billing')
     t.same(await gyre('list', alarm.type, '--failing'), [alarm.key])
     await gyre('retry', alarm.type, alarm.key)
-    await Promise.all([message, record, alarm].map(clears))
+    await gyre('cancel', task.type, task.key, 'tasks')
+    await Promise.all([message, record, alarm, task].map(clears))
     t.match(await page.title(), /carts|games/, 'the other problems remain')
 
     shop.outages.delete('database')

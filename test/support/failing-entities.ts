@@ -1,8 +1,8 @@
-import { type Entities, Entity, entities } from '../../lib/entities/index.js'
+import { type Entities, Entity, EntityTask, entities } from '../../lib/entities/index.js'
 import type { Cluster } from '../../lib/index.js'
 import { SharedStore } from './accounts.js'
 
-// Five entity types, each of which can be given one of the faults that an operator must resolve.
+// Six entity types, each of which can be given one of the faults that an operator must resolve.
 
 /** The fault of each type: its key, its problem and alert, and the cause that operators must find. */
 export const FAULTS = [
@@ -46,9 +46,17 @@ export const FAULTS = [
     alert: 'GyreMessagesStuck',
     cause: 'warehouse/north',
   },
+  {
+    type: 'reports',
+    key: 'report/march',
+    kind: 'task',
+    code: 'TASKS_STUCK',
+    alert: 'GyreTasksStuck',
+    cause: 'the archive is read-only',
+  },
 ] as const
 
-const [RECORD, COMMIT, VERSION, ALARM, MESSAGE] = FAULTS
+const [RECORD, COMMIT, VERSION, ALARM, MESSAGE, TASK] = FAULTS
 
 interface Env {
   readonly types: Record<string, Entities<Item>>
@@ -57,6 +65,13 @@ interface Env {
 
 class Item extends Entity<Env> {
   state = { items: [] as string[] }
+  rendering = new EntityTask(this, 'rendering', () => {}, () => {
+    if (this.env.outages.has('archive')) throw new Error(TASK.cause)
+  })
+
+  render(): void {
+    this.rendering.start()
+  }
 
   add(item: string): void {
     this.state.items = [...this.state.items.slice(-4), item]
@@ -90,7 +105,7 @@ type RunOn = <T>(index: number, work: () => T) => T
 
 export class FailingEntities {
   readonly store: SharedStore = new SharedStore()
-  /** The dependencies that are down: `billing`, `warehouse` or `database`. */
+  /** The dependencies that are down: `billing`, `warehouse`, `archive` or `database`. */
   readonly outages: Set<string> = new Set()
   private readonly clusters: readonly Cluster[]
   private readonly envs: readonly Env[]
@@ -129,14 +144,15 @@ export class FailingEntities {
     await Promise.all(opened.map(({ ring }) => ring.settled()))
   }
 
-  /** Causes all five faults. */
+  /** Causes all six faults. */
   async fail(): Promise<void> {
     await this.types.games.get(VERSION.key).add('e4')
     await this.deploy(VERSION.type, 1)
     this.store.rows(RECORD.type).set(RECORD.key, { etag: 'edited', data: '{"format":1,"sta' })
-    for (const name of ['billing', 'warehouse', 'database']) this.outages.add(name)
+    for (const name of ['billing', 'warehouse', 'archive', 'database']) this.outages.add(name)
     await this.types.invoices.get(ALARM.key).bill()
     await this.types.orders.get(MESSAGE.key).ship('teapot')
+    await this.types.reports.get(TASK.key).render()
     await this.call()
   }
 

@@ -22,11 +22,11 @@ import { entityLines, entityName } from './entity-view.js'
 export const ENTITIES_HELP: string = `gyre entities — list, inspect, repair, export or import the entities of a running cluster
 
   gyre entities list TYPE                Print the keys of a type, one per line.
-  gyre entities show TYPE KEY            Show the errors, alarm, outbox and state of an entity.
-  gyre entities retry TYPE KEY           Retry a failed alarm and all undelivered messages now.
-  gyre entities cancel TYPE KEY TARGET   Cancel the "alarm", all "messages", or one message by its id.
+  gyre entities show TYPE KEY            Show the errors, alarm, tasks, outbox and state of an entity.
+  gyre entities retry TYPE KEY           Retry a failed alarm, delayed tasks and undelivered messages now.
+  gyre entities cancel TYPE KEY TARGET   Cancel the "alarm", all "tasks", all "messages", or one message by id.
   gyre entities replace TYPE KEY FILE    Replace the state with the JSON value in a file.
-  gyre entities delete TYPE KEY          Delete the state, the alarm and the undelivered messages.
+  gyre entities delete TYPE KEY          Delete the state, the alarm, the tasks and the undelivered messages.
   gyre entities export TYPE FILE         Write all entities of a type to a file.
   gyre entities import FILE...           Import files into the stores of their entity types. Import
                                          types that call each other in one command.
@@ -34,7 +34,7 @@ export const ENTITIES_HELP: string = `gyre entities — list, inspect, repair, e
 ${CONNECTION_HELP}
   --token-file FILE     File with the admin token. Required.
   --prefix TEXT         List only the keys that start with this text (list).
-  --failing             List only the entities whose alarm, messages or record are failing (list).
+  --failing             List only the entities whose alarm, tasks, messages or record are failing (list).
   --encoded             The file contains the text of the type's codec instead of JSON (replace).
   --overwrite           Replace an existing file (export) or existing entities (import).
   --json                Print JSON instead of text, with one object per line.
@@ -141,13 +141,13 @@ async function show({ admin, print }: Context, [type, key]: readonly string[]): 
 }
 
 function retry(context: Context, args: readonly string[]): Promise<void> {
-  const unchanged = 'has no failed alarm and no undelivered messages'
+  const unchanged = 'has no failed alarm, no delayed tasks and no undelivered messages'
   return repair(context, args, { action: 'retry' }, 'retrying the background work of', unchanged)
 }
 
 function cancel(context: Context, args: readonly string[]): Promise<void> {
   const target = args[2]
-  const what = target === 'alarm' || target === 'messages' ? target : `message ${target}`
+  const what = ['alarm', 'tasks', 'messages'].includes(target) ? target : `message ${target}`
   const done = `cancelled the ${what} of`
   return repair(context, args, { action: 'cancel', target }, done, `has no ${what}`)
 }

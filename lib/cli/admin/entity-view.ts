@@ -1,5 +1,5 @@
 import { printable } from '../../base/printable.js'
-import type { EntityDetails, EntityMessage } from '../../entities/index.js'
+import type { EntityDetails, EntityMessage, EntityTaskDetails } from '../../entities/index.js'
 import { formatDuration } from '../../terminal/index.js'
 
 const LABEL_WIDTH = 8
@@ -13,10 +13,11 @@ export function entityName({ type, key }: { readonly type: string; readonly key:
 
 /** Formats the output of `gyre entities show`. The lines are safe to print to a terminal. */
 export function entityLines(details: EntityDetails, now: number): string[] {
-  const { owner, exists, alarm, outbox, lastErrors, unreadable } = details
+  const { owner, exists, alarm, outbox, tasks = [], lastErrors, unreadable } = details
   const when = (at: number): string => {
     return at > now ? `in ${formatDuration(at - now)}` : `${formatDuration(now - at)} ago`
   }
+  const taskLines = tasks.map((task) => taskLine(task, when))
   const errors = lastErrors.map(({ kind, count, since, at, message }) => {
     const repeats = count > 1 ? ` (${count} times, first ${when(since)})` : ''
     return `${kind} failed ${when(at)}${repeats}: ${message}`
@@ -26,6 +27,7 @@ export function entityLines(details: EntityDetails, now: number): string[] {
     ? section('record', [`cannot be read: ${unreadable.reason}`, unreadable.data])
     : [
         ...section('alarm', alarm ? [`due ${when(alarm.at)}${failed}`] : []),
+        ...(taskLines.length > 0 ? section('tasks', taskLines) : []),
         ...section('outbox', outboxLines(outbox, when)),
         ...section('state', stateLines(details)),
       ]
@@ -46,16 +48,26 @@ function outboxLines(outbox: readonly EntityMessage[], when: (at: number) => str
   if (outbox.length === 0) return []
   const lines = outbox.slice(0, MAX_LISTED_MESSAGES).map((message) => {
     const { id, method, args, sentAt, retryAt } = message
-    const values = args.map((text) => text || 'undefined').join(', ')
-    const shown =
-      values.length > MAX_ARGUMENTS_LENGTH ? `${values.slice(0, MAX_ARGUMENTS_LENGTH)}…` : values
     const sent = sentAt === undefined ? '' : `, sent ${when(sentAt)}`
     const retry = retryAt === undefined ? '' : `, next attempt ${when(retryAt)}`
-    return `${id}  ${entityName(message)}.${method}(${shown})${sent}${retry}`
+    return `${id}  ${entityName(message)}.${method}(${formatArguments(args)})${sent}${retry}`
   })
   const rest =
     outbox.length > lines.length ? `; --json lists more than the oldest ${lines.length}` : ''
   return [`${countOf(outbox.length, 'undelivered message')}${rest}`, ...lines]
+}
+
+function taskLine(task: EntityTaskDetails, when: (at: number) => string): string {
+  const { name, args, status, startedAt, attempt, retryAt } = task
+  const callback = status === 'running' || status === 'waiting' ? '' : ', callback pending'
+  const retry = retryAt === undefined ? '' : `, next attempt ${when(retryAt)}`
+  const history = `started ${when(startedAt)}, attempt ${attempt}`
+  return `${name}(${formatArguments(args)}) ${status}, ${history}${callback}${retry}`
+}
+
+function formatArguments(args: readonly string[]): string {
+  const text = args.map((one) => one || 'undefined').join(', ')
+  return text.length > MAX_ARGUMENTS_LENGTH ? `${text.slice(0, MAX_ARGUMENTS_LENGTH)}…` : text
 }
 
 function stateLines(details: EntityDetails): string[] {

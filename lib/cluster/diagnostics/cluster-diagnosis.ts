@@ -48,6 +48,7 @@ export interface Trouble {
     | 'RECORDS_DAMAGED'
     | 'SLOTS_WAITING'
     | 'STATE_TOO_NEW'
+    | 'TASKS_STUCK'
     | 'STORES_DIFFER'
   /**
    * Whether an operator needs to act. A problem is not urgent if it does not interrupt work, or if

@@ -6,7 +6,7 @@ export interface EntityKeysOptions {
    */
   readonly prefix?: string | undefined
   /**
-   * Lists only the entities whose owner currently remembers a failure of their alarm, messages or
+   * Lists only the entities whose owner currently remembers a failure of their alarm, tasks, messages or
    * record. Errors of calls are ignored, because their callers have received them.
    * @default false
    */

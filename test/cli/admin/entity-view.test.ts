@@ -11,6 +11,7 @@ const EMPTY: EntityDetails = {
   exists: true,
   stateBytes: 0,
   outbox: [],
+  tasks: [],
   lastErrors: [],
 }
 const show = (details: Partial<EntityDetails>): string[] =>
@@ -65,5 +66,19 @@ t.test('nothing is claimed about the contents of an unreadable or missing record
   t.same(show({ exists: false, lastErrors: [{ ...error, kind: 'commit', message: 'full' }] }), [
     'carts("ann") does not exist; its key is owned by member "api-2"',
     '  errors  commit failed 2 s ago: full',
+  ])
+})
+
+t.test('tasks are shown with their status and their next attempt', async (t) => {
+  const task = { name: 'job', args: ['7'], startedAt: NOW - 9_000, crashes: 0, failures: 0 }
+  const lines = show({
+    tasks: [
+      { ...task, status: 'completed', attempt: 1, retryAt: NOW + 8_000 },
+      { ...task, status: 'running', attempt: 2 },
+    ],
+  })
+  t.same(lines.slice(3, 5), [
+    '  tasks   job(7) completed, started 9 s ago, attempt 1, callback pending, next attempt in 8 s',
+    '          job(7) running, started 9 s ago, attempt 2',
   ])
 })

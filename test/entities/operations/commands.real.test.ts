@@ -61,7 +61,7 @@ t.test('a stuck entity is found, shown and repaired', async (t) => {
     [['cancel', 'messages'], 'cancelled the messages of carts("ann")'],
     [
       ['retry'],
-      'nothing changed, because carts("ann") has no failed alarm and no undelivered messages',
+      'nothing changed, because carts("ann") has no failed alarm, no delayed tasks and no undelivered messages',
     ],
     [
       ['cancel', 'alarm', '--json'],
@@ -85,7 +85,7 @@ t.test('a stuck entity is found, shown and repaired', async (t) => {
     [['shwo', 'carts', 'ann'], /^64 .*did you mean show\?/],
     [['delete', 'carts'], /^64 .*expected delete TYPE KEY, got "delete carts"/],
     [['delete', 'carts', 'ann', '--prefix', 'a'], /^64 .*delete does not accept --prefix/],
-    [['cancel', 'carts', 'ann', 'all'], /^64 .*expected "alarm", "messages" or the id/],
+    [['cancel', 'carts', 'ann', 'all'], /^64 .*expected "alarm", "tasks", "messages" or the id/],
     [['list', 'cart'], /^64 .*has not registered the entity type "cart"/],
     [['replace', 'carts', 'ann', file('cut', '{')], /^64 .*cut: expected the state as JSON/],
     [['replace', 'carts', 'ann', file('huge', '[-1e999]')], /^64 .*a number is too large/],

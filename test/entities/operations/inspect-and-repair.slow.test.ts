@@ -68,7 +68,7 @@ t.test('a failing alarm is found, explained, and retried without its backoff', a
     t.match(lastErrors, [{ kind: 'alarm', message: /mail server is down/, count: alarm!.failures }])
     const expected = { type: 'logs', key, owner: 'node-1', ownerVersion: 1, exists: true }
     const state = { state: { lines: [] }, stateBytes: 12, version: 1 }
-    t.strictSame(details, { ...expected, ...state, alarm, outbox: [], lastErrors })
+    t.strictSame(details, { ...expected, ...state, alarm, outbox: [], tasks: [], lastErrors })
 
     world.isAlarmBroken = false
     t.same(await logs.repair(key, { action: 'retry' }), { changed: true })

@@ -77,6 +77,11 @@ t.test('a task that ends its owners is retried ever more slowly', async (t) => {
       tasks: [{ status: 'waiting', attempt: 3, crashes: 3 }],
       lastErrors: [{ kind: 'task' }],
     })
+    script.onRun = undefined
+    t.same(await type.repair('a', { action: 'retry' }), { changed: true })
+    await world.sleep(100)
+    t.match(await type.inspect('a'), { tasks: [{ status: 'running' }], lastErrors: { length: 0 } })
+    t.same(await type.repair('a', { action: 'retry' }), { changed: false })
   })
 })
 
@@ -128,7 +133,7 @@ t.test('at most maxTasks tasks run, and the others start in order', async (t) =>
       t.equal(keys(), 'a1,b1')
       t.match(await types[0].inspect('c'), { tasks: [{ status: 'waiting', attempt: 0 }] })
       t.match(members.clusters[0].status().adapters, [
-        { gauges: { runningTasks: 2, waitingTasks: 4 } },
+        { gauges: { runningTasks: 2, waitingTasks: 4 }, counters: { tasks: 2 } },
       ])
       await get('c').stop()
       runs[0].resolve()
@@ -243,6 +248,21 @@ t.test('a member whose class lacks the task leaves it waiting', async (t) => {
     await older.close()
     await world.sleep(2_000)
     t.match(runs[1], { attempt: 2, args: ['x'] })
+  })
+})
+
+t.test('a repair removes tasks without their callbacks, or keeps them running', async (t) => {
+  await withWorkshop(1, async ({ world, types: [type], runs, get }) => {
+    await get().start()
+    await type.repair('a', { action: 'replace', state: ['replaced'] })
+    t.equal(await runs[0].self.note('continues'), 2)
+    t.same(await type.repair('a', { action: 'cancel', target: 'tasks' }), { changed: true })
+    t.same(await type.repair('a', { action: 'cancel', target: 'tasks' }), { changed: false })
+    await get('b').start()
+    await type.repair('b', { action: 'delete' })
+    await world.sleep(3_000)
+    t.match(runs, { length: 2, 0: { signal: { aborted: true } }, 1: { signal: { aborted: true } } })
+    t.same([await get().read(), await get('b').read()], [['replaced', 'continues'], []])
   })
 })
 
