@@ -89,6 +89,12 @@ const CHECKS = {
     '--set=parts=kills,rolling',
     '--set=rollouts=10',
   ],
+  'sqlite-kills': [
+    '--import=./test/typescript.mjs',
+    'bench/main.js',
+    'entities',
+    '--set=parts=sqliteKills',
+  ],
   'entity-listing': [
     '--import=./test/typescript.mjs',
     'bench/main.js',

@@ -21,7 +21,7 @@ export const WORKLOADS = [
 ]
 
 /** Returns the CPU time of a process's running descendants, in milliseconds. */
-function descendantCpuMs(pid = process.pid) {
+export function descendantCpuMs(pid = process.pid) {
   const read = (path) => {
     try {
       return readFileSync(path, 'utf8')
@@ -77,6 +77,11 @@ export async function measureThroughput({ stores, peers, ...settings }) {
     results.push(...(await measureInTurns(group, settings)))
   }
   return Object.fromEntries(results.sort(([a], [b]) => names.indexOf(a) - names.indexOf(b)))
+}
+
+/** Compares the two systems that flush each commit to a SQLite file. */
+export function measureSqliteThroughput(settings) {
+  return measureThroughput({ ...settings, stores: ['sqlite'], peers: ['workerd'] })
 }
 
 function measureInTurns(names, { rounds, seconds }) {

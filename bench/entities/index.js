@@ -5,19 +5,23 @@
 //
 // `DEFAULTS` lists the settings. The exit code is 1 if a part fails or a guarantee is violated.
 import { formatNumber, median, table } from '../report.js'
-import { measureHeap, measureThroughput, WORKLOADS } from './costs.js'
+import { measureHeap, measureSqliteThroughput, measureThroughput, WORKLOADS } from './costs.js'
 import {
   measureAgainstRelease,
   measureKills,
   measurePauses,
   measureRollingRestarts,
   measureScale,
+  measureSqliteKills,
 } from './crashes.js'
 import { measureListing } from './listing.js'
+import { measureLogs } from './logs.js'
 import { describeMessages, measureMessages } from './messages.js'
+import { describeTasks, measureTasks } from './tasks.js'
 
 const LABELS = {
   memory: 'Entities, memory store',
+  sqlite: 'Entities, SQLite store',
   redis: 'Entities, Redis store',
   postgres: 'Entities, PostgreSQL store',
   redlock: 'Redis with redlock',
@@ -38,6 +42,16 @@ function describeKills(stores) {
   })
   return table('Calls while processes are killed', [
     ['System', 'Members', 'Kills', ...COUNT_HEADINGS],
+    ...rows,
+  ])
+}
+
+function describeSqliteKills({ sqlite }) {
+  const rows = Object.entries({ 'One at a time': sqlite?.single, 'All at once': sqlite?.total })
+    .filter(([, result]) => result !== undefined)
+    .map(([name, result]) => [name, String(result.kills)].concat(countsOf(result)))
+  return table('Calls while four processes on one SQLite file are killed', [
+    ['Processes killed', 'Times', ...COUNT_HEADINGS],
     ...rows,
   ])
 }
@@ -91,7 +105,14 @@ function describeAgainstRelease({ release, kills, stores }) {
   ])
 }
 
-function describeThroughput(systems) {
+/** The rows that compare a store with a peer. */
+const RATIOS = [
+  ['Memory store ÷ redlock', 'memory', 'redlock'],
+  ['Memory store ÷ tuned redlock', 'memory', 'redlock-tuned'],
+  ['SQLite store ÷ workerd', 'sqlite', 'workerd'],
+]
+
+function describeThroughput(systems, title = 'Calls per second with 64 callers') {
   const headings = WORKLOADS.map(({ keys, processes }) => {
     const callers = processes === 1 ? '1 process' : `${processes} processes`
     return `${keys === 1 ? '1 key' : `${formatNumber(keys)} keys`}, ${callers}`
@@ -101,14 +122,14 @@ function describeThroughput(systems) {
       [label(system)].concat(results.map(format)),
     )
   }
-  const ratios = Object.entries({ redlock: 'redlock', 'redlock-tuned': 'tuned redlock' })
-    .filter(([peer]) => peer in systems && 'memory' in systems)
-    .map(([peer, name]) => {
+  const ratios = RATIOS.filter(([, store, peer]) => store in systems && peer in systems).map(
+    ([name, store, peer]) => {
       const ratio = ({ perSecond }, at) => formatNumber(perSecond / systems[peer][at].perSecond, 2)
-      return [`Memory store ÷ ${name}`].concat(systems.memory.map(ratio))
-    })
+      return [name].concat(systems[store].map(ratio))
+    },
+  )
   return [
-    ...table('Calls per second with 64 callers', [
+    ...table(title, [
       ['System', ...headings],
       ...rows(({ perSecond }) => formatNumber(perSecond)),
       ...ratios,
@@ -160,6 +181,25 @@ function describeScale(result) {
   ]
 }
 
+function describeLogs(stores) {
+  const size = (bytes) => (bytes < 1e6 ? `${bytes / 1e3} kB` : `${bytes / 1e6} MB`)
+  const rows = Object.entries(stores).flatMap(([store, logs]) => {
+    return logs.map((log) => [
+      label(store),
+      size(log.bytes),
+      formatNumber(log.appendMicros),
+      formatNumber(log.appendBytes),
+      `${formatNumber(log.newestMicros)} (${formatNumber(log.newestLoads)})`,
+      `${formatNumber(log.oldestMicros)} (${formatNumber(log.oldestLoads)})`,
+    ])
+  })
+  const reads = ['newest', 'oldest'].map((end) => `Read the ${end} 50: CPU µs (pages)`)
+  return table('Costs by the length of a log', [
+    ['System', 'Log', 'Append: CPU µs', 'Append: bytes written', ...reads],
+    ...rows,
+  ])
+}
+
 function describeListing(stores) {
   const rows = Object.entries(stores).map(([store, result]) => {
     const { keys, ms, blockMs, blockCpuMs, retainedBytes } = result
@@ -191,9 +231,16 @@ const PARTS = {
   pauses: [measurePauses, describePauses],
   release: [measureAgainstRelease, describeAgainstRelease],
   throughput: [measureThroughput, describeThroughput],
+  sqliteKills: [measureSqliteKills, describeSqliteKills],
+  sqliteThroughput: [
+    measureSqliteThroughput,
+    (systems) => describeThroughput(systems, 'Durable calls per second with 64 callers'),
+  ],
   messages: [measureMessages, describeMessages],
+  tasks: [measureTasks, describeTasks],
   heap: [measureHeap, describeHeap],
   scale: [measureScale, describeScale],
+  logs: [measureLogs, describeLogs],
   listing: [measureListing, describeListing],
 }
 
@@ -222,6 +269,9 @@ const DEFAULTS = {
   listedKeys: 1_000_000,
   // The part `listing` fails if a member computes for longer without a break.
   maxBlockMs: 100,
+  taskRounds: 1_000,
+  logBytes: 100_000_000,
+  logAppends: 1_000,
 }
 
 /** Whether a result, or any result within it, counts a violation of the guarantees. */

@@ -12,12 +12,14 @@ export const COMMON_NAMES: readonly string[] = words(`
   Topic ClusterState SharedStateEntry StateChange
   newKey GyreError
   entities memoryStore outsideTurn Entities Entity EntitySender EntitySocket EntityStub entitySockets
+  EntityTask TaskContext TaskOutcome
+  EntityLog EntityLogEntry
   objectsOnRing CloseReason ObjectContext RingObjects
   fetchOnRing httpOnRing ownOf pathPart FetchHandler HttpHandler RingListener UpgradeHandler
   exportMetrics observe AdminServer meterCluster traceMessages
   cacheOnRing RingCache runsOnRing RunsOnRing createAdapter
   redisGuard sqlGuard RedisGuard SqlGuard StaleTokenError
-  postgresStore PostgresStore redisStore
+  postgresStore PostgresStore redisStore sqliteStore SqliteDatabase
   Logger MemberEvent Mode RingKey Seed StateName Term Traits TypedAnswer TypedHandler TypedMessage
   TypedRequest
 `)
@@ -30,7 +32,7 @@ export const ADVANCED_NAMES: readonly string[] = words(`
   HedgedRequest Handler Message OrderedSender Codec json ClusterKeys newIdentity
   entityStoreTests exportEntities importEntities EntityCodec EntityRow EntityStore EntityStoreContext
   EntityStoreTest EntityTable ExportResult ImportResult KeyPage KeyPageRequest
-  EntityDetails EntityError EntityMessage EntityRepair EntityRepairResult
+  EntityDetails EntityError EntityMessage EntityRepair EntityRepairResult EntityTaskDetails
   FAMILIES Family Sample
   objectGuard tokenKeyOf Evaluate ObjectGuard QueryWithin
   postgresLeases PostgresLeases Query redisLeases

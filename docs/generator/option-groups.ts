@@ -135,6 +135,11 @@ export const OPTION_GROUPS: readonly OptionGroup[] = [
     'Pass these options to `Entities.keys`.',
   ),
   group(
+    'Entity logs',
+    ['gyre/entities', 'EntityLogReadOptions'],
+    'Pass these options to `EntityLog.read`.',
+  ),
+  group(
     'Entity backups',
     ['gyre/entities', 'BackupOptions'],
     'Pass these options to `exportEntities` or `importEntities` from `gyre/entities`.',
@@ -170,6 +175,11 @@ export const OPTION_GROUPS: readonly OptionGroup[] = [
     'Cache',
     ['gyre/cache', 'CacheOptions'],
     'Pass these options to `cacheOnRing` from `gyre/cache`.',
+  ),
+  group(
+    'SQLite entity store',
+    ['gyre/sqlite', 'SqliteStoreOptions'],
+    'Pass these options as the second argument of `sqliteStore` from `gyre/sqlite`.',
   ),
   group(
     'PostgreSQL entity store',

@@ -5,6 +5,7 @@ import type { EntityClient } from './client/entity-client.js'
 import type { EntityHost } from './host/entity-host.js'
 import type { EntityFailure, FailureKind } from './host/failure-log.js'
 import type { StoreMonitor } from './stores/store-monitor.js'
+import type { TokenCheck } from './stores/token-check.js'
 
 /** Work is a problem once it has failed this often, and has not succeeded for `REPEATED_MS`. */
 const REPEATED_FAILURES = 3
@@ -72,6 +73,15 @@ const REPORTS: readonly Report[] = [
     effect: 'the messages are retried, and later messages to the same receivers wait',
     help: 'fix the receiver, then retry or cancel the messages',
   },
+  {
+    kind: 'task',
+    gauge: 'stuckTasks',
+    code: 'TASKS_STUCK',
+    alert: 'GyreTasksStuck',
+    describe: (entities) => `the tasks of some ${entities} cannot start or cannot finish`,
+    effect: 'the tasks and their callbacks are retried, but their work is not being done',
+    help: 'fix the cause, then retry or cancel the tasks',
+  },
 ]
 
 interface EntityStatusDeps {
@@ -80,6 +90,7 @@ interface EntityStatusDeps {
   readonly host: EntityHost
   readonly client: EntityClient
   readonly monitor: StoreMonitor
+  readonly tokenCheck: TokenCheck | undefined
 }
 
 /**
@@ -110,13 +121,14 @@ export class EntityStatus {
   }
 
   report(): AdapterStatus {
-    const { ring, host, client, monitor } = this.deps
+    const { ring, host, client, monitor, tokenCheck } = this.deps
     const failing = this.failingCounts()
     const now = host.wallMs()
     const commitMs = host.commitMs.view
     const { messages, oldestSentAt = now } = host.backlog()
     const gauges = {
       active: host.size,
+      ...host.tasks.gauges(),
       outboxMessages: messages,
       oldestMessageSeconds: Math.max(0, Math.floor((now - oldestSentAt) / 1_000)),
       ...failing,
@@ -132,7 +144,7 @@ export class EntityStatus {
         commitMs,
         alarmLateMs: host.alarmLateMs.view,
       },
-      problems: [...monitor.problems(), ...this.problemsOf(failing)],
+      problems: [...monitor.problems(), ...(tokenCheck?.problems() ?? []), ...this.problemsOf(failing)],
     }
   }
 

@@ -8,12 +8,15 @@ import type { EntityDefinition } from './definition/entity-definition.js'
 import { EntityStatus } from './entity-status.js'
 import { EntityHost } from './host/entity-host.js'
 import type { EntityTable } from './stores/entity-store.js'
+import { PAGES_PREFIX } from './stores/page-rows.js'
 import type { Deliver } from './host/outbox.js'
 import { StoreCheck } from './stores/store-check.js'
 import { StoreMonitor } from './stores/store-monitor.js'
+import { TokenCheck } from './stores/token-check.js'
 import { type Invoke, stubFactory } from './client/stub-factory.js'
 import { watchStrayErrors } from './host/stray-errors.js'
 import { type Receiver, currentTurn } from './host/turn.js'
+import { TaskRunner } from './tasks/task-runner.js'
 
 /** How long a leaving member keeps accepting new calls while earlier calls are unfinished. */
 const LEAVE_GRACE_MS = 500
@@ -41,6 +44,8 @@ export class EntityType implements Receiver {
   private readonly deadlines: Deadlines
   private readonly client: EntityClient
   private readonly monitor: StoreMonitor
+  private readonly tokenCheck: TokenCheck | undefined
+  private pageTable: EntityTable | undefined
 
   constructor(cluster: Cluster, ring: ClusterRing, definition: EntityDefinition) {
     const deadlines = new Deadlines(ring.peers.clock)
@@ -52,19 +57,24 @@ export class EntityType implements Receiver {
     this.deadlines = deadlines
     this.createStub = stubFactory(definition.methods)
     const storeCheck = new StoreCheck(ring, definition.store)
+    const { store } = definition
+    this.tokenCheck = store.shared === true ? new TokenCheck({ cluster, ring, store }) : undefined
     this.monitor = new StoreMonitor({ cluster, ring, table, deadlines })
     this.host = new EntityHost({
       definition,
       ring,
       table,
+      pageTable: () => this.openPageTable(),
       deadlines,
       deliver: this.deliver,
       storeResponded: this.monitor.responded,
       log: (...entry) => cluster.log(...entry),
+      openTasks: (host) => new TaskRunner(ring, host, this.createStub),
       tick: () => {
         this.client.forgetDeparted()
         status.tick()
         void storeCheck.update()
+        void this.tokenCheck?.update()
       },
     })
     const serve = this.host.serve.bind(this.host)
@@ -76,6 +86,7 @@ export class EntityType implements Receiver {
       host: this.host,
       client: this.client,
       monitor: this.monitor,
+      tokenCheck: this.tokenCheck,
     })
     const stopReporting = cluster.addStatus(() => status.report())
     const stopWatching = definition.containErrors ? watchStrayErrors() : undefined
@@ -104,6 +115,13 @@ export class EntityType implements Receiver {
     this.host.forgetFailures(key)
   }
 
+  private openPageTable(): EntityTable {
+    const { cluster, ring, definition } = this
+    if (ring.closed) throw new GyreError('CLOSED', 'this member has closed the entity type')
+    const type = `${PAGES_PREFIX}${definition.name}`
+    return (this.pageTable ??= definition.store.open({ type, cluster, ring }))
+  }
+
   /** Delays a leave, so that each call of this member either finishes or is never sent. */
   private async finishCalls(signal: AbortSignal): Promise<void> {
     const { client, ring } = this
@@ -130,7 +148,7 @@ export class EntityType implements Receiver {
     this.client.close()
     this.host.close()
     this.deadlines.close()
-    await this.table.close?.()
+    await Promise.all([this.tokenCheck?.close(), this.table.close?.(), this.pageTable?.close?.()])
   }
 
   private readonly invoke: Invoke = (key, method, values) => {

@@ -4,9 +4,13 @@ import { others } from '../plans/plan.js'
 import { intercept } from '../simulate/interception.js'
 import type { SimulatedNode } from '../simulate/simulated-node.js'
 import type { SimulatedWorld } from '../simulate/simulated-world.js'
-import { Journal, type JournalEnv } from './journal.js'
+import type { JournalEnv } from './journal.js'
+import { LogWorkload } from './log-workload.js'
+import type { LoggingJournal } from './logging-journal.js'
 import { LossAudit } from './loss-audit.js'
 import type { SweepPlan } from './sweep-plan.js'
+import { TaskJournal } from './task-journal.js'
+import { MAX_TASKS, TaskWorkload } from './task-workload.js'
 import { type ReplicaHost, ViewMonitor } from './view-monitor.js'
 import { Workload } from './workload.js'
 
@@ -66,7 +70,7 @@ export interface JournalProcess extends ReplicaHost {
   readonly node: SimulatedNode
   readonly cluster: Cluster
   readonly startedAtMs: number
-  journals: Entities<Journal>
+  journals: Entities<LoggingJournal>
   table: EntityTable
   endedAtMs?: number
   /** Whether the process ended because its host failed. */
@@ -78,7 +82,9 @@ export interface JournalProcess extends ReplicaHost {
 /** The processes of one run, which host the journals and also call them. */
 export class JournalService {
   readonly workload: Workload
+  readonly tasks: TaskWorkload = new TaskWorkload()
   readonly views: ViewMonitor
+  readonly logs: LogWorkload
   /** The indexes of the nodes that should run a member. */
   readonly wanted: Set<number>
   /** The id of each node's member, if the run chooses the ids. */
@@ -95,6 +101,7 @@ export class JournalService {
     this.world = world
     this.plan = plan
     this.workload = new Workload(world)
+    this.logs = new LogWorkload(this.workload.failures)
     this.wanted = new Set(others(plan.members, []))
     this.views = new ViewMonitor((violation) => world.fail(new Error(violation)))
     this.losses = new LossAudit(this.views)
@@ -153,16 +160,24 @@ export class JournalService {
     })
     const injector = world.callbackFaults[node.index]
     const env = {
+      runs: this.tasks,
       disturb: (body: () => unknown) => (injector ? injector.call('handlers', body) : body()),
     }
     const store =
       plan.store === 'memory'
         ? views.observe(memoryStore({ backups: plan.backups }), host)
         : node.store.entities
-    const journals: Entities<Journal> = entities(cluster, 'journals', Journal, {
-      store: { open: (context) => (host.table = store.open(context)) },
-      env: env as JournalEnv,
+    const journals: Entities<TaskJournal> = entities(cluster, 'journals', TaskJournal, {
+      store: {
+        open: (context) => {
+          const table = store.open(context)
+          host.table ??= table
+          return table
+        },
+      },
+      env: env as unknown as JournalEnv,
       timeoutMs: plan.isGuaranteed ? undefined : SHORT_TIMEOUT_MS,
+      maxTasks: MAX_TASKS,
       ring: { slots: SLOTS },
     })
     Object.assign(env, { journals })
@@ -178,6 +193,8 @@ export class JournalService {
         // The timer lets a paused process make its call only when it resumes.
         for (const { node, cluster, journals } of serving.splice(choice * serving.length, 1)) {
           node.after(0, () => cluster.phase !== 'leaving' && this.workload.call(journals))
+          node.after(0, () => cluster.phase !== 'leaving' && this.logs.call(journals))
+          node.after(0, () => cluster.phase !== 'leaving' && this.tasks.call(journals))
         }
       })
     }

@@ -1,12 +1,14 @@
 import { DRIVER_PLANTS } from './driver-plants.js'
 import { ENTITY_PLANTS } from './entity-plants.js'
 import { ISOLATION_PLANTS } from './isolation-plants.js'
+import { LOG_PLANTS } from './log-plants.js'
 import { MEMBERSHIP_PLANTS } from './membership-plants.js'
 import type { Plant } from './plant.js'
 import { PLACEMENT_PLANTS } from './placement-plants.js'
 import { PROBE_PLANTS } from './probe-plants.js'
 import { REPLICATION_PLANTS } from './replication-plants.js'
 import { RING_PLANTS } from './ring-plants.js'
+import { TASK_PLANTS } from './task-plants.js'
 import { WIRE_PLANTS } from './wire-plants.js'
 
 export { REPLICATION_PLANTS }
@@ -31,6 +33,8 @@ export const ALL_PLANTS: readonly Plant[] = [
   ...REPLICATION_PLANTS,
   ...ENTITY_PLANTS,
   ...ISOLATION_PLANTS,
+  ...LOG_PLANTS,
+  ...TASK_PLANTS,
 ]
 
 /**

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { Entity, entities } from '../../lib/entities/index.js'
+import { Entity, type EntityStore, entities } from '../../lib/entities/index.js'
 import type { Cluster } from '../../lib/index.js'
 import type { Fault } from '../../sim/index.js'
 import { FAULTS, FailingEntities } from '../support/failing-entities.js'
@@ -273,6 +273,27 @@ t.test('GyreDatabaseUnreachable fires for a member without its database', { skip
   })
 })
 
+t.test(
+  'GyreStoresDiffer fires until the member with its own database stops',
+  { skip },
+  async (t) => {
+    await tell(t, 3, async (shop) => {
+      await shop.startAll(3)
+      for (const [index, cluster] of shop.running) {
+        const node = shop.world.node(index)
+        const open: EntityStore['open'] = (context) => {
+          return node.store.entities.open({ ...context, type: `${index === 2} ${context.type}` })
+        }
+        const options = { store: { shared: true, open }, ring: { slots: 16 } }
+        node.run(() => entities(cluster, 'carts', Cart, options))
+      }
+      await shop.run(2 * MINUTE, [['GyreStoresDiffer']])
+      await shop.remove(2)
+      await shop.run(MINUTE, [])
+    })
+  },
+)
+
 t.test('GyreEntitiesLost fires after both copies of a slot are lost', { skip }, async (t) => {
   await tell(t, 5, async (shop) => {
     shop.hasEntities = true
@@ -340,12 +361,12 @@ t.test('each fault of an entity fires one alert, which names its type', { skip }
     const failing = new FailingEntities([...shop.running.values()], (index, work) => {
       return shop.world.node(index).run(work)
     })
-    const [record, , version, alarm, message] = FAULTS
+    const [record, , version, alarm, message, task] = FAULTS
     const firing = FAULTS.map(({ alert, type }) => [alert, { type }] as const)
     await failing.start()
     await shop.run(MINUTE, [])
     await failing.fail()
-    for (const count of [1, 1, 2, 2, 5]) {
+    for (const count of [1, 1, 2, 2, 6]) {
       await shop.run(count === 1 ? 55_000 : 80_000, firing.slice(0, count))
       await failing.call()
     }
@@ -353,6 +374,7 @@ t.test('each fault of an entity fires one alert, which names its type', { skip }
     await types[record.type].repair(record.key, { action: 'delete' })
     await types[alarm.type].repair(alarm.key, { action: 'cancel', target: 'alarm' })
     await types[message.type].repair(message.key, { action: 'cancel', target: 'messages' })
+    await types[task.type].repair(task.key, { action: 'cancel', target: 'tasks' })
     await types[version.type].repair(version.key, { action: 'replace', state: { items: [] } })
     failing.outages.delete('database')
     await failing.call()

@@ -1,11 +1,13 @@
 import { createHash } from 'node:crypto'
 import { GyreError, errorMessage } from '../../base/error.js'
 import { type JsonLine, MAX_LINE_BYTES, readJsonLines } from './line-reader.js'
+import { type PageCheck, type SavedPage, isExtendedRecord } from './saved-pages.js'
 
 // docs/operations/entity-backups.md specifies the format that this file reads and writes.
 
 const FORMAT = 'gyre-entities'
-const VERSION = 1
+/** Version 2 is used only if a record has a newer format than 1, so that a rollback can read the rest. */
+const VERSIONS: readonly unknown[] = [1, 2]
 const MAX_KEY_BYTES = 1_024
 const NOT_A_BACKUP = "its first line was not written by 'gyre entities export'"
 /** The fields of the first line, in the order in which an export writes them. */
@@ -36,6 +38,8 @@ export type NormalizeRecord = (data: string) => {
   readonly data: string
   readonly wakeAt: number | undefined
   readonly stateVersion: number
+  /** Present if the record has logs. */
+  readonly pages?: PageCheck
 }
 
 /** The result of reading a backup. `stateVersion` is the highest in the header and the records. */
@@ -62,35 +66,65 @@ function isStorableText(text: unknown): boolean {
 /** Produces the lines of a backup. */
 export class BackupEncoder {
   count = 0
-  private readonly hash = createHash('sha256')
+  /** The first line and the hash of the file for each version, because the version is known last. */
+  private readonly variants = VERSIONS.map((version) => {
+    return { version, header: '', hash: createHash('sha256') }
+  })
+  private variant = this.variants[0]
 
+  /** Returns a provisional first line, which must be overwritten with `finalHeader`. */
   header(fields: BackupHeader & { readonly cluster: string; readonly exportedAt: string }): string {
-    return this.line({ format: FORMAT, version: VERSION, ...fields })
+    for (const variant of this.variants) {
+      variant.header = `${JSON.stringify({ format: FORMAT, version: variant.version, ...fields })}\n`
+      variant.hash.update(variant.header)
+    }
+    return this.finalHeader
+  }
+
+  /** The first line for the entities so far. Its length never changes. */
+  get finalHeader(): string {
+    return this.variant.header
   }
 
   /** @throws Error if the entity could not be imported again */
   entity({ key, data, wakeAt }: SavedEntity): string {
     const line = this.line({ key, data, wakeAt })
     this.count++
+    if (isExtendedRecord(data)) this.variant = this.variants[1]
     if (isSavedEntity({ key, data, wakeAt }) && Buffer.byteLength(line) <= MAX_LINE_BYTES)
       return line
     throw new Error(`the row of the key ${JSON.stringify(key)} is invalid or too large`)
   }
 
+  page({ key, log, first, entries }: SavedPage): string {
+    return this.line({ key, log, first, entries })
+  }
+
+  /** Returns a function that forgets the lines that are produced from now on. */
+  mark(): () => void {
+    const { count, variant, variants } = this
+    const hashes = variants.map(({ hash }) => hash.copy())
+    return () => {
+      Object.assign(this, { count, variant })
+      variants.forEach((one, index) => (one.hash = hashes[index]))
+    }
+  }
+
   trailer(): string {
-    return `${JSON.stringify({ end: true, count: this.count, sha256: this.hash.digest('hex') })}\n`
+    const sha256 = this.variant.hash.digest('hex')
+    return `${JSON.stringify({ end: true, count: this.count, sha256 })}\n`
   }
 
   private line(fields: object): string {
     const line = `${JSON.stringify(fields)}\n`
-    this.hash.update(line)
+    for (const { hash } of this.variants) hash.update(line)
     return line
   }
 }
 
 /**
- * Reads a backup, and calls `onEntity` for each entity. A truncated or altered file is detected only
- * at its end, so read a file once before you act on its entities.
+ * Reads a backup, and calls `onEntity` for each entity, and then `onPage` for each of its pages. A
+ * truncated or altered file is detected only at its end, so read a file once before you act on it.
  * @throws GyreError `BACKUP_INVALID`
  */
 export async function decodeBackup(
@@ -98,6 +132,7 @@ export async function decodeBackup(
   chunks: AsyncIterable<Uint8Array>,
   normalize: NormalizeRecord,
   onEntity: (entity: SavedEntity) => void | Promise<void>,
+  onPage?: (page: SavedPage) => Promise<void> | undefined,
 ): Promise<BackupSummary> {
   const invalid = (why: string): GyreError => {
     return new GyreError('BACKUP_INVALID', `cannot import ${name}, because ${why}`)
@@ -107,6 +142,7 @@ export async function decodeBackup(
   let summary: BackupSummary | undefined
   let trailer: Fields | undefined
   let count = 0
+  let last: { readonly key: string; readonly pages: PageCheck | undefined } | undefined
   for await (const line of readJsonLines(chunks)) {
     const { number } = line
     if (trailer !== undefined) throw invalid(`line ${number} follows the end of the backup`)
@@ -116,6 +152,15 @@ export async function decodeBackup(
       canonicalHash.update(`${JSON.stringify(fields, HEADER_FIELDS)}\n`)
     } else if (fields === undefined) {
       throw invalid(`line ${number} is damaged: ${line.problem ?? 'it is not one JSON object'}`)
+    } else if (fields.entries !== undefined && fields.data === undefined) {
+      const { key, log, first, entries } = fields
+      const problem = problemOfPage(fields, key === last?.key ? last?.pages : undefined)
+      if (problem !== undefined) throw invalid(`line ${number} has an invalid page: ${problem}`)
+      canonicalHash.update(`${JSON.stringify({ key, log, first, entries })}\n`)
+      await onPage?.({ key, log, first, entries } as SavedPage)
+    } else if (last?.pages?.incompleteLog !== undefined) {
+      const log = `the log "${last.pages.incompleteLog}" of ${JSON.stringify(last.key)}`
+      throw invalid(`a page of ${log} is missing before line ${number}`)
     } else if (fields.end === true) {
       trailer = fields
       continue
@@ -133,6 +178,7 @@ export async function decodeBackup(
         summary = { type: summary.type, stateVersion, versionLine: number }
       }
       count++
+      last = { key: saved.key, pages: record.pages }
       canonicalHash.update(`${JSON.stringify(saved)}\n`)
       await onEntity({ key: saved.key, data, wakeAt })
     }
@@ -153,14 +199,23 @@ export async function decodeBackup(
   return summary
 }
 
+function problemOfPage(fields: Fields, check: PageCheck | undefined): string | undefined {
+  if (check === undefined) return 'it does not follow the record of its log'
+  try {
+    return void check.next(fields)
+  } catch (error) {
+    return errorMessage(error)
+  }
+}
+
 function readHeader(
   { format, version, type, stateVersion }: Fields,
   invalid: (why: string) => GyreError,
 ): BackupHeader {
   if (format !== FORMAT) throw invalid(NOT_A_BACKUP)
-  if (version !== VERSION) {
+  if (!VERSIONS.includes(version)) {
     const found = JSON.stringify(version)
-    throw invalid(`it has format version ${found}, but this release of gyre reads ${VERSION}`)
+    throw invalid(`it has format version ${found}, but this release of gyre reads 1 and 2`)
   }
   if (typeof type === 'string' && typeof stateVersion === 'number') return { type, stateVersion }
   throw invalid('its first line is damaged')

@@ -5,7 +5,7 @@ import type { Cluster, ClusterRing, Member } from '../../index.js'
 // `gyre/entities`. Requests and results are JSON objects, and each operation validates its request.
 
 type OperationName =
-  'describe' | 'read' | 'write' | 'keys' | 'inspect' | 'repair' | 'figures' | 'notable'
+  'describe' | 'read' | 'write' | 'pages' | 'keys' | 'inspect' | 'repair' | 'figures' | 'notable'
 type Operations = Partial<Record<OperationName, (request: never) => Promise<object>>>
 
 const RELAY_TOPIC = 'gyre:entities'

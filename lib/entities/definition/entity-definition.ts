@@ -10,6 +10,7 @@ import type { ClusterRingOptions } from '../../index.js'
 import { Entity, HOOK_NAMES } from './entity.js'
 import type { EntityStore } from '../stores/entity-store.js'
 import { memoryStore } from '../stores/memory/memory-store.js'
+import { PAGES_PREFIX } from '../stores/page-rows.js'
 import { type EntityCodec, ValueCodec } from '../records/value-codec.js'
 
 /** Options of `entities()`. */
@@ -64,6 +65,12 @@ export interface EntityOptions<Env = unknown> {
    */
   readonly maxAlarms?: number | undefined
   /**
+   * The maximum number of tasks of this type that run at once on this member. Further tasks wait in
+   * order. Each running task can retain 256 KiB of its broadcasts. Range 1…1,000,000.
+   * @default 1,000
+   */
+  readonly maxTasks?: number | undefined
+  /**
    * Whether an unhandled rejection or an uncaught exception from a method becomes a `fault` and rolls
    * the turn back. If it is false, such an error ends the process, as any other does.
    * @default true
@@ -76,7 +83,7 @@ export interface EntityOptions<Env = unknown> {
   readonly ring?: ClusterRingOptions | undefined
 }
 
-type Limit = 'version' | 'timeoutMs' | 'idleMs' | 'maxActive' | 'maxAlarms'
+type Limit = 'version' | 'timeoutMs' | 'idleMs' | 'maxActive' | 'maxAlarms' | 'maxTasks'
 
 const LIMIT_SPECS: OptionSpecs<Limit> = {
   version: { range: [1, 1_000_000], whole: true, default: 1 },
@@ -84,6 +91,7 @@ const LIMIT_SPECS: OptionSpecs<Limit> = {
   idleMs: { range: [1, 86_400_000], whole: true, default: 60_000 },
   maxActive: { range: [1, 10_000_000], whole: true, default: 100_000 },
   maxAlarms: { range: [1, 10_000_000], whole: true, default: 50_000 },
+  maxTasks: { range: [1, 1_000_000], whole: true, default: 1_000 },
 }
 
 const OPTION_NAMES: NamesOf<EntityOptions> = {
@@ -121,6 +129,10 @@ export function define(
     if (!isValid) throw badOption(`${context}: expected ${expected}`)
   }
   expect(Class?.prototype instanceof Entity, 'a class that extends Entity')
+  expect(
+    !String(name).startsWith(PAGES_PREFIX),
+    `a name that does not start with "${PAGES_PREFIX}"`,
+  )
   checkOptionNames(OPTION_NAMES, options, context)
   const limits = resolveOptions(LIMIT_SPECS, options, context) as Record<Limit, number>
   const { store = memoryStore(), env, migrate, codec, containErrors = true } = options

@@ -6,6 +6,7 @@ import type {
   EntityRepair,
   EntityRepairResult,
 } from './operation-types.js'
+import type { TurnPart, TurnPartClass } from './turn-part.js'
 
 /** A WebSocket of an entity. Its methods take effect once the current call is committed. */
 export interface EntitySocket<Data = unknown> {
@@ -36,6 +37,9 @@ export type EntityStub<E> = {
     ? (...args: A) => Promise<Awaited<R>>
     : never
 }
+
+/** The type of the `env` option that an entity class expects. */
+export type EnvOf<E> = E extends Entity<infer Env> ? Env : never
 
 /** Adds one-way calls to the outbox of the running turn. See `Entity.send`. */
 export type EntitySender<E> = {
@@ -104,10 +108,28 @@ export interface TurnContext {
   destroy(): void
   readonly sockets: EntitySocket[]
   broadcast(data: string | Uint8Array): void
+  /** Returns the turn's part of this class, which is created when it is first needed. */
+  part<Part extends TurnPart>(Class: TurnPartClass<Part>): Part
 }
+
+/**
+ * Returns the turn of an instance, for objects such as `new EntityLog(this, name)`. It is not a member
+ * of `Entity`, because a subclass may already use any name.
+ * @throws GyreError `BAD_OPTION` if the instance was not created for a turn
+ */
+export function turnOf(entity: Entity): TurnContext {
+  return readTurn(entity)
+}
+
+let readTurn: (entity: Entity) => TurnContext
 
 /** The turn for which an entity is being constructed. */
 let constructing: TurnContext | undefined
+
+/** Returns whether the current code runs in a field initialiser or the constructor of an entity. */
+export function isConstructing(): boolean {
+  return constructing !== undefined
+}
 
 /** Creates the instance for a turn. Its field initialisers can already use `key` and `env`. */
 export function construct(Class: new () => Entity, turn: TurnContext): Entity {
@@ -138,6 +160,10 @@ export abstract class Entity<Env = unknown> {
   /** The data that is stored after each call. It must be plain JSON data unless you set a codec. */
   abstract state: unknown
   readonly #context = constructing
+
+  static {
+    readTurn = (entity) => entity.#turn
+  }
 
   /** The key of this entity. */
   protected get key(): string {
@@ -185,8 +211,8 @@ export abstract class Entity<Env = unknown> {
   }
 
   /**
-   * Deletes the state and the alarm when the current call succeeds. Messages that were sent are
-   * still delivered. The next call starts with the initial state.
+   * Deletes the state, the logs, the alarm and the tasks when the current call succeeds. Messages that
+   * were sent are still delivered. The next call starts with the initial state.
    */
   protected destroy(): void {
     this.#turn.destroy()

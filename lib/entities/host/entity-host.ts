@@ -13,12 +13,15 @@ import { EntityStatistics } from './entity-statistics.js'
 import { HandoffGuard } from './handoff-guard.js'
 import type { CachedEntity, Job, Lane, LaneHost, Rewrite } from './lane-host.js'
 import { type HostCounters, TurnReporter } from './turn-reporter.js'
+import { PageStore, type PageTable } from '../logs/page-store.js'
 import type { EntityRecord } from '../records/entity-record.js'
 import type { EntityRow, EntityTable } from '../stores/entity-store.js'
 import { FailureLog } from './failure-log.js'
 import type { Deliver, Outbox } from './outbox.js'
+import { awaitStoreOperation } from './store-operation.js'
 import { type TurnTrace, TurnTracing } from './turn-tracing.js'
 import { type SocketEvent, SocketRegistry } from './socket-registry.js'
+import type { TaskCall, TaskService } from './task-hooks.js'
 import { WakeScheduler } from './wake-scheduler.js'
 
 /** How long turns may run before the event loop gets a break. */
@@ -59,10 +62,13 @@ interface EntityHostDeps {
   readonly definition: EntityDefinition
   readonly ring: ClusterRing
   readonly table: EntityTable
+  /** Returns the table that holds the pages of the type's logs. */
+  readonly pageTable: () => PageTable
   readonly deadlines: Deadlines
   readonly deliver: Deliver
   readonly storeResponded: () => void
   readonly log: Cluster['log']
+  readonly openTasks: (host: EntityHost) => TaskService
   /** Called about once per second. */
   readonly tick: () => void
 }
@@ -72,6 +78,7 @@ export class EntityHost implements LaneHost {
   readonly definition: EntityDefinition
   readonly deadlines: Deadlines
   readonly table: EntityTable
+  readonly pages: PageStore
   readonly deliver: Deliver
   readonly storeResponded: () => void
   readonly sequence: DurableSequence = new DurableSequence()
@@ -88,11 +95,15 @@ export class EntityHost implements LaneHost {
     messagesDropped: 0,
     commitsFailed: 0,
     strayErrors: 0,
+    tasks: 0,
+    tasksRestarted: 0,
+    tasksFailed: 0,
   }
   readonly statistics: EntityStatistics
   readonly reporter: TurnReporter
   readonly wakes: WakeScheduler
   readonly handoffs: HandoffGuard
+  readonly tasks: TaskService
   readonly tracing: TurnTracing | undefined
   readonly outboxes: Set<Outbox> = new Set()
   conflicts = 0
@@ -118,6 +129,11 @@ export class EntityHost implements LaneHost {
     this.definition = definition
     this.deadlines = deadlines
     this.table = table
+    this.pages = new PageStore({
+      table: deps.pageTable,
+      run: (operation) => awaitStoreOperation(this, operation),
+      newEtag: () => this.newEtag(),
+    })
     this.deliver = deps.deliver
     this.storeResponded = storeResponded
     this.ring = ring
@@ -137,6 +153,7 @@ export class EntityHost implements LaneHost {
     const { tracing, self } = ring.peers
     this.tracing = tracing && new TurnTracing(tracing, definition.name, self.id)
     this.handoffs = new HandoffGuard(ring, definition.drainMs)
+    this.tasks = deps.openTasks(this)
     this.wakes = new WakeScheduler({
       ring,
       table,
@@ -203,6 +220,21 @@ export class EntityHost implements LaneHost {
     })
   }
 
+  /** Runs a call that a task on this member makes to its own entity. */
+  serveTask(call: TaskCall): Promise<Outcome> {
+    return new Promise((settle) => this.admit(call, { settle }, false))
+  }
+
+  /** Lets `edit` replace `record.tasks` between two turns, and commits or verifies the record. */
+  editTasks(key: string, edit: (record: EntityRecord) => void): Promise<Outcome> {
+    const prepare = (record: EntityRecord): Outcome => {
+      edit(record)
+      return ''
+    }
+    const leftMs = this.definition.timeoutMs
+    return this.serveTask({ ...WAKE_CALL, method: 'task', key, leftMs, task: { prepare } })
+  }
+
   /**
    * Replaces the record of an entity in one commit, without running any of the user's code. A running
    * turn is rolled back and repeated afterwards. Resolves with an empty string on success, and with a
@@ -233,6 +265,7 @@ export class EntityHost implements LaneHost {
     this.isClosed = true
     this.wakes.close()
     this.handoffs.close()
+    this.tasks.close()
     this.activations.clear()
   }
 

@@ -3,6 +3,10 @@ import { FLAG, type Outcome, type Retry, entityName, isRetry } from '../calls/ca
 import { failureOf } from '../calls/failure.js'
 import type { Deadlines } from '../calls/deadlines.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
+import { dropped, mapLogs, withRechecks } from '../logs/log-changes.js'
+import { isBacklogged } from '../logs/log-turn.js'
+import { type Committer, PageKeeper } from '../logs/page-keeper.js'
+import type { PageStore } from '../logs/page-store.js'
 import { type EntityRecord, emptyRecord, rowOf } from '../records/entity-record.js'
 import {
   addReceipt,
@@ -22,7 +26,8 @@ import type { CachedEntity, Job, Lane, LaneHost, Rewrite, Waiter } from './lane-
 import { Outbox } from './outbox.js'
 import { SocketOutput, type SocketRegistry } from './socket-registry.js'
 import { runStoreOperation } from './store-operation.js'
-import { type Identity, Turn, type TurnOwner } from './turn.js'
+import type { Identity, TaskService } from './task-hooks.js'
+import { Turn, type TurnOwner } from './turn.js'
 import { outcomeOf } from './turn-outcome.js'
 import type { TurnReporter } from './turn-reporter.js'
 import type { TurnTracing } from './turn-tracing.js'
@@ -62,6 +67,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
   /** Whether a load or a commit is scheduled or in flight. */
   private isUsingStore = false
   private outbox: Outbox | undefined
+  private keeper: PageKeeper | undefined
   /** The attempt of the alarm that is running, or that the wake at the head of the queue will run. */
   private alarm: AlarmAttempt | undefined
   /** Whether a turn has awaited something, so that later calls may have had to wait for it. */
@@ -78,6 +84,14 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     this.tracing = host.tracing
     this.record = entity.record
     entity.record = undefined
+  }
+
+  get tasks(): TaskService {
+    return this.host.tasks
+  }
+
+  get pages(): PageStore {
+    return this.host.pages
   }
 
   add(job: Job): void {
@@ -100,6 +114,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
       return host.commitSoon(this)
     }
     if (queue.length > 0 || this.running !== undefined || this.outbox?.deliveries) return
+    if (this.keeper?.isBusy) return
     this.isOver = true
     this.outbox?.abandon()
     host.idle(this.entity, this.record)
@@ -107,9 +122,9 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
 
   async beforeNestedCall(): Promise<Identity> {
     const { job, record } = this.running as NonNullable<EntityLane['running']>
-    const { alarm } = record
-    const identity = this.alarm?.identify() ?? job.call
-    this.isDirty ||= record === this.record && record.alarm !== alarm
+    const { alarm, tasks } = record
+    const identity = this.alarm?.identify() ?? job.call.task?.identify?.(record) ?? job.call
+    this.isDirty ||= record === this.record && (record.alarm !== alarm || record.tasks !== tasks)
     const outcome = await new Promise<Outcome>((resolve) => {
       this.release({ outcome: '', resolve }, record)
       // The method may still be on the stack of `resume`.
@@ -140,11 +155,17 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     return !this.isDirty && !this.isUsingStore && this.waiting.length === 0
   }
 
+  /** Whether the tails of the logs are about to shrink, so that a turn had better wait for that. */
+  private get isWritingPages(): boolean {
+    return !this.keeper?.failures && (this.keeper?.isBusy === true || !this.isSettled)
+  }
+
   /** Starts the job at the head of the queue. Returns false if the job must wait. */
   private startNext(job: Job): boolean {
     if (job.rewrite !== undefined) return this.rewrite(job, job.rewrite)
     const record = this.record ?? this.open()
     if (record === undefined || (this.entity.soloTurns > 0 && !this.isSettled)) return false
+    if (record.logs !== undefined && this.isWritingPages && isBacklogged(record.logs)) return false
     const refusal = this.refusalOf(job, record)
     if (refusal === undefined && (this.holdsAlarm(job, record) || !this.host.mayRunTurn(this))) {
       return false
@@ -167,6 +188,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     }
     try {
       this.record = row === null ? emptyRecord() : parseRecord(row.data)
+      this.record.logs &&= mapLogs(this.record.logs, (log) => withRechecks(log, this.host.wallMs()))
       this.host.failures.clear(key, 'record')
       if (this.record.version <= this.definition.version) this.host.failures.clear(key, 'version')
     } catch (error) {
@@ -238,6 +260,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
       this.isDirty ||= !this.entity.isConfirmed
       return this.release(job, record)
     }
+    if (call.task !== undefined && this.preparesTask(job, record)) return this.release(job, record)
     // A deleted row leaves no trace of its receipts, so only the clock limits what has expired.
     const expiredUpTo = this.entity.row === null ? host.wallMs() : record.expiredUpTo
     const tooOld = refuseIfTooOld(call, expiredUpTo)
@@ -253,6 +276,15 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     host.handoffs.started(this.entity.slot, this)
   }
 
+  /** Lets a task check or edit the record. Returns true if that has determined the job's outcome. */
+  private preparesTask(job: Job, record: EntityRecord): boolean {
+    const { tasks } = record
+    const outcome = job.call.task?.prepare(record)
+    this.isDirty ||= record.tasks !== tasks
+    job.outcome = outcome ?? ''
+    return outcome !== undefined
+  }
+
   /** Deletes what has expired. The commit then resumes the outbox, and sets a timer for the alarm. */
   private wake(job: Job, record: EntityRecord): void {
     const { host, entity } = this
@@ -264,7 +296,11 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
       this.reporter.unfinishedAlarm(entity.key, alarm.attempts, Math.max(0, untilAlarmMs))
     }
     // Every poll would otherwise list the entity and verify its record, although nothing can be done.
-    const isWaiting = this.outbox?.deliveries || alarm?.attempts !== undefined
+    const isWaiting =
+      this.outbox?.deliveries ||
+      this.keeper?.isBusy ||
+      record.tasks ||
+      alarm?.attempts !== undefined
     const graceMs = hasExpired(record, wallMs) ? host.receiptGraceMs(entity.slot) : 0
     host.wakes.snooze(entity.key, isWaiting ? SNOOZE_MS : graceMs, untilAlarmMs)
     this.release(job, record)
@@ -291,9 +327,11 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
   /** Writes the effects of a turn and its receipt to the working copy. */
   private apply({ call, outcome, isWake }: Job, turn: Turn, record: EntityRecord): void {
     const hasSucceeded = typeof outcome === 'string'
+    const hasChangedParts = hasSucceeded && turn.applyParts(record)
     const isChanged =
       hasSucceeded &&
-      (turn.isChanged ||
+      (hasChangedParts ||
+        turn.isChanged ||
         turn.alarmAt !== record.alarm?.at ||
         turn.messages !== undefined ||
         isWake) &&
@@ -323,7 +361,9 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     const isAlarmChanged = isAlarm || alarmAt !== record.alarm?.at
     // Destroying an entity that has no stored state changes nothing.
     if (state === '' && record.state === '' && !isAlarmChanged && !messages) return false
+    if (state === '') record.logs &&= mapLogs(record.logs, dropped)
     record.state = state
+    if (state === '') record.tasks &&= undefined
     record.version = this.definition.version
     if (isAlarmChanged) {
       record.alarm = alarmAt === undefined ? undefined : { at: alarmAt }
@@ -345,13 +385,23 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
   }
 
   private openOutbox(record: EntityRecord): Outbox {
-    return (this.outbox ??= new Outbox(this.host, this.entity, record, {
+    return (this.outbox ??= new Outbox(this.host, this.entity, record, this.committerOf(record)))
+  }
+
+  private openKeeper(record: EntityRecord): PageKeeper {
+    const { host, entity } = this
+    return (this.keeper ??= new PageKeeper(host, entity.key, record, this.committerOf(record)))
+  }
+
+  /** Lets background work commit the working copy. */
+  private committerOf(record: EntityRecord): Committer {
+    return {
       commit: (isChanged, resolve) => {
         this.isDirty ||= isChanged
         this.release({ outcome: '', resolve }, record)
       },
       resume: () => this.resume(),
-    }))
+    }
   }
 
   /** A repair goes first, and must not wait for a turn that may be stuck. */
@@ -416,7 +466,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
   commit(): void {
     const { host, entity } = this
     const record = this.record as EntityRecord
-    const { outbox, alarm } = record
+    const { outbox, alarm, tasks, logs } = record
     const row = this.isDirty ? this.encode(record) : undefined
     const startedAt = host.now()
     this.isDirty = false
@@ -437,8 +487,10 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
       if (entity.soloTurns > 0) entity.soloTurns -= this.committing.filter(isJob).length
       this.reporter.committed(entity, row !== undefined)
       if (alarm !== undefined && this.alarm === undefined) host.wakes.expect(entity.key, alarm.at)
+      host.tasks.confirmed(entity.key, tasks)
       for (const waiter of this.committing.splice(0)) waiter.resolve(waiter.outcome)
       if (outbox.length > 0 || this.outbox !== undefined) this.openOutbox(record).committed(outbox)
+      if (logs !== undefined) this.openKeeper(record).committed(logs)
       this.storeFinished()
     }
     const commit = (): Promise<boolean> => host.table.commit(entity.key, entity.row?.etag, row)
@@ -480,7 +532,8 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     this.entity.row = this.record = undefined
     this.isDirty = false
     this.outbox?.abandon()
-    this.outbox = undefined
+    this.keeper?.abandon()
+    this.outbox = this.keeper = undefined
     this.host.wakes.snooze(this.entity.key, 0, 0)
   }
 

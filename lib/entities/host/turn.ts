@@ -3,7 +3,6 @@ import { CrashLimit } from '../../base/crash-limit.js'
 import { GyreError, badOption } from '../../base/error.js'
 import { formatValue } from '../../base/option-validation.js'
 import {
-  type Call,
   EarlyStartError,
   FLAG,
   MAX_TIME_MS,
@@ -22,9 +21,12 @@ import {
 } from '../definition/entity.js'
 import type { CallOrigin } from '../client/entity-client.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
+import type { TurnPart, TurnPartClass } from '../definition/turn-part.js'
+import type { PageStore } from '../logs/page-store.js'
 import type { EntityRecord, OutboxMessage } from '../records/entity-record.js'
 import { type SocketEvent, SocketOutput, type SocketRegistry } from './socket-registry.js'
 import type { Invoke } from '../client/stub-factory.js'
+import type { Identity, TaskCall, TaskService } from './task-hooks.js'
 import { type StrayVerdict, type TurnScope, outsideTurn, turns } from './turn-context.js'
 import type { TurnReporter } from './turn-reporter.js'
 import type { TurnTracing } from './turn-tracing.js'
@@ -52,16 +54,15 @@ export interface Receiver {
 /** The receivers, by the objects that `entities()` has returned. */
 export const receivers: WeakMap<object, Receiver> = new WeakMap()
 
-/** The part of a call's identity that its nested calls inherit. */
-export type Identity = Pick<Call, 'caller' | 'seq' | 'rootFloor' | 'flags' | 'finished'>
-
 /** The lane in which a turn runs. */
 export interface TurnOwner {
   readonly definition: EntityDefinition
   readonly deadlines: Deadlines
   readonly sockets: SocketRegistry
+  readonly pages: PageStore
   readonly reporter: TurnReporter
   readonly tracing: TurnTracing | undefined
+  readonly tasks: TaskService
   /** Resolves once the state on which the turn is based is committed and known to be current. */
   beforeNestedCall(): Promise<Identity>
   /** Called once when a turn has ended for which `run` returned false. */
@@ -74,7 +75,7 @@ export interface TurnOwner {
  * outlives its turn cannot affect the entity.
  */
 export class Turn implements TurnContext, TurnScope {
-  readonly call: Call
+  readonly call: TaskCall
   readonly endsAt: number
   position = 0
   /** The encoded result or the error. It is undefined until the method has returned or failed. */
@@ -101,13 +102,17 @@ export class Turn implements TurnContext, TurnScope {
   hasCrashedOthers = false
   /** Whether the state or a message was too large. */
   hasExceededLimit = false
-  private readonly owner: TurnOwner
+  /** The working copy on which the turn is based. The turn and its parts only read it. */
+  record!: EntityRecord
+  isDestroyed = false
+  readonly owner: TurnOwner
+  /** The parts that the method has used. It is undefined if there were none. */
+  private parts: Map<TurnPartClass<TurnPart>, TurnPart> | undefined
   private entity!: Entity
   /** The encoded state that the method received. */
   private before = ''
   /** The initial state, if stored state has replaced it. */
   private initial: unknown
-  private isDestroyed = false
   private nestedCalls = 0
   private control: AbortController | undefined
   /** The error that the method's further calls receive, once its effects are certain to be discarded. */
@@ -116,7 +121,7 @@ export class Turn implements TurnContext, TurnScope {
   private hasReportedLateness = false
   private lastStray: readonly [error: unknown, verdict: StrayVerdict] | undefined
 
-  constructor(owner: TurnOwner, call: Call, endsAt: number, alarmAt: number | undefined) {
+  constructor(owner: TurnOwner, call: TaskCall, endsAt: number, alarmAt: number | undefined) {
     this.owner = owner
     this.call = call
     this.endsAt = endsAt
@@ -142,6 +147,7 @@ export class Turn implements TurnContext, TurnScope {
 
   /** Starts the method. Returns true if the turn has already ended. */
   run(record: EntityRecord, event: SocketEvent | undefined): boolean {
+    this.record = record
     turns.run(this, () => this.start(record, event))
     if (this.hasReturned && this.nestedCalls === 0) return (this.hasEnded = true)
     this.owner.deadlines.add(this)
@@ -220,6 +226,24 @@ export class Turn implements TurnContext, TurnScope {
 
   destroy(): void {
     if (this.allows('destroy')) this.isDestroyed = true
+  }
+
+  part<Part extends TurnPart>(Class: TurnPartClass<Part>): Part {
+    const parts = (this.parts ??= new Map())
+    if (!parts.has(Class)) parts.set(Class, new (Class as TurnPartClass<Part, Turn>)(this))
+    return parts.get(Class)
+  }
+
+  /** Returns the reason why one of the parts prevents a commit, if there is one. */
+  obstacle(): string | undefined {
+    if (this.parts === undefined) return undefined
+    return [...this.parts.values()].map((part) => part.obstacle?.()).find(Boolean)
+  }
+
+  /** Writes the effects of all parts to the working copy, and returns whether there were any. */
+  applyParts(record: EntityRecord): boolean {
+    if (this.parts === undefined) return false
+    return [...this.parts.values()].map((part) => part.apply(record)).includes(true)
   }
 
   /**
@@ -311,7 +335,8 @@ export class Turn implements TurnContext, TurnScope {
       this.before = isCurrent ? state : this.encodeState()
       // The copy keeps the method from changing an initial state that instances share.
       if (!isCurrent) entity.state = codec.decode(this.before)
-      const body = (definition.Class.prototype as Record<string, unknown>)[method]
+      const body =
+        this.call.task?.body ?? (definition.Class.prototype as Record<string, unknown>)[method]
       // The handlers of sockets are optional.
       if (body === undefined && event !== undefined) return this.succeed(undefined)
       if (typeof body !== 'function') throw new TypeError(`the class has no method "${method}"`)
@@ -340,7 +365,7 @@ export class Turn implements TurnContext, TurnScope {
     return withMigrationHint(failure, this.initial, () => codec.decode(this.before))
   }
 
-  private openOutput(): SocketOutput {
+  openOutput(): SocketOutput {
     const allows = (action: string): boolean => this.allows(action)
     return (this.output ??= new SocketOutput(this.owner.sockets, this.key, allows))
   }
@@ -365,7 +390,7 @@ export class Turn implements TurnContext, TurnScope {
   }
 
   /** Runs an encoding, and notes whether it fails because of a size limit. */
-  private limited<T>(encode: () => T): T {
+  limited<T>(encode: () => T): T {
     try {
       return encode()
     } catch (error) {
@@ -393,7 +418,7 @@ export class Turn implements TurnContext, TurnScope {
   }
 
   /** Returns whether the method may still request effects. gyre never throws at late code. */
-  private allows(action: string): boolean {
+  allows(action: string): boolean {
     if (this.cancellation !== undefined) return false
     if (this.hasReturned && !this.hasReportedLateness) {
       this.hasReportedLateness = true

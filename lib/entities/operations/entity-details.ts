@@ -1,9 +1,15 @@
 import { createHash } from 'node:crypto'
 import { errorMessage } from '../../base/error.js'
 import { measureJson } from '../../base/json-scanner.js'
-import type { EntityDetails, EntityMessage } from '../definition/operation-types.js'
+import type {
+  EntityDetails,
+  EntityMessage,
+  EntityTaskDetails,
+} from '../definition/operation-types.js'
 import { type EntityRecord, type OutboxMessage, emptyRecord } from '../records/entity-record.js'
 import { parseRecord } from '../records/record-parser.js'
+import { endOf } from '../records/stored-logs.js'
+import type { StoredTask } from '../records/stored-tasks.js'
 import { CODEC_MARK, MAX_DEPTH, MAX_VALUE_BYTES } from '../records/value-codec.js'
 import type { EntityRow } from '../stores/entity-store.js'
 
@@ -21,7 +27,7 @@ export function describeRow(row: EntityRow | undefined): StoredDetails {
   } catch (error) {
     const data = row.data.slice(0, MAX_UNREADABLE_LENGTH)
     const unreadable = { reason: errorMessage(error), data }
-    return { exists: true, stateBytes: 0, outbox: [], unreadable }
+    return { exists: true, stateBytes: 0, outbox: [], tasks: [], unreadable }
   }
 }
 
@@ -30,12 +36,21 @@ function describeRecord(record: EntityRecord): StoredDetails {
   checkShowable(state)
   const text = withoutMark(state)
   const value = text === state ? state && { state: JSON.parse(text) } : { encodedState: text }
+  const logs = Object.entries(record.logs ?? {})
+    .filter(([, log]) => endOf(log) > 0)
+    .map(([name, log]) => {
+      return { name, start: log.start, length: endOf(log) - log.start, pages: log.to - log.from }
+    })
   return {
     exists: !isEmpty(record),
     ...(value && { ...value, version }),
     stateBytes: Buffer.byteLength(text),
     ...(alarm && { alarm: { at: alarm.at, failures: alarm.failures ?? 0 } }),
     outbox: outbox.map(describeMessage),
+    tasks: Object.entries(record.tasks ?? {}).flatMap(([name, list]) => {
+      return list.map((task) => describeTask(name, task))
+    }),
+    ...(logs.length > 0 && { logs }),
   }
 }
 
@@ -52,6 +67,13 @@ function checkShowable(state: string): void {
 function describeMessage(message: OutboxMessage): EntityMessage {
   const { type, key, method, args, sentAt, retryAt } = message
   return { id: messageId(message), type, key, method, args: args.map(withoutMark), sentAt, retryAt }
+}
+
+function describeTask(name: string, task: StoredTask): EntityTaskDetails {
+  const { args, startedAt, attempt, outcome, run, crashes = 0, failures = 0, retryAt } = task
+  const status = outcome?.status ?? (run === undefined ? 'waiting' : 'running')
+  const counts = { attempt, crashes, failures, ...(retryAt !== undefined && { retryAt }) }
+  return { name, status, args: args.map(withoutMark), startedAt, ...counts }
 }
 
 function withoutMark(text: string): string {

@@ -4,9 +4,11 @@ import { type Call, isString } from '../calls/call.js'
 import { randomId } from '../calls/call-sequence.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
 import type { EntityRepair } from '../definition/operation-types.js'
+import { dropped, mapLogs, withRechecks } from '../logs/log-changes.js'
 import { type EntityRecord, emptyRecord } from '../records/entity-record.js'
 import { addReceipt, findOutcome } from '../records/receipts.js'
-import { parseRecord } from '../records/record-parser.js'
+import { parseRecord, salvageLogs } from '../records/record-parser.js'
+import { mapTasks } from '../records/stored-tasks.js'
 import { CODEC_MARK } from '../records/value-codec.js'
 import type { EntityRow } from '../stores/entity-store.js'
 import { MESSAGE_ID, isEmpty, messageId } from './entity-details.js'
@@ -18,6 +20,8 @@ type Change =
 
 /** A validated repair. All attempts of one repair have the same `id`. */
 export type Repair = Change & { readonly id: string }
+
+const TARGETS = ['alarm', 'tasks', 'messages']
 
 const FIELDS = {
   retry: {},
@@ -41,9 +45,9 @@ export function prepareRepair(definition: EntityDefinition, request: EntityRepai
   }
   if (request.action !== 'cancel') return { id, action: request.action }
   const { target } = request
-  if (target === 'alarm' || target === 'messages' || (isString(target) && MESSAGE_ID.test(target)))
+  if (TARGETS.includes(target) || (isString(target) && MESSAGE_ID.test(target)))
     return { id, action: 'cancel', target }
-  const expected = '"alarm", "messages" or the id of a message'
+  const expected = '"alarm", "tasks", "messages" or the id of a message'
   throw badOption(`${context}: target: expected ${expected}, got ${formatValue(target)}`)
 }
 
@@ -74,7 +78,8 @@ export function applyRepair(
   wallMs: number,
 ): EntityRecord | undefined {
   const stored = row === undefined ? emptyRecord() : readRecord(repair, row)
-  const record = stored ?? emptyRecord()
+  const record = stored ?? { ...emptyRecord(), logs: salvageLogs((row as EntityRow).data) }
+  record.logs &&= mapLogs(record.logs, (log) => withRechecks(log, wallMs))
   const call = { caller: repair.id, seq: 0, step: '', floor: 0, flags: 0, startedAt: 0 } as Call
   if (findOutcome(record, call) !== undefined) return record
   if (!change(record, repair, wallMs) && stored !== undefined) return undefined
@@ -95,21 +100,25 @@ function readRecord({ action }: Repair, row: EntityRow): EntityRecord | undefine
 
 /** Modifies the record, and returns whether the repair has found anything to change. */
 function change(record: EntityRecord, repair: Change, wallMs: number): boolean {
-  const { alarm, outbox } = record
+  const { alarm, outbox, tasks } = record
   switch (repair.action) {
     case 'retry': {
       // An alarm that has never failed is not waiting for a retry, and may be meant for next month.
       const isWaiting = alarm && Boolean(alarm.failures || alarm.attempts || alarm.at <= wallMs)
       if (isWaiting) record.alarm = { ...alarm, at: Math.min(alarm.at, wallMs) }
       for (const message of outbox) message.retryAt = undefined
-      return isWaiting || outbox.length > 0
+      record.tasks = mapTasks(tasks, (one) => (one.retryAt ? { ...one, retryAt: undefined } : one))
+      return isWaiting || outbox.length > 0 || record.tasks !== tasks
     }
     case 'cancel': {
       const { target } = repair
       if (target === 'alarm') record.alarm = undefined
+      else if (target === 'tasks') record.tasks = undefined
       else
         record.outbox = outbox.filter((one) => target !== 'messages' && target !== messageId(one))
-      return record.alarm !== alarm || record.outbox.length < outbox.length
+      return (
+        record.alarm !== alarm || record.tasks !== tasks || record.outbox.length < outbox.length
+      )
     }
     case 'replace':
       record.state = repair.state
@@ -117,7 +126,8 @@ function change(record: EntityRecord, repair: Change, wallMs: number): boolean {
       return true
     case 'delete': {
       const existed = !isEmpty(record)
-      Object.assign(record, { state: '', alarm: undefined, outbox: [] })
+      record.logs &&= mapLogs(record.logs, dropped)
+      Object.assign(record, { state: '', alarm: undefined, outbox: [], tasks: undefined })
       return existed
     }
   }

@@ -4,12 +4,15 @@ import {
   type Alarm,
   type CallerReceipts,
   type EntityRecord,
+  EXTENDED_FORMAT,
   FORMAT,
   type OutboxMessage,
   type Receipt,
   STATE_MEMBER,
   type StoredReceipts,
 } from './entity-record.js'
+import { type StoredLogs, endOf, isStoredLog } from './stored-logs.js'
+import { isTaskList } from './stored-tasks.js'
 import { CODEC_MARK, checkJson } from './value-codec.js'
 
 /** The parsed members of a record, which have not been validated. */
@@ -22,6 +25,8 @@ const KNOWN_MEMBERS: ReadonlySet<string> = new Set([
   'expiredUpTo',
   'alarm',
   'outbox',
+  'logs',
+  'tasks',
 ])
 
 /**
@@ -33,8 +38,9 @@ export function parseRecord(data: string): EntityRecord {
   const [members, json] = splitCanonical(data) ?? splitAny(data)
   const { format, version, alarm, receipts, expiredUpTo = 0, outbox = [], encoded } = members
   expectValid('format', isCount(format))
-  if (format !== FORMAT) {
-    throw new Error(`the record has format ${format}, but this release of gyre reads ${FORMAT}`)
+  if (format !== FORMAT && format !== EXTENDED_FORMAT) {
+    const known = `${FORMAT} and ${EXTENDED_FORMAT}`
+    throw new Error(`the record has format ${format}, but this release of gyre reads ${known}`)
   }
   expectValid('version', isCount(version))
   expectValid('receipts', isArrayOf(receipts, isStoredReceipts))
@@ -44,7 +50,37 @@ export function parseRecord(data: string): EntityRecord {
   expectValid('encoded', encoded === undefined || (isString(encoded) && json === ''))
   const state = encoded === undefined ? json : `${CODEC_MARK}${encoded}`
   if (state === '') rejectUnknownMembers(members)
-  return { state, version, alarm, receipts: receipts.map(decodeReceipts), expiredUpTo, outbox }
+  const decoded = receipts.map(decodeReceipts)
+  const record: EntityRecord = { state, version, alarm, receipts: decoded, expiredUpTo, outbox }
+  if (members.logs !== undefined) record.logs = readNamed('logs', members.logs, isStoredLog)
+  if (members.tasks !== undefined) record.tasks = readNamed('tasks', members.tasks, isTaskList)
+  expectValid('state', state !== '' || record.tasks === undefined)
+  if (state === '' && record.logs && Object.values(record.logs).some((log) => endOf(log) > 0)) {
+    throw damaged('it has a log, but no "state"')
+  }
+  return record
+}
+
+/** Returns the logs of a damaged record if they are intact, so that their pages are not forgotten. */
+export function salvageLogs(data: string): StoredLogs | undefined {
+  try {
+    const { format, logs } = JSON.parse(data)
+    return format === EXTENDED_FORMAT ? readNamed('logs', logs, isStoredLog) : undefined
+  } catch {
+    return undefined
+  }
+}
+
+/** Validates a member whose values are keyed by name. Returns undefined if it has no values. */
+function readNamed<T>(
+  name: string,
+  member: unknown,
+  isValid: (value: unknown) => value is T,
+): Readonly<Record<string, T>> | undefined {
+  expectValid(name, typeof member === 'object' && member !== null && !Array.isArray(member))
+  const values = Object.values(member)
+  expectValid(name, values.every(isValid))
+  return values.length > 0 ? (member as Record<string, T>) : undefined
 }
 
 /** Splits a record in which the state is absent or last. Returns undefined for any other text. */

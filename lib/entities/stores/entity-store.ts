@@ -58,7 +58,10 @@ export interface EntityTable {
 
 /** Describes the entity type for which a store opens a table. */
 export interface EntityStoreContext {
-  /** The name that was passed to `entities()`. Different types must not share rows. */
+  /**
+   * The name that was passed to `entities()`, or `gyre:pages:` followed by that name for the pages of
+   * the type's logs. Different types must not share rows.
+   */
   readonly type: string
   /** The local member. */
   readonly cluster: Cluster
@@ -74,6 +77,16 @@ export interface EntityStore {
    * @default 'a custom store'
    */
   readonly description?: string | undefined
-  /** Opens the table of one entity type. `entities()` calls this method once on each member. */
+  /**
+   * Whether all members are meant to use the same rows, as the clients of one database do. If true,
+   * the members verify this with temporary rows of the type `gyre:tokens`, and report a difference.
+   * @default false
+   */
+  readonly shared?: boolean | undefined
+  /**
+   * Opens the table of one entity type. `entities()` calls this method once on each member. If the
+   * store is `shared`, it also opens the type `gyre:tokens`, with the same ring. If the type uses logs,
+   * the method is later called again for the table of their pages.
+   */
   open(context: EntityStoreContext): EntityTable
 }

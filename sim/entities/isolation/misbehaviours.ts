@@ -60,7 +60,7 @@ export const MISBEHAVIOURS: Readonly<Record<Kind, Misbehaviour>> = {
   'cannot commit': { ...THROWS, failsPromptly: false },
   'gets no response from the store': { count: CROWD, cause: /the store/ },
   'has a damaged record': { count: CROWD, cause: /damaged/, header: '"format":1,"version":-1' },
-  'has a newer format': { count: CROWD, cause: /format 2/, header: '"format":2,"version":1' },
+  'has a newer format': { count: CROWD, cause: /format 3/, header: '"format":3,"version":1' },
   'has a newer version': { count: CROWD, cause: /version 2/, header: '"format":1,"version":2' },
   'floods a receiver': { count: FEW, isSilent: true, payloadBytes: FLOOD_BYTES },
   'fills its outbox': { count: FEW, cause: /outbox/, payloadBytes: 2 * FLOOD_BYTES },

@@ -68,7 +68,7 @@ t.test('a failing alarm is found, explained, and retried without its backoff', a
     t.match(lastErrors, [{ kind: 'alarm', message: /mail server is down/, count: alarm!.failures }])
     const expected = { type: 'logs', key, owner: 'node-1', ownerVersion: 1, exists: true }
     const state = { state: { lines: [] }, stateBytes: 12, version: 1 }
-    t.strictSame(details, { ...expected, ...state, alarm, outbox: [], lastErrors })
+    t.strictSame(details, { ...expected, ...state, alarm, outbox: [], tasks: [], lastErrors })
 
     world.isAlarmBroken = false
     t.same(await logs.repair(key, { action: 'retry' }), { changed: true })
@@ -158,7 +158,7 @@ t.test('inspect runs no code of the user, and reads damaged and newer records', 
       newer: `${head}3,"state":null}`,
       cut: `${head}2,"state":{"lines":[}`,
       garbage: 'x'.repeat(100_000),
-      future: '{"format":2}',
+      future: '{"format":3}',
     }
     for (const [key, data] of Object.entries(rows)) await members.put('logs', key, data)
     const writes = members.writes
@@ -166,7 +166,7 @@ t.test('inspect runs no code of the user, and reads damaged and newer records', 
     t.match(await logs.inspect('newer'), { state: null, version: 3, ownerVersion: 2 })
     t.match(await logs.inspect('cut'), { exists: true, unreadable: { data: rows.cut } })
     t.equal((await logs.inspect('garbage')).unreadable?.data.length, 65_536)
-    t.match(await logs.inspect('future'), { unreadable: { reason: /format 2/ } })
+    t.match(await logs.inspect('future'), { unreadable: { reason: /format 3/ } })
     t.match(await logs.inspect('absent'), { exists: false, stateBytes: 0 })
     t.same([runs, members.writes], [0, writes])
 
