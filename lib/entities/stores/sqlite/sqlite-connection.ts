@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { errorMessage, GyreError } from '../../../base/error.js'
 import { newerLayoutError } from '../batching/index.js'
+import { Checkpointer } from './checkpointer.js'
 import {
   resultName,
   select,
@@ -21,14 +22,18 @@ const SETTINGS = [
   'synchronous = extra',
   // On macOS, a plain fsync leaves the data in the drive's volatile cache.
   'fullfsync = on',
-  // The log otherwise keeps the largest size that it has ever had.
-  `journal_size_limit = ${32 * 2 ** 20}`,
 ]
 
 /** The compiled statements for one entity table. */
 export type Statements = Readonly<
   Record<'layout' | 'load' | 'etag' | 'write' | 'delete' | 'due' | 'keys', Statement>
 >
+
+/** The results of a connection's setup. */
+interface Setup {
+  readonly statements: Statements
+  readonly checkpointer: Checkpointer
+}
 
 /** One connection to a SQLite database, which the entity types of a store share. */
 export class SqliteConnection {
@@ -37,7 +42,7 @@ export class SqliteConnection {
   readonly writes: TransactionQueue<Statements>
   private readonly database: SqliteDatabase
   private readonly table: string
-  private statements: Statements | undefined
+  private setup: Setup | undefined
 
   /** @throws GyreError `BAD_OPTION`, `BAD_STORE` */
   constructor(database: SqliteDatabase, table: string, timeoutMs: number) {
@@ -47,7 +52,7 @@ export class SqliteConnection {
     this.writes = new TransactionQueue((work) => this.run('immediate', work), timeoutMs)
     try {
       this.disableBlocking()
-      this.statements = this.setUp()
+      this.setup = this.setUp()
     } catch (error) {
       // If another process holds the lock, the first transaction repeats the setup.
       if (resultName(error) !== 'BUSY') throw this.explain(error)
@@ -65,11 +70,13 @@ export class SqliteConnection {
   }
 
   private run<T>(mode: TransactionMode, work: (statements: Statements) => T): T {
-    const statements = (this.statements ??= this.setUp())
-    return transact(this.database, mode, () => {
+    const { statements, checkpointer } = (this.setup ??= this.setUp())
+    const result = transact(this.database, mode, () => {
       this.checkLayout(statements.layout)
       return work(statements)
     })
+    if (mode === 'immediate') checkpointer.runIfDue()
+    return result
   }
 
   private disableBlocking(): void {
@@ -81,10 +88,11 @@ export class SqliteConnection {
     )
   }
 
-  private setUp(): Statements {
+  private setUp(): Setup {
     const { database } = this
     const table = `"${this.table}"`
     for (const setting of SETTINGS) database.exec(`pragma ${setting}`)
+    const checkpointer = new Checkpointer(database)
     return transact(database, 'immediate', () => {
       // `data` comes last, so that reading the other columns never touches its overflow pages.
       database.exec(`create table if not exists ${table} (
@@ -100,7 +108,7 @@ export class SqliteConnection {
       // If a process was killed before it flushed its last commit, SQLite can recover that commit from
       // the kernel's cache. This write flushes the whole log, so that every visible row is durable.
       statements.write.run('', 'layout', randomUUID(), null, LAYOUT)
-      return statements
+      return { statements, checkpointer }
     })
   }
 

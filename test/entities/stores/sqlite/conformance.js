@@ -3,6 +3,7 @@
 //
 //     node test/entities/stores/sqlite/conformance.js DRIVER FILE [FOLDER OF THE DRIVER]
 import { deepStrictEqual, ok, rejects } from 'node:assert'
+import { statSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { entityStoreTests } from 'gyre/entities'
@@ -86,6 +87,14 @@ const DRIVER_CHECKS = {
     ok(await early.commit('other', undefined))
     other.exec('commit')
     deepStrictEqual(await Promise.all(commits), [true, true])
+  },
+
+  async 'the write-ahead log stays small'() {
+    const table = open('large')
+    for (const [key, size] of Object.entries({ large: 2 ** 22, small: 1 })) {
+      await table.commit(key, undefined, { etag: 'e', data: 'x'.repeat(size) })
+    }
+    deepStrictEqual(statSync(`${file}-wal`).size, 2 ** 22)
   },
 
   async 'a row that a trigger rejects fails only its own commit'() {

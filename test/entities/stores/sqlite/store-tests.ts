@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import { existsSync, readdirSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, statSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -151,6 +151,22 @@ t.test('large rows are loaded in several transactions', async (t) => {
   const loaded = await Promise.all(numbered(3).map((key) => table.load(key)))
   t.ok(loaded.every((one, at) => one?.data === rows[at].data))
   t.same(statements, ['begin deferred', 'commit', 'begin deferred', 'commit'])
+})
+
+t.test('the log is checkpointed under the write lock, and stays small', async (t) => {
+  const file = fileIn(t)
+  const database = connect(t, file)
+  const table = open(sqliteStore(database))
+  const statements = watch(database)
+  for (const key of numbered(10)) await table.commit(key, undefined, row('x'.repeat(2 ** 20)))
+  t.equal(statements.filter((sql) => sql === 'pragma wal_checkpoint(full)').length, 2)
+  t.equal(statSync(`${file}-wal`).size, 4 * 2 ** 20)
+  const exec = database.exec.bind(database)
+  database.exec = (sql: string) => exec(sql.includes('checkpoint') ? 'a failing statement' : sql)
+  t.ok(
+    await table.commit('a', undefined, row('x'.repeat(2 ** 22))),
+    'a failed checkpoint is harmless',
+  )
 })
 
 t.test('no query scans the table or sorts its rows', async (t) => {
