@@ -28,56 +28,57 @@ const REPLACEMENTS = [
   { waitsForRepair: false, keepsIdentity: false },
 ]
 
-/** Kills one of `size` processes under load, `count` times. */
-function killRepeatedly(system, size, count, callers) {
-  return withService(system, size, async (service) => {
-    await service.startLoad(KEYS, callers)
-    await service.prepareReplacement()
-    for (let trial = 0; trial < count; trial++) {
-      const replacement = REPLACEMENTS[trial % REPLACEMENTS.length]
-      await service.callAll('burst', { ms: 150 })
-      await sleep(50 + 80 * Math.random())
-      const victim = randomMember(service)
-      await service.kill(victim)
-      if (replacement.waitsForRepair) await service.stabilise()
-      await service.replace(victim, replacement)
-      await Promise.all([service.stabilise(), trial + 1 < count && service.prepareReplacement()])
-    }
-    return { members: size, kills: count, ...(await service.check()) }
-  })
+/** Kills and replaces a random process under load, `count` times. */
+async function killOneAtATime(service, count, callers) {
+  await service.startLoad(KEYS, callers)
+  await service.prepareReplacement()
+  for (let trial = 0; trial < count; trial++) {
+    const replacement = REPLACEMENTS[trial % REPLACEMENTS.length]
+    await service.callAll('burst', { ms: 150 })
+    await sleep(50 + 80 * Math.random())
+    const victim = randomMember(service)
+    await service.kill(victim)
+    if (replacement.waitsForRepair) await service.stabilise()
+    await service.replace(victim, replacement)
+    await Promise.all([service.stabilise(), trial + 1 < count && service.prepareReplacement()])
+  }
 }
 
-/** Kills all of `size` processes at once under load, `count` times, and starts a new cluster each time. */
-function killAllRepeatedly(system, size, count, callers) {
-  return withService(system, size, async (service) => {
-    for (let trial = 0; trial < count; trial++) {
-      const reported = service.operations.length
-      await service.startLoad(KEYS, callers)
-      await service.callAll('burst', { ms: 60_000 })
-      await until(() => service.operations.length > reported + 500, 60_000)
-      await Promise.all(service.members.map((member) => service.kill(member)))
-      await service.start(size)
-      await service.stabilise()
-    }
-    return { members: size, kills: count, ...(await service.check()) }
-  })
-}
-
-/** Kills the four processes that share a SQLite file: `kills` times one, and a tenth as often all. */
-export function measureSqliteKills({ kills, callers }) {
-  return forEachStore(['sqlite'], async (system) => ({
-    single: await killRepeatedly(system, 4, kills, callers),
-    total: await killAllRepeatedly(system, 4, Math.ceil(kills / 10), callers),
-  }))
+/** Kills all processes at once while they are busy, and starts a new cluster of the same size. */
+async function killAll(service, callers) {
+  const [size, reported] = [service.members.length, service.operations.length]
+  await service.startLoad(KEYS, callers)
+  await service.callAll('burst', { ms: 60_000 })
+  await until(() => service.operations.length > reported + 200)
+  await Promise.all(service.members.map((member) => service.kill(member)))
+  await service.start(size)
+  await service.stabilise()
 }
 
 /** Kills processes under load. A quarter of the kills happen in a cluster of two members. */
 export function measureKills({ stores, kills, callers }) {
+  const killRepeatedly = (system, size, count) => {
+    return withService(system, size, async (service) => {
+      await killOneAtATime(service, count, callers)
+      return { members: size, kills: count, ...(await service.check()) }
+    })
+  }
   return forEachStore(stores, async (system) => {
     const inPairs = Math.ceil(kills / 4)
-    const results =
-      kills > inPairs ? [await killRepeatedly(system, 3, kills - inPairs, callers)] : []
-    return [...results, await killRepeatedly(system, 2, inPairs, callers)]
+    const results = kills > inPairs ? [await killRepeatedly(system, 3, kills - inPairs)] : []
+    return [...results, await killRepeatedly(system, 2, inPairs)]
+  })
+}
+
+/** Kills four processes that share a SQLite file, first one at a time and then all at once. */
+export function measureSqliteKills({ kills, callers }) {
+  const totalKills = Math.ceil(kills / 10)
+  return forEachStore(['sqlite'], (system) => {
+    return withService(system, 4, async (service) => {
+      await killOneAtATime(service, kills, callers)
+      for (let trial = 0; trial < totalKills; trial++) await killAll(service, callers)
+      return { members: 4, kills, totalKills, ...(await service.check()) }
+    })
   })
 }
 

@@ -46,12 +46,12 @@ function describeKills(stores) {
   ])
 }
 
-function describeSqliteKills({ sqlite }) {
-  const rows = Object.entries({ 'One at a time': sqlite?.single, 'All at once': sqlite?.total })
-    .filter(([, result]) => result !== undefined)
-    .map(([name, result]) => [name, String(result.kills)].concat(countsOf(result)))
-  return table('Calls while four processes on one SQLite file are killed', [
-    ['Processes killed', 'Times', ...COUNT_HEADINGS],
+function describeSqliteKills(stores) {
+  const rows = Object.entries(stores).map(([store, result]) => {
+    return [label(store), String(result.kills), String(result.totalKills)].concat(countsOf(result))
+  })
+  return table('Calls while four processes on one file are killed', [
+    ['System', 'Kills of one', 'Kills of all', ...COUNT_HEADINGS],
     ...rows,
   ])
 }

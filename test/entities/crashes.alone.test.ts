@@ -55,11 +55,9 @@ t.test(
   async (t) => {
     const [code, results, log] = await runParts('parts=sqliteKills', 'kills=1')
     t.equal(code, 0, log)
-    const { single, total } = results.sqliteKills.sqlite
-    for (const run of [single, total]) {
-      t.has(run, { members: 4, kills: 1, ...NO_VIOLATIONS })
-      t.ok(run.calls > 0)
-    }
+    const { sqlite } = results.sqliteKills
+    t.has(sqlite, { members: 4, kills: 1, totalKills: 1, ...NO_VIOLATIONS })
+    t.ok(sqlite.calls > 200)
   },
 )
 
