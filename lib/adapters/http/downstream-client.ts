@@ -1,4 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { Socket } from 'node:net'
 
 /** The extra field that a request or response has under HTTP/2. */
 interface Http2Message {
@@ -69,8 +70,15 @@ export class DownstreamClient {
    * incomplete.
    */
   abortResponse(): void {
-    const { stream } = this.response as Http2Message
-    if (stream === undefined) this.response.destroy()
-    else stream.close(INTERNAL_ERROR)
+    const { response } = this
+    const { stream } = response as Http2Message
+    if (stream !== undefined) return stream.close(INTERNAL_ERROR)
+    // Without chunks, as in HTTP/1.0, closing the connection cleanly can mark the end of the body.
+    try {
+      if (!response.chunkedEncoding) (response.socket as Socket).resetAndDestroy()
+    } catch {
+      // Only TCP connections can be reset. A TLS client notices the missing close_notify instead.
+    }
+    response.destroy()
   }
 }

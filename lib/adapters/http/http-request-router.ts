@@ -1,12 +1,12 @@
-import { clearTimeout, setInterval, setTimeout } from 'node:timers'
+import { clearTimeout, setTimeout } from 'node:timers'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { GyreError, errorMessage } from '../../base/error.js'
 import type { Member, SlotContext, RingKey } from '../../index.js'
 import { keyOfHash } from '../../rings/placement/index.js'
 import { DownstreamClient } from './downstream-client.js'
+import { closeEventStreamWithSlot } from './event-streams.js'
 import {
   type Body,
-  EVENT_STREAM_TYPE,
   MISDIRECTED,
   ownerHeader,
   restoreClientAddress,
@@ -16,15 +16,6 @@ import {
 import { type HttpHandler, type ListenerDeps, otherOwner, runIfOwner } from './listener-options.js'
 import { OwnerSearch } from './owner-search.js'
 import { BufferedRequestBody, ParsedRequestBody, hasBody } from './request-body.js'
-
-/**
- * Interval at which open responses are checked during a slot handoff, in order to detect
- * server-sent event streams.
- */
-const EVENTS_POLL_MS = 100
-
-/** After this member ends an event stream, the client has this long to read the remaining data. */
-const EVENTS_END_MS = 1_000
 
 /**
  * The symbol under which the slot context is stored on a request. A WeakMap would add about a
@@ -153,10 +144,10 @@ export class HttpRequestRouter {
     if (gone) return
     this.body.restore()
     const cancelProcessing = this.sendProcessing()
-    let stopEnding: (() => void) | undefined
+    let stopWatching: (() => void) | undefined
     if (own !== undefined) {
       ;(request as OwnedRequest)[OWN] = own
-      stopEnding = this.endEventsOf(own)
+      stopWatching = closeEventStreamWithSlot(this.client, own)
     }
     try {
       await this.handler(request, response, own as SlotContext)
@@ -167,51 +158,7 @@ export class HttpRequestRouter {
     }
     await this.client.end
     cancelProcessing()
-    stopEnding?.()
-  }
-
-  /**
-   * Ends an event stream when its slot is about to move, because the stream would otherwise block
-   * the handoff. The client then reconnects and reaches the new owner. Returns a function that
-   * stops watching the slot.
-   */
-  private endEventsOf(own: SlotContext): () => void {
-    let moving: AbortSignal | undefined
-    const begin = (): void => {
-      this.endEvents()
-      // Keep checking, because the handler may not have sent the content type yet.
-      timer = setInterval(() => this.endEvents(), EVENTS_POLL_MS)
-    }
-    // Add the abort listener only after a delay. Most responses have finished by then, and a timer
-    // is cheaper than a listener.
-    let timer = setTimeout(() => {
-      ;({ moving } = own)
-      if (moving.aborted) begin()
-      else moving.addEventListener('abort', begin)
-    }, EVENTS_POLL_MS)
-    return () => {
-      clearTimeout(timer)
-      moving?.removeEventListener('abort', begin)
-    }
-  }
-
-  private endEvents(): void {
-    const { client } = this
-    const { request, response } = client
-    if (!response.headersSent || response.writableEnded) return
-    // Headers that were passed only to `writeHead` are invisible to `getHeader`, so read them from
-    // Node's private `_header` string.
-    const { _header: head } = response as { readonly _header?: string }
-    const type =
-      response.getHeader('content-type') ?? /^content-type: (.*)/im.exec(String(head))?.[1]
-    if (EVENT_STREAM_TYPE.test(String(type ?? request.headers.accept))) {
-      // The handler may still write to the response, and without a listener the resulting error
-      // would crash the process.
-      response.on('error', () => {}).end()
-      // A client that stops reading must not delay the handoff.
-      const timer = setTimeout(() => client.abortResponse(), EVENTS_END_MS).unref()
-      client.onGone(() => clearTimeout(timer))
-    }
+    stopWatching?.()
   }
 
   /**

@@ -34,10 +34,10 @@ export interface ForwardedRequest {
 export interface PendingResponse {
   abort(why: string): void
   /**
-   * Called after this member has left the ring. Ends a long-lived response so that its client
-   * reconnects to another member.
+   * Called repeatedly after this member has left the ring. Closes a long-lived response so that its
+   * client reconnects to another member. `isOverdue` is true once `drainMs` has passed.
    */
-  leave(): void
+  leave(isOverdue: boolean): void
 }
 
 /** undici's dispatch options, plus `servername`, which its type declarations omit. */
@@ -81,6 +81,8 @@ export class PeerHttpClient {
   /** The pending responses, each with the member that is expected to send it. */
   private readonly inFlight = new Map<PendingResponse, Awaited>()
   private timer: NodeJS.Timeout | undefined
+  /** When this member was first seen to have left the ring. */
+  private closedAt: number | undefined
   /**
    * Whether an invalid member address has already been reported. Later invalid addresses are not
    * reported.
@@ -187,7 +189,7 @@ export class PeerHttpClient {
     this.timer ??= setInterval(() => {
       for (const [one, awaited] of this.inFlight) {
         if (!this.mayRespond(awaited)) one.abort(`member "${awaited.id}" is no longer alive`)
-        else if (this.ring.closed) one.leave()
+        else if (this.ring.closed) one.leave(this.isOverdue())
       }
       if (this.inFlight.size > 0) return
       clearInterval(this.timer)
@@ -198,6 +200,11 @@ export class PeerHttpClient {
   /** Stops monitoring a response. */
   forget(waiting: PendingResponse): void {
     this.inFlight.delete(waiting)
+  }
+
+  private isOverdue(): boolean {
+    this.closedAt ??= performance.now()
+    return performance.now() - this.closedAt >= this.ring.peers.drainMs
   }
 
   /**

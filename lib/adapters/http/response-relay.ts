@@ -8,6 +8,7 @@ import {
   parseOwnerHeader,
 } from './headers.js'
 import type { DownstreamClient } from './downstream-client.js'
+import { isSubscription } from './event-streams.js'
 
 /** The outcome of one attempt to forward a request. */
 export type RelayOutcome =
@@ -71,7 +72,7 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
   private aborted: string | undefined
   private status = 0
   /** Whether the response is a stream of server-sent events. */
-  private isEndless = false
+  private isEventStream = false
   /** Whether the owner has acknowledged the request or started to respond. */
   private isAccepted = false
   /** The `Content-Length` of the response, or NaN if the header is missing. */
@@ -105,8 +106,9 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
     else this.end({ outcome: 'failed', sent: false })
   }
 
-  leave(): void {
-    if (this.isEndless) this.abort('this member has left the cluster')
+  leave(isOverdue: boolean): void {
+    const mustClose = this.isEventStream && (isOverdue || isSubscription(this.deps.client.request))
+    if (mustClose) this.abort('this member has left the cluster')
   }
 
   onRequestStart(controller: Dispatcher.DispatchController): void {
@@ -139,8 +141,8 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
     // Detect server-sent event streams. Their content type must be set with `setHeader` so that
     // other code can recognise them later, because headers passed only to `writeHead` cannot be
     // read back.
-    this.isEndless = EVENT_STREAM_TYPE.test(String(type))
-    if (this.isEndless) response.setHeader('content-type', type as string)
+    this.isEventStream = EVENT_STREAM_TYPE.test(String(type))
+    if (this.isEventStream) response.setHeader('content-type', type as string)
     response.writeHead(status, relayedResponseHeaders(headers))
     this.length = Number(headers['content-length'])
     this.isHeadHeld = true

@@ -3,8 +3,9 @@ import { request, type IncomingMessage, type ServerResponse } from 'node:http'
 import { connect } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
-import t from 'tap'
+import t, { type Test } from 'tap'
 import { SERVICE_RESTART } from '../../../lib/adapters/http/upgraded-connection.js'
+import type { SlotContext } from '../../../lib/index.js'
 import { agent, ask } from '../../support/ask.js'
 import { until } from '../../support/until.js'
 import { pathOf, webNodes } from '../../support/web-nodes.js'
@@ -182,3 +183,90 @@ t.test(
     t.pass('the server of the leaving member closes')
   },
 )
+
+const FIRST = 'data: first\n\n'
+const LAST = 'data: last\n\n'
+/** A subscription would have been closed within this time. */
+const SEVERAL_CHECKS_MS = 400
+
+/** Starts a proxying member and an owner, whose responses to POST stay open until the test ends them. */
+async function startStreams(t: Test, drainMs: number) {
+  const streams: { response: ServerResponse; own: SlotContext }[] = []
+  const [proxy, owner] = await webNodes(
+    t,
+    2,
+    () => (_request, response, own) => {
+      response.writeHead(200, { 'content-type': 'text/event-stream' }).write(FIRST)
+      streams.push({ response, own })
+    },
+    { drainMs },
+  )
+  owner.cluster.on('fault', () => {})
+  const path = pathOf(proxy.ring, 'm1')
+  /** Resolves once the streams are open. `results` resolves with each body or error code. */
+  const open = async (...ports: number[]) => {
+    const replies = ports.map((port) => {
+      return ask(port, 'POST', path, '{}').then(
+        ({ body }) => body,
+        ({ code }) => code,
+      )
+    })
+    await until(() => streams.length === ports.length)
+    return { results: Promise.all(replies) }
+  }
+  return { proxy, owner, path, streams, open }
+}
+
+for (const hasWorkers of [false, true]) {
+  t.test(`a handoff waits for a POST stream (workers: ${hasWorkers})`, async (t) => {
+    const { proxy, owner, streams, open } = await startStreams(t, 60_000)
+    if (hasWorkers) owner.ring.each(({ signal }) => once(signal, 'abort'))
+    const { results } = await open(proxy.port, owner.port)
+    const left = owner.cluster.leave()
+    await until(() => streams[0].own.moving.aborted)
+    await sleep(SEVERAL_CHECKS_MS)
+    for (const { response } of streams) if (!response.writableEnded) response.end(LAST)
+    t.same(await results, [FIRST + LAST, FIRST + LAST])
+    await left
+  })
+}
+
+t.test(
+  'a POST stream that outlasts drainMs is aborted, even if its handler then ends it',
+  async (t) => {
+    const { proxy, owner, streams, open } = await startStreams(t, 300)
+    const { results } = await open(proxy.port, owner.port)
+    for (const { response, own } of streams)
+      void once(own.signal, 'abort').then(() => response.end())
+    await owner.cluster.leave()
+    t.same(await results, ['ECONNRESET', 'ECONNRESET'])
+  },
+)
+
+t.test('an HTTP/1.0 client can tell that its stream was aborted', async (t) => {
+  const { proxy, owner, path, streams } = await startStreams(t, 300)
+  const endings = [proxy, owner].map(({ port }) => {
+    const socket = connect(port, '127.0.0.1').resume()
+    socket.write(`POST ${path} HTTP/1.0\r\nhost: x\r\ncontent-length: 0\r\n\r\n`)
+    return once(socket, 'end').catch(({ code }) => code)
+  })
+  await until(() => streams.length === 2)
+  await owner.cluster.leave()
+  t.same(await Promise.all(endings), ['ECONNRESET', 'ECONNRESET'])
+})
+
+t.test('a proxying member that has left lets a POST stream finish', async (t) => {
+  const { proxy, streams, open } = await startStreams(t, 60_000)
+  const { results } = await open(proxy.port)
+  await proxy.cluster.leave()
+  await sleep(SEVERAL_CHECKS_MS)
+  streams[0].response.end(LAST)
+  t.same(await results, [FIRST + LAST])
+})
+
+t.test('a proxying member that has left aborts a POST stream after drainMs', async (t) => {
+  const { proxy, open } = await startStreams(t, 300)
+  const { results } = await open(proxy.port)
+  await proxy.cluster.leave()
+  t.same(await results, ['ECONNRESET'])
+})
