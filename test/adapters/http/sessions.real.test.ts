@@ -4,6 +4,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
 import t, { type Test } from 'tap'
 import { BLOCKS } from '../../docs/blocks.js'
+import { until } from '../../support/until.js'
 import { webNodes, type WebNode } from '../../support/web-nodes.js'
 import '../../support/children.js'
 
@@ -27,26 +28,34 @@ async function members(
   build: () => Promise<Record<string, any>>,
 ): Promise<WebNode[]> {
   const apps = new Map<string, Record<string, any>>()
-  const keys: ((request: IncomingMessage) => string | undefined)[] = []
+  const keys = new Map<unknown, (request: IncomingMessage) => string | undefined>()
   const all = await webNodes(
     t,
     2,
     (id) => (request, response) => apps.get(id)?.app(request, response),
     {
-      keyOf: (request) => keys[0](request),
+      drainMs: 600_000,
+      keyOf: (request) => keys.get(request.socket.localPort)!(request),
       upgrade: (...connection) => {
         for (const { upgrade } of apps.values()) if (upgrade(...connection)) return
       },
     },
   )
-  for (const { cluster, ring } of all) {
-    const parts: Record<string, any> = { ...(await build()), randomUUID, users: ring, secret: 'x' }
+  for (const { cluster, ring, port } of all) {
+    const names = { once, randomUUID, users: ring, secret: 'x' }
+    const parts: Record<string, any> = { ...(await build()), ...names }
     const code = `${recipe('const newId')}\n${recipe(words)}\nreturn keyOf`
-    keys.push(new Function(...Object.keys(parts), code)(...Object.values(parts)))
+    keys.set(port, new Function(...Object.keys(parts), code)(...Object.values(parts)))
     parts.routes?.()
     apps.set(cluster.id, parts)
   }
   return all
+}
+
+/** Moves all slots to the second member. */
+async function vacate([first, second]: readonly WebNode[]): Promise<void> {
+  first.cluster.setTraits({ weight: 0 })
+  await until(() => second.ring.owned.length === second.ring.slots)
 }
 
 t.test('an express-session login is valid through every member', async (t) => {
@@ -67,6 +76,8 @@ t.test('an express-session login is valid through every member', async (t) => {
   })
   const said = new Set<string>()
   for (let i = 0; i < 40; i++) {
+    // A member without slots must neither loop nor keep the session.
+    if (i === 20) await vacate(all)
     const login = await fetch(`http://127.0.0.1:${all[i % 2].port}/login`)
     const [cookie] = login.headers.getSetCookie().map((one) => one.split(';')[0])
     for (const { port } of all) {
@@ -77,10 +88,12 @@ t.test('an express-session login is valid through every member', async (t) => {
   t.same([...said], ['ann'])
 })
 
-t.test('socket.io works through every member', async (t) => {
+t.test('socket.io works through every member, and does not delay a handoff', async (t) => {
   const [{ Server }, { io: connect }] = [await load('socket.io'), await load('socket.io-client')]
+  const servers: any[] = []
   const all = await members(t, 'generateId = newId', async () => {
-    const io = new Server()
+    const io = new Server({ pingInterval: 600_000 })
+    servers.push(io)
     io.attach((await import('node:http')).createServer())
     io.on('connection', (socket: any) => socket.on('say', (text: string, tell: any) => tell(text)))
     t.teardown(() => io.close())
@@ -97,14 +110,23 @@ t.test('socket.io works through every member', async (t) => {
   })
   const sockets = Array.from({ length: 20 }, (_, i) => {
     const transports = i < 10 ? ['polling'] : ['polling', 'websocket']
-    return connect(`http://127.0.0.1:${all[i % 2].port}`, { transports, forceNew: true })
+    return connect(`http://127.0.0.1:${all[i % 2].port}`, {
+      transports,
+      forceNew: true,
+      reconnectionDelay: 50,
+    })
   })
   t.teardown(() => sockets.forEach((socket) => socket.close()))
-  const answers = await Promise.all(
-    sockets.map(async (socket, i) => {
-      if (!socket.connected) await once(socket, 'connect')
-      return socket.timeout(5_000).emitWithAck('say', `${i}`)
-    }),
-  )
-  t.same(answers, Array.from(answers.keys(), String))
+  const check = async (): Promise<void> => {
+    await until(() => sockets.every(({ connected }) => connected))
+    const answers = await Promise.all(
+      sockets.map((socket, i) => socket.timeout(5_000).emitWithAck('say', `${i}`)),
+    )
+    t.same(answers, Array.from(answers.keys(), String))
+  }
+  await check()
+  // An idle poll would be answered only by the next ping, which is never due during this test.
+  await vacate(all)
+  await until(() => sockets.every(({ io }) => io.engine.id in servers[1].engine.clients))
+  await check()
 })
