@@ -36,6 +36,7 @@ const READERS: Readonly<Record<string, unknown>> = {
   everythingIsDone: () => true,
   free: nothing,
   importPage: nothing,
+  IoAdapter: Object,
   lead: untilAborted,
   loadProfile: (id: string) => ({ id }),
   model: nothing,

@@ -6,8 +6,20 @@ import type { Adapter } from 'socket.io-adapter'
 import { badOption } from '../../base/error.js'
 import { checkOption, checkOptionNames } from '../../base/option-validation.js'
 import type { Cluster } from '../../index.js'
+import { SocketIoEmitter } from './emitter.js'
 import { type Namespace, NamespaceAdapter } from './namespace-adapter.js'
 import { NamespaceRouter } from './namespace-router.js'
+
+export type { SocketIoEmitter } from './emitter.js'
+
+/** The adapter of a namespace, which is `io.of(name).adapter`. */
+export interface SocketIoAdapter extends Adapter {
+  /**
+   * Returns the rooms of this namespace on all servers, including the room of each socket's id.
+   * @throws GyreError `DEADLINE`
+   */
+  allRooms(): Promise<Set<string>>
+}
 
 /** Options of `createAdapter`. */
 export interface SocketIoAdapterOptions {
@@ -18,7 +30,7 @@ export interface SocketIoAdapterOptions {
    */
   readonly name?: string | undefined
   /**
-   * How long `fetchSockets` and `serverSideEmitWithAck` wait for the other servers, in
+   * How long `fetchSockets`, `allRooms` and `serverSideEmitWithAck` wait for the other servers, in
    * milliseconds. `io.timeout(ms).fetchSockets()` overrides it. The range is 1 to 3,600,000.
    * @default 5,000
    */
@@ -40,19 +52,43 @@ const CALL_TIMEOUT = { range: [1, 3_600_000], whole: false, default: 5_000 } as 
 export function createAdapter(
   cluster: Cluster,
   options: SocketIoAdapterOptions = {},
-): (namespace: object) => Adapter {
-  if (typeof (cluster as Partial<Cluster> | undefined)?.orderedSender !== 'function') {
-    throw badOption('createAdapter: expected a cluster; pass the result of `await joinCluster()`')
-  }
+): (namespace: object) => SocketIoAdapter {
   checkOptionNames({ name: true, timeoutMs: true }, options, 'createAdapter')
-  const { name = 'default', timeoutMs = CALL_TIMEOUT.default } = options
+  const { timeoutMs = CALL_TIMEOUT.default } = options
   checkOption('timeoutMs', CALL_TIMEOUT, timeoutMs)
-  if (typeof name !== 'string' || name === '' || Buffer.byteLength(name) > MAX_NAME_BYTES) {
-    throw badOption(`name: expected a string of 1 to ${MAX_NAME_BYTES} bytes`)
-  }
-  const router = new NamespaceRouter(cluster, name)
+  const router = routerOf('createAdapter', cluster, options.name)
   // Socket.IO calls this function with `new`, so it cannot be an arrow function.
   return function (namespace) {
     return new NamespaceAdapter(namespace as Namespace, router, timeoutMs)
   }
+}
+
+/**
+ * Creates an emitter, with which a member that has no Socket.IO server sends events to the clients
+ * of all servers. `name` must match the name of their adapters. `Events` optionally maps the event
+ * names to their listeners, as in Socket.IO's own types.
+ *
+ * @example
+ * createEmitter(cluster).to('lobby').emit('progress', 0.5)
+ *
+ * @throws GyreError `BAD_OPTION`
+ */
+export function createEmitter<Events = Record<string, (...args: unknown[]) => void>>(
+  cluster: Cluster,
+  options: Pick<SocketIoAdapterOptions, 'name'> = {},
+): SocketIoEmitter<Events> {
+  checkOptionNames({ name: true }, options, 'createEmitter')
+  const router = routerOf('createEmitter', cluster, options.name)
+  router.links.watch()
+  return new SocketIoEmitter(router, '/', { rooms: [], except: [], flags: {} })
+}
+
+function routerOf(caller: string, cluster: Cluster, name: string = 'default'): NamespaceRouter {
+  if (typeof (cluster as Partial<Cluster> | undefined)?.orderedSender !== 'function') {
+    throw badOption(`${caller}: expected a cluster; pass the result of \`await joinCluster()\``)
+  }
+  if (typeof name !== 'string' || name === '' || Buffer.byteLength(name) > MAX_NAME_BYTES) {
+    throw badOption(`name: expected a string of 1 to ${MAX_NAME_BYTES} bytes`)
+  }
+  return NamespaceRouter.of(cluster, name)
 }

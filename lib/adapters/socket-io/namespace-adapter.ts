@@ -9,12 +9,20 @@ import {
   type Room,
 } from 'socket.io-adapter'
 import { GyreError, badOption, errorMessage } from '../../base/error.js'
-import type { NamespaceRouter, RoutedAdapter, ServerMessage } from './namespace-router.js'
+import {
+  type NamespaceRouter,
+  RESPONSE_FAILED,
+  type RoutedAdapter,
+  type ServerMessage,
+} from './namespace-router.js'
+import { describeTypes } from './value-types.js'
 
 /** The parts of a Socket.IO namespace that the adapter uses. */
 export interface Namespace {
   readonly name: string
-  readonly server: { readonly opts: { readonly connectionStateRecovery?: unknown } }
+  readonly server: {
+    readonly opts: { readonly connectionStateRecovery?: unknown; readonly parser?: unknown }
+  }
   use(middleware: (socket: unknown, next: () => void) => void): unknown
 }
 
@@ -24,7 +32,7 @@ interface Requester {
   readonly respond: (response: ClusterResponse, from: string) => boolean
   /** Called for each member that stops, or turns out not to have the namespace. */
   readonly skip?: (member: string) => void
-  /** Called when no member is pending any more, or with an error after the timeout. */
+  /** Called when no member is pending any more, or with an error if a response is missing. */
   readonly finish?: (error: GyreError | null) => void
 }
 
@@ -33,6 +41,10 @@ interface Request extends Requester {
   readonly timer: ReturnType<typeof setTimeout>
   /** The calls of `close` that are waiting for this request. */
   readonly onEnd: (() => void)[]
+}
+
+interface RemoteSocket {
+  readonly rooms: Room[]
 }
 
 /** The operations on this server's own sockets. */
@@ -47,6 +59,7 @@ const local = Adapter.prototype
 export class NamespaceAdapter extends ClusterAdapter implements RoutedAdapter {
   private readonly router: NamespaceRouter
   private readonly timeoutMs: number
+  private readonly hasCustomParser: boolean
   private readonly pendingRequests = new Map<string, Request>()
 
   constructor(namespace: Namespace, router: NamespaceRouter, timeoutMs: number) {
@@ -56,6 +69,7 @@ export class NamespaceAdapter extends ClusterAdapter implements RoutedAdapter {
     }
     this.router = router
     this.timeoutMs = timeoutMs
+    this.hasCustomParser = namespace.server.opts.parser !== undefined
     router.add(this)
     // A client that connected before the other servers know this one could miss their events.
     const { announcing } = router.links
@@ -127,15 +141,15 @@ export class NamespaceAdapter extends ClusterAdapter implements RoutedAdapter {
   override async fetchSockets(options: BroadcastOptions): Promise<unknown[]> {
     const own = local.fetchSockets.call(this, options)
     if (options.flags!.local) return own
-    const remote: unknown[] = []
-    await new Promise<void>((resolve, reject) => {
-      const data = { opts: encodeOptions(options) }
-      this.request(MessageType.FETCH_SOCKETS, data, options.flags!.timeout, {
-        respond: (response) => remote.push((response.data as { sockets: unknown }).sockets) > 0,
-        finish: (error) => (error ? reject(error) : resolve()),
-      })
-    })
-    return [await own, ...remote].flat()
+    const remote = await this.fetchRemoteSockets(options, {})
+    return [await own, remote].flat()
+  }
+
+  async allRooms(): Promise<Set<Room>> {
+    const own = [...this.rooms.keys()]
+    const everyone = { rooms: new Set<Room>(), flags: {} }
+    const remote = await this.fetchRemoteSockets(everyone, { isForRooms: true })
+    return new Set([own, ...remote.map(({ rooms }) => rooms)].flat())
   }
 
   override serverSideEmit(packet: unknown[]): Promise<void> {
@@ -151,8 +165,13 @@ export class NamespaceAdapter extends ClusterAdapter implements RoutedAdapter {
   }
 
   receive(from: string, message: ServerMessage): void {
-    const requestId = message.data?.requestId
-    if (message.type === MessageType.ADAPTER_CLOSE) return this.stopWaitingFor(from, requestId)
+    const { type, data: { requestId, isForRooms, reason } = {} } = message
+    if (type === MessageType.ADAPTER_CLOSE) return this.stopWaitingFor(from, requestId)
+    if (type === RESPONSE_FAILED) return this.fail(from, requestId as string, reason as string)
+    if (isForRooms) {
+      const data = { requestId, sockets: [{ rooms: [...this.rooms.keys()] }] }
+      return this.respond(from, MessageType.FETCH_SOCKETS_RESPONSE, data)
+    }
     // Using the member id as the server id tells `doPublishResponse` where to send a response.
     this.onMessage(Object.assign(message, { uid: from }) as ClusterMessage)
   }
@@ -174,15 +193,53 @@ export class NamespaceAdapter extends ClusterAdapter implements RoutedAdapter {
   }
 
   protected override doPublish(message: ClusterMessage): Promise<string> {
-    const { type, nsp, data } = message as ServerMessage
-    this.router.send({ type, nsp, data })
+    const { type, data } = message as ServerMessage
+    this.router.send(this.messageOf(type, data))
     return Promise.resolve('')
   }
 
-  protected override doPublishResponse(to: string, response: ClusterResponse): Promise<void> {
-    const { type, nsp, data } = response
-    this.guard(() => this.router.send({ type, nsp, data }, to))
-    return Promise.resolve()
+  protected override doPublishResponse(to: string, { type, data }: ClusterResponse): Promise<void> {
+    return Promise.resolve(this.respond(to, type, data))
+  }
+
+  /** Only the values that travel to or from clients pass through the server's parser. */
+  private messageOf(type: MessageType, data: ServerMessage['data']): ServerMessage {
+    const isForParser = type === MessageType.BROADCAST || type === MessageType.BROADCAST_ACK
+    const hasTypes = isForParser && this.hasCustomParser
+    return { type, nsp: this.nsp.name, data: hasTypes ? describeTypes(data as object) : data }
+  }
+
+  /** Sends a response, or the reason why it cannot be sent, so that the caller does not time out. */
+  private respond(to: string, type: MessageType, data: { readonly requestId?: string }): void {
+    let reason = 'it is too large'
+    try {
+      if (this.router.send(this.messageOf(type, data), to).length > 0) return
+    } catch (cause) {
+      reason = errorMessage(cause)
+      this.report(cause)
+    }
+    this.router.send(this.messageOf(RESPONSE_FAILED, { requestId: data.requestId, reason }), to)
+  }
+
+  /** A broadcast keeps collecting the other acknowledgements until its own timeout. */
+  private fail(member: string, requestId: string, reason: string): void {
+    const request = this.pendingRequests.get(requestId)
+    if (request?.finish === undefined) return
+    const message = `the Socket.IO server on "${member}" could not send its response: ${reason}`
+    this.finish(requestId, request, new GyreError('HANDLER_FAILED', message))
+  }
+
+  private fetchRemoteSockets(options: BroadcastOptions, fields: object): Promise<RemoteSocket[]> {
+    return new Promise((resolve, reject) => {
+      const responses: RemoteSocket[][] = []
+      const data = { ...fields, opts: encodeOptions(options) }
+      this.request(MessageType.FETCH_SOCKETS, data, options.flags!.timeout, {
+        respond: (response) => {
+          return responses.push((response.data as { sockets: RemoteSocket[] }).sockets) > 0
+        },
+        finish: (error) => (error ? reject(error) : resolve(responses.flat())),
+      })
+    })
   }
 
   private send(type: MessageType, data: object): void {
@@ -234,14 +291,18 @@ export class NamespaceAdapter extends ClusterAdapter implements RoutedAdapter {
     for (const done of request.onEnd) done()
   }
 
-  /** Runs code that calls the application's callbacks or encodes its data. */
+  /** Runs code that calls the application's callbacks. */
   private guard(work: () => void): void {
     try {
       work()
     } catch (cause) {
-      const message = `a Socket.IO response could not be sent or handled: ${errorMessage(cause)}`
-      this.router.report(new GyreError('HANDLER_FAILED', message, { cause }))
+      this.report(cause)
     }
+  }
+
+  private report(cause: unknown): void {
+    const message = `a Socket.IO response could not be sent or handled: ${errorMessage(cause)}`
+    this.router.report(new GyreError('HANDLER_FAILED', message, { cause }))
   }
 }
 

@@ -3,6 +3,7 @@ import { GyreError, badOption, errorMessage } from '../../base/error.js'
 import type { Cluster } from '../../index.js'
 import { type LinkListener, ServerLinks } from './server-links.js'
 import { decodeMessage, encodeMessage } from './message-codec.js'
+import { restoreTypes } from './value-types.js'
 
 // A message that exceeds the size limit of an ordered sender is split into parts. The first byte of
 // each part gives its kind. A part of a split message continues with the length of the message and
@@ -60,11 +61,22 @@ class MessageAssembler {
   }
 }
 
+/** The type of a response that replaces one that could not be sent. Earlier releases ignore it. */
+export const RESPONSE_FAILED = 100 as MessageType
+
 /** The fields that the messages between servers have in common. */
 export interface ServerMessage {
   readonly type: MessageType
   readonly nsp: string
-  readonly data?: { readonly requestId?: string } | undefined
+  readonly data?:
+    | {
+        readonly requestId?: string
+        /** Whether a request for sockets needs only their rooms. Earlier releases ignore it. */
+        readonly isForRooms?: boolean
+        /** Why a response could not be sent. */
+        readonly reason?: string
+      }
+    | undefined
 }
 
 /** The adapter of one namespace, as the router sees it. */
@@ -81,7 +93,10 @@ const RESPONSE_TYPES: ReadonlySet<MessageType> = new Set([
   MessageType.BROADCAST_CLIENT_COUNT,
   MessageType.BROADCAST_ACK,
   MessageType.ADAPTER_CLOSE,
+  RESPONSE_FAILED,
 ])
+
+const routers = new WeakMap<Cluster, Map<string, NamespaceRouter>>()
 
 /**
  * Carries the messages of all namespaces of one server over the same links, so that events keep
@@ -90,21 +105,35 @@ const RESPONSE_TYPES: ReadonlySet<MessageType> = new Set([
 export class NamespaceRouter implements LinkListener {
   readonly links: ServerLinks
   private readonly cluster: Cluster
+  private readonly name: string
   private readonly adapters = new Map<string, RoutedAdapter>()
   private readonly assembler = new MessageAssembler()
   private stop: (() => void) | undefined
 
-  constructor(cluster: Cluster, name: string) {
+  /** Returns the router that the server and the emitters with this name share on a member. */
+  static of(cluster: Cluster, name: string): NamespaceRouter {
+    const byName = routers.get(cluster) ?? new Map<string, NamespaceRouter>()
+    const router = byName.get(name) ?? new NamespaceRouter(cluster, name)
+    routers.set(cluster, byName.set(name, router))
+    return router
+  }
+
+  private constructor(cluster: Cluster, name: string) {
     this.cluster = cluster
+    this.name = name
     this.links = new ServerLinks(cluster, name, this)
   }
 
   add(adapter: RoutedAdapter): void {
     const { name, server } = adapter.nsp
     if ((this.adapters.get(name)?.nsp.server ?? server) !== server) {
-      throw badOption('the adapter already belongs to a server; create one adapter for each server')
+      const problem = `another Socket.IO server on this member already has an adapter with the name "${this.name}"`
+      const advice = `create one adapter for each server, each with its own name option, as in createAdapter(cluster, { name: 'admin' })`
+      throw badOption(
+        `${problem}; ${advice}; NestJS creates a server for each gateway path and port`,
+      )
     }
-    this.stop ??= this.links.start()
+    this.stop ??= this.links.serve()
     this.adapters.set(name, adapter)
   }
 
@@ -124,20 +153,33 @@ export class NamespaceRouter implements LinkListener {
   }
 
   /**
-   * Sends a message to one member, or to all servers if `to` is omitted.
+   * Sends a message to one member, or to all other servers if `to` is omitted. Returns the parts of
+   * the message, or an empty array if it is too large.
    * @throws an error if the message cannot be encoded
    */
-  send(message: ServerMessage, to?: string): void {
+  send(message: ServerMessage, to?: string): Buffer[] {
     const parts = toParts(message)
     if (parts === undefined) {
       const what = `a Socket.IO message in the namespace "${message.nsp}" was not sent to the other servers`
       const why = `it is larger than ${MAX_MESSAGE_BYTES} bytes`
-      return this.report(new GyreError('MESSAGE_TOO_LARGE', `${what}, because ${why}`))
+      this.report(new GyreError('MESSAGE_TOO_LARGE', `${what}, because ${why}`))
+      return []
     }
     // A lost response is not reported here, because its request times out on the other server.
     const isEvent = !RESPONSE_TYPES.has(message.type)
     if (to === undefined) this.links.publish(parts, isEvent)
     else this.links.send(to, parts, isEvent)
+    return parts
+  }
+
+  /**
+   * Sends a message to all servers, including the server on this member.
+   * @throws an error if the message cannot be encoded
+   */
+  emit(message: ServerMessage): void {
+    const parts = this.send(message)
+    if (this.adapters.has(message.nsp))
+      for (const part of parts) this.receive(this.cluster.id, part)
   }
 
   /** Never throws, because an error would make the sender discard the events that follow. */
@@ -171,6 +213,7 @@ export class NamespaceRouter implements LinkListener {
   private route(from: string, message: ServerMessage): void {
     const { type, nsp, data } = message
     const adapter = this.adapters.get(nsp)
+    restoreTypes(Object(data))
     if (adapter !== undefined) return adapter.receive(from, message)
     if (data?.requestId === undefined || RESPONSE_TYPES.has(type)) return
     // A dynamic namespace may exist on only some servers. Tell the caller not to wait for this one.

@@ -26,7 +26,8 @@ export interface LinkListener {
 /**
  * Maintains a link to each member that runs a Socket.IO server. Every live member is assumed to run
  * a server until it proves to have no handler, so that no event is lost while the servers discover
- * each other. A server that starts later announces itself to all members.
+ * each other. A server that starts later announces itself to all members. A member that only emits
+ * receives those announcements, but has no handler for events, so no server waits for it.
  */
 export class ServerLinks {
   /** Resolves when the other members send their events to this server, and is unset afterwards. */
@@ -44,6 +45,10 @@ export class ServerLinks {
   private published = 0
   /** For each faulty server, the value of `published` when it was declared faulty. */
   private readonly faultySince = new Map<string, number>()
+  /** The number of servers and emitters on this member. */
+  private watchers = 0
+  private removeAnnounceHandler!: () => void
+  private isServing = false
 
   constructor(cluster: Cluster, name: string, listener: LinkListener) {
     this.cluster = cluster
@@ -61,25 +66,41 @@ export class ServerLinks {
     return ids
   }
 
-  /** Starts to receive messages and announces this server. Returns a function that stops it. */
-  start(): () => void {
-    const { cluster, listener } = this
-    const removers = [
-      cluster.handle(this.topic, ({ from, body }) => {
-        if (body.length > 0) listener.receive(from, body)
-      }),
-      cluster.handle(this.announceTopic, ({ from }) => this.onAnnouncement(from)),
-    ]
-    cluster.on('member', this.onMember).on('forgotten', this.onForgotten)
+  /** Starts to track the servers of the other members. Returns a function that stops it. */
+  watch(): () => void {
+    const { cluster } = this
+    if (this.watchers === 0) {
+      this.removeAnnounceHandler = cluster.handle(this.announceTopic, ({ from }) => {
+        return this.onAnnouncement(from)
+      })
+      cluster.on('member', this.onMember).on('forgotten', this.onForgotten)
+    }
+    this.watchers++
+    // Announcements may have been missed, and a new server must announce itself to emitters too.
     this.absent.clear()
+    return () => {
+      if (--this.watchers > 0) return
+      this.removeAnnounceHandler()
+      cluster.off('member', this.onMember).off('forgotten', this.onForgotten)
+    }
+  }
+
+  /** Starts to receive messages and announces this server. Returns a function that stops it. */
+  serve(): () => void {
+    const removeHandler = this.cluster.handle(this.topic, ({ from, body }) => {
+      if (body.length > 0) this.listener.receive(from, body)
+    })
+    const stopWatching = this.watch()
+    this.isServing = true
     const announcements = Promise.all(this.servers.map((id) => this.announce(id)))
     this.announcing = new Promise<void>((resolve) => {
       const timer = setTimeout(resolve, ANNOUNCE_TIMEOUT_MS)
       void announcements.then(() => resolve(clearTimeout(timer)))
     }).then(() => (this.announcing = undefined))
     return () => {
-      for (const remove of removers) remove()
-      cluster.off('member', this.onMember).off('forgotten', this.onForgotten)
+      this.isServing = false
+      removeHandler()
+      stopWatching()
     }
   }
 
@@ -168,7 +189,7 @@ export class ServerLinks {
     const missed = this.published - (this.faultySince.get(id) ?? this.published)
     this.faultySince.delete(id)
     this.absent.delete(id)
-    void this.announce(id)
+    if (this.isServing) void this.announce(id)
     if (missed === 0) return
     const message = `${missed} Socket.IO events were not sent to "${id}" while it was considered faulty`
     const effect = 'any clients that stayed connected to it have missed them'

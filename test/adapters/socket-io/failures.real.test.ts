@@ -2,13 +2,16 @@ import { createServer } from 'node:http'
 import { Server } from 'socket.io'
 import t from 'tap'
 import {
+  type SocketIoAdapter,
   type SocketIoAdapterOptions,
   createAdapter,
+  createEmitter,
 } from '../../../lib/adapters/socket-io/index.js'
 import { encodeMessage } from '../../../lib/adapters/socket-io/message-codec.js'
 import { toParts } from '../../../lib/adapters/socket-io/namespace-router.js'
 import type { Cluster, ClusterOptions, GyreError } from '../../../lib/index.js'
 import { type SimulatedWorld, simulate } from '../../../sim/index.js'
+import { BLOCKS } from '../../docs/blocks.js'
 import { componentsOf } from '../../support/components.js'
 
 // These tests run Socket.IO servers without clients in the simulator. Events are observed with
@@ -259,6 +262,65 @@ t.test('events that cannot be sent are reported, even without a working listener
   t.equal(logged.filter((line) => /call io.close\(\) before/.test(line)).length, 4)
 })
 
+t.test('a response that cannot be sent fails its request immediately', async (t) => {
+  await withSites(async (_, [a, b, c]) => {
+    b.io.on('large', (ack) => ack(Buffer.alloc(48 * MIB)))
+    const message = /"node-1" could not send its response: it is too large/
+    await t.rejects(a.io.serverSideEmitWithAck('large'), { code: 'HANDLER_FAILED', message })
+    t.match([b.faults, c.faults.length], [[{ code: 'MESSAGE_TOO_LARGE' }], 0])
+  })
+})
+
+t.test('a broadcast keeps the acknowledgements that follow one that cannot be sent', async (t) => {
+  await withSites(async (world, [a, b]) => {
+    const { adapter, sockets } = b.io.of('/')
+    const acks = new Map<number, (value: unknown) => void>()
+    for (const id of ['one', 'two']) {
+      sockets.set(id, { id, acks, client: { writeToEngine() {} } } as never)
+      await adapter.addAll(id, new Set())
+    }
+    const asked = a.io.timeout(1_000).emitWithAck('ask')
+    await world.sleep(100)
+    for (const ack of acks.values()) for (const value of [1n, 'second']) ack(value)
+    await t.rejects(asked, { message: /timed out/, responses: ['second'] })
+  })
+})
+
+t.test('allRooms includes a server of an earlier release', async (t) => {
+  await withSites(async (_, [a, b]) => {
+    const { adapter, sockets } = b.io.of('/') as any
+    const rooms = new Set(['id', 'red'])
+    sockets.set('id', { id: 'id', rooms, handshake: {} })
+    await adapter.addAll('id', rooms)
+    // That release passes every request to the base class, which responds with whole sockets.
+    adapter.receive = (uid: string, message: object) => adapter.onMessage({ ...message, uid })
+    t.same(await (a.io.of('/').adapter as SocketIoAdapter).allRooms(), rooms)
+  })
+})
+
+t.test("the guide's class for NestJS connects the servers of each path", async (t) => {
+  const { code } = BLOCKS.find((block) => block.code.includes('extends IoAdapter'))!
+  const body = `${code.replace(/^import .*$/m, '')}; return new GyreIoAdapter()`
+  class IoAdapter {
+    createIOServer(_port: number, options: object): Server {
+      return new Server(options)
+    }
+  }
+  await simulate({ nodes: 2 }, async (world) => {
+    const [[chat, admin]] = (await world.joinAll()).map((cluster): Server[] => {
+      const create = new Function('IoAdapter', 'createAdapter', 'cluster', body)
+      const nest = create(IoAdapter, createAdapter, cluster)
+      return [undefined, { path: '/admin' }].map((options) => {
+        const io = nest.createIOServer(0, options)
+        return io.on('path', (ack: (path: string) => void) => ack(io.path()))
+      })
+    })
+    await world.sleep(1_000)
+    t.same(await chat.serverSideEmitWithAck('path'), ['/socket.io'])
+    t.same(await admin.serverSideEmitWithAck('path'), ['/admin'])
+  })
+})
+
 t.test('nothing is kept about a member that has been forgotten', async (t) => {
   await withSites(
     async (world, [a]) => {
@@ -284,7 +346,77 @@ t.test('invalid options are rejected immediately', async (t) => {
     const adapter = createAdapter(cluster)
     rejects(() => new Server({ adapter, connectionStateRecovery: {} }), /connectionStateRecovery/)
     new Server({ adapter }).adapter(adapter)
-    rejects(() => new Server({ adapter }), /one adapter for each server/)
-    rejects(() => new Server({ adapter: createAdapter(cluster) }), /already has a handler/)
+    for (const other of [adapter, createAdapter(cluster)]) {
+      rejects(() => new Server({ adapter: other }), /"default"; .* its own name option.*NestJS/)
+    }
+  })
+})
+
+t.test('no server waits for an emitter, whose events survive its departure', async (t) => {
+  await simulate({ nodes: 4 }, async (world) => {
+    const members = [await world.join(0), await world.join(1), await world.join(2)]
+    await world.until(() => members.every((one) => one.members.length === 3), 10_000)
+    const [a, b] = members.slice(0, 2).map((member) => startSite(member))
+    const emitter = createEmitter(members[2])
+    emitter.serverSideEmit('note', 1)
+    t.same(await who(a), ['node-1'])
+    const late = startSite(await world.join(3))
+    await world.sleep(1_000)
+    t.equal(await late.io.of('/').adapter.serverCount(), 3)
+    emitter.serverSideEmit('note', 2)
+    await members[2].leave()
+    t.same([a.notes, b.notes, late.notes], [[1, 2], [1, 2], [2]])
+    t.same([a.faults, b.faults, late.faults], [[], [], []])
+  })
+})
+
+t.test('an emitter reaches a server that starts on a member that had none', async (t) => {
+  await simulate({ nodes: 2 }, async (world) => {
+    const members = await world.joinAll()
+    const emitter = createEmitter(members[0], { name: 'chat' })
+    emitter.serverSideEmit('note', 'for nobody')
+    await world.sleep(1_000)
+    const site = startSite(members[1], { name: 'chat' })
+    await world.sleep(1_000)
+    emitter.serverSideEmit('note', 'first')
+    createEmitter(members[0]).serverSideEmit('note', 'for another application')
+    await world.sleep(1_000)
+    t.same(site.notes, ['first'])
+  })
+})
+
+t.test('an emitter can share its member with a server, and outlives that server', async (t) => {
+  await withSites(async (world, [a, b, c]) => {
+    const emitter = createEmitter(a.cluster)
+    emitter.serverSideEmit('note', 1)
+    for (const { io } of [a, b]) await io.close()
+    for (const note of [2, 3]) {
+      emitter.serverSideEmit('note', note)
+      await world.sleep(1_000)
+    }
+    const restarted = startSite(b.cluster)
+    await world.sleep(1_000)
+    emitter.serverSideEmit('note', 4)
+    await world.sleep(1_000)
+    t.same([a.notes, restarted.notes, c.notes], [[1], [4], [1, 2, 3, 4]])
+    t.same([await who(c), a.faults], [['node-1'], []])
+  })
+})
+
+t.test('an emitter rejects invalid use immediately', async (t) => {
+  await simulate({ nodes: 1 }, async (world) => {
+    const cluster = await world.join(0)
+    const rejects = (call: () => unknown, message: RegExp): void => {
+      t.throws(call, { code: 'BAD_OPTION', message })
+    }
+    rejects(() => createEmitter(undefined as never), /^createEmitter: expected a cluster/)
+    rejects(() => createEmitter(cluster, { timeoutMs: 1 } as object), /timeoutMs/)
+    const emitter = createEmitter<{ ask(ack: () => void): void; disconnect(): void }>(cluster)
+    rejects(() => emitter.of(/^\/team-/ as never), /expected the name of a namespace/)
+    rejects(() => emitter.emit('disconnect'), /reserved/)
+    rejects(() => emitter.emit('ask', () => {}), /cannot receive acknowledgements/)
+    rejects(() => emitter.serverSideEmit('ask', () => {}), /cannot receive acknowledgements/)
+    // @ts-expect-error The event is not declared.
+    t.ok(emitter.emit('other'))
   })
 })

@@ -1,15 +1,20 @@
-import { once } from 'node:events'
+import { EventEmitter, once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { deserialize, serialize } from 'node:v8'
 import { Server, type Socket } from 'socket.io'
 import { type Socket as Client, io as connectTo } from 'socket.io-client'
 import t, { type Test } from 'tap'
-import { createAdapter } from '../../../lib/adapters/socket-io/index.js'
+import {
+  type SocketIoAdapter,
+  createAdapter,
+  createEmitter,
+} from '../../../lib/adapters/socket-io/index.js'
 import { type Cluster, type GyreError, newKey } from '../../../lib/index.js'
 import { cluster as startCluster } from '../../support/real-cluster.js'
 import { until } from '../../support/until.js'
 
-// These tests use real Socket.IO servers and clients. socket-io-failures.test.ts covers members that
+// These tests use real Socket.IO servers and clients. failures.real.test.ts covers members that
 // fail, restart or have no server.
 
 const TIMEOUT_MS = 20_000
@@ -23,15 +28,16 @@ interface Connection {
 }
 
 interface Site extends Connection {
+  readonly cluster: Cluster
   readonly io: Server
   readonly faults: GyreError[]
   connect(namespace: string): Promise<Connection>
 }
 
-async function startSite(t: Test, cluster: Cluster): Promise<Site> {
+async function startSite(t: Test, cluster: Cluster, parser?: object): Promise<Site> {
   const server = createServer().listen(0, '127.0.0.1')
   await once(server, 'listening')
-  const io = new Server(server)
+  const io = new Server(server, { parser })
   io.adapter(createAdapter(cluster, { timeoutMs: TIMEOUT_MS }))
   io.of(/^\/dynamic-/)
   t.teardown(() => io.close())
@@ -39,27 +45,30 @@ async function startSite(t: Test, cluster: Cluster): Promise<Site> {
   cluster.on('fault', (error) => void faults.push(error))
   const connect = async (namespace: string): Promise<Connection> => {
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}${namespace}`
-    const client = connectTo(url, { transports: ['websocket'], forceNew: true })
+    const client = connectTo(url, { transports: ['websocket'], forceNew: true, parser })
     t.teardown(() => void client.close())
     const events: unknown[][] = []
     client.onAny((...event) => void events.push(event))
     await new Promise<void>((resolve) => client.once('connect', resolve))
     return { client, events, socket: io.of(namespace).sockets.get(client.id!)! }
   }
-  return { io, faults, connect, ...(await connect('/')) }
+  return { cluster, io, faults, connect, ...(await connect('/')) }
 }
 
 /** Starts three servers with one client each. A fourth member has no server. */
-async function startSites(t: Test): Promise<Site[]> {
+async function startSites(t: Test, parser?: object): Promise<Site[]> {
   const members = await startCluster(t, 4, { profile: 'lan' })
-  const sites = await Promise.all(members.slice(0, 3).map((member) => startSite(t, member)))
+  const sites = await Promise.all(members.slice(0, 3).map((member) => startSite(t, member, parser)))
   // On a loaded machine, the servers may admit clients before they have found each other.
   await until(async () => (await sites[0].io.fetchSockets()).length === sites.length)
   return sites
 }
 
 /** Waits until everything that `io` has emitted has arrived, and returns each client's events. */
-async function drain(io: Pick<Server, 'emit'>, all: readonly Connection[]): Promise<unknown[][][]> {
+async function drain(
+  io: { emit(event: string): unknown },
+  all: readonly Connection[],
+): Promise<unknown[][][]> {
   io.emit('end')
   await until(() => all.every(({ events }) => events.at(-1)?.[0] === 'end'), TIMEOUT_MS)
   return all.map(({ events }) => events.splice(0).slice(0, -1))
@@ -124,6 +133,70 @@ t.test('remote clients receive the same values as local clients', async (t) => {
   t.strictSame(remote, [own, own])
   t.match(own, [['values', 1, Buffer.of(), { buffer: Buffer.of(1, 2), text: 'naïve 🙂' }]])
   t.ok(Buffer.isBuffer(value.buffer), 'the original value is not modified')
+})
+
+/** A parser that preserves everything that the structured clone algorithm preserves. */
+const CLONING_PARSER = {
+  Encoder: class {
+    encode = (packet: object): Buffer[] => [serialize(packet)]
+  },
+  Decoder: class extends EventEmitter {
+    add = (bytes: Buffer): boolean => this.emit('decoded', deserialize(Buffer.from(bytes)))
+    destroy(): void {}
+  },
+}
+
+t.test('the values that a custom parser preserves reach remote clients and return', async (t) => {
+  const sites = await startSites(t, CLONING_PARSER)
+  const [a] = sites
+  const value = { at: new Date(5), totals: new Map([[1n, Float32Array.of(0.5)]]), ratio: NaN }
+  a.io.emit('server', value)
+  createEmitter(a.cluster).emit('emitter', value)
+  const expected = [
+    ['server', value],
+    ['emitter', value],
+  ]
+  t.strictSame(await drain(a.io, sites), [expected, expected, expected])
+  for (const { client } of sites) client.on('echo', (sent, ack) => ack(sent))
+  t.strictSame(await a.io.timeout(TIMEOUT_MS).emitWithAck('echo', value), [value, value, value])
+  for (const { io } of sites) io.on('type', (sent, ack) => ack(typeof sent))
+  t.same(await a.io.serverSideEmitWithAck('type', value.at), ['string', 'string'])
+})
+
+t.test('an emitter selects clients and rooms on all servers', async (t) => {
+  const members = await startCluster(t, 3, { profile: 'lan' })
+  const sites = await Promise.all(members.slice(0, 2).map((member) => startSite(t, member)))
+  const [a, b] = sites
+  const guest = await b.connect('/dynamic-1')
+  const emitter = createEmitter(members[2])
+  emitter.socketsJoin(['everyone', 'red'])
+  emitter.in(a.socket.id).socketsLeave('red')
+  emitter.to('everyone').compress(false).emit('all', new Date(0), Uint8Array.of(1))
+  emitter.to('red').emit('red')
+  emitter.except('red').emit('others')
+  emitter.to(a.socket.id).to([b.socket.id]).emit('both')
+  emitter.of('dynamic-1').emit('guests')
+  const events = await drain(emitter, sites)
+  t.same(namesOf(events), ['all others both', 'all red both'])
+  t.strictSame(events[0][0], ['all', new Date(0).toJSON(), Buffer.of(1)])
+  t.same(namesOf(await drain(emitter.of('/dynamic-1'), [guest])), ['guests'])
+
+  emitter.volatile.emit('volatile')
+  t.same(namesOf(await drain(emitter, sites)), ['volatile', 'volatile'])
+  emitter.in('red').disconnectSockets()
+  await until(() => b.client.disconnected)
+  t.same([a.client.connected, guest.client.connected], [true, true])
+})
+
+t.test('allRooms returns the rooms of one namespace on all servers', async (t) => {
+  const sites = await startSites(t)
+  const [a, b, c] = sites
+  await Promise.all([a.socket.join('red'), b.socket.join(['red', 'blue'])])
+  await (await c.connect('/dynamic-1')).socket.join('green')
+  // The request must not depend on the data of the sockets.
+  b.socket.data = { size: 1n }
+  const rooms = await (a.io.of('/').adapter as SocketIoAdapter).allRooms()
+  t.same([...rooms].toSorted(), ['red', 'blue', ...sites.map(({ socket }) => socket.id)].toSorted())
 })
 
 t.test('a burst of 10,000 events and large events arrive complete and in order', async (t) => {
@@ -203,8 +276,7 @@ t.test('fetchSockets returns the sockets of all servers', async (t) => {
   t.same(namesOf(await drain(a.io, sites)), ['', 'hello', ''])
 
   b.socket.data = { size: 1n }
-  await t.rejects(a.io.timeout(200).fetchSockets(), { code: 'DEADLINE', message: /"m1"/ })
-  await until(() => b.faults.length > 0)
+  await t.rejects(a.io.fetchSockets(), { code: 'HANDLER_FAILED', message: /"m1".*BigInt/ })
   t.match(b.faults, [{ code: 'HANDLER_FAILED', message: /BigInt/ }])
 })
 
