@@ -14,6 +14,7 @@ export const COMMON_NAMES: readonly string[] = words(`
   entities memoryStore outsideTurn Entities Entity EntitySender EntitySocket EntityStub entitySockets
   EntityTask TaskContext TaskOutcome
   EntityLog EntityLogEntry
+  testEntity SentMessage TestEntity TestSocket
   objectsOnRing CloseReason ObjectContext RingObjects
   fetchOnRing httpOnRing ownOf pathPart FetchHandler HttpHandler RingListener UpgradeHandler
   exportMetrics observe AdminServer meterCluster traceMessages

@@ -130,6 +130,11 @@ export const OPTION_GROUPS: readonly OptionGroup[] = [
     'Pass these options to `memoryStore` from `gyre/entities`.',
   ),
   group(
+    'Entity unit tests',
+    ['gyre/entities', 'TestEntityOptions'],
+    'Pass these options to `testEntity` from `gyre/entities`.',
+  ),
+  group(
     'Entity keys',
     ['gyre/entities', 'EntityKeysOptions'],
     'Pass these options to `Entities.keys`.',

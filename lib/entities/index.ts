@@ -41,6 +41,13 @@ export {
   type EntityStoreTest,
   type EntityStoreTestOptions,
 } from './stores/store-conformance.js'
+export {
+  type SentMessage,
+  type TestEntity,
+  testEntity,
+  type TestEntityOptions,
+} from './unit-tests/test-entity.js'
+export type { TestSocket } from './unit-tests/test-socket.js'
 // The simulator passes the stray errors of its processes to this function.
 /** @internal */
 export { containStrayError } from './host/stray-errors.js'

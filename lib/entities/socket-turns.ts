@@ -5,10 +5,14 @@ import type { SlotContext } from '../index.js'
 import { FLAG, checkKey, entityName, isRetry } from './calls/call.js'
 import { CallSequence } from './calls/call-sequence.js'
 import type { EntityType } from './entity-type.js'
-import { type Connection, SERVICE_RESTART, type SocketEvent } from './host/socket-registry.js'
+import {
+  type Connection,
+  INTERNAL_ERROR,
+  SERVICE_RESTART,
+  type SocketEvent,
+} from './host/socket-registry.js'
 import { receivers } from './host/turn.js'
 
-const INTERNAL_ERROR = 1011
 const REPORT_INTERVAL_MS = 30_000
 
 /** @internal Runs the events of a type's WebSockets as turns. */

@@ -233,6 +233,7 @@ export abstract class Entity<Env = unknown> {
 
   get #turn(): TurnContext {
     if (this.#context !== undefined) return this.#context
-    throw badOption('this entity was created with new; call it through entities(…).get(key)')
+    const advice = 'call it through entities(…).get(key), or through testEntity(…).stub in a test'
+    throw badOption(`this entity was created with new; ${advice}`)
   }
 }

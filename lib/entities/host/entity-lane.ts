@@ -127,8 +127,8 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     this.isDirty ||= record === this.record && (record.alarm !== alarm || record.tasks !== tasks)
     const outcome = await new Promise<Outcome>((resolve) => {
       this.release({ outcome: '', resolve }, record)
-      // The method may still be on the stack of `resume`.
-      queueMicrotask(() => this.resume())
+      // The method may still be on the stack of `resume`. Fake timers can replace `queueMicrotask`.
+      void Promise.resolve().then(() => this.resume())
     })
     if (!isRetry(outcome)) return identity
     throw new GyreError('NOT_OWNER', `this turn is discarded and repeated: ${outcome.retry}`)

@@ -4,12 +4,16 @@ import type { EntitySocket } from '../definition/entity.js'
 
 /** The close code that asks a client to reconnect. */
 export const SERVICE_RESTART = 1012
+/** The close code after a handler has thrown. */
+export const INTERNAL_ERROR = 1011
 const MAX_REASON_BYTES = 123
 
 /** An open connection. Its methods take effect immediately, and never throw. */
 export interface Connection {
   readonly id: string
   readonly data: unknown
+  /** Whether the connection only records the broadcasts for a unit test, so that methods do not see it. */
+  readonly isObserver?: boolean
   write(bytes: Uint8Array, isBinary: boolean): void
   close(code: number, reason: string): void
 }
@@ -86,7 +90,8 @@ export class SocketOutput {
   }
 
   sockets(): EntitySocket[] {
-    return this.registry.of(this.key).map((connection) => this.handleOf(connection))
+    const clients = this.registry.of(this.key).filter(({ isObserver }) => !isObserver)
+    return clients.map((connection) => this.handleOf(connection))
   }
 
   broadcast(data: string | Uint8Array): void {

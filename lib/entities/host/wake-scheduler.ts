@@ -115,7 +115,8 @@ export class WakeScheduler {
     for (const { cancel } of this.timers.values()) cancel()
   }
 
-  private async wake(key: string, isTimed: boolean): Promise<void> {
+  /** Runs the due work of an entity. `isTimed` repeats a wake that is already in flight. */
+  async wake(key: string, isTimed: boolean): Promise<void> {
     const { waking } = this
     if (waking.has(key)) return void (isTimed && waking.set(key, true))
     do {

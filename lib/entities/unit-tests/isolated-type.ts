@@ -1,0 +1,162 @@
+import { type GyreError, badOption } from '../../base/error.js'
+import {
+  type Call,
+  FLAG,
+  type Outcome,
+  type Retry,
+  checkKey,
+  entityName,
+  isRetry,
+  unfinishedCallError,
+} from '../calls/call.js'
+import { CallSequence } from '../calls/call-sequence.js'
+import { Deadlines } from '../calls/deadlines.js'
+import { type Failure, errorOf } from '../calls/failure.js'
+import type { CallOrigin } from '../client/entity-client.js'
+import { type Invoke, stubFactory } from '../client/stub-factory.js'
+import type { EntityDefinition } from '../definition/entity-definition.js'
+import { EntityHost } from '../host/entity-host.js'
+import type { SocketEvent } from '../host/socket-registry.js'
+import type { TaskCall } from '../host/task-hooks.js'
+import { type Receiver, currentTurn, receivers } from '../host/turn.js'
+import type { EntityRecord } from '../records/entity-record.js'
+import { wakeTimeOfLogs } from '../records/stored-logs.js'
+import type { EntityTable } from '../stores/entity-store.js'
+import { HeldTasks } from './held-tasks.js'
+import { LocalTable } from './local-table.js'
+import { MEMBER_ID, SolitaryRing, ignore } from './solitary-ring.js'
+
+/** Retains the error of a task's callback, because the faults about retries are throttled. */
+class IsolatedHost extends EntityHost {
+  callbackError: Error | undefined
+
+  override async serveTask(call: TaskCall): Promise<Outcome> {
+    const outcome = await super.serveTask(call)
+    if (call.task?.body !== undefined && typeof outcome !== 'string') {
+      this.callbackError = toError(this.definition.name, call, outcome)
+    }
+    return outcome
+  }
+}
+
+/**
+ * Runs the real `EntityHost` of one type without a cluster. Each call has exactly one attempt, because
+ * no owner can fail. Messages are treated as delivered without running their receivers.
+ */
+export class IsolatedType implements Receiver {
+  readonly definition: EntityDefinition
+  readonly createStub: Receiver['createStub']
+  readonly table: LocalTable
+  readonly host: IsolatedHost
+  readonly tasks: HeldTasks
+  readonly solitary: SolitaryRing
+  readonly faults: GyreError[] = []
+  /** Replaces the result of `entities()`. */
+  readonly handle: object
+  /** The entities whose messages must still be removed, or whose logs must be written to pages. */
+  private readonly busyKeys = new Set<string>()
+  private readonly sequence = new CallSequence()
+
+  /** `written` is called after the record of a key has changed. */
+  constructor(definition: EntityDefinition, written: (key: string, record: EntityRecord) => void) {
+    const { name } = definition
+    this.solitary = new SolitaryRing(name, (error) => void this.faults.push(error))
+    const { ring } = this.solitary
+    this.definition = definition
+    this.createStub = stubFactory(definition.methods)
+    this.table = new LocalTable((key) => {
+      const record = this.table.recordOf(key)
+      const isBusy = record.outbox.length > 0 || wakeTimeOfLogs(record.logs ?? {}) === 0
+      if (isBusy) this.busyKeys.add(key)
+      else this.busyKeys.delete(key)
+      written(key, record)
+    })
+    const pages = new LocalTable(ignore)
+    this.host = new IsolatedHost({
+      definition,
+      ring,
+      table: this.table as LocalTable & EntityTable,
+      pageTable: () => pages,
+      openTasks: (host) => new HeldTasks(ring, host, this.createStub),
+      deadlines: new Deadlines(ring.peers.clock),
+      deliver: async () => {},
+      storeResponded: ignore,
+      log: ignore,
+      tick: ignore,
+    })
+    this.tasks = this.host.tasks as HeldTasks
+    const unsupported = (): never => {
+      throw badOption(`${name}: testEntity supports only get and send; use simulate from gyre/sim`)
+    }
+    this.handle = {
+      name,
+      get: (key: string) => this.get(key),
+      keys: unsupported,
+      inspect: unsupported,
+      repair: unsupported,
+      close: unsupported,
+    }
+    receivers.set(this.handle, this)
+  }
+
+  /** @throws GyreError `BAD_KEY` */
+  get(key: string): object {
+    checkKey(this.definition.name, key)
+    return this.createStub(key, this.invoke)
+  }
+
+  /** Runs the handler of a socket's event. */
+  runEvent(key: string, event: SocketEvent): Promise<unknown> {
+    const fields = { key, method: event.method, args: [], flags: FLAG.message }
+    return this.attempt(fields, (call) => this.host.serveEvent(call, event, this.solitary.own))
+  }
+
+  /** Sets the host's wall clock to `at`, and runs the work of an entity that is then due. */
+  async wake(key: string, at: number): Promise<void> {
+    this.solitary.wallMs = at
+    await this.host.wakes.wake(key, true)
+    await this.settled()
+  }
+
+  /** Resolves once the host has finished its own background work, which needs only microtasks. */
+  async settled(): Promise<void> {
+    do await Promise.resolve()
+    while (this.host.storeOperations > 0 || this.busyKeys.size > 0)
+  }
+
+  private readonly invoke: Invoke = async (key, method, values) => {
+    const { name, codec } = this.definition
+    const args = codec.encodeArguments(values, method)
+    const send = (origin?: CallOrigin): Promise<unknown> => {
+      return this.attempt({ key, method, args, flags: 0, ...origin }, (call) => {
+        return new Promise((settle) => this.host.serve(call, { settle }, MEMBER_ID))
+      })
+    }
+    return currentTurn()?.nest(entityName(name, key), method, send) ?? send()
+  }
+
+  private async attempt(
+    fields: Pick<Call, 'key' | 'method' | 'args' | 'flags'>,
+    serve: (call: Call) => Promise<Outcome>,
+  ): Promise<unknown> {
+    const { name, codec, timeoutMs: leftMs } = this.definition
+    const ticket = this.sequence.take(fields.key)
+    const { caller, seq, floor, rootFloor } = ticket
+    const identity = { caller, seq, floor, rootFloor, step: '', chain: [], startedAt: 0 }
+    const outcome = await serve({ ...identity, leftMs, ...fields })
+    ticket.finish()
+    await this.settled()
+    if (typeof outcome === 'string') return codec.decode(outcome)
+    throw toError(name, fields, outcome)
+  }
+}
+
+function toError(
+  type: string,
+  call: Pick<Call, 'key' | 'method'>,
+  outcome: Failure | Retry,
+): Error {
+  if (!isRetry(outcome)) return errorOf(outcome)
+  const name = `${entityName(type, call.key)}.${call.method}()`
+  return unfinishedCallError('BUSY', `${name} would be retried in a cluster: ${outcome.retry}`)
+}

@@ -1,0 +1,83 @@
+import { badOption } from '../../base/error.js'
+import { entityName } from '../calls/call.js'
+import { errorOf } from '../calls/failure.js'
+import { type StoredOutcome, type StoredTask, tasksNamed } from '../records/stored-tasks.js'
+import type { IsolatedType } from './isolated-type.js'
+
+/** Runs the tasks of one entity on request, and follows them through the entity's commits. */
+export class TaskControl {
+  private readonly type: IsolatedType
+  private readonly key: string
+  /** The runs that tests are waiting for. Each function checks whether its run is over. */
+  private readonly watchers = new Set<() => void>()
+
+  constructor(type: IsolatedType, key: string) {
+    this.type = type
+    this.key = key
+  }
+
+  /** Call this method after each change of the entity's record. */
+  update(): void {
+    for (const watcher of this.watchers) watcher()
+  }
+
+  /** See `TestEntity.runTask`. */
+  async run(name: string): Promise<unknown> {
+    const { type, key } = this
+    const tasks = this.stored(name)
+    if (tasks.length === 0) {
+      const entity = entityName(type.definition.name, key)
+      throw badOption(`${entity}: cannot run the task "${name}", because it has not been started`)
+    }
+    for (const { id } of tasks) type.tasks.released.add(id)
+    const ended = this.follow(name, tasks)
+    type.solitary.wallMs = Math.max(type.solitary.wallMs, tasks[0].retryAt ?? 0)
+    void type.host.editTasks(key, () => {})
+    const outcome = await ended
+    await type.settled()
+    if (outcome instanceof Error) throw outcome
+    if (outcome?.status === 'failed') throw errorOf(outcome.error)
+    return outcome?.status === 'completed'
+      ? type.definition.codec.decode(outcome.result)
+      : undefined
+  }
+
+  /** See `TestEntity.interruptTasks`. */
+  async interrupt(): Promise<void> {
+    const { tasks, solitary, host } = this.type
+    const share = { slots: [solitary.own.slot], reason: 'moved' }
+    tasks.released.clear()
+    solitary.events.emit('release', share)
+    await host.editTasks(this.key, () => {})
+    solitary.events.emit('acquire', share)
+    this.update()
+  }
+
+  /**
+   * Resolves with the outcome of the last task once all tasks have been removed or interrupted, or with
+   * the error of a callback once its retry has been stored.
+   */
+  private follow(
+    name: string,
+    tasks: readonly StoredTask[],
+  ): Promise<StoredOutcome | Error | undefined> {
+    const failures = new Map(tasks.map((task) => [task.id, task.failures]))
+    let { id: lastId, outcome } = tasks.at(-1) as StoredTask
+    return new Promise((resolve) => {
+      const watcher = (): void => {
+        const { released } = this.type.tasks
+        const left = this.stored(name).filter(({ id }) => failures.has(id) && released.has(id))
+        const hasFailed = left.some((task) => task.failures !== failures.get(task.id))
+        outcome ??= left.find(({ id }) => id === lastId)?.outcome
+        if (left.length > 0 && !hasFailed) return
+        this.watchers.delete(watcher)
+        resolve(hasFailed ? this.type.host.callbackError : outcome)
+      }
+      this.watchers.add(watcher)
+    })
+  }
+
+  private stored(name: string): readonly StoredTask[] {
+    return tasksNamed(this.type.table.recordOf(this.key).tasks, name)
+  }
+}
