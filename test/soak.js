@@ -72,6 +72,7 @@ const CHECKS = {
   ],
   bundlers: ['--import=./test/typescript.mjs', 'test/package/bundlers.real.test.ts', 'all'],
   install: ['--import=./test/typescript.mjs', 'test/package/install.real.test.ts', 'all'],
+  'new-service': ['--import=./test/typescript.mjs', 'test/package/new-service.real.test.ts', 'all'],
   runtimes: ['--import=./test/typescript.mjs', 'test/package/runtimes.real.test.ts', 'all'],
   consumers: ['--import=./test/typescript.mjs', 'test/package/consumers.slow.test.ts', 'all'],
   site: ['--import=./test/typescript.mjs', 'test/site/site.slow.test.ts', 'all'],

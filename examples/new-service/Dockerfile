@@ -11,5 +11,8 @@ COPY --from=build /service .
 USER node
 # Listen on all interfaces so that the service is reachable from outside the container.
 ENV HOST=0.0.0.0
+# A container's files do not outlive it. To keep the data, set STORE to a postgres:// URL, or to a
+# .db file on a volume that the user "node" can write.
+ENV STORE=memory
 # Run node directly as PID 1, so that it receives SIGTERM and leaves the cluster gracefully.
 CMD ["node", "dist/src/main.js"]

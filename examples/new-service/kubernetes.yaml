@@ -67,6 +67,9 @@ spec:
             - { name: HOST, value: '::' }
             - { name: NOTICE_MS, value: '5000' }
             - { name: SEEDS, value: 'new-service-members:7946' }
+            # The memory store loses its data if all pods stop. To keep the data, run `npm install pg`,
+            # and take a postgres:// URL from a secret instead.
+            - { name: STORE, value: memory }
             - { name: KEY_FILE, value: /run/secrets/new-service/cluster.key }
           volumeMounts:
             - { name: key, mountPath: /run/secrets/new-service, readOnly: true }

@@ -20,9 +20,10 @@ import { writeSecret } from './flags/key-files.js'
 
 export const INIT_HELP = `gyre init FOLDER — create a new service from a template
 
-Creates a TypeScript service that runs as several processes. The service includes a ring, graceful
-shutdown, health checks, a simulation test, a Dockerfile, a Kubernetes manifest and an encryption
-key. FOLDER must be a new or empty folder. The service is named after it.`
+Creates a TypeScript service that starts as one process with a SQLite file, and can grow to several
+hosts. The service includes an entity, tests, graceful shutdown, health checks, a Dockerfile, a
+Kubernetes manifest and an encryption key. FOLDER must be a new or empty folder. The service is
+named after it.`
 
 /**
  * Maps placeholder file names in the template to the real names. The template cannot use the real

@@ -6,7 +6,8 @@ import { parseKey } from '../../lib/network/encryption/index.js'
 import { posix } from '../support/systems.js'
 import { FakeTerminal } from './terminal.js'
 
-// The service itself is installed and tested in test/package/install.real.test.ts and projects.test.ts.
+// The service itself is installed and tested in test/package/install.real.test.ts and
+// test/package/new-service.real.test.ts.
 
 /** Creates a minimal gyre package that contains the files that `init` needs. */
 function packageIn(folder: string): string {

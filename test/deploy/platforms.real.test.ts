@@ -36,7 +36,7 @@ interface Model {
 const key = newKey()
 const dir = t.testdir({ key })
 const KEY_FILE = join(dir, 'key')
-for (const name of ['main', 'visits']) {
+for (const name of ['main', 'store', 'visits']) {
   const source = readFileSync(`examples/new-service/src/${name}.ts`, 'utf8')
   const options = { target: ts.ScriptTarget.ES2022, module: ts.ModuleKind.ESNext }
   writeFileSync(join(dir, `${name}.js`), ts.transpile(source, options))
@@ -195,6 +195,7 @@ async function check(t: Test, model: Model): Promise<void> {
     return prints(first, new RegExp(`${id}(","state":"|: \\w+ → )${state}`))
   }
   await t.resolves(reports('alive'), 'the replicas form a cluster')
+  if (!settings[0].args) t.match(first.output, 'kept in the memory store', 'no file is the store')
   for (const port of settings[0].probes ?? []) {
     const probe = ['bash', '--norc', '-c', `: </dev/tcp/${ips[0]}/${port} && echo open`]
     t.equal(await network.run(hosts[1], probe), 'open\n', `port ${port} is reachable`)

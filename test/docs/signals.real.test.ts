@@ -34,9 +34,19 @@ for (const block of BLOCKS.filter(({ savedAs, code }) => savedAs && code.include
   if (block.where.includes('/pm2.md')) continue
   PROGRAMS[`${block.where}, ${block.savedAs}`] = (seed, t) => {
     const code = block.code
-      .replace(/seeds: \[.*\]/, `seeds: ['${seed}']`)
+      .replace(/seeds: (\[.*\]|flags.seed)/, `seeds: ['${seed}']`)
+      .replace(/listen\(\d[^,]*/, 'listen(0')
+      .replace("'data.db'", "'memory'")
       .replace(/bind: .*(?=,)/, "bind: '127.0.0.1:0'")
-    const folder = project(t, { 'package.json': '{"type":"module"}', 'program.mjs': code })
+    const [document] = block.where.split(':')
+    const imported = BLOCKS.filter(({ where, savedAs }) => {
+      return where.startsWith(document) && code.includes(`'./${savedAs}'`)
+    })
+    const folder = project(t, {
+      ...Object.fromEntries(imported.map((other) => [other.savedAs, other.code])),
+      'package.json': '{"type":"module"}',
+      'program.mjs': code,
+    })
     return [`${folder}/program.mjs`]
   }
 }

@@ -26,7 +26,8 @@ if (isSoak)
 
 /** Starts a build of the service, and resolves once the service listens. */
 async function start(t: Test, cwd: string, [program, ...args]: string[], flags: string[]) {
-  const common = ['--port=0', '--page=127.0.0.1:0', `--key-file=${join(project, 'cluster.key')}`]
+  const keyFile = `--key-file=${join(project, 'cluster.key')}`
+  const common = ['--port=0', '--page=127.0.0.1:0', '--store=memory', keyFile]
   const preload = `--require=${resolve('test/package/bundlers/block.cjs')}`
   // PORT and HOSTNAME are for the web server of Next.js.
   const env = { PATH: process.env.PATH, PORT: String(await freePort()), HOSTNAME: '127.0.0.1' }

@@ -156,12 +156,13 @@ t.test(
     const elsewhere = join(dir, 'elsewhere')
     cpSync(shop, elsewhere, { recursive: true })
     t.notMatch(await run(elsewhere, 'npm', 'install'), /warn/)
-    t.match(await run(elsewhere, 'npm', 'test'), /# pass 1\n# fail 0/)
+    t.match(await run(elsewhere, 'npm', 'test'), /# pass 2\n# fail 0/)
     const image = await build(elsewhere)
     const port = await freePort()
+    const [, STORE] = /^ENV STORE=(.*)$/m.exec(readFileSync(join(shop, 'Dockerfile'), 'utf8'))!
     const child = spawn(process.execPath, ['dist/src/main.js'], {
       cwd: image,
-      env: { ...env, PORT: `${port}`, KEY_FILE: join(shop, 'cluster.key') },
+      env: { ...env, STORE, PORT: `${port}`, KEY_FILE: join(shop, 'cluster.key') },
     })
     t.teardown(() => child.kill('SIGKILL'))
     let said = ''

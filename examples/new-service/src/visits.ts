@@ -1,21 +1,27 @@
 import type { Cluster } from 'gyre'
-import { type Entities, Entity, entities } from 'gyre/entities'
+import { type Entities, Entity, type EntityStore, entities } from 'gyre/entities'
+
+const RETENTION_MS = 30 * 86_400_000
 
 /**
  * One user's visits. Any process can call this entity, and gyre runs the call on the process that
- * owns the user. The state is copied to a second process before the call returns, so it survives
- * the crash of any one process.
+ * owns the user. The state is stored before the call returns, so it survives a crash.
  */
-class Visits extends Entity {
+export class Visits extends Entity {
   state = { count: 0 }
 
   /** Records a visit and returns the user's total number of visits. */
   add(): number {
+    this.setAlarm(Date.now() + RETENTION_MS)
     return ++this.state.count
+  }
+
+  /** Forgets a user who has not returned for 30 days. */
+  alarm(): void {
+    this.destroy()
   }
 }
 
-/** To keep the counts when all processes stop, set the `store` option to a database. */
-export function openVisits(cluster: Cluster): Entities<Visits> {
-  return entities(cluster, 'visits', Visits)
+export function openVisits(cluster: Cluster, store?: EntityStore): Entities<Visits> {
+  return entities(cluster, 'visits', Visits, { store })
 }

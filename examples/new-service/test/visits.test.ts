@@ -1,7 +1,16 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { testEntity } from 'gyre/entities'
 import { simulate } from 'gyre/sim'
-import { openVisits } from '../src/visits.js'
+import { Visits, openVisits } from '../src/visits.js'
+
+test('visits are counted until the alarm forgets the user', async () => {
+  const visits = testEntity(Visits)
+  assert.equal(await visits.stub.add(), 1)
+  assert.equal(await visits.stub.add(), 2)
+  await visits.runAlarm()
+  assert.deepEqual(visits.state, { count: 0 })
+})
 
 test('no visits are lost when one process crashes and another leaves', async () => {
   await simulate({ nodes: 3, seed: 1 }, async (world) => {
