@@ -18,7 +18,8 @@ import { Linger } from './linger.js'
 
 // Calls travel between two members in batches. A request carries new calls, and its response
 // carries the outcomes that are ready, including those of earlier requests. A slow call therefore
-// delays other calls only briefly (see `Linger`), and any number of calls needs only about two requests in flight.
+// delays other calls only briefly (see `Linger`), and any number of calls needs only about two
+// requests in flight.
 //
 //     request:  [session id, number of earlier calls without an outcome, first call id, calls]
 //     response: [[call id, outcome], …], or null if the owner does not know the earlier calls
@@ -183,12 +184,12 @@ class ServedSession {
     this.deadlines.add(this.hold)
     const response = new Promise<Uint8Array>((resolve) => (this.resolve = resolve))
     if (this.outcomes.length > 0) this.responseJob.schedule()
-    let unfinished = calls.length
+    const wave = { unsettled: calls.length }
     calls.forEach((call, index) => {
       const settle = (outcome: Outcome): void => {
         this.outcomes.push([firstId + index, outcome])
-        if (--unfinished === 0) this.responseJob.schedule()
-        else this.linger.wait()
+        if (--wave.unsettled === 0) this.responseJob.schedule()
+        else this.linger.wait(wave)
       }
       serve(call, { settle }, from)
     })

@@ -1,32 +1,40 @@
 import type { RingClock } from '../../index.js'
 
 const MAX_LINGER_MS = 10
-/** How long nothing lingers after a wait has reached its limit. */
+/** The least time for which nothing lingers after a wait has reached its limit. */
 const PAUSE_MS = 200
+
+/** The attempts that have travelled together. */
+export interface Wave {
+  /** The number of attempts that have no outcome yet. */
+  unsettled: number
+}
 
 /**
  * Holds back a message while more of its contents are expected, because a message costs far more
  * than a call. A wait that reaches its limit indicates slow methods or a slow store. Waiting then
- * pauses, so that slow calls rarely delay fast ones.
+ * pauses until the slow calls have finished, so that they rarely delay fast ones.
  */
 export class Linger {
   private readonly clock: RingClock
   private readonly send: () => void
   private cancelTimer: (() => void) | undefined
   private resumesAt = -Infinity
+  private slowWave: Wave = { unsettled: 0 }
 
   constructor(clock: RingClock, send: () => void) {
     this.clock = clock
     this.send = send
   }
 
-  /** Calls `send` after a short time at the latest, unless the wait is cancelled. */
-  wait(): void {
+  /** Calls `send` after a short time at the latest, unless the wait for `wave` is cancelled. */
+  wait(wave: Wave): void {
     if (this.cancelTimer !== undefined) return
-    if (this.clock.now() < this.resumesAt) return this.send()
+    if (this.slowWave.unsettled > 0 || this.clock.now() < this.resumesAt) return this.send()
     this.cancelTimer = this.clock.after(MAX_LINGER_MS, () => {
       this.cancelTimer = undefined
       this.resumesAt = this.clock.now() + PAUSE_MS
+      this.slowWave = wave
       this.send()
     })
   }

@@ -26,7 +26,7 @@ import type { Deadlines } from '../calls/deadlines.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
 import type { FinishedCalls } from '../calls/finished-calls.js'
 import { rerunDelayMs } from '../calls/retry-delays.js'
-import { Linger } from '../calls/linger.js'
+import { Linger, type Wave } from '../calls/linger.js'
 
 /** The maximum number of unfinished calls that one member can have for one type. */
 const MAX_CALLS = 100_000
@@ -98,8 +98,8 @@ class OutgoingCall implements SentAttempt {
   ticket: Ticket | undefined = undefined
   /** The member to which the latest attempt was sent. */
   target: Process | undefined = undefined
-  /** The number of the flush that sent the latest attempt. */
-  wave = 0
+  /** The flush that has sent the attempt, while the attempt has no outcome. */
+  wave: Wave | undefined = undefined
   /** The reason for a retry that best explains a timeout, and whether the owner has diagnosed it. */
   reason: string | undefined = undefined
   isDiagnosed = false
@@ -147,9 +147,8 @@ export class EntityClient {
   private readonly sequence = new CallSequence()
   private readonly sessions = new Map<string, CallSession>()
   private readonly queue: OutgoingCall[] = []
-  /** The number of the latest flush, and how many of its attempts have no outcome yet. */
-  private wave = 0
-  private unsettled = 0
+  /** The attempts of the latest flush. */
+  private wave: Wave = { unsettled: 0 }
   private readonly flushJob: CoalescedJob
   private isClosed = false
 
@@ -222,6 +221,7 @@ export class EntityClient {
 
   expire(call: OutgoingCall): void {
     const { timeoutMs } = this.deps.definition
+    this.endAttempt(call)
     this.finish(call)
     this.counters.callsFailed++
     const effect =
@@ -240,9 +240,11 @@ export class EntityClient {
     )
   }
 
-  private endAttempt({ wave }: OutgoingCall): void {
-    if (wave === this.wave && --this.unsettled === 0 && this.linger.cancel())
-      this.flushJob.schedule()
+  private endAttempt(call: OutgoingCall): void {
+    const { wave } = call
+    call.wave = undefined
+    if (wave === undefined || --wave.unsettled > 0) return
+    if (wave === this.wave && this.linger.cancel()) this.flushJob.schedule()
   }
 
   private failAfterCrashes(call: OutgoingCall, cause: string): void {
@@ -318,9 +320,9 @@ export class EntityClient {
   private enqueue(call: OutgoingCall): void {
     this.queue.push(call)
     // The previous flush may be waiting for a nested call.
-    const isLoaded = this.unsettled > 0 && this.size >= MIN_CALLS_TO_LINGER
+    const isLoaded = this.wave.unsettled > 0 && this.size >= MIN_CALLS_TO_LINGER
     if (!isLoaded || call.step !== '' || this.flushJob.isScheduled) this.flushJob.schedule()
-    else this.linger.wait()
+    else this.linger.wait(this.wave)
   }
 
   // A batch mixes the calls of many callers, so it must not run in the async context of the first.
@@ -328,8 +330,7 @@ export class EntityClient {
     const { id, serve } = this.deps
     const calls = this.queue.splice(0, MAX_CALLS_PER_FLUSH)
     this.linger.cancel()
-    this.wave++
-    this.unsettled = 0
+    this.wave = { unsettled: 0 }
     if (this.queue.length > 0) this.flushJob.schedule()
     const now = this.clock.now()
     const batches = new Map<string, OutgoingCall[]>()
@@ -362,7 +363,7 @@ export class EntityClient {
 
   private prepare(call: OutgoingCall, now: number): void {
     call.wave = this.wave
-    this.unsettled++
+    this.wave.unsettled++
     call.leftMs = Math.max(0, call.endsAt - now)
     if (call.crashes?.count) call.flags |= FLAG.crashed
     // A restarted owner can respond before gossip reports it, and would be taken for a survivor.
