@@ -6,6 +6,7 @@ import type { FinishedCalls } from './finished-calls.js'
 /** The highest time that a `Date` can represent. */
 export const MAX_TIME_MS = 8.64e15
 const MAX_KEY_BYTES = 1_024
+const NO_EXTRAS = { finished: undefined, from: undefined, trace: undefined, instance: undefined }
 
 /** The flags of a call. */
 export const FLAG = {
@@ -162,9 +163,10 @@ export function unpackCall(packed: unknown): Call | undefined {
   if (!Array.isArray(packed)) return undefined
   const [key, , args, caller, seq, step, floor, rootFloor, flags, chain, leftMs] = packed
   const startedAt = packed[11] ?? 0
-  const { finished, from, trace, instance } = packed[12] ?? {}
-  const method = Array.isArray(packed[13]) ? packed[13][0] : packed[1]
-  const after = Array.isArray(packed[13]) ? ([packed[13][1], packed[13][2]] as const) : undefined
+  const { finished, from, trace, instance } = packed.at(12) ?? NO_EXTRAS
+  const follows: unknown = packed.at(13)
+  const method = Array.isArray(follows) ? follows[0] : packed[1]
+  const after = Array.isArray(follows) ? ([follows[1], follows[2]] as const) : undefined
   const isValid =
     isKey(key) &&
     [method, caller, step].every(isString) &&
