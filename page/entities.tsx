@@ -127,6 +127,8 @@ function figuresOf(summary: TypeSummary): Parameters<typeof Figures>[0]['figures
     { name: 'undeliveredMessages', text: waiting.toLocaleString() },
     ...(waiting > 0 ? [{ name: 'oldestMessage', text: oldest }] : []),
     ...['runningTasks', 'waitingTasks'].flatMap((name) => unlessZero(name)),
-    ...[...totals, 'tasksFailed', 'conflicts', 'strayErrors'].flatMap((name) => unlessZero(name, ', total')),
+    ...[...totals, 'tasksFailed', 'conflicts', 'strayErrors'].flatMap((name) =>
+      unlessZero(name, ', total'),
+    ),
   ]
 }

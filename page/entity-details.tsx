@@ -173,7 +173,16 @@ function Tasks({ tasks }: { readonly tasks: readonly Task[] }) {
 }
 
 function Contents({ details }: { readonly details: Details }) {
-  const { owner, ownerVersion, version, alarm, outbox, tasks = [], lastErrors, unreadable } = details
+  const {
+    owner,
+    ownerVersion,
+    version,
+    alarm,
+    outbox,
+    tasks = [],
+    lastErrors,
+    unreadable,
+  } = details
   const text = unreadable?.data ?? details.encodedState ?? JSON.stringify(details.state, null, 2)
   const isTooNew = (version ?? 0) > ownerVersion
   const failures = alarm?.failures ? `, after ${alarm.failures} failed attempts` : ''

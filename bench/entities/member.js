@@ -7,8 +7,16 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { loadBuild } from './build.js'
 import { now } from './history.js'
 
-const { joinCluster, Entity, entities, exportEntities, memoryStore, postgresStore, redisStore, sqliteStore } =
-  await loadBuild(process.argv[2])
+const {
+  joinCluster,
+  Entity,
+  entities,
+  exportEntities,
+  memoryStore,
+  postgresStore,
+  redisStore,
+  sqliteStore,
+} = await loadBuild(process.argv[2])
 const require = createRequire(import.meta.url)
 // If the parent has disconnected, this process is about to exit, so a failed send does not matter.
 const send = (message) => process.send(message, () => {})

@@ -144,7 +144,11 @@ export class EntityStatus {
         commitMs,
         alarmLateMs: host.alarmLateMs.view,
       },
-      problems: [...monitor.problems(), ...(tokenCheck?.problems() ?? []), ...this.problemsOf(failing)],
+      problems: [
+        ...monitor.problems(),
+        ...(tokenCheck?.problems() ?? []),
+        ...this.problemsOf(failing),
+      ],
     }
   }
 

@@ -1,12 +1,10 @@
 import { type Entities, Entity } from '../../lib/entities/index.js'
-import type { RunObserver } from './task-journal.js'
 
 /** What a journal needs from its process. */
 export interface JournalEnv {
   readonly journals: Entities<Journal>
   /** Runs a method's body. A `misbehave` fault makes the body slow, hang or throw. */
   disturb<T>(body: () => T): T | Promise<T>
-  readonly runs: RunObserver
 }
 
 export interface JournalState {

@@ -1,5 +1,5 @@
 import { EntityTask, type TaskContext, type TaskOutcome } from '../../lib/entities/index.js'
-import { Journal, type JournalState } from './journal.js'
+import { Journal, type JournalEnv, type JournalState } from './journal.js'
 import { LoggingJournal } from './logging-journal.js'
 
 /** The key of the journal to which the callbacks make their nested calls. */
@@ -28,6 +28,11 @@ export interface RunObserver {
   started(context: TaskContext<TaskJournal>, id: string): () => void
   /** Called whenever a run has slept. */
   resumed(context: TaskContext<TaskJournal>, id: string): void
+}
+
+/** What a task needs from its process. */
+interface TaskEnv extends JournalEnv {
+  readonly runs: RunObserver
 }
 
 /** A journal that also runs tasks, and records everything that happens to them. */
@@ -88,7 +93,8 @@ export class TaskJournal extends LoggingJournal {
 
 /** Continues from the saved progress. The function ignores its signal, and so tests the fencing. */
 async function work(context: TaskContext<TaskJournal>, id: string): Promise<string> {
-  const { self, env, signal, attempt } = context
+  const { self, signal, attempt } = context
+  const env = context.env as TaskEnv
   const run = Math.random()
   const ended = env.runs.started(context, id)
   try {

@@ -83,7 +83,8 @@ export const TASK_PLANTS: readonly Plant[] = [
         return function (name) {
           const outcome = takeOutcome.call(this, name)
           const [task, ...later] = this.before[name]
-          if (task.crashes) this.tasks = { [name]: [{ ...task, run: undefined, crashes: 0 }, ...later] }
+          if (task.crashes)
+            this.tasks = { [name]: [{ ...task, run: undefined, crashes: 0 }, ...later] }
           return outcome
         }
       })

@@ -22,6 +22,7 @@ interface ServerExample {
 }
 
 const SERVERS: Readonly<Record<string, ServerExample>> = {
+  'agent/server.js': { path: '/', socketPath: '/agents/tea' },
   'carts/server.js': { path: '/ann' },
   'editor/server.js': {
     path: '/',
@@ -29,6 +30,7 @@ const SERVERS: Readonly<Record<string, ServerExample>> = {
     args: (t) => ['--dir', t.testdir()],
   },
   'chat/server.js': { path: '/', socketPath: '/rooms/tea' },
+  'compute/server.js': { path: '/100' },
   'files/server.js': { path: '/' },
   'jobs-postgres/worker.js': { path: '/jobs', args: databaseArguments, skip: noPostgres },
   'presence/server.js': { path: '/', socketPath: '/?name=ann' },

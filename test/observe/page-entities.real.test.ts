@@ -124,7 +124,7 @@ t.test('the entities view', { skip }, async (t) => {
       const row = table('Failing keys').getByRole('row').filter({ hasText: cause }).first()
       t.equal(await row.getByRole('cell').first().textContent(), kind, type)
       await button(key, row).click()
-      await table('Errors').getByText(cause).waitFor()
+      await table('Errors').getByText(cause).first().waitFor()
       if (kind === 'record') await details.getByText('{"format":1,"sta', { exact: true }).waitFor()
       if (kind === 'alarm') await details.getByText(/after \d+ failed attempts/).waitFor()
       if (kind === 'task') await table('Tasks').getByText('rendering()').waitFor()

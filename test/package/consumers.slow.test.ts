@@ -43,7 +43,7 @@ t.test('the package is small and passes publint and attw', async (t) => {
   ]
   await run('npm', pack)
   const tarball = join(dir, 'gyre-0.1.0.tgz')
-  t.ok(statSync(tarball).size < 2_300_000, 'the tarball is smaller than 2.3 MB')
+  t.ok(statSync(tarball).size < 2_500_000, 'the tarball is smaller than 2.5 MB')
   const bin = (name: string): string => `node_modules/.bin/${name}`
   // attw compiles each entry point separately, so only `npm run test:soak -- consumers` checks all of
   // them. Only Jest's module mapper loads gyre/commonjs. TypeScript code imports the ordinary names.

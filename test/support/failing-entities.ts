@@ -65,9 +65,14 @@ interface Env {
 
 class Item extends Entity<Env> {
   state = { items: [] as string[] }
-  rendering = new EntityTask(this, 'rendering', () => {}, () => {
-    if (this.env.outages.has('archive')) throw new Error(TASK.cause)
-  })
+  rendering = new EntityTask(
+    this,
+    'rendering',
+    () => {},
+    () => {
+      if (this.env.outages.has('archive')) throw new Error(TASK.cause)
+    },
+  )
 
   render(): void {
     this.rendering.start()

@@ -244,7 +244,12 @@ t.test('mistakes in the use of a task are rejected immediately', async (t) => {
   t.throws(() => new EntityTask(plain, 'job', work, 1 as never), /expected a function/)
   class Careless extends Entity {
     state = 0
-    job = new EntityTask(this, 'job', (_context, _value?: unknown): number => this.state, this.record)
+    job = new EntityTask(
+      this,
+      'job',
+      (_context, _value?: unknown): number => this.state,
+      this.record,
+    )
     twin = this.key === 'twins' && new EntityTask(this, 'job', work)
     eager = this.key === 'eager' && this.job.start()
     record({ error }: { error?: Error | undefined }) {

@@ -15,9 +15,15 @@ function declares(text: string, member: string): boolean {
   return new RegExp(`^ +${before}${member}\\b *[?!]?[:=(<;]`, 'm').test(text)
 }
 
+function baseClassOf(name: string): string | undefined {
+  const pattern = new RegExp(`\\bclass ${name} extends (\\w+)`)
+  return sources.map((text) => pattern.exec(text)?.[1]).find(Boolean)
+}
+
 /** Returns the members that an injected bug uses but that do not exist in lib. */
 function missing(code: string): string[] {
-  const classes = [...code.matchAll(/\breplace\(\s*(\w+)/g)].map(([, name]) => name)
+  const replaced = [...code.matchAll(/\breplace\(\s*(\w+)/g)].map(([, name]) => name)
+  const classes = replaced.flatMap((name) => [name, baseClassOf(name) ?? name])
   const files = sources.filter((text) => {
     return classes.some((name) => new RegExp(`\\bclass ${name}\\b`).test(text))
   })
