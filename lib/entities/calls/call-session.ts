@@ -184,7 +184,7 @@ class ServedSession {
     this.deadlines.add(this.hold)
     const response = new Promise<Uint8Array>((resolve) => (this.resolve = resolve))
     if (this.outcomes.length > 0) this.responseJob.schedule()
-    const wave = { unsettled: calls.length }
+    const wave = { startedAt: now, unsettled: calls.length }
     calls.forEach((call, index) => {
       const settle = (outcome: Outcome): void => {
         this.outcomes.push([firstId + index, outcome])

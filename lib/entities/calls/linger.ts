@@ -1,11 +1,14 @@
 import type { RingClock } from '../../index.js'
 
 const MAX_LINGER_MS = 10
+/** The age from which a wave is known to be slow, so that nothing starts to wait for it. */
+const MAX_WAVE_AGE_MS = 20
 /** The least time for which nothing lingers after a wait has reached its limit. */
 const PAUSE_MS = 200
 
 /** The attempts that have travelled together. */
 export interface Wave {
+  readonly startedAt: number
   /** The number of attempts that have no outcome yet. */
   unsettled: number
 }
@@ -20,7 +23,7 @@ export class Linger {
   private readonly send: () => void
   private cancelTimer: (() => void) | undefined
   private resumesAt = -Infinity
-  private slowWave: Wave = { unsettled: 0 }
+  private slowWave: Wave = { startedAt: 0, unsettled: 0 }
 
   constructor(clock: RingClock, send: () => void) {
     this.clock = clock
@@ -30,7 +33,10 @@ export class Linger {
   /** Calls `send` after a short time at the latest, unless the wait for `wave` is cancelled. */
   wait(wave: Wave): void {
     if (this.cancelTimer !== undefined) return
-    if (this.slowWave.unsettled > 0 || this.clock.now() < this.resumesAt) return this.send()
+    const now = this.clock.now()
+    if (this.slowWave.unsettled === 0 && now - wave.startedAt > MAX_WAVE_AGE_MS)
+      this.slowWave = wave
+    if (this.slowWave.unsettled > 0 || now < this.resumesAt) return this.send()
     this.cancelTimer = this.clock.after(MAX_LINGER_MS, () => {
       this.cancelTimer = undefined
       this.resumesAt = this.clock.now() + PAUSE_MS

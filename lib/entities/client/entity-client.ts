@@ -148,7 +148,7 @@ export class EntityClient {
   private readonly sessions = new Map<string, CallSession>()
   private readonly queue: OutgoingCall[] = []
   /** The attempts of the latest flush. */
-  private wave: Wave = { unsettled: 0 }
+  private wave: Wave = { startedAt: 0, unsettled: 0 }
   private readonly flushJob: CoalescedJob
   private isClosed = false
 
@@ -330,9 +330,9 @@ export class EntityClient {
     const { id, serve } = this.deps
     const calls = this.queue.splice(0, MAX_CALLS_PER_FLUSH)
     this.linger.cancel()
-    this.wave = { unsettled: 0 }
     if (this.queue.length > 0) this.flushJob.schedule()
     const now = this.clock.now()
+    this.wave = { startedAt: now, unsettled: 0 }
     const batches = new Map<string, OutgoingCall[]>()
     for (const call of calls) {
       if (call.isOver) continue
