@@ -16,6 +16,7 @@ import { TokenCheck } from './stores/token-check.js'
 import { type Invoke, stubFactory } from './client/stub-factory.js'
 import { watchStrayErrors } from './host/stray-errors.js'
 import { type Receiver, currentTurn } from './host/turn.js'
+import { inCallersContext } from './host/turn-context.js'
 import { TaskRunner } from './tasks/task-runner.js'
 
 /** How long a leaving member keeps accepting new calls while earlier calls are unfinished. */
@@ -166,7 +167,8 @@ export class EntityType implements Receiver {
   private call(key: string, method: string, args: string[], trace?: string): Promise<unknown> {
     const { client, definition } = this
     const turn = currentTurn()
-    if (turn === undefined) return client.call(key, method, args, undefined, trace)
+    if (turn === undefined)
+      return inCallersContext(client.call(key, method, args, undefined, trace))
     const target = entityName(definition.name, key)
     return turn.nest(target, method, (origin) => client.call(key, method, args, origin, trace))
   }

@@ -24,4 +24,12 @@ export function outsideTurn<T>(work: () => T): T {
   return turns.getStore() === undefined ? work() : turns.run(undefined, work)
 }
 
+/**
+ * Returns a promise that settles in the current async context. If nobody handles its rejection, the
+ * stray error is then attributed to the turn or the task that has made the call.
+ */
+export function inCallersContext<T>(result: Promise<T>): Promise<T> {
+  return turns.getStore() === undefined ? result : result.then((value) => value)
+}
+
 userContext.leave = outsideTurn

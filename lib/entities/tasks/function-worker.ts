@@ -3,7 +3,7 @@ import { OwnerRetryPolicy } from '../../base/owner-retry-policy.js'
 import { FLAG, entityName, isRetry } from '../calls/call.js'
 import { type Failure, errorOf } from '../calls/failure.js'
 import { backgroundDelayMs, rerunDelayMs } from '../calls/retry-delays.js'
-import { outsideTurn } from '../host/turn-context.js'
+import { inCallersContext, outsideTurn } from '../host/turn-context.js'
 import type { EntityRecord } from '../records/entity-record.js'
 import { type StoredOutcome, withOutcome } from '../records/stored-tasks.js'
 import { type TaskFunction, functionOf } from './task-declarations.js'
@@ -66,7 +66,7 @@ export class FunctionWorker extends TaskWorker {
     const run = (this.execution = new TaskRun(host, key, name, title))
     const { signal } = run
     const self = shared.createStub(key, (_, method, values) => {
-      return outsideTurn(() => this.callSelf(signal, method, values))
+      return inCallersContext(outsideTurn(() => this.callSelf(signal, method, values)))
     })
     const broadcast = (data: string | Uint8Array): void => {
       if (run.isActive) output.broadcast(data)
