@@ -212,7 +212,13 @@ const COMMANDS = {
     let store = STORES[system](address)
     if (workload === 'rows') {
       const inner = store ?? memoryStore()
-      store = { ...inner, open: (context) => (table = inner.open(context)) }
+      const open = (context) => {
+        const opened = inner.open(context)
+        // gyre opens further tables later, for the pages of logs and for comparing the stores.
+        table ??= opened
+        return opened
+      }
+      store = { ...inner, open }
     }
     handle = entities(cluster, type, CLASSES[workload] ?? Log, { store })
     ring = handle.ring
