@@ -124,7 +124,11 @@ const options = {
     'MethodName',
     'EnvOf',
     'NameIfJson',
+    'TaskStub',
+    'NotInferred',
   ],
+  // A comment that the Socket.IO adapter inherits from Node.js has this link.
+  externalSymbolLinkMappings: { '@types/node': { 'EventEmitter.defaultMaxListeners': '#' } },
 }
 writeFileSync(join(pages, 'typedoc.json'), JSON.stringify(options))
 runTool('typedoc', 'bin/typedoc', '--options', join(pages, 'typedoc.json'))
