@@ -370,6 +370,8 @@ t.test('each fault of an entity fires one alert, which names its type', { skip }
       await shop.run(count === 1 ? 55_000 : 80_000, firing.slice(0, count))
       await failing.call()
     }
+    // The next scrape has the time of the last check, and must not see the repairs.
+    await shop.run(10_000)
     const { types } = failing
     await types[record.type].repair(record.key, { action: 'delete' })
     await types[alarm.type].repair(alarm.key, { action: 'cancel', target: 'alarm' })

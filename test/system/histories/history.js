@@ -35,6 +35,9 @@ const NOT_HANDLED_CODES = ['UNREACHABLE', 'UNOWNED', 'BUSY', 'UNKNOWN_MEMBER', '
 const START_MS = 60_000
 /** Maximum time after the last fault until every list must be writable again. */
 const SETTLED_MS = 40_000
+/** Faults can block the clients for most of a short run, which then continues until this many writes. */
+const MIN_CONFIRMED = 160
+const MAX_EXTENSION_MS = 120_000
 
 /** A seeded random number generator (mulberry32). */
 class SeededRandom {
@@ -350,7 +353,11 @@ export async function runHistory(owner, { seconds, seed, careless = false }) {
   }
   const endAt = performance.now() + 1_000 * seconds
   const kinds = []
-  while (performance.now() < endAt) {
+  const lacksWrites = () => {
+    const confirmed = [...writes.values()].filter(({ end }) => end === 'confirmed')
+    return confirmed.length < MIN_CONFIRMED && performance.now() < endAt + MAX_EXTENSION_MS
+  }
+  while (performance.now() < endAt || lacksWrites()) {
     if (kinds.length === 0) kinds.push(...random.shuffled(Object.keys(FAULTS)))
     const kind = kinds.pop()
     if (!under.has(kind)) {
