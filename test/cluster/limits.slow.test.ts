@@ -1,6 +1,7 @@
+import { rejects } from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { type Entities, Entity, entities } from '../../lib/entities/index.js'
+import { type Entities, Entity, EntityLog, EntityTask, entities } from '../../lib/entities/index.js'
 import type { Cluster, ClusterOptions, GyreError } from '../../lib/index.js'
 import { simulate, type SimulatedWorld } from '../../sim/index.js'
 
@@ -20,8 +21,23 @@ const jsonText = (bytes: number): string => 'x'.repeat(bytes - 2)
 const list = <T>(length: number, item: (i: number) => T): T[] =>
   Array.from({ length }, (_, i) => item(i))
 
+/** Receives the error of the latest task when the task has ended. */
+let taskEnded = (_error: Error | undefined): void => {}
+const produce = (_context: unknown, bytes: number, _padding?: string): string => jsonText(bytes)
+
 class Probe extends Entity<{ probes: () => Entities<Probe> }> {
   state = ''
+  log = new EntityLog(this, 'log')
+  task = new EntityTask(this, 'task', produce, ({ error }) => taskEnded(error))
+  start(resultBytes: number, argumentBytes = 100) {
+    this.task.start(resultBytes, jsonText(argumentBytes - String(resultBytes).length))
+  }
+  append(bytes: number) {
+    this.log.append(jsonText(bytes - 3))
+  }
+  openLogs(count: number) {
+    for (let i = 0; i < count; i++) new EntityLog(this, `log-${i}`).append(i)
+  }
   accept(_value?: unknown) {}
   store(bytes: number) {
     this.state = jsonText(bytes)
@@ -150,10 +166,21 @@ const CHECKS: Record<string, Check> = {
   'State of an entity': onEntities((size, probes) => probes.get('a').store(size)),
   'Arguments of a call': onEntities((size, probes) => probes.get('a').accept(jsonText(size))),
   'Result of a call': onEntities((size, probes) => probes.get('a').produce(size)),
+  'Arguments or result of a task': onEntities(async (size, probes) => {
+    const ended = new Promise<Error | undefined>((resolve) => (taskEnded = resolve))
+    await probes.get('a').start(size)
+    const resultError = await ended
+    const started = probes.get('a').start(2, size)
+    if (resultError === undefined) return started
+    await rejects(started, { code: (resultError as GyreError).code })
+    throw resultError
+  }),
   'Nesting depth of a value': onEntities((size, probes) => {
     return probes.get('a').accept(JSON.parse('['.repeat(size) + ']'.repeat(size)))
   }),
   'Messages that one turn sends': onEntities((size, probes) => probes.get('a').fanOut(size)),
+  'Entries that one turn appends': onEntities((size, probes) => probes.get('a').append(size)),
+  'Logs of an entity': onEntities((size, probes) => probes.get('a').openLogs(size)),
   'Depth of nested calls': onEntities((size, probes) => probes.get('a').nest(size)),
 }
 

@@ -12,6 +12,7 @@ import { FakeTerminal } from '../../cli/terminal.js'
 import { noPostgres, startPostgres } from '../../support/postgres.js'
 import { cluster } from '../../support/real-cluster.js'
 import { until } from '../../support/until.js'
+import { NoteStore, numbers, openNotes } from '../logs/notebooks.js'
 
 const FIXTURE = 'test/fixtures/entity-backup-1.jsonl'
 const TOKEN = 'a token of sixteen characters'
@@ -182,4 +183,18 @@ t.test('entities move from memory to PostgreSQL', { skip: noPostgres }, async (t
     await pool.end()
     await server.stop()
   }
+})
+
+t.test('the commands transfer the pages of logs', async (t) => {
+  const folder = t.testdir()
+  const [[source], [target]] = [await cluster(t, 1), await cluster(t, 1)]
+  const store = new NoteStore()
+  const [from, to] = [openNotes(source, { store }), openNotes(target, { store: new NoteStore() })]
+  const file = pathTo(folder, 'notes.jsonl')
+  await from.get('a').fill(0, 9)
+  await until(() => store.log('a').to === 3)
+  t.match(await (await commandFor(t, source, folder)).gyre(['export', 'notes', file]), /^0 /)
+  t.match(readFileSync(file, 'utf8'), '"entries"')
+  t.match(await (await commandFor(t, target, folder)).gyre(['import', file]), /^0 imported 1 /)
+  t.same(await to.get('a').labels(), numbers(0, 9))
 })

@@ -31,6 +31,10 @@ t.test('an export contains the logs, and has version 2 only if there are any', a
   await run(source.notes, 'plain', (one) => (one.state.title = 'plain'))
   await exportEntities(source.cluster, 'notes', file)
   t.equal(linesOf(file)[0].version, 1)
+  const before = source.store.rows('notes').get('plain')
+  const service = backupServiceOf(source.cluster, 'notes')
+  await service.write({ entities: [{ key: 'plain', data: before!.data }], mode: 'wake' })
+  t.equal(source.store.rows('notes').get('plain'), before, 'an entity without work is not woken')
 
   for (const from of [0, 200]) await source.notes.get('long').fill(from, from + 200)
   await run(source.notes, 'long', (one) => {
