@@ -410,8 +410,10 @@ t.test('a failing alarm is rolled back and retried with backoff', async (t) => {
       return count === 3 ? never() : undefined
     }
     await nodes.get('a').schedule(0)
-    await world.sleep(9_000)
-    t.same([times, await nodes.get('a').read()], [[0, 1, 3, 7], ['alarm']])
+    await world.sleep(10_000)
+    // The jitter adds up to a quarter to the delays of 1, 2 and 4 seconds.
+    t.match(times.join(), /^0,1,3,[78]$/)
+    t.same(await nodes.get('a').read(), ['alarm'])
     t.match(members.faults, [{ message: /will be retried: not yet/ }, {}, { code: 'DEADLINE' }])
   })
 })
