@@ -5,7 +5,7 @@ import { shippedScenarios, EXPERIMENTS } from '../../sim/index.js'
 import { SHIPPED_SIMULATIONS } from '../../sim/runs/shipped-simulations.js'
 import { FakeTerminal } from '../cli/terminal.js'
 import { project, run as compile, TSC } from '../package/consumers/project.js'
-import { BLOCKS, DOCUMENTS } from './blocks.js'
+import { type Block, BLOCKS, DOCUMENTS } from './blocks.js'
 import { runBlock } from './run-block.js'
 
 // Checks that the code in the documentation works. Each code block is compiled against the built
@@ -32,9 +32,19 @@ const READERS = /error TS(2304|2552|18004|7016|2307)/
  */
 const MISSING = /error TS(2339|2551|2554|2305|2724|2353)/
 
+/** Redirects the imports of files that the reader has saved to the blocks of the same page. */
+function withBlockImports({ code, where }: Block): string {
+  const page = where.split(':')[0]
+  return code.replaceAll(/from '\.\/([\w.]+)'/g, (original, name) => {
+    const at = BLOCKS.findIndex((one) => one.savedAs === name && one.where.startsWith(page))
+    return at < 0 ? original : `from './block-${at}.js'`
+  })
+}
+
 t.test('every code block in the documentation compiles', async (t) => {
-  const files = BLOCKS.map(({ code, isTyped }, at) => {
-    return [`block-${at}.${isTyped ? 'ts' : 'js'}`, `${code}\nexport {}\n`] as const
+  const files = BLOCKS.map((block, at) => {
+    const code = withBlockImports(block)
+    return [`block-${at}.${block.isTyped ? 'ts' : 'js'}`, `${code}\nexport {}\n`] as const
   })
   const own = { 'package.json': '{"type":"module"}', 'globals.d.ts': GLOBALS }
   const cwd = project(t, { ...own, ...Object.fromEntries(files) })
