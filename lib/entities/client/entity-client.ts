@@ -319,9 +319,10 @@ export class EntityClient {
    */
   private enqueue(call: OutgoingCall): void {
     this.queue.push(call)
-    // The previous flush may be waiting for a nested call.
+    // The previous flush may be waiting for a nested call, and an outbox forms its own batches.
+    const isUrgent = call.step !== '' || (call.flags & FLAG.message) !== 0
     const isLoaded = this.wave.unsettled > 0 && this.size >= MIN_CALLS_TO_LINGER
-    if (!isLoaded || call.step !== '' || this.flushJob.isScheduled) this.flushJob.schedule()
+    if (!isLoaded || isUrgent || this.flushJob.isScheduled) this.flushJob.schedule()
     else this.linger.wait(this.wave)
   }
 
