@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { createRequire } from 'node:module'
 import { until } from '../../test/support/until.js'
-import { median } from '../report.js'
+import { median, sleep } from '../report.js'
 import { loadBuild } from './build.js'
 import { descendantCpuMs } from './costs.js'
 import { withServers } from './servers.js'
@@ -13,6 +13,8 @@ const ENTRY_BYTES = 200
 /** The number of entries that one call appends while a log is being filled. */
 const FILL_ENTRIES = 2_000
 const READ_ENTRIES = 50
+/** The time without a write after which the background work is assumed to have finished. */
+const QUIET_MS = 200
 
 /** Returns a store, and a function that closes its connections. */
 function connect(gyre, { system, address }) {
@@ -65,10 +67,12 @@ function defineRoom({ Entity, EntityLog }) {
   }
 }
 
-async function fill(room, bytes) {
+/** Also waits for the pages, whose writes would otherwise be added to the costs of the next trial. */
+async function fill(room, counts, bytes) {
   for (let left = bytes / ENTRY_BYTES; left > 0; left -= FILL_ENTRIES) {
     await room.append(Math.min(left, FILL_ENTRIES))
   }
+  for (let written; written !== counts.bytes; await sleep(QUIET_MS)) written = counts.bytes
 }
 
 /** Returns the average costs of an operation. The CPU time includes that of the database. */
@@ -97,6 +101,13 @@ async function measureRoom(room, counts, appends) {
   }
 }
 
+/** Whether both members own slots, and no slot is moving. Their shares need not be equal. */
+function isStable(cluster) {
+  const [{ settled, unowned, moving, shares }] = cluster.status().rings
+  const owners = shares.filter(({ owned }) => owned > 0).length
+  return cluster.readiness().ready && settled && unowned + moving === 0 && owners === 2
+}
+
 async function measureStore(gyre, server, { logBytes, logAppends, rounds }) {
   const [store, disconnect] = connect(gyre, server)
   const counts = { bytes: 0, loads: 0 }
@@ -106,14 +117,14 @@ async function measureStore(gyre, server, { logBytes, logAppends, rounds }) {
     clusters.push(await gyre.joinCluster({ bind: '127.0.0.1:0', seeds }))
     const options = { store: counting(store, counts), ring: { slots: 16 } }
     const types = clusters.map((one) => gyre.entities(one, 'rooms', defineRoom(gyre), options))
-    await until(() => types.every(({ ring }) => ring.owned.length === 8))
-    await until(() => clusters.every((cluster) => cluster.readiness().ready))
-    const roomOf = (key) => types.find(({ ring }) => ring.owns(key)).get(key)
-    await fill(roomOf('long'), logBytes)
+    await until(() => clusters.every(isStable))
+    // `ring.owns` would be false for a moment after the process has been short of CPU time.
+    const roomOf = (key) => types.find(({ ring }) => ring.owned.includes(ring.slotOf(key))).get(key)
+    await fill(roomOf('long'), counts, logBytes)
     const trials = { short: [], long: [] }
     // The first round is a warm-up. Each round has a new short log, because the appends lengthen it.
     for (let round = 0; round <= rounds; round++) {
-      await fill(roomOf(`short-${round}`), SHORT_BYTES)
+      await fill(roomOf(`short-${round}`), counts, SHORT_BYTES)
       trials.short.push(await measureRoom(roomOf(`short-${round}`), counts, logAppends))
       trials.long.push(await measureRoom(roomOf('long'), counts, logAppends))
     }
