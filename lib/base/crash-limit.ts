@@ -66,6 +66,11 @@ export class CrashLimit {
   allows(next: Process, peers: Peers): boolean {
     return !this.isReached(peers) || this.suspects.some((suspect) => isSame(suspect, next))
   }
+
+  /** Returns the suspect from which the key has moved on to `next`, if there is one. */
+  predecessorOf(next: Process): Process | undefined {
+    return this.suspects.some((suspect) => isSame(suspect, next)) ? undefined : this.suspects[0]
+  }
 }
 
 function isSame(one: Process, other: Process): boolean {

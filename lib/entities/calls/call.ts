@@ -1,3 +1,4 @@
+import type { Process } from '../../base/crash-limit.js'
 import { GyreError, type GyreErrorCode } from '../../base/error.js'
 import { formatValue } from '../../base/option-validation.js'
 import { type Failure, isFailure } from './failure.js'
@@ -69,6 +70,8 @@ export interface Retry {
   readonly isLasting?: boolean | undefined
   /** Whether a nested call has reached its `CrashLimit`, so that the caller must not retry. */
   readonly hasCrashed?: boolean | undefined
+  /** An owner that has died or hung during a nested call, and counts towards the caller's limit. */
+  readonly lost?: Process | undefined
   /** Whether the response comes from another process instance than the attempt has named. */
   readonly hasRestarted?: boolean | undefined
   /** The member that is believed to own the key. */
@@ -110,6 +113,16 @@ export class EarlyStartError extends Error {
   constructor(startedAt: number) {
     super('the nested call must be sent again')
     this.startedAt = startedAt
+  }
+}
+
+/** Returns a nested call to its turn, which must have a crash counted before the call is retried. */
+export class OwnerLostError extends Error {
+  readonly lost: Process
+
+  constructor({ id, instance }: Process) {
+    super(`member "${id}" died or hung during a nested call`)
+    this.lost = { id, instance }
   }
 }
 
@@ -203,9 +216,9 @@ export function unpackCall(packed: unknown): Call | undefined {
 export function isOutcome(value: unknown): value is Outcome {
   if (isString(value)) return true
   if (typeof value !== 'object' || value === null) return false
-  const { startedAt = 0 } = value as Partial<Retry>
-  if ('retry' in value) return isString(value.retry) && isTime(startedAt)
-  return isFailure(value)
+  if (!('retry' in value)) return isFailure(value)
+  const { retry, startedAt = 0, lost } = value as Retry
+  return isString(retry) && isTime(startedAt) && (lost === undefined || isString(lost?.id))
 }
 
 function isTime(value: unknown): boolean {

@@ -9,6 +9,7 @@ import {
   EarlyStartError,
   FLAG,
   type Outcome,
+  OwnerLostError,
   type Retry,
   entityName,
   isRetry,
@@ -56,6 +57,8 @@ export interface CallOrigin extends Pick<
   readonly endsAt: number
   /** The crashes that have occurred during earlier attempts. */
   readonly crashes?: CrashLimit | undefined
+  /** Whether the work that contains this nested call is repeated, and has not counted a crash yet. */
+  readonly reportsCrash?: boolean | undefined
   /** Returns false once a message need not be retried any longer. */
   readonly isWanted?: (() => boolean) | undefined
 }
@@ -90,6 +93,7 @@ class OutgoingCall implements SentAttempt {
   instance: string | undefined = undefined
   after: Call['after'] = undefined
   crashes: CrashLimit | undefined = undefined
+  reportsCrash: boolean | undefined = undefined
   isWanted: (() => boolean) | undefined = undefined
   endsAt = 0
   position = 0
@@ -272,8 +276,9 @@ export class EntityClient {
   }
 
   private retry(call: OutgoingCall, outcome: Retry, isFromOwner: boolean): void {
-    const { owner, mayHaveRun, startedAt } = outcome
+    const { owner, mayHaveRun, startedAt, lost } = outcome
     if (outcome.hasCrashed) return this.failAfterCrashes(call, outcome.retry)
+    if (lost !== undefined) (call.crashes ??= new CrashLimit()).lost(lost)
     if (call.after !== undefined || call.isWanted?.() === false) {
       this.finish(call)
       return call.resolve(false)
@@ -358,8 +363,22 @@ export class EntityClient {
       const advice = 'check whether the method exhausts the memory, loops forever or exits'
       const cause = `two owners died or hung while it was in flight (including ${crashes.names})`
       this.failAfterCrashes(call, `${cause}; ${advice}`)
-    } else return target.id
+    } else if (!call.reportsCrash || !this.reportCrash(call, target)) return target.id
     return undefined
+  }
+
+  /**
+   * Returns a nested call to its turn if the next attempt could erase the count of a crash, by ending
+   * this member. If this member survives, the turn's receipt stops the retries of all outer calls.
+   * Durable work gets no such receipt, so it reports the crash wherever the next attempt runs.
+   */
+  private reportCrash(call: OutgoingCall, target: Process): boolean {
+    const lost = call.crashes?.predecessorOf(target)
+    const isAtRisk = target.id === this.deps.id || (call.flags & FLAG.durable) !== 0
+    if (lost === undefined || !isAtRisk) return false
+    this.finish(call)
+    call.reject(new OwnerLostError(lost))
+    return true
   }
 
   private prepare(call: OutgoingCall, now: number): void {

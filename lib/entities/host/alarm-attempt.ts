@@ -24,7 +24,7 @@ export function kindOf({ at, attempts, failures }: Alarm, wallMs: number): Alarm
  */
 export class AlarmAttempt {
   readonly record: EntityRecord
-  readonly isCounted: boolean
+  isCounted: boolean
   /** Whether the attempt is waiting for the store to confirm its record. */
   isHeld = false
   private readonly host: LaneHost
@@ -52,10 +52,13 @@ export class AlarmAttempt {
 
   /**
    * Stores an identity in the alarm before its first nested call. If the alarm is repeated after a
-   * crash, its nested calls then find their receipts.
+   * crash, its nested calls then find their receipts. If one of them has lost its owner, the attempt
+   * is counted from now on.
    */
-  identify(): Identity {
+  identify(hasCrashed: boolean): Identity {
     const { record } = this
+    if (hasCrashed) this.expectCrash(record.alarm as Alarm)
+    this.isCounted ||= hasCrashed
     let alarm = record.alarm as Alarm
     if (alarm.caller === undefined) {
       const { caller, seq } = (this.ticket = this.host.sequence.take(''))

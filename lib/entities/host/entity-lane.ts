@@ -120,10 +120,11 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     host.idle(this.entity, this.record)
   }
 
-  async beforeNestedCall(): Promise<Identity> {
+  async beforeNestedCall(hasCrashed: boolean): Promise<Identity> {
     const { job, record } = this.running as NonNullable<EntityLane['running']>
     const { alarm, tasks } = record
-    const identity = this.alarm?.identify() ?? job.call.task?.identify?.(record) ?? job.call
+    const identity =
+      this.alarm?.identify(hasCrashed) ?? job.call.task?.identify?.(record, hasCrashed) ?? job.call
     this.isDirty ||= record === this.record && (record.alarm !== alarm || record.tasks !== tasks)
     const outcome = await new Promise<Outcome>((resolve) => {
       this.release({ outcome: '', resolve }, record)

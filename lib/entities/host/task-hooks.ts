@@ -20,7 +20,7 @@ export interface TaskCall extends Call {
     /** Runs in place of a method. */
     readonly body?: (this: Entity) => unknown
     /** Returns the identity of the nested calls, and may store it in `record.tasks`. */
-    readonly identify?: (record: EntityRecord) => Identity
+    readonly identify?: (record: EntityRecord, hasCrashed: boolean) => Identity
   }
 }
 

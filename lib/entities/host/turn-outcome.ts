@@ -9,7 +9,7 @@ export function outcomeOf(turn: Turn, record: EntityRecord, isLeaving: () => boo
   const { call, messages, abandonment } = turn
   const isDurable = (call.flags & FLAG.durable) !== 0
   const isMessage = isDurable && (call.flags & FLAG.message) !== 0
-  if (abandonment !== undefined) return { retry: abandonment, mayHaveRun: true }
+  if (abandonment !== undefined) return { retry: abandonment, mayHaveRun: true, lost: turn.lost }
   // The next owner can finish the nested call, so even a method that handled the error is repeated.
   if (turn.isInterrupted && isLeaving()) {
     return { retry: 'the owner left during a nested call', mayHaveRun: true }

@@ -1,11 +1,12 @@
 import { createHash } from 'node:crypto'
-import { CrashLimit } from '../../base/crash-limit.js'
+import { CrashLimit, type Process } from '../../base/crash-limit.js'
 import { GyreError, badOption } from '../../base/error.js'
 import { formatValue } from '../../base/option-validation.js'
 import {
   EarlyStartError,
   FLAG,
   MAX_TIME_MS,
+  OwnerLostError,
   checkKey,
   entityName,
   isCrashError,
@@ -63,8 +64,11 @@ export interface TurnOwner {
   readonly reporter: TurnReporter
   readonly tracing: TurnTracing | undefined
   readonly tasks: TaskService
-  /** Resolves once the state on which the turn is based is committed and known to be current. */
-  beforeNestedCall(): Promise<Identity>
+  /**
+   * Resolves once the state on which the turn is based is committed and known to be current. With
+   * `hasCrashed`, an alarm or a callback also commits that it may have caused a crash.
+   */
+  beforeNestedCall(hasCrashed: boolean): Promise<Identity>
   /** Called once when a turn has ended for which `run` returned false. */
   turnEnded(turn: Turn): void
 }
@@ -93,6 +97,8 @@ export class Turn implements TurnContext, TurnScope {
   steps: Map<string, number> | undefined
   /** Why the turn was given up before it ended, if it was. */
   abandonment: string | undefined
+  /** The owner whose crash the caller must count, if that is why the turn was given up. */
+  lost: Process | undefined
   hasTimedOut = false
   /** Whether the method could not be started, or one of its nested calls had no outcome. */
   isHindered = false
@@ -293,8 +299,12 @@ export class Turn implements TurnContext, TurnScope {
   private async sendNested(
     send: (origin: CallOrigin) => Promise<unknown>,
     origin: Pick<CallOrigin, 'step' | 'chain' | 'startedAt'>,
+    hasCrashed = false,
   ): Promise<unknown> {
-    const { caller, seq, rootFloor, flags, finished } = await this.owner.beforeNestedCall()
+    const identity = await this.owner.beforeNestedCall(hasCrashed)
+    const { caller, seq, rootFloor, flags, finished } = identity
+    // Nothing repeats the event of a socket or a task's call to `self` once this member has died.
+    const isRepeatable = (flags & FLAG.durable) !== 0 || !(flags & FLAG.message || this.call.task)
     try {
       return await send({
         ...origin,
@@ -304,6 +314,7 @@ export class Turn implements TurnContext, TurnScope {
         rootFloor,
         finished,
         crashes: flags & FLAG.crashed ? new CrashLimit(1) : undefined,
+        reportsCrash: isRepeatable && !(flags & FLAG.crashed),
         flags: FLAG.repeated | (flags & (FLAG.durable | FLAG.inDoubt)),
         endsAt: this.endsAt,
       })
@@ -311,6 +322,13 @@ export class Turn implements TurnContext, TurnScope {
       // If this member was paused, another member may have finished the turn, and the check then fails.
       if (error instanceof EarlyStartError && !this.hasEnded) {
         return this.sendNested(send, { ...origin, startedAt: error.startedAt })
+      }
+      if (error instanceof OwnerLostError) {
+        // An alarm or a callback has its identity and its count in the record, and can continue.
+        if (identity !== this.call && !this.hasEnded) return this.sendNested(send, origin, true)
+        this.lost = error.lost
+        this.interrupt(error.message)
+        throw this.cancellation
       }
       if (!isUnfinishedCallError(error)) throw error
       this.isHindered = true

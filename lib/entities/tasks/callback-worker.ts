@@ -25,10 +25,11 @@ export class CallbackWorker extends TaskWorker {
       for (;;) {
         await this.waitUntilDue()
         await this.claim(() => ({}))
+        const { crashes = 0 } = this.task
         const outcome = await this.attempt()
         if (typeof outcome === 'string') return this.finishTicket()
         if (isRetry(outcome) && !outcome.mayHaveRun) await this.sleep(REFUSAL_DELAY_MS)
-        else await this.postpone(outcome)
+        else await this.postpone(outcome, crashes)
       }
     } finally {
       // The next owner may repeat the nested calls.
@@ -40,7 +41,7 @@ export class CallbackWorker extends TaskWorker {
     const { name, host } = this
     const task: TaskCall['task'] = {
       prepare: (record) => this.refuseIfStale(record),
-      identify: (record) => this.identify(record),
+      identify: (record, hasCrashed) => this.identify(record, hasCrashed),
       // The callback's own result is ignored, so it need not be a storable value.
       async body(this: Entity) {
         const outcome = turnOf(this).part(TurnTasks).takeOutcome(name)
@@ -56,8 +57,9 @@ export class CallbackWorker extends TaskWorker {
   }
 
   /** Stores an identity before the first nested call, so that a repeated turn finds the receipts. */
-  private identify(record: EntityRecord): Identity {
+  private identify(record: EntityRecord, hasCrashed: boolean): Identity {
     let identity!: Identity
+    if (hasCrashed) this.changeIn(record, (task) => ({ ...task, crashes: 1 }))
     this.changeIn(record, (task) => {
       if (task.caller === undefined) this.ticket ??= this.host.sequence.take('')
       const { caller, seq } = (task.caller === undefined ? this.ticket : task) as Ticket
@@ -70,11 +72,11 @@ export class CallbackWorker extends TaskWorker {
   }
 
   /** Unless the callback itself has thrown, the retry finds the receipts of the nested calls. */
-  private async postpone(outcome: Failure | Retry): Promise<void> {
+  private async postpone(outcome: Failure | Retry, earlierCrashes: number): Promise<void> {
     this.dismissed.throwIfAborted()
     const hasThrown = !isRetry(outcome)
     const failures = (this.task.failures ?? 0) + 1
-    const crashes = !hasThrown && outcome.hasCrashed ? (this.task.crashes ?? 0) + 1 : undefined
+    const crashes = !hasThrown && outcome.hasCrashed ? earlierCrashes + 1 : undefined
     const delayMs = crashes ? crashDelayMs(crashes) : backgroundDelayMs(failures)
     const retryAt = this.host.wallMs() + delayMs
     const cause = hasThrown ? errorOf(outcome) : outcome.retry

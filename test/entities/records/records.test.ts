@@ -123,13 +123,14 @@ t.test('malformed requests and responses are counted, and change nothing', async
       '[[0,7]]',
       '[[0,{"retry":1}]]',
       '[[0,{"retry":"","startedAt":-1}]]',
+      '[[0,{"retry":"","lost":null}]]',
       '[[0,{"name":"Error"}]]',
       'null',
       '[[9,""],[0,"42"]]',
     ]
     counters[1].ring.peers.handle('entity-calls', () => Buffer.from(responses.shift()!))
     t.equal(await counters[0].get(key).add(), 42)
-    t.equal(members.clusters[0].stats.messagesMalformed, 6)
+    t.equal(members.clusters[0].stats.messagesMalformed, 7)
   })
 })
 
