@@ -82,7 +82,7 @@ The trial with a million entities kills and replaces one member, and then also r
 
 In the listing trial, one member reads all keys with \`keys()\`. The blocks and the heap growth are the largest on any member. The heap is measured after a garbage collection at each quarter of the listing.
 
-The trials with logs append 1,000 entries of 200 random bytes, one per call, on the owner. Both members share one process, and the CPU time includes the database. The written bytes are those of the records and pages that the store receives. Each result is the median of 3 trials, in which the two logs take turns. To include SQLite, add it to \`stores\` and use a Node.js that has \`node:sqlite\`.`,
+The trials with logs append 1,000 entries of 200 random bytes, one per call, on the owner. Both members share one process, and the CPU time includes the database. The written bytes are those of the records and pages that the store receives. Each result is the median of 7 trials, in which the two logs take turns. To include SQLite, add it to \`stores\` and use a Node.js that has \`node:sqlite\`.`,
   },
   stopped: {
     heading: 'Paused processes',

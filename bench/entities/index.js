@@ -272,6 +272,7 @@ const DEFAULTS = {
   taskRounds: 1_000,
   logBytes: 100_000_000,
   logAppends: 1_000,
+  logRounds: 7,
 }
 
 /** Whether a result, or any result within it, counts a violation of the guarantees. */

@@ -13,6 +13,8 @@ const ENTRY_BYTES = 200
 /** The number of entries that one call appends while a log is being filled. */
 const FILL_ENTRIES = 2_000
 const READ_ENTRIES = 50
+/** Both logs are filled with whole pages, so that their newest entries span equally many pages. */
+const PAGE_ENTRIES = 40
 /** The time without a write after which the background work is assumed to have finished. */
 const QUIET_MS = 200
 
@@ -69,7 +71,8 @@ function defineRoom({ Entity, EntityLog }) {
 
 /** Also waits for the pages, whose writes would otherwise be added to the costs of the next trial. */
 async function fill(room, counts, bytes) {
-  for (let left = bytes / ENTRY_BYTES; left > 0; left -= FILL_ENTRIES) {
+  const entries = PAGE_ENTRIES * Math.floor(bytes / ENTRY_BYTES / PAGE_ENTRIES)
+  for (let left = entries; left > 0; left -= FILL_ENTRIES) {
     await room.append(Math.min(left, FILL_ENTRIES))
   }
   for (let written; written !== counts.bytes; await sleep(QUIET_MS)) written = counts.bytes
@@ -108,7 +111,7 @@ function isStable(cluster) {
   return cluster.readiness().ready && settled && unowned + moving === 0 && owners === 2
 }
 
-async function measureStore(gyre, server, { logBytes, logAppends, rounds }) {
+async function measureStore(gyre, server, { logBytes, logAppends, logRounds }) {
   const [store, disconnect] = connect(gyre, server)
   const counts = { bytes: 0, loads: 0 }
   const clusters = [await gyre.joinCluster({ bind: '127.0.0.1:0' })]
@@ -123,7 +126,7 @@ async function measureStore(gyre, server, { logBytes, logAppends, rounds }) {
     await fill(roomOf('long'), counts, logBytes)
     const trials = { short: [], long: [] }
     // The first round is a warm-up. Each round has a new short log, because the appends lengthen it.
-    for (let round = 0; round <= rounds; round++) {
+    for (let round = 0; round <= logRounds; round++) {
       await fill(roomOf(`short-${round}`), counts, SHORT_BYTES)
       trials.short.push(await measureRoom(roomOf(`short-${round}`), counts, logAppends))
       trials.long.push(await measureRoom(roomOf('long'), counts, logAppends))

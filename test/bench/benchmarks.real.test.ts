@@ -55,12 +55,10 @@ t.test('the results are printed as tables', { timeout: 300_000 }, async (t) => {
 })
 
 t.test('the benchmark of logs runs, and an append writes no more to a long log', async (t) => {
-  // The appends fill two pages, so the result does not depend on the size of the first tail.
-  const settings = ['parts=logs', 'stores=memory', 'logAppends=80', 'logBytes=1000000']
-  const { entities } = await resultsOf('entities', ...settings.map((one) => `--set=${one}`))
+  const { entities } = await resultsOf('entities', '--set=parts=logs', '--set=stores=memory')
   const [short, long] = entities.logs.memory
   t.ok(long.appendBytes > 0 && long.appendBytes <= 1.5 * short.appendBytes)
-  t.ok(long.oldestLoads <= short.oldestLoads && long.appendMicros > 0)
+  t.same([long.newestLoads, long.oldestLoads], [short.newestLoads, short.oldestLoads])
 })
 
 if (isSoak) {
