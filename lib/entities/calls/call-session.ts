@@ -48,6 +48,16 @@ export interface SentAttempt extends Call, Attempt {
   interrupt(retry: Retry, isLost: boolean): void
 }
 
+/** The consecutive ids of the attempts that one request carries. */
+interface Request {
+  readonly firstId: number
+  readonly length: number
+}
+
+function idsOf({ firstId, length }: Request): number[] {
+  return Array.from({ length }, (_, index) => firstId + index)
+}
+
 function encode(value: unknown): Uint8Array {
   return Buffer.from(JSON.stringify(value))
 }
@@ -69,7 +79,8 @@ export class CallSession {
   private readonly id = randomId()
   private readonly attempts = new IntegerMap<SentAttempt>()
   private nextId = 0
-  private requests = 0
+  /** The requests in flight. The set is not updated once the session is closed. */
+  private readonly requests = new Set<Request>()
   private isClosed = false
 
   constructor(peers: RingPeers, member: string, closed: () => void) {
@@ -80,40 +91,44 @@ export class CallSession {
 
   send(batch: readonly SentAttempt[]): void {
     const body = encode([this.id, this.attempts.size, this.nextId, batch.map(packCall)])
+    const request = { firstId: this.nextId, length: batch.length }
     for (const attempt of batch) this.attempts.add(this.nextId++, attempt)
-    this.requests++
-    this.peers.request(this.member, TOPIC, body).then(this.receive, (error: unknown) => {
-      const { code } = error as GyreError
-      const unsent = new Set(NOT_HANDLED.includes(code) ? batch : [])
-      const isLost = (attempt: SentAttempt): boolean =>
-        SILENT.includes(code) && !unsent.has(attempt)
-      this.fail(errorMessage(error), unsent.size < this.attempts.size, isLost)
-    })
+    this.requests.add(request)
+    this.peers.request(this.member, TOPIC, body).then(
+      (response) => this.receive(request, response),
+      (error: unknown) => this.fail(request, errorMessage(error), (error as GyreError).code),
+    )
   }
 
-  private readonly receive = (body: Uint8Array): void => {
+  private receive(request: Request, body: Uint8Array): void {
     const outcomes = decode(body)
-    if (outcomes === null) return this.fail(`member "${this.member}" has lost the call`, true)
+    if (outcomes === null) return this.fail(request, `member "${this.member}" has lost the call`)
     if (!Array.isArray(outcomes) || !outcomes.every(isNumberedOutcome)) {
       this.peers.countMalformed()
-      return this.fail(`member "${this.member}" sent a malformed response`, true)
+      return this.fail(request, `member "${this.member}" sent a malformed response`)
     }
     for (const [id, outcome] of outcomes) this.take(id)?.settle(outcome)
-    if (--this.requests === 0 && this.attempts.size > 0) this.send([])
+    if (this.isClosed) return this.fail(request, `a request to member "${this.member}" has failed`)
+    this.requests.delete(request)
+    if (this.requests.size === 0 && this.attempts.size > 0) this.send([])
   }
 
-  private fail(
-    retry: string,
-    mayHaveRun: boolean,
-    isLost?: (attempt: SentAttempt) => boolean,
-  ): void {
-    if (this.isClosed) return
-    this.isClosed = true
-    this.closed()
-    for (const id of this.attempts.keys().sort((a, b) => a - b)) {
-      const attempt = this.take(id) as SentAttempt
-      attempt.interrupt({ retry, mayHaveRun }, isLost?.(attempt) === true)
+  /**
+   * Interrupts the attempts of a request, and those that the owner has accepted earlier. The attempts
+   * of other requests in flight remain, because only their own request shows whether they were sent.
+   */
+  private fail(request: Request, retry: string, code: string = ''): void {
+    const interrupt = (id: number, mayHaveRun: boolean): void => {
+      this.take(id)?.interrupt({ retry, mayHaveRun }, mayHaveRun && SILENT.includes(code))
     }
+    if (!this.isClosed) {
+      this.isClosed = true
+      this.closed()
+      const inFlight = new Set([...this.requests].flatMap(idsOf))
+      const accepted = this.attempts.keys().filter((id) => !inFlight.has(id))
+      for (const id of accepted.sort((a, b) => a - b)) interrupt(id, true)
+    }
+    for (const id of idsOf(request)) interrupt(id, !NOT_HANDLED.includes(code))
   }
 
   private take(id: number): SentAttempt | undefined {

@@ -88,6 +88,26 @@ t.test('an owner that is restarted immediately is not taken for a survivor', asy
   })
 })
 
+t.test('an owner that was already dead when a call started is not counted', async (t) => {
+  await withMembers(5, async (members, world) => {
+    const { exits, target } = await setUp(members, world)
+    const exit = crash
+    const first = await new Promise<number>((resolve) => {
+      crash = resolve
+      void target.take('poison')
+    })
+    await world.sleep(100)
+    world.kill(first)
+    await world.sleep(20)
+    crash = (index) => (exits.length === 0 ? exit(index) : undefined)
+    // Both requests wait for a connection that is never opened.
+    const earlier = target.read()
+    await world.sleep(1)
+    t.same([await target.take('poison'), exits.length], [2, 1])
+    await earlier
+  })
+})
+
 const STARTS: Record<string, (source: any) => Promise<unknown>> = {
   'a message in a batch': (source) => source.post([1, 2, 3, 'poison', 4]),
   'the nested call of an alarm': (source) => source.schedule(),
