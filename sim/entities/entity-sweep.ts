@@ -58,10 +58,8 @@ export class EntitySweep {
     const hasLostHost = processes.some(({ hasVanished }) => hasVanished)
     await new FinalAudit(world, service).run(plan.isGuaranteed && !hasLostHost)
     forbid(plan.isGuaranteed && losses.hasReportedLoss, 'data was lost within the guarantee')
-    forbid(
-      plan.isGuaranteed && workload.failures.length > 0,
-      `a call failed: ${workload.failures[0]}`,
-    )
+    const { otherFailure } = workload
+    forbid(plan.isGuaranteed && otherFailure !== undefined, `a call failed: ${otherFailure}`)
   }
 
   private get faultsEndMs(): number {

@@ -101,7 +101,7 @@ export class JournalService {
     this.world = world
     this.plan = plan
     this.workload = new Workload(world)
-    this.logs = new LogWorkload(this.workload.failures)
+    this.logs = new LogWorkload(this.workload)
     this.wanted = new Set(others(plan.members, []))
     this.views = new ViewMonitor((violation) => world.fail(new Error(violation)))
     this.losses = new LossAudit(this.views)

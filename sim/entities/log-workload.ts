@@ -2,7 +2,7 @@ import type { Entities } from '../../lib/entities/index.js'
 import { findDisorder, findForeignItem } from '../histories/append-log.js'
 import { History } from '../histories/history.js'
 import type { LoggingJournal } from './logging-journal.js'
-import { oneOf } from './workload.js'
+import { type Workload, oneOf } from './workload.js'
 
 /** The keys of the journals that have a log. Only the second is destroyed and created again. */
 export const LOG_KEYS: readonly string[] = ['eve', 'fay']
@@ -12,15 +12,15 @@ const ENTRY_LENGTHS = [0, 3_000, 9_000, 9_000]
 
 /** Makes random calls to the logs, records them, and checks the results. */
 export class LogWorkload {
-  private readonly failures: string[]
+  private readonly workload: Pick<Workload, 'judge'>
   /** The errors with which each log has reported a missing page. */
   private readonly missingPages = new Map<string, string>()
   private ticks = 0
   private readonly lists = new History<string | undefined, string[]>(() => ++this.ticks)
 
-  /** `failures` receives the errors of the calls that failed although their method did not throw. */
-  constructor(failures: string[]) {
-    this.failures = failures
+  /** `workload` records the calls that failed although their method did not throw. */
+  constructor(workload: Pick<Workload, 'judge'>) {
+    this.workload = workload
   }
 
   /** Makes one random call. The promise never rejects. */
@@ -67,12 +67,11 @@ export class LogWorkload {
 
   /** Returns a function that records the error of a call, and returns true for a rollback. */
   private judge(key: string): (cause: unknown) => boolean {
+    const judge = this.workload.judge()
     return (cause) => {
       const error = String(cause)
-      if (error.includes('the injected fault')) return true
       if (error.includes('is missing or damaged')) this.missingPages.set(key, error)
-      this.failures.push(error)
-      return false
+      return judge(cause)
     }
   }
 }

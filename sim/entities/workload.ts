@@ -30,7 +30,7 @@ export interface LostCall {
 export class Workload {
   /** The errors of the calls that failed although their method did not throw. */
   readonly failures: string[] = []
-  /** The failed calls that have blamed two owners. */
+  /** The failed calls that have blamed two owners. The audit checks that two owners were affected. */
   readonly lostCalls: LostCall[] = []
   private readonly clock: { readonly now: number }
   /** A logical clock orders even the events that happen at the same virtual time. */
@@ -40,6 +40,11 @@ export class Workload {
 
   constructor(clock: { readonly now: number }) {
     this.clock = clock
+  }
+
+  /** The first error that two crashes during one call cannot justify. */
+  get otherFailure(): string | undefined {
+    return this.failures.find((error) => !this.lostCalls.some((lost) => lost.error === error))
   }
 
   /** Makes one random call. The promise never rejects. */
@@ -104,7 +109,7 @@ export class Workload {
   }
 
   /** Returns a function that records the error of a new call, and returns true for a rollback. */
-  private judge(): (cause: unknown) => boolean {
+  judge(): (cause: unknown) => boolean {
     const fromMs = this.clock.now
     return (cause) => {
       const error = String(cause)

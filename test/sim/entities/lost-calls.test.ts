@@ -4,8 +4,12 @@ import { Disturbances } from '../../../sim/entities/journal-service.js'
 import { findWronglyLostCall } from '../../../sim/entities/lost-calls.js'
 import { Workload } from '../../../sim/entities/workload.js'
 
-const CALL = { error: 'two owners', fromMs: 20_000, untilMs: 22_000 }
-const killed = (endedAtMs?: number) => ({ endedAtMs, hasVanished: false })
+const CALL = { error: 'two owners (including "a" and "b")', fromMs: 20_000, untilMs: 22_000 }
+const killed = (endedAtMs?: number, id = 'b') => ({
+  endedAtMs,
+  hasVanished: false,
+  cluster: { id },
+})
 
 t.test('a call may blame two owners only if two have died or hung during it', async (t) => {
   const cases: Record<string, [isAccepted: boolean, second: object, fault?: [number, boolean]]> = {
@@ -14,7 +18,7 @@ t.test('a call may blame two owners only if two have died or hung during it', as
     'a kill before the call': [false, killed(19_000)],
     'a kill after the call': [false, killed(22_001)],
     'a graceful leave': [false, { ...killed(21_000), hasLeft: true }],
-    'a vanished host that is not detected yet': [true, { endedAtMs: 19_000, hasVanished: true }],
+    'a vanished host that is not detected yet': [true, { ...killed(19_000), hasVanished: true }],
     'a pause': [true, killed(), [19_500, false]],
     'an earlier pause': [false, killed(), [18_000, false]],
     'a partition': [true, killed(), [19_500, true]],
@@ -23,10 +27,16 @@ t.test('a call may blame two owners only if two have died or hung during it', as
   for (const [name, [isAccepted, second, fault]] of Object.entries(cases)) {
     const disturbances = new Disturbances()
     if (fault) disturbances.begin(...fault)(fault[0] + 1_000)
-    const processes = [killed(20_500), second as never]
+    const processes = [killed(20_500, 'a'), second as never]
     const violation = findWronglyLostCall([CALL], { processes, disturbances })
     t.match(String(violation), isAccepted ? /^undefined$/ : /has failed after 1 crashes/, name)
   }
+})
+
+t.test('a call may not blame an owner that has survived', async (t) => {
+  const processes = [killed(20_500, 'a'), killed(), killed(21_000, 'c')]
+  const violation = findWronglyLostCall([CALL], { processes, disturbances: new Disturbances() })
+  t.match(violation, /has blamed an owner that did not crash/)
 })
 
 t.test('the workload tells a lost call from other failures', async (t) => {
@@ -41,4 +51,5 @@ t.test('the workload tells a lost call from other failures', async (t) => {
   await workload.writeAll({ get: () => stub } as never)
   t.same(workload.lostCalls, [{ error: 'GyreError: two owners', fromMs: 5, untilMs: 9 }])
   t.equal(workload.failures.length, 4)
+  t.equal(workload.otherFailure, 'GyreError: another reason')
 })
