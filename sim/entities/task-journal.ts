@@ -79,7 +79,7 @@ export class TaskJournal extends LoggingJournal {
     return (this.events.findLast(({ kind }) => kind === 'start') as TaskEvent).id
   }
 
-  /** A callback that throws repeats its nested calls by design, so this one throws before its call. */
+  /** A callback that throws after a nested call repeats that call by design, so this one throws first. */
   private async recordEnd(outcome: TaskOutcome<[id: string], string>): Promise<void> {
     const { status, result, error, args } = outcome
     const [id] = args

@@ -79,7 +79,7 @@ export class AlarmAttempt {
     this.record.alarm = { ...this.record.alarm, at, attempts }
   }
 
-  /** Unless the method itself has failed, the retry finds the receipts of the nested calls. */
+  /** The retry finds the receipts of the nested calls, unless the method has thrown after such a call. */
   postpone(keepsIdentity: boolean, hasCrashedOthers: boolean): void {
     const { host, record, due } = this
     const { caller, seq } = keepsIdentity ? (record.alarm as Alarm) : ({} as Alarm)

@@ -343,7 +343,8 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
       if (isRetry(outcome) && !turn.hasTimedOut) {
         this.host.failures.add(call.key, 'alarm', outcome.retry)
       }
-      this.alarm.postpone(isRetry(outcome) || turn.isHindered, turn.hasCrashedOthers)
+      const keepsIdentity = isRetry(outcome) || turn.isHindered || turn.steps === undefined
+      this.alarm.postpone(keepsIdentity, turn.hasCrashedOthers)
       this.isDirty = true
       return
     }

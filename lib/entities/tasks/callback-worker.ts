@@ -19,6 +19,8 @@ const MIN_REPORTED_FAILURES = 3
 export class CallbackWorker extends TaskWorker {
   /** The ticket of the nested calls, if this member has numbered them. */
   private ticket: Ticket | undefined
+  /** Whether the latest attempt has made a nested call. */
+  private hasNested = false
 
   protected async work(): Promise<void> {
     try {
@@ -39,6 +41,7 @@ export class CallbackWorker extends TaskWorker {
 
   private async attempt(): Promise<string | Failure | Retry> {
     const { name, host } = this
+    this.hasNested = false
     const task: TaskCall['task'] = {
       prepare: (record) => this.refuseIfStale(record),
       identify: (record, hasCrashed) => this.identify(record, hasCrashed),
@@ -60,6 +63,7 @@ export class CallbackWorker extends TaskWorker {
   private identify(record: EntityRecord, hasCrashed: boolean): Identity {
     let identity!: Identity
     if (hasCrashed) this.changeIn(record, (task) => ({ ...task, crashes: 1 }))
+    this.hasNested = true
     this.changeIn(record, (task) => {
       if (task.caller === undefined) this.ticket ??= this.host.sequence.take('')
       const { caller, seq } = (task.caller === undefined ? this.ticket : task) as Ticket
@@ -71,7 +75,10 @@ export class CallbackWorker extends TaskWorker {
     return identity
   }
 
-  /** Unless the callback itself has thrown, the retry finds the receipts of the nested calls. */
+  /**
+   * The retry finds the receipts of the nested calls, unless the callback has thrown after such a call.
+   * The stored outcome of that call could otherwise make every retry throw.
+   */
   private async postpone(outcome: Failure | Retry, earlierCrashes: number): Promise<void> {
     this.dismissed.throwIfAborted()
     const hasThrown = !isRetry(outcome)
@@ -83,9 +90,10 @@ export class CallbackWorker extends TaskWorker {
     if (hasThrown || crashes || failures >= MIN_REPORTED_FAILURES) {
       this.report(`the callback of ${this.title} failed: ${errorMessage(cause)}`, delayMs, cause)
     }
-    const identity = hasThrown ? { caller: undefined, seq: undefined } : {}
+    const startsAfresh = hasThrown && this.hasNested
+    const identity = startsAfresh ? { caller: undefined, seq: undefined } : {}
     await this.edit((task) => ({ ...task, ...identity, failures, crashes, retryAt }))
-    if (hasThrown) this.finishTicket()
+    if (startsAfresh) this.finishTicket()
   }
 
   private finishTicket(): void {

@@ -13,8 +13,8 @@ interface Env {
   readonly others: Entities<Log>
 }
 
-/** The number of times that a method will still be slow, or will throw, after its nested call. */
-const script = { slow: 0, throws: 0 }
+/** The number of times that a method will still be slow or throw after its nested call, or throw before it. */
+const script = { slow: 0, throws: 0, throwsFirst: 0 }
 
 class Log extends Entity<Env> {
   state: string[] = []
@@ -38,6 +38,7 @@ class Log extends Entity<Env> {
     this.setAlarm(Date.now())
   }
   async alarm(): Promise<void> {
+    if (script.slow <= 0 && script.throwsFirst-- > 0) throw new Error('the alarm has failed')
     await this.relay('target')
     if (script.slow-- > 0) await sleep(12_000)
     if (script.throws-- > 0) throw new Error('the alarm has failed')
@@ -45,7 +46,7 @@ class Log extends Entity<Env> {
   }
 }
 
-t.beforeEach(() => void Object.assign(script, { slow: 0, throws: 0 }))
+t.beforeEach(() => void Object.assign(script, { slow: 0, throws: 0, throwsFirst: 0 }))
 
 type Body = (
   members: Members,
@@ -192,6 +193,17 @@ t.test('an alarm that throws makes its nested call again', async (t) => {
     await world.sleep(5_000)
     t.same(await others[0].get('target').read(), ['relayed', 'relayed'])
   })
+})
+
+t.test('an alarm that throws before its nested call keeps the earlier receipts', async (t) => {
+  const body: Body = async (_members, world, { logs, others }) => {
+    Object.assign(script, { slow: 1, throwsFirst: 1 })
+    await logs[0].get('a').remind()
+    await world.sleep(10_000)
+    t.same([script.throwsFirst, await logs[0].get('a').read()], [-1, ['rang']])
+    t.same(await others[0].get('target').read(), ['relayed'])
+  }
+  await withLogs(1, body, { timeoutMs: 3_000 })
 })
 
 /** Keeps a leaving member's rings open, as a slow hook or the memory store's handover does. */

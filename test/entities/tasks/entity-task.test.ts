@@ -205,6 +205,21 @@ t.test('a callback repeats its nested calls only if it has thrown', async (t) =>
   })
 })
 
+t.test('a callback that throws before its nested call keeps the earlier receipts', async (t) => {
+  await withWorkshop(1, async ({ world, script, get }) => {
+    let attempts = 0
+    script.onEnd = async (worker) => {
+      if (++attempts === 2) throw new Error('thrown')
+      await worker.noteOn('b', 'nested')
+      if (attempts === 1) await never()
+    }
+    await get().start()
+    await get().stop()
+    await world.sleep(40_000)
+    t.same([attempts, await get().read(), await get('b').read()], [3, ['stopped'], ['nested']])
+  })
+})
+
 t.test('a start waits while too many callbacks are waiting', async (t) => {
   for (const [count, argument] of [[65, ''] as const, [3, 'x'.repeat(600_000)] as const]) {
     await withWorkshop(1, async ({ world, script, get, stored }) => {
