@@ -6,6 +6,9 @@ import { resolve } from 'node:path'
 /** The commit of the release that the benchmarks compare with. */
 export const BASELINE = 'eb36b06'
 
+/** The first release with entities, which `--set compare=1` measures beside the current build. */
+export const COMPARED_RELEASE = '79058e3'
+
 /** Returns the folder of a release. The first call builds the release, which takes a minute. */
 export function baselineFolder(release = BASELINE) {
   const folder = resolve('.released', release)

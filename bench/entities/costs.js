@@ -1,5 +1,6 @@
 // The parts of the entities benchmark that measure throughput and memory.
 import { readFileSync } from 'node:fs'
+import { baselineFolder } from '../baseline.js'
 import { median } from '../report.js'
 import { withServers } from './servers.js'
 import { Service, withService } from './service.js'
@@ -10,7 +11,7 @@ const WARM_UP_CALLS = 60_000
 /** Limits the warm-up of a slow system. */
 const MAX_WARM_UP_TRIALS = 8
 const PEERS = ['redlock', 'redlock-tuned', 'workerd']
-const COMPARED = ['memory', 'redlock', 'redlock-tuned']
+const COMPARED = ['memory', 'earlier', 'redlock', 'redlock-tuned']
 
 /** The numbers of keys, and of processes among which the callers are divided. */
 export const WORKLOADS = [
@@ -69,7 +70,7 @@ async function warmUp(run, ms) {
  * workerd keeps using the CPU after its trial, and would slow down the next system.
  */
 export async function measureThroughput({ stores, peers, ...settings }) {
-  const names = [...stores, ...peers]
+  const names = [...stores, ...(settings.compare ? ['earlier'] : []), ...peers]
   const compared = names.filter((name) => COMPARED.includes(name))
   const others = names.filter((name) => !compared.includes(name))
   const results = []
@@ -81,14 +82,19 @@ export async function measureThroughput({ stores, peers, ...settings }) {
 
 /** Compares the two systems that flush each commit to a SQLite file. */
 export function measureSqliteThroughput(settings) {
-  return measureThroughput({ ...settings, stores: ['sqlite'], peers: ['workerd'] })
+  return measureThroughput({ ...settings, compare: 0, stores: ['sqlite'], peers: ['workerd'] })
 }
 
-function measureInTurns(names, { rounds, seconds }) {
+function measureInTurns(names, { rounds, seconds, release }) {
+  const optionsOf = (options) => {
+    return options.system === 'earlier'
+      ? { system: 'memory', build: baselineFolder(release) }
+      : options
+  }
   return withServers(names, async (systems) => {
     const runs = systems.map((options) => ({
       system: options.system,
-      service: new Service({ ...options, workload: 'counter' }),
+      service: new Service({ ...optionsOf(options), workload: 'counter' }),
       trials: WORKLOADS.map(() => []),
       calls: KEYS,
     }))

@@ -2,8 +2,10 @@
 //
 //     npm run bench -- entities --set parts=kills,rolling --set stores=memory --set kills=8
 //     npm run bench -- entities --set parts=release --set stores=memory
+//     npm run bench -- entities --set parts=steady,deploys,types --set compare=1
 //
 // `DEFAULTS` lists the settings. The exit code is 1 if a part fails or a guarantee is violated.
+import { COMPARED_RELEASE } from '../baseline.js'
 import { formatNumber, median, table } from '../report.js'
 import { measureHeap, measureSqliteThroughput, measureThroughput, WORKLOADS } from './costs.js'
 import {
@@ -14,13 +16,17 @@ import {
   measureScale,
   measureSqliteKills,
 } from './crashes.js'
+import { describeDeploys, measureDeploys } from './deploys.js'
 import { measureListing } from './listing.js'
 import { measureLogs } from './logs.js'
 import { describeMessages, measureMessages } from './messages.js'
+import { describeSteady, measureSteady } from './steady.js'
 import { describeTasks, measureTasks } from './tasks.js'
+import { describeTypes, measureTypes } from './types.js'
 
 const LABELS = {
   memory: 'Entities, memory store',
+  earlier: 'Entities, memory store, earlier release',
   sqlite: 'Entities, SQLite store',
   redis: 'Entities, Redis store',
   postgres: 'Entities, PostgreSQL store',
@@ -109,6 +115,7 @@ function describeAgainstRelease({ release, kills, stores }) {
 const RATIOS = [
   ['Memory store ÷ redlock', 'memory', 'redlock'],
   ['Memory store ÷ tuned redlock', 'memory', 'redlock-tuned'],
+  ['Memory store ÷ earlier release', 'memory', 'earlier'],
   ['SQLite store ÷ workerd', 'sqlite', 'workerd'],
 ]
 
@@ -226,6 +233,9 @@ function describeListing(stores) {
 }
 
 const PARTS = {
+  steady: [measureSteady, describeSteady],
+  deploys: [measureDeploys, describeDeploys],
+  types: [measureTypes, describeTypes],
   kills: [measureKills, describeKills],
   rolling: [measureRollingRestarts, describeRollingRestarts],
   pauses: [measurePauses, describePauses],
@@ -257,7 +267,16 @@ const DEFAULTS = {
   // The callers on each member during the parts `kills` and `rolling`.
   callers: 8,
   pauseKills: 11,
-  release: '79058e3',
+  // A folder in .released, or the absolute path of a built checkout.
+  release: COMPARED_RELEASE,
+  // With 1, the parts `steady`, `deploys`, `types` and `throughput` also measure that release.
+  compare: 0,
+  // The runs of the parts `steady`, `deploys` and `types`, and a factor for all their durations.
+  runs: 5,
+  timeScale: 1,
+  types: 25,
+  // The kills and joins in each run of the part `types`.
+  restarts: 3,
   releaseKills: 21,
   manyEntities: 100_000,
   rounds: 3,

@@ -4,6 +4,7 @@
 import { openSync, readSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { Arrivals } from './arrivals.js'
 import { loadBuild } from './build.js'
 import { now } from './history.js'
 
@@ -97,6 +98,7 @@ const STORES = {
 
 function incrementUnderLock(client) {
   const Redlock = require('redlock')
+  lockServer = client
   const locks = new Redlock([client], { retryCount: -1, retryDelay: 5, retryJitter: 5 })
   return async (key) => {
     const lock = await locks.lock(`lock:${key}`, 30_000)
@@ -124,7 +126,7 @@ const PEERS = {
   },
 }
 
-let cluster, ring, getLog, increment, handle, table, listing
+let cluster, ring, getLog, increment, handle, table, listing, lockServer, arrivals
 const faults = []
 
 /** Runs `task` for the numbers from `from` up to `to`, in steps of `step`, 256 at a time. */
@@ -195,7 +197,7 @@ function heapBytes() {
 }
 
 const COMMANDS = {
-  async join({ system, address, type, workload, ...options }) {
+  async join({ system, address, type, workload, types = 0, ...options }) {
     if (system in PEERS) return void (increment = PEERS[system](address))
     cluster = await joinCluster(options)
     cluster.on('fault', ({ code, message }) => faults.push(`${code}: ${message}`))
@@ -224,6 +226,11 @@ const COMMANDS = {
     ring = handle.ring
     getLog = (key) => handle.get(key)
     increment = (key) => handle.get(key).add()
+    // With `types`, the process has started once each of that many types has served a call.
+    const handles = Array.from({ length: types }, (_, at) => {
+      return at === 0 ? handle : entities(cluster, `${type}-${at}`, Counter)
+    })
+    await Promise.all(handles.map((each) => each.get('started').add()))
   },
 
   /** Describes what this member knows, so that the parent can tell when the cluster is stable. */
@@ -268,6 +275,7 @@ const COMMANDS = {
 
   /** Leaves as a service does on SIGTERM: it starts no new calls, but does not wait for its calls. */
   async leave() {
+    arrivals?.stop()
     await Promise.all([COMMANDS.stopLoad(), cluster.leave()])
     return faults.splice(0)
   },
@@ -340,6 +348,22 @@ const COMMANDS = {
     return { calls: latencies.length, ms: now() - start, medianMs }
   },
 
+  /** Increments random counters at a steady rate, and returns the latencies and the errors. */
+  async keepRate({ perSecond, keys, ms }) {
+    const steady = new Arrivals(() => increment(`k${pick(keys)}`))
+    await steady.keepRate(perSecond, ms)
+    return steady.collect()
+  },
+
+  startArrivals({ everyMs, keys }) {
+    arrivals = new Arrivals(() => increment(`k${pick(keys)}`))
+    arrivals.repeat(everyMs)
+  },
+
+  stopArrivals: () => arrivals?.stop(),
+
+  collectArrivals: () => arrivals?.collect() ?? { latencies: [], errors: [] },
+
   /** Increments each counter once more, and returns the sum of their previous values. */
   async sumCounters({ keys }) {
     let sum = 0
@@ -387,6 +411,19 @@ const COMMANDS = {
 
   /** Returns the longest block of the event loop since the previous call. */
   longestBlock: () => (takeLongestBlock ??= watchEventLoop())(),
+
+  cpuMs() {
+    const { user, system } = process.cpuUsage()
+    return (user + system) / 1_000
+  },
+
+  /** Returns the CPU time of the Redis server that holds the locks, or 0 if there is none. */
+  async serverCpuMs() {
+    if (lockServer === undefined) return 0
+    const info = await lockServer.info('cpu')
+    const seconds = (kind) => Number(new RegExp(`^used_cpu_${kind}:(.+)`, 'm').exec(info)[1])
+    return 1_000 * (seconds('user') + seconds('sys'))
+  },
 
   residentBytes: () => process.memoryUsage.rss(),
 }

@@ -1,13 +1,12 @@
 import { fork } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
-import { fileURLToPath } from 'node:url'
 import { NODE_WITH_SQLITE } from '../../test/support/runtimes.js'
 import { freePort, sleep } from '../report.js'
+import { CURRENT_BUILD } from './build.js'
 import { checkHistory } from './history.js'
 
 const MEMBER = new URL('./member.js', import.meta.url)
-const CURRENT_BUILD = fileURLToPath(new URL('../..', import.meta.url))
 const STABLE_WITHIN_MS = 240_000
 const COMMAND_TIMEOUT_MS = 600_000
 
@@ -72,12 +71,13 @@ export class Service {
   #load
   #options
   #nextMember = 0
+  #arrivals = { calls: 0, errors: [] }
 
   /** `system` names a store or a peer in member.js, and `address` is the address of its server. */
-  constructor({ system, address, workload = 'log', build = CURRENT_BUILD }) {
+  constructor({ system, address, workload = 'log', types, build = CURRENT_BUILD }) {
     this.build = build
     const name = `bench-${randomUUID().slice(0, 8)}`
-    this.#options = { system, address, workload, cluster: name, type: name }
+    this.#options = { system, address, workload, types, cluster: name, type: name }
   }
 
   /** Starts the processes. A single process has no seeds, so it does not wait for other members. */
@@ -142,7 +142,55 @@ export class Service {
   async leave(member) {
     this.members = this.members.filter((other) => other !== member)
     this.faults.push(...(await member.call('leave')))
+    await this.#collectArrivals(member)
     await member.exit()
+  }
+
+  /**
+   * Freezes a process while `use` runs, and then kills it. The other members see what they see when a
+   * host is lost: no response arrives, and no connection is closed.
+   */
+  async whileSilent(member, use) {
+    this.members = this.members.filter((other) => other !== member)
+    member.child.kill('SIGSTOP')
+    try {
+      return await use()
+    } finally {
+      await this.kill(member)
+    }
+  }
+
+  /**
+   * Starts a new process with the identity of one that has ended. Unlike `replace`, this method does
+   * not poll the status of the members, which would delay their calls.
+   */
+  async restart(ended) {
+    const member = this.#spawn()
+    const seeds = this.members.map(({ identity }) => identity.bind)
+    await this.#join(member, ended.identity, seeds)
+    return member
+  }
+
+  async #collectArrivals(member) {
+    const { latencies, errors } = await member.call('collectArrivals')
+    this.#arrivals.calls += latencies.length
+    this.#arrivals.errors.push(...errors)
+    return latencies.reduce((a, b) => Math.max(a, b), 0)
+  }
+
+  /** Returns the slowest call of `startArrivals` since the previous time, including those in flight. */
+  async takeSlowestMs() {
+    return Math.max(...(await Promise.all(this.members.map((one) => this.#collectArrivals(one)))))
+  }
+
+  async stopArrivals() {
+    await this.callAll('stopArrivals')
+    await this.takeSlowestMs()
+  }
+
+  countArrivals() {
+    const { calls, errors } = this.#arrivals
+    return { calls, failed: errors.length, firstErrors: errors.slice(0, 3) }
   }
 
   /** Replaces a process that has ended, and sends load to the replacement as soon as it is ready. */
@@ -216,5 +264,16 @@ export async function withService(options, size, use) {
     return await use(service)
   } finally {
     await service.stop()
+  }
+}
+
+/** Starts a service with `size` processes for each entry of `options`, and passes them to `use`. */
+export async function withServices(options, size, use) {
+  const services = Object.entries(options).map(([name, own]) => [name, new Service(own)])
+  try {
+    for (const [, service] of services) await service.start(size)
+    return await use(Object.fromEntries(services))
+  } finally {
+    await Promise.all(services.map(([, service]) => service.stop()))
   }
 }

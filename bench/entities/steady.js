@@ -1,0 +1,115 @@
+// The part of the entities benchmark in which every process writes, at a steady rate or in a loop.
+import { formatNumber, median, percentile, table } from '../report.js'
+import { buildsOf, counters, formatRatio, formatRuns, inTurn, valuesOf } from './runs.js'
+import { withServers } from './servers.js'
+import { withServices } from './service.js'
+
+const PROCESSES = 3
+const KEYS = 10_000
+
+/** The rates and the numbers of callers are the totals of all processes. */
+const WORKLOADS = {
+  lowRate: { perSecond: 300, ms: 2_000 },
+  highRate: { perSecond: 3_000, ms: 2_000 },
+  fewCallers: { callers: 3, ms: 1_500 },
+  manyCallers: { callers: 63, ms: 1_500 },
+}
+const WARM_UP = [{ callers: 12, ms: 5_000 }, WORKLOADS.highRate]
+
+const sum = (values) => values.reduce((a, b) => a + b, 0)
+
+/** Returns the CPU time of the application processes and of their server. */
+async function cpuMsOf(service) {
+  return sum(await service.callAll('cpuMs')) + (await service.members[0].call('serverCpuMs'))
+}
+
+async function callAtRate(service, perSecond, ms) {
+  const args = { perSecond: perSecond / PROCESSES, keys: KEYS, ms }
+  const results = await service.callAll('keepRate', args)
+  const [error] = results.flatMap(({ errors }) => errors)
+  if (error !== undefined) throw new Error(`a call failed with ${error}`)
+  const latencies = results.flatMap((result) => result.latencies)
+  return {
+    calls: latencies.length,
+    medianMs: median(latencies),
+    p99Ms: percentile(latencies, 0.99),
+  }
+}
+
+async function callInLoops(service, callers, ms) {
+  const args = { callers: callers / PROCESSES, keys: KEYS, ms }
+  const results = await service.callAll('increment', args)
+  const calls = sum(valuesOf(results, 'calls'))
+  return { calls, perSecond: (1_000 * calls) / Math.max(...valuesOf(results, 'ms')) }
+}
+
+async function runWorkload(service, { perSecond, callers, ms }, timeScale) {
+  const before = await cpuMsOf(service)
+  const result = await (callers === undefined
+    ? callAtRate(service, perSecond, ms * timeScale)
+    : callInLoops(service, callers, ms * timeScale))
+  return { ...result, cpuMicros: (1_000 * ((await cpuMsOf(service)) - before)) / result.calls }
+}
+
+async function alternate(services, { runs, timeScale, workloads = Object.keys(WORKLOADS) }) {
+  const systems = Object.entries(services).map(([name, service]) => {
+    const results = Object.fromEntries(workloads.map((workload) => [workload, []]))
+    return { name, service, results, calls: 0 }
+  })
+  const measure = async (system, workload) => {
+    const result = await runWorkload(system.service, workload, timeScale)
+    system.calls += result.calls
+    return result
+  }
+  for (const system of systems) for (const workload of WARM_UP) await measure(system, workload)
+  for (let run = 0; run < runs; run++) {
+    for (const system of inTurn(systems, run)) {
+      for (const name of workloads)
+        system.results[name].push(await measure(system, WORKLOADS[name]))
+    }
+  }
+  for (const { name, service, calls } of systems) {
+    const total = await service.members[0].call('sumCounters', { keys: KEYS })
+    if (total !== calls)
+      throw new Error(`${name}: the counters total ${total} after ${calls} calls`)
+  }
+  return Object.fromEntries(systems.map(({ name, results }) => [name, results]))
+}
+
+/** Compares the memory store with Redis behind a lock. A failed call or a lost write is an error. */
+export function measureSteady(settings) {
+  return withServers(['redlock'], async ([redlock]) => {
+    const options = redlock ? { redlock } : {}
+    for (const [name, build] of Object.entries(buildsOf(settings))) {
+      options[name] = counters(1, build)
+    }
+    const results = await withServices(options, PROCESSES, (all) => alternate(all, settings))
+    return { ...(settings.compare && { release: settings.release }), ...results }
+  })
+}
+
+export function describeSteady({ current, redlock, earlier, release }) {
+  const others = [
+    ['Redis with redlock', '÷ redlock', redlock],
+    [`Release ${release}`, `÷ ${release}`, earlier],
+  ].filter(([, , results]) => results !== undefined)
+  const rows = Object.entries(WORKLOADS).flatMap(([workload, { perSecond, callers }]) => {
+    const load = callers ? `${callers} callers` : `${formatNumber(perSecond)} writes/s`
+    const row = (label, field, digits) => {
+      const values = valuesOf(current[workload], field)
+      const comparisons = others.flatMap(([, , results]) => {
+        const baselines = valuesOf(results[workload], field)
+        return [formatRuns(baselines, digits), formatRatio(values, baselines)]
+      })
+      return [`${load}: ${label}`, formatRuns(values, digits), ...comparisons]
+    }
+    const speed = callers
+      ? [row('writes per second', 'perSecond')]
+      : [row('median latency (ms)', 'medianMs', 2), row('p99 latency (ms)', 'p99Ms', 1)]
+    return speed.concat([row('CPU time per write (µs)', 'cpuMicros')])
+  })
+  return table(`Writes from three processes, over ${current.highRate.length} runs`, [
+    ['Measurement', 'Entities, memory store', ...others.flatMap((other) => other.slice(0, 2))],
+    ...rows,
+  ])
+}
