@@ -1,10 +1,17 @@
 // Checks for performance regressions, and exits with code 1 if it finds one. Each check is a ratio
 // of two measurements from the same run, so the speed of the machine does not affect the result.
 //
-//     npm run bench:gate
+//     npm run bench:gate -- [--skip=types,steady]
+//
+// `--skip` leaves out groups of checks. The group `steady` takes about 30 s.
+import { parseArgs } from 'node:util'
 import { Ring } from 'gyre/ring'
+import { counters, valuesOf } from './entities/runs.js'
+import { withServices } from './entities/service.js'
+import { measureSteady } from './entities/steady.js'
+import { measureIdle } from './entities/types.js'
 import { benchForward } from './forward.js'
-import { cpuSeconds, printTables, table } from './report.js'
+import { cpuSeconds, median, printTables, table } from './report.js'
 import { benchRing } from './ring.js'
 import { benchStart } from './start.js'
 
@@ -25,7 +32,14 @@ const RATIOS = {
   },
   'Lookups per CPU second: gyre / consistent-hash': { minimum: 1, measure: lookupRatio },
 }
+const STEADY_RATIOS = {
+  'CPU per write at 3,000 per second: Redis with redlock / entities': {
+    minimum: 0.9,
+    measure: steadyRatio,
+  },
+}
 const ROUNDS = 4
+const MANY_TYPES = 25
 
 /** Parameters that limit the `forward` benchmark to its throughput test, to save time. */
 const SHORT = {
@@ -76,13 +90,55 @@ function lookupRatio() {
   return lookups.middle / consistentHash.middle
 }
 
-const rows = [['Ratio', 'Measured', 'Minimum']]
-for (const [name, { minimum, measure }] of Object.entries(RATIOS)) {
-  const ratios = []
-  while (ratios.length < ROUNDS && !ratios.some((ratio) => ratio >= minimum))
-    ratios.push(await measure())
-  const ratio = Math.max(...ratios)
-  if (ratio < minimum) process.exitCode = 1
-  rows.push([name, ratio.toFixed(2), minimum.toFixed(2)])
+async function steadyRatio() {
+  const settings = { runs: 3, timeScale: 1, workloads: ['highRate'] }
+  const { current, redlock } = await measureSteady(settings)
+  if (redlock === undefined)
+    throw new Error('redis-server is missing; install it, or use --skip=steady')
+  const cpuOf = ({ highRate }) => median(valuesOf(highRate, 'cpuMicros'))
+  return cpuOf(redlock) / cpuOf(current)
 }
+
+const rows = [['Ratio', 'Measured', 'Minimum']]
+
+async function check(checks) {
+  for (const [name, { minimum, measure }] of Object.entries(checks)) {
+    const ratios = []
+    while (ratios.length < ROUNDS && !ratios.some((ratio) => ratio >= minimum))
+      ratios.push(await measure())
+    const ratio = Math.max(...ratios)
+    if (!(ratio >= minimum)) process.exitCode = 1
+    rows.push([name, ratio.toFixed(2), minimum.toFixed(2)])
+  }
+}
+
+/** Idle clusters need time but hardly any CPU, so they are first measured during the other checks. */
+function checkWithIdleTypes(checks) {
+  return withServices({ one: counters(1), many: counters(MANY_TYPES) }, 3, async (services) => {
+    const measureBoth = () => Promise.all(Object.values(services).map((one) => measureIdle(one)))
+    const rounds = [(await Promise.all([measureBoth(), check(checks)]))[0]]
+    const ratioOf = (field) => {
+      let round = 0
+      return async () => {
+        const [one, many] = (rounds[round++] ??= await measureBoth())
+        return one[field] / many[field]
+      }
+    }
+    const types = `1 entity type / ${MANY_TYPES} entity types`
+    await check({
+      [`Idle CPU: ${types}`]: { minimum: 1 / 2, measure: ratioOf('idleCpuPercent') },
+      [`Resident memory: ${types}`]: { minimum: 1 / 1.4, measure: ratioOf('idleMb') },
+    })
+  })
+}
+
+const { values } = parseArgs({ options: { skip: { type: 'string', default: '' } } })
+const skipped = values.skip.split(',').filter(Boolean)
+const unknown = skipped.find((group) => !['types', 'steady'].includes(group))
+if (unknown !== undefined) {
+  console.error(`expected the groups types or steady, got "${unknown}"`)
+  process.exit(64)
+}
+await (skipped.includes('types') ? check(RATIOS) : checkWithIdleTypes(RATIOS))
+if (!skipped.includes('steady')) await check(STEADY_RATIOS)
 printTables(table('Performance regression checks', rows))
