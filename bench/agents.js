@@ -3,6 +3,7 @@
 // measured in the same run if they are installed.
 import { readFileSync, rmSync } from 'node:fs'
 import { dirname } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { AgentProcess } from './agent-process.js'
 import { MemberProcess } from './member-process.js'
 import { buildMemberlist } from './memberlist/build.js'
@@ -16,6 +17,7 @@ import { findSerfVersion, SerfProcess } from './serf-process.js'
  * during startup.
  */
 const STAGGER_MS = 3_000
+const EMBEDDED_MEMBER = fileURLToPath(new URL('./embedded-member.js', import.meta.url))
 
 /**
  * Measures gyre, memberlist and Serf concurrently, because on a shared machine the CPU cost of
@@ -54,7 +56,8 @@ export async function benchAgents(sizes = {}) {
 }
 
 /**
- * Measures only the idle CPU time in the first minute, for gyre and memberlist at the same time.
+ * Measures only the idle cost in the first minute, for the agent, the library and memberlist at the
+ * same time.
  * @param {{ nodes?: number, minuteSeconds?: number }} sizes
  */
 export async function benchIdle({ nodes = 32, minuteSeconds = 60 } = {}) {
@@ -63,32 +66,39 @@ export async function benchIdle({ nodes = 32, minuteSeconds = 60 } = {}) {
   const measure = (system) =>
     runInNamespace(import.meta.url, 'measureSystem', { ...settings, system })
   try {
-    const [gyre, peer] = await Promise.all([measure('gyre'), memberlist && measure('memberlist')])
-    return { nodes, gyre, memberlist: peer && { ...peer, version: memberlist.version } }
+    const systems = ['gyre', 'embedded', ...(memberlist ? ['memberlist'] : [])]
+    const [gyre, embedded, peer] = await Promise.all(systems.map(measure))
+    return { nodes, gyre, embedded, memberlist: peer && { ...peer, version: memberlist.version } }
   } finally {
     if (memberlist !== undefined) rmSync(dirname(memberlist.program), { recursive: true })
   }
 }
 
-export function describeIdle({ nodes, gyre, memberlist }) {
+export function describeIdle({ nodes, gyre, embedded, memberlist }) {
   const row = (label, field, digits) => {
-    const ratio = memberlist && gyre[field] / memberlist[field]
-    const values = [gyre[field], memberlist?.[field]].map((value) => formatNumber(value, digits))
-    return [label, ...values, formatNumber(ratio, 2)]
+    const systems = [embedded, gyre, memberlist]
+    return [label, ...systems.map((system) => formatNumber(system?.[field], digits))]
   }
   return table(`Idle cost per member in a new cluster of ${nodes} processes`, [
-    ['Measurement', 'gyre', `memberlist ${memberlist?.version ?? ''}`.trim(), 'Ratio'],
+    [
+      'Measurement',
+      'Embedded member',
+      '`gyre agent`',
+      `memberlist ${memberlist?.version ?? ''}`.trim(),
+    ],
     row('Idle CPU after 20 to 60 s (% of a core)', 'idleCpuPercent', 3),
     row('Resident memory of the largest member (MB)', 'residentMb', 0),
   ])
 }
 
-/** Measures one system, which is `gyre`, `memberlist` or `serf`. */
+/** Measures one system, which is `gyre`, `embedded`, `memberlist` or `serf`. */
 export async function measureSystem(settings) {
   const { system, nodes, minuteSeconds, profile, program } = settings
   let port = 20_000 + Math.floor(Math.random() * 10_000)
   const startMember = {
     gyre: (id, seed) => new AgentProcess(id, seed, profile),
+    embedded: (id, seed) =>
+      new MemberProcess(id, process.execPath, [EMBEDDED_MEMBER, id, profile].concat(seed ?? [])),
     memberlist: (id, seed) => new MemberProcess(id, program, [id, `${port++}`].concat(seed ?? [])),
     serf: (id, seed) => new SerfProcess(id, port++, seed),
   }[system]

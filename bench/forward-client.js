@@ -3,10 +3,12 @@
 //
 // Every client loads both libraries, so that all clients have a heap of the same size. The cost of
 // garbage collection depends on that size, especially with large bodies.
-import { joinCluster } from 'gyre'
 import { ServiceBroker } from 'moleculer'
+import { loadBuild } from './entities/build.js'
 import { connectTo } from './forward-peer.js'
 import { cpuSeconds, median, percentile, sleep } from './report.js'
+
+const { joinCluster } = await loadBuild(process.env.GYRE_BUILD, ['.'])
 
 const LARGE_BYTES = 1_000_000
 /** Number of bursts of concurrent requests. The median is reported. */
@@ -42,7 +44,8 @@ async function connectTransport({ port }, kind) {
 }
 
 const [system, server] = process.argv.slice(2)
-const connect = { gyre: connectGyre, moleculer: connectMoleculer }[system] ?? connectTransport
+const connectors = { gyre: connectGyre, earlier: connectGyre, moleculer: connectMoleculer }
+const connect = connectors[system] ?? connectTransport
 const { send, sendLarge } = await connect(JSON.parse(server), system)
 
 async function timeRequest(i) {

@@ -1,6 +1,7 @@
 // The gyre server process for the `forward` benchmark. It owns all slots and echoes each request.
-import { joinCluster } from 'gyre'
+import { loadBuild } from './entities/build.js'
 
+const { joinCluster } = await loadBuild(process.env.GYRE_BUILD, ['.'])
 const cluster = await joinCluster({ id: 'owner', roles: ['owner'], profile: 'local' })
 const ring = cluster.ring('bench', { slots: 64, role: 'owner' })
 ring.handle('echo', ({ body }) => body, { idempotent: true, inFlightMax: 100_000 })

@@ -8,6 +8,8 @@
 import { execFileSync, fork, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
+import { baselineFolder, COMPARED_RELEASE } from './baseline.js'
+import { CURRENT_BUILD } from './entities/build.js'
 import { formatNumber, freePort, median, sleep, table } from './report.js'
 
 const HAS_PEERS = existsSync(new URL('./peers/node_modules', import.meta.url))
@@ -18,6 +20,7 @@ const HAS_PEERS = existsSync(new URL('./peers/node_modules', import.meta.url))
  */
 const SYSTEMS = {
   gyre: { server: 'forward-member.js', hasFixedRate: true, hasLargeBodies: true },
+  earlier: { server: 'forward-member.js', hasFixedRate: true, hasLargeBodies: true },
   moleculer: { server: 'moleculer-member.js', hasFixedRate: true },
   zeromq: { isInstalled: () => HAS_PEERS },
   grpc: { isInstalled: () => HAS_PEERS },
@@ -36,6 +39,9 @@ const DEFAULT_SIZES = {
   steadyRate: 30_000,
   burst: 10_000,
   largeRequests: 100,
+  /** With 1, the system `earlier` is measured too, which is the build that `release` names. */
+  compare: 0,
+  release: COMPARED_RELEASE,
 }
 
 /**
@@ -46,10 +52,14 @@ export async function benchForward({ only = Object.keys(SYSTEMS), ...given } = {
   const sizes = { ...DEFAULT_SIZES, ...given }
   const names = String(only)
     .split(',')
-    .filter((name) => SYSTEMS[name].isInstalled?.() ?? true)
+    .filter((name) => name !== 'earlier' && (SYSTEMS[name].isInstalled?.() ?? true))
+    .concat(sizes.compare ? ['earlier'] : [])
+  const buildOf = (name) => (name === 'earlier' ? baselineFolder(sizes.release) : CURRENT_BUILD)
   const children = []
   try {
-    const clients = await Promise.all(names.map((name) => startSystem(name, children)))
+    const clients = await Promise.all(
+      names.map((name) => startSystem(name, buildOf(name), children)),
+    )
     const rounds = await measureRounds(clients, sizes)
     const results = {}
     for (const [i, name] of names.entries()) {
@@ -64,9 +74,10 @@ export async function benchForward({ only = Object.keys(SYSTEMS), ...given } = {
 }
 
 /** Starts the processes of a system, adds them to `children`, and returns the client process. */
-async function startSystem(name, children) {
+async function startSystem(name, build, children) {
+  const options = { stdio: 'inherit', execArgv: [], env: { ...process.env, GYRE_BUILD: build } }
   const start = (file, args) => {
-    const child = fork(new URL(file, import.meta.url), args, { stdio: 'inherit', execArgv: [] })
+    const child = fork(new URL(file, import.meta.url), args, options)
     children.push(child)
     return child
   }
@@ -144,6 +155,7 @@ async function measureOnce(client, name, { rounds, seconds, burst, steadyRate, l
 
 const LABELS = {
   gyre: 'gyre',
+  earlier: 'Earlier release',
   moleculer: 'Moleculer',
   zeromq: 'ZeroMQ',
   grpc: 'gRPC',

@@ -1,3 +1,4 @@
+import { COMPARED_RELEASE } from './baseline.js'
 import { ENTITY_PARTS } from './entities/index.js'
 
 /**
@@ -21,11 +22,11 @@ Serf. A system has a column only if it was measured in the run that is shown.`,
   },
   idle: {
     heading: 'Idle cost in the first minute',
-    method: `gyre agents and memberlist run at the same time, as in the previous section. The CPU time includes all threads of a process.
+    method: `An embedded member is a Node.js program that only calls \`joinCluster\`. Embedded members, gyre agents and memberlist run at the same time,
+as in the previous section. The [entities benchmark](#entities) has the idle cost of a member with entities. The CPU time includes all threads of a process.
 
 Within a minute of startup, V8 normally runs two full garbage collections to shrink the heap, which take about 40 ms of CPU time. \`gyre agent\`
-disables them, which adds about 20 ms to its startup. The library does not change V8's flags, so a service that embeds gyre still runs these collections, as it would without gyre.
-They would raise gyre's figure in this table by more than half.`,
+disables them, which adds about 20 ms to its startup. The library does not change V8's flags, so a service that embeds gyre still runs these collections, as it would without gyre.`,
   },
   hosts: {
     heading: 'Failures on separate hosts',
@@ -46,9 +47,11 @@ for memberlist. Each trial kills a random process with SIGKILL and waits until t
   },
   sharding: {
     heading: 'Failover',
+    parts: ['gyre', 'effect', 'hostLoss'],
     peers: ['@effect/cluster'],
     method: `Three processes on loopback run a small counter service in which every key has one owner. A trial kills the owner of a key
 with SIGKILL and measures how long another process waits for the next response for that key. The table shows the range of all trials.
+The trials with a lost host freeze the owner with SIGSTOP instead, so that it stops responding and closes no connection.
 
 Compare @effect/cluster with gyre's \`majority\` mode, because both allow at most one owner at a time. gyre's default \`available\` mode
 fails over faster but allows two owners during a network partition. @effect/cluster requires PostgreSQL, and in return it can persist
@@ -59,14 +62,25 @@ messages, schedules and workflows, which gyre cannot. Its callers wait through a
     heading: 'Entities',
     parts: ENTITY_PARTS,
     peers: ['redlock', 'workerd'],
-    method: `Separate processes on loopback host entities with the default options. In the trials with kills and restarts, every process
+    method: `Separate processes on loopback host entities with the default options. The first trials use three processes and the memory store, and increment counters.
+Their tables show the median of interleaved runs, with the range in parentheses. A ratio divides two medians, and its range is that of the ratios within each run.
+A failed call fails the benchmark. Add \`--set compare=1\` to measure the earlier release ${COMPARED_RELEASE} in the same run.
+
+- **Writes.** Every process writes to 10,000 keys. At a steady rate, calls start on schedule, whether or not earlier calls have finished. A
+  caller, by contrast, waits for each response, so many callers let gyre batch more than most services do. The CPU time includes all processes and the Redis server.
+- **Slowest call.** Every process starts a call every 5 ms, while members are removed and restarted. To imitate a lost host, the benchmark freezes
+  a process with SIGSTOP, so that it stops responding and closes no connection.
+- **Entity types.** Every run starts new clusters, and measures one member from 12 to 20 s later. That member then calls one type every 10 ms, while
+  another member is killed and restarted. The other types stay idle.
+
+In the trials with kills and rolling restarts, every process
 appends unique values to random entities and reads them. A checker then compares all responses with the final state. A call is inconsistent
 if it returned stale data or a position that later changed. Calls that were in flight in a killed process have no response, but are
 still checked for duplicates. A killed process is replaced immediately, after the repair, or under a new id. The next kill follows when the
 replacement is ready and all backups are complete. A rolling restart waits only for readiness.
 
-The throughput trials increment counters, and each result is the median of 3 trials of one second after a warm-up. The memory store and the two redlock variants take turns, and each other system runs alone. The callers run in one process or
-are divided among three. Entities always use three members, and the memory store copies each write to a backup. With redlock, each call
+The throughput trials increment counters, and each result is the median of 3 trials of one second after a warm-up. The memory store and the two redlock variants take turns, and each other system runs alone. The callers are divided among three processes, as in most services, or
+run in one process, which favours gyre because its batches are larger. Entities always use three members, and the memory store copies each write to a backup. With redlock, each call
 locks, reads, writes and unlocks a key on one Redis server, through ioredis with its default options on loopback. The tuned variant uses automatic
 pipelining and a Unix socket, which requires Redis to run on the same host. A caller retries a held lock
 after about 5 ms. Redis runs without persistence and PostgreSQL without \`fsync\`, so durable servers are slower than shown. \`workerd\` is one

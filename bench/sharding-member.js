@@ -1,12 +1,13 @@
 // A member process for the `sharding` benchmark. The arguments are the library (`gyre` or `effect`)
 // and its options as JSON. The owner of each key keeps a counter for that key in memory.
-import { joinCluster } from 'gyre'
+import { loadBuild } from './entities/build.js'
 
 const [library, json] = process.argv.slice(2)
 const options = JSON.parse(json)
 
 /** Starts the counter service with gyre. */
-async function startGyre({ id, port, seeds, options: ringOptions }) {
+async function startGyre({ build, id, port, seeds, options: ringOptions }) {
+  const { joinCluster } = await loadBuild(build, ['.'])
   const cluster = await joinCluster({ id, bind: `127.0.0.1:${port}`, seeds })
   process.once('SIGTERM', () => void cluster.leave().then(() => process.exit()))
   const sums = new Map()

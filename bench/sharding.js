@@ -5,6 +5,8 @@ import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readFileSync } from 'node:fs'
 import { noPostgres, startPostgres } from '../test/support/postgres.js'
+import { baselineFolder, COMPARED_RELEASE } from './baseline.js'
+import { CURRENT_BUILD } from './entities/build.js'
 import { formatNumber, freePort, median, sleep, table } from './report.js'
 
 const MEMBER = new URL('./sharding-member.js', import.meta.url)
@@ -137,9 +139,10 @@ function measureSteadyState(library, optionsOf, { joins, seconds, idleSeconds })
 
 /**
  * Kills the owner of a key repeatedly. Returns the time in milliseconds from each kill until
- * another process receives a response for that key.
+ * another process receives a response for that key. With the signal SIGSTOP, the owner falls silent
+ * without closing its connections, as a lost host does.
  */
-function measureFailover(library, optionsOf, kills) {
+function measureFailover(library, optionsOf, kills, signal = 'SIGKILL') {
   return withMembers(library, optionsOf, async (members, start) => {
     const all = []
     for (;;) {
@@ -149,9 +152,11 @@ function measureFailover(library, optionsOf, kills) {
       await sleep(1_000 + 1_000 * Math.random())
       const [key] = await victim.ownedKeys(client, PROBE_KEYS)
       const from = performance.now()
-      await victim.stop('SIGKILL')
+      const exited = victim.stop(signal)
+      if (signal === 'SIGKILL') await exited
       await client.call('add', { key })
       all.push(performance.now() - from)
+      await victim.stop('SIGKILL')
       if (all.length === kills) return all
       await start((all.length - 1) % 3).ready
       await waitForAgreement(members)
@@ -159,14 +164,27 @@ function measureFailover(library, optionsOf, kills) {
   })
 }
 
-async function measureGyre({ kills, joins, seconds, idleSeconds }) {
+/** Returns the `optionsOf` functions of a cluster in `available` mode and in `majority` mode. */
+async function gyreOptions(build, joins) {
   const ports = await freePorts(3 + joins)
   const seeds = ports.slice(0, 3).map((port) => `127.0.0.1:${port}`)
-  const optionsWith = (options) => (i) => ({ id: `c${i}`, port: ports[i], seeds, options })
-  const majority = optionsWith({ mode: 'majority', voters: ['c0', 'c1', 'c2'] })
+  const optionsWith = (options) => (i) => ({ build, id: `c${i}`, port: ports[i], seeds, options })
+  return [optionsWith({}), optionsWith({ mode: 'majority', voters: ['c0', 'c1', 'c2'] })]
+}
+
+async function measureHostLoss({ kills }) {
+  const [available, majority] = await gyreOptions(CURRENT_BUILD, 0)
   return {
-    ...(await measureSteadyState('gyre', optionsWith({}), { joins, seconds, idleSeconds })),
-    killMs: await measureFailover('gyre', optionsWith({}), kills),
+    availableMs: await measureFailover('gyre', available, kills, 'SIGSTOP'),
+    majorityMs: await measureFailover('gyre', majority, kills, 'SIGSTOP'),
+  }
+}
+
+async function measureGyre(build, { kills, joins, seconds, idleSeconds }) {
+  const [available, majority] = await gyreOptions(build, joins)
+  return {
+    ...(await measureSteadyState('gyre', available, { joins, seconds, idleSeconds })),
+    killMs: await measureFailover('gyre', available, kills),
     majorityKillMs: await measureFailover('gyre', majority, kills),
   }
 }
@@ -198,21 +216,25 @@ async function freePorts(count) {
 }
 
 /**
- * Measures the libraries that are named in `only`, or both by default.
- * @param {{ kills?: number, joins?: number, seconds?: number, idleSeconds?: number, only?: string[] }} sizes
+ * Measures the parts that are named in `only`, or all parts by default. With `compare`, it also measures
+ * the build that `release` names.
+ * @param {{ kills?: number, joins?: number, seconds?: number, idleSeconds?: number, only?: string[],
+ *   compare?: number, release?: string }} sizes
  */
 export async function benchSharding(sizes = {}) {
-  const { only = ['gyre', 'effect'] } = sizes
+  const { only = ['gyre', 'effect', 'hostLoss'], compare, release = COMPARED_RELEASE } = sizes
   const all = { kills: 4, joins: 3, seconds: 2, idleSeconds: 10, ...sizes }
   const results = {}
-  if (only.includes('gyre')) results.gyre = await measureGyre(all)
+  if (only.includes('gyre')) results.gyre = await measureGyre(CURRENT_BUILD, all)
+  if (compare) results.earlier = await measureGyre(baselineFolder(release), all)
   const canRun = hasEffect && noPostgres === undefined
   if (canRun && only.includes('effect')) results.effect = await measureEffect(all)
+  if (only.includes('hostLoss')) results.hostLoss = await measureHostLoss(all)
   return results
 }
 
 /**
- * Formats the minimum and maximum of a list of durations, in seconds. A median would be misleading,
+ * Formats the minimum and maximum of a list of durations, in seconds. A median alone would mislead,
  * because only some failovers have to wait for a lock to expire.
  */
 export function formatRange(list) {
@@ -220,14 +242,46 @@ export function formatRange(list) {
   return min === max ? min : `${min}–${max}`
 }
 
-export function describeSharding({ gyre, effect }) {
-  const failover = (label, times) => [label, formatRange(times), String(times.length)]
+const FAILOVER_HEADINGS = [
+  'Configuration',
+  'Time to the next response (s)',
+  'Median (ms)',
+  'Trials',
+]
+
+function failover(label, times) {
+  return [label, formatRange(times), formatNumber(median(times)), String(times.length)]
+}
+
+function describeHostLoss({ availableMs, majorityMs }) {
+  return table("Failover after the host of a key's owner is lost", [
+    FAILOVER_HEADINGS,
+    failover('gyre, `available` mode (default)', availableMs),
+    failover('gyre, `majority` mode', majorityMs),
+  ])
+}
+
+export function describeSharding({ hostLoss, ...systems }) {
+  return [
+    ...(systems.gyre ? describeSystems(systems) : []),
+    ...(hostLoss ? describeHostLoss(hostLoss) : []),
+  ]
+}
+
+function describeSystems({ gyre, earlier, effect }) {
   const failovers = [
-    ['Configuration', 'Time to the next response (s)', 'Trials'],
+    FAILOVER_HEADINGS,
     failover('gyre, `available` mode (default)', gyre.killMs),
     failover('gyre, `majority` mode', gyre.majorityKillMs),
   ]
   const systems = { 'gyre, `available` mode': gyre }
+  if (earlier !== undefined) {
+    failovers.push(
+      failover('Earlier release, `available` mode', earlier.killMs),
+      failover('Earlier release, `majority` mode', earlier.majorityKillMs),
+    )
+    systems['Earlier release'] = earlier
+  }
   if (effect !== undefined) {
     failovers.push(
       failover('@effect/cluster, default settings', effect.killMs),

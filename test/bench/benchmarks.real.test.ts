@@ -1,5 +1,6 @@
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
+import { setImmediate } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import t from 'tap'
 import '../support/children.js'
@@ -21,17 +22,43 @@ async function resultsOf(...names: string[]): Promise<Record<string, any>> {
   return JSON.parse(await runTiny('--json', ...names))
 }
 
+/** Imports a module of the benchmarks, which have no type declarations. */
+const load = (path: string): Promise<any> =>
+  import(new URL(`../../bench/${path}`, import.meta.url).href)
+
 t.setTimeout(900_000)
 
 t.test('each part of a benchmark is taken from the latest run that contains it', async (t) => {
-  // The benchmarks have no type declarations.
-  const { latestParts } = await import(new URL('../../bench/results.js', import.meta.url).href)
+  const { latestParts } = await load('results.js')
   const runs = [{ name: { a: 1, b: 1, c: 1, d: 1 } }, { name: { c: 2 } }, { other: { a: 3 } }]
   t.strictSame(latestParts(runs, 'name', ['a', 'b', 'c', 'd', 'unmeasured']), [
     [runs[0], { a: 1, b: 1 }],
     [runs[1], { c: 2 }],
     [runs[0], { d: 1 }],
   ])
+})
+
+t.test('arrivals do not wait for responses, and include failed and unfinished calls', async (t) => {
+  const { Arrivals } = await load('entities/arrivals.js')
+  const calls: { resolve(value?: unknown): void; reject(error: unknown): void }[] = []
+  const arrivals = new Arrivals(
+    () => new Promise((resolve, reject) => calls.push({ resolve, reject })),
+  )
+  while (calls.length < 2) await arrivals.keepRate(1_000, 5)
+  const collected = arrivals.collect()
+  await setImmediate()
+  calls[0].reject({ code: 'DEADLINE', message: 'too late' })
+  for (const { resolve } of calls) resolve()
+  const { latencies, errors } = await collected
+  t.equal(latencies.length, calls.length)
+  t.strictSame(errors, ['DEADLINE: too late'])
+  t.strictSame(await arrivals.collect(), { latencies: [], errors: [] })
+})
+
+t.test('a ratio divides the medians, and its range pairs the values of each run', async (t) => {
+  const { formatRatio, formatRuns } = await load('entities/runs.js')
+  t.equal(formatRuns([30, 1_000, 8]), '30 (8–1,000)')
+  t.equal(formatRatio([30, 100, 8], [20, 10, 4]), '3.00 (1.50–10.00)')
 })
 
 t.test('the cheap benchmarks run with --tiny', { timeout: 300_000 }, async (t) => {
@@ -82,9 +109,23 @@ if (isSoak) {
         together: { gyre: { seconds: Number, falseFaulty: 0 } },
         large: { gyre: { falseFaulty: 0, killMs: [Number] } },
       })
+      t.match(sharding.hostLoss, { availableMs: [Number], majorityMs: [Number] })
       t.match(sharding.gyre, { killMs: [Number], majorityKillMs: [Number], perSecond: Number })
     },
   )
+
+  t.test('the benchmarks of typical services run with --tiny', { timeout: 300_000 }, async (t) => {
+    const { steady, deploys, types } = (
+      await resultsOf('entities', '--set=parts=steady,deploys,types')
+    ).entities
+    t.match(steady.current, { highRate: [{ p99Ms: Number }], manyCallers: [{ perSecond: Number }] })
+    t.match(deploys.current, {
+      runs: [{ leave: Number, join: Number, silence: Number }],
+      failed: 0,
+    })
+    t.match(types.current, { one: [{ failed: 0 }], many: [{ idleCpuPercent: Number, failed: 0 }] })
+    t.match((await resultsOf('idle')).idle, { embedded: { idleCpuPercent: Number } })
+  })
 
   t.test(
     'the soak benchmark passes while members crash and restart',
