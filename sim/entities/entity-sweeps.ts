@@ -14,6 +14,7 @@ import { IsolationRun } from './isolation/isolation-run.js'
 import { ISOLATION_NODES } from './isolation/subject-service.js'
 import { PAIRS, sequencePlan } from './sequence-plan.js'
 import { SEQUENCE_NODES, SequenceRun } from './sequence-run.js'
+import { STREAMING_NODES, StreamingRun } from './streaming-run.js'
 import { durationOf, MAX_MEMBERS, type SweepKind, sweepPlan } from './sweep-plan.js'
 
 const DESCRIPTIONS: Readonly<Record<SweepKind, string>> = {
@@ -24,7 +25,7 @@ const DESCRIPTIONS: Readonly<Record<SweepKind, string>> = {
 }
 
 /** A run that disturbs a service and audits it. */
-type Run = EntitySweep | SequenceRun | IsolationRun
+type Run = EntitySweep | SequenceRun | IsolationRun | StreamingRun
 
 /** The service of the run to which a node belongs. */
 const services = new WeakMap<SimulatedNode, Run['service']>()
@@ -59,6 +60,12 @@ const SEQUENCES = shipped(
   (world) => new SequenceRun(world, sequencePlan(world.seed)),
 )
 
+const TASKS = shipped(
+  'a task replays its output once, contains its stray errors, and waits only after repeated crashes',
+  { nodes: STREAMING_NODES, limitMs: HOUR_MS },
+  (world) => new StreamingRun(world),
+)
+
 /** Returns the isolation check with the plans that `planOf` derives from the seeds. */
 export function isolationCheck(planOf: (seed: number) => IsolationPlan): ShippedSimulation {
   return shipped(
@@ -74,5 +81,6 @@ export const ENTITY_SWEEPS: ReadonlyMap<string, ShippedSimulation> = new Map([
     return [`entities-${kind}`, sweepOf(kind)] as const
   }),
   ['entities-sequences', SEQUENCES],
+  ['entities-tasks', TASKS],
   ['entities-isolation', isolationCheck(isolationPlan)],
 ])

@@ -1,7 +1,10 @@
 import {
   CallbackWorker,
   FunctionWorker,
+  SocketRegistry,
   TaskLimiter,
+  TaskOutput,
+  TaskRun,
   TaskRunner,
   TaskWorker,
   TurnTasks,
@@ -9,6 +12,7 @@ import {
 import { type Internals, type Plant, replace } from './plant.js'
 
 const finds = ['entities-database']
+const streamingCheck = ['entities-tasks']
 
 /** One bug for each rule of tasks that the entity sweeps check. */
 export const TASK_PLANTS: readonly Plant[] = [
@@ -129,5 +133,47 @@ export const TASK_PLANTS: readonly Plant[] = [
     says: 'more than maxTasks tasks run at once',
     finds,
     plant: () => replace(TaskLimiter, 'take', () => async () => {}),
+  },
+  {
+    name: 'replays-text-twice',
+    says: 'a socket receives the broadcasts of a task while it waits for their replay',
+    finds: streamingCheck,
+    plant: () => replace(SocketRegistry, 'accepted', () => SocketRegistry.prototype.of),
+  },
+  {
+    name: 'replays-nothing',
+    says: 'a new socket misses what a task has already broadcast',
+    finds: streamingCheck,
+    plant: () => replace(TaskOutput, 'retain', () => () => {}),
+  },
+  {
+    name: 'contains-no-task-errors',
+    says: 'a stray error from a task ends its process',
+    finds: streamingCheck,
+    plant: () => replace(TaskRun, 'judgeStrayError', () => () => 'fatal'),
+  },
+  {
+    name: 'swallows-task-errors',
+    says: 'a task continues after a stray error',
+    finds: streamingCheck,
+    plant: () => replace(TaskRun, 'contain', () => () => {}),
+  },
+  {
+    name: 'restarts-tasks-immediately',
+    says: 'a task does not wait after repeated crashes',
+    finds: streamingCheck,
+    plant: () => replace(TaskWorker, 'waitUntilDue', () => async () => {}),
+  },
+  {
+    name: 'counts-handoffs-as-crashes',
+    says: 'a handoff does not withdraw the claim on a task',
+    finds: streamingCheck,
+    plant: () => replace(TaskRunner, 'withdrawClaims', () => () => {}),
+  },
+  {
+    name: 'never-forgets-crashes',
+    says: 'a minute of running does not reset the crash count of a task',
+    finds: streamingCheck,
+    plant: () => replace(FunctionWorker, 'verifyPeriodically', () => async () => {}),
   },
 ]

@@ -1,0 +1,165 @@
+import { type Entities, SocketTurns, entities } from '../../lib/entities/index.js'
+import { forbid } from '../histories/forbid.js'
+import type { SimulatedNode } from '../simulate/simulated-node.js'
+import type { SimulatedWorld } from '../simulate/simulated-world.js'
+import { type Attempt, STRAY_MESSAGE, Streamer, TOKEN_MS } from './streamer.js'
+import { oneOf } from './workload.js'
+
+export const STREAMING_NODES = 3
+const KEY = 'ida'
+const EVENTS = ['crash', 'crash', 'handoff', 'minute', 'rejection', 'exception'] as const
+const EVENTS_PER_RUN = 6
+/** A task that has run for this long has had its count of crashes reset. */
+const STABLE_MS = 61_000
+/** The shortest delay before a task starts again, by the number of its recent crashes. */
+const DELAYS_MS = [0, 0, 10_000, 120_000]
+/** The time that a failover may add to a delay. It is shorter than the shortest delay. */
+const FAILOVER_MS = 9_000
+const SETTLE_MS = 60_000
+
+/** The processes that host the streamer, and the attempts of its task. */
+class StreamerService {
+  readonly attempts: Attempt[] = []
+  /** The type on each node. */
+  readonly types: Entities<Streamer>[] = []
+  private readonly world: SimulatedWorld
+
+  constructor(world: SimulatedWorld) {
+    this.world = world
+  }
+
+  /** Whether every member owns slots, and no slot is moving. */
+  get isSettled(): boolean {
+    const statuses = this.types.map((_, at) => this.world.node(at).cluster?.status().rings[0])
+    const settled = statuses.filter((ring) => {
+      const owners = ring?.shares.filter(({ owned }) => owned > 0).length
+      return owners === STREAMING_NODES && ring?.settled && ring.unowned + ring.moving === 0
+    })
+    return settled.length === STREAMING_NODES
+  }
+
+  /** The program of each process. */
+  async serve(node: SimulatedNode): Promise<void> {
+    const cluster = await node.join()
+    // Stray errors and repeated crashes are reported as faults.
+    cluster.on('fault', () => {})
+    const begin = (signal: AbortSignal): Attempt => {
+      const attempt = { startedAtMs: this.world.now, node: node.index, signal, tokens: [] }
+      this.attempts.push(attempt)
+      return attempt
+    }
+    const options = { store: node.store.entities, env: { begin }, ring: { slots: 16 } }
+    this.types[node.index] = entities(cluster, 'streamers', Streamer, options)
+  }
+}
+
+/**
+ * Disturbs one streaming task with one event at a time, and compares its delays with a model. The
+ * other sweeps cannot check delays, because their overlapping faults may turn a handoff into a crash.
+ */
+export class StreamingRun {
+  readonly service: StreamerService
+  private readonly world: SimulatedWorld
+  /** The number of crashes that the task should have counted. */
+  private crashes = 0
+
+  constructor(world: SimulatedWorld) {
+    this.world = world
+    this.service = new StreamerService(world)
+  }
+
+  /** @throws Error if a guarantee is violated */
+  async run(): Promise<void> {
+    await this.settle()
+    await this.world.node(0).run(() => this.service.types[0].get(KEY).start())
+    await this.waitForAttempt('its start', undefined)
+    for (let count = 0; count < EVENTS_PER_RUN; count++) {
+      const event = oneOf(EVENTS)
+      if (event === 'crash' || event === 'handoff') await this.replaceOwner(event)
+      else if (event === 'minute') await this.keepRunning()
+      else await this.leaveUnhandled(event)
+      await this.checkReplay()
+    }
+  }
+
+  private get latest(): Attempt {
+    return this.service.attempts.at(-1) as Attempt
+  }
+
+  private async keepRunning(): Promise<void> {
+    await this.world.sleep(STABLE_MS)
+    this.crashes = 0
+  }
+
+  private async replaceOwner(event: 'crash' | 'handoff'): Promise<void> {
+    const { world, latest } = this
+    const node = world.node(latest.node)
+    // The delays after further crashes would make a run slow.
+    if (event === 'crash' && this.crashes === DELAYS_MS.length - 1) await this.keepRunning()
+    if (event === 'handoff') await node.run(() => node.cluster?.leave())
+    world.kill(node.index)
+    const delayMs = event === 'crash' ? DELAYS_MS[++this.crashes] : 0
+    await this.waitForAttempt(`a ${event}`, latest, delayMs)
+    world.start(node.index)
+    await this.settle()
+    if (this.latest.signal.aborted) await this.waitForAttempt('a handoff', this.latest)
+  }
+
+  private async leaveUnhandled(stray: NonNullable<Attempt['stray']>): Promise<void> {
+    const { world, latest, service } = this
+    const node = world.node(latest.node)
+    latest.stray = stray
+    await world.sleep(5 * TOKEN_MS)
+    forbid(!node.up, `a stray ${stray} of a task has ended its process`)
+    const errors = await node.run(() => service.types[node.index].get(KEY).takeErrors())
+    forbid(String(errors) !== STRAY_MESSAGE, `a stray ${stray} did not fail its task once`)
+    this.crashes = 0
+    await this.waitForAttempt('its start', latest)
+  }
+
+  /** Waits for the attempt that follows `previous`. Jitter lengthens a delay by up to a quarter. */
+  private async waitForAttempt(
+    cause: string,
+    previous: Attempt | undefined,
+    delayMs = 0,
+  ): Promise<void> {
+    const { world } = this
+    const [startMs, limitMs] = [world.now, 1.25 * delayMs + FAILOVER_MS]
+    while (this.latest === previous && world.now - startMs < limitMs) await world.sleep(TOKEN_MS)
+    const context = `after ${cause} (recent crashes: ${this.crashes})`
+    forbid(this.latest === previous, `the task did not run within ${limitMs} ms ${context}`)
+    const isEarly = delayMs > 0 && this.latest.startedAtMs < startMs + delayMs
+    forbid(isEarly, `the task did not wait for ${delayMs} ms ${context}`)
+  }
+
+  /** Connects a client, which must receive exactly the output of the current attempt. */
+  private async checkReplay(): Promise<void> {
+    const { world, latest } = this
+    const type = this.service.types[latest.node]
+    const received: string[] = []
+    const write = (bytes: Uint8Array): void => void received.push(String(bytes))
+    const connection = {
+      id: `${world.now}`,
+      data: undefined,
+      write,
+      close: Function.prototype as () => void,
+    }
+    const event = { connection, method: 'onConnect', args: [] } as const
+    await world.node(latest.node).run(() => {
+      return type.ring.run(KEY, (own) => new SocketTurns(type).run(KEY, event, own))
+    })
+    await world.sleep(2 * TOKEN_MS)
+    const { size } = new Set(received)
+    const counts = `repeated: ${received.length - size}, missing: ${latest.tokens.length - size}`
+    forbid(
+      String(received) !== String(latest.tokens),
+      `a new client did not receive the task's output once and in order (${counts})`,
+    )
+  }
+
+  private async settle(): Promise<void> {
+    const { world, service } = this
+    await world.sleep(TOKEN_MS)
+    await world.until(() => service.isSettled, SETTLE_MS)
+  }
+}
