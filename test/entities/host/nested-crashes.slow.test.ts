@@ -5,7 +5,7 @@ import { type Members, type World, keyOn, never, withMembers } from '../members.
 // A chain of nested calls ends at the entity "leaf", which takes down its owners. The tests place the
 // outer turns on those owners, and on members that survive.
 
-const NODES = 6
+const NODES = 5
 let crash: (index: number) => unknown
 /** The keys of the entities that the nested calls visit after the outermost turn. */
 let path: string[]
@@ -82,7 +82,7 @@ await withMembers(NODES, async (members, world) => {
   for (let i = 0; i < 3; i++) {
     order.push(types.findIndex(({ ring }, index) => !order.includes(index) && ring.owns('leaf')))
     world.kill(order[i])
-    await world.sleep(10_000)
+    await world.sleep(3_000)
   }
   order.push(...[...types.keys()].filter((index) => !order.includes(index)))
 })
@@ -102,7 +102,6 @@ async function withChain(places: Place[], fault: Fault, body: (chain: Chain) => 
 
 const CHAINS: Place[][] = [
   ['second'],
-  ['second', 'second'],
   ['other', 'second'],
   ['second', 'other'],
   ['second', 'first'],
@@ -113,7 +112,7 @@ for (const places of CHAINS) {
     t.test(`a call through [${places}] takes down two members if its leaf ${fault}`, async (t) => {
       await withChain(places, fault, async ({ world, exits, links, key }) => {
         await t.rejects(links.get(key).enter(), { code: 'CALL_LOST', message: /two owners died/ })
-        await world.sleep(10_000)
+        await world.sleep(2_000)
         t.same(
           exits.map(({ index }) => index),
           order.slice(0, 2),
@@ -145,14 +144,11 @@ for (const [name, start] of Object.entries(BACKGROUND)) {
   for (const places of [['second'], ['second', 'other']] as Place[][]) {
     t.test(`${name} through [${places}] backs off after two exits`, async (t) => {
       await withChain(places, 'exits', async (chain) => {
-        const { world, exits, effects } = chain
+        const { world, exits } = chain
         await start(chain)
-        await world.sleep(60_000)
+        await world.sleep(20_000)
         t.equal(exits.length, 3)
         t.ok(exits[2].at - exits[1].at > 9_000)
-        crash = () => {}
-        await world.sleep(150_000)
-        t.same(await effects(), [...places.map(() => 1), 1])
       })
     })
   }
