@@ -43,8 +43,10 @@ function describeRun(run, peers = []) {
     node === undefined
       ? `Measured on ${date} on ${cores} cores. The CPU model and the Node.js version were not recorded.`
       : `Measured on ${date} with Node.js ${node} on ${cores} cores (${cpu}, ${memoryGb} GB of memory, ${platform}).`
-  const versions = peers.map((peer) => `${peer} ${versionOf(peer, run)}`).join(', ')
-  return peers.length === 0 ? machine : `${machine} Versions: ${versions}.`
+  // A peer that was not installed did not take part in the run.
+  const installed = peers.filter((peer) => run.environment.versions?.[peer] !== undefined)
+  const versions = installed.map((peer) => `${peer} ${versionOf(peer, run)}`).join(', ')
+  return installed.length === 0 ? machine : `${machine} Versions: ${versions}.`
 }
 
 function renderSection([name, { heading, method, peers, parts }]) {

@@ -127,7 +127,7 @@ function costRows(runs) {
       idle(gyre),
       memberlist && `memberlist ${memberlist.version}: ${idle(memberlist)}`,
     ],
-    embedded && ['Idle cost of an embedded member', idle(embedded)],
+    embedded && ['Idle cost of an embedded member without entities', idle(embedded)],
     types?.current && typesRow('1 entity type', types.current.one),
     types?.current && typesRow(`${types.types} entity types`, types.current.many),
   ]
