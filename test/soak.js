@@ -52,6 +52,7 @@ const CHECKS = {
   // The first 2,904 seeds are all pairs of events, and the remaining seeds are triples.
   'entities-sequences': sweep('entities-sequences', 3_500),
   'entities-aged': sweep('entities-aged', 20),
+  'entities-tasks': sweep('entities-tasks', 500),
   // The first 136 seeds have up to 10,000 misbehaving entities, and the next 136 have one.
   'entities-isolation': sweep('entities-isolation', 272),
   'poisoned-cluster': [
@@ -77,7 +78,20 @@ const CHECKS = {
   consumers: ['--import=./test/typescript.mjs', 'test/package/consumers.slow.test.ts', 'all'],
   site: ['--import=./test/typescript.mjs', 'test/site/site.slow.test.ts', 'all'],
   benchmarks: ['--import=./test/typescript.mjs', 'test/bench/benchmarks.real.test.ts', 'all'],
+  // The checks whose names start with "released" need these builds.
+  'build-releases': ['--import=./test/typescript.mjs', 'test/released/build.ts', 'all'],
   'released-programs': ['--import=./test/typescript.mjs', 'test/released/programs.test.ts', 'all'],
+  'released-types': ['--import=./test/typescript.mjs', 'test/released/types.test.ts', 'all'],
+  'released-rings': [
+    '--import=./test/typescript.mjs',
+    'test/released/rolling.alone.test.ts',
+    'all',
+  ],
+  'released-entities': [
+    '--import=./test/typescript.mjs',
+    'test/released/rolling-entities.alone.test.ts',
+    'all',
+  ],
   kubernetes: ['--import=./test/typescript.mjs', 'test/deploy/platforms/kubernetes.ts'],
   compose: ['--import=./test/typescript.mjs', 'test/deploy/platforms/compose.ts'],
   platforms: ['--import=./test/typescript.mjs', 'test/deploy/platforms.real.test.ts', 'all'],

@@ -1,5 +1,7 @@
+import { execFile } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
 import t, { type Test } from 'tap'
 // @ts-expect-error -- The benchmarks have no type declarations.
 import { loadBuild } from '../../bench/entities/build.js'
@@ -8,9 +10,10 @@ import { FrameReader } from '../../lib/entities/stores/memory/frame.js'
 import { decodeEnvelope } from '../../lib/entities/stores/memory/message-codec.js'
 import { noPostgres, startPostgres } from '../support/postgres.js'
 import { noRedis, startRedis } from '../support/redis.js'
+import { NODE_WITH_SQLITE, noSqlite } from '../support/runtimes.js'
 import {
-  BANK_CONTENTS,
   callRemotely,
+  contentsOf,
   exportBank,
   fillBank,
   fixturesOf,
@@ -24,7 +27,7 @@ import {
   type StoreFactory,
   withBank,
 } from './entity-programs.js'
-import { built, nameOf, RELEASES_WITH_ENTITIES } from './releases.js'
+import { built, hasLogs, nameOf, RELEASES_WITH_ENTITIES } from './releases.js'
 
 // Checks that the current build reads the entity messages and the stored entities that record.ts has
 // recorded from a release, and that the release reads what the current build stores.
@@ -57,6 +60,7 @@ async function connectRedis(t: Test): Promise<any> {
 for (const commit of RELEASES_WITH_ENTITIES) {
   const name = nameOf(commit)
   const old = built(commit)
+  const expected = contentsOf(commit)
   const read = (file: string): string => readFileSync(join(fixturesOf(name), file), 'utf8')
 
   t.test(`the replication messages of ${name} keep their meaning`, async (t) => {
@@ -92,17 +96,17 @@ for (const commit of RELEASES_WITH_ENTITIES) {
   })
 
   const checkRollback = async (t: Test, store: StoreFactory): Promise<void> => {
-    await withBank(today, store, 'writer', fillBank)
+    await withBank(commit, today, store, 'writer', fillBank)
     // A member that is killed while it compares databases leaves such a token behind.
     const token = { etag: 'left-token', data: '{}', wakeAt: 0 }
     const tokens = (store(await loadBuild(today)) as any).open({ type: 'gyre:tokens' })
     t.ok(await tokens.commit(token.etag, undefined, token))
     const folder = t.testdir()
-    const contents = await withBank(old, store, 'reader', async (bank) => {
+    const contents = await withBank(commit, old, store, 'reader', async (bank) => {
       await exportBank(bank, folder)
       return readBank(bank)
     })
-    t.strictSame(contents, BANK_CONTENTS, 'after a rollback')
+    t.strictSame(contents, expected, 'after a rollback')
     const exported = readdirSync(folder).map((file) => readFileSync(join(folder, file), 'utf8'))
     t.match(exported.join(), 'payer')
     t.notMatch(exported.join(), token.etag)
@@ -115,8 +119,8 @@ for (const commit of RELEASES_WITH_ENTITIES) {
       const pool = await connectPostgres(t)
       await pool.query(read('postgres.sql'))
       t.strictSame(
-        await withBank(today, inPostgres(pool), 'reader', readBank),
-        BANK_CONTENTS,
+        await withBank(commit, today, inPostgres(pool), 'reader', readBank),
+        expected,
         'after an update',
       )
       await pool.query('drop table gyre_entities')
@@ -131,8 +135,8 @@ for (const commit of RELEASES_WITH_ENTITIES) {
       const client = await connectRedis(t)
       for (const command of JSON.parse(read('redis.json'))) await client.call(...command)
       t.strictSame(
-        await withBank(today, inRedis(client), 'reader', readBank),
-        BANK_CONTENTS,
+        await withBank(commit, today, inRedis(client), 'reader', readBank),
+        expected,
         'after an update',
       )
       await client.flushall()
@@ -140,19 +144,28 @@ for (const commit of RELEASES_WITH_ENTITIES) {
     },
   )
 
+  if (hasLogs(commit)) {
+    const title = `entities in SQLite survive an update from ${name} and a rollback`
+    t.test(title, { skip: noSqlite }, async (t) => {
+      const args = ['--import=./test/typescript.mjs', 'test/released/sqlite.ts', name, t.testdir()]
+      const { stdout } = await promisify(execFile)(NODE_WITH_SQLITE!, args)
+      t.equal(stdout, 'update\nrollback\n')
+    })
+  }
+
   t.test(`exports can be imported after an update from ${name} and after a rollback`, async (t) => {
     const restore = (build: string, folder: string): Promise<object> => {
-      return withBank(build, inMemory, 'reader', async (bank) => {
+      return withBank(commit, build, inMemory, 'reader', async (bank) => {
         await importBank(bank, folder)
         return readBank(bank)
       })
     }
-    t.strictSame(await restore(today, fixturesOf(name)), BANK_CONTENTS, 'after an update')
+    t.strictSame(await restore(today, fixturesOf(name)), expected, 'after an update')
     const folder = t.testdir()
-    await withBank(today, inMemory, 'writer', async (bank) => {
+    await withBank(commit, today, inMemory, 'writer', async (bank) => {
       await fillBank(bank)
       await exportBank(bank, folder)
     })
-    t.strictSame(await restore(old, folder), BANK_CONTENTS, 'after a rollback')
+    t.strictSame(await restore(old, folder), expected, 'after a rollback')
   })
 }

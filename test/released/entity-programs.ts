@@ -5,6 +5,8 @@ import { pathToFileURL } from 'node:url'
 import { loadBuild } from '../../bench/entities/build.js'
 import type { Entity } from '../../lib/entities/index.js'
 import { until } from '../support/until.js'
+import { DIARY_CONTENTS, fillDiaries, openDiaries, readDiaries } from './diaries.js'
+import { hasLogs } from './releases.js'
 
 // Programs that use entities, and that run with any build. record.ts runs them with a release to
 // record its fixtures, and entities.test.ts runs them against those fixtures.
@@ -35,7 +37,6 @@ export function inRedis(client: any): StoreFactory {
   return (gyre) => gyre.redisStore({ evaluate })
 }
 
-export const TYPES: readonly string[] = ['accounts', 'tallies']
 /** The databases hash a long key, and quote a key that starts with a double quote. */
 const KEYS = ['ann', 'zoë\n🛒', '"quoted"', 'long-'.repeat(60)]
 const FAR_FUTURE = Date.UTC(2200, 0)
@@ -46,13 +47,17 @@ export interface Bank {
   readonly cluster: any
   readonly accounts: any
   readonly tallies: any
+  /** Undefined if the release has no logs and tasks. */
+  readonly diaries: any
 }
 
 /**
- * Starts a member with the build in `folder`, and passes it to `use`. A `writer` never finishes an
- * alarm or a message, so both remain in the store for the `reader`.
+ * Starts a member with the build in `folder`, and passes it to `use`. The member uses only the
+ * features of the release `commit`. A `writer` never finishes an alarm, a message or a task, so they
+ * remain in the store for the `reader`.
  */
 export async function withBank<T>(
+  commit: string,
   folder: string,
   createStore: StoreFactory,
   role: 'writer' | 'reader',
@@ -104,15 +109,16 @@ export async function withBank<T>(
   const accounts = gyre.entities(cluster, 'accounts', Account, { store, version: 2, migrate })
   const codec = { stringify: String, parse: BigInt }
   const tallies = gyre.entities(cluster, 'tallies', Tally, { store, codec })
+  const diaries = hasLogs(commit) ? openDiaries(gyre, cluster, store, mayFinish) : undefined
   try {
-    return await use({ gyre, cluster, accounts, tallies })
+    return await use({ gyre, cluster, accounts, tallies, diaries })
   } finally {
     await cluster.close()
   }
 }
 
 /** Creates records with every optional member of the format. */
-export async function fillBank({ accounts, tallies }: Bank): Promise<void> {
+export async function fillBank({ accounts, tallies, diaries }: Bank): Promise<void> {
   for (const [at, key] of KEYS.entries()) await accounts.get(key).deposit(at + 1)
   await accounts.get('payer').deposit(50)
   await accounts.get('payer').pay('payee', 20)
@@ -121,10 +127,10 @@ export async function fillBank({ accounts, tallies }: Bank): Promise<void> {
   await accounts.get('removed').deposit(5)
   await accounts.get('removed').remove()
   await tallies.get('large').add(2n ** 70n)
+  if (diaries !== undefined) await fillDiaries(diaries)
 }
 
-/** What `readBank` must find after `fillBank`. */
-export const BANK_CONTENTS: object = {
+const BANK_CONTENTS = {
   deposits: [11, 12, 13, 14],
   payee: { balance: 20 },
   overdue: { balance: 1_000 },
@@ -134,8 +140,13 @@ export const BANK_CONTENTS: object = {
   large: 2n ** 70n + 1n,
 }
 
+/** Returns what `readBank` must find after `fillBank`. */
+export function contentsOf(commit: string): object {
+  return { ...BANK_CONTENTS, diaries: hasLogs(commit) ? DIARY_CONTENTS : undefined }
+}
+
 /** Waits for the stored message and the overdue alarm, and then reads and changes the entities. */
-export async function readBank({ accounts, tallies }: Bank): Promise<object> {
+export async function readBank({ accounts, tallies, diaries }: Bank): Promise<object> {
   const read = (key: string): Promise<any> => accounts.get(key).read()
   // Nothing has called the payer yet, so only its stored wake time can deliver the message.
   await until(async () => (await read('payee')).balance > 0 && (await read('overdue')).balance > 0)
@@ -147,19 +158,24 @@ export async function readBank({ accounts, tallies }: Bank): Promise<object> {
     later: await read('later'),
     removed: await read('removed'),
     large: await tallies.get('large').add(1n),
+    diaries: diaries && (await readDiaries(diaries)),
   }
 }
 
 const exportOf = (folder: string, type: string): string => join(folder, `${type}.jsonl`)
 
-export async function exportBank({ gyre, cluster }: Bank, folder: string): Promise<void> {
-  for (const type of TYPES) await gyre.exportEntities(cluster, type, exportOf(folder, type))
+const typesOf = (diaries: unknown): string[] =>
+  ['accounts', 'tallies'].concat(diaries ? 'diaries' : [])
+
+export async function exportBank({ gyre, cluster, diaries }: Bank, folder: string): Promise<void> {
+  for (const type of typesOf(diaries))
+    await gyre.exportEntities(cluster, type, exportOf(folder, type))
 }
 
-export async function importBank({ gyre, cluster }: Bank, folder: string): Promise<void> {
+export async function importBank({ gyre, cluster, diaries }: Bank, folder: string): Promise<void> {
   await gyre.importEntities(
     cluster,
-    TYPES.map((type) => exportOf(folder, type)),
+    typesOf(diaries).map((type) => exportOf(folder, type)),
   )
 }
 

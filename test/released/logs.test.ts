@@ -5,9 +5,9 @@ import t, { type Test } from 'tap'
 import { loadBuild } from '../../bench/entities/build.js'
 import { SharedStore } from '../support/accounts.js'
 import { until } from '../support/until.js'
-import { RELEASES, built, nameOf } from './releases.js'
+import { built, hasLogs, nameOf, RELEASES_WITH_ENTITIES } from './releases.js'
 
-// Rolls back from the current build to each release that has entities, and then updates again.
+// Rolls back from the current build to each release that has entities but no logs, and then updates again.
 
 const ENTRIES = Array.from({ length: 40 }, (_, index) => `${index}`.padEnd(9_000))
 
@@ -44,7 +44,7 @@ async function start(t: Test, folder: string, shared: object | undefined, seed?:
 
 t.jobs = 4
 
-for (const commit of RELEASES.slice(2)) {
+for (const commit of RELEASES_WITH_ENTITIES.filter((one) => !hasLogs(one))) {
   for (const kind of ['the memory store', 'a shared store']) {
     t.test(
       `${nameOf(commit)} rejects only records with logs, and keeps ${kind} intact`,

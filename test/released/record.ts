@@ -1,6 +1,6 @@
 // Records the entity fixtures of a release from its own build, after `npm run released` has built it.
 //
-//     node --import=./test/typescript.mjs test/released/record.ts 79058e3
+//     node --import=./test/typescript.mjs test/released/record.ts a4b0a36
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -124,11 +124,11 @@ async function recordReplication(): Promise<void> {
 }
 
 async function recordPostgres(): Promise<void> {
-  const { parseRecord } = await loadModule(release, 'lib/entities/records/entity-record.ts')
+  const { parseRecord } = await loadModule(release, 'lib/entities/records/record-parser.ts')
   const server = await startPostgres()
   const pool = new (require('pg').Pool)({ connectionString: server.url })
   try {
-    await withBank(release, inPostgres(pool), 'writer', fillBank)
+    await withBank(name, release, inPostgres(pool), 'writer', fillBank)
     const dump = execFileSync('pg_dump', ['--column-inserts', '--no-owner', server.url])
     // Comments, session settings and the commands of psql depend on the version of PostgreSQL.
     const statements = String(dump).replaceAll(
@@ -137,7 +137,7 @@ async function recordPostgres(): Promise<void> {
     )
     writeFileSync(join(folder, 'postgres.sql'), statements.replaceAll(/\n{2,}/g, '\n').trimStart())
     const { rows } = await pool.query(
-      "select data from gyre_entities where type <> '' order by type, key",
+      "select data from gyre_entities where type <> '' and type not like 'gyre:%' order by type, key",
     )
     save(
       'records.json',
@@ -164,7 +164,7 @@ async function recordRedis(): Promise<void> {
     ],
   }
   try {
-    await withBank(release, inRedis(client), 'writer', fillBank)
+    await withBank(name, release, inRedis(client), 'writer', fillBank)
     const commands = []
     for (const key of (await client.keys('*')).sort()) {
       commands.push(await commandOf[await client.type(key)](key))
@@ -178,7 +178,7 @@ async function recordRedis(): Promise<void> {
 
 mkdirSync(folder, { recursive: true })
 // The export fails if its files exist, which protects the fixtures that are already recorded.
-await withBank(release, inMemory, 'writer', async (bank) => {
+await withBank(name, release, inMemory, 'writer', async (bank) => {
   await fillBank(bank)
   await exportBank(bank, folder)
 })

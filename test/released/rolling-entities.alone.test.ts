@@ -5,6 +5,7 @@ import t from 'tap'
 import { withService } from '../../bench/entities/service.js'
 import '../support/children.js'
 import { noPostgres, startPostgres } from '../support/postgres.js'
+import { isSoak } from '../support/soak.js'
 import { built, nameOf, RELEASES_WITH_ENTITIES } from './releases.js'
 
 // Replaces the members of a service one at a time, while every member appends unique values to
@@ -23,6 +24,8 @@ for (const commit of RELEASES_WITH_ENTITIES) {
     ['memory', undefined],
     ['postgres', noPostgres],
   ] as const) {
+    // In CI, entities.test.ts covers what a database adds, which is the table that both builds use.
+    if (!isSoak && system === 'postgres') continue
     const title = `an update from ${nameOf(commit)} and a rollback apply every call once (${system})`
     t.test(title, { skip }, async (t) => {
       const [old, now] = [built(commit), process.cwd()]

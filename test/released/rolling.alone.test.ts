@@ -8,6 +8,7 @@ import '../support/children.js'
 import { newKey } from '../../lib/index.js'
 import { freePort } from '../support/free-port.js'
 import { makeMemoryFolder } from '../support/memory-folder.js'
+import { isSoak } from '../support/soak.js'
 import { until } from '../support/until.js'
 import { built, nameOf, RELEASES_WITH_OWN_FORMATS } from './releases.js'
 
@@ -98,18 +99,23 @@ async function originsOf(members: Iterable<Member>): Promise<Record<string, stri
   return Object.fromEntries(entries)
 }
 
-// The releases take turns. Twelve members on two cores would miss the deadlines of their snapshots.
-for (const commit of RELEASES_WITH_OWN_FORMATS) {
-  // A complete rollback is tested only for the latest release, because that is the release to which
+/** The releases of each trial. To save time, CI divides one cluster between the two latest releases. */
+const TRIALS = RELEASES_WITH_OWN_FORMATS.map((commit) => [commit])
+if (!isSoak) TRIALS.push(TRIALS.splice(-2).flat())
+
+// The trials take turns. Twelve members on two cores would miss the deadlines of their snapshots.
+for (const commits of TRIALS) {
+  // A complete rollback is tested only in the last trial, because it has the releases to which
   // operators are most likely to roll back.
-  const rolledBack = commit === RELEASES_WITH_OWN_FORMATS.at(-1) ? IDS : ['b']
+  const rolledBack = commits === TRIALS.at(-1) ? IDS : ['b']
   t.test(
-    `members of ${nameOf(commit)} are updated and rolled back without a failed request or a lost state`,
+    `members of ${commits.map(nameOf).join(' and ')} are updated and rolled back without a failed request or a lost state`,
     async (t) => {
-      const [old, now] = [built(commit), process.cwd()]
+      const oldOf = (id: string): string => built(commits[IDS.indexOf(id) % commits.length])
+      const now = process.cwd()
       const start = await manifest(t)
       const members = new Map<string, Member>()
-      await Promise.all(IDS.map(async (id) => void members.set(id, await start(id, old))))
+      await Promise.all(IDS.map(async (id) => void members.set(id, await start(id, oldOf(id)))))
       await until(() => isWhole([...members.values()]))
       const origins = await originsOf(members.values())
       t.equal(Object.keys(origins).length, 64)
@@ -162,7 +168,7 @@ for (const commit of RELEASES_WITH_OWN_FORMATS) {
       }
       for (const id of IDS) await replace(id, now)
       t.strictSame(await originsOf(members.values()), origins, 'the update lost no state')
-      for (const id of rolledBack) await replace(id, old)
+      for (const id of rolledBack) await replace(id, oldOf(id))
       t.strictSame(await originsOf(members.values()), origins, 'the rollback lost no state')
 
       over.abort()
