@@ -1,6 +1,13 @@
 import { CrashLimit, MAX_CRASHES } from '../../base/crash-limit.js'
 import { GyreError, errorMessage } from '../../base/error.js'
-import { FLAG, type Outcome, entityName, isCrashError, isRetry } from '../calls/call.js'
+import {
+  FLAG,
+  type Outcome,
+  OwnerLostError,
+  entityName,
+  isCrashError,
+  isRetry,
+} from '../calls/call.js'
 import type { DurableSequence, Ticket } from '../calls/call-sequence.js'
 import type { Deadlines } from '../calls/deadlines.js'
 import { backgroundDelayMs, crashDelayMs } from '../calls/retry-delays.js'
@@ -21,7 +28,7 @@ type Draft = Omit<OutboxMessage, 'caller' | 'seq'>
 
 /**
  * Delivers a message with the given identity. Resolves with false if the message was not handled and
- * will not be retried, and rejects if the delivery is not confirmed in time.
+ * will not be retried, and rejects if the delivery is not confirmed in time or has lost an owner.
  */
 export type Deliver = (
   message: OutboxMessage,
@@ -90,8 +97,9 @@ export function outboxLimitError(call: string): GyreError {
  * unavailable receiver delays no other. Only the first message of a batch is retried. Each further
  * message names its predecessor and runs only after it, so the messages arrive in order.
  *
- * A message that was sent before this member acquired the slot may have ended the previous owner. Its
- * delivery is counted in the record first, in the same way as an `AlarmAttempt`.
+ * A message may already have ended a process if it was sent before this member acquired the slot, or
+ * if its receiver's owner was lost during a delivery. Its next delivery could end this member, so it
+ * is counted in the record first, in the same way as an `AlarmAttempt`.
  */
 export class Outbox {
   /** The number of batches that are in flight or are waiting for their backoff. */
@@ -104,8 +112,8 @@ export class Outbox {
   /** The tickets of the messages that were numbered here. Loaded messages have none. */
   private readonly tickets = new Map<OutboxMessage, Ticket>()
   private readonly routes = new Map<string, Route>()
-  /** The messages whose counted delivery has ended without a crash. */
-  private readonly cleared = new WeakSet<OutboxMessage>()
+  /** True for a message that has lost an owner, and false once a counted delivery has ended safely. */
+  private readonly suspicions = new WeakMap<OutboxMessage, boolean>()
   private isAbandoned = false
 
   constructor(host: OutboxHost, entity: Outbox['entity'], record: EntityRecord, sender: Sender) {
@@ -165,44 +173,64 @@ export class Outbox {
       this.report(first, 'HANDLER_FAILED', problem)
       await this.sleep(Math.min(delayMs, MAX_SLEEP_MS))
       this.conclude(route, [], false)
-    } else await this.attempt(route, waiting.slice(0, first.attempts ? 1 : route.window))
+    } else await this.attempt(route, this.nextBatch(route, waiting))
     this.deliveries--
     this.sender.resume()
+  }
+
+  /** A batch is counted as a whole, so an uncounted batch must not contain a suspect. */
+  private nextBatch(route: Route, waiting: readonly OutboxMessage[]): OutboxMessage[] {
+    const batch = waiting.slice(0, waiting[0].attempts ? 1 : route.window)
+    const firstSuspect = batch.findIndex((message) => this.isSuspect(message))
+    return firstSuspect > 0 ? batch.slice(0, firstSuspect) : batch
+  }
+
+  /** Returns whether a message may have ended a process, so that its delivery must be counted. */
+  private isSuspect(message: OutboxMessage): boolean {
+    if (message.attempts !== undefined) return true
+    const isInherited = this.host.predatesOwnership(this.entity.slot, message.sentAt ?? 0)
+    return this.suspicions.get(message) ?? isInherited
   }
 
   private async attempt(route: Route, batch: readonly OutboxMessage[]): Promise<void> {
     const { host } = this
     const [first] = batch
     const before = batch.map(({ attempts }) => attempts)
-    const isInherited = host.predatesOwnership(this.entity.slot, first.sentAt ?? 0)
-    const isCounted = first.attempts !== undefined || (isInherited && !this.cleared.has(first))
+    const isCounted = this.isSuspect(first)
     if (isCounted) {
       for (const message of batch) this.expectCrash(message)
       if (!(await this.commitNow())) return
     }
     const limit = isCounted ? new CrashLimit(1) : (route.crashes?.limit ?? new CrashLimit())
     const results = await Promise.allSettled(
-      batch.map((message, index) => this.deliver(message, batch[index - 1], limit)),
+      batch.map((message, index) => this.deliver(message, batch[index - 1], limit, isCounted)),
     )
     const isDelivered = results.map((one) => one.status === 'fulfilled' && one.value !== false)
     const delivered = batch.filter((_, index) => isDelivered[index])
     const left = batch.filter((_, index) => !isDelivered[index])
-    const error = results[0].status === 'rejected' ? (results[0].reason as GyreError) : undefined
-    const isStopped = results.some((one) => one.status === 'rejected' && isCrashError(one.reason))
-    const hasCrashed = isStopped || (left.length > 0 && limit.count >= MAX_CRASHES)
+    const errors = results.map((one) => (one.status === 'rejected' ? one.reason : undefined))
+    const hasCrashed = errors.some(isCrashError) || (left.length > 0 && limit.count >= MAX_CRASHES)
+    const hasLostOwner = errors.some((error) => error instanceof OwnerLostError)
     host.counters.messages += delivered.length
     route.window = Math.min(
       MAX_BATCH,
       left.length > 0 ? 4 * delivered.length || 2 : 4 * route.window,
     )
-    this.trackCrashes(route, isCounted || hasCrashed ? undefined : limit, delivered, left)
+    if (hasLostOwner) {
+      for (const one of [...(route.crashes?.suspects ?? []), ...left])
+        this.suspicions.set(one, true)
+    }
+    const isCarriedOver = !isCounted && !hasCrashed && !hasLostOwner
+    this.trackCrashes(route, isCarriedOver ? limit : undefined, delivered, left)
     batch.forEach((message, index) => {
-      if (hasCrashed && !isCounted) this.expectCrash(message)
-      if (hasCrashed || !isCounted) return
-      Object.assign(message, { attempts: before[index], retryAt: undefined })
-      this.cleared.add(message)
+      if (isCounted) Object.assign(message, { attempts: before[index], retryAt: undefined })
+      if (hasCrashed) this.expectCrash(message)
     })
-    if (error !== undefined && !hasCrashed) return this.backOff(route, first, error, isCounted)
+    // The other messages that are left may not have run, so their next delivery is counted again.
+    if (isCounted) this.suspicions.set(first, false)
+    if (errors[0] !== undefined && !hasCrashed && !hasLostOwner) {
+      return this.backOff(route, first, errors[0], isCounted)
+    }
     if (delivered.length > 0 && route.failures + (first.attempts ?? 0) > 0) this.recover(route)
     host.counters.messagesRetried += Number(hasCrashed)
     this.conclude(route, delivered, isCounted || hasCrashed || delivered.length > 0)
@@ -212,6 +240,7 @@ export class Outbox {
     message: OutboxMessage,
     predecessor: OutboxMessage | undefined,
     crashes: CrashLimit,
+    isCounted: boolean,
   ): Promise<unknown> {
     const ticket = this.tickets.get(message)
     return this.host.deliver(message, {
@@ -227,6 +256,7 @@ export class Outbox {
       from: entityName(this.host.definition.name, this.entity.key),
       after: predecessor && [predecessor.caller, predecessor.seq],
       crashes,
+      reportsCrash: !isCounted,
       isWanted: this.isWanted,
     })
   }

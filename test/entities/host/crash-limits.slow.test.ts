@@ -151,3 +151,17 @@ t.test('a new owner counts the messages that it inherits before it delivers them
     t.match((await members.row('targets', 't'))?.data, '"state":["poison","next"]')
   })
 })
+
+t.test('an inherited message is still counted after its predecessor has timed out', async (t) => {
+  await withMembers(4, async (members, world) => {
+    const { exits, sources, source } = await setUp(members, world)
+    const [exit, endsAt] = [crash, Date.now() + 36_000]
+    // The first message is slow until `endsAt`, and the second one then ends its process.
+    crash = (index) => (Date.now() < endsAt ? sleep(endsAt - Date.now()) : exit(index))
+    await source.post(['poison', 'poison'])
+    await world.sleep(100)
+    world.kill(sources.findIndex(({ ring }) => ring.owns('s')))
+    await world.sleep(44_000)
+    t.equal(exits.length, 1)
+  })
+})

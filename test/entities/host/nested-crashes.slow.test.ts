@@ -1,9 +1,11 @@
 import t from 'tap'
 import { type Entities, Entity, EntityTask, SocketTurns } from '../../../lib/entities/index.js'
-import { type Members, type World, keyOn, never, withMembers } from '../members.js'
+import { type Members, type World, keyOn, never, sleep, withMembers } from '../members.js'
 
 // A chain of nested calls ends at the entity "leaf", which takes down its owners. The tests place the
 // outer turns on those owners, and on members that survive.
+
+t.setTimeout(300_000)
 
 const NODES = 5
 let crash: (index: number) => unknown
@@ -28,6 +30,15 @@ class Link extends Entity<any> {
   post(key: string) {
     this.send<Link>(this.env.links, key).enter()
   }
+  /** Sends these harmless messages to the next entity, and then a message that follows the path. */
+  forward(harmless: Harmless[]) {
+    const next = this.send<Link>(this.env.links, path[0])
+    for (const method of harmless) next[method]()
+    next.follow(path.slice(1))
+  }
+  pause() {
+    return sleep(100)
+  }
   schedule() {
     this.setAlarm(Date.now() + 100)
   }
@@ -45,6 +56,7 @@ class Link extends Entity<any> {
   }
 }
 
+type Harmless = 'read' | 'pause'
 type Fault = 'exits' | 'hangs' | 'is killed once'
 /** The first or the second owner of the leaf, or a member that is not among its first three owners. */
 type Place = 'first' | 'second' | 'other'
@@ -158,6 +170,22 @@ for (const [name, start] of Object.entries(BACKGROUND)) {
       await start(chain)
       await chain.world.sleep(5_000)
       t.same(await chain.effects(), [1, 1])
+    })
+  })
+}
+
+const SENDERS: [places: Place[], harmless: Harmless[]][] = [
+  [['second', 'other'], []],
+  // Only the first message is confirmed before the crash, and the next batch ends before the last.
+  [['second'], ['read', 'pause', 'read', 'read', 'read']],
+]
+for (const [places, harmless] of SENDERS) {
+  const name = `a message from [${places}] behind ${harmless.length} others`
+  t.test(`${name} backs off after two exits, which include its sender's owner`, async (t) => {
+    await withChain(places, 'exits', async ({ world, exits, links, key }) => {
+      await links.get(key).forward(harmless)
+      await world.sleep(9_000)
+      t.equal(exits.length, 2)
     })
   })
 }
