@@ -74,7 +74,9 @@ export class StreamingRun {
     await this.world.node(0).run(() => this.service.types[0].get(KEY).start())
     await this.waitForAttempt('its start', undefined)
     for (let count = 0; count < EVENTS_PER_RUN; count++) {
-      const event = oneOf(EVENTS)
+      // The delays after further crashes would make a run slow.
+      const mayCrash = this.crashes < DELAYS_MS.length - 1
+      const event = oneOf(EVENTS.filter((one) => one !== 'crash' || mayCrash))
       if (event === 'crash' || event === 'handoff') await this.replaceOwner(event)
       else if (event === 'minute') await this.keepRunning()
       else await this.leaveUnhandled(event)
@@ -94,8 +96,6 @@ export class StreamingRun {
   private async replaceOwner(event: 'crash' | 'handoff'): Promise<void> {
     const { world, latest } = this
     const node = world.node(latest.node)
-    // The delays after further crashes would make a run slow.
-    if (event === 'crash' && this.crashes === DELAYS_MS.length - 1) await this.keepRunning()
     if (event === 'handoff') await node.run(() => node.cluster?.leave())
     world.kill(node.index)
     const delayMs = event === 'crash' ? DELAYS_MS[++this.crashes] : 0

@@ -21,10 +21,10 @@ const FINDINGS: Readonly<Record<string, readonly [seed: number, RegExp]>> = {
   'ignores-max-tasks': [1, /although maxTasks tasks were running/],
   'replays-text-twice': [1, /repeated: [1-9]/],
   'replays-nothing': [1, /missing: [1-9]/],
-  'contains-no-task-errors': [1, /has ended its process/],
-  'swallows-task-errors': [1, /did not fail its task/],
+  'contains-no-task-errors': [3, /a stray rejection of a task has ended its process/],
+  'swallows-task-errors': [1, /a stray exception did not fail its task/],
   'restarts-tasks-immediately': [6, /did not wait for 10000 ms after a crash/],
-  'counts-handoffs-as-crashes': [1, /did not run within .* after a handoff/],
+  'counts-handoffs-as-crashes': [4, /after a handoff \(recent crashes: 0\)/],
   'never-forgets-crashes': [6, /did not run within .* after a crash/],
 }
 /** The number of further seeds that are tried if a change of timing makes the first seed miss. */
