@@ -100,5 +100,8 @@ export class IntegerMap<T extends {}> {
 }
 
 function filledArray<P>(count: number, empty: P): P[] {
-  return Array.from({ length: count }, () => empty)
+  // `Array.from` is ten times as slow, and `fill` would create an array that is slower to read.
+  const array: P[] = []
+  while (array.length < count) array.push(empty)
+  return array
 }

@@ -50,7 +50,7 @@ export class RendezvousRanking implements WatchedRanking {
     this.kept = new Uint16Array(slots * this.maxKept)
     this.lengths = new Uint8Array(slots)
     this.lastCost = new Float32Array(slots)
-    this.hashes = Int32Array.from({ length: slots }, (_, slot) => slotHash(slot, seed))
+    this.hashes = new Int32Array(slots).map((_, slot) => slotHash(slot, seed))
     this.changed = new Uint8Array(slots)
   }
 
@@ -161,7 +161,7 @@ export class RendezvousRanking implements WatchedRanking {
     let at = base
     while (at < end && this.kept[at] !== handle) at++
     if (at === end) return
-    this.kept.copyWithin(at, at + 1, end)
+    for (; at + 1 < end; at++) this.kept[at] = this.kept[at + 1]
     this.setLength(slot, this.lengths[slot] - 1)
     if (this.lengths[slot] >= Math.min(this.minKept, this.count)) return
     const best = this.order(slot).slice(0, this.maxKept)

@@ -208,13 +208,12 @@ export class Ring {
   ownersOfSlot(slot: number, count: number = this.replicas): string[] {
     this.checkSlot(slot)
     const base = slot * this.stride
-    const kept = this.held.subarray(base, base + this.stride)
-    const handles =
-      count <= this.stride || this.changing
-        ? kept.subarray(0, count)
-        : holdersOf(this.ranking, slot, kept[0], count)
-    const names = Array.from(handles, (handle) => this.names[handle])
-    return names.filter((name) => name !== undefined)
+    const { held, names, stride } = this
+    if (count > stride && !this.changing) {
+      return holdersOf(this.ranking, slot, held[base], count).map((one) => names[one] as string)
+    }
+    const kept = held.subarray(base, base + stride).subarray(0, count)
+    return Array.from(kept, (handle) => names[handle]).filter((name) => name !== undefined)
   }
 
   /**
@@ -245,9 +244,9 @@ export class Ring {
 
   /** Returns a snapshot of the primary owner of every slot, for use with `diff`. */
   assignment(): Assignment {
-    const owners = Array.from({ length: this.slots }, (_, slot) => {
-      return this.names[this.held[slot * this.stride]]
-    })
+    const { slots, names, held, stride } = this
+    const owners: (string | undefined)[] = Array(slots)
+    for (let slot = 0; slot < slots; slot++) owners[slot] = names[held[slot * stride]]
     return { owners }
   }
 
@@ -391,10 +390,9 @@ function holdersOf(
   count: number,
 ): Handle[] {
   if (first === NO_HANDLE) return []
-  const most = Math.min(count, ranking.size)
-  const chosen = [first]
-  const owner = ranking.contenders[first] as Contender
-  return fill(ranking, slot, most, chosen, [owner])
+  const chosen: Handle[] = Array(Math.min(Math.ceil(count), ranking.size))
+  chosen[0] = first
+  return fill(ranking, slot, chosen, 1, undefined)
 }
 
 /**
@@ -407,33 +405,40 @@ function successorOf(
   gone: Pick<Contender, 'zone' | 'host'>,
 ): Handle {
   if (ranking.size === 0) return NO_HANDLE
-  return fill(ranking, slot, 1, [], [gone])[0]
+  return fill(ranking, slot, [NO_HANDLE], 0, gone)[0]
 }
 
 type Place = Pick<Contender, 'zone' | 'host'>
 
+/** The passes of the search for replicas, from the strictest to the most lenient. */
+const [OTHER_ZONE, OTHER_HOST, ANYWHERE] = [0, 1, 2]
+
+/** Fills `chosen` from the index `filled` onwards, apart from the earlier choices and from `avoided`. */
 function fill(
   ranking: Pick<Ranking, 'contenders' | 'size' | 'at'>,
   slot: number,
-  most: number,
   chosen: Handle[],
-  places: Place[],
+  filled: number,
+  avoided: Place | undefined,
 ): Handle[] {
-  const passes = [
-    (who: Place) => places.every((at) => differ(who.zone, at.zone) && differ(who.host, at.host)),
-    (who: Place) => places.every((at) => differ(who.host, at.host)),
-    () => true,
-  ]
-  for (const fits of passes) {
-    for (let rank = 0; chosen.length < most && rank < ranking.size; rank++) {
+  const { contenders, size } = ranking
+  for (let pass = OTHER_ZONE; pass <= ANYWHERE; pass++) {
+    for (let rank = 0; filled < chosen.length && rank < size; rank++) {
       const handle = ranking.at(slot, rank)
-      const who = ranking.contenders[handle] as Contender
-      if (chosen.includes(handle) || !fits(who)) continue
-      chosen.push(handle)
-      places.push(who)
+      const who = contenders[handle] as Contender
+      let fits = avoided === undefined || isApart(who, avoided, pass)
+      for (let at = 0; fits && at < filled; at++) {
+        fits = chosen[at] !== handle && isApart(who, contenders[chosen[at]] as Contender, pass)
+      }
+      if (fits) chosen[filled++] = handle
     }
   }
   return chosen
+}
+
+function isApart(one: Place, other: Place, pass: number): boolean {
+  if (pass === ANYWHERE) return true
+  return differ(one.host, other.host) && (pass === OTHER_HOST || differ(one.zone, other.zone))
 }
 
 /**

@@ -83,8 +83,10 @@ export class OwnedSlot implements SlotContext {
    * handoff. Work that started in that period must still be notified of aborts and term changes.
    */
   private readonly before: OwnedSlot | undefined
-  private readonly ending = new LazyAbortSignal()
-  private readonly leaving = new LazyAbortSignal()
+  // A ring has many slots that are never used, so the signals and `check` are created on demand.
+  private ending: LazyAbortSignal | undefined
+  private leaving: LazyAbortSignal | undefined
+  private boundCheck: (() => boolean) | undefined
   private current: TermScopedSlotContext | undefined
   private readonly ownership: OwnedSlotDeps['ownership']
   private readonly runtime: OwnedSlotDeps['runtime']
@@ -104,20 +106,27 @@ export class OwnedSlot implements SlotContext {
   }
 
   get signal(): AbortSignal {
-    return this.ending.signal
+    return (this.ending ??= new LazyAbortSignal()).signal
   }
 
   get moving(): AbortSignal {
-    return this.leaving.signal
+    return (this.leaving ??= new LazyAbortSignal()).signal
   }
 
   /** The slot context that is passed to newly started runs and workers. */
   get currentContext(): TermScopedSlotContext {
-    return (this.current ??= new TermScopedSlotContext(this, this.leaving))
+    return (this.current ??= new TermScopedSlotContext(
+      this,
+      (this.leaving ??= new LazyAbortSignal()),
+    ))
   }
 
-  // This is an arrow function so that `const { check } = own` works.
-  check = (): boolean => {
+  // This is a bound function so that `const { check } = own` works.
+  get check(): () => boolean {
+    return (this.boundCheck ??= () => this.mayAct())
+  }
+
+  mayAct(): boolean {
     const { ownership, runtime } = this
     return !this.isGone && ownership.check(runtime.now(), this.slot, this.term)
   }
@@ -155,8 +164,8 @@ export class OwnedSlot implements SlotContext {
 
   /** Aborts the signals of the work for the slot. */
   abort(reason: Reason | 'closed'): void {
-    this.leaving.abort(reason)
-    this.ending.abort(reason)
+    this.leave(reason)
+    ;(this.ending ??= new LazyAbortSignal()).abort(reason)
     this.before?.abort(reason)
   }
 
@@ -164,8 +173,8 @@ export class OwnedSlot implements SlotContext {
    * Aborts only the `moving` signal, so that long-lived work such as an event stream stops before a
    * handoff.
    */
-  leave(reason: Reason): void {
-    this.leaving.abort(reason)
+  leave(reason: Reason | 'closed'): void {
+    ;(this.leaving ??= new LazyAbortSignal()).abort(reason)
   }
 }
 
@@ -209,7 +218,7 @@ export class TermScopedSlotContext implements SlotContext {
     return (this.combinedMoving ??= new CombinedAbortSignal(this.leaving, this.outbid)).signal
   }
 
-  readonly check = (): boolean => this.frozenTerm === undefined && this.own.check()
+  readonly check = (): boolean => this.frozenTerm === undefined && this.own.mayAct()
 
   toJSON(): Pick<SlotContext, 'slot' | 'token'> {
     return { slot: this.slot, token: this.token }

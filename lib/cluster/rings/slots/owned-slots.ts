@@ -34,6 +34,8 @@ export class OwnedSlots {
    * regain the slots with their state intact.
    */
   private readonly lapsed = new Map<number, OwnedSlot>()
+  /** Undefined if the owned slots have changed since they were last sorted. */
+  private sorted: number[] | undefined
   private readonly drainMs: number
   readonly workers: SlotWorkers
   readonly runner: SlotTaskExecutor
@@ -69,12 +71,12 @@ export class OwnedSlots {
 
   /** The numbers of the owned slots, in ascending order. */
   get slots(): number[] {
-    return [...this.owned.keys()].sort((a, b) => a - b)
+    return (this.sorted ??= [...Uint16Array.from(this.owned.keys()).sort()]).slice()
   }
 
   /** Returns whether this member may act for a slot at this moment. */
   mayAct(slot: number): boolean {
-    return this.owned.get(slot)?.check() === true
+    return this.owned.get(slot)?.mayAct() === true
   }
 
   each(worker: EachSlot): () => void {
@@ -107,6 +109,7 @@ export class OwnedSlots {
   /** Adds newly acquired slots, emits `acquire`, and starts their workers. */
   acquire(slots: readonly number[], term: Term, from: string | undefined, reason: Reason): void {
     const { activeRuns, emitter, notifier, runtime, states, finalizers, ownership } = this.deps
+    this.sorted = undefined
     const owns = slots.map((slot) => {
       const before = this.owned.get(slot)
       assert(
@@ -171,6 +174,7 @@ export class OwnedSlots {
     const mayReturn = reason === 'minority' || reason === 'stalled'
     for (const own of gone) {
       this.owned.delete(own.slot)
+      this.sorted = undefined
       own.end(reason)
       if (mayReturn) this.lapsed.set(own.slot, own)
     }
@@ -199,6 +203,7 @@ export class OwnedSlots {
     for (const own of this.owned.values()) own.end('closed')
     this.giveUp([...this.owned.values(), ...this.lapsed.values()], 'leave', undefined)
     this.owned.clear()
+    this.sorted = undefined
     this.lapsed.clear()
     this.runner.close(why, hasNext)
   }
@@ -210,7 +215,7 @@ export class OwnedSlots {
   private giveUp(owns: readonly OwnedSlot[], reason: Reason, to: string | undefined): void {
     const { runtime, states, finalizers } = this.deps
     const why = reason === 'moved' ? { reason, to } : ({ reason: 'lost', to: undefined } as const)
-    for (const own of owns) {
+    for (const own of finalizers.hasHooks ? owns : []) {
       void finalizers.run(own, why, () => {
         const workers = waitAtMost(runtime, this.drainMs, this.workers.ended(own))
         return Promise.all([workers, own.runs.finished(this.drainMs), states.settled(own.slot)])

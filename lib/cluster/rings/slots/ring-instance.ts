@@ -284,10 +284,7 @@ export class RingInstance implements SlotWork {
         this.ownershipDriver.drained(move, together)
       })
     }
-    const owns = this.ownSlots.of(slots)
-    for (const [index, ready] of this.drainer.handOff(owns, to).entries()) {
-      void ready.then((isReady) => finish(owns[index].slot, isReady))
-    }
+    this.drainer.handOff(this.ownSlots.of(slots), to, finish)
   }
 
   /**

@@ -18,7 +18,8 @@ const PARK_MS = 20
 export class SlotAdmissionGate {
   private readonly runtime: Runtime
   private readonly activeRuns: InFlightWorkTracker
-  private readonly active = new IntegerMap<true>()
+  /** Undefined until the first run, because most slots of a large ring are never used. */
+  private active: IntegerMap<true> | undefined
   private parked = false
   private packed = false
   /**
@@ -26,7 +27,7 @@ export class SlotAdmissionGate {
    */
   private opening = 0
   private isEnded = false
-  private waiting: (() => void)[] = []
+  private waiting: (() => void)[] | undefined
 
   constructor(runtime: Runtime, activeRuns: InFlightWorkTracker) {
     this.runtime = runtime
@@ -41,7 +42,7 @@ export class SlotAdmissionGate {
 
   /** Resolves when `isOpen` may have changed, or a run has ended. */
   change(): Promise<void> {
-    return new Promise((resolve) => void this.waiting.push(resolve))
+    return new Promise((resolve) => void (this.waiting ??= []).push(resolve))
   }
 
   /**
@@ -61,7 +62,8 @@ export class SlotAdmissionGate {
   ): T | Promise<T> {
     const { activeRuns } = this
     const run = activeRuns.begin(caller)
-    this.active.add(run, true)
+    const active = (this.active ??= new IntegerMap())
+    active.add(run, true)
     const succeed = (result: T): T => {
       this.finish(run, ending)
       return result
@@ -82,7 +84,7 @@ export class SlotAdmissionGate {
 
   private finish(run: number, ending: { stop(): void } | undefined): void {
     this.activeRuns.end(run)
-    this.active.delete(run)
+    ;(this.active as IntegerMap<true>).delete(run)
     ending?.stop()
     this.wake()
   }
@@ -97,7 +99,7 @@ export class SlotAdmissionGate {
 
   /** Whether any run is in progress. */
   get hasActiveRuns(): boolean {
-    return this.active.size > 0
+    return this.active !== undefined && this.active.size > 0
   }
 
   /**
@@ -119,7 +121,14 @@ export class SlotAdmissionGate {
   /** Blocks new runs, and resolves when all runs have finished or `endsAt` is reached. */
   async quiesce(endsAt: number): Promise<void> {
     this.parked = true
-    await this.wait(endsAt, () => this.active.size === 0)
+    await this.wait(endsAt, () => !this.hasActiveRuns)
+  }
+
+  /** Blocks new runs if none is in progress, and returns whether it did. */
+  parkIfIdle(): boolean {
+    if (this.hasActiveRuns) return false
+    this.parked = true
+    return true
   }
 
   /**
@@ -135,8 +144,10 @@ export class SlotAdmissionGate {
    * false if any of the earlier runs is still in progress at `endsAt`.
    */
   async waitForEarlierRuns(endsAt: number): Promise<boolean> {
-    const earlier = this.active.keys()
-    const haveFinished = (): boolean => !earlier.some((run) => this.active.get(run))
+    const { active } = this
+    if (active === undefined) return true
+    const earlier = active.keys()
+    const haveFinished = (): boolean => !earlier.some((run) => active.get(run))
     await this.wait(endsAt, haveFinished)
     return haveFinished()
   }
@@ -176,9 +187,9 @@ export class SlotAdmissionGate {
   }
 
   private wake(): void {
-    if (this.waiting.length === 0) return
     const { waiting } = this
-    this.waiting = []
+    if (waiting === undefined) return
+    this.waiting = undefined
     for (const wake of waiting) wake()
   }
 }

@@ -61,18 +61,36 @@ export class SlotDrainer {
   }
 
   /**
-   * Drains slots for a handoff. Returns one promise per slot, which resolves with true if the slot
-   * is ready to move.
+   * Drains slots for a handoff, and calls `drained` for each slot with whether it is ready to move.
+   * Idle slots are parked together, because draining them one by one would cost several promises each.
    */
-  handOff(owns: readonly OwnedSlot[], to: string): Promise<boolean>[] {
-    const endsAt = this.deps.runtime.now() + this.drainMs
+  handOff(
+    owns: readonly OwnedSlot[],
+    to: string,
+    drained: (slot: number, isReady: boolean) => void,
+  ): void {
+    const { runtime, ownSlots } = this.deps
+    const endsAt = runtime.now() + this.drainMs
     const listeners = this.announce(owns, 'moved', to)
-    return owns.map(async (own) => {
-      const shutdown = this.shutdowns.get(own)
-      if (shutdown === undefined) return this.drain(own, to, listeners, endsAt)
-      await shutdown
-      return true
-    })
+    const drainAlone = (own: OwnedSlot, pending: Promise<void> | undefined): void => {
+      const shutdown = this.shutdowns.get(own)?.then(() => true)
+      const ready = shutdown ?? this.drain(own, to, pending, endsAt)
+      void ready.then((isReady) => drained(own.slot, isReady))
+    }
+    const plain: OwnedSlot[] = []
+    for (const own of owns) {
+      const hasWork = this.hasHooks || ownSlots.workers.has(own) || this.shutdowns.has(own)
+      if (hasWork) drainAlone(own, listeners)
+      else plain.push(own)
+    }
+    const parkPlain = (): void => {
+      for (const own of plain) {
+        if (!this.hasHooks && own.runs.parkIfIdle()) drained(own.slot, true)
+        else drainAlone(own, undefined)
+      }
+    }
+    if (listeners === undefined) parkPlain()
+    else void listeners.then(parkPlain)
   }
 
   /** Drains slots that no other member can take over. */

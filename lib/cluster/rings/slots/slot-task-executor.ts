@@ -261,7 +261,7 @@ export class SlotTaskExecutor {
     kind: Kind,
   ): T | Promise<T> {
     const own = this.deps.owned.get(slot)
-    if (own?.check() !== true) return Promise.reject(this.notOwner(slot))
+    if (own?.mayAct() !== true) return Promise.reject(this.notOwner(slot))
     const { currentContext } = own
     const until = caller && currentContext.until(caller)
     return own.runs.run(() => work(until ?? currentContext), kind === 'leaf', until, caller)

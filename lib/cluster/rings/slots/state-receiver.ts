@@ -152,7 +152,7 @@ export class StateReceiver {
 
   /** Discards any state and reserved capacity that remain from an earlier handoff of a slot. */
   drop(slot: number): void {
-    this.remove(slot).free()
+    if (this.incoming.has(slot)) this.remove(slot).free()
   }
 
   /** Returns the member that sent a slot's state, provided that the complete state has arrived. */

@@ -38,7 +38,7 @@ export class ClaimGossipQueue {
   constructor(claims: ClaimTable) {
     this.claims = claims
     this.left = new Uint8Array(claims.slots)
-    this.after = Int32Array.from({ length: claims.slots + MAX_SENDS + 1 }, (_, place) => place)
+    this.after = new Int32Array(claims.slots + MAX_SENDS + 1).map((_, place) => place)
     this.before = this.after.slice()
   }
 

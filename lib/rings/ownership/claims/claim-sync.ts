@@ -177,16 +177,15 @@ export class ClaimSync {
    * higher claim on any of the slots.
    */
   claim(slots: readonly number[], holder: string | undefined, term: Term): boolean {
-    for (const slot of slots) {
-      this.deps.claims.merge(slot, holder, term)
-      this.spread(slot)
-    }
+    for (const slot of slots) this.deps.claims.merge(slot, holder, term)
+    this.spread(slots)
     return slots.every((slot) => this.deps.claims.holder(slot) === holder)
   }
 
-  /** Queues the current claim on a slot for gossip. */
-  spread(slot: number): void {
-    this.gossip.add(slot, Math.ceil(3 * Math.log(this.others.length + 2)))
+  /** Queues the current claims on some slots for gossip. */
+  spread(slots: readonly number[]): void {
+    const sends = Math.ceil(3 * Math.log(this.others.length + 2))
+    for (const slot of slots) this.gossip.add(slot, sends)
   }
 
   /** Immediately sends a member the claims on the given slots. */

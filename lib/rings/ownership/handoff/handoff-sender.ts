@@ -174,7 +174,8 @@ export class HandoffSender {
       if (going.some((slot) => grant(slot) === 'asked')) return []
       if (going.length === 0) outgoing.close(handoff)
       else outgoing.advance(handoff, 'flipped', going)
-      return [{ handoff, going, staying: ours.filter((slot) => !going.includes(slot)) }]
+      const gone = new Set(going)
+      return [{ handoff, going, staying: ours.filter((slot) => !gone.has(slot)) }]
     })
     for (const { handoff, going, staying } of settled) {
       if (going.length > 0) this.flip(now, handoff, going)

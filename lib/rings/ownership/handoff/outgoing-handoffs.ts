@@ -160,13 +160,14 @@ export class OutgoingHandoffs {
   /** Splits the slots that have finished draining into a handoff of their own. */
   split(handoff: Handoff, drained: readonly number[]): void {
     const { id, prepared, to, term } = handoff
-    const slots = handoff.slots.filter((slot) => drained.includes(slot))
+    const going = new Set(drained)
+    const slots = handoff.slots.filter((slot) => going.has(slot))
     assert(
       slots.length === drained.length,
       'every drained slot to belong to the handoff in progress',
       drained,
     )
-    handoff.slots = handoff.slots.filter((slot) => !drained.includes(slot))
+    handoff.slots = handoff.slots.filter((slot) => !going.has(slot))
     if (handoff.slots.length === 0) this.byId.delete(id)
     this.add({ id: ++this.count, prepared, to, slots, phase: 'drained', term })
   }

@@ -23,6 +23,8 @@ export const DIGEST_PARTS = 64
  * removed.
  */
 const MAX_HOLDERS = 0xffff
+/** Splits a term into its 32-bit halves without allocating further `bigint` values. */
+const HALVES = new DataView(new ArrayBuffer(8))
 
 /**
  * Stores the highest known ownership claim for each slot. The claim with the higher term wins
@@ -108,9 +110,15 @@ export class ClaimTable {
     // Group by holder as well, because two members can generate the same term if their id hashes
     // collide.
     const byHolder = new Map<number, Map<Term, number[]>>()
+    // Comparing a term is much faster than looking it up, and consecutive slots often share a claim.
+    let latest = { holder: -1, term: NO_TERM, group: [] as number[] }
     for (const slot of slots) {
       const term = this.terms[slot]
       if (term === NO_TERM) continue
+      if (term === latest.term && this.holders[slot] === latest.holder) {
+        latest.group.push(slot)
+        continue
+      }
       const byTerm = byHolder.get(this.holders[slot]) ?? new Map<Term, number[]>()
       let group = byTerm.get(term)
       if (group === undefined) {
@@ -119,6 +127,7 @@ export class ClaimTable {
         byHolder.set(this.holders[slot], byTerm.set(term, group))
       }
       group.push(slot)
+      latest = { holder: this.holders[slot], term, group }
     }
     return groups
   }
@@ -136,9 +145,10 @@ export class ClaimTable {
   }
 
   private hashOf(slot: number): number {
-    const term = this.terms[slot]
-    if (term === NO_TERM) return 0
-    return fmix32(fmix32(Number(BigInt.asIntN(32, term)) ^ slot) ^ Number(term >> 32n))
+    HALVES.setBigInt64(0, this.terms[slot])
+    const high = HALVES.getInt32(0)
+    const low = HALVES.getInt32(4)
+    return (low | high) === 0 ? 0 : fmix32(fmix32(low ^ slot) ^ high)
   }
 
   private forgetUnused(): void {

@@ -27,7 +27,9 @@ export function isValidMessage(
   latest: Term = MAX_TERM,
 ): boolean {
   const areSlots = (list: readonly number[]): boolean => {
-    return list.every((slot) => slot < slots) && new Set(list).size === list.length
+    // Slots are mostly sent in ascending order, which proves cheaply that they are distinct.
+    const isAscending = list.every((slot, at) => at === 0 || slot > list[at - 1])
+    return list.every((slot) => slot < slots) && (isAscending || new Set(list).size === list.length)
   }
   const isSane = (one: { readonly term: Term; readonly slots: readonly number[] }): boolean => {
     return one.term > NO_TERM && one.term <= latest && areSlots(one.slots)

@@ -46,7 +46,7 @@ export class ClaimReceiver {
     const others = holder === id ? [] : slots.filter((slot) => held.has(slot))
     if (holder !== undefined) this.defend(now, others, holder, term)
     const updated = slots.filter((slot) => claims.merge(slot, holder, term))
-    for (const slot of updated) this.learn(now, slot, holder)
+    this.learn(now, updated, holder)
     const lost = others.filter((slot) => updated.includes(slot))
     const kept = others.filter((slot) => !updated.includes(slot))
     conflicts.record(now, lost, { with: holder, theirs: term, won: false })
@@ -92,10 +92,12 @@ export class ClaimReceiver {
     if (defended.length > 0) slotHolder.outbid(defended, clock.mint(), holder)
   }
 
-  private learn(now: number, slot: number, holder: string | undefined): void {
+  private learn(now: number, slots: readonly number[], holder: string | undefined): void {
     const { id, claimSync, awaited } = this.deps
-    claimSync.spread(slot)
-    if (holder === id) awaited.add(now, slot, !claimSync.hasSyncedClaims)
-    else awaited.delete(slot)
+    claimSync.spread(slots)
+    for (const slot of slots) {
+      if (holder === id) awaited.add(now, slot, !claimSync.hasSyncedClaims)
+      else awaited.delete(slot)
+    }
   }
 }

@@ -98,7 +98,8 @@ export class PlacementReconciler {
   reconcileNextSlice(now: number): void {
     const from = this.next
     this.next = Math.min(this.deps.claims.slots, from + SLICE_SLOTS)
-    const slots = Array.from({ length: this.next - from }, (_, i) => from + i)
+    const slots: number[] = Array(this.next - from)
+    for (let slot = from; slot < this.next; slot++) slots[slot - from] = slot
     this.reconcile(now, slots)
   }
 
