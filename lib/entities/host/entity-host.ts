@@ -114,7 +114,8 @@ export class EntityHost implements LaneHost {
   private readonly etagPrefix = randomId()
   private etags = 0
   private readonly openedAt: number
-  private readonly acquiredAt = new Map<number, number>()
+  /** When this member acquired each slot. */
+  private readonly acquiredAt: number[] = []
   /** When the turns of the current iteration of the event loop must stop. */
   private sliceEndsAt: number | undefined
   private deferred = new Set<Lane>()
@@ -173,7 +174,9 @@ export class EntityHost implements LaneHost {
       this.statistics.forget(hasMoved)
     })
     ring.on('acquire', ({ slots }) => {
-      for (const slot of slots) this.acquiredAt.set(slot, clock.now())
+      const now = clock.now()
+      while (this.acquiredAt.length < ring.slots) this.acquiredAt.push(this.openedAt)
+      for (const slot of slots) this.acquiredAt[slot] = now
     })
   }
 
@@ -350,7 +353,7 @@ export class EntityHost implements LaneHost {
   }
 
   private ownedMs(slot: number): number {
-    return this.now() - (this.acquiredAt.get(slot) ?? this.openedAt)
+    return this.now() - (this.acquiredAt[slot] ?? this.openedAt)
   }
 
   /** Wakes or rewrites an entity. */

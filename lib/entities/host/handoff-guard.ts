@@ -71,7 +71,8 @@ export class HandoffGuard {
 
   private runningIn(slots: readonly number[], startedBy: number = Infinity): Interruptible[] {
     return slots
-      .flatMap((slot) => [...(this.bySlot.get(slot) ?? [])])
+      .filter((slot) => this.bySlot.has(slot))
+      .flatMap((slot) => Array.from(this.bySlot.get(slot) as Map<Interruptible, number>))
       .filter(([, startedAt]) => startedAt <= startedBy)
       .map(([entity]) => entity)
   }

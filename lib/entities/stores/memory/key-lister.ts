@@ -47,12 +47,22 @@ export class KeyLister {
     const after = request.cursor === undefined ? undefined : parseCursor(request.cursor)
     const limit = Math.min(MAX_PAGE_KEYS, Math.max(1, Math.floor(request.limit) || 1))
     const slotsByPrimary = new Map<string | undefined, number[]>()
-    for (const slot of slots.filter((one) => one >= (after?.[0] ?? 0))) {
-      const primary = this.driver.replica.view?.slots[slot].holders[0]
+    const { view, name, rows } = this.driver.replica
+    const firstSlot = after?.[0] ?? 0
+    // Every type is polled once per second, so an idle slot must cost next to nothing.
+    const isWanted = (slot: number): boolean => {
+      if (slot < firstSlot) return false
+      return (
+        dueAt === undefined || view?.slots[slot].holders[0] !== name || rows[slot].mayBeDue(dueAt)
+      )
+    }
+    for (const slot of slots.filter(isWanted)) {
+      const primary = view?.slots[slot].holders[0]
       const group = slotsByPrimary.get(primary) ?? []
       slotsByPrimary.set(primary, group)
       group.push(slot)
     }
+    if (slotsByPrimary.size === 0) return { keys: [] }
     const listings = await Promise.all(
       [...slotsByPrimary].map(([primary, group]) => {
         return this.listAt(primary, { slots: group, dueAt, after, limit })
@@ -88,6 +98,7 @@ export class KeyLister {
     const keys: Position[] = []
     for (const slot of slots) {
       if (!view?.slots[slot].holders.includes(name)) return { keys: undefined }
+      if (rows[slot].size === 0) continue
       const all =
         dueAt === undefined ? rows[slot].keys().filter(isEntityKey) : rows[slot].due(dueAt)
       const start = after?.[0] === slot ? after[1] : undefined

@@ -17,7 +17,7 @@ const REPAIR_DELAY_MS = 50
 interface Placement {
   /** The distinct preference lists, and the index of each slot's list. */
   readonly lists: readonly (readonly string[])[]
-  readonly listOfSlot: readonly number[]
+  readonly listOfSlot: Uint16Array
   readonly ids: ReadonlySet<string>
 }
 
@@ -116,9 +116,10 @@ export class ReplicaDirectory {
       if (ring.peers.live(id)?.instance !== instance) this.contacts.delete(id)
     }
     const names = this.knownNames(view)
-    const live = names.filter((name) => this.stateOf(name) === 'live')
-    const ended = names.filter((name) => this.stateOf(name) === 'ended')
-    const abandoned = this.abandoned(names.filter((name) => this.stateOf(name) === 'unreachable'))
+    const states = names.map((name) => this.stateOf(name))
+    const live = names.filter((_, at) => states[at] === 'live')
+    const ended = names.filter((_, at) => states[at] === 'ended')
+    const abandoned = this.abandoned(names.filter((_, at) => states[at] === 'unreachable'))
     const leaving = live.filter((name) => this.partOf(parseName(name).id)?.leaving)
     const strangers = this.strangers.map(({ id }) => id)
     const doubts = this.history.doubts(view, live, ended)
@@ -134,7 +135,8 @@ export class ReplicaDirectory {
       const found = preferred.map((id) => hostsById.get(id)).filter((name) => name !== undefined)
       return found.length > 0 ? found : hosts.slice(0, 1)
     })
-    const targets = listOfSlot.map((index) => targetLists[index])
+    const targets: string[][] = Array(listOfSlot.length)
+    listOfSlot.forEach((index, slot) => (targets[slot] = targetLists[index]))
     const membership = { ...facts, hosts, targets, startedAt: ring.peers.clock.wallMs() }
     this.latest = { summary, membership }
     return membership
@@ -193,21 +195,28 @@ export class ReplicaDirectory {
 
   private readPlacement(): Placement {
     const { cluster, ring, backups } = this.settings
-    const idsOf = (slot: number, count: number): string[] => {
-      return ring.preferenceListOfSlot(slot, count).map(({ id }) => id)
-    }
     const lists: string[][] = []
-    const indexes = new Map<string, number>()
-    const listOfSlot = Array.from({ length: this.slots }, (_, slot) => {
-      const list = idsOf(slot, backups + 1)
-      const key = JSON.stringify(list)
-      if (!indexes.has(key)) indexes.set(key, lists.push(list) - 1)
-      return indexes.get(key) as number
-    })
-    return {
-      lists,
-      listOfSlot,
-      ids: new Set([...idsOf(0, cluster.members.length), ...lists.flat()]),
+    const listOfSlot = new Uint16Array(this.slots)
+    const root = new ListNode()
+    for (let slot = 0; slot < this.slots; slot++) {
+      const list = ring.preferenceListOfSlot(slot, backups + 1)
+      const node = list.reduce(descend, root)
+      listOfSlot[slot] = node.index ??= lists.push(list.map(({ id }) => id)) - 1
     }
+    const all = ring.preferenceListOfSlot(0, cluster.members.length).map(({ id }) => id)
+    return { lists, listOfSlot, ids: new Set([...all, ...lists.flat()]) }
   }
+}
+
+/** A node of a trie of preference lists, which finds equal lists without building a key for each. */
+class ListNode {
+  readonly children = new Map<Member, ListNode>()
+  /** The index of the list that ends at this node. */
+  index: number | undefined = undefined
+}
+
+function descend({ children }: ListNode, member: Member): ListNode {
+  let child = children.get(member)
+  if (child === undefined) children.set(member, (child = new ListNode()))
+  return child
 }

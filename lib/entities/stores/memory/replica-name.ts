@@ -22,8 +22,10 @@ export function isName(name: string): boolean {
 
 /** Splits a name for which `isName` is true. */
 export function parseName(name: string): ReplicaName {
-  const [, id, instance, opening] = NAME_PATTERN.exec(name) as RegExpExecArray
-  return { id, instance, opening: Number(opening) }
+  const second = name.lastIndexOf(' ')
+  const first = name.lastIndexOf(' ', second - 1)
+  const opening = Number(name.slice(second + 1))
+  return { id: name.slice(0, first), instance: name.slice(first + 1, second), opening }
 }
 
 /** Formats member ids for a message. */

@@ -170,7 +170,12 @@ export class TableHealth {
     const { ring } = this.settings
     // A member that is alone delays acquiring its slots, but they are waiting nevertheless.
     const slots = ring.peers.members.length === 0 ? [...Array(ring.slots).keys()] : ring.owned
-    const reasons = slots.map((slot) => this.obstacle(view?.slots[slot]))
+    const known = new Map<Assignment | undefined, string | undefined>()
+    const reasons = slots.map((slot) => {
+      const assignment = view?.slots[slot]
+      if (!known.has(assignment)) known.set(assignment, this.obstacle(assignment))
+      return known.get(assignment)
+    })
     return reasons.filter((reason) => reason !== undefined)
   }
 

@@ -125,17 +125,16 @@ export class FollowerLink {
     return sequence === this.sequence
   }
 
-  /** Discards everything that concerns the given slots, and returns the discarded entries. */
-  discard(slots: ReadonlySet<number>): PendingEntry[] {
-    const isDiscarded = ({ entry }: PendingEntry): boolean => slots.has(entry.slot)
+  /** Discards everything that concerns the obsolete slots, and returns the discarded entries. */
+  discard(isObsolete: (slot: number) => boolean): PendingEntry[] {
+    const isDiscarded = ({ entry }: PendingEntry): boolean => isObsolete(entry.slot)
     const discarded = [...this.inFlight, ...this.queue].filter(isDiscarded)
     this.inFlight = this.inFlight.filter((pending) => !isDiscarded(pending))
     this.queue = this.queue.filter((pending) => !isDiscarded(pending))
     this.queueSize = this.queue.reduce((size, { entry }) => size + sizeOf(entry), 0)
-    if (this.copy !== undefined && slots.has(this.copy.slot)) this.copy = undefined
-    for (const slot of slots) {
-      this.slotsToCopy.delete(slot)
-      this.copiedSlots.delete(slot)
+    if (this.copy !== undefined && isObsolete(this.copy.slot)) this.copy = undefined
+    for (const own of [this.slotsToCopy, this.copiedSlots]) {
+      own.forEach((slot) => isObsolete(slot) && own.delete(slot))
     }
     return discarded
   }

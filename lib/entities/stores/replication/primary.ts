@@ -1,8 +1,9 @@
 import { FollowerLink, type PendingEntry } from './follower-link.js'
+import { memoize } from './memoize.js'
 import type { Addressed, Confirmation, Entry, Row } from './messages.js'
 import type { Operation, Outcome } from './operation.js'
 import type { SlotRows } from './slot-rows.js'
-import type { View } from './view.js'
+import type { Assignment, View } from './view.js'
 
 /**
  * Executes operations on the slots that the local replica leads. An operation is applied locally,
@@ -14,13 +15,14 @@ export class Primary {
   private readonly rows: readonly SlotRows[]
   private readonly finished: Operation[]
   private readonly links = new Map<string, FollowerLink>()
-  /** The links to the followers of each slot that this replica leads. */
-  private readonly followers = new Map<number, FollowerLink[]>()
+  /** The links to the followers of each slot that this replica leads. Slots share equal lists. */
+  private readonly followers: (readonly FollowerLink[] | undefined)[]
 
   constructor(name: string, rows: readonly SlotRows[], finished: Operation[]) {
     this.name = name
     this.rows = rows
     this.finished = finished
+    this.followers = rows.map(() => undefined)
   }
 
   /** Whether `takeBatches` would return a batch. */
@@ -37,7 +39,7 @@ export class Primary {
 
   execute(operation: Operation): void {
     const { slot, key } = operation
-    const followers = this.followers.get(slot)
+    const followers = this.followers[slot]
     if (followers === undefined || followers.some(({ isFull }) => isFull)) {
       return this.interrupt(operation)
     }
@@ -96,7 +98,7 @@ export class Primary {
 
   /** Safety rule: a learner confirms every operation from the moment that its copy starts. */
   follow(slot: number, link: FollowerLink): void {
-    ;(this.followers.get(slot) as FollowerLink[]).push(link)
+    this.followers[slot] = (this.followers[slot] as FollowerLink[]).concat(link)
   }
 
   /** Handles a confirmation. Returns whether it completed the last copy to that follower. */
@@ -130,10 +132,14 @@ export class Primary {
 
   /** Returns the slots whose learners have all received a complete copy. */
   copiedSlots(view: View): number[] {
-    return [...this.followers.keys()].filter((slot) => {
-      const { learners } = view.slots[slot]
-      return learners.length > 0 && learners.every((name) => this.hasCopied(name, slot))
+    const slots: number[] = []
+    view.slots.forEach(({ learners }, slot) => {
+      if (learners.length === 0 || this.followers[slot] === undefined) return
+      let copies = 0
+      while (copies < learners.length && this.hasCopied(learners[copies], slot)) copies++
+      if (copies === learners.length) slots.push(slot)
     })
+    return slots
   }
 
   /** Safety rule: a copy is complete only when the learner has confirmed its last entry. */
@@ -141,19 +147,19 @@ export class Primary {
     return (this.links.get(learner) as FollowerLink).copiedSlots.has(slot)
   }
 
-  /** Switches to a new view, in which the assignments of the `changed` slots are different. */
-  adopt(view: View, changed: ReadonlySet<number>): void {
-    const discarded = [...this.links.values()].flatMap((link) => link.discard(changed))
+  /** Switches to a new view, in which the assignments of some slots have changed. */
+  adopt(view: View, hasChanged: (slot: number) => boolean): void {
+    const discarded = [...this.links.values()].flatMap((link) => link.discard(hasChanged))
     this.interruptAll(discarded)
-    for (const slot of changed) {
-      const { holders, learners } = view.slots[slot]
-      this.followers.delete(slot)
-      if (holders[0] !== this.name) continue
-      const backups = holders.slice(1).map((name) => this.linkTo(name))
-      this.followers.set(slot, backups)
-      for (const name of learners) this.linkTo(name).slotsToCopy.add(slot)
+    const backupsOf = memoize(({ holders }: Assignment) => {
+      return holders.slice(1).map((name) => this.linkTo(name))
+    })
+    const used = new Set<FollowerLink>()
+    const use = (link: FollowerLink): unknown => used.add(link)
+    for (let slot = 0; slot < view.slots.length; slot++) {
+      if (hasChanged(slot)) this.assign(slot, view.slots[slot], backupsOf)
+      this.followers[slot]?.forEach(use)
     }
-    const used = new Set([...this.followers.values()].flat())
     for (const [name, link] of this.links) {
       if (used.has(link) || link.isCopying) link.resend()
       else this.links.delete(name)
@@ -171,6 +177,16 @@ export class Primary {
   interrupt(operation: Operation): void {
     operation.outcome = 'retry'
     this.finished.push(operation)
+  }
+
+  private assign(
+    slot: number,
+    assignment: Assignment,
+    backupsOf: (assignment: Assignment) => readonly FollowerLink[],
+  ): void {
+    const isLed = assignment.holders[0] === this.name
+    this.followers[slot] = isLed ? backupsOf(assignment) : undefined
+    if (isLed) for (const name of assignment.learners) this.linkTo(name).slotsToCopy.add(slot)
   }
 
   private linkTo(name: string): FollowerLink {

@@ -76,8 +76,9 @@ export class Replica {
 
   constructor({ name, slots, backups, minMembers }: ReplicaOptions) {
     this.name = name
-    this.rows = Array.from({ length: slots }, () => new SlotRows())
-    this.membership = { ...NO_MEMBERSHIP, live: [name], targets: this.rows.map(() => []) }
+    const targets: (readonly string[])[] = Array(slots).fill(NO_MEMBERSHIP.hosts)
+    this.rows = targets.map(() => new SlotRows())
+    this.membership = { ...NO_MEMBERSHIP, live: [name], targets }
     this.reports = new ViewReports(name)
     this.backups = backups
     this.agreement = new ViewAgreement(name)
@@ -298,12 +299,12 @@ export class Replica {
   }
 
   private adopt(view: View, shouldAnnounce: boolean = false): void {
-    const changed = this.updateRows(this.view, view)
+    const hasChanged = this.updateRows(this.view, view)
     this.view = view
     this.agreement = new ViewAgreement(this.name)
     this.forgetCopies()
     this.follower.reset()
-    this.primary.adopt(view, changed)
+    this.primary.adopt(view, hasChanged)
     const others = shouldAnnounce ? this.membership.live.filter((to) => to !== this.name) : []
     this.send(others.map((to) => ({ to, body: this.reportOf([]) })))
     if (this.primary.copiedSlots(view).length + this.dropped.size > 0) this.report()
@@ -315,10 +316,10 @@ export class Replica {
     this.reports = new ViewReports(this.name)
   }
 
-  /** Drops obsolete copies and reports losses. Returns the slots whose assignment has changed. */
-  private updateRows(old: View | undefined, view: View): Set<number> {
-    const all = [...view.slots.keys()]
-    if (old === undefined) return new Set(all)
+  /** Drops obsolete copies and reports losses. Returns a test of whether a slot has changed. */
+  private updateRows(old: View | undefined, view: View): (slot: number) => boolean {
+    if (old === undefined) return () => true
+    const all = view.slots.map((_, slot) => slot)
     const isForeign = !isSameHistory(old, view)
     const hasDiverged = LINEAGE.haveDiverged(old, view)
     const emptied = new Set(
@@ -333,15 +334,19 @@ export class Replica {
       const hasData = (slot: number): boolean => !isForeign || this.rows[slot].size > 0
       this.reportLoss({ reason: 'diverged', slots: all.filter(isHeld).filter(hasData) })
     }
-    const changed = all.filter((slot) => hasDiverged || view.slots[slot].changedIn > old.number)
-    for (const slot of changed) {
-      const [before, after] = [old.slots[slot], view.slots[slot]]
+    const hasChanged = (slot: number): boolean => {
+      return hasDiverged || view.slots[slot].changedIn > old.number
+    }
+    for (let slot = 0; slot < all.length; slot++) {
+      if (!hasChanged(slot)) continue
+      const before = old.slots[slot]
+      const after = view.slots[slot]
       if (isForeign || this.isObsolete(after, old)) this.rows[slot].clear()
       const isIntact = before.holders.includes(this.name) && before.emptiedIn <= after.emptiedIn
       if (!after.holders.includes(this.name) || emptied.has(slot)) this.dropped.delete(slot)
       else if (hasDiverged && (isForeign || !isIntact)) this.dropped.add(slot)
     }
-    return new Set(changed)
+    return hasChanged
   }
 
   /** Safety rule: rows from before a slot restarted empty never reappear. */

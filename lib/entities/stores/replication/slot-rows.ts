@@ -1,92 +1,67 @@
 import type { Row } from './messages.js'
+import { WakeHeap } from './wake-heap.js'
 
 /** The number of obsolete index entries that a slot may have in addition to one for each row. */
 const SPARE_INDEX_ENTRIES = 16
 
-/** One copy of a slot: its rows, with an index on `wakeAt`. */
+/**
+ * One copy of a slot: its rows, with an index on `wakeAt`. Most slots of a small table are empty, so
+ * an empty slot allocates neither.
+ */
 export class SlotRows {
-  private readonly rows = new Map<string, Row>()
-  /**
-   * A binary min-heap of wake times, with the keys in a parallel array. Changing a row leaves its
-   * old entry in the heap, so an entry is valid only if the row still has that wake time.
-   */
-  private times: number[] = []
-  private timeKeys: string[] = []
+  private rows: Map<string, Row> | undefined
+  /** Changing a row leaves its old entry, so an entry is valid only if the row still has that time. */
+  private wakes: WakeHeap | undefined
 
   get size(): number {
-    return this.rows.size
+    return this.rows?.size ?? 0
   }
 
   get(key: string): Row | undefined {
-    return this.rows.get(key)
+    return this.rows?.get(key)
   }
 
   keys(): string[] {
-    return [...this.rows.keys()]
+    return this.rows === undefined ? [] : [...this.rows.keys()]
   }
 
   /** Stores a row, or deletes the key if `row` is undefined. */
   put(key: string, row: Row | undefined): void {
+    const rows = (this.rows ??= new Map<string, Row>())
     const wakeAt = row?.wakeAt
-    const old = this.rows.get(key)
+    const old = rows.get(key)
     if (wakeAt !== undefined && wakeAt !== old?.wakeAt) this.index(key, wakeAt)
-    if (row === undefined) this.rows.delete(key)
-    else this.rows.set(old === undefined ? copyOf(key) : key, row)
-    if (this.times.length > 2 * this.rows.size + SPARE_INDEX_ENTRIES) this.rebuildIndex()
+    if (row === undefined) rows.delete(key)
+    else rows.set(old === undefined ? copyOf(key) : key, row)
+    if (this.wakes === undefined || this.wakes.size <= 2 * rows.size + SPARE_INDEX_ENTRIES) return
+    this.wakes = undefined
+    for (const [other, { wakeAt: time }] of rows) if (time !== undefined) this.index(other, time)
   }
 
   clear(): void {
-    if (this.rows.size === 0) return
-    this.rows.clear()
-    this.rebuildIndex()
+    this.rows = this.wakes = undefined
+  }
+
+  /** Returns false if `due` would certainly return no key. */
+  mayBeDue(now: number): boolean {
+    return this.wakes !== undefined && this.wakes.earliestTime <= now
   }
 
   /** Returns the keys whose `wakeAt` is at most `now`. */
   due(now: number): string[] {
-    if (!(this.times[0] <= now)) return []
     const keys = new Set<string>()
-    while (this.times[0] <= now) {
-      const key = this.timeKeys[0]
-      if (this.rows.get(key)?.wakeAt === this.times[0]) keys.add(key)
-      this.removeEarliest()
+    while (this.mayBeDue(now)) {
+      const { earliestKey, earliestTime } = this.wakes as WakeHeap
+      if (this.get(earliestKey)?.wakeAt === earliestTime) keys.add(earliestKey)
+      ;(this.wakes as WakeHeap).removeEarliest()
     }
-    for (const key of keys) this.index(key, (this.rows.get(key) as Row).wakeAt as number)
+    for (const key of keys) this.index(key, (this.get(key) as Row).wakeAt as number)
     return [...keys]
   }
 
-  private rebuildIndex(): void {
-    this.times = []
-    this.timeKeys = []
-    for (const [key, { wakeAt }] of this.rows) if (wakeAt !== undefined) this.index(key, wakeAt)
-  }
-
   private index(key: string, time: number): void {
-    const { times, timeKeys } = this
-    let at = times.length
-    for (let parent = (at - 1) >> 1; at > 0 && times[parent] > time; parent = (at - 1) >> 1) {
-      times[at] = times[parent]
-      timeKeys[at] = timeKeys[parent]
-      at = parent
-    }
-    times[at] = time
-    timeKeys[at] = key
-  }
-
-  private removeEarliest(): void {
-    const { times, timeKeys } = this
-    const time = times.pop() as number
-    const key = timeKeys.pop() as string
-    if (times.length === 0) return
-    let at = 0
-    for (let child = 1; child < times.length; child = 2 * at + 1) {
-      if (times[child + 1] < times[child]) child++
-      if (times[child] >= time) break
-      times[at] = times[child]
-      timeKeys[at] = timeKeys[child]
-      at = child
-    }
-    times[at] = time
-    timeKeys[at] = key
+    this.wakes ??= new WakeHeap()
+    this.wakes.add(key, time)
   }
 }
 

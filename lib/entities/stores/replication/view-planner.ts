@@ -1,3 +1,4 @@
+import { memoize } from './memoize.js'
 import { isMajority } from './quorum-rule.js'
 import { followersOf } from './view-reports.js'
 import {
@@ -73,10 +74,10 @@ export class ViewPlanner {
         )
       })
     })
-    const slots = view.slots.map((old, slot) => {
-      const dropped = inputs.droppedBy.get(slot)
-      if (dropped !== undefined) return removeHolders(old, dropped, number)
-      return (inputs.copied.has(slot) ? assignCopied : assignOthers)(old)(targets[slot])
+    const slots = view.slots.map((old, slot) => assignOthers(old)(targets[slot]))
+    inputs.copied.forEach((slot) => (slots[slot] = assignCopied(view.slots[slot])(targets[slot])))
+    inputs.droppedBy.forEach((names, slot) => {
+      slots[slot] = removeHolders(view.slots[slot], names, number)
     })
     const voters = nextVoters(view, slots, inputs.membership)
     const { stalls } = inputs
@@ -207,13 +208,4 @@ function nextVoters(view: View, slots: readonly Assignment[], membership: Member
 
 function isSameList<T>(one: readonly T[], other: readonly T[]): boolean {
   return one.length === other.length && one.every((item, index) => item === other[index])
-}
-
-function memoize<Input, Output>(compute: (input: Input) => Output): (input: Input) => Output {
-  const outputs = new Map<Input, Output>()
-  return (input) => {
-    const output = outputs.get(input) ?? compute(input)
-    outputs.set(input, output)
-    return output
-  }
 }
