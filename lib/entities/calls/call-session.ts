@@ -14,11 +14,10 @@ import {
 } from './call.js'
 import { randomId } from './call-sequence.js'
 import type { Deadlines, Expiring } from './deadlines.js'
-import { Linger } from './linger.js'
 
 // Calls travel between two members in batches. A request carries new calls, and its response
 // carries the outcomes that are ready, including those of earlier requests. A slow call therefore
-// delays other calls only briefly (see `Linger`), and any number of calls needs only about two
+// delays no other call, and any number of calls needs only about two
 // requests in flight.
 //
 //     request:  [session id, number of earlier calls without an outcome, first call id, calls]
@@ -170,7 +169,6 @@ export function serveSessions(peers: RingPeers, deadlines: Deadlines, serve: Ser
 class ServedSession {
   private readonly clock: PeerClock
   private readonly deadlines: Deadlines
-  private readonly linger: Linger
   private readonly idle: Expiring & { endsAt: number }
   private readonly hold = { endsAt: 0, position: 0, expire: (): void => this.respond() }
   private readonly outcomes: [id: number, outcome: Outcome][] = []
@@ -186,7 +184,6 @@ class ServedSession {
         if (this.outcomes.length > 0) this.respond()
       },
     )
-    this.linger = new Linger(this.clock, this.responseJob.schedule)
     this.idle = { endsAt: 0, position: 0, expire: forget }
   }
 
@@ -199,12 +196,10 @@ class ServedSession {
     this.deadlines.add(this.hold)
     const response = new Promise<Uint8Array>((resolve) => (this.resolve = resolve))
     if (this.outcomes.length > 0) this.responseJob.schedule()
-    const wave = { startedAt: now, unsettled: calls.length }
     calls.forEach((call, index) => {
       const settle = (outcome: Outcome): void => {
         this.outcomes.push([firstId + index, outcome])
-        if (--wave.unsettled === 0) this.responseJob.schedule()
-        else this.linger.wait(wave)
+        this.responseJob.schedule()
       }
       serve(call, { settle }, from)
     })
@@ -213,7 +208,6 @@ class ServedSession {
 
   private respond(): void {
     const { resolve, outcomes } = this
-    this.linger.cancel()
     if (resolve === undefined) return
     this.resolve = undefined
     let count = 0

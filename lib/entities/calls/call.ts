@@ -182,9 +182,16 @@ export function unpackCall(packed: unknown): Call | undefined {
   const after = Array.isArray(follows) ? ([follows[1], follows[2]] as const) : undefined
   const isValid =
     isKey(key) &&
-    [method, caller, step].every(isString) &&
-    [seq, floor, rootFloor, flags, leftMs].every(isCount) &&
-    [args, chain].every(isStrings) &&
+    isString(method) &&
+    isString(caller) &&
+    isString(step) &&
+    isCount(seq) &&
+    isCount(floor) &&
+    isCount(rootFloor) &&
+    isCount(flags) &&
+    isCount(leftMs) &&
+    isStrings(args) &&
+    isStrings(chain) &&
     isTime(startedAt) &&
     (finished === undefined || (Array.isArray(finished) && finished.every(isCount))) &&
     (from === undefined || isString(from)) &&

@@ -27,14 +27,11 @@ import type { Deadlines } from '../calls/deadlines.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
 import type { FinishedCalls } from '../calls/finished-calls.js'
 import { rerunDelayMs } from '../calls/retry-delays.js'
-import { Linger, type Wave } from '../calls/linger.js'
 
 /** The maximum number of unfinished calls that one member can have for one type. */
 const MAX_CALLS = 100_000
 /** The most calls that are sent in one turn of the event loop. */
 const MAX_CALLS_PER_FLUSH = 1_024
-/** With fewer unfinished calls, every call is sent immediately. */
-const MIN_CALLS_TO_LINGER = 8
 /** The longest delay between two attempts that the owner refuses for a lasting reason. */
 const MAX_LASTING_DELAY_MS = 2_000
 const NO_CHAIN: readonly string[] = []
@@ -102,8 +99,6 @@ class OutgoingCall implements SentAttempt {
   ticket: Ticket | undefined = undefined
   /** The member to which the latest attempt was sent. */
   target: Process | undefined = undefined
-  /** The flush that has sent the attempt, while the attempt has no outcome. */
-  wave: Wave | undefined = undefined
   /** The reason for a retry that best explains a timeout, and whether the owner has diagnosed it. */
   reason: string | undefined = undefined
   isDiagnosed = false
@@ -209,7 +204,6 @@ export class EntityClient {
   }
 
   settle(call: OutgoingCall, outcome: Outcome): void {
-    this.endAttempt(call)
     if (!(outcome as Retry).hasRestarted) call.crashes?.responded(call.target as Process)
     if (isRetry(outcome)) return this.retry(call, outcome, true)
     this.finish(call)
@@ -218,14 +212,12 @@ export class EntityClient {
   }
 
   interrupt(call: OutgoingCall, retry: Retry, isLost: boolean): void {
-    this.endAttempt(call)
     if (isLost) (call.crashes ??= new CrashLimit()).lost(call.target as Process)
     this.retry(call, retry, false)
   }
 
   expire(call: OutgoingCall): void {
     const { timeoutMs } = this.deps.definition
-    this.endAttempt(call)
     this.finish(call)
     this.counters.callsFailed++
     const effect =
@@ -242,13 +234,6 @@ export class EntityClient {
     call.reject(
       unfinishedCallError(code, `${this.nameOf(call)} ${problem}, and ${effect}${detail}`),
     )
-  }
-
-  private endAttempt(call: OutgoingCall): void {
-    const { wave } = call
-    call.wave = undefined
-    if (wave === undefined || --wave.unsettled > 0) return
-    if (wave === this.wave && this.linger.cancel()) this.flushJob.schedule()
   }
 
   private failAfterCrashes(call: OutgoingCall, cause: string): void {
@@ -318,35 +303,26 @@ export class EntityClient {
     return Math.max(delayMs, Math.min(MAX_LASTING_DELAY_MS, Math.floor(ageMs * share)))
   }
 
-  /**
-   * Under load, a call waits briefly for the outcomes of the previous flush. Otherwise the batches
-   * would split at every owner and every backup, until each call travelled alone.
-   */
   private enqueue(call: OutgoingCall): void {
     this.queue.push(call)
-    // The previous flush may be waiting for a nested call, and an outbox forms its own batches.
-    const isUrgent = call.step !== '' || (call.flags & FLAG.message) !== 0
-    const isLoaded = this.wave.unsettled > 0 && this.size >= MIN_CALLS_TO_LINGER
-    if (!isLoaded || isUrgent || this.flushJob.isScheduled) this.flushJob.schedule()
-    else this.linger.wait(this.wave)
+    this.flushJob.schedule()
   }
 
   // A batch mixes the calls of many callers, so it must not run in the async context of the first.
   private readonly flush = AsyncResource.bind((): void => {
     const { id, serve } = this.deps
     const calls = this.queue.splice(0, MAX_CALLS_PER_FLUSH)
-    this.linger.cancel()
     if (this.queue.length > 0) this.flushJob.schedule()
     const now = this.clock.now()
-    this.wave = { startedAt: now, unsettled: 0 }
     const batches = new Map<string, OutgoingCall[]>()
     for (const call of calls) {
       if (call.isOver) continue
       const target = this.route(call)
       if (target === undefined) continue
       this.prepare(call, now)
-      if (!batches.has(target)) batches.set(target, [])
-      batches.get(target)?.push(call)
+      const batch = batches.get(target)
+      if (batch === undefined) batches.set(target, [call])
+      else batch.push(call)
     }
     for (const [target, batch] of batches) if (target !== id) this.send(target, batch)
     for (const call of batches.get(id) ?? []) serve(call, call, id)
@@ -382,8 +358,6 @@ export class EntityClient {
   }
 
   private prepare(call: OutgoingCall, now: number): void {
-    call.wave = this.wave
-    this.wave.unsettled++
     call.leftMs = Math.max(0, call.endsAt - now)
     if (call.crashes?.count) call.flags |= FLAG.crashed
     // A restarted owner can respond before gossip reports it, and would be taken for a survivor.

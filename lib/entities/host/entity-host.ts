@@ -309,12 +309,12 @@ export class EntityHost implements LaneHost {
     this.wakes.forget(key)
   }
 
-  mayRunTurn(lane: Lane): boolean {
+  mayRunTurn(lane: Lane, now: number): boolean {
     if (this.sliceEndsAt === undefined) {
-      this.sliceEndsAt = this.now() + MAX_SLICE_MS
+      this.sliceEndsAt = now + MAX_SLICE_MS
       this.clock.soon(this.endSlice)
     }
-    if (this.now() < this.sliceEndsAt) return true
+    if (now < this.sliceEndsAt) return true
     this.deferred.add(lane)
     return false
   }

@@ -167,8 +167,10 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     const record = this.record ?? this.open()
     if (record === undefined || (this.entity.soloTurns > 0 && !this.isSettled)) return false
     if (record.logs !== undefined && this.isWritingPages && isBacklogged(record.logs)) return false
-    const refusal = this.refusalOf(job, record)
-    if (refusal === undefined && (this.holdsAlarm(job, record) || !this.host.mayRunTurn(this))) {
+    const { host } = this
+    const now = host.now()
+    const refusal = this.refusalOf(job, record, now)
+    if (refusal === undefined && (this.holdsAlarm(job, record) || !host.mayRunTurn(this, now))) {
       return false
     }
     this.queue.shift()
@@ -200,9 +202,13 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     return this.record
   }
 
-  private refusalOf({ call, own, endsAt, isWake }: Job, record: EntityRecord): Retry | undefined {
+  private refusalOf(
+    { call, own, endsAt, isWake }: Job,
+    record: EntityRecord,
+    now: number,
+  ): Retry | undefined {
     const { state, version } = record
-    const waitedMs = this.host.now() - (endsAt - call.leftMs)
+    const waitedMs = now - (endsAt - call.leftMs)
     if (!own.check()) return { retry: 'the entity is moving to another member' }
     if (state !== '' && version > this.definition.version) {
       const versions = `version ${version}, but its owner runs version ${this.definition.version}`

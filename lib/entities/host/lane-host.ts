@@ -88,7 +88,7 @@ export interface LaneHost extends OutboxHost {
   /** Returns the time until the expiry times of the slot's receipts can be trusted. */
   receiptGraceMs(slot: number): number
   /** Returns false if the event loop needs a break, in which case `lane.resume` is called later. */
-  mayRunTurn(lane: Lane): boolean
+  mayRunTurn(lane: Lane, now: number): boolean
   /** Calls `lane.commit` in a microtask, so that calls that have arrived together share a commit. */
   commitSoon(lane: Lane): void
   /** Reports that an operation of the store has succeeded, even if it was too late. */

@@ -65,7 +65,9 @@ function findReceipt(
   { list }: CallerReceipts,
   { seq, step }: Pick<Call, 'seq' | 'step'>,
 ): Receipt | undefined {
-  return list.findLast((one) => one[0] === seq && one[1] === step)
+  let at = list.length - 1
+  while (at >= 0 && (list[at][0] !== seq || list[at][1] !== step)) at--
+  return at < 0 ? undefined : list[at]
 }
 
 function hashOf(args: readonly string[]): number {

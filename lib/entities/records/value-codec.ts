@@ -73,6 +73,7 @@ export class ValueCodec {
 
   /** @throws GyreError `BAD_VALUE`, `MESSAGE_TOO_LARGE` */
   encodeArguments(args: readonly unknown[], method: string): string[] {
+    if (args.length === 0) return []
     const texts = args.map((value, index) => this.encode(value, method, `arguments[${index}]`))
     if (texts.length > 1) this.checkSize(texts.join(''), method, 'the list of arguments')
     return texts
@@ -119,6 +120,8 @@ function formatPath(path: Path): string {
 
 /** @throws Error if JSON cannot represent the value */
 export function encodeJson(value: unknown): string {
+  // Many results are counts, for which `JSON.stringify` is slow.
+  if (Number.isInteger(value) && value !== 0) return String(value)
   return inspect(value, []) ? stringifySigned(value) : JSON.stringify(value)
 }
 

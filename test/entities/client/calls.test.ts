@@ -369,30 +369,25 @@ t.test('an overloaded entity keeps completing calls at its full rate', async (t)
   })
 })
 
-t.test('busy callers share messages, and a slow method delays them only briefly', async (t) => {
+t.test('concurrent calls share a message, and a slow method does not delay them', async (t) => {
   await withMembers(2, async (members, world) => {
     const lists = await members.open('lists', List)
     const { peers } = lists[0].ring
     const request = peers.request.bind(peers)
     let requests = 0
-    peers.request = (...args) => (requests++, request(...args))
-    const stubs = Array.from({ length: 16 }, (_, i) => lists[0].get(keyOn(lists[i % 2], `${i}.`)))
-    // Commits finish at different times, as they do with several backups.
-    members.intercept.commit = (real, key) => sleep(parseInt(key) % 3).then(real)
+    const stubs = Array.from({ length: 16 }, (_, i) => lists[0].get(keyOn(lists[1], `${i}.`)))
     const run = async (): Promise<number> => {
       const start = world.node(0).now()
-      await Promise.all(
-        stubs.map(async (_, caller) => {
-          for (let i = 0; i < 10; i++) await stubs[(caller + i * (caller >> 1)) % 16].add(i)
-        }),
-      )
+      await Promise.all(stubs.map((stub) => stub.add(0)))
       return world.node(0).now() - start
     }
+    await run()
+    peers.request = (...args) => (requests++, request(...args))
     const usualMs = await run()
-    t.ok(requests <= 12, `${requests} requests for 160 calls`)
-    const slow = lists[0].get(keyOn(lists[1], '0.slow')).addSlowly(0, 1_000)
+    t.equal(requests, 1)
+    const slow = lists[0].get(keyOn(lists[1], 'slow')).addSlowly(0, 1_000)
     const delayedMs = await run()
-    t.ok(delayedMs <= usualMs + 20, `${delayedMs} ms instead of ${usualMs} ms`)
+    t.ok(delayedMs <= usualMs + 2, `${delayedMs} ms instead of ${usualMs} ms`)
     await slow
   })
 })

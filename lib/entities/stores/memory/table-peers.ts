@@ -32,11 +32,13 @@ export class TablePeers {
   }
 
   /** @throws GyreError the errors of `RingPeers.request`, or `BAD_BODY` */
-  async request<T>(id: string, topic: string, frame: Uint8Array, decode: Decode<T>): Promise<T> {
+  request<T>(id: string, topic: string, frame: Uint8Array, decode: Decode<T>): Promise<T> {
     const timeoutMs = REQUEST_TIMEOUT_MS + Math.floor(frame.length / 1_000)
-    const response = this.read(await this.peers.request(id, topic, frame, { timeoutMs }), decode)
-    if (response !== undefined) return response
-    throw new GyreError('BAD_BODY', `member "${id}" sent a malformed response to "${topic}"`)
+    return this.peers.request(id, topic, frame, { timeoutMs }).then((bytes) => {
+      const response = this.read(bytes, decode)
+      if (response !== undefined) return response
+      throw new GyreError('BAD_BODY', `member "${id}" sent a malformed response to "${topic}"`)
+    })
   }
 
   close(): void {
