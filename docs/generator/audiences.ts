@@ -39,7 +39,7 @@ export const ADVANCED_NAMES: readonly string[] = words(`
   postgresLeases PostgresLeases Query redisLeases
   openSwarm HyperswarmAdapter
   diff hashKey keyOfHash ringOptions Assignment PLACEMENT_ROWS Ranking Ring
-  AdapterProblem AdapterStatus Agreement Answer ClusterMetrics ClusterStats ClusterStatus ClusterView
+  AdapterProblem AdapterStatus Agreement Answer BackgroundWork ClusterMetrics ClusterStats ClusterStatus ClusterView
   Confidence Conflict Discovery Endpoint Explanation Found HistogramView Invalidation LeaseGrant
   LeaseRequest LeaseStore LeaveHook LogFields LogLevel MemberStatus MessageKind Move NetworkAllowlist
   NetworkFault NoteName OwnersOnly OwnTraitsChange PacketListener PeerClock PeerHandler PeerTokens Phase

@@ -8,6 +8,7 @@ import type { EntityDefinition } from './definition/entity-definition.js'
 import { EntityStatus } from './entity-status.js'
 import { EntityHost } from './host/entity-host.js'
 import type { EntityTable } from './stores/entity-store.js'
+import { MemoryTable } from './stores/memory/memory-table.js'
 import { PAGES_PREFIX } from './stores/page-rows.js'
 import type { Deliver } from './host/outbox.js'
 import { StoreCheck } from './stores/store-check.js'
@@ -60,7 +61,8 @@ export class EntityType implements Receiver {
     const storeCheck = new StoreCheck(ring, definition.store)
     const { store } = definition
     this.tokenCheck = store.shared === true ? new TokenCheck({ cluster, ring, store }) : undefined
-    this.monitor = new StoreMonitor({ cluster, ring, table, deadlines })
+    const isMonitored = !(table instanceof MemoryTable)
+    this.monitor = new StoreMonitor({ cluster, ring, table, deadlines, isMonitored })
     this.host = new EntityHost({
       definition,
       ring,

@@ -6,6 +6,7 @@ import type { Member } from '../members/member.js'
 import type { MetadataPublisher } from '../members/metadata-publisher.js'
 import type { RingPart } from '../members/traits.js'
 import type { ReachabilityMonitor } from '../connectivity/reachability-monitor.js'
+import { BackgroundScheduler } from './driver/background-work.js'
 import { ClusterRing } from './cluster-ring.js'
 import { RingListPublisher } from './ring-list-publisher.js'
 import { RingWorkQueue } from './ring-work-queue.js'
@@ -60,11 +61,12 @@ export class RingRegistry {
   private isLeavingAll = false
   private closed = false
 
-  constructor(deps: Omit<RingRegistryDeps, 'activeRuns' | 'queuedRuntime'>) {
+  constructor(deps: Omit<RingRegistryDeps, 'activeRuns' | 'queuedRuntime' | 'background'>) {
     this.list = new RingListPublisher(deps)
     this.queue = new RingWorkQueue(deps.runtime, () => this.opened.size)
     const activeRuns = new InFlightWorkTracker(deps.runtime.random())
-    this.deps = { ...deps, activeRuns, queuedRuntime: this.queue.wrapRuntime() }
+    const background = new BackgroundScheduler(deps.runtime)
+    this.deps = { ...deps, activeRuns, background, queuedRuntime: this.queue.wrapRuntime() }
   }
 
   /** The members that reject handoffs from this member. */

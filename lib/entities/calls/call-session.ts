@@ -147,7 +147,9 @@ export type Serve = (call: Call, attempt: Attempt, from: string) => void
 /** Serves the sessions of other members. Returns a function that stops serving. */
 export function serveSessions(peers: RingPeers, deadlines: Deadlines, serve: Serve): () => void {
   const sessions = new Map<string, ServedSession>()
+  const background = peers.backgroundWork()
   return peers.handle(TOPIC, (body, from) => {
+    background.noteUse()
     const request = decode(body)
     const [id, earlier, firstId, packed] = Array.isArray(request) ? request : []
     const calls = Array.isArray(packed) ? packed.map(unpackCall) : [undefined]

@@ -3,7 +3,7 @@ import { CoalescedJob } from '../../base/coalesced-job.js'
 import { CrashLimit, type Process } from '../../base/crash-limit.js'
 import type { GyreError } from '../../base/error.js'
 import { OwnerRetryPolicy } from '../../base/owner-retry-policy.js'
-import type { ClusterRing, PeerClock } from '../../index.js'
+import type { BackgroundWork, ClusterRing, PeerClock } from '../../index.js'
 import {
   type Call,
   EarlyStartError,
@@ -142,20 +142,18 @@ export class EntityClient {
   readonly counters = { calls: 0, callsFailed: 0 }
   private readonly deps: EntityClientDeps
   private readonly clock: PeerClock
-  private readonly linger: Linger
+  private readonly background: BackgroundWork
   private readonly sequence = new CallSequence()
   private readonly sessions = new Map<string, CallSession>()
   private readonly queue: OutgoingCall[] = []
-  /** The attempts of the latest flush. */
-  private wave: Wave = { startedAt: 0, unsettled: 0 }
   private readonly flushJob: CoalescedJob
   private isClosed = false
 
   constructor(deps: EntityClientDeps) {
     this.deps = deps
     this.clock = deps.ring.peers.clock
+    this.background = deps.ring.peers.backgroundWork()
     this.flushJob = new CoalescedJob((run) => this.clock.soon(run), this.flush)
-    this.linger = new Linger(this.clock, this.flushJob.schedule)
   }
 
   /**
@@ -187,6 +185,7 @@ export class EntityClient {
       call.resolve = resolve
       call.trace = trace
       this.size++
+      if (this.queue.length === 0) this.background.noteUse()
       deadlines.add(call)
       this.enqueue(call)
     })

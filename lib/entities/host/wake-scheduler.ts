@@ -1,3 +1,4 @@
+import { untilMultiple } from '../../base/aligned-delay.js'
 import { GyreError, errorMessage } from '../../base/error.js'
 import type { ClusterRing, PeerClock } from '../../index.js'
 import { type Outcome, entityName, isRetry } from '../calls/call.js'
@@ -162,6 +163,8 @@ export class WakeScheduler {
     const { ring, tick, failed } = this.deps
     tick()
     const startedAt = this.clock.now()
+    // A timer can fire a millisecond early, which must not cause a second poll.
+    const nextAt = startedAt + PAUSE_MS + untilMultiple(startedAt + PAUSE_MS, POLL_MS)
     this.dropOldDelays(startedAt)
     try {
       if (ring.owned.length > 0) await this.wakeDue(this.clock.wallMs() + POLL_MS)
@@ -173,7 +176,7 @@ export class WakeScheduler {
       if (isOutage) failed('poll', new GyreError('UNREACHABLE', problem, { cause: error }))
     }
     if (this.isClosed) return
-    const delayMs = Math.max(PAUSE_MS, startedAt + POLL_MS - this.clock.now())
+    const delayMs = Math.max(PAUSE_MS, nextAt - this.clock.now())
     this.cancelPoll = this.clock.after(delayMs, () => void this.poll())
   }
 

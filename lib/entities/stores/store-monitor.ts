@@ -24,6 +24,8 @@ interface StoreMonitorDeps {
   readonly ring: ClusterRing
   readonly table: EntityTable
   readonly deadlines: Deadlines
+  /** False if the table is known to belong to the memory store, which needs no timer. */
+  readonly isMonitored: boolean
 }
 
 /**
@@ -50,13 +52,13 @@ export class StoreMonitor {
   private isAnnounced = true
   private isOutageLogged = false
   private isDatabase: boolean | undefined
-  private cancelTick: () => void
+  private cancelTick: (() => void) | undefined
 
-  constructor({ cluster, ring, table, deadlines }: StoreMonitorDeps) {
+  constructor({ cluster, ring, table, deadlines, isMonitored }: StoreMonitorDeps) {
     this.cluster = cluster
     this.ring = ring
     this.probe = new StoreProbe({ ring, table, deadlines, responded: this.responded })
-    this.cancelTick = ring.peers.clock.after(TICK_MS, this.tick)
+    if (isMonitored) this.cancelTick = ring.peers.clock.after(TICK_MS, this.tick)
   }
 
   /** Records that an operation of the store has succeeded. */
@@ -81,7 +83,7 @@ export class StoreMonitor {
   }
 
   close(): void {
-    this.cancelTick()
+    this.cancelTick?.()
     this.probe.close()
   }
 
@@ -108,7 +110,7 @@ export class StoreMonitor {
 
   /**
    * The memory store replaces its own members, and a withdrawal would cost it a voter. It is
-   * recognised by its status, because a custom store may wrap it.
+   * recognised by its status if a custom store has wrapped it.
    */
   private usesMemoryStore(): boolean {
     return (this.cluster.status().adapters as AdapterStatus[]).some(({ adapter, name, gauges }) => {

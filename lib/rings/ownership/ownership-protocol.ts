@@ -42,6 +42,11 @@ export class OwnershipProtocol {
   readonly conflicts: ClaimConflictTracker
   /** The voter configuration in `majority` mode, and undefined in the other modes. */
   readonly voterConfig: VoterConfig | undefined
+  /**
+   * Whether an idle ring ticks only at multiples of an interval, and compares its claims then. Many
+   * such rings wake the process together.
+   */
+  alignsTicks = false
   private readonly components: ReturnType<typeof createComponents>
   private readonly stalls: StallDetector
   private tickedAt: number
@@ -324,7 +329,9 @@ export class OwnershipProtocol {
     const nextAt = this.tickedAt + intervalMs
     const busy = this.hasOutgoingHandoffs || claimSync.isBusy || voterConfig?.isBusy
     if (busy || reconciler.isPaused || quorum.isWaiting) return nextAt
-    const dueAt = Math.min(claimSync.dueAt, reconciler.dueAt, sender.dueAt, this.stalls.dueAt)
+    const { stalls } = this
+    const idleAt = this.alignsTicks ? stalls.alignedDueAt : Math.min(claimSync.dueAt, stalls.dueAt)
+    const dueAt = Math.min(idleAt, reconciler.dueAt, sender.dueAt)
     if (!leases?.isBusy) return Math.max(nextAt, dueAt)
     // Ticks are at least one interval apart. Skipping only whole intervals ensures that a tick for
     // other work does not postpone a renewal.

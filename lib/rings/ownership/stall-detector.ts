@@ -24,6 +24,12 @@ export class StallDetector {
     return this.lastInputAt + this.limitMs / TICKS_PER_STALL_LIMIT
   }
 
+  /** The latest multiple of the tick interval that does not exceed `dueAt`. */
+  get alignedDueAt(): number {
+    const intervalMs = this.limitMs / TICKS_PER_STALL_LIMIT
+    return intervalMs * Math.floor(this.dueAt / intervalMs)
+  }
+
   /** Whether the time since the last input exceeds the stall limit. */
   isStalled(now: number): boolean {
     return now - this.lastInputAt > this.limitMs

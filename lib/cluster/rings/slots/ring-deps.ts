@@ -3,6 +3,7 @@ import type { EventNotifier, Runtime } from '../../../runtime/index.js'
 import type { SwimNetworkAdapter } from '../../driver/swim-network-adapter.js'
 import type { MemberRoster } from '../../members/member-roster.js'
 import type { OwnershipDriverFactory } from '../driver/ownership-protocol-runner.js'
+import type { BackgroundScheduler } from '../driver/background-work.js'
 import type { Messenger } from '../../messages/messenger.js'
 import type { ClusterEventLogger } from '../../members/cluster-event-logger.js'
 import type { InFlightWorkTracker } from './in-flight-work-tracker.js'
@@ -38,6 +39,7 @@ export interface RingDeps {
   readonly runtime: Runtime
   /** The runtime of the ownership protocol, whose timers may be delayed if there are many rings. */
   readonly queuedRuntime: Runtime
+  readonly background: BackgroundScheduler
   readonly roster: MemberRoster
   readonly messenger: Messenger
   readonly driver: Pick<SwimNetworkAdapter, 'transport' | 'post' | 'roundTripMs'>

@@ -10,7 +10,7 @@ import type {
   Term,
 } from '../../../rings/ownership/index.js'
 import type { Ring } from '../../../rings/placement/index.js'
-import { type Emitter, waitAtMost, sleep } from '../../../runtime/index.js'
+import { type Emitter, type Runtime, waitAtMost, sleep } from '../../../runtime/index.js'
 import { OwnedSlots } from './owned-slots.js'
 import {
   type OwnershipProtocolRunnerOptions,
@@ -25,6 +25,7 @@ import { SlotFaultReporter } from './slot-fault-reporter.js'
 import { SlotFinalizers } from './slot-finalizers.js'
 import { StateTransferEndpoint } from './state-transfer-endpoint.js'
 import { StateTransfer } from './state-transfer.js'
+import type { BackgroundWork } from '../driver/background-work.js'
 import { LeaseClient } from '../driver/lease-client.js'
 import { type RingChange, withJsonSupport } from './ring-events.js'
 import { ShortLeaseWarning } from '../options/short-lease-warning.js'
@@ -35,6 +36,8 @@ export interface GenerationOptions
   /** The `ClusterRing` on which events are emitted. */
   readonly emitter: Emitter
   readonly moveCounter: SlotMoveCounter
+  /** Returns the scheduler of the ownership protocol's work, if that work yields to busier rings. */
+  readonly upkeep: () => BackgroundWork | undefined
 
   /** The timestamp of the highest known term, in milliseconds since the Unix epoch, or 0. */
   readonly latestTermMs: number
@@ -112,7 +115,7 @@ export class RingInstance implements SlotWork {
       id,
       incarnation,
       protocol,
-      runtime: deps.queuedRuntime,
+      runtime: withUpkeep(deps.queuedRuntime, options.upkeep),
       failed,
       votersChanged,
       latestTermMs,
@@ -363,6 +366,18 @@ export class RingInstance implements SlotWork {
     const members = this.ring.size
     const whole = { gained: [], lost: [], moves: [], members, ...change }
     this.deps.notifier.emitOn(this.emitter, 'change', whole)
+  }
+}
+
+/** Returns a runtime whose callbacks are scheduled by the ring's `BackgroundWork`, once it has one. */
+function withUpkeep(runtime: Runtime, upkeep: GenerationOptions['upkeep']): Runtime {
+  return {
+    ...runtime,
+    after: (ms, callback) => (upkeep() ?? runtime).after(ms, callback),
+    soon: (callback) => {
+      const work = upkeep()
+      runtime.soon(work === undefined ? callback : () => work.run(callback))
+    },
   }
 }
 

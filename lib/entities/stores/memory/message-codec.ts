@@ -28,26 +28,29 @@ export interface Envelope {
   /** The name of the replica for which `message` is intended. */
   readonly to?: string | undefined
   readonly message?: Message | undefined
+  /** Whether no operation waits for the request, so that the receiver may serve other tables first. */
+  readonly isIdle?: boolean | undefined
 }
 
 const [PUT, CHECK, CLEAR] = [0, 1, 2]
 
-export function encodeEnvelope({ from, to, message }: Envelope): Uint8Array {
+export function encodeEnvelope({ from, to, message, isIdle }: Envelope): Uint8Array {
   const writer = new FrameWriter()
   if (message === undefined) return writer.finish({ from })
   const { viewId, viewNumber, body } = message
-  return writer.finish({ from, to, viewId, viewNumber, body: encodeBody(body, writer) })
+  const idle = isIdle || undefined
+  return writer.finish({ from, to, viewId, viewNumber, body: encodeBody(body, writer), idle })
 }
 
 export function decodeEnvelope(reader: FrameReader): Envelope {
-  const { from, to, viewId, viewNumber, body } = reader.header
+  const { from, to, viewId, viewNumber, body, idle } = reader.header
   if (body === undefined) return { from: name(from) }
   const message = {
     viewId: text(viewId),
     viewNumber: integer(viewNumber),
     body: decodeBody(record(body), reader),
   }
-  return { from: name(from), to: text(to), message }
+  return { from: name(from), to: text(to), message, ...(idle === true && { isIdle: true }) }
 }
 
 function encodeBody(body: Body, writer: FrameWriter): object {

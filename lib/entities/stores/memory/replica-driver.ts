@@ -1,6 +1,7 @@
 import { CoalescedJob } from '../../../base/coalesced-job.js'
+import { untilMultiple } from '../../../base/aligned-delay.js'
 import type { GyreError } from '../../../base/error.js'
-import type { Cluster, PeerClock, RingChange } from '../../../index.js'
+import type { BackgroundWork, Cluster, PeerClock, RingChange } from '../../../index.js'
 import {
   type Ballot,
   type Loss,
@@ -30,6 +31,8 @@ const SETTLE_MS = 3_000
  * doubles after each failed attempt, so that a slow network cannot prevent every decision.
  */
 const [MIN_BALLOT_TIMEOUT_MS, MAX_BALLOT_TIMEOUT_MS] = [500, 4_000]
+/** How long after an operation the receivers treat this replica's requests as urgent. */
+const IDLE_AFTER_MS = 100
 /** The delay before a failed request is repeated. */
 const RESEND_MS = 25
 
@@ -45,6 +48,13 @@ function membershipListenersOf(cluster: Cluster): Set<() => void> {
     cluster.on(event, () => listeners.forEach((listener) => listener()))
   }
   return listeners
+}
+
+/** Identifies a view or a phase of a view change. Returns undefined for a probe or any other message. */
+function repetitionKey(to: string, { viewId, body }: Message): string | undefined {
+  if (body.type === 'view') return `${to} ${viewId}`
+  if (!('ballot' in body) || body.ballot.round === 0) return undefined
+  return `${to} ${viewId} ${body.type} ${body.ballot.round}`
 }
 
 /** Receives the output of the replica. */
@@ -65,6 +75,7 @@ export class ReplicaDriver {
   private readonly settings: TableSettings
   private readonly peers: TablePeers
   private readonly clock: PeerClock
+  private readonly background: BackgroundWork
   private readonly listener: DriverListener
   private readonly history: ContactHistory
   private readonly stalls: StallDetector
@@ -72,6 +83,8 @@ export class ReplicaDriver {
   private readonly greeting = new Set<string>()
   /** The functions that cancel the scheduled repetitions, by the name of the receiver. */
   private readonly resends = new Map<string, () => void>()
+  /** The repetition keys of the requests that have no response yet. */
+  private readonly inFlight = new Set<string>()
   private view: View | undefined
   private placementHash: string
   private ballot: Ballot | undefined
@@ -80,6 +93,10 @@ export class ReplicaDriver {
   private changedAt: number
   private syncedAt: number
   private isIdle = false
+  /** Whether an operation has started since the latest request was sent. */
+  private hasOperated = false
+  /** When the requests stop being urgent, unless another operation starts. */
+  private idleAt = 0
   private cancelTick: () => void
   private cancelProbe: (() => void) | undefined
   private readonly soon = (run: () => void): void => this.clock.soon(run)
@@ -90,6 +107,7 @@ export class ReplicaDriver {
     this.settings = settings
     this.peers = peers
     this.clock = ring.peers.clock
+    this.background = ring.peers.backgroundWork()
     this.listener = listener
     this.history = new ContactHistory(settings)
     this.stalls = new StallDetector((name, bytes) => this.testLink(name, bytes))
@@ -104,7 +122,7 @@ export class ReplicaDriver {
     this.directory.invalidatePlacement()
     this.placementHash = ring.viewHash
     this.changedAt = this.syncedAt = this.clock.now()
-    this.cancelTick = this.clock.after(TICK_MS, this.tick)
+    this.cancelTick = this.background.after(TICK_MS, this.tick)
     peers.handle(TOPIC, decodeEnvelope, (envelope, id) => this.respond(envelope, id))
     membershipListenersOf(cluster).add(this.refreshJob.schedule)
     ring.on('change', this.followRing)
@@ -112,6 +130,7 @@ export class ReplicaDriver {
   }
 
   execute(operation: Operation): void {
+    this.hasOperated = true
     this.replica.execute(operation)
     this.drain()
   }
@@ -121,7 +140,7 @@ export class ReplicaDriver {
     if (!this.isIdle) return
     this.isIdle = false
     this.cancelTick()
-    this.cancelTick = this.clock.after(TICK_MS, this.tick)
+    this.cancelTick = this.background.after(TICK_MS, this.tick)
   }
 
   /** Passes the current membership to the replica if it has changed. */
@@ -158,18 +177,21 @@ export class ReplicaDriver {
     this.refreshJob.schedule()
   }
 
-  private readonly refreshJob = new CoalescedJob(this.soon, () => {
-    if (this.isClosed) return
-    this.wake()
-    this.refresh()
-    this.greetDeparted()
-  })
+  private readonly refreshJob = new CoalescedJob(
+    (run) => this.soon(() => this.background.run(run)),
+    () => {
+      if (this.isClosed) return
+      this.wake()
+      this.refresh()
+      this.greetDeparted()
+    },
+  )
 
   private readonly tick = (): void => {
     const { replica } = this
     const now = this.clock.now()
     this.isIdle = true
-    this.cancelTick = this.clock.after(IDLE_SYNC_MS, this.tick)
+    this.cancelTick = this.background.after(untilMultiple(now, IDLE_SYNC_MS), this.tick)
     this.stalls.update(replica.unconfirmed, this.membership.live, now)
     this.refresh()
     this.greetDeparted()
@@ -179,8 +201,11 @@ export class ReplicaDriver {
       const doubled = Math.min(2 * this.ballotTimeoutMs, MAX_BALLOT_TIMEOUT_MS)
       if (replica.ballot === undefined) this.ballotTimeoutMs = doubled
     }
-    const isSettled = now - this.changedAt >= SETTLE_MS && this.isComplete()
-    if (!isSettled || now - this.syncedAt >= IDLE_SYNC_MS) {
+    const isComplete = this.isComplete()
+    const isSettled = isComplete && now - this.changedAt >= SETTLE_MS
+    // A comparison only guards against lost messages, so comparisons become rarer after a change.
+    const pauseMs = Math.min(isComplete ? IDLE_SYNC_MS : SETTLE_MS, now - this.changedAt) / 2
+    if (now - this.syncedAt >= pauseMs) {
       this.syncedAt = now
       replica.sync()
     }
@@ -213,8 +238,7 @@ export class ReplicaDriver {
   private drain(): void {
     const { replica, listener } = this
     const { messages, finished, losses } = replica.outbox
-    if (messages.length > 0)
-      for (const one of messages.splice(0)) void this.send(one.to, one.message)
+    if (messages.length > 0) for (const one of messages.splice(0)) this.send(one.to, one.message)
     if (replica.ballot !== this.ballot) {
       this.ballot = replica.ballot
       this.changedAt = this.phaseStartedAt = this.clock.now()
@@ -240,9 +264,19 @@ export class ReplicaDriver {
     this.drain()
   })
 
-  private respond(request: Envelope, id: string): Uint8Array {
-    const message = this.accept(request, id)
-    return encodeEnvelope({ from: this.replica.name, to: request.from, message })
+  private respond(request: Envelope, id: string): Uint8Array | Promise<Uint8Array> {
+    const reply = (): Uint8Array => {
+      const message = this.isClosed ? undefined : this.accept(request, id)
+      return encodeEnvelope({ from: this.replica.name, to: request.from, message })
+    }
+    if (request.message !== undefined && !request.isIdle) this.background.noteUse()
+    let response: Uint8Array | undefined
+    let resolve: ((frame: Uint8Array) => void) | undefined
+    this.background.run(() => {
+      response = reply()
+      resolve?.(response)
+    })
+    return response ?? new Promise((later) => (resolve = later))
   }
 
   /** Handles a request or a response from the member `id`, and returns the reply to a request. */
@@ -255,16 +289,30 @@ export class ReplicaDriver {
     return reply
   }
 
-  private async send(to: string, message: Message): Promise<void> {
+  private send(to: string, message: Message): void {
     const { id } = parseName(to)
     const sentAt = this.clock.now()
-    const response = await this.request(id, { from: this.replica.name, to, message }).catch(
-      () => {},
-    )
-    if (this.isClosed) return
-    if (response?.from !== to) this.scheduleResend(to)
-    else if (response.message?.viewId === message.viewId) this.history.heard(to, sentAt)
-    if (response) this.accept(response, id)
+    // Every message from an older view causes a repetition, but one copy in flight is enough.
+    const key = repetitionKey(to, message)
+    if (key !== undefined && this.inFlight.has(key)) return
+    if (key !== undefined) this.inFlight.add(key)
+    const finish = (response?: Envelope): void => {
+      if (key !== undefined) this.inFlight.delete(key)
+      if (this.isClosed) return
+      if (response?.from !== to) this.scheduleResend(to)
+      else if (response.message?.viewId === message.viewId) this.history.heard(to, sentAt)
+      if (response) this.acceptResponse(response, id)
+    }
+    if (this.hasOperated) this.idleAt = sentAt + IDLE_AFTER_MS
+    this.hasOperated = false
+    const isIdle = sentAt >= this.idleAt
+    this.request(id, { from: this.replica.name, to, message, isIdle }).then(finish, () => finish())
+  }
+
+  private acceptResponse(response: Envelope, id: string): void {
+    // Operations may be waiting for a confirmation.
+    if (response.message?.body.type === 'confirm') this.accept(response, id)
+    else this.background.run(() => this.isClosed || this.accept(response, id))
   }
 
   private scheduleResend(to: string): void {

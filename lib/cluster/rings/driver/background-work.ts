@@ -1,0 +1,143 @@
+import type { Runtime } from '../../../runtime/index.js'
+
+/** The time for which the work of idle rings may run without a break. */
+const SLICE_MS = 3
+/** The longest slice, which makes up for a long turn of the event loop. */
+const MAX_SLICE_MS = 40
+/** The share of the time that idle rings may use while another ring is in use. */
+const IDLE_SHARE = 0.25
+/** The number of jobs that may wait in one ring. Each further job makes the oldest one run. */
+const MAX_WAITING_JOBS = 256
+/** The shortest delay of an idle ring's timers for one period after jobs have had to wait. */
+const SLOWED_TIMER_MS = 500
+/** A single use lets a ring's work run at once for this long. */
+const SINGLE_USE_MS = 20
+/** A ring is busy for one period after it has had this many uses within one period. */
+const [BUSY_USES, PERIOD_MS] = [8, 1_000]
+
+/** Schedules the upkeep of one ring according to how much the ring is used. */
+export interface BackgroundWork {
+  /** Runs a job immediately, or later if the ring is idle and the member is short of time. */
+  run(job: () => void): void
+  /**
+   * Runs a job like `run` after `ms` milliseconds, and returns a function that cancels it. While the
+   * member is short of time, an idle ring's timers are slowed down, because they mostly retransmit.
+   */
+  after(ms: number, job: () => void): () => void
+  /** Records that a caller depends on the ring, so that its jobs do not wait for idle rings. */
+  noteUse(): void
+}
+
+interface Lane {
+  readonly jobs: (() => void)[]
+  urgentUntil: number
+  uses: number
+  periodEndsAt: number
+}
+
+/**
+ * Keeps the rings that nobody is using from delaying those that are in use. A join or a failure causes
+ * work in every ring at once. Idle rings take turns in short slices, and leave most of the time to calls.
+ */
+export class BackgroundScheduler {
+  private readonly runtime: Pick<Runtime, 'now' | 'soon' | 'after'>
+  /** The lanes that have jobs, in the order of their next turn. */
+  private readonly waiting = new Set<Lane>()
+  private lanes = 0
+  /** The time that idle rings may still use, which is negative after a long job. */
+  private creditMs = SLICE_MS
+  private creditedAt = 0
+  private busyUntil = -Infinity
+  private backloggedUntil = -Infinity
+  private isScheduled = false
+
+  constructor(runtime: Pick<Runtime, 'now' | 'soon' | 'after'>) {
+    this.runtime = runtime
+  }
+
+  createLane(): BackgroundWork {
+    const lane: Lane = { jobs: [], urgentUntil: -Infinity, uses: 0, periodEndsAt: -Infinity }
+    this.lanes++
+    return {
+      run: (job) => this.run(lane, job),
+      after: (ms, job) => this.after(lane, ms, job),
+      noteUse: () => this.noteUse(lane),
+    }
+  }
+
+  private run(lane: Lane, job: () => void): void {
+    const now = this.runtime.now()
+    if (lane.jobs.length === 0 && (this.lanes === 1 || now < lane.urgentUntil)) return job()
+    if (this.waiting.size === 0 && this.refill(now, SLICE_MS) > 0) return this.spend(job)
+    this.backloggedUntil = now + PERIOD_MS
+    lane.jobs.push(job)
+    this.waiting.add(lane)
+    if (lane.jobs.length > MAX_WAITING_JOBS) this.spend(this.take(lane))
+    this.schedule(now)
+  }
+
+  private after(lane: Lane, ms: number, job: () => void): () => void {
+    const now = this.runtime.now()
+    const isSlowed = now < this.backloggedUntil && now >= lane.urgentUntil
+    let isCancelled = false
+    const cancel = this.runtime.after(isSlowed ? Math.max(ms, SLOWED_TIMER_MS) : ms, () => {
+      this.run(lane, () => isCancelled || job())
+    })
+    return () => {
+      isCancelled = true
+      cancel()
+    }
+  }
+
+  private noteUse(lane: Lane): void {
+    const now = this.runtime.now()
+    if (now >= lane.periodEndsAt) Object.assign(lane, { uses: 0, periodEndsAt: now + PERIOD_MS })
+    const isBusy = ++lane.uses >= BUSY_USES
+    if (isBusy) this.busyUntil = now + PERIOD_MS
+    lane.urgentUntil = Math.max(lane.urgentUntil, now + (isBusy ? PERIOD_MS : SINGLE_USE_MS))
+    if (lane.jobs.length === 0) return
+    // The caller may be running inside the ring's own state machine.
+    this.runtime.soon(() => {
+      while (lane.jobs.length > 0) this.take(lane)()
+    })
+  }
+
+  private refill(now: number, maxMs: number): number {
+    this.creditMs = Math.min(maxMs, this.creditMs + IDLE_SHARE * (now - this.creditedAt))
+    this.creditedAt = now
+    return this.creditMs
+  }
+
+  private spend(job: () => void): void {
+    const startedAt = this.runtime.now()
+    job()
+    this.creditMs -= this.runtime.now() - startedAt
+  }
+
+  private take(lane: Lane): () => void {
+    this.waiting.delete(lane)
+    if (lane.jobs.length > 1) this.waiting.add(lane)
+    return lane.jobs.shift() as () => void
+  }
+
+  private schedule(now: number): void {
+    if (this.isScheduled || this.waiting.size === 0) return
+    this.isScheduled = true
+    if (now >= this.busyUntil) return this.runtime.soon(this.runSlice)
+    const delayMs = (SLICE_MS - this.refill(now, SLICE_MS)) / IDLE_SHARE
+    this.runtime.after(Math.max(1, Math.ceil(delayMs)), this.runSlice)
+  }
+
+  private readonly runSlice = (): void => {
+    this.creditMs = Math.max(SLICE_MS, this.refill(this.runtime.now(), MAX_SLICE_MS))
+    try {
+      for (const lane of this.waiting) {
+        this.spend(this.take(lane))
+        if (this.creditMs <= 0) break
+      }
+    } finally {
+      this.isScheduled = false
+      this.schedule(this.runtime.now())
+    }
+  }
+}

@@ -1,0 +1,139 @@
+import t from 'tap'
+import {
+  type BackgroundWork,
+  BackgroundScheduler,
+} from '../../../../lib/cluster/rings/driver/background-work.js'
+
+/** A scheduler on a clock that advances only through jobs and timers. */
+function setUp(laneCount: number) {
+  let now = 10_000
+  const timers: { at: number; callback: () => void }[] = []
+  const after = (ms: number, callback: () => void) => {
+    timers.push({ at: now + ms, callback })
+    return () => {}
+  }
+  const runtime = { now: () => now, soon: (callback: () => void) => void after(0, callback), after }
+  const scheduler = new BackgroundScheduler(runtime)
+  const lanes = Array.from({ length: laneCount }, () => scheduler.createLane())
+  const ran: unknown[] = []
+  const job = (name: unknown, ms: number) => () => {
+    ran.push(name)
+    now += ms
+  }
+  /** Runs the earliest timer, and returns how long it has blocked the event loop. */
+  const turn = (): number => {
+    const [{ at, callback }] = timers.sort((a, b) => a.at - b.at).splice(0, 1)
+    const startedAt = (now = Math.max(now, at))
+    callback()
+    return now - startedAt
+  }
+  const finish = (): number[] => {
+    const turns = []
+    while (timers.length > 0) turns.push(turn())
+    return turns
+  }
+  const makeBusy = (lane: BackgroundWork) => Array.from({ length: 8 }, () => lane.noteUse())
+  return {
+    lanes,
+    ran,
+    job,
+    turn,
+    finish,
+    makeBusy,
+    now: () => now,
+    pass: (ms: number) => (now += ms),
+  }
+}
+
+t.test('the jobs of a single ring never wait', async (t) => {
+  const { lanes, ran, job } = setUp(1)
+  for (const name of 'abc') lanes[0].run(job(name, 50))
+  t.same(ran, [...'abc'])
+})
+
+t.test('idle rings take turns in short slices, and each keeps its order', async (t) => {
+  const { lanes, ran, job, finish, now } = setUp(2)
+  const startedAt = now()
+  lanes[0].run(job('first', 5))
+  for (const name of ['a1', 'a2', 'a3']) lanes[0].run(job(name, 1))
+  for (const name of ['b1', 'b2']) lanes[1].run(job(name, 1))
+  t.same(ran, ['first'])
+  t.ok(Math.max(...finish()) <= 4)
+  t.same(ran, ['first', 'a1', 'b1', 'a2', 'b2', 'a3'])
+  t.equal(now() - startedAt, 10, 'nothing pauses while no ring is busy')
+})
+
+t.test('idle rings leave most of the time to a busy ring, whose jobs never wait', async (t) => {
+  const { lanes, ran, job, finish, makeBusy, now, pass } = setUp(25)
+  makeBusy(lanes[0])
+  const startedAt = now()
+  for (const lane of lanes.slice(1)) lane.run(job('idle', 4))
+  lanes[0].run(job('busy', 0))
+  t.same(ran, ['idle', 'busy'])
+  t.ok(Math.max(...finish()) <= 4)
+  t.equal(ran.length, 25)
+  const share = (24 * 4) / (now() - startedAt)
+  t.ok(share > 0.2 && share < 0.3, `the idle rings used ${share} of the time`)
+  pass(1_000)
+  lanes[1].run(job('idle', 4))
+  lanes[0].run(job('no longer busy', 0))
+  t.equal(ran.at(-1), 'idle')
+})
+
+t.test('one use runs the waiting jobs of a ring, but not from within the caller', async (t) => {
+  const { lanes, ran, job, turn, makeBusy } = setUp(3)
+  makeBusy(lanes[0])
+  for (const name of ['a', 'b']) lanes[1].run(job(name, 10))
+  for (const name of ['c', 'd']) lanes[2].run(job(name, 1))
+  lanes[2].noteUse()
+  lanes[2].run(job('e', 1))
+  t.same(ran, ['a'])
+  turn()
+  t.same(ran, [...'acde'])
+})
+
+t.test('a slice grows with the other work, so that idle rings are not starved', async (t) => {
+  const { lanes, job, turn, pass } = setUp(2)
+  for (let i = 0; i < 200; i++) lanes[1].run(job('idle', 1))
+  pass(100)
+  t.ok(turn() >= 24)
+  pass(1_000)
+  t.equal(turn(), 40)
+})
+
+t.test('the timers of an idle ring are slowed down only after jobs have had to wait', async (t) => {
+  const { lanes, ran, job, finish, makeBusy, now, pass } = setUp(2)
+  const delayOf = (lane: BackgroundWork): number => {
+    const startedAt = now()
+    lane.after(100, job('timer', 0))
+    finish()
+    return now() - startedAt
+  }
+  t.equal(delayOf(lanes[1]), 100)
+  for (const name of 'ab') lanes[1].run(job(name, 10))
+  finish()
+  makeBusy(lanes[0])
+  t.same([delayOf(lanes[0]), delayOf(lanes[1])], [100, 500])
+  pass(1_000)
+  t.equal(delayOf(lanes[1]), 100)
+  ran.length = 0
+  lanes[1].after(100, job('cancelled', 0))()
+  finish()
+  t.same(ran, [], 'a timer that has already fired can still be cancelled')
+})
+
+t.test('a flood of messages cannot queue more than 256 jobs', async (t) => {
+  const { lanes, ran, job } = setUp(2)
+  for (let i = 0; i < 1_000; i++) lanes[1].run(job(i, 5))
+  t.same(ran, [...Array(1_000 - 256).keys()])
+})
+
+t.test('a job that throws does not stop the other jobs', async (t) => {
+  const { lanes, ran, job, turn, finish } = setUp(2)
+  lanes[0].run(job('a', 10))
+  lanes[0].run(() => JSON.parse('{'))
+  lanes[0].run(job('b', 1))
+  t.throws(turn)
+  finish()
+  t.same(ran, ['a', 'b'])
+})

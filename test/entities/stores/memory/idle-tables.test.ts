@@ -1,0 +1,87 @@
+import t from 'tap'
+import { sleep } from '../../members.js'
+import { type Host, withTables } from './memory-tables.js'
+
+/** Makes a member behave as if other rings took all of its time, until its ring is used. */
+function holdUpkeep({ ring }: Host) {
+  const work = ring.peers.backgroundWork()
+  const held = { jobs: [] as (() => void)[], uses: 0, release }
+  function release(): void {
+    work.run = (job) => job()
+    for (const job of held.jobs.splice(0)) job()
+  }
+  work.run = (job) => void held.jobs.push(job)
+  work.noteUse = () => void (held.uses++, release())
+  return held
+}
+
+t.test("an idle table's join waits for the member, but an operation does not", async (t) => {
+  await withTables({ nodes: 3, started: 2 }, async (tables, world) => {
+    await tables.fill(0, 32)
+    await world.sleep(200)
+    const held = holdUpkeep(tables.hosts[1])
+    await tables.start(2)
+    await world.sleep(400)
+    t.ok(held.jobs.length > 0, 'the messages about the join are waiting')
+    t.equal(held.uses, 0)
+    const startedAt = world.node(0).now()
+    t.same(await tables.survey(0, 32), { 1: 32 })
+    t.ok(held.uses > 0, 'the operations have marked the table as used')
+    t.ok(world.node(0).now() - startedAt < 100)
+    await tables.settled()
+    t.same(await tables.survey(2, 32), { 1: 32 })
+  })
+})
+
+t.test('the messages that are waiting when a table closes have no effect', async (t) => {
+  await withTables({ nodes: 3, started: 2 }, async (tables, world) => {
+    await tables.fill(0, 32)
+    await world.sleep(200)
+    const held = holdUpkeep(tables.hosts[1])
+    await tables.start(2)
+    await world.sleep(1_000)
+    const { table, ring } = tables.hosts[1]
+    const request = ring.peers.request.bind(ring.peers)
+    let requests = 0
+    ring.peers.request = (...args) => (requests++, request(...args))
+    await tables.on(1, async () => (table.close?.(), held.release()))
+    await world.sleep(1_000)
+    t.equal(requests, 0)
+  })
+})
+
+t.test('a replica that lags behind is not sent a view again while one is in flight', async (t) => {
+  await withTables({ nodes: 3, started: 2 }, async (tables, world) => {
+    const { peers } = tables.hosts[0].ring
+    const request = peers.request.bind(peers)
+    let views = 0
+    peers.request = async (id, topic, body, options) => {
+      // The joiner keeps reporting that it has no view until the view arrives.
+      if (Buffer.from(body).includes('"type":"view"') && ++views === 1) await sleep(1_000)
+      return request(id, topic, body, options)
+    }
+    // The other member would send the view as well.
+    const other = tables.hosts[1].ring.peers
+    const send = other.request.bind(other)
+    other.request = async (...args) => (await sleep(1_500), send(...args))
+    await tables.start(2)
+    await world.sleep(900)
+    t.equal(views, 1)
+    other.request = send
+    await tables.settled()
+  })
+})
+
+t.test('the timers of an idle table and of its ring fire at multiples of 500 ms', async (t) => {
+  await withTables({ nodes: 3 }, async (tables, world) => {
+    await world.sleep(10_000)
+    const { ring } = tables.hosts[0]
+    const work = ring.peers.backgroundWork()
+    const { after } = work
+    const dueTimes: number[] = []
+    work.after = (ms, job) => (dueTimes.push(ring.peers.clock.now() + ms), after(ms, job))
+    await world.sleep(20_000)
+    t.same([...new Set(dueTimes.map((at) => at % 500))], [0])
+    t.ok(dueTimes.length <= 45, `${dueTimes.length} timers in 20 s`)
+  })
+})
