@@ -72,6 +72,16 @@ t.test('a replica that lags behind is not sent a view again while one is in flig
   })
 })
 
+t.test('a table does not report missing members before its ring has read them', async (t) => {
+  await withTables({ nodes: 3, started: 2 }, async (tables, world) => {
+    holdUpkeep(await tables.start(2))
+    tables.hosts[2].ring.peers.backgroundWork().noteUse = () => {}
+    const load = tables.on(2, (table) => table.load('key')).catch(String)
+    await world.sleep(1_000)
+    t.equal(await Promise.race([load, 'waiting']), 'waiting')
+  })
+})
+
 t.test('the timers of an idle table and of its ring fire at multiples of 500 ms', async (t) => {
   await withTables({ nodes: 3 }, async (tables, world) => {
     await world.sleep(10_000)
