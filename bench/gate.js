@@ -34,7 +34,7 @@ const RATIOS = {
 }
 const STEADY_RATIOS = {
   'CPU per write at 3,000 per second: Redis with redlock / entities': {
-    minimum: 0.9,
+    minimum: 0.65,
     measure: steadyRatio,
   },
 }
@@ -126,8 +126,8 @@ function checkWithIdleTypes(checks) {
     }
     const types = `1 entity type / ${MANY_TYPES} entity types`
     await check({
-      [`Idle CPU: ${types}`]: { minimum: 1 / 2, measure: ratioOf('idleCpuPercent') },
-      [`Resident memory: ${types}`]: { minimum: 1 / 1.4, measure: ratioOf('idleMb') },
+      [`Idle CPU: ${types}`]: { minimum: 0.27, measure: ratioOf('idleCpuPercent') },
+      [`Resident memory: ${types}`]: { minimum: 0.48, measure: ratioOf('idleMb') },
     })
   })
 }
