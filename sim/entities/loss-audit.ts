@@ -33,7 +33,8 @@ export class LossAudit {
    */
   findFalseReport(isHarmless: boolean): string | undefined {
     const { views, lostSlots } = this
-    if (isHarmless && this.possibleLosses > 0)
+    // If all members leave together, the last one reports a possible loss, and the store starts again.
+    if (isHarmless && this.possibleLosses > 0 && views.histories <= 1)
       return 'a possible loss was reported without a reason'
     if (this.hasReportedFork || views.histories > 1) return undefined
     const intact = [...lostSlots].filter((slot) => !views.emptiedSlots.has(slot))
