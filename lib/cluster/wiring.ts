@@ -204,6 +204,7 @@ export function createComponents(
     leaveMs: settings.leaveMs,
     aloneUntil,
     foundingWaitMs,
+    contactSeeds: () => joiner.contactMissing(),
     node,
     runtime,
     roster,

@@ -24,6 +24,8 @@ const MAX_RETRY_DELAY_MS = 5_000
  */
 const QUICK_RETRY_MS = 250
 const MAX_QUICK_RETRIES = 120
+/** The shortest time between two searches that an adapter has requested. */
+const CONTACT_INTERVAL_MS = 2_000
 
 interface ClusterJoinerDeps {
   readonly discovery: Discovery
@@ -66,6 +68,7 @@ export class ClusterJoiner {
   private readonly closedSeeds = new Set<Endpoint>()
   private areSeedsClosed = false
   private quickRetries = 0
+  private nextContactAt = -Infinity
   private trying = false
   private stopped = false
   private cancelRetry: () => void = () => {}
@@ -253,13 +256,23 @@ export class ClusterJoiner {
     this.scheduleHeal(intervalMs)
   }
 
-  private async tryMissing(): Promise<void> {
+  /** Syncs with several seeds that are not live members, unless that has just been done. */
+  contactMissing(): void {
+    const now = this.deps.runtime.now()
+    // A member without peers is already retrying all its seeds.
+    if (this.isAlone || now < this.nextContactAt) return
+    this.nextContactAt = now + CONTACT_INTERVAL_MS
+    void this.tryMissing(SEED_BATCH_SIZE)
+  }
+
+  private async tryMissing(count: number = 1): Promise<void> {
     const { endpoints } = await this.deps.discovery.find()
     const live = new Set(this.deps.roster.live().map(({ endpoint }) => endpoint))
     const missing = this.withoutSelf(endpoints).filter((seed) => !live.has(seed))
-    const seed = missing[(this.deps.runtime.random() >>> 0) % missing.length]
-    // Ignore a rejection, because it was already reported during the initial join.
-    if (seed !== undefined && !this.stopped) await this.sync(seed).catch(() => false)
+    const first = (this.deps.runtime.random() >>> 0) % missing.length
+    const seeds = [...missing.slice(first), ...missing.slice(0, first)].slice(0, count)
+    // Ignore rejections, because they were already reported during the initial join.
+    if (!this.stopped) await Promise.allSettled(seeds.map((seed) => this.sync(seed)))
   }
 
   /**

@@ -31,6 +31,14 @@ t.test('no pair of ordinary events loses a write silently or leaves the store st
   t.equal(await violationOf(PAIRS + 1), undefined, 'a sequence of three events passes')
 })
 
+t.test('two survivors find the members that have replaced the majority', async (t) => {
+  t.equal(await violationOf(1_348), undefined)
+})
+
+t.test('a possible loss may be reported if all members leave together', async (t) => {
+  t.equal(await violationOf(900), undefined)
+})
+
 /** Returns the violation of the first pair that consists of two kinds of events and has one. */
 async function findViolation(kinds: string, members: number, plant?: string): Promise<string> {
   for (let seed = 1; seed <= PAIRS; seed++) {

@@ -40,6 +40,8 @@ export interface RingDeps {
   /** The runtime of the ownership protocol, whose timers may be delayed if there are many rings. */
   readonly queuedRuntime: Runtime
   readonly background: BackgroundScheduler
+  /** Syncs with the seeds that are not live members. */
+  readonly contactSeeds: () => void
   readonly roster: MemberRoster
   readonly messenger: Messenger
   readonly driver: Pick<SwimNetworkAdapter, 'transport' | 'post' | 'roundTripMs'>

@@ -59,10 +59,13 @@ export class ContactHistory {
     }
     this.minoritySince = Math.min(this.minoritySince, now)
     const unheard = [...this.endedAt].filter(([name, at]) => this.wasSilentUntil(name, at))
+    const isDiscovering = unheard.some(([, at]) => now - at < DISCOVERY_MS)
+    // A member that has peers would otherwise try only one seed in each `reconnectMs`.
+    if (isDiscovering) ring.peers.contactSeeds()
     return {
       unheard: unheard.map(([name]) => name),
       missing: this.missing(voters),
-      isDiscovering: unheard.some(([, at]) => now - at < DISCOVERY_MS),
+      isDiscovering,
       overdueIn: now - this.minoritySince >= quorumWaitMs ? view.number : 0,
     }
   }
