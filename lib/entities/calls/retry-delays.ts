@@ -6,6 +6,8 @@ const RERUN_DELAYS_MS = [2, 50, 150, 450, 1_350, 4_000, 8_000]
 const BACKGROUND_DELAY_MS = 1_000
 const MAX_BACKGROUND_DELAY_MS = 60_000
 const CRASH_DELAYS_MS = [10_000, 120_000, 1_200_000, 3_600_000]
+/** The largest share by which a delay is extended at random. */
+const MAX_JITTER = 0.25
 
 /** Returns the delay for a call whose method has run `runs` times without an outcome. */
 export function rerunDelayMs(runs: number): number {
@@ -19,9 +21,18 @@ export function backgroundDelayMs(failures: number): number {
 
 /** Returns the delay for an alarm or a message of which `attempts` counted attempts are unfinished. */
 export function crashDelayMs(attempts: number): number {
-  return withJitter(CRASH_DELAYS_MS[Math.min(attempts, CRASH_DELAYS_MS.length) - 1])
+  return withJitter(minCrashDelayMs(attempts))
+}
+
+/** Returns the upper bound of `crashDelayMs`. */
+export function maxCrashDelayMs(attempts: number): number {
+  return minCrashDelayMs(attempts) * (1 + MAX_JITTER)
+}
+
+function minCrashDelayMs(attempts: number): number {
+  return CRASH_DELAYS_MS[Math.min(attempts, CRASH_DELAYS_MS.length) - 1]
 }
 
 function withJitter(delayMs: number): number {
-  return Math.floor(delayMs * (1 + Math.random() / 4))
+  return Math.floor(delayMs * (1 + Math.random() * MAX_JITTER))
 }

@@ -10,7 +10,7 @@ import {
 } from '../calls/call.js'
 import type { DurableSequence, Ticket } from '../calls/call-sequence.js'
 import type { Deadlines } from '../calls/deadlines.js'
-import { backgroundDelayMs, crashDelayMs } from '../calls/retry-delays.js'
+import { backgroundDelayMs, crashDelayMs, maxCrashDelayMs } from '../calls/retry-delays.js'
 import type { CallOrigin } from '../client/entity-client.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
 import type { EntityRecord, OutboxMessage } from '../records/entity-record.js'
@@ -164,6 +164,7 @@ export class Outbox {
   private async serve(receiver: string, waiting: readonly OutboxMessage[]): Promise<void> {
     const route = this.routes.get(receiver) ?? newRoute()
     const [first] = waiting
+    this.limitDelay(first)
     const delayMs = (first.retryAt ?? 0) - this.host.wallMs()
     this.routes.set(receiver, route)
     route.isBusy = true
@@ -176,6 +177,12 @@ export class Outbox {
     } else await this.attempt(route, this.nextBatch(route, waiting))
     this.deliveries--
     this.sender.resume()
+  }
+
+  /** A retry time from a clock that was ahead of this one must not extend the crash delay. */
+  private limitDelay(message: OutboxMessage): void {
+    const latest = this.host.wallMs() + maxCrashDelayMs(message.attempts || 1)
+    if ((message.retryAt ?? 0) > latest) message.retryAt = latest
   }
 
   /** A batch is counted as a whole, so an uncounted batch must not contain a suspect. */

@@ -24,9 +24,9 @@ class Feed extends Entity<any> {
 t.beforeEach(() => void (onTake = () => {}))
 
 /** Stores a sender whose message a former owner has committed. */
-function inherit(members: Members, argument = '1'): Promise<void> {
+function inherit(members: Members, argument = '1', delay = {}): Promise<void> {
   const message = { type: 'feeds', key: 'sink', method: 'take', args: [argument] }
-  const outbox = [{ ...message, caller: 'former', seq: 1 }]
+  const outbox = [{ ...message, caller: 'former', seq: 1, ...delay }]
   const record = { format: 1, version: 1, receipts: [], outbox, state: [] }
   return members.put('feeds', 'source', JSON.stringify(record), 0)
 }
@@ -120,3 +120,19 @@ t.test('the fault of a dropped message contains arguments that cannot be decoded
     t.same(members.faults[0].dropped?.args, ['~"once"'])
   })
 })
+
+for (const [attempts, delayMs] of [
+  [1, 10_000],
+  [2, 120_000],
+]) {
+  t.test(`a former owner's clock does not extend the delay of ${delayMs} ms`, async (t) => {
+    await withMembers(1, async (members, world) => {
+      const [feeds] = await members.open('feeds', Feed)
+      await inherit(members, '1', { attempts, retryAt: Date.now() + 600_000 + delayMs })
+      await world.sleep(delayMs)
+      t.same(await feeds.get('sink').read(), [])
+      await world.sleep(delayMs / 4 + 3_000)
+      t.same(await feeds.get('sink').read(), [1])
+    })
+  })
+}
