@@ -28,6 +28,8 @@ export interface RunObserver {
   started(context: TaskContext<TaskJournal>, id: string): () => void
   /** Called whenever a run has slept. */
   resumed(context: TaskContext<TaskJournal>, id: string): void
+  /** Called before a callback throws on purpose. Returns false if it has thrown often enough. */
+  allowThrow(id: string): boolean
 }
 
 /** What a task needs from its process. */
@@ -85,7 +87,9 @@ export class TaskJournal extends LoggingJournal {
     const [id] = args
     this.record({ kind: 'end', id, status, value: result ?? error?.message ?? '' })
     await this.env.disturb(() => {})
-    if (Math.random() < 0.1) throw new Error('the injected fault made this callback throw')
+    if (Math.random() < 0.1 && (this.env as TaskEnv).runs.allowThrow(id)) {
+      throw new Error('the injected fault made this callback throw')
+    }
     const witness = this.env.journals.get(WITNESS_KEY) as TaskContext<TaskJournal>['self']
     await witness.record({ kind: 'witness', id })
   }

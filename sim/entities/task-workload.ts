@@ -17,6 +17,8 @@ const [LASTING_KEY, DESTROYED_KEY] = ['ida', 'jon']
 const KINDS = 'task task task task failing undone stop stop destroy'.split(' ')
 /** The share of the random calls that are accompanied by a call about a task. */
 const CALL_SHARE = 0.35
+/** How often one callback may throw. Each throw doubles its backoff, which must end within the audit. */
+const MAX_THROWS = 2
 
 type Context = TaskContext<TaskJournal>
 
@@ -27,6 +29,8 @@ export class TaskWorkload implements RunObserver {
   private readonly known = new Set<string>()
   /** The runs that have not returned, by the `env` of their process. */
   private readonly running = new Map<object, Set<Context>>()
+  /** The number of times that each task's callback has been about to throw. */
+  private readonly throws = new Map<string, number>()
   private violation: string | undefined
 
   /** Sometimes makes a random call. Its failure does not matter, because the states are audited. */
@@ -59,6 +63,12 @@ export class TaskWorkload implements RunObserver {
     const { ring } = env.journals
     if (signal.aborted || ring.owned.includes(ring.slotOf(key))) return
     this.violation ??= `the signal of ${id} was not aborted when its entity moved`
+  }
+
+  allowThrow(id: string): boolean {
+    const count = (this.throws.get(id) ?? 0) + 1
+    this.throws.set(id, count)
+    return count <= MAX_THROWS
   }
 
   /** Describes a task that has not ended, or else the first violation in the stored events. */

@@ -59,6 +59,15 @@ t.test('the operator of a sweep also acts if the faults overtake a replacement',
   t.equal(await violationOf('entities-faults', 1_537), undefined)
 })
 
+t.test('the injected throws of a callback do not delay its task beyond the audit', async (t) => {
+  t.equal(await violationOf('entities-faults', 555), undefined)
+})
+
+t.test('the audit waits until a delayed message has noticed a step of the clock', async (t) => {
+  t.ok(sweepPlan('database', 1_157).faults.some(({ kind }) => kind === 'step'))
+  t.equal(await violationOf('entities-database', 1_157), undefined)
+})
+
 t.test('the faults of the aged sweep start after eleven minutes', async (t) => {
   const { faults, durationMs } = modulePlan('aged', await simulationOf('entities-aged'), 1)
   t.ok(faults.length > 0)
