@@ -49,15 +49,14 @@ export class EntitySweep {
     if (plan.isGuaranteed) for (let step = 0; step < STEPS; step++) await this.step()
     else this.loadDuringFaults(endMs)
     await world.sleep(Math.max(0, endMs + 1 - world.now))
-    const hasClockStep = plan.faults.some(({ kind }) => kind === 'step')
-    if (hasClockStep) {
+    if (plan.faults.some(({ kind }) => kind === 'step')) {
       for (const index of service.wanted) {
         world.processAt(index).machine.clock.wallOffsetSeconds = LATEST_CLOCK_SECONDS
       }
     }
     const { workload, losses, processes } = service
     const hasLostHost = processes.some(({ hasVanished }) => hasVanished)
-    await new FinalAudit(world, service, hasClockStep).run(plan.isGuaranteed && !hasLostHost)
+    await new FinalAudit(world, service).run(plan.isGuaranteed && !hasLostHost)
     forbid(plan.isGuaranteed && losses.hasReportedLoss, 'data was lost within the guarantee')
     const { otherFailure } = workload
     forbid(plan.isGuaranteed && otherFailure !== undefined, `a call failed: ${otherFailure}`)

@@ -14,8 +14,6 @@ export const RECOVERY_MS = 60_000
 /** The time for which the operator lets the store try to recover by itself. */
 const PATIENCE_MS = 10_000
 const POLL_MS = 500
-/** The time in which a delayed message follows a step of the clock, which an outbox reads every 75 s. */
-const CLOCK_STEP_RECOVERY_MS = 80_000
 
 /** The time in which the members connect to a new process, and in which they confirm its exit. */
 const WATCH_MS = 1_500
@@ -74,11 +72,8 @@ function isAwaited(cluster: Cluster, id: string): boolean {
 export class FinalAudit {
   private readonly world: SimulatedWorld
   private readonly service: JournalService
-  private readonly hasClockStep: boolean
-  private limitMs = RECOVERY_MS
 
-  constructor(world: SimulatedWorld, service: JournalService, hasClockStep = false) {
-    this.hasClockStep = hasClockStep
+  constructor(world: SimulatedWorld, service: JournalService) {
     this.world = world
     this.service = service
   }
@@ -107,7 +102,7 @@ export class FinalAudit {
     for (;;) {
       if (world.now >= startMs + PATIENCE_MS) operator.intervene()
       const problem = await this.findProblem().catch(String)
-      if (problem === undefined || world.now >= startMs + this.limitMs) return problem
+      if (problem === undefined || world.now >= startMs + RECOVERY_MS) return problem
       await world.sleep(POLL_MS)
     }
   }
@@ -124,12 +119,7 @@ export class FinalAudit {
     return node.run(async () => {
       // The rows are read directly, because a call would wake an entity that has been overlooked.
       const rows = await Promise.all(KEYS.map((key) => table.load(key)))
-      const records = rows.map((row) => JSON.parse(row?.data ?? '{}'))
-      const messages: { retryAt?: number }[] = records.flatMap(({ outbox = [] }) => outbox)
-      if (this.hasClockStep && messages.some(({ retryAt }) => retryAt !== undefined)) {
-        this.limitMs = CLOCK_STEP_RECOVERY_MS
-      }
-      const states = records.map(({ state }) => state ?? new Journal().state)
+      const states = rows.map((row) => JSON.parse(row?.data ?? '{}').state ?? new Journal().state)
       const unsettled = findUnsettled(states, (key) => this.expectationFor(key) !== 'linearizable')
       if (unsettled !== undefined) return unsettled
       const ofTasks = await this.service.tasks.findProblem(journals, table, this.expectationFor)

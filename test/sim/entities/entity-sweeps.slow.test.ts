@@ -63,7 +63,7 @@ t.test('the injected throws of a callback do not delay its task beyond the audit
   t.equal(await violationOf('entities-faults', 555), undefined)
 })
 
-t.test('the audit waits until a delayed message has noticed a step of the clock', async (t) => {
+t.test('a step of the clock does not delay a message beyond the audit', async (t) => {
   t.ok(sweepPlan('database', 1_157).faults.some(({ kind }) => kind === 'step'))
   t.equal(await violationOf('entities-database', 1_157), undefined)
 })
