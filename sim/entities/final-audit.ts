@@ -14,6 +14,8 @@ export const RECOVERY_MS = 60_000
 /** The time for which the operator lets the store try to recover by itself. */
 const PATIENCE_MS = 10_000
 const POLL_MS = 500
+/** The longest documented delay of a message after two counted attempts have not finished. */
+const SECOND_CRASH_DELAY_MS = 150_000
 
 /** The time in which the members connect to a new process, and in which they confirm its exit. */
 const WATCH_MS = 1_500
@@ -70,6 +72,7 @@ function isAwaited(cluster: Cluster, id: string): boolean {
 
 /** Checks that a `JournalService` recovers from its faults, and that it has lost nothing silently. */
 export class FinalAudit {
+  private limitMs = RECOVERY_MS
   private readonly world: SimulatedWorld
   private readonly service: JournalService
 
@@ -102,7 +105,7 @@ export class FinalAudit {
     for (;;) {
       if (world.now >= startMs + PATIENCE_MS) operator.intervene()
       const problem = await this.findProblem().catch(String)
-      if (problem === undefined || world.now >= startMs + RECOVERY_MS) return problem
+      if (problem === undefined || world.now >= startMs + this.limitMs) return problem
       await world.sleep(POLL_MS)
     }
   }
@@ -119,7 +122,12 @@ export class FinalAudit {
     return node.run(async () => {
       // The rows are read directly, because a call would wake an entity that has been overlooked.
       const rows = await Promise.all(KEYS.map((key) => table.load(key)))
-      const states = rows.map((row) => JSON.parse(row?.data ?? '{}').state ?? new Journal().state)
+      const records = rows.map((row) => JSON.parse(row?.data ?? '{}'))
+      const messages: { attempts?: number }[] = records.flatMap(({ outbox = [] }) => outbox)
+      if (messages.some(({ attempts }) => attempts === 2)) {
+        this.limitMs = RECOVERY_MS + SECOND_CRASH_DELAY_MS
+      }
+      const states = records.map(({ state }) => state ?? new Journal().state)
       const unsettled = findUnsettled(states, (key) => this.expectationFor(key) !== 'linearizable')
       if (unsettled !== undefined) return unsettled
       const ofTasks = await this.service.tasks.findProblem(journals, table, this.expectationFor)

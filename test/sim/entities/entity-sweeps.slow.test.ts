@@ -68,6 +68,10 @@ t.test('a step of the clock does not delay a message beyond the audit', async (t
   t.equal(await violationOf('entities-database', 1_157), undefined)
 })
 
+t.test('a message with two unfinished attempts arrives after its documented delay', async (t) => {
+  t.equal(await violationOf('entities-faults', 1_810), undefined)
+})
+
 t.test('the faults of the aged sweep start after eleven minutes', async (t) => {
   const { faults, durationMs } = modulePlan('aged', await simulationOf('entities-aged'), 1)
   t.ok(faults.length > 0)
