@@ -66,6 +66,8 @@ export class EncryptedStream implements Stream {
   private key: Key | undefined
   private ourSalt: Buffer | undefined
   private theirSalt: Buffer | undefined
+  /** The keys of all messages but the first. Deriving a key costs more than encrypting a message. */
+  private sessionKeys: Readonly<Record<'initiator' | 'responder', Buffer>> | undefined
   private sent = 0
   private received = 0
   private readonly waiting: Uint8Array[] = []
@@ -222,8 +224,14 @@ export class EncryptedStream implements Stream {
     if (initiatorSalt === undefined) return undefined
     if (fromInitiator && count === 0) return deriveKey(key.bytes, initiatorSalt, 'stream open')
     if (responderSalt === undefined) return undefined
-    const salts = Buffer.concat([initiatorSalt, responderSalt])
-    return deriveKey(key.bytes, salts, fromInitiator ? 'stream on' : 'stream answer')
+    if (this.sessionKeys === undefined) {
+      const salts = Buffer.concat([initiatorSalt, responderSalt])
+      this.sessionKeys = {
+        initiator: deriveKey(key.bytes, salts, 'stream on'),
+        responder: deriveKey(key.bytes, salts, 'stream answer'),
+      }
+    }
+    return fromInitiator ? this.sessionKeys.initiator : this.sessionKeys.responder
   }
 
   private newSalt(): Buffer {
