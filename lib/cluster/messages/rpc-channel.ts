@@ -295,16 +295,20 @@ export class RpcChannel {
   }
 
   private async read(): Promise<void> {
+    const { stream } = this
     for (;;) {
-      const buffered = this.stream.receiveBuffered?.()
-      const bytes = buffered ?? (await this.stream.receive(Infinity))
-      const message = bytes && decodeStream(bytes)
-      if (message === undefined || !('reply' in message)) break
-      // Replies that arrived together share one reading of the clock.
-      if (buffered === undefined) this.lastReceivedAt = this.runtime.now()
-      this.answer(message.reply)
+      const bytes = stream.receiveBuffered?.() ?? (await stream.receive(Infinity, this.takeReply))
+      if (bytes === undefined || !this.takeReply(bytes)) return this.close()
     }
-    this.close()
+  }
+
+  /** Returns false if the message is not a reply. */
+  private readonly takeReply = (bytes: Uint8Array): boolean => {
+    const message = decodeStream(bytes)
+    if (message === undefined || !('reply' in message)) return false
+    this.lastReceivedAt = this.runtime.now()
+    this.answer(message.reply)
+    return true
   }
 
   /** Closes the connection. Calls in flight fail with `CALL_LOST`. */
@@ -467,6 +471,24 @@ export async function serveCalls(
     else finish(id, answering, outcome)
     return !isThenable(outcome)
   }
+  /** Whether the latest call was internal, in which case the next call probably is internal too. */
+  let isInternal = false
+  /** An error that must reject this function, because it would end the process in a socket's callback. */
+  let bug: { readonly error: unknown } | undefined
+  /** Serves an ordinary internal call as it arrives, and leaves every other case to the loop below. */
+  const serveOnArrival = (bytes: Uint8Array): boolean => {
+    if (!isInternal || running.size >= MAX_CALLS || stream.taken?.() !== undefined) return false
+    const message = decodeStream(bytes)
+    if (message === undefined || !('call' in message)) return false
+    const { call } = message
+    if (call.kind !== KIND.internal || !isValidCall(call, running)) return false
+    try {
+      if (!consume?.(call)) begin(call)
+    } catch (error) {
+      bug = { error }
+    }
+    return bug === undefined
+  }
   for (let isAnswered = false; ;) {
     // Apply backpressure. Stop reading new calls while the caller is not reading the replies.
     const taken = stream.taken?.()
@@ -474,11 +496,14 @@ export async function serveCalls(
     // Yield after an asynchronous handler, so that a response that is already resolved is read before
     // the next handler can modify it.
     const buffered = isAnswered ? stream.receiveBuffered?.() : undefined
-    const bytes: Uint8Array | undefined = buffered ?? (await stream.receive(Infinity))
+    const bytes: Uint8Array | undefined =
+      buffered ?? (await stream.receive(Infinity, serveOnArrival))
+    if (bug !== undefined) throw bug.error
     isAnswered = false
     const message = bytes && decodeStream(bytes)
     if (message === undefined) break
     if ('call' in message && !isValidCall(message.call, running)) break
+    isInternal = 'call' in message && message.call.kind === KIND.internal
     if ('cancel' in message) cancel(message.cancel.id)
     else if (!('call' in message)) break
     else if (consume?.(message.call)) continue

@@ -1,6 +1,6 @@
 import { performance } from 'node:perf_hooks'
 import { clearTimeout, setImmediate, setTimeout } from 'node:timers'
-import type { Socket } from 'node:net'
+import type { OnReadOpts, Socket } from 'node:net'
 import { FrameReader, LENGTH_PREFIX_BYTES, frameAll, lengthPrefix } from './frames.js'
 import { ReceiveQueue } from './receive-queue.js'
 import type { Stream } from './transport.js'
@@ -45,6 +45,30 @@ const LARGE_MESSAGE_BYTES = 16 * 1_024
 const MIN_SLICE_MS = 5
 const SHARE_OF_OTHER_WORK = 0.25
 
+/** The most messages in a row that are written without checking whether they could share a write. */
+const MAX_UNBATCHED_MESSAGES = 16
+
+type Consume = Parameters<Stream['receive']>[1]
+
+/** Only Node.js is known to finish with a read buffer before it reads from the next socket. */
+const IS_NODE = !['bun', 'deno'].some((name) => name in process.versions)
+let readBuffer: Buffer | undefined
+
+/**
+ * Returns the options of `net.connect` that pass the arriving bytes to `receive`. The `data` event
+ * allocates native memory and schedules a callback for every read, which costs more than a copy.
+ */
+export function directReads(receive: (piece: Buffer) => void): { onread?: OnReadOpts } {
+  const buffer = (readBuffer ??= Buffer.alloc(64 * 1_024))
+  const callback = (length: number): boolean => {
+    const piece = Buffer.allocUnsafe(length)
+    buffer.copy(piece, 0, 0, length)
+    receive(piece)
+    return true
+  }
+  return { ...(IS_NODE && { onread: { buffer, callback } }) }
+}
+
 /** Implements `Stream` over a TCP connection, using length-prefixed messages. */
 export class TcpStream implements Stream {
   private readonly socket: Socket
@@ -54,9 +78,15 @@ export class TcpStream implements Stream {
   /** The messages waiting for the next write, and their total size including length prefixes. */
   private batch: Uint8Array[] = []
   private batchBytes = 0
-  /** The number of small messages sent in this event loop turn, and in the last turn that had any. */
+  /** The number of small messages sent in this event loop turn. */
   private sentInTurn = 0
-  private sentInLastTurn = 0
+  /** The number of consecutive turns that had only one message, not counting turns without any. */
+  private loneTurns = 0
+  /** The number of messages that are written before the messages of a turn are counted again. */
+  private unbatched = 0
+  /** The function to which the waiting reader wants arriving messages to be offered. */
+  private consume: Consume
+  private isReading = false
   /** A promise, shared by all waiting senders, that resolves when the write buffer has drained. */
   private draining: Promise<void> | undefined
   private finishing: Promise<void> | undefined
@@ -91,17 +121,25 @@ export class TcpStream implements Stream {
   send(message: Uint8Array): void {
     if (this.closed || this.socket.destroyed) return
     if (message.length >= LARGE_MESSAGE_BYTES) return this.writeLong(message)
-    if (++this.sentInTurn === 1) setImmediate(this.endTurn)
     this.batch.push(message)
     this.batchBytes += LENGTH_PREFIX_BYTES + message.length
+    if (this.batchBytes > BATCH_BYTES) this.write()
+    // The responses to the messages of one read are written together, at the end of that read.
+    if (this.isReading) return
+    if (this.unbatched > 0) {
+      this.unbatched--
+      return this.write()
+    }
+    if (++this.sentInTurn > 1) return
+    setImmediate(this.endTurn)
     // If the last message had no company, the next one probably has none either, so waiting for the
-    // end of the turn would only add latency. A wrong guess costs one additional write.
-    const isAlone = this.sentInTurn === 1 && this.sentInLastTurn === 1
-    if (isAlone || this.batchBytes > BATCH_BYTES) this.write()
+    // end of the turn would only add latency. A wrong guess costs a few additional writes.
+    if (this.loneTurns > 0) this.write()
   }
 
   private readonly endTurn = (): void => {
-    this.sentInLastTurn = this.sentInTurn
+    this.loneTurns = this.sentInTurn === 1 ? this.loneTurns + 1 : 0
+    this.unbatched = Math.min(MAX_UNBATCHED_MESSAGES, Math.floor(this.loneTurns / 2))
     this.sentInTurn = 0
     this.write()
   }
@@ -154,7 +192,8 @@ export class TcpStream implements Stream {
     }
   }
 
-  receive(timeoutMs: number): Promise<Uint8Array | undefined> {
+  receive(timeoutMs: number, consume?: Consume): Promise<Uint8Array | undefined> {
+    this.consume = this.arrivals.size === 0 && timeoutMs === Infinity ? consume : undefined
     return this.mustYield ? this.receiveInNextTurn(timeoutMs) : this.take(timeoutMs)
   }
 
@@ -225,16 +264,34 @@ export class TcpStream implements Stream {
     this.socket.destroy()
   }
 
-  private onData(piece: Buffer): void {
+  /** Handles bytes that have arrived. The stream retains the buffer. */
+  onData(piece: Buffer): void {
     if (this.closed) return
     this.lastReceivedAt = performance.now()
     this.sliceEndsAt = this.lastReceivedAt + MIN_SLICE_MS
     this.reader.push(piece)
-    for (let next = this.reader.next(); next !== undefined; next = this.reader.next()) {
+    const waitingMessages = this.batch.length
+    this.isReading = true
+    try {
+      this.deliver()
+    } finally {
+      this.isReading = false
+    }
+    if (this.batch.length !== waitingMessages) this.write()
+    if (this.arrivals.size > 0) this.socket.pause()
+  }
+
+  private deliver(): void {
+    for (let count = 0; !this.closed; count++) {
+      const next = this.reader.next()
+      if (next === undefined) return
       if (next === null) return this.destroy()
       this.receivedCount++
+      if (this.consume && count > 0 && performance.now() >= this.sliceEndsAt)
+        this.consume = undefined
+      if (this.consume?.(next)) continue
+      this.consume = undefined
       this.arrivals.put(next)
     }
-    if (this.arrivals.size > 0) this.socket.pause()
   }
 }

@@ -137,8 +137,14 @@ export interface Stream {
   /**
    * Resolves to the next message, or to undefined if the connection closes, fails or stays silent
    * for `timeoutMs`. Pass Infinity to wait without a timeout.
+   *
+   * While it waits, a transport may offer each arriving message to `consume`, which saves a promise.
+   * The result is then the first message that was not consumed. A transport can ignore this argument.
    */
-  receive(timeoutMs: number): Promise<Uint8Array | undefined>
+  receive(
+    timeoutMs: number,
+    consume?: (message: Uint8Array) => boolean,
+  ): Promise<Uint8Array | undefined>
   /**
    * Returns the next message if it has already arrived, and undefined otherwise. This method saves a
    * promise for each message of a batch. A transport can omit it, or return undefined at any time to

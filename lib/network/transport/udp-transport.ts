@@ -7,7 +7,7 @@ import { GyreError } from '../../base/error.js'
 import { MAX_FIRST_MESSAGE_BYTES } from './frames.js'
 import { userContext } from '../../base/user-context.js'
 import { InboundConnectionLimiter } from './inbound-connection-limiter.js'
-import { TcpStream } from './tcp-stream.js'
+import { TcpStream, directReads } from './tcp-stream.js'
 import type { NetworkAllowlist } from './network-allowlist.js'
 import {
   type Receiver,
@@ -247,8 +247,9 @@ class UdpTransport implements Transport {
       )
     }
     return new Promise((resolve, reject) => {
-      const socket = userContext.leave(() => connect({ host: ip, port }))
-      const stream = this.adopt(socket)
+      const reads = directReads((piece) => stream.onData(piece))
+      const socket = userContext.leave(() => connect({ host: ip, port, ...reads }))
+      const stream: TcpStream = this.adopt(socket)
       this.opened++
       socket.once('close', () => void this.opened--)
       let code = 'ETIMEDOUT'

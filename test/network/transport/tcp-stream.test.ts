@@ -26,7 +26,7 @@ t.test('a TCP stream', async (t) => {
   let now = 0
   t.capture(performance, 'now', () => now)
 
-  t.test('writes a message immediately only if the previous message was alone', async (t) => {
+  t.test('writes a message immediately only if the previous messages were alone', async (t) => {
     const { stream, writes } = createStream()
     const sendInOneTurn = async (count: number) => {
       for (let i = 0; i < count; i++) stream.send(MESSAGE)
@@ -36,8 +36,39 @@ t.test('a TCP stream', async (t) => {
     }
     t.same(await sendInOneTurn(1), { immediate: [], deferred: [1] })
     t.same(await sendInOneTurn(1), { immediate: [1], deferred: [] })
-    t.same(await sendInOneTurn(5), { immediate: [1], deferred: [4] })
+    t.same(await sendInOneTurn(5), { immediate: [1, 1], deferred: [3] })
     t.same(await sendInOneTurn(5), { immediate: [], deferred: [5] })
+    for (let i = 0; i < 1_000; i++) await sendInOneTurn(1)
+    t.ok((await sendInOneTurn(100)).immediate.length <= 17, 'a wrong guess has a bounded cost')
+  })
+
+  t.test('offers arriving messages to the reader, and writes the responses together', async (t) => {
+    const { stream, writes } = createStream()
+    const offered: number[] = []
+    const next = stream.receive(Infinity, ([byte]) => {
+      offered.push(byte)
+      stream.send(MESSAGE)
+      return byte !== 3
+    })
+    stream.onData(Buffer.concat([1, 2, 3, 4].map((byte) => frame(Uint8Array.of(byte)))))
+    t.same([offered, writes], [[1, 2, 3], [3]])
+    t.equal((await next)?.[0], 3)
+    const last = stream.receive(Infinity, () => t.fail('a message has overtaken the queue'))
+    stream.onData(frame(Uint8Array.of(5)))
+    t.equal((await last)?.[0], 4)
+  })
+
+  t.test('stops offering messages when its time slice has passed, or it is closed', async (t) => {
+    const burst = Buffer.concat(Array.from({ length: 20 }, (_, i) => frame(Uint8Array.of(i))))
+    const slow = createStream().stream
+    const next = slow.receive(Infinity, () => ++now > 0)
+    slow.onData(burst)
+    t.equal((await next)?.[0], 5)
+    const { stream } = createStream()
+    const consume = t.captureFn(() => (stream.close(), true))
+    void stream.receive(Infinity, consume)
+    stream.onData(burst)
+    t.equal(consume.calls.length, 1)
   })
 
   t.test('returns buffered messages in order, and reads more once they are consumed', async (t) => {
