@@ -17,8 +17,7 @@ import type { Deadlines, Expiring } from './deadlines.js'
 
 // Calls travel between two members in batches. A request carries new calls, and its response
 // carries the outcomes that are ready, including those of earlier requests. A slow call therefore
-// delays no other call, and any number of calls needs only about two
-// requests in flight.
+// delays other calls by at most 2 ms, and any number of calls needs only a few requests in flight.
 //
 //     request:  [session id, number of earlier calls without an outcome, first call id, calls]
 //     response: [[call id, outcome], …], or null if the owner does not know the earlier calls
@@ -26,6 +25,10 @@ import type { Deadlines, Expiring } from './deadlines.js'
 const TOPIC = 'entity-calls'
 /** How long an owner holds a request that has no outcome yet. Requests time out after 5 s. */
 const HOLD_MS = 2_000
+/** The most requests that an owner holds. Each held request can save the caller a poll. */
+const MAX_HELD_REQUESTS = 4
+/** How long an outcome waits for the other outcomes of its batch. A partial response causes a poll. */
+const MAX_OUTCOME_WAIT_MS = 2
 /** How long an owner retains a session that has no request. */
 const SESSION_IDLE_MS = 10_000
 /** The number of characters at which a batch is full. One more item still fits into a message. */
@@ -62,19 +65,25 @@ function encode(value: unknown): Uint8Array {
 }
 
 /** Returns undefined if the bytes are not JSON. */
-function decode({ buffer, byteOffset, length }: Uint8Array): unknown {
+function decode(bytes: Uint8Array): unknown {
   try {
-    return JSON.parse(Buffer.from(buffer, byteOffset, length).toString())
+    return JSON.parse((Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes)).toString())
   } catch {
     return undefined
   }
+}
+
+interface SessionListener {
+  closed(): void
+  /** Requests a later call of `poll`, which new calls can make unnecessary in the meantime. */
+  needsPoll(): void
 }
 
 /** Sends calls to one other member. After any failure, the session is closed and must be replaced. */
 export class CallSession {
   private readonly peers: RingPeers
   private readonly member: string
-  private readonly closed: () => void
+  private readonly listener: SessionListener
   private readonly id = randomId()
   private readonly attempts = new IntegerMap<SentAttempt>()
   private nextId = 0
@@ -82,10 +91,10 @@ export class CallSession {
   private readonly requests = new Set<Request>()
   private isClosed = false
 
-  constructor(peers: RingPeers, member: string, closed: () => void) {
+  constructor(peers: RingPeers, member: string, listener: SessionListener) {
     this.peers = peers
     this.member = member
-    this.closed = closed
+    this.listener = listener
   }
 
   send(batch: readonly SentAttempt[]): void {
@@ -99,6 +108,15 @@ export class CallSession {
     )
   }
 
+  /** Sends a request without calls if outcomes are missing, and no response could carry them. */
+  poll(): void {
+    if (this.needsPoll) this.send([])
+  }
+
+  private get needsPoll(): boolean {
+    return this.requests.size === 0 && this.attempts.size > 0
+  }
+
   private receive(request: Request, body: Uint8Array): void {
     const outcomes = decode(body)
     if (outcomes === null) return this.fail(request, `member "${this.member}" has lost the call`)
@@ -109,7 +127,7 @@ export class CallSession {
     for (const [id, outcome] of outcomes) this.take(id)?.settle(outcome)
     if (this.isClosed) return this.fail(request, `a request to member "${this.member}" has failed`)
     this.requests.delete(request)
-    if (this.requests.size === 0 && this.attempts.size > 0) this.send([])
+    if (this.needsPoll) this.listener.needsPoll()
   }
 
   /**
@@ -122,7 +140,7 @@ export class CallSession {
     }
     if (!this.isClosed) {
       this.isClosed = true
-      this.closed()
+      this.listener.closed()
       const inFlight = new Set([...this.requests].flatMap(idsOf))
       const accepted = this.attempts.keys().filter((id) => !inFlight.has(id))
       for (const id of accepted.sort((a, b) => a - b)) interrupt(id, true)
@@ -167,51 +185,81 @@ export function serveSessions(peers: RingPeers, deadlines: Deadlines, serve: Ser
   })
 }
 
-/** Collects the outcomes for one caller, and holds its latest request until there are any. */
+/** A request that waits for outcomes. */
+interface HeldRequest {
+  /** The number of calls that the request has carried. */
+  readonly calls: number
+  readonly endsAt: number
+  readonly resolve: (body: Uint8Array) => void
+}
+
+/** Collects the outcomes for one caller, and holds its requests until there are any. */
 class ServedSession {
   private readonly clock: PeerClock
   private readonly deadlines: Deadlines
   private readonly idle: Expiring & { endsAt: number }
-  private readonly hold = { endsAt: 0, position: 0, expire: (): void => this.respond() }
+  private readonly hold = { endsAt: 0, position: 0, expire: (): void => this.respondToAll() }
   private readonly outcomes: [id: number, outcome: Outcome][] = []
-  private resolve: ((body: Uint8Array) => void) | undefined
+  /** The requests without a response, oldest first. */
+  private readonly held: HeldRequest[] = []
+  /** The number of calls that have no outcome yet. */
+  private running = 0
   private readonly responseJob: CoalescedJob
+  private cancelWait: (() => void) | undefined
 
   constructor(peers: RingPeers, deadlines: Deadlines, forget: () => void) {
     this.clock = peers.clock
     this.deadlines = deadlines
-    this.responseJob = new CoalescedJob(
-      (run) => this.clock.soon(run),
-      () => {
-        if (this.outcomes.length > 0) this.respond()
-      },
-    )
+    this.responseJob = new CoalescedJob((run) => this.clock.soon(run), this.sendReady)
     this.idle = { endsAt: 0, position: 0, expire: forget }
   }
 
   accept(firstId: number, calls: readonly Call[], serve: Serve, from: string): Promise<Uint8Array> {
-    this.respond()
+    const { held } = this
+    if (held.length === MAX_HELD_REQUESTS) this.respond()
     const now = this.clock.now()
+    const response = new Promise<Uint8Array>((resolve) =>
+      held.push({ calls: calls.length, endsAt: now + HOLD_MS, resolve }),
+    )
     this.idle.endsAt = now + SESSION_IDLE_MS
-    this.hold.endsAt = now + HOLD_MS
+    this.hold.endsAt = held[0].endsAt
     this.deadlines.add(this.idle)
     this.deadlines.add(this.hold)
-    const response = new Promise<Uint8Array>((resolve) => (this.resolve = resolve))
-    if (this.outcomes.length > 0) this.responseJob.schedule()
+    this.running += calls.length
+    if (this.outcomes.length > 0) this.sendOutcomes()
     calls.forEach((call, index) => {
       const settle = (outcome: Outcome): void => {
+        this.running--
         this.outcomes.push([firstId + index, outcome])
-        this.responseJob.schedule()
+        this.sendOutcomes()
       }
       serve(call, { settle }, from)
     })
     return response
   }
 
+  /** Responds immediately unless further outcomes could share the response. */
+  private sendOutcomes(): void {
+    const { held, outcomes } = this
+    if (this.running === 0) this.respondToAll()
+    else if (held.length > 1 && outcomes.length >= held[0].calls) this.responseJob.schedule()
+    else if (held.length > 0)
+      this.cancelWait ??= this.clock.after(MAX_OUTCOME_WAIT_MS, this.sendReady)
+  }
+
+  private readonly sendReady = (): void => {
+    while (this.outcomes.length > 0 && this.held.length > 0) this.respond()
+  }
+
+  private respondToAll(): void {
+    while (this.held.length > 0) this.respond()
+  }
+
   private respond(): void {
-    const { resolve, outcomes } = this
-    if (resolve === undefined) return
-    this.resolve = undefined
+    const { outcomes } = this
+    const { resolve } = this.held.shift() as HeldRequest
+    this.cancelWait?.()
+    this.cancelWait = undefined
     let count = 0
     for (let length = 0; count < outcomes.length && length < MAX_BATCH_LENGTH; count++) {
       length += lengthOf(outcomes[count][1])

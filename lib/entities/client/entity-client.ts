@@ -146,6 +146,8 @@ export class EntityClient {
   private readonly sequence = new CallSequence()
   private readonly sessions = new Map<string, CallSession>()
   private readonly queue: OutgoingCall[] = []
+  /** The sessions that must poll for outcomes, unless the next flush sends them new calls. */
+  private readonly unpolled: CallSession[] = []
   private readonly flushJob: CoalescedJob
   private isClosed = false
 
@@ -153,7 +155,12 @@ export class EntityClient {
     this.deps = deps
     this.clock = deps.ring.peers.clock
     this.background = deps.ring.peers.backgroundWork()
-    this.flushJob = new CoalescedJob((run) => this.clock.soon(run), this.flush)
+    // A batch mixes the calls of many callers, so it must not run in the async context of the first.
+    const scope = new AsyncResource('gyre')
+    this.flushJob = new CoalescedJob(
+      (run) => this.clock.soon(run),
+      () => scope.runInAsyncScope(this.flush, this),
+    )
   }
 
   /**
@@ -307,8 +314,7 @@ export class EntityClient {
     this.flushJob.schedule()
   }
 
-  // A batch mixes the calls of many callers, so it must not run in the async context of the first.
-  private readonly flush = AsyncResource.bind((): void => {
+  private flush(): void {
     const { id, serve } = this.deps
     const calls = this.queue.splice(0, MAX_CALLS_PER_FLUSH)
     if (this.queue.length > 0) this.flushJob.schedule()
@@ -324,8 +330,9 @@ export class EntityClient {
       else batch.push(call)
     }
     for (const [target, batch] of batches) if (target !== id) this.send(target, batch)
-    for (const call of batches.get(id) ?? []) serve(call, call, id)
-  })
+    while (this.unpolled.length > 0) (this.unpolled.pop() as CallSession).poll()
+    batches.get(id)?.forEach((call) => serve(call, call, id))
+  }
 
   /** Returns the id of the member that receives the next attempt, or undefined if none does. */
   private route(call: OutgoingCall): string | undefined {
@@ -371,11 +378,7 @@ export class EntityClient {
   }
 
   private send(member: string, calls: OutgoingCall[]): void {
-    const { sessions } = this
-    const session =
-      sessions.get(member) ??
-      new CallSession(this.deps.ring.peers, member, () => sessions.delete(member))
-    sessions.set(member, session)
+    const session = this.sessions.get(member) ?? this.openSession(member)
     let start = 0
     let length = 0
     calls.forEach(({ key, args, chain, finished, from, trace }, index) => {
@@ -388,6 +391,18 @@ export class EntityClient {
       start = index + 1
       length = 0
     })
+  }
+
+  private openSession(member: string): CallSession {
+    const session = new CallSession(this.deps.ring.peers, member, {
+      closed: () => this.sessions.delete(member),
+      needsPoll: () => {
+        this.unpolled.push(session)
+        this.flushJob.schedule()
+      },
+    })
+    this.sessions.set(member, session)
+    return session
   }
 
   private notSentError(call: OutgoingCall): GyreError {

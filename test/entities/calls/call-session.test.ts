@@ -8,7 +8,10 @@ async function setUp() {
   const events: string[] = []
   const requests: { resolve(body: Uint8Array): void; reject(error: Error): void }[] = []
   const request = () => new Promise((resolve, reject) => requests.push({ resolve, reject }))
-  const session = new CallSession({ request } as never, 'owner', () => events.push('closed'))
+  const session = new CallSession({ request } as never, 'owner', {
+    closed: () => events.push('closed'),
+    needsPoll: () => events.push('needs a poll'),
+  })
   const attemptOf = (key: string) => ({
     key,
     settle: (outcome: Outcome) => events.push(`${key} returned ${outcome}`),
@@ -25,7 +28,7 @@ async function setUp() {
   }
   for (const keys of [['accepted'], ['a'], ['b', 'c']]) session.send(keys.map(attemptOf) as never)
   await end(0, [])
-  return { end, requests }
+  return { end, requests, session, attemptOf }
 }
 
 t.test('an attempt is lost only if its own request may have been delivered', async (t) => {
@@ -45,4 +48,15 @@ t.test('a closed session delivers the outcomes of a request that was in flight',
   t.same(await end(1, 'NO_HANDLER'), ['closed', 'accepted in doubt', 'a unsent'])
   t.same(await end(2, [[2, '7']]), ['b returned 7', 'c in doubt'])
   t.equal(requests.length, 3, 'the session does not poll for the remaining outcome')
+})
+
+t.test('a session polls for outcomes only if no new call has been sent meanwhile', async (t) => {
+  const { end, requests, session, attemptOf } = await setUp()
+  t.same([await end(1, []), await end(2, [])], [[], ['needs a poll']])
+  session.send([attemptOf('d')] as never)
+  session.poll()
+  t.equal(requests.length, 4)
+  await end(3, [])
+  session.poll()
+  t.equal(requests.length, 5)
 })
