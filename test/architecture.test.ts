@@ -119,9 +119,9 @@ t.test('a layer may depend only on layers that are listed before it', async (t) 
 })
 
 t.test('extensions may depend only on the public API and on other extensions', async (t) => {
-  // A pure layer that imports nothing gives an extension no access to gyre's internals.
-  const selfContained = LAYERS.filter(({ pure, imports }) => pure && imports.length === 0)
-  const allowed = [...PUBLIC_LAYERS, ...[...EXTENSIONS, ...selfContained].map(({ name }) => name)]
+  // The replication protocol belongs to the entities, and must give them no access to gyre's internals.
+  t.same(LAYERS.find(({ name }) => name === 'replication')!.imports, ['base'])
+  const allowed = [...PUBLIC_LAYERS, 'replication', ...EXTENSIONS.map(({ name }) => name)]
   const offenders = EXTENSIONS.flatMap(({ name, imports }) => {
     return imports.filter((other) => !allowed.includes(other)).map((other) => `${name} → ${other}`)
   })

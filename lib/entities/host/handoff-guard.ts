@@ -1,3 +1,4 @@
+import { SlotSet } from '../../base/slot-set.js'
 import type { ClusterRing, Share } from '../../index.js'
 
 /** The share of `drainMs` after which turns are interrupted, which leaves time for the last commits. */
@@ -22,16 +23,14 @@ export class HandoffGuard {
   private readonly bySlot = new Map<number, Map<Interruptible, number>>()
   /** The callbacks of the pending timers, by the function that cancels each timer. */
   private readonly timers = new Map<() => void, () => void>()
-  /** The handoff that each slot is waiting for. */
-  private readonly handoffs = new Map<number, Share>()
+  /** The slots that each unfinished handoff has yet to move. */
+  private readonly handoffs = new Set<SlotSet>()
 
   constructor(ring: ClusterRing, drainMs: number) {
     this.ring = ring
     this.drainMs = drainMs
     ring.on('release', (share) => this.drain(share))
-    ring.on('acquire', ({ slots }) => {
-      for (const slot of slots) this.handoffs.delete(slot)
-    })
+    ring.on('acquire', ({ slots }) => this.forget(slots))
     ring.on('change', ({ lost }) => {
       for (const entity of this.runningIn(lost)) entity.interrupt('the entity has moved', false)
     })
@@ -53,20 +52,28 @@ export class HandoffGuard {
     }
   }
 
-  private async drain(share: Share): Promise<void> {
-    const { slots, reason } = share
+  private async drain({ slots, reason }: Share): Promise<void> {
     if (reason !== 'moved' && reason !== 'leave') return
     const announcedAt = this.ring.peers.clock.now()
     const overdue = `its entity must move to another member within drainMs (${this.drainMs} ms)`
     let isOverdue = false
-    for (const slot of slots) this.handoffs.set(slot, share)
+    const pending = new SlotSet()
+    for (const slot of slots) pending.add(slot)
+    this.forget(slots)
+    this.handoffs.add(pending)
     this.after(PATIENCE * this.drainMs, () => {
       isOverdue = true
-      const moving = slots.filter((slot) => this.handoffs.get(slot) === share)
+      this.handoffs.delete(pending)
+      const moving = slots.filter((slot) => pending.has(slot))
       for (const entity of this.runningIn(moving)) entity.interrupt(overdue, true)
     })
     const mustWait = (): boolean => !isOverdue && this.runningIn(slots, announcedAt).length > 0
     while (mustWait()) await new Promise<void>((resolve) => this.after(POLL_MS, resolve))
+  }
+
+  /** Removes slots from the earlier handoffs, whose time limits no longer apply to them. */
+  private forget(slots: readonly number[]): void {
+    for (const pending of this.handoffs) for (const slot of slots) pending.delete(slot)
   }
 
   private runningIn(slots: readonly number[], startedBy: number = Infinity): Interruptible[] {

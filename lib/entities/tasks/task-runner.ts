@@ -1,3 +1,4 @@
+import { SlotSet } from '../../base/slot-set.js'
 import { GyreError } from '../../base/error.js'
 import type { ClusterRing } from '../../index.js'
 import { entityName } from '../calls/call.js'
@@ -32,7 +33,7 @@ export class TaskRunner implements TaskService, WorkerHost {
   /** The prefix of the run ids of each slot. It changes whenever this member releases the slot. */
   private readonly prefixes = new Map<number, string>()
   /** The slots that this member still owns, but is handing off. */
-  private readonly moving = new Set<number>()
+  private readonly moving = new SlotSet()
   private runs = 0
 
   constructor(ring: ClusterRing, host: EntityHost, createStub: WorkerHost['createStub']) {

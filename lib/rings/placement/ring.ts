@@ -210,10 +210,12 @@ export class Ring {
     const base = slot * this.stride
     const { held, names, stride } = this
     if (count > stride && !this.changing) {
-      return holdersOf(this.ranking, slot, held[base], count).map((one) => names[one] as string)
+      const holders = holdersOf(this.ranking, slot, held[base], count)
+      const ids: string[] = Array(holders.length)
+      for (let at = 0; at < ids.length; at++) ids[at] = names[holders[at]] as string
+      return ids
     }
-    const kept = held.subarray(base, base + stride).subarray(0, count)
-    return Array.from(kept, (handle) => names[handle]).filter((name) => name !== undefined)
+    return namesOf(held.subarray(base, base + stride).subarray(0, count), names)
   }
 
   /**
@@ -337,6 +339,10 @@ export class Ring {
       `expected a slot number from 0 to ${this.slots - 1}, got ${slot}`,
     )
   }
+}
+
+function namesOf(handles: Uint16Array, names: readonly (string | undefined)[]): string[] {
+  return Array.from(handles, (handle) => names[handle]).filter((name) => name !== undefined)
 }
 
 function isSame(one: RingMember, other: RingMember | undefined): boolean {

@@ -80,9 +80,10 @@ export class PlacementUpdater {
       return this.deps.failed(error)
     }
     this.change = undefined
-    const before = this.last
-    this.last = this.deps.ring.assignment()
+    const assignment = this.deps.ring.assignment()
+    const moves = diff(this.last, assignment)
+    if (moves.length > 0) this.last = assignment
     if (this.next !== undefined) this.scheduleUpdate()
-    this.deps.followed(diff(before, this.last))
+    this.deps.followed(moves)
   }
 }

@@ -63,6 +63,21 @@ interface OwnedSlotDeps {
   readonly before: OwnedSlot | undefined
 }
 
+/** Until a signal is read, it consists only of the reason for which it was aborted, if there is one. */
+type UnreadSignal = LazyAbortSignal | Reason | 'closed' | undefined
+
+function signalOf(state: UnreadSignal): LazyAbortSignal {
+  if (typeof state === 'object') return state
+  const signal = new LazyAbortSignal()
+  if (state !== undefined) signal.abort(state)
+  return signal
+}
+
+function aborted(state: UnreadSignal, reason: Reason | 'closed'): UnreadSignal {
+  if (typeof state === 'object') state.abort(reason)
+  return state ?? reason
+}
+
 /**
  * Represents one period during which this member owns a slot. Listeners and the `acquire` hook
  * receive this object, which stays valid while the slot is owned. Runs and workers receive
@@ -84,8 +99,8 @@ export class OwnedSlot implements SlotContext {
    */
   private readonly before: OwnedSlot | undefined
   // A ring has many slots that are never used, so the signals and `check` are created on demand.
-  private ending: LazyAbortSignal | undefined
-  private leaving: LazyAbortSignal | undefined
+  private ending: UnreadSignal
+  private leaving: UnreadSignal
   private boundCheck: (() => boolean) | undefined
   private current: TermScopedSlotContext | undefined
   private readonly ownership: OwnedSlotDeps['ownership']
@@ -106,18 +121,18 @@ export class OwnedSlot implements SlotContext {
   }
 
   get signal(): AbortSignal {
-    return (this.ending ??= new LazyAbortSignal()).signal
+    return (this.ending = signalOf(this.ending)).signal
   }
 
   get moving(): AbortSignal {
-    return (this.leaving ??= new LazyAbortSignal()).signal
+    return (this.leaving = signalOf(this.leaving)).signal
   }
 
   /** The slot context that is passed to newly started runs and workers. */
   get currentContext(): TermScopedSlotContext {
     return (this.current ??= new TermScopedSlotContext(
       this,
-      (this.leaving ??= new LazyAbortSignal()),
+      (this.leaving = signalOf(this.leaving)),
     ))
   }
 
@@ -165,7 +180,7 @@ export class OwnedSlot implements SlotContext {
   /** Aborts the signals of the work for the slot. */
   abort(reason: Reason | 'closed'): void {
     this.leave(reason)
-    ;(this.ending ??= new LazyAbortSignal()).abort(reason)
+    this.ending = aborted(this.ending, reason)
     this.before?.abort(reason)
   }
 
@@ -174,7 +189,7 @@ export class OwnedSlot implements SlotContext {
    * handoff.
    */
   leave(reason: Reason | 'closed'): void {
-    ;(this.leaving ??= new LazyAbortSignal()).abort(reason)
+    this.leaving = aborted(this.leaving, reason)
   }
 }
 

@@ -71,7 +71,7 @@ export class OwnedSlots {
 
   /** The numbers of the owned slots, in ascending order. */
   get slots(): number[] {
-    return (this.sorted ??= [...Uint16Array.from(this.owned.keys()).sort()]).slice()
+    return (this.sorted ??= [...this.owned.keys()].sort((a, b) => a - b)).slice()
   }
 
   /** Returns whether this member may act for a slot at this moment. */

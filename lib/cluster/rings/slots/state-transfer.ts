@@ -1,3 +1,4 @@
+import { SlotSet } from '../../../base/slot-set.js'
 import type { Reason } from '../../../rings/ownership/index.js'
 import { type Runtime, waitUntil } from '../../../runtime/index.js'
 import { badOption } from '../../messages/message.js'
@@ -85,7 +86,7 @@ export class StateTransfer {
    * Slots that were taken over before any hooks were registered. The loss of their state is
    * reported as soon as hooks are registered.
    */
-  private readonly takenOver = new Set<number>()
+  private readonly takenOver = new SlotSet()
   private isSilent = false
 
   constructor(deps: StateTransferDeps) {
@@ -189,9 +190,8 @@ export class StateTransfer {
    */
   reportTakeovers(): void {
     if (!this.hasHooks) return
-    const slots = [...this.takenOver]
-    this.takenOver.clear()
-    this.deps.faults.stateLost(slots, 'the previous owner stopped without a handoff')
+    const slots = Array.from({ length: this.takenOver.size }, () => this.takenOver.pop())
+    this.deps.faults.stateLost(slots.toReversed(), 'the previous owner stopped without a handoff')
   }
 
   /**

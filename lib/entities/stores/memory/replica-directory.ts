@@ -127,9 +127,19 @@ export class ReplicaDirectory {
     const summary = JSON.stringify(facts)
     const isPlacementNew = this.updatePlacement(live)
     if (!isPlacementNew && this.latest?.summary === summary) return this.latest.membership
-    const { lists, listOfSlot, ids } = this.placement
+    const { ids } = this.placement
     const staying = live.filter((name) => !leaving.includes(name))
     const hosts = staying.filter((name) => ids.has(parseName(name).id))
+    const known = this.latest?.membership
+    const isPlacedAlike = !isPlacementNew && JSON.stringify(known?.hosts) === JSON.stringify(hosts)
+    const targets = known && isPlacedAlike ? known.targets : this.targetsAmong(hosts)
+    const membership = { ...facts, hosts, targets, startedAt: ring.peers.clock.wallMs() }
+    this.latest = { summary, membership }
+    return membership
+  }
+
+  private targetsAmong(hosts: readonly string[]): string[][] {
+    const { lists, listOfSlot } = this.placement
     const hostsById = new Map(hosts.map((name) => [parseName(name).id, name]))
     const targetLists = lists.map((preferred) => {
       const found = preferred.map((id) => hostsById.get(id)).filter((name) => name !== undefined)
@@ -137,9 +147,7 @@ export class ReplicaDirectory {
     })
     const targets: string[][] = Array(listOfSlot.length)
     listOfSlot.forEach((index, slot) => (targets[slot] = targetLists[index]))
-    const membership = { ...facts, hosts, targets, startedAt: ring.peers.clock.wallMs() }
-    this.latest = { summary, membership }
-    return membership
+    return targets
   }
 
   /** Reads the placement again if it is stale and no failover is starting. Returns whether it did. */

@@ -1,3 +1,4 @@
+import { SlotSet } from '../../../base/slot-set.js'
 import type { Batch, Entry } from './messages.js'
 import type { Operation } from './operation.js'
 import type { SlotRows } from './slot-rows.js'
@@ -26,9 +27,9 @@ export interface PendingEntry {
  */
 export class FollowerLink {
   /** The slots whose copy has not started yet. */
-  readonly slotsToCopy: Set<number> = new Set()
+  readonly slotsToCopy: SlotSet = new SlotSet()
   /** The slots whose copy the follower has confirmed completely. */
-  readonly copiedSlots: Set<number> = new Set()
+  readonly copiedSlots: SlotSet = new SlotSet()
   /** The number of the latest batch. */
   sequence = 0
   /** The slot that is being copied, with the keys that have not been queued yet. */
@@ -71,8 +72,7 @@ export class FollowerLink {
     for (const limit = this.queueSize + CHUNK_SIZE; this.isCopying && this.queueSize < limit;) {
       let entry: Entry
       if (this.copy === undefined) {
-        const [slot] = this.slotsToCopy
-        this.slotsToCopy.delete(slot)
+        const slot = this.slotsToCopy.pop()
         this.copy = { slot, keys: rows[slot].keys() }
         started.push(slot)
         entry = { kind: 'clear', slot }

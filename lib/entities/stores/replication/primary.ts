@@ -105,12 +105,12 @@ export class Primary {
   confirm(from: string, { sequence, mismatches }: Confirmation): boolean {
     const link = this.links.get(from)
     if (link === undefined) return false
-    const mismatched = new Set(mismatches)
+    const mismatched = mismatches.length > 0 ? new Set(mismatches) : undefined
     let hasCopied = false
     link.confirm(sequence).forEach(({ entry, operation, isEndOfCopy }, index) => {
       if (isEndOfCopy) link.copiedSlots.add(entry.slot)
       if (operation === undefined) hasCopied = true
-      else if (mismatched.has(index)) this.repair(link, operation)
+      else if (mismatched?.has(index)) this.repair(link, operation)
       else if (--operation.unconfirmed === 0) this.finished.push(operation)
     })
     return hasCopied && !link.isCopying

@@ -42,6 +42,11 @@ export class SlotRows {
     this.rows = this.wakes = undefined
   }
 
+  /** The time before which `due` certainly returns no key. */
+  get quietUntil(): number {
+    return this.wakes?.size ? this.wakes.earliestTime : Infinity
+  }
+
   /** Returns false if `due` would certainly return no key. */
   mayBeDue(now: number): boolean {
     return this.wakes !== undefined && this.wakes.earliestTime <= now

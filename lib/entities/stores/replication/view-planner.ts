@@ -1,3 +1,4 @@
+import type { SlotSet } from '../../../base/slot-set.js'
 import { memoize } from './memoize.js'
 import { isMajority } from './quorum-rule.js'
 import { followersOf } from './view-reports.js'
@@ -16,7 +17,7 @@ import {
 export interface PlanInputs {
   readonly membership: Membership
   /** The slots whose learners have received a complete copy in the current view. */
-  readonly copied: ReadonlySet<number>
+  readonly copied: Pick<SlotSet, 'forEach'>
   /** The holders that have no copy of each slot, because they dropped it during a split. */
   readonly droppedBy: ReadonlyMap<number, readonly string[]>
   /** The replicas that have just proved to be running. */

@@ -1,10 +1,11 @@
+import { SlotSet } from '../../../base/slot-set.js'
 import type { Report } from './messages.js'
 import { MAX_STALLS, type Membership, type Stall, type View } from './view.js'
 
 /** Collects what the replicas have reported in one view, from which the next view is planned. */
 export class ViewReports {
   /** The slots whose learners have received a complete copy. */
-  readonly copied: Set<number> = new Set()
+  readonly copied: SlotSet = new SlotSet()
   /** The holders that have no copy of each slot, because they dropped it during a split. */
   readonly droppedBy: Map<number, readonly string[]> = new Map()
   /** The replicas that have reported while neither they nor the local replica had a view. */

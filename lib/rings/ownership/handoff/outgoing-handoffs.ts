@@ -1,3 +1,4 @@
+import { SlotSet } from '../../../base/slot-set.js'
 import { assert } from '../../../base/error.js'
 import type { RingMessage } from '../model/messages.js'
 import { NO_TERM, type Term } from '../model/term.js'
@@ -55,7 +56,7 @@ export class OutgoingHandoffs {
   /** The slots whose handoff is planned but has not started, grouped by destination. */
   private readonly waiting = new Map<string, Set<number>>()
   /** The slots that are being handed off but whose ownership has not been transferred yet. */
-  private readonly inFlight = new Set<number>()
+  private readonly inFlight = new SlotSet()
   /**
    * In-flight slots that must be drained again, because their data may have changed since draining
    * started.

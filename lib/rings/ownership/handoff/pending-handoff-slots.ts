@@ -1,3 +1,4 @@
+import { SlotSet } from '../../../base/slot-set.js'
 /**
  * Number of gossip intervals to wait for a slot's handoff after gossip has named this member as the
  * slot's owner.
@@ -16,7 +17,7 @@ const WAIT_INTERVALS = 10
 export class PendingHandoffSlots {
   private readonly until = new Map<number, number>()
   /** Slots whose handoff to this process has been announced. */
-  private readonly announced = new Set<number>()
+  private readonly announced = new SlotSet()
   private readonly waitMs: number
 
   constructor(intervalMs: number) {
