@@ -26,7 +26,11 @@ export class FrameWriter {
   }
 
   finish(header: object): Uint8Array {
-    const json = JSON.stringify(header)
+    return this.finishJson(JSON.stringify(header))
+  }
+
+  /** Like `finish`, but for a header that is already encoded. */
+  finishJson(json: string): Uint8Array {
     const headerBytes = Buffer.byteLength(json)
     const frame = Buffer.allocUnsafe(PREFIX_BYTES + headerBytes + this.dataBytes)
     frame[0] = VERSION
@@ -39,17 +43,25 @@ export class FrameWriter {
 
 /** Reads a frame. Every method throws if the frame is malformed. */
 export class FrameReader {
-  readonly header: Record<string, unknown>
+  /** The header as text. */
+  readonly json: string
   private readonly frame: Buffer
   private readonly slots: number
   private offset: number
 
   constructor(bytes: Uint8Array, slots: number) {
-    this.frame = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+    this.frame = Buffer.isBuffer(bytes)
+      ? bytes
+      : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
     this.slots = slots
     this.offset = PREFIX_BYTES + this.frame.readUInt32BE(1)
     expect(bytes[0] === VERSION && this.offset <= bytes.length)
-    this.header = record(JSON.parse(this.frame.toString('utf8', PREFIX_BYTES, this.offset)))
+    this.json = this.frame.toString('utf8', PREFIX_BYTES, this.offset)
+  }
+
+  /** Parses the header on every access. */
+  get header(): Record<string, unknown> {
+    return record(JSON.parse(this.json))
   }
 
   /** Reads the next row. Each row gets a string of its own, so that it does not retain the frame. */

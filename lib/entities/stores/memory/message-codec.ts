@@ -100,12 +100,12 @@ function decodeBody(body: Record<string, unknown>, reader: FrameReader): Body {
   }
 }
 
-function encodeEntry(entry: Entry, writer: FrameWriter): unknown[] {
+export function encodeEntry(entry: Entry, writer: FrameWriter): unknown[] {
   if (entry.kind === 'put') return [PUT, entry.slot, entry.key, entry.row && writer.row(entry.row)]
   return entry.kind === 'check' ? [CHECK, entry.slot, entry.key, entry.etag] : [CLEAR, entry.slot]
 }
 
-function decodeEntry(fields: unknown[], reader: FrameReader): Entry {
+export function decodeEntry(fields: unknown[], reader: FrameReader): Entry {
   const [kind, , key, value] = fields
   const slot = reader.slot(fields[1])
   if (kind === PUT) {

@@ -6,7 +6,7 @@ import { FrameReader } from './frame.js'
 const REQUEST_TIMEOUT_MS = 2_000
 const EMPTY = new Uint8Array(0)
 
-type Decode<T> = (reader: FrameReader) => T
+type Decode<T> = (reader: FrameReader, from: string) => T
 
 /** Exchanges frames with the other members. Malformed frames are counted and have no effect. */
 export class TablePeers {
@@ -25,7 +25,7 @@ export class TablePeers {
     respond: (request: T, from: string) => Uint8Array | Promise<Uint8Array>,
   ): void {
     const remove = this.peers.handle(topic, (frame, from) => {
-      const request = this.read(frame, decode)
+      const request = this.read(frame, from, decode)
       return request === undefined ? EMPTY : respond(request, from)
     })
     this.removers.push(remove)
@@ -35,7 +35,7 @@ export class TablePeers {
   request<T>(id: string, topic: string, frame: Uint8Array, decode: Decode<T>): Promise<T> {
     const timeoutMs = REQUEST_TIMEOUT_MS + Math.floor(frame.length / 1_000)
     return this.peers.request(id, topic, frame, { timeoutMs }).then((bytes) => {
-      const response = this.read(bytes, decode)
+      const response = this.read(bytes, id, decode)
       if (response !== undefined) return response
       throw new GyreError('BAD_BODY', `member "${id}" sent a malformed response to "${topic}"`)
     })
@@ -45,9 +45,9 @@ export class TablePeers {
     for (const remove of this.removers) remove()
   }
 
-  private read<T>(frame: Uint8Array, decode: Decode<T>): T | undefined {
+  private read<T>(frame: Uint8Array, from: string, decode: Decode<T>): T | undefined {
     try {
-      return decode(new FrameReader(frame, this.slots))
+      return decode(new FrameReader(frame, this.slots), from)
     } catch {
       this.peers.countMalformed()
       return undefined
