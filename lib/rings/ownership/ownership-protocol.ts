@@ -42,14 +42,10 @@ export class OwnershipProtocol {
   readonly conflicts: ClaimConflictTracker
   /** The voter configuration in `majority` mode, and undefined in the other modes. */
   readonly voterConfig: VoterConfig | undefined
-  /**
-   * Whether an idle ring ticks only at multiples of an interval, and compares its claims then. Many
-   * such rings wake the process together.
-   */
-  alignsTicks = false
   private readonly components: ReturnType<typeof createComponents>
   private readonly stalls: StallDetector
   private tickedAt: number
+  private hasPulse = false
   private closed = false
 
   constructor(config: OwnershipConfig) {
@@ -135,11 +131,29 @@ export class OwnershipProtocol {
     else this.components.healPolicy.leaveMinority(now)
     if (!this.components.view.alone) this.components.healPolicy.recordPeerContact(now)
     this.components.claimSync.tryBootstrap(now)
+    this.components.claimSync.membersChanged(now)
     this.components.quorum.membersChanged()
     this.components.incoming.membersChanged()
     this.components.leases?.expectExpiry(now)
     this.components.reconciler.reconcileAll(now)
     return this.finishInput(now)
+  }
+
+  /**
+   * Makes an idle ring cheap, for a member that has many. The ring then detects stalls with `pulse`
+   * instead of ticks, and compares its claims more rarely while nothing changes. Returns the interval at
+   * which `pulse` must be called.
+   */
+  startPulse(): number {
+    this.hasPulse = true
+    return this.stalls.intervalMs
+  }
+
+  /** Records that the process is running. Returns false if it has stalled, so that a `tick` is due. */
+  pulse(now: number): boolean {
+    if (this.stalls.isStalled(now)) return false
+    this.recordInput(now)
+    return true
   }
 
   /** Runs the periodic work that is due, and returns the time of the next `tick`. */
@@ -158,7 +172,7 @@ export class OwnershipProtocol {
       const lapsed = this.components.leases.lapsed(now, this.components.held.keys())
       this.components.slotHolder.lapse(lapsed, 'minority', this.components.leases)
     }
-    this.components.claimSync.round(now)
+    this.components.claimSync.round(now, this.hasPulse)
     this.components.sender.retransmit()
     this.voterConfig?.round(now)
     if (this.components.leases !== undefined) this.askVoters(now, this.components.leases)
@@ -330,7 +344,7 @@ export class OwnershipProtocol {
     const busy = this.hasOutgoingHandoffs || claimSync.isBusy || voterConfig?.isBusy
     if (busy || reconciler.isPaused || quorum.isWaiting) return nextAt
     const { stalls } = this
-    const idleAt = this.alignsTicks ? stalls.alignedDueAt : Math.min(claimSync.dueAt, stalls.dueAt)
+    const idleAt = this.hasPulse ? claimSync.dueAt : Math.min(claimSync.dueAt, stalls.dueAt)
     const dueAt = Math.min(idleAt, reconciler.dueAt, sender.dueAt)
     if (!leases?.isBusy) return Math.max(nextAt, dueAt)
     // Ticks are at least one interval apart. Skipping only whole intervals ensures that a tick for

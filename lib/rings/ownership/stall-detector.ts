@@ -24,10 +24,9 @@ export class StallDetector {
     return this.lastInputAt + this.limitMs / TICKS_PER_STALL_LIMIT
   }
 
-  /** The latest multiple of the tick interval that does not exceed `dueAt`. */
-  get alignedDueAt(): number {
-    const intervalMs = this.limitMs / TICKS_PER_STALL_LIMIT
-    return intervalMs * Math.floor(this.dueAt / intervalMs)
+  /** The interval between inputs at which an idle process is not mistaken for a stalled one. */
+  get intervalMs(): number {
+    return Math.floor(this.limitMs / TICKS_PER_STALL_LIMIT)
   }
 
   /** Whether the time since the last input exceeds the stall limit. */

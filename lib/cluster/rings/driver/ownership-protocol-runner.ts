@@ -1,3 +1,4 @@
+import { setSharedInterval } from '../../../base/shared-interval.js'
 import {
   NO_TERM,
   OwnershipProtocol,
@@ -152,6 +153,7 @@ export class OwnershipProtocolRunner implements OwnershipHost {
   private readonly wireName: string
   private readonly detours = new RingPathSelector()
   private cancelTick: () => void = () => {}
+  private stopPulse: (() => void) | undefined
   private tickAt = Infinity
   private closed = false
 
@@ -251,6 +253,16 @@ export class OwnershipProtocolRunner implements OwnershipHost {
     this.input((now) => this.ownership.observe(now, term, slot))
   }
 
+  /** Lets the ring share its idle timer with the other rings of `clock`. See `OwnershipProtocol.startPulse`. */
+  startPulse(clock: Pick<Runtime, 'now' | 'after'>): void {
+    if (this.closed) return
+    this.stopPulse ??= setSharedInterval(clock, this.ownership.startPulse(), () => {
+      const now = clock.now()
+      if (this.ownership.pulse(now)) this.ringMembers.prune(now, this.host.id)
+      else this.arm(now)
+    })
+  }
+
   /** Releases all slots immediately. If `silent` is true, the other members are not notified. */
   close(silent: boolean): void {
     // A buggy state machine may throw here, in which case the ring is closed anyway.
@@ -261,6 +273,7 @@ export class OwnershipProtocolRunner implements OwnershipHost {
   private end(): void {
     this.closed = true
     this.cancelTick()
+    this.stopPulse?.()
     this.follower.stop()
   }
 

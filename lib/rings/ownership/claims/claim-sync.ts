@@ -6,6 +6,8 @@ import { ClaimGossipQueue, pages } from './claim-gossip-queue.js'
 
 /** Mean time between anti-entropy exchanges with a random member, in gossip intervals. */
 const DIGEST_INTERVALS = 50
+/** The factor by which that time can grow while the claims and the members stay the same. */
+const MAX_DIGEST_BACKOFF = 16
 /**
  * Delay between the end of a gossip burst and the next anti-entropy exchange, in gossip intervals.
  * The delay is short because some members are likely to have missed a few claims in a large burst.
@@ -113,6 +115,8 @@ export class ClaimSync {
   /** When this member stops waiting for its participants to match those of a synced peer. */
   private memberWaitEndsAt = Infinity
   private digestAt: number
+  /** The factor for the time until the next exchange, and the state of the claims that it applies to. */
+  private backoff = { factor: 1, changes: -1 }
   /**
    * The earliest time at which this member may bootstrap a new ring. Until then, it waits to
    * discover members that already have claims.
@@ -194,13 +198,27 @@ export class ClaimSync {
     for (const claims of all) this.deps.host.send(to, { kind: 'claims', claims })
   }
 
-  /** Runs one gossip round, which sends the pending claims and any digest that is due. */
-  round(now: number): void {
+  /** Restores the normal frequency of the exchanges, because a new member may have other claims. */
+  membersChanged(now: number): void {
+    const dueAt = now + DIGEST_INTERVALS * this.deps.options.intervalMs
+    if (this.backoff.factor > 1) this.digestAt = Math.min(this.digestAt, dueAt)
+    this.backoff = { factor: 1, changes: -1 }
+  }
+
+  /**
+   * Runs one gossip round, which sends the pending claims and any digest that is due. With
+   * `mayBackOff`, the digests become rarer while nothing changes.
+   */
+  round(now: number, mayBackOff: boolean): void {
     const { others } = this
     if (!this.hasSyncedClaims || this.mayBeStale) this.requestSync(now, others)
     if (this.hasSyncedClaims && now >= this.digestAt) {
       const part = 0.5 + (this.deps.host.random() >>> 0) / 2 ** 32
-      this.digestAt = now + DIGEST_INTERVALS * this.deps.options.intervalMs * part
+      const { changes } = this.deps.claims
+      const isQuiet = mayBackOff && changes === this.backoff.changes
+      const factor = isQuiet ? Math.min(MAX_DIGEST_BACKOFF, 4 * this.backoff.factor) : 1
+      this.backoff = { factor, changes }
+      this.digestAt = now + factor * DIGEST_INTERVALS * this.deps.options.intervalMs * part
       for (const to of this.sample(1)) this.sendDigest(to, true, [this.deps.claims.hash])
     }
     for (const to of this.gossip.hasPending ? this.sample(this.deps.options.fanout) : []) {
