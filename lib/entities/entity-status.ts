@@ -113,7 +113,7 @@ export class EntityStatus {
     const { host, monitor } = this.deps
     host.statistics.tick(host.now())
     if (monitor.problems().length > 0) this.outageAt = host.wallMs()
-    this.announce(this.problemsOf(this.failingCounts()))
+    if (host.failures.isUsed) this.announce(this.problemsOf(this.failingCounts()))
   }
 
   close(): void {

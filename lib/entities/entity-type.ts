@@ -73,6 +73,7 @@ export class EntityType implements Receiver {
       storeResponded: this.monitor.responded,
       log: (...entry) => cluster.log(...entry),
       openTasks: (host) => new TaskRunner(ring, host, this.createStub),
+      mayBeDue: (wallMs) => isMonitored || table.mayBeDue(wallMs),
       tick: () => {
         this.client.forgetDeparted()
         status.tick()

@@ -18,6 +18,7 @@ import type { EntityRecord } from '../records/entity-record.js'
 import type { EntityRow, EntityTable } from '../stores/entity-store.js'
 import { FailureLog } from './failure-log.js'
 import type { Deliver, Outbox } from './outbox.js'
+import { ParsedRecords } from './parsed-records.js'
 import { awaitStoreOperation } from './store-operation.js'
 import { type TurnTrace, TurnTracing } from './turn-tracing.js'
 import { type SocketEvent, SocketRegistry } from './socket-registry.js'
@@ -28,10 +29,6 @@ import { WakeScheduler } from './wake-scheduler.js'
 const MAX_SLICE_MS = 20
 /** How long, beyond `timeoutMs`, a new owner waits for repeated calls before receipts can expire. */
 const RECEIPT_GRACE_MS = 30_000
-
-/** The number of idle entities whose records stay parsed, and the length up to which they do. */
-const MAX_PARSED_RECORDS = 2_048
-const MAX_PARSED_LENGTH = 4_096
 
 /** The fields of the call that wakes an entity. Nobody reads its result, as with a message. */
 const WAKE_CALL: Omit<Call, 'key' | 'leftMs'> = {
@@ -69,6 +66,8 @@ interface EntityHostDeps {
   readonly storeResponded: () => void
   readonly log: Cluster['log']
   readonly openTasks: (host: EntityHost) => TaskService
+  /** Returns false if a poll of the table would certainly find no key. */
+  readonly mayBeDue?: (wallMs: number) => boolean
   /** Called about once per second. */
   readonly tick: () => void
 }
@@ -120,8 +119,9 @@ export class EntityHost implements LaneHost {
   private sliceEndsAt: number | undefined
   private deferred = new Set<Lane>()
   private readonly uncommitted: Lane[] = []
-  /** The entities that may retain a parsed record. The set is emptied when it is full. */
-  private readonly parsed = new Set<EntityActivation>()
+  private readonly parsed = new ParsedRecords()
+  /** The commit of one entity must not run in the async context of another entity's turn. */
+  private readonly commitScope = new AsyncResource('gyre')
   private isClosed = false
 
   constructor(deps: EntityHostDeps) {
@@ -161,6 +161,7 @@ export class EntityHost implements LaneHost {
       deadlines,
       tick,
       storeResponded,
+      mayBeDue: deps.mayBeDue,
       maxAlarms: definition.maxAlarms,
       wake: (key) => this.runJob(key, undefined),
       storeOperations: () => this.storeOperations,
@@ -329,20 +330,16 @@ export class EntityHost implements LaneHost {
 
   idle(entity: CachedEntity, record: EntityRecord | undefined): void {
     const activation = entity as EntityActivation
-    const { parsed } = this
     activation.lane = undefined
     this.activations.unpin(activation)
-    if (!entity.row || entity.row.data.length > MAX_PARSED_LENGTH) return
-    activation.record = record
-    if (parsed.add(activation).size <= MAX_PARSED_RECORDS) return
-    for (const other of parsed) other.record = undefined
-    parsed.clear()
+    this.parsed.offer(entity, record)
   }
 
-  // The commit of one entity must not run in the async context of another entity's turn.
-  private readonly commitAll = AsyncResource.bind((): void => {
-    for (const lane of this.uncommitted.splice(0)) lane.commit()
-  })
+  private readonly commitAll = (): void => {
+    this.commitScope.runInAsyncScope(() => {
+      for (const lane of this.uncommitted.splice(0)) lane.commit()
+    })
+  }
 
   private readonly endSlice = (): void => {
     const { deferred } = this

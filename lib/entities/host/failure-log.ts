@@ -52,6 +52,11 @@ export class FailureLog {
     this.wallMs = wallMs
   }
 
+  /** Whether any failure has ever been recorded. */
+  get isUsed(): boolean {
+    return this.byKind.size > 0
+  }
+
   /** Records a failure. `delayMs` is the time until the next attempt, if that can be long. */
   add(
     key: string,

@@ -1,5 +1,5 @@
-import { untilMultiple } from '../../base/aligned-delay.js'
 import { GyreError, errorMessage } from '../../base/error.js'
+import { setSharedInterval } from '../../base/shared-interval.js'
 import type { ClusterRing, PeerClock } from '../../index.js'
 import { type Outcome, entityName, isRetry } from '../calls/call.js'
 import { backgroundDelayMs } from '../calls/retry-delays.js'
@@ -35,6 +35,8 @@ interface WakeSchedulerDeps {
   readonly maxAlarms: number
   /** Returns the number of loads and commits that are in flight. */
   readonly storeOperations: () => number
+  /** Returns false if the table is known to have no key that is due at this time. */
+  readonly mayBeDue?: ((wallMs: number) => boolean) | undefined
   /** Called before each poll. */
   readonly tick: () => void
   readonly failed: (topic: string, error: GyreError) => void
@@ -60,9 +62,12 @@ export class WakeScheduler {
   >()
   /** The time until which the polls skip each entity that has nothing to do yet. */
   private readonly snoozes = new Map<string, number>()
-  private cancelPoll: () => void
+  private readonly stopPolling: () => void
+  private cancelPause: (() => void) | undefined
   private failingSince: number | undefined
-  private isClosed = false
+  private isPolling = false
+  /** Whether the next poll became due while the current one was in progress. */
+  private isPollOverdue = false
 
   constructor(deps: WakeSchedulerDeps) {
     this.deps = deps
@@ -70,7 +75,7 @@ export class WakeScheduler {
     this.alarms = new AlarmLimiter(deps.maxAlarms, (key) => void this.wake(key, true))
     // Another owner may have changed the entities of a slot in between.
     deps.ring.on('acquire', () => this.snoozes.clear())
-    this.cancelPoll = this.clock.after(POLL_MS, () => void this.poll())
+    this.stopPolling = setSharedInterval(this.clock, POLL_MS, () => this.tick())
   }
 
   /** Sets a timer if the next poll would be too late for a committed wake time. */
@@ -111,8 +116,9 @@ export class WakeScheduler {
   }
 
   close(): void {
-    this.isClosed = true
-    this.cancelPoll()
+    this.isPollOverdue = false
+    this.stopPolling()
+    this.cancelPause?.()
     for (const { cancel } of this.timers.values()) cancel()
   }
 
@@ -159,15 +165,23 @@ export class WakeScheduler {
       if (until + DELAY_RETENTION_MS < now) backoffs.delete(key)
   }
 
-  private async poll(): Promise<void> {
-    const { ring, tick, failed } = this.deps
+  private tick(): void {
+    const { tick, mayBeDue } = this.deps
+    this.isPollOverdue = this.isPolling
+    if (this.isPolling) return
     tick()
+    if (this.snoozes.size + this.backoffs.size > 0) this.dropOldDelays(this.clock.now())
+    const until = this.clock.wallMs() + POLL_MS
+    if (mayBeDue?.(until) === false) this.failingSince = undefined
+    else void this.poll(until)
+  }
+
+  private async poll(until: number): Promise<void> {
+    const { ring, failed } = this.deps
     const startedAt = this.clock.now()
-    // A timer can fire a millisecond early, which must not cause a second poll.
-    const nextAt = startedAt + PAUSE_MS + untilMultiple(startedAt + PAUSE_MS, POLL_MS)
-    this.dropOldDelays(startedAt)
+    this.isPolling = true
     try {
-      if (ring.owned.length > 0) await this.wakeDue(this.clock.wallMs() + POLL_MS)
+      if (ring.owned.length > 0) await this.wakeDue(until)
       this.failingSince = undefined
     } catch (error) {
       this.failingSince ??= startedAt
@@ -175,9 +189,8 @@ export class WakeScheduler {
       const isOutage = this.clock.now() - this.failingSince >= MIN_OUTAGE_MS
       if (isOutage) failed('poll', new GyreError('UNREACHABLE', problem, { cause: error }))
     }
-    if (this.isClosed) return
-    const delayMs = Math.max(PAUSE_MS, nextAt - this.clock.now())
-    this.cancelPoll = this.clock.after(delayMs, () => void this.poll())
+    this.isPolling = false
+    if (this.isPollOverdue) this.tick()
   }
 
   private async wakeDue(until: number): Promise<void> {
@@ -198,7 +211,8 @@ export class WakeScheduler {
    * because a store may respond immediately.
    */
   private async pause(): Promise<void> {
-    do await new Promise<void>((resolve) => (this.cancelPoll = this.clock.after(PAUSE_MS, resolve)))
+    do
+      await new Promise<void>((resolve) => (this.cancelPause = this.clock.after(PAUSE_MS, resolve)))
     while (Math.min(this.waking.size - this.alarms.size, this.deps.storeOperations()) >= MAX_WAKES)
   }
 

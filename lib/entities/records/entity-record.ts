@@ -27,7 +27,7 @@ export interface CallerReceipts {
   readonly caller: string
   floor: number
   expiresAt: number
-  readonly list: Receipt[]
+  list: Receipt[]
   /** The calls above the floor that have finished, and whose receipts have been discarded. */
   finished?: FinishedCalls | undefined
   /** Caches the stored form. Whoever changes another field must reset it to undefined. */

@@ -116,7 +116,10 @@ export function addReceipt(
   entry.expiresAt = Math.max(entry.expiresAt, Math.max(wallMs, startedAt) + retentionMs)
   const kept = typeof outcome === 'string' ? outcome : withoutStacks(outcome)
   const stored = flags & FLAG.message ? '' : kept
-  entry.list.push(step === '' ? [seq, step, stored] : [seq, step, stored, hashOf(args)])
+  const receipt: Receipt = step === '' ? [seq, step, stored] : [seq, step, stored, hashOf(args)]
+  // `push` would reserve space for 17 receipts, although most callers need only one.
+  if (entry.list.length === 0) entry.list = [receipt]
+  else entry.list.push(receipt)
   entry.json = undefined
 }
 

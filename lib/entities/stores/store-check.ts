@@ -26,8 +26,9 @@ export class StoreCheck {
   /** Compares the stores if slot 0 has a new owner. Call this method periodically. Never rejects. */
   async update(): Promise<void> {
     const { ring, description } = this
-    const owner = ring.owned.length > 0 ? ring.ownerOfSlot(0) : undefined
+    const owner = ring.ownerOfSlot(0)
     if (owner === undefined || owner.member.isSelf || owner.term === this.term) return
+    if (ring.owned.length === 0) return
     const { id } = owner.member
     this.term = owner.term
     let other: string

@@ -23,6 +23,8 @@ export class MemoryTable implements EntityTable {
   private readonly removers: (() => void)[]
   /** Ends the wait of `leave()`. Undefined unless the member is waiting to leave. */
   private allowLeave: (() => void) | undefined
+  /** The time before which no owned key is due. Undefined after any event that may have changed it. */
+  private quietUntil: number | undefined
   private isClosed = false
 
   constructor(settings: TableSettings) {
@@ -31,9 +33,13 @@ export class MemoryTable implements EntityTable {
     this.peers = new TablePeers(ring)
     this.losses = new LossReporter(settings)
     this.driver = new ReplicaDriver(settings, this.peers, {
-      finished: (operation) => this.router.finished(operation),
+      finished: (operation) => {
+        this.quietUntil = undefined
+        this.router.finished(operation)
+      },
       lost: (loss) => this.losses.report(loss),
       changed: () => {
+        this.quietUntil = undefined
         this.health.update()
         this.router.retry()
         this.checkLeave()
@@ -53,6 +59,7 @@ export class MemoryTable implements EntityTable {
       cluster.addStatus(() => this.health.status()),
       cluster.addStatus(() => this.losses.status()),
     ]
+    ring.on('acquire', () => (this.quietUntil = undefined))
     ring.once('closed', () => this.close())
   }
 
@@ -66,6 +73,18 @@ export class MemoryTable implements EntityTable {
 
   async due(now: number, page: KeyPageRequest): Promise<KeyPage> {
     return this.lister.page(this.ownedSlots(), page, Math.min(now, Number.MAX_VALUE))
+  }
+
+  /** Returns false if `due` would certainly list no key. For an idle table, this check visits no slot. */
+  mayBeDue(now: number): boolean {
+    if (now < (this.quietUntil ?? -Infinity)) return false
+    const { view, name, rows } = this.driver.replica
+    const { ring } = this.settings
+    this.quietUntil = ring.owned.reduce((until, slot) => {
+      const isLocal = ring.slots === rows.length && view?.slots[slot].holders[0] === name
+      return isLocal ? Math.min(until, rows[slot].quietUntil) : -Infinity
+    }, Infinity)
+    return now >= this.quietUntil
   }
 
   async keys(page: KeyPageRequest): Promise<KeyPage> {

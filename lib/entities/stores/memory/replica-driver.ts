@@ -1,6 +1,6 @@
 import { CoalescedJob } from '../../../base/coalesced-job.js'
-import { untilMultiple } from '../../../base/aligned-delay.js'
 import type { GyreError } from '../../../base/error.js'
+import { setSharedInterval } from '../../../base/shared-interval.js'
 import type { BackgroundWork, Cluster, PeerClock, RingChange } from '../../../index.js'
 import {
   type Ballot,
@@ -12,6 +12,7 @@ import {
   type View,
 } from '../replication/index.js'
 import { ContactHistory } from './contact-history.js'
+import { LinkCodec } from './link-codec.js'
 import { decodeEnvelope, encodeEnvelope, type Envelope } from './message-codec.js'
 import { ReplicaDirectory } from './replica-directory.js'
 import { parseName } from './replica-name.js'
@@ -22,9 +23,11 @@ import type { TableSettings } from './table-settings.js'
 const TOPIC = 'memory.replicate'
 /** The interval of the timer while operations are in progress or the view may have to change. */
 const TICK_MS = 200
-/** The interval at which a settled replica compares its view with the coordinator's. */
-const IDLE_SYNC_MS = 5_000
-/** How long after the latest change a replica keeps the short interval. */
+/** The interval at which a settled replica checks whether it needs a tick. */
+const IDLE_CHECK_MS = 5_000
+/** The longest time after which a settled replica compares its view with the coordinator's. */
+const MAX_SYNC_PAUSE_MS = 30_000
+/** How long after the latest change a replica keeps ticking. */
 const SETTLE_MS = 3_000
 /**
  * How long a phase of a view change waits for all live members before a quorum suffices. The time
@@ -33,6 +36,11 @@ const SETTLE_MS = 3_000
 const [MIN_BALLOT_TIMEOUT_MS, MAX_BALLOT_TIMEOUT_MS] = [500, 4_000]
 /** How long after an operation the receivers treat this replica's requests as urgent. */
 const IDLE_AFTER_MS = 100
+/**
+ * The pause before each phase of a view change that no failure has caused. Every step keeps all members
+ * busy for a moment, and without pauses a call would wait behind another step on each of its hops.
+ */
+const PHASE_DELAY_MS = 20
 /** The delay before a failed request is repeated. */
 const RESEND_MS = 25
 
@@ -85,6 +93,8 @@ export class ReplicaDriver {
   private readonly resends = new Map<string, () => void>()
   /** The repetition keys of the requests that have no response yet. */
   private readonly inFlight = new Set<string>()
+  /** The codecs of the members with which messages were exchanged since the latest change, by id. */
+  private readonly codecs = new Map<string, LinkCodec>()
   private view: View | undefined
   private placementHash: string
   private ballot: Ballot | undefined
@@ -92,12 +102,15 @@ export class ReplicaDriver {
   private ballotTimeoutMs = MIN_BALLOT_TIMEOUT_MS
   private changedAt: number
   private syncedAt: number
+  /** When a settled replica needs its next tick, in which it compares its view. */
+  private settledSyncAt = 0
   private isIdle = false
   /** Whether an operation has started since the latest request was sent. */
   private hasOperated = false
   /** When the requests stop being urgent, unless another operation starts. */
   private idleAt = 0
   private cancelTick: () => void
+  private readonly stopIdleChecks: () => void
   private cancelProbe: (() => void) | undefined
   private readonly soon = (run: () => void): void => this.clock.soon(run)
   private isClosed = false
@@ -123,7 +136,15 @@ export class ReplicaDriver {
     this.placementHash = ring.viewHash
     this.changedAt = this.syncedAt = this.clock.now()
     this.cancelTick = this.background.after(TICK_MS, this.tick)
-    peers.handle(TOPIC, decodeEnvelope, (envelope, id) => this.respond(envelope, id))
+    this.stopIdleChecks = setSharedInterval(this.clock, IDLE_CHECK_MS, () => {
+      if (this.clock.now() >= this.settledSyncAt || ring.viewHash !== this.placementHash)
+        this.wake()
+    })
+    peers.handle(
+      TOPIC,
+      (reader, id) => this.codecOf(id).decode(reader),
+      (envelope, id) => this.respond(envelope, id),
+    )
     membershipListenersOf(cluster).add(this.refreshJob.schedule)
     ring.on('change', this.followRing)
     this.refreshJob.schedule()
@@ -135,11 +156,10 @@ export class ReplicaDriver {
     this.drain()
   }
 
-  /** Switches the timer to the short interval. */
+  /** Restarts the ticks of a settled replica. */
   wake(): void {
     if (!this.isIdle) return
     this.isIdle = false
-    this.cancelTick()
     this.cancelTick = this.background.after(TICK_MS, this.tick)
   }
 
@@ -165,6 +185,7 @@ export class ReplicaDriver {
     this.isClosed = true
     this.isIdle = false
     this.cancelTick()
+    this.stopIdleChecks()
     this.cancelProbe?.()
     for (const cancel of this.resends.values()) cancel()
     membershipListenersOf(cluster).delete(this.refreshJob.schedule)
@@ -191,7 +212,6 @@ export class ReplicaDriver {
     const { replica } = this
     const now = this.clock.now()
     this.isIdle = true
-    this.cancelTick = this.background.after(untilMultiple(now, IDLE_SYNC_MS), this.tick)
     this.stalls.update(replica.unconfirmed, this.membership.live, now)
     this.refresh()
     this.greetDeparted()
@@ -204,7 +224,8 @@ export class ReplicaDriver {
     const isComplete = this.isComplete()
     const isSettled = isComplete && now - this.changedAt >= SETTLE_MS
     // A comparison only guards against lost messages, so comparisons become rarer after a change.
-    const pauseMs = Math.min(isComplete ? IDLE_SYNC_MS : SETTLE_MS, now - this.changedAt) / 2
+    const pauseMs = Math.min(SETTLE_MS, now - this.changedAt) / 2
+    this.settledSyncAt = now + Math.min(MAX_SYNC_PAUSE_MS, 2 * (now - this.changedAt))
     if (now - this.syncedAt >= pauseMs) {
       this.syncedAt = now
       replica.sync()
@@ -220,15 +241,22 @@ export class ReplicaDriver {
     this.drain()
   }
 
-  /** Whether this replica has a view in which all replicas are live and no copy is in progress. */
-  private isComplete(): boolean {
+  /** Whether this replica has a view in which all replicas are live. */
+  private areAllLive(): boolean {
     const { view, directory, membership } = this
-    if (view === undefined || directory.strangers.length > 0) return false
-    const areAllLive = directory.namesOf(view).every((name) => membership.live.includes(name))
-    return areAllLive && view.slots.every(({ learners }) => learners.length === 0)
+    return (
+      view !== undefined && directory.namesOf(view).every((name) => membership.live.includes(name))
+    )
+  }
+
+  /** Whether all replicas are known and live, and no copy is in progress. */
+  private isComplete(): boolean {
+    if (!this.areAllLive() || this.directory.strangers.length > 0) return false
+    return (this.view as View).slots.every(({ learners }) => learners.length === 0)
   }
 
   private noteChange(): void {
+    this.codecs.clear()
     this.changedAt = this.clock.now()
     this.wake()
     this.listener.changed()
@@ -267,7 +295,7 @@ export class ReplicaDriver {
   private respond(request: Envelope, id: string): Uint8Array | Promise<Uint8Array> {
     const reply = (): Uint8Array => {
       const message = this.isClosed ? undefined : this.accept(request, id)
-      return encodeEnvelope({ from: this.replica.name, to: request.from, message })
+      return this.codecOf(id).encode({ from: this.replica.name, to: request.from, message })
     }
     if (request.message !== undefined && !request.isIdle) this.background.noteUse()
     let response: Uint8Array | undefined
@@ -306,7 +334,14 @@ export class ReplicaDriver {
     if (this.hasOperated) this.idleAt = sentAt + IDLE_AFTER_MS
     this.hasOperated = false
     const isIdle = sentAt >= this.idleAt
-    this.request(id, { from: this.replica.name, to, message, isIdle }).then(finish, () => finish())
+    const request = (): void => {
+      this.request(id, { from: this.replica.name, to, message, isIdle }).then(finish, () =>
+        finish(),
+      )
+    }
+    const isPhase = key !== undefined && 'ballot' in message.body
+    if (isPhase && !isIdle && this.areAllLive()) this.clock.after(PHASE_DELAY_MS, request)
+    else request()
   }
 
   private acceptResponse(response: Envelope, id: string): void {
@@ -355,6 +390,13 @@ export class ReplicaDriver {
   }
 
   private request(id: string, envelope: Envelope): Promise<Envelope> {
-    return this.peers.request(id, TOPIC, encodeEnvelope(envelope), decodeEnvelope)
+    const codec = this.codecOf(id)
+    return this.peers.request(id, TOPIC, codec.encode(envelope), codec.decode)
+  }
+
+  private codecOf(id: string): LinkCodec {
+    let codec = this.codecs.get(id)
+    if (codec === undefined) this.codecs.set(id, (codec = new LinkCodec()))
+    return codec
   }
 }

@@ -1,4 +1,5 @@
 import t from 'tap'
+import type { MemoryTable } from '../../../../lib/entities/stores/memory/memory-table.js'
 import { sleep } from '../../members.js'
 import { type Host, withTables } from './memory-tables.js'
 
@@ -82,16 +83,54 @@ t.test('a table does not report missing members before its ring has read them', 
   })
 })
 
-t.test('the timers of an idle table and of its ring fire at multiples of 500 ms', async (t) => {
+t.test('an idle table and its ring need only a few timers of their own', async (t) => {
   await withTables({ nodes: 3 }, async (tables, world) => {
-    await world.sleep(10_000)
+    await world.sleep(60_000)
     const { ring } = tables.hosts[0]
     const work = ring.peers.backgroundWork()
     const { after } = work
-    const dueTimes: number[] = []
-    work.after = (ms, job) => (dueTimes.push(ring.peers.clock.now() + ms), after(ms, job))
-    await world.sleep(20_000)
-    t.same([...new Set(dueTimes.map((at) => at % 500))], [0])
-    t.ok(dueTimes.length <= 45, `${dueTimes.length} timers in 20 s`)
+    let timers = 0
+    work.after = (ms, job) => (timers++, after(ms, job))
+    await world.sleep(120_000)
+    t.ok(timers >= 4 && timers <= 12, `${timers} timers in two minutes`)
+    const key = Array.from({ length: 99 }, (_, i) => `${i}`).find((one) => ring.owns(one))
+    t.ok(key, 'the ring does not mistake the quiet time for a stall')
+  })
+})
+
+t.test('a table rules out due keys only until the earliest wake time of its slots', async (t) => {
+  await withTables({ nodes: 2 }, async (tables, world) => {
+    const { ring, table } = tables.hosts[0]
+    const keyOf = (isOwn: boolean) =>
+      Array.from({ length: 99 }, (_, i) => `${i}`).find((one) => ring.owns(one) === isOwn)!
+    const dueTimes = () => [100, 200, 300].filter((at) => (table as MemoryTable).mayBeDue(at))
+    t.same(dueTimes(), [])
+    for (const [key, wakeAt] of [
+      [keyOf(true), 300],
+      [keyOf(false), 200],
+    ] as const) {
+      await tables.on(1, (other) => other.commit(key, undefined, { etag: 'a', data: '', wakeAt }))
+    }
+    t.same(dueTimes(), [300], 'a forwarded commit is noticed')
+    await tables.on(1, () => tables.hosts[1].ring.leave())
+    await world.sleep(1_000)
+    t.same(dueTimes(), [200, 300], 'the rows of an acquired slot are noticed')
+  })
+})
+
+t.test('a busy table pauses between the phases of a planned view change', async (t) => {
+  await withTables({ nodes: 3, started: 2 }, async (tables, world) => {
+    const { peers } = tables.hosts[0].ring
+    const request = peers.request.bind(peers)
+    const sentAt: Record<string, number> = {}
+    peers.request = (id, topic, body, options) => {
+      const phase = /"type":"(prepare|accept)","ballot":\{"round":[1-9]/.exec(String(body))
+      if (phase) sentAt[phase[1]] ??= peers.clock.now()
+      return request(id, topic, body, options)
+    }
+    const joining = tables.start(2)
+    while (sentAt.accept === undefined) await Promise.all([tables.survey(0, 8), world.sleep(10)])
+    await joining
+    t.ok(sentAt.accept - sentAt.prepare >= 20)
   })
 })
