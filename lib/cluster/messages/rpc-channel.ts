@@ -11,6 +11,7 @@ import {
   CoalescingTimer,
   type Runtime,
   type TracedCall,
+  captureContext,
   isThenable,
 } from '../../runtime/index.js'
 import { MAX_ENVELOPE_BYTES, ENVELOPE_TOPIC, abortedError } from './message.js'
@@ -475,6 +476,7 @@ export async function serveCalls(
   let isInternal = false
   /** An error that must reject this function, because it would end the process in a socket's callback. */
   let bug: { readonly error: unknown } | undefined
+  const inContext = captureContext(runtime)
   /** Serves an ordinary internal call as it arrives, and leaves every other case to the loop below. */
   const serveOnArrival = (bytes: Uint8Array): boolean => {
     if (!isInternal || running.size >= MAX_CALLS || stream.taken?.() !== undefined) return false
@@ -483,7 +485,7 @@ export async function serveCalls(
     const { call } = message
     if (call.kind !== KIND.internal || !isValidCall(call, running)) return false
     try {
-      if (!consume?.(call)) begin(call)
+      inContext(() => consume?.(call) || begin(call))
     } catch (error) {
       bug = { error }
     }

@@ -1,3 +1,4 @@
+import { AsyncResource } from 'node:async_hooks'
 import { GyreError, errorMessage } from '../../base/error.js'
 import { setSharedInterval } from '../../base/shared-interval.js'
 import type { ClusterRing, PeerClock } from '../../index.js'
@@ -75,7 +76,11 @@ export class WakeScheduler {
     this.alarms = new AlarmLimiter(deps.maxAlarms, (key) => void this.wake(key, true))
     // Another owner may have changed the entities of a slot in between.
     deps.ring.on('acquire', () => this.snoozes.clear())
-    this.stopPolling = setSharedInterval(this.clock, POLL_MS, () => this.tick())
+    // The shared timer has the async context of whichever type was opened first.
+    const scope = new AsyncResource('gyre')
+    this.stopPolling = setSharedInterval(this.clock, POLL_MS, () =>
+      scope.runInAsyncScope(this.tick, this),
+    )
   }
 
   /** Sets a timer if the next poll would be too late for a committed wake time. */
