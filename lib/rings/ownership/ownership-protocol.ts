@@ -131,7 +131,7 @@ export class OwnershipProtocol {
     else this.components.healPolicy.leaveMinority(now)
     if (!this.components.view.alone) this.components.healPolicy.recordPeerContact(now)
     this.components.claimSync.tryBootstrap(now)
-    this.components.claimSync.membersChanged(now)
+    this.components.claimSync.expectDifferences()
     this.components.quorum.membersChanged()
     this.components.incoming.membersChanged()
     this.components.leases?.expectExpiry(now)
@@ -153,6 +153,7 @@ export class OwnershipProtocol {
   pulse(now: number): boolean {
     if (this.stalls.isStalled(now)) return false
     this.recordInput(now)
+    this.components.quorum.expire(now)
     return true
   }
 

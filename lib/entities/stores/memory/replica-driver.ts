@@ -340,7 +340,8 @@ export class ReplicaDriver {
       )
     }
     const isPhase = key !== undefined && 'ballot' in message.body
-    if (isPhase && !isIdle && this.areAllLive()) this.clock.after(PHASE_DELAY_MS, request)
+    if (isPhase && !isIdle && this.areAllLive())
+      this.clock.after(PHASE_DELAY_MS, () => this.isClosed || request())
     else request()
   }
 

@@ -7,7 +7,7 @@ import { ClaimGossipQueue, pages } from './claim-gossip-queue.js'
 /** Mean time between anti-entropy exchanges with a random member, in gossip intervals. */
 const DIGEST_INTERVALS = 50
 /** The factor by which that time can grow while the claims and the members stay the same. */
-const MAX_DIGEST_BACKOFF = 16
+const QUIET_DIGEST_FACTOR = 4
 /**
  * Delay between the end of a gossip burst and the next anti-entropy exchange, in gossip intervals.
  * The delay is short because some members are likely to have missed a few claims in a large burst.
@@ -115,8 +115,10 @@ export class ClaimSync {
   /** When this member stops waiting for its participants to match those of a synced peer. */
   private memberWaitEndsAt = Infinity
   private digestAt: number
-  /** The factor for the time until the next exchange, and the state of the claims that it applies to. */
-  private backoff = { factor: 1, changes: -1 }
+  /** The value of `claims.changes` at the latest exchange, or -1 if the next exchange must not be delayed. */
+  private comparedChanges = -1
+  /** The time of the next exchange at the normal frequency. */
+  private undelayedDigestAt = Infinity
   /**
    * The earliest time at which this member may bootstrap a new ring. Until then, it waits to
    * discover members that already have claims.
@@ -198,11 +200,10 @@ export class ClaimSync {
     for (const claims of all) this.deps.host.send(to, { kind: 'claims', claims })
   }
 
-  /** Restores the normal frequency of the exchanges, because a new member may have other claims. */
-  membersChanged(now: number): void {
-    const dueAt = now + DIGEST_INTERVALS * this.deps.options.intervalMs
-    if (this.backoff.factor > 1) this.digestAt = Math.min(this.digestAt, dueAt)
-    this.backoff = { factor: 1, changes: -1 }
+  /** Restores the normal frequency of the exchanges, because another member may have other claims. */
+  expectDifferences(): void {
+    this.digestAt = Math.min(this.digestAt, this.undelayedDigestAt)
+    this.comparedChanges = -1
   }
 
   /**
@@ -215,10 +216,11 @@ export class ClaimSync {
     if (this.hasSyncedClaims && now >= this.digestAt) {
       const part = 0.5 + (this.deps.host.random() >>> 0) / 2 ** 32
       const { changes } = this.deps.claims
-      const isQuiet = mayBackOff && changes === this.backoff.changes
-      const factor = isQuiet ? Math.min(MAX_DIGEST_BACKOFF, 4 * this.backoff.factor) : 1
-      this.backoff = { factor, changes }
-      this.digestAt = now + factor * DIGEST_INTERVALS * this.deps.options.intervalMs * part
+      const isQuiet = mayBackOff && changes === this.comparedChanges
+      const delayMs = DIGEST_INTERVALS * this.deps.options.intervalMs * part
+      this.comparedChanges = changes
+      this.undelayedDigestAt = now + delayMs
+      this.digestAt = now + delayMs * (isQuiet ? QUIET_DIGEST_FACTOR : 1)
       for (const to of this.sample(1)) this.sendDigest(to, true, [this.deps.claims.hash])
     }
     for (const to of this.gossip.hasPending ? this.sample(this.deps.options.fanout) : []) {
@@ -247,6 +249,7 @@ export class ClaimSync {
     }
     // If more slots differ than the limit allows, the next digest repairs the rest.
     const slots = this.deps.claims.differingSlots(parts, MAX_SLOTS_PER_DIGEST)
+    if (slots.length > 0) this.expectDifferences()
     if (asks || informed) this.sendClaims(from, slots)
     if (asks)
       this.sendDigest(

@@ -88,12 +88,18 @@ export class TakeoverQuorum {
     return this.decide(now)
   }
 
-  /** Repeats unanswered requests. Returns whether a takeover has become allowed. */
-  round(now: number): boolean {
+  /** Withdraws the permits that are too old to prove a quorum. */
+  expire(now: number): void {
+    if (this.takeovers.size === 0) return
     const expiredAt = now - PERMIT_INTERVALS * this.options.intervalMs
     for (const [owner, { isAllowed, allowedAt }] of this.takeovers) {
       if (isAllowed && allowedAt <= expiredAt) this.takeovers.delete(owner)
     }
+  }
+
+  /** Repeats unanswered requests. Returns whether a takeover has become allowed. */
+  round(now: number): boolean {
+    this.expire(now)
     if (!this.isWaiting) {
       this.repliedAt.clear()
       return false

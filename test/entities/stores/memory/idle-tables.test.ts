@@ -92,7 +92,7 @@ t.test('an idle table and its ring need only a few timers of their own', async (
     let timers = 0
     work.after = (ms, job) => (timers++, after(ms, job))
     await world.sleep(120_000)
-    t.ok(timers >= 4 && timers <= 12, `${timers} timers in two minutes`)
+    t.ok(timers >= 4 && timers <= 16, `${timers} timers in two minutes`)
     const key = Array.from({ length: 99 }, (_, i) => `${i}`).find((one) => ring.owns(one))
     t.ok(key, 'the ring does not mistake the quiet time for a stall')
   })
