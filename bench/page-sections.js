@@ -55,7 +55,7 @@ The trials with a lost host freeze the owner with SIGSTOP instead, so that it st
 
 Compare @effect/cluster with gyre's \`majority\` mode, because both allow at most one owner at a time. gyre's default \`available\` mode
 fails over faster but allows two owners during a network partition. @effect/cluster requires PostgreSQL, and in return it can persist
-messages, schedules and workflows, which gyre cannot. Its callers wait through a failover by default, whereas gyre's callers must set
+workflows, which gyre cannot. Its callers wait through a failover by default, whereas the callers of \`forward\` must set
 \`idempotent\`. To include @effect/cluster, install PostgreSQL and run \`npm ci --prefix bench/peers\`.`,
   },
   entities: {
@@ -68,6 +68,7 @@ A failed call fails the benchmark. Add \`--set compare=1\` to measure the earlie
 
 - **Writes.** Every process writes to 10,000 keys. At a steady rate, calls start on schedule, whether or not earlier calls have finished. A
   caller, by contrast, waits for each response, so many callers let gyre batch more than most services do. The CPU time includes all processes and the Redis server.
+  Redlock runs in processes of its own, because the async context tracking of entities slows down every promise of a process on Node.js 20.
 - **Slowest call.** Every process starts a call every 5 ms, while members are removed and restarted. To imitate a lost host, the benchmark freezes
   a process with SIGSTOP, so that it stops responding and closes no connection.
 - **Entity types.** Every run starts new clusters, and measures one member from 12 to 20 s later. That member then calls one type every 10 ms, while

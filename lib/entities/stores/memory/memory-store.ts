@@ -58,7 +58,7 @@ const tables = new WeakMap<object, MemoryTable>()
  * members before it completes. The data survives the crash of any one member, and rolling restarts.
  *
  * The memory store is not a database. Its data is lost when all members stop, so use
- * `postgresStore` or `redisStore` for data that must outlive the cluster.
+ * `sqliteStore`, `postgresStore` or `redisStore` for data that must outlive the cluster.
  *
  * @example
  * const carts = entities(cluster, 'carts', Cart, { store: memoryStore({ backups: 2 }) })
