@@ -6,7 +6,7 @@ import type { UpdateView } from '../packets/packet-reader.js'
 import type { Counters } from '../telemetry/counters.js'
 import { TIMER, type Timers } from '../time/timers.js'
 import type { MemberIndex } from '../view/member-directory.js'
-import { setAddress, type MemberTable } from '../view/member-table.js'
+import { sameMeta, setAddress, type MemberTable } from '../view/member-table.js'
 import * as W from '../view/status-word.js'
 import type { ViewHash } from '../view/view-hash.js'
 
@@ -144,13 +144,13 @@ export class LocalMemberRecord {
       // We have not joined yet, so the update describes an earlier process with our id. Supersede
       // that process by choosing a higher incarnation.
       this.bumpIncarnation(now, W.incarnationOf(update.word))
-    } else if (ours && update.word === own) return
+    } else if (ours && update.word === own && sameMeta(table, self, update, bytes)) return
     else if (W.stateOf(update.word) !== W.ALIVE) {
       counters.refutations++
       this.pendingRefutations++
       this.bumpIncarnation(now, W.incarnationOf(update.word))
-      // An earlier process at our address had a higher incarnation. Incarnations are derived from
-      // the wall clock, so this happens if the clock was set back.
+      // An earlier process at our address reached our incarnation or a higher one. Incarnations are
+      // derived from the wall clock, so this happens after a quick restart or a change of the clock.
     } else if (ours) this.bumpIncarnation(now, W.incarnationOf(update.word))
     else
       this.handleIdConflict(now, update.word, readEndpoint(bytes, endpointOffset, endpointLength))

@@ -22,7 +22,7 @@ import type { Timers } from '../time/timers.js'
 import { WallClock } from '../time/wall-clock.js'
 import { NO_MEMBER, type MemberDirectory, type MemberIndex } from '../view/member-directory.js'
 import { LiveMembers } from '../view/live-members.js'
-import type { MemberTable } from '../view/member-table.js'
+import { sameMeta, type MemberTable } from '../view/member-table.js'
 import * as W from '../view/status-word.js'
 import { ViewHash } from '../view/view-hash.js'
 import { LocalMemberRecord, type InitialRecord } from './local-member-record.js'
@@ -464,6 +464,10 @@ export class Membership {
    * If one incarnation has two different endpoints, two processes are using the same id. In that
    * case we keep the endpoint that sorts last, and gossip it so that the two processes discover
    * each other.
+   *
+   * If only the metadata differs, a restarted process has reached the incarnation of its
+   * predecessor. Nothing shows which record is newer, and the view hash does not cover metadata. We
+   * therefore suspect the member, which makes the running process publish a higher incarnation.
    */
   private mergeAddress(
     now: number,
@@ -480,6 +484,12 @@ export class Membership {
       const rival = readEndpoint(bytes, endpointOffset, endpointLength)
       if (rival > this.table.endpoint(member)) this.storeAddress(member, update, bytes)
       this.gossip.spread(now, member, this.gossip.rumours.accuserOf(member))
+    } else if (
+      W.stateOf(update.word) === W.ALIVE &&
+      update.word === this.table.word(member) &&
+      !sameMeta(this.table, member, update, bytes)
+    ) {
+      this.transition(now, member, update.word | W.SUSPECT, 0, FROM_SYNC)
     }
   }
 

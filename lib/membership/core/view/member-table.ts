@@ -1,4 +1,5 @@
 import { ENDPOINT_BYTES_MAX, writeEndpoint, type Endpoint } from '../../../base/endpoint.js'
+import { sameBytes } from '../../../base/utf8.js'
 import type { MemberIndex } from './member-directory.js'
 import type { State, Word } from './status-word.js'
 
@@ -109,4 +110,14 @@ export function setAddress(
   const lengths = { endpointLength, metaLength: meta.length }
   const degraded = address.degraded ? 1 : 0
   table.setAddress(member, incarnation, { ...places, ...lengths, degraded }, bytes)
+}
+
+/** Returns true if the metadata in a packet equals the member's stored metadata. */
+export function sameMeta(
+  table: MemberTable,
+  member: MemberIndex,
+  address: AddressView,
+  bytes: Uint8Array,
+): boolean {
+  return sameBytes(table.meta(member), bytes, address.metaOffset, address.metaLength)
 }
