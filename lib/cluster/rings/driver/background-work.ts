@@ -1,7 +1,10 @@
+import { CoalescedJob } from '../../../base/coalesced-job.js'
 import type { Runtime } from '../../../runtime/index.js'
 
 /** The time for which the work of idle rings may run without a break. */
 const SLICE_MS = 3
+/** The same time for rings that have been used, but are not busy. */
+const URGENT_SLICE_MS = 1
 /** The longest slice, which makes up for a long turn of the event loop. */
 const MAX_SLICE_MS = 40
 /** The share of the time that idle rings may use while another ring is in use. */
@@ -10,7 +13,7 @@ const IDLE_SHARE = 0.25
 const MAX_WAITING_JOBS = 256
 /** The shortest delay of an idle ring's timers for one period after jobs have had to wait. */
 const SLOWED_TIMER_MS = 500
-/** A single use lets a ring's work run at once for this long. */
+/** A single use exempts a ring's work from the idle share for this long. */
 const SINGLE_USE_MS = 20
 /** A ring is busy for one period after it has had this many uses within one period. */
 const [BUSY_USES, PERIOD_MS] = [8, 1_000]
@@ -30,7 +33,10 @@ export interface BackgroundWork {
 
 interface Lane {
   readonly jobs: (() => void)[]
+  /** Until this time, the ring's jobs do not wait for idle rings. */
   urgentUntil: number
+  /** Until this time, the ring's jobs do not wait at all. */
+  busyUntil: number
   uses: number
   periodEndsAt: number
 }
@@ -43,6 +49,12 @@ export class BackgroundScheduler {
   private readonly runtime: Pick<Runtime, 'now' | 'soon' | 'after'>
   /** The lanes that have jobs, in the order of their next turn. */
   private readonly waiting = new Set<Lane>()
+  /** The lanes whose jobs a caller is waiting for. */
+  private readonly urgent = new Set<Lane>()
+  private readonly urgentJob = new CoalescedJob(
+    (run) => this.runtime.soon(run),
+    () => this.runUrgent(),
+  )
   private lanes = 0
   /** The time that idle rings may still use, which is negative after a long job. */
   private creditMs = SLICE_MS
@@ -56,7 +68,13 @@ export class BackgroundScheduler {
   }
 
   createLane(): BackgroundWork {
-    const lane: Lane = { jobs: [], urgentUntil: -Infinity, uses: 0, periodEndsAt: -Infinity }
+    const lane: Lane = {
+      jobs: [],
+      urgentUntil: -Infinity,
+      busyUntil: -Infinity,
+      uses: 0,
+      periodEndsAt: -Infinity,
+    }
     this.lanes++
     return {
       run: (job) => this.run(lane, job),
@@ -67,12 +85,13 @@ export class BackgroundScheduler {
 
   private run(lane: Lane, job: () => void): void {
     const now = this.runtime.now()
-    if (lane.jobs.length === 0 && (this.lanes === 1 || now < lane.urgentUntil)) return job()
+    if (lane.jobs.length === 0 && (this.lanes === 1 || now < lane.busyUntil)) return job()
     if (this.waiting.size === 0 && this.refill(now, SLICE_MS) > 0) return this.spend(job)
     this.backloggedUntil = now + PERIOD_MS
     lane.jobs.push(job)
     this.waiting.add(lane)
     if (lane.jobs.length > MAX_WAITING_JOBS) this.spend(this.take(lane))
+    if (now < lane.urgentUntil) this.hurry(lane)
     this.schedule(now)
   }
 
@@ -93,13 +112,27 @@ export class BackgroundScheduler {
     const now = this.runtime.now()
     if (now >= lane.periodEndsAt) Object.assign(lane, { uses: 0, periodEndsAt: now + PERIOD_MS })
     const isBusy = ++lane.uses >= BUSY_USES
-    if (isBusy) this.busyUntil = now + PERIOD_MS
+    if (isBusy) this.busyUntil = lane.busyUntil = now + PERIOD_MS
     lane.urgentUntil = Math.max(lane.urgentUntil, now + (isBusy ? PERIOD_MS : SINGLE_USE_MS))
-    if (lane.jobs.length === 0) return
-    // The caller may be running inside the ring's own state machine.
-    this.runtime.soon(() => {
-      while (lane.jobs.length > 0) this.take(lane)()
-    })
+    if (lane.jobs.length > 0) this.hurry(lane)
+  }
+
+  /** The jobs run later, because the caller may be running inside the ring's own state machine. */
+  private hurry(lane: Lane): void {
+    this.urgent.add(lane)
+    this.urgentJob.schedule()
+  }
+
+  /** A starting service may use every ring at once, so urgent jobs also leave breaks for I/O. */
+  private runUrgent(): void {
+    const endsAt = this.runtime.now() + URGENT_SLICE_MS
+    for (const lane of [...this.urgent].sort((one, other) => other.uses - one.uses)) {
+      while (lane.jobs.length > 0) {
+        if (this.runtime.now() >= endsAt) return this.urgentJob.schedule()
+        this.take(lane)()
+      }
+      this.urgent.delete(lane)
+    }
   }
 
   private refill(now: number, maxMs: number): number {

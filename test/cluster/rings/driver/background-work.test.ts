@@ -88,8 +88,21 @@ t.test('one use runs the waiting jobs of a ring, but not from within the caller'
   lanes[2].noteUse()
   lanes[2].run(job('e', 1))
   t.same(ran, ['a'])
-  turn()
+  for (let turns = 0; turns < 3; turns++) turn()
   t.same(ran, [...'acde'])
+})
+
+t.test('many rings that are used at once yield to I/O, and the most used runs first', async (t) => {
+  const { lanes, ran, job, finish, makeBusy, now } = setUp(11)
+  makeBusy(lanes[10])
+  const startedAt = now()
+  lanes[0].run(job('first', 3))
+  for (const lane of [...lanes, lanes[7]]) lane.noteUse()
+  lanes.slice(0, 10).forEach((lane, index) => lane.run(job(index, 1)))
+  t.same(ran, ['first', 0], 'the slice is used up')
+  t.ok(Math.max(...finish()) <= 4)
+  t.same(ran, ['first', 0, 7, 1, 2, 3, 4, 5, 6, 8, 9])
+  t.ok(now() - startedAt < 20, 'the rings are not limited to the share of idle rings')
 })
 
 t.test('a slice grows with the other work, so that idle rings are not starved', async (t) => {
