@@ -49,7 +49,6 @@ class EntityActivation extends Activation implements CachedEntity {
   row: EntityRow | null | undefined = undefined
   record: EntityRecord | undefined = undefined
   isConfirmed = false
-  soloTurns = 0
   /** The term of the slot under which the row was cached. */
   term: Term | undefined = undefined
   lane: EntityLane | undefined = undefined

@@ -165,7 +165,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
   private startNext(job: Job): boolean {
     if (job.rewrite !== undefined) return this.rewrite(job, job.rewrite)
     const record = this.record ?? this.open()
-    if (record === undefined || (this.entity.soloTurns > 0 && !this.isSettled)) return false
+    if (record === undefined || (this.entity.soloTurns && !this.isSettled)) return false
     if (record.logs !== undefined && this.isWritingPages && isBacklogged(record.logs)) return false
     const { host } = this
     const now = host.now()
@@ -492,7 +492,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
         host.commitMs.add(host.now() - startedAt)
       }
       host.statistics.stored(entity.key, entity.row?.data.length ?? 0)
-      if (entity.soloTurns > 0) entity.soloTurns -= this.committing.filter(isJob).length
+      entity.soloTurns &&= Math.max(0, entity.soloTurns - this.committing.filter(isJob).length)
       this.reporter.committed(entity, row !== undefined)
       if (alarm !== undefined && this.alarm === undefined) host.wakes.expect(entity.key, alarm.at)
       host.tasks.confirmed(entity.key, tasks)

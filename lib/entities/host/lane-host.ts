@@ -50,8 +50,11 @@ export interface CachedEntity {
   record: EntityRecord | undefined
   /** Whether a commit has succeeded since the row was loaded. Until then, a failover may lose the row. */
   isConfirmed: boolean
-  /** The number of turns that must be committed one by one, to find a turn that the store rejects. */
-  soloTurns: number
+  /**
+   * The number of turns that must be committed one by one, to find a turn that the store rejects. The
+   * property is absent until then, which saves memory.
+   */
+  soloTurns?: number
 }
 
 /** A lane, as its host sees it. */
