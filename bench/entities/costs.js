@@ -40,9 +40,12 @@ export function descendantCpuMs(pid = process.pid) {
 }
 
 async function runTrial(service, { keys, processes }, ms) {
+  // Ownership is random, and a process that owns the only key would save the network hop of each call.
+  const isOwner = await service.members[0].call('ownsFirstCounter')
+  const members = isOwner ? service.members.toReversed() : service.members
   const cpuBefore = descendantCpuMs()
   const results = await Promise.all(
-    service.members.slice(0, processes).map((member, at) => {
+    members.slice(0, processes).map((member, at) => {
       return member.call('increment', { callers: Math.floor((CALLERS + at) / processes), keys, ms })
     }),
   )

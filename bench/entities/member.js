@@ -333,6 +333,8 @@ const COMMANDS = {
 
   createCounters: ({ keys }) => forEachNumber({ to: keys }, (at) => increment(`k${at}`)),
 
+  ownsFirstCounter: () => handle?.ring.owns('k0') ?? false,
+
   /** Increments random counters for a while, and returns the number and latency of the calls. */
   async increment({ callers, keys, ms }) {
     const latencies = []
