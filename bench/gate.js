@@ -34,7 +34,7 @@ const RATIOS = {
 }
 const STEADY_RATIOS = {
   'CPU per write at 3,000 per second: Redis with redlock / entities': {
-    minimum: 0.65,
+    minimum: 0.8,
     measure: steadyRatio,
   },
 }
@@ -126,7 +126,7 @@ function checkWithIdleTypes(checks) {
     }
     const types = `1 entity type / ${MANY_TYPES} entity types`
     await check({
-      [`Idle CPU: ${types}`]: { minimum: 0.27, measure: ratioOf('idleCpuPercent') },
+      [`Idle CPU: ${types}`]: { minimum: 0.5, measure: ratioOf('idleCpuPercent') },
       [`Resident memory: ${types}`]: { minimum: 0.48, measure: ratioOf('idleMb') },
     })
   })
