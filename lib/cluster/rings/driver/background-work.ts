@@ -3,7 +3,7 @@ import type { Runtime } from '../../../runtime/index.js'
 
 /** The time for which the work of idle rings may run without a break. */
 const SLICE_MS = 3
-/** The same time for rings that have been used, but are not busy. */
+/** The length of a slice for rings that have been used, but are not busy. */
 const URGENT_SLICE_MS = 1
 /** The longest slice, which makes up for a long turn of the event loop. */
 const MAX_SLICE_MS = 40
@@ -13,7 +13,7 @@ const IDLE_SHARE = 0.25
 const MAX_WAITING_JOBS = 256
 /** The shortest delay of an idle ring's timers for one period after jobs have had to wait. */
 const SLOWED_TIMER_MS = 500
-/** A single use exempts a ring's work from the idle share for this long. */
+/** For this long after a use, `IDLE_SHARE` does not limit a ring's work. */
 const SINGLE_USE_MS = 20
 /** A ring is busy for one period after it has had this many uses within one period. */
 const [BUSY_USES, PERIOD_MS] = [8, 1_000]
@@ -123,7 +123,7 @@ export class BackgroundScheduler {
     this.urgentJob.schedule()
   }
 
-  /** A starting service may use every ring at once, so urgent jobs also leave breaks for I/O. */
+  /** A starting service may use every ring at once, so urgent jobs also yield to the event loop. */
   private runUrgent(): void {
     const endsAt = this.runtime.now() + URGENT_SLICE_MS
     for (const lane of [...this.urgent].sort((one, other) => other.uses - one.uses)) {
