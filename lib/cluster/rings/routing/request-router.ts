@@ -32,6 +32,11 @@ import { MAX_OWNER_RETRY_DELAY_MS, OwnerRetryPolicy } from '../../../base/owner-
 
 /** The interval at which a hedged request checks whether the key's owner has become suspect. */
 const POLL_MS = 20
+/**
+ * The end of a request's timeout, during which a member that has just rejected the request is not
+ * tried again. A rejection that arrived too late would turn "not handled" into `DEADLINE`.
+ */
+const RESPONSE_RESERVE = { share: 0.1, maxMs: 200 }
 /** A reply that refuses a request without saying which member owns the key. */
 const NO_HINT: envelope.ForwardReply = { refused: '' }
 
@@ -163,7 +168,9 @@ export class RequestRouter {
     const ticket = this.order.enter(hash, name)
     let now = runtime.now()
     const endsAt = now + timeoutMs
+    const reserveMs = Math.min(timeoutMs * RESPONSE_RESERVE.share, RESPONSE_RESERVE.maxMs)
     let hint: string | undefined
+    let rejectedBy: string | undefined
     let retries: OwnerRetryPolicy | undefined
     try {
       for (; now < endsAt; now = runtime.now()) {
@@ -172,7 +179,8 @@ export class RequestRouter {
           throw this.crashError(request)
         }
         request.timeoutMs = endsAt - now
-        const isAdmitted = to !== undefined && this.order.admit(ticket, to, window)
+        const isTooLate = to === rejectedBy && request.timeoutMs < reserveMs
+        const isAdmitted = to !== undefined && !isTooLate && this.order.admit(ticket, to, window)
         let reply = NO_HINT
         try {
           reply = isAdmitted ? await this.attempt(to, request) : NO_HINT
@@ -180,6 +188,7 @@ export class RequestRouter {
           recordFailure(error as GyreError, request, ticket)
         }
         if ('handled' in reply) return reply.handled
+        if (isAdmitted) rejectedBy = to
         this.order.retry(ticket)
         hint = reply.refused
         retries ??= new OwnerRetryPolicy()

@@ -176,6 +176,22 @@ t.test(
   },
 )
 
+t.test('a request that is always rejected does not end in doubt at its deadline', async (t) => {
+  await withRings(2, {}, async (world, _clusters, rings) => {
+    rings[1].handle('full', () => world.sleep(60_000), { inFlightMax: 1 })
+    const [key] = keysOf(rings[0], 'node-1', 1)
+    void outcomeOf(rings[0].forward('full', key, NOTHING, { timeoutMs: 60_000 }))
+    const keys = keysOf(rings[0], 'node-1', 200)
+    for (const [route, code] of Object.entries({ none: 'NO_HANDLER', full: 'BUSY' })) {
+      // The deadlines fall on every moment between two retries.
+      const outcomes = keys.map((other, index) =>
+        outcomeOf(rings[0].forward(route, other, NOTHING, { timeoutMs: 1_000 + index })),
+      )
+      t.same([...new Set(await Promise.all(outcomes))], [code])
+    }
+  })
+})
+
 t.test('an internal error while serving a request is reported', async (t) => {
   await withRings(2, {}, async (_world, clusters, rings) => {
     const faults: string[] = []
