@@ -298,16 +298,18 @@ export class RpcChannel {
   private async read(): Promise<void> {
     const { stream } = this
     for (;;) {
-      const bytes = stream.receiveBuffered?.() ?? (await stream.receive(Infinity, this.takeReply))
-      if (bytes === undefined || !this.takeReply(bytes)) return this.close()
+      const buffered = stream.receiveBuffered?.()
+      const bytes = buffered ?? (await stream.receive(Infinity, this.takeReply))
+      if (bytes === undefined || !this.takeReply(bytes, buffered !== undefined)) return this.close()
     }
   }
 
   /** Returns false if the message is not a reply. */
-  private readonly takeReply = (bytes: Uint8Array): boolean => {
+  private readonly takeReply = (bytes: Uint8Array, isBuffered?: boolean): boolean => {
     const message = decodeStream(bytes)
     if (message === undefined || !('reply' in message)) return false
-    this.lastReceivedAt = this.runtime.now()
+    // Replies that arrived together share one reading of the clock.
+    if (!isBuffered) this.lastReceivedAt = this.runtime.now()
     this.answer(message.reply)
     return true
   }

@@ -289,7 +289,7 @@ export class TcpStream implements Stream {
       this.receivedCount++
       if (this.consume && count > 0 && performance.now() >= this.sliceEndsAt)
         this.consume = undefined
-      if (this.consume?.(next)) continue
+      if (this.consume?.(next, count > 0)) continue
       this.consume = undefined
       this.arrivals.put(next)
     }

@@ -140,10 +140,11 @@ export interface Stream {
    *
    * While it waits, a transport may offer each arriving message to `consume`, which saves a promise.
    * The result is then the first message that was not consumed. A transport can ignore this argument.
+   * `isBuffered` means that the message has arrived together with the previous message.
    */
   receive(
     timeoutMs: number,
-    consume?: (message: Uint8Array) => boolean,
+    consume?: (message: Uint8Array, isBuffered?: boolean) => boolean,
   ): Promise<Uint8Array | undefined>
   /**
    * Returns the next message if it has already arrived, and undefined otherwise. This method saves a
