@@ -17,7 +17,7 @@ import type { Deadlines, Expiring } from './deadlines.js'
 
 // Calls travel between two members in batches. A request carries new calls, and its response
 // carries the outcomes that are ready, including those of earlier requests. A slow call therefore
-// delays other calls by at most 2 ms, and any number of calls needs only a few requests in flight.
+// delays no other call, and any number of calls needs only a few requests in flight.
 //
 //     request:  [session id, number of earlier calls without an outcome, first call id, calls]
 //     response: [[call id, outcome], …], or null if the owner does not know the earlier calls
@@ -27,8 +27,6 @@ const TOPIC = 'entity-calls'
 const HOLD_MS = 2_000
 /** The most requests that an owner holds. Each held request can save the caller a poll. */
 const MAX_HELD_REQUESTS = 4
-/** How long an outcome waits for the other outcomes of its batch. A partial response causes a poll. */
-const MAX_OUTCOME_WAIT_MS = 2
 /** How long an owner retains a session that has no request. */
 const SESSION_IDLE_MS = 10_000
 /** The number of characters at which a batch is full. One more item still fits into a message. */
@@ -87,8 +85,11 @@ export class CallSession {
   private readonly id = randomId()
   private readonly attempts = new IntegerMap<SentAttempt>()
   private nextId = 0
-  /** The requests in flight. The set is not updated once the session is closed. */
-  private readonly requests = new Set<Request>()
+  /**
+   * The requests in flight, which are not updated once the session is closed. A `Set` would retain
+   * garbage, for the reason that `IntegerMap` describes.
+   */
+  private readonly requests: Request[] = []
   private isClosed = false
 
   constructor(peers: RingPeers, member: string, listener: SessionListener) {
@@ -101,7 +102,7 @@ export class CallSession {
     const body = encode([this.id, this.attempts.size, this.nextId, batch.map(packCall)])
     const request = { firstId: this.nextId, length: batch.length }
     for (const attempt of batch) this.attempts.add(this.nextId++, attempt)
-    this.requests.add(request)
+    this.requests.push(request)
     this.peers.request(this.member, TOPIC, body).then(
       (response) => this.receive(request, response),
       (error: unknown) => this.fail(request, errorMessage(error), (error as GyreError).code),
@@ -114,7 +115,7 @@ export class CallSession {
   }
 
   private get needsPoll(): boolean {
-    return this.requests.size === 0 && this.attempts.size > 0
+    return this.requests.length === 0 && this.attempts.size > 0
   }
 
   private receive(request: Request, body: Uint8Array): void {
@@ -126,7 +127,7 @@ export class CallSession {
     }
     for (const [id, outcome] of outcomes) this.take(id)?.settle(outcome)
     if (this.isClosed) return this.fail(request, `a request to member "${this.member}" has failed`)
-    this.requests.delete(request)
+    this.requests.splice(this.requests.indexOf(request), 1)
     if (this.needsPoll) this.listener.needsPoll()
   }
 
@@ -141,7 +142,7 @@ export class CallSession {
     if (!this.isClosed) {
       this.isClosed = true
       this.listener.closed()
-      const inFlight = new Set([...this.requests].flatMap(idsOf))
+      const inFlight = new Set(this.requests.flatMap(idsOf))
       const accepted = this.attempts.keys().filter((id) => !inFlight.has(id))
       for (const id of accepted.sort((a, b) => a - b)) interrupt(id, true)
     }
@@ -187,8 +188,6 @@ export function serveSessions(peers: RingPeers, deadlines: Deadlines, serve: Ser
 
 /** A request that waits for outcomes. */
 interface HeldRequest {
-  /** The number of calls that the request has carried. */
-  readonly calls: number
   readonly endsAt: number
   readonly resolve: (body: Uint8Array) => void
 }
@@ -205,7 +204,6 @@ class ServedSession {
   /** The number of calls that have no outcome yet. */
   private running = 0
   private readonly responseJob: CoalescedJob
-  private cancelWait: (() => void) | undefined
 
   constructor(peers: RingPeers, deadlines: Deadlines, forget: () => void) {
     this.clock = peers.clock
@@ -219,7 +217,7 @@ class ServedSession {
     if (held.length === MAX_HELD_REQUESTS) this.respond()
     const now = this.clock.now()
     const response = new Promise<Uint8Array>((resolve) =>
-      held.push({ calls: calls.length, endsAt: now + HOLD_MS, resolve }),
+      held.push({ endsAt: now + HOLD_MS, resolve }),
     )
     this.idle.endsAt = now + SESSION_IDLE_MS
     this.hold.endsAt = held[0].endsAt
@@ -238,13 +236,10 @@ class ServedSession {
     return response
   }
 
-  /** Responds immediately unless further outcomes could share the response. */
+  /** Responds immediately unless further outcomes of this event loop turn could share the response. */
   private sendOutcomes(): void {
-    const { held, outcomes } = this
     if (this.running === 0) this.respondToAll()
-    else if (held.length > 1 && outcomes.length >= held[0].calls) this.responseJob.schedule()
-    else if (held.length > 0)
-      this.cancelWait ??= this.clock.after(MAX_OUTCOME_WAIT_MS, this.sendReady)
+    else this.responseJob.schedule()
   }
 
   private readonly sendReady = (): void => {
@@ -258,8 +253,6 @@ class ServedSession {
   private respond(): void {
     const { outcomes } = this
     const { resolve } = this.held.shift() as HeldRequest
-    this.cancelWait?.()
-    this.cancelWait = undefined
     let count = 0
     for (let length = 0; count < outcomes.length && length < MAX_BATCH_LENGTH; count++) {
       length += lengthOf(outcomes[count][1])

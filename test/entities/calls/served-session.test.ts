@@ -50,12 +50,10 @@ t.test('overlapping calls need one response each', async (t) => {
   t.same([await settle([]), await settle([1]), await settle([0])], [[], [[1]], [[0]]])
 })
 
-t.test('the calls of a batch share a response, but wait only 2 ms for a slow call', async (t) => {
+t.test('the outcomes of one turn share a response, and do not wait for a slow call', async (t) => {
   const { request, settle } = setUp()
-  void request(2)
-  t.same([await settle([0], 1), await settle([1])], [[], [[0, 1]]])
-  void request(2)
-  t.same([await settle([3], 1), await settle([], 1)], [[], [[3]]])
+  void request(4)
+  t.same(await settle([0, 1, 3]), [[0, 1, 3]])
   for (const calls of [0, 1]) void request(calls)
   t.same(await settle([4]), [[4]], 'a later call does not wait for the slow call')
 })
