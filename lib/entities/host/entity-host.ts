@@ -18,7 +18,6 @@ import type { EntityRecord } from '../records/entity-record.js'
 import type { EntityRow, EntityTable } from '../stores/entity-store.js'
 import { FailureLog } from './failure-log.js'
 import type { Deliver, Outbox } from './outbox.js'
-import { ParsedRecords } from './parsed-records.js'
 import { awaitStoreOperation } from './store-operation.js'
 import { type TurnTrace, TurnTracing } from './turn-tracing.js'
 import { type SocketEvent, SocketRegistry } from './socket-registry.js'
@@ -44,10 +43,12 @@ const WAKE_CALL: Omit<Call, 'key' | 'leftMs'> = {
   startedAt: 0,
 }
 
-/** An idle entity takes little memory, because only its row is retained. */
+/**
+ * An idle entity retains only its row. The garbage collector would have to copy a parsed record, which
+ * costs as much as parsing the row again.
+ */
 class EntityActivation extends Activation implements CachedEntity {
   row: EntityRow | null | undefined = undefined
-  record: EntityRecord | undefined = undefined
   isConfirmed = false
   /** The term of the slot under which the row was cached. */
   term: Term | undefined = undefined
@@ -118,7 +119,6 @@ export class EntityHost implements LaneHost {
   private sliceEndsAt: number | undefined
   private deferred = new Set<Lane>()
   private readonly uncommitted: Lane[] = []
-  private readonly parsed = new ParsedRecords()
   /** The commit of one entity must not run in the async context of another entity's turn. */
   private readonly commitScope = new AsyncResource('gyre')
   private isClosed = false
@@ -327,11 +327,10 @@ export class EntityHost implements LaneHost {
     if (!this.isClosed) this.ring.peers.fault(error)
   }
 
-  idle(entity: CachedEntity, record: EntityRecord | undefined): void {
+  idle(entity: CachedEntity): void {
     const activation = entity as EntityActivation
     activation.lane = undefined
     this.activations.unpin(activation)
-    this.parsed.offer(entity, record)
   }
 
   private readonly commitAll = (): void => {
@@ -411,7 +410,7 @@ export class EntityHost implements LaneHost {
     } else if (activation.lane === undefined) activations.pin(activation)
     if (activation.lane === undefined) {
       // Another member may have owned the slot under a term in between.
-      if (activation.term !== term) activation.row = activation.record = undefined
+      if (activation.term !== term) activation.row = undefined
       activation.term = term
       activation.lane = new EntityLane(this, activation)
     }

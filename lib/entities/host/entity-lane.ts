@@ -82,8 +82,6 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     this.sockets = host.sockets
     this.reporter = host.reporter
     this.tracing = host.tracing
-    this.record = entity.record
-    entity.record = undefined
   }
 
   get tasks(): TaskService {
@@ -117,7 +115,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     if (this.keeper?.isBusy) return
     this.isOver = true
     this.outbox?.abandon()
-    host.idle(this.entity, this.record)
+    host.idle(this.entity)
   }
 
   async beforeNestedCall(hasCrashed: boolean): Promise<Identity> {

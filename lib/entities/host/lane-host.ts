@@ -46,8 +46,6 @@ export interface CachedEntity {
   readonly slot: number
   /** The stored row. It is null if there is no row, and undefined if the row must be loaded. */
   row: EntityRow | null | undefined
-  /** The parsed form of the row, which only recently used entities retain. */
-  record: EntityRecord | undefined
   /** Whether a commit has succeeded since the row was loaded. Until then, a failover may lose the row. */
   isConfirmed: boolean
   /**
@@ -99,6 +97,6 @@ export interface LaneHost extends OutboxHost {
   fault(error: GyreError): void
   /** Drops the failures and backoffs of an entity that has been repaired. */
   forgetFailures(key: string): void
-  /** Reports that the lane has no more work. `record` equals the cached row. */
-  idle(entity: CachedEntity, record: EntityRecord | undefined): void
+  /** Reports that the lane has no more work. */
+  idle(entity: CachedEntity): void
 }

@@ -402,18 +402,3 @@ t.test('a burst of local and remote calls reaches each key in order', async (t) 
     t.same([...(await remote.read()), ...(await local.read())], numbers)
   })
 })
-
-t.test('only a bounded number of idle entities retain a parsed record', async (t) => {
-  await withMembers(1, async (members) => {
-    const [lists] = await members.open('lists', List)
-    await Promise.all(Array.from({ length: 2_050 }, (_, i) => lists.get(`${i}`).add(i)))
-    const { activations } = openTypes(members.clusters[0]).get('lists')!.host as any
-    const parsed = () => activations.all().flatMap(({ key, record }: any) => (record ? [key] : []))
-    t.equal(parsed().length, 2_048)
-    t.notOk(parsed().includes('2049'), 'a full cache ignores an entity that is used once')
-    for (let i = 0; i < 31; i++) await lists.get('2049').read()
-    t.ok(parsed().includes('2049'), 'a frequently used entity replaces another entity')
-    t.equal(parsed().length, 2_048)
-    t.same(await lists.get('0').read(), [0])
-  })
-})
