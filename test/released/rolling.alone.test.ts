@@ -99,9 +99,13 @@ async function originsOf(members: Iterable<Member>): Promise<Record<string, stri
   return Object.fromEntries(entries)
 }
 
-/** The releases of each trial. To save time, CI divides one cluster between the two latest releases. */
-const TRIALS = RELEASES_WITH_OWN_FORMATS.map((commit) => [commit])
-if (!isSoak) TRIALS.push(TRIALS.splice(-2).flat())
+/**
+ * The releases of each trial. To save time, CI divides one cluster between all releases. The latest
+ * release is replaced first, so that each of the others hands off slots to the current build.
+ */
+const TRIALS = isSoak
+  ? RELEASES_WITH_OWN_FORMATS.map((commit) => [commit])
+  : [[...RELEASES_WITH_OWN_FORMATS.slice(-1), ...RELEASES_WITH_OWN_FORMATS.slice(0, -1)]]
 
 // The trials take turns. Twelve members on two cores would miss the deadlines of their snapshots.
 for (const commits of TRIALS) {
@@ -109,8 +113,9 @@ for (const commits of TRIALS) {
   // operators are most likely to roll back.
   const rolledBack = commits === TRIALS.at(-1) ? IDS : ['b']
   t.test(
-    `members of ${commits.map(nameOf).join(' and ')} are updated and rolled back without a failed request or a lost state`,
+    `members of ${commits.map(nameOf).join(', ')} are updated and rolled back without a failed request or a lost state`,
     async (t) => {
+      t.ok(commits.length <= IDS.length, 'every release has a member')
       const oldOf = (id: string): string => built(commits[IDS.indexOf(id) % commits.length])
       const now = process.cwd()
       const start = await manifest(t)
