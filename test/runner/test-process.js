@@ -58,6 +58,14 @@ function flagsOf({ kind }) {
   return [...(['quick', 'slow'].includes(kind) ? tuning : []), '--import=./test/typescript.mjs']
 }
 
+function environmentOf({ name, env, timeoutSeconds }) {
+  const all = { ...process.env, ...env, TAP_TIMEOUT: String(timeoutSeconds) }
+  // Reading extra certificates doubles the start-up time of Node.js, and the tests start thousands of
+  // processes. Only the tests of the package and of the site download anything.
+  if (!/^test\/(package|site)\b/.test(name)) delete all.NODE_EXTRA_CA_CERTS
+  return all
+}
+
 /** Returns the seconds that the tests after each marker took, by file. */
 function secondsByFile(output) {
   const sections = output.split(/^# file: /m).slice(1)
@@ -84,7 +92,7 @@ export async function runTestProcess(job, isBackground) {
   const descriptor = openSync(log, 'w')
   const startMs = performance.now()
   const child = spawn(process.execPath, [...flagsOf(job), entryOf(job)], {
-    env: { ...process.env, ...job.env, TAP_TIMEOUT: String(job.timeoutSeconds) },
+    env: environmentOf(job),
     stdio: ['ignore', descriptor, descriptor],
     timeout: (job.timeoutSeconds + KILL_DELAY_SECONDS) * 1_000,
     killSignal: 'SIGKILL',
