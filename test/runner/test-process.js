@@ -60,7 +60,7 @@ function flagsOf({ kind }) {
 
 function environmentOf({ name, env, timeoutSeconds }) {
   const all = { ...process.env, ...env, TAP_TIMEOUT: String(timeoutSeconds) }
-  // Reading extra certificates doubles the start-up time of Node.js, and the tests start thousands of
+  // Reading extra certificates doubles the start-up time of Node.js, and the tests start about a thousand
   // processes. Only the tests of the package and of the site download anything.
   if (!/^test\/(package|site)\b/.test(name)) delete all.NODE_EXTRA_CA_CERTS
   return all
