@@ -92,8 +92,8 @@ function entityRows(runs) {
       // Workloads 1 and 3 divide their callers among three processes.
       (results) => [1, 3].map((at) => formatNumber(results[at].perSecond)).join(' / '),
     ),
-    steadyRow('Entity writes per second, 3 callers', ({ fewCallers }) => {
-      return medianOf(fewCallers, 'perSecond')
+    steadyRow('Entity writes per second, 3 / 63 callers, 10,000 keys', (runs) => {
+      return `${medianOf(runs.fewCallers, 'perSecond')} / ${medianOf(runs.manyCallers, 'perSecond')}`
     }),
     steadyRow('Latency at 3,000 entity writes per second, median / p99', ({ highRate }) => {
       return `${medianOf(highRate, 'medianMs', 2)} / ${medianOf(highRate, 'p99Ms', 1)} ms`
