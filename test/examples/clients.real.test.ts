@@ -99,9 +99,15 @@ async function sendMalformedRequests(t: Test, port: number, example: ServerExamp
   }
 }
 
-async function openSocket(t: Test, port: number, path: string): Promise<WebSocket> {
+function createSocket(t: Test, port: number, path: string): WebSocket {
   const socket = new WebSocket(`ws://127.0.0.1:${port}${path}`)
   t.teardown(() => socket.terminate())
+  return socket
+}
+
+/** A message that arrives with the handshake is emitted before the returned promise resolves. */
+async function openSocket(t: Test, port: number, path: string): Promise<WebSocket> {
+  const socket = createSocket(t, port, path)
   await once(socket, 'open')
   return socket
 }
@@ -150,7 +156,8 @@ for (const [file, example] of Object.entries(SERVERS)) {
 t.test('presence: a full process rejects users until there is room again', async (t) => {
   const { ready } = await start(t, 'presence/server.js')
   // JSON needs six bytes for each of these characters, so few users fill the shared state.
-  const enter = (user: number) => openSocket(t, ready.port, `/?name=${user}${'%01'.repeat(40)}`)
+  const pathOf = (user: number) => `/?name=${user}${'%01'.repeat(40)}`
+  const enter = (user: number) => openSocket(t, ready.port, pathOf(user))
   const users = await Promise.all(Array.from({ length: 250 }, (_, user) => enter(user)))
   const codes: number[] = []
   for (const user of users) user.pause()
@@ -160,7 +167,7 @@ t.test('presence: a full process rejects users until there is room again', async
   t.same(new Set(codes), new Set([1013]))
   for (const user of users) user.terminate()
   await until(async () => {
-    const socket = await enter(999)
+    const socket = createSocket(t, ready.port, pathOf(999))
     const [first] = await Promise.race([once(socket, 'message'), once(socket, 'close')])
     return String(first).includes('999')
   })
