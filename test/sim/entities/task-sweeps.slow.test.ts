@@ -1,6 +1,10 @@
 import t from 'tap'
 import type { TaskEvent } from '../../../sim/entities/task-journal.js'
-import { findTaskViolation, findUnwitnessed } from '../../../sim/entities/task-workload.js'
+import {
+  TaskWorkload,
+  findTaskViolation,
+  findUnwitnessed,
+} from '../../../sim/entities/task-workload.js'
 import { TASK_PLANTS } from '../../../sim/plants/task-plants.js'
 import { modulePlan, simulationOf } from '../../../sim/runs/module-run.js'
 import { perform } from '../../../sim/runs/perform.js'
@@ -58,4 +62,18 @@ t.test('the audit checks the outcome of each task against its events', async (t)
   t.match(check([{ ...step, isLate: true }], 'completed'), 'after it was stopped')
   t.match(check([step, step], 'completed'), 'has saved the steps [0,0]')
   t.match(findUnwitnessed([step], [step, step]), 'took effect 2 times')
+})
+
+t.test('the audit ends the delay of a task only after repeated crashes', async (t) => {
+  const repairsAfter = async (crashes: number) => {
+    const repairs: unknown[] = []
+    const journals = { repair: async (...args: unknown[]) => repairs.push(args) }
+    const data = JSON.stringify({ tasks: { work: [{ args: ['task-1'], crashes }] } })
+    const table = { load: async () => ({ data }) }
+    const problem = await new TaskWorkload().findProblem(journals, table, () => 'linearizable')
+    t.equal(problem, 'the task task-1 of "ida" has not ended')
+    return repairs
+  }
+  t.same(await repairsAfter(1), [])
+  t.same(await repairsAfter(2), [['ida', { action: 'retry' }]])
 })
