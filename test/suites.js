@@ -44,6 +44,7 @@ function isPortable(file) {
  * @typedef Suite
  * @property {readonly string[]} files
  * @property {number} timeoutSeconds The time after which a process fails.
+ * @property {number} [slowTimeoutSeconds] Replaces `timeoutSeconds` for slow files.
  * @property {boolean} [isCovered] Whether the suite counts towards `npm run coverage`.
  * @property {Record<string, string>} [env]
  */
@@ -57,8 +58,9 @@ export const SUITES = {
   },
   long: {
     files: testFiles.filter((file) => kindOf(file) !== 'quick' && !isIn(file, 'released')),
+    timeoutSeconds: 600,
     // The CPU-bound files can wait for most of the run, because they have the lowest priority.
-    timeoutSeconds: 2_400,
+    slowTimeoutSeconds: 2_400,
     isCovered: true,
   },
   released: { files: testFiles.filter((file) => isIn(file, 'released')), timeoutSeconds: 900 },
