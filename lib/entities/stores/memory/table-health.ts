@@ -6,6 +6,8 @@ import type { TableSettings } from './table-settings.js'
 
 /** An obstacle is reported once it has lasted this long. Starts and failovers take less time. */
 const LASTING_MS = 500
+/** How long the cluster's other members may take to open a new store before a warning is logged. */
+const OPENING_MS = 5_000
 const UNREACHABLE =
   'cannot be reached; restore the connection, or make sure that their processes have stopped, and then restart them or run `gyre forget`'
 
@@ -60,7 +62,9 @@ export class TableHealth {
 
   /** Logs when this member's slots start and stop waiting. */
   logWaiting(): void {
-    const { cluster, type } = this.settings
+    const { cluster, type, minMembers } = this.settings
+    const isOpening = this.driver.replica.view === undefined && cluster.members.length >= minMembers
+    if (isOpening && !this.isLasting(OPENING_MS)) return
     const [obstacle] = this.waitingReasons()
     if (obstacle === this.loggedObstacle) return
     this.loggedObstacle = obstacle
@@ -226,8 +230,8 @@ export class TableHealth {
     return sizes.reduce((sum, size) => sum + size, 0)
   }
 
-  private isLasting(): boolean {
-    return this.disruptedAt !== undefined && this.now() - this.disruptedAt >= LASTING_MS
+  private isLasting(minMs = LASTING_MS): boolean {
+    return this.disruptedAt !== undefined && this.now() - this.disruptedAt >= minMs
   }
 
   private now(): number {

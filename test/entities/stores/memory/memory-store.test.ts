@@ -162,6 +162,16 @@ t.test('a new store waits for minMembers, reports why, and then continues alone'
   })
 })
 
+t.test('a new store gives other members time to open the type before it warns', async (t) => {
+  await withTables({ nodes: 2, started: 0 }, async (tables, world) => {
+    await Promise.all([world.join(1), tables.start(0)])
+    await world.sleep(3_000)
+    t.notMatch(tables.logs.join(), /minMembers/)
+    await world.sleep(3_000)
+    t.match(tables.logs.join(), /needs 2 members \(minMembers\), but found 1/)
+  })
+})
+
 t.test('a call that times out while the store waits names minMembers', async (t) => {
   class Counter extends Entity {
     state = 0
