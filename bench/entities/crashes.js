@@ -82,9 +82,12 @@ export function measureSqliteKills({ kills, callers }) {
   })
 }
 
-/** Restarts each of three members in turn, and waits only until its replacement is ready. */
+/**
+ * Restarts each of three members in turn, and waits only until its replacement is ready. Each store
+ * runs alone, because the slowest call would otherwise measure the competition for the CPU.
+ */
 export function measureRollingRestarts({ stores, rollouts, callers }) {
-  return forEachStore(stores, (system) => {
+  const measure = (system) => {
     return withService(system, 3, async (service) => {
       await service.startLoad(KEYS, callers)
       const from = now()
@@ -101,6 +104,11 @@ export function measureRollingRestarts({ stores, rollouts, callers }) {
       const slowestMs = slowestCall(service.operations, { from, to: now() })
       return { restarts: 3 * rollouts, slowestMs, ...counts }
     })
+  }
+  return withServers(stores, async (systems) => {
+    const results = {}
+    for (const system of systems) results[system.system] = await measure(system)
+    return results
   })
 }
 
