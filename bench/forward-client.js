@@ -11,8 +11,6 @@ import { cpuSeconds, median, percentile, sleep } from './report.js'
 const { joinCluster } = await loadBuild(process.env.GYRE_BUILD, ['.'])
 
 const LARGE_BYTES = 1_000_000
-/** Number of bursts of concurrent requests. The median is reported. */
-const BURSTS = 7
 
 const body = Buffer.alloc(100)
 const large = Buffer.alloc(LARGE_BYTES)
@@ -80,14 +78,10 @@ const MEASUREMENTS = {
     }
   },
 
-  async bursts({ size }) {
-    const micros = []
-    for (let round = 0; round < BURSTS; round++) {
-      const before = cpuSeconds()
-      await Promise.all(Array.from({ length: size }, (_, i) => send(i)))
-      micros.push((1e6 * (cpuSeconds() - before)) / size)
-    }
-    return { burstCpuMicros: median(micros) }
+  async burst({ size }) {
+    const before = cpuSeconds()
+    await Promise.all(Array.from({ length: size }, (_, i) => send(i)))
+    return { burstCpuMicros: (1e6 * (cpuSeconds() - before)) / size }
   },
 
   /** Sends requests at a fixed rate, without waiting for earlier responses. */
@@ -106,15 +100,11 @@ const MEASUREMENTS = {
 
   /** Measures the CPU time in milliseconds per megabyte that is sent and echoed back. */
   async largeBodies({ count }) {
-    const rounds = []
-    for (let round = 0; round < 5; round++) {
-      const before = cpuSeconds()
-      for (let i = 0; i < count; i += 4) {
-        await Promise.all([0, 1, 2, 3].map((j) => sendLarge(i + j)))
-      }
-      rounds.push((1_000 * (cpuSeconds() - before)) / count / (LARGE_BYTES / 1e6))
+    const before = cpuSeconds()
+    for (let i = 0; i < count; i += 4) {
+      await Promise.all([0, 1, 2, 3].map((j) => sendLarge(i + j)))
     }
-    return { cpuMsPerMb: median(rounds) }
+    return { cpuMsPerMb: (1_000 * (cpuSeconds() - before)) / count / (LARGE_BYTES / 1e6) }
   },
 }
 

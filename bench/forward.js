@@ -36,6 +36,7 @@ const DEFAULT_SIZES = {
   concurrency: 128,
   /** The number of sequential requests in each round. */
   sequentialRequests: 5_000,
+  // For the next three sizes, 0 skips the trial.
   steadyRate: 30_000,
   burst: 10_000,
   largeRequests: 100,
@@ -60,13 +61,12 @@ export async function benchForward({ only = Object.keys(SYSTEMS), ...given } = {
     const clients = await Promise.all(
       names.map((name) => startSystem(name, buildOf(name), children)),
     )
-    const rounds = await measureRounds(clients, sizes)
-    const results = {}
-    for (const [i, name] of names.entries()) {
-      const others = await measureOnce(clients[i], name, sizes)
-      results[name] = { rounds: sizes.rounds, ...medians(rounds[i]), ...others }
+    const results = names.map(() => ({ rounds: sizes.rounds }))
+    for (const trial of trialsOf(sizes)) {
+      const values = await takeTurns(clients, names, trial)
+      values.forEach((own, i) => Object.assign(results[i], own))
     }
-    return results
+    return Object.fromEntries(names.map((name, i) => [name, results[i]]))
   } finally {
     const running = children.filter((child) => child.kill('SIGKILL'))
     await Promise.all(running.map((child) => once(child, 'exit')))
@@ -121,36 +121,40 @@ function measure(client, name, sizes) {
   return nextMessage(client)
 }
 
-/** Returns the latency and the throughput of each client in each round after the warm-up. */
-async function measureRounds(clients, sizes) {
-  const { warmUpRounds, rounds, seconds, concurrency, sequentialRequests } = sizes
-  const sequential = { count: sequentialRequests, seconds: 2 * seconds }
+/** Returns the trials in order. A trial with a `needs` field applies only to some systems. */
+function trialsOf(sizes) {
+  const { warmUpRounds, rounds, seconds, concurrency, burst, steadyRate, largeRequests } = sizes
+  const sequential = { count: sizes.sequentialRequests, seconds: 2 * seconds }
+  const fixedRate = { perSecond: steadyRate, seconds: rounds * seconds }
+  const largeBodies = { count: largeRequests }
+  const repeated = { warmUpRounds, rounds }
+  return [
+    { ...repeated, steps: { sequential, concurrent: { concurrency, seconds } } },
+    burst > 0 && { ...repeated, steps: { burst: { size: burst } } },
+    steadyRate > 0 && { warmUpRounds: 0, rounds: 1, needs: 'hasFixedRate', steps: { fixedRate } },
+    largeRequests > 0 && { ...repeated, needs: 'hasLargeBodies', steps: { largeBodies } },
+  ].filter(Boolean)
+}
+
+/** Runs a trial's steps on each client in each round. Returns the medians after the warm-up. */
+async function takeTurns(clients, names, { warmUpRounds, rounds, needs, steps }) {
   const results = clients.map(() => [])
   for (let round = -warmUpRounds; round < rounds; round++) {
     for (const [i, client] of clients.entries()) {
-      const latency = await measure(client, 'sequential', sequential)
-      const throughput = await measure(client, 'concurrent', { concurrency, seconds })
-      if (round >= 0) results[i].push({ ...latency, ...throughput })
+      const applies = needs === undefined || SYSTEMS[names[i]][needs]
+      const values = {}
+      for (const [name, sizes] of applies ? Object.entries(steps) : []) {
+        Object.assign(values, await measure(client, name, sizes))
+      }
+      if (round >= 0) results[i].push(values)
     }
   }
-  return results
+  return results.map(medians)
 }
 
 function medians(rounds) {
   const medianOf = (field) => [field, median(rounds.map((round) => round[field]))]
   return Object.fromEntries(Object.keys(rounds[0]).map(medianOf))
-}
-
-/** Runs the measurements that are not part of the rounds. A size of 0 skips a measurement. */
-async function measureOnce(client, name, { rounds, seconds, burst, steadyRate, largeRequests }) {
-  const { hasFixedRate, hasLargeBodies } = SYSTEMS[name]
-  const fixedRate = { perSecond: steadyRate, seconds: rounds * seconds }
-  const large = { count: largeRequests }
-  return {
-    ...(burst > 0 && (await measure(client, 'bursts', { size: burst }))),
-    ...(hasFixedRate && steadyRate > 0 && (await measure(client, 'fixedRate', fixedRate))),
-    ...(hasLargeBodies && largeRequests > 0 && (await measure(client, 'largeBodies', large))),
-  }
 }
 
 const LABELS = {

@@ -78,7 +78,7 @@ In the trials with kills and rolling restarts, every process
 appends unique values to random entities and reads them. A checker then compares all responses with the final state. A call is inconsistent
 if it returned stale data or a position that later changed. Calls that were in flight in a killed process have no response, but are
 still checked for duplicates. A killed process is replaced immediately, after the repair, or under a new id. The next kill follows when the
-replacement is ready and all backups are complete. A rolling restart waits only for readiness.
+replacement is ready and all backups are complete. A rolling restart waits only for readiness, and each store runs alone.
 
 The throughput trials increment counters, and each result is the median of 3 trials of one second after a warm-up. The memory store and the two redlock variants take turns, and each other system runs alone. The callers are divided among three processes, as in most services, or
 run in one process, which favours gyre because its batches are larger. Entities always use three members, and the memory store copies each write to a backup. With redlock, each call
@@ -137,7 +137,7 @@ one of its keys, and subtract \`takeAfterMs\`. The result can be negative, becau
     peers: ['moleculer', 'zeromq', '@grpc/grpc-js', 'nats'],
     method: `One process sends requests of 100 bytes to another process on loopback, which echoes them. Every system has its own
 pair of processes, and the systems take turns. In each round, a system sends up to 5,000 sequential requests, and then keeps 128 requests
-in flight for 0.4 seconds. Throughput and sequential latency are the medians of 15 rounds, which follow 4 rounds of warm-up.
+in flight for 0.4 seconds. Bursts and 1 MB bodies have rounds of their own. Each of these figures is the median of 15 rounds, which follow 4 rounds of warm-up. The fixed rate is measured once, for 6 seconds.
 
 The libraries do different amounts of work. gyre looks up the owner of a key in a ring in \`available\` mode and sends bytes. Moleculer
 picks any node that offers the service and sends JSON. ZeroMQ and gRPC send to a fixed address, and NATS sends everything through a
