@@ -70,7 +70,11 @@ t.test('the audit ends the delay of a task only after repeated crashes', async (
     const journals = { repair: async (...args: unknown[]) => repairs.push(args) }
     const data = JSON.stringify({ tasks: { work: [{ args: ['task-1'], crashes }] } })
     const table = { load: async () => ({ data }) }
-    const problem = await new TaskWorkload().findProblem(journals, table, () => 'linearizable')
+    const problem = await new TaskWorkload().findProblem(
+      journals as never,
+      table as never,
+      () => 'linearizable',
+    )
     t.equal(problem, 'the task task-1 of "ida" has not ended')
     return repairs
   }
