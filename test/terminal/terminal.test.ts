@@ -101,7 +101,7 @@ t.test('the process terminal writes, redraws and handles signals', async (t) => 
 
 t.test('a demo member is a child process that sends reports and can be stopped', async (t) => {
   const reports: string[] = []
-  const options = { id: 'x', seeds: ['127.0.0.1:1'], slots: 64, profile: 'local' as const }
+  const options = { id: 'x', seeds: [], slots: 64, profile: 'local' as const }
   const main = new URL('../../dist/lib/cli/main.js', import.meta.url)
   const hand = spawnMemberProcess(
     options,
@@ -117,7 +117,7 @@ t.test('a demo member is a child process that sends reports and can be stopped',
   t.equal(reports.at(-1), 'left')
   hand.leave()
   const other = spawnMemberProcess(
-    { ...options, seeds: [], observe: true },
+    { ...options, seeds: ['127.0.0.1:1'], observe: true },
     () => other.kill(),
     main,
   )
