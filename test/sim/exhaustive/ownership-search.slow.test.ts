@@ -22,11 +22,12 @@ for (const name of RINGS) {
     // The fault-free scenario needs more seeds, because a past bug that caused double ownership
     // appeared in only one run in twenty.
     const seeds = name === 'planned' ? rounds(100, 60) : rounds(16, 2)
-    const sweep = ['sim', 'sweep', name, '--seeds', `1..${seeds}`, '--jobs', '1', '--json']
+    // test/sim/scenarios/scenarios.slow.test.ts runs the first seed of every scenario.
+    const sweep = ['sim', 'sweep', name, '--seeds', `2..${seeds}`, '--jobs', '1', '--json']
     const args = ['dist/lib/cli/main.js', ...sweep]
     const { stdout } = await run(process.execPath, args, { maxBuffer: 1e8 })
     const { runs } = JSON.parse(stdout) as { runs: readonly { seed: number; verdict: string }[] }
-    t.equal(runs.length, seeds)
+    t.equal(runs.length, seeds - 1)
     for (const { seed, verdict } of runs) t.equal(verdict, 'pass', `seed ${seed}`)
   })
 }

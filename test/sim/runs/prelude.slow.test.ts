@@ -1,13 +1,6 @@
 import t from 'tap'
 import { ABSENT, FAULTY, LEFT } from '../../../lib/membership/core/index.js'
-import {
-  planOf,
-  PRELUDES,
-  readScenario,
-  run,
-  scenario,
-  shippedScenarios,
-} from '../../../sim/index.js'
+import { planOf, PRELUDES, readScenario, run, scenario } from '../../../sim/index.js'
 import { findInjectedBug } from '../../../sim/experiments/negative-controls.js'
 import { tokenOf, type Outcome } from '../../../sim/runs/outcome.js'
 import type { MeasuredWorld } from '../../../sim/runs/run-measurements.js'
@@ -91,14 +84,6 @@ t.test('--prelude ages the cluster of a scenario, and is rejected elsewhere', as
   ] as const
   for (const [name, prelude, message] of rejected) {
     t.match(await call(['run', name, '--prelude', prelude]), { code: 64, err: [message] })
-  }
-})
-
-t.test('the aged scenarios pass their checks and stay within their limits', async (t) => {
-  const aged = shippedScenarios().filter(({ plan }) => plan.prelude !== undefined)
-  t.ok(aged.length >= 4)
-  for (const one of aged) {
-    t.same(run(planOf(one, 1), 1, { expect: one.expect }).violations, [], one.name)
   }
 })
 
