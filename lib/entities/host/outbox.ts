@@ -295,7 +295,8 @@ export class Outbox {
     const ticket = this.tickets.get(message)
     if (ticket !== undefined) this.host.sequence.abandon(ticket)
     if (isChanged && !(await this.commitNow())) return
-    if (error.code !== 'CLOSED') {
+    // During the delivery, a repair may have cancelled the message, or the sender may have moved.
+    if (error.code !== 'CLOSED' && this.isWanted()) {
       const problem = `could not be delivered, and will be retried: ${errorMessage(error)}`
       this.host.counters.messagesRetried++
       this.report(message, error.code, problem)
