@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process'
-import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import type { Test } from 'tap'
@@ -14,12 +14,17 @@ export const bin = (name: string): string => join(process.cwd(), 'node_modules/.
 export const TSC = join(process.cwd(), 'node_modules/typescript-native/bin/tsc')
 export const TSC_6 = join(process.cwd(), 'node_modules/typescript/bin/tsc')
 
+/** A second call of `t.testdir()` would delete the projects that the test is still running. */
+const testFolders = new WeakMap<Test, string>()
+
 /**
- * Creates a project folder that contains the sample service and `files`, with gyre linked into
+ * Creates a new project folder that contains the sample service and `files`, with gyre linked into
  * node_modules.
  */
 export function project(t: Test, files: Readonly<Record<string, string>>): string {
-  const dir = t.testdir()
+  const parent = testFolders.get(t) ?? t.testdir()
+  testFolders.set(t, parent)
+  const dir = mkdtempSync(join(parent, 'project-'))
   mkdirSync(join(dir, 'node_modules'))
   symlinkSync(process.cwd(), join(dir, 'node_modules/gyre'))
   symlinkSync(join(process.cwd(), 'node_modules/@types'), join(dir, 'node_modules/@types'))
