@@ -148,6 +148,7 @@ export async function startBouncer(
   if (as.uid !== undefined)
     for (const path of [dir, file]) chownSync(path, as.uid, as.gid as number)
   const bouncer = spawn(BOUNCER, [file], { ...as, cwd: dir, stdio: 'ignore' })
+  await until(() => isReady(binaries() as string, port))
   return {
     port,
     stop() {

@@ -2,8 +2,8 @@ import { spawn, type ChildProcess } from 'node:child_process'
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import './children.js'
+import { until } from './until.js'
 
 const SERVER = '/usr/bin/redis-server'
 
@@ -45,7 +45,7 @@ export async function startRedis(port = 0, more: readonly string[] = []): Promis
   let server: ChildProcess
   const start = async (): Promise<void> => {
     server = spawn(SERVER, args, { stdio: 'ignore' })
-    for (let i = 0; i < 200 && !existsSync(path); i++) await sleep(25)
+    await until(() => existsSync(path))
   }
   const end = async (signal: NodeJS.Signals): Promise<void> => {
     const ended = new Promise((resolve) => void server.once('exit', resolve))

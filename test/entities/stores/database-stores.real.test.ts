@@ -267,7 +267,6 @@ t.test('postgresStore', { skip: noPostgres }, async (t) => {
     const bouncer = await startBouncer(Number(new URL(server.url).port), 'gyre')
     t.teardown(() => bouncer.stop())
     const pooled = connect(`postgres://gyre@127.0.0.1:${bouncer.port}/postgres`)
-    await until(() => succeeds(pooled.query('select 1')))
     await conforms(t, () =>
       postgresStore({ query: queryOf(pooled), table: 'public.pooled', timeoutMs }),
     )
