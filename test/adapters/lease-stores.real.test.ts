@@ -86,6 +86,9 @@ function recipe(document: string, mark: string): string {
  */
 const IMPORTS = /^import .*\n/gm
 
+/** The commands of a busy service, which keep a dead Redis connection from becoming idle. */
+const OTHER_TRAFFIC = `setInterval(() => evaluate('return 1', [], []).catch(() => {}), 200)`
+
 /**
  * A member process that runs the documented code for a database driver, and continuously writes
  * through the fencing guard.
@@ -111,6 +114,7 @@ cluster.on('fault', (error) => console.log(error.message))
 ${recipe('docs/guides/lease-stores.md', `from '${driver}'`)}
 const told = ({ reason }) => console.log('acquired:', reason)
 ring.settled().then(() => ring.on('acquire', told))
+${driver === 'pg' ? '' : OTHER_TRAFFIC}
 
 const [id, result, text] = [7, 'done', 'done']
 const writer = async () => {
