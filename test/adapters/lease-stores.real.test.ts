@@ -128,7 +128,7 @@ const write = await writer()
 for (;;) {
   const error = await ring.run('ann', write).then(() => {}, (error) => error)
   if (error?.code !== 'NOT_OWNER') console.log(error ? \`\${error.code} \${error.message}\` : 'written')
-  await new Promise((resolve) => setTimeout(resolve, 20))
+  await new Promise((resolve) => setTimeout(resolve, 100))
 }`
     const dir = project(t, { 'package.json': '{"type":"module"}', 'member.js': program })
     this.child = spawn(process.execPath, [join(dir, 'member.js')], {
