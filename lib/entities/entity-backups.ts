@@ -9,7 +9,7 @@ import {
   importFromFiles,
 } from './backups/index.js'
 import { LogBackups } from './logs/log-backups.js'
-import { isDestroyed } from './operations/entity-details.js'
+import { EntityImporter } from './operations/entity-importer.js'
 import { normalizeRecord } from './records/record-normalizer.js'
 import type { EntityType } from './entity-type.js'
 
@@ -60,13 +60,11 @@ export async function importEntities(
 /** Lets this member take part in exports and imports of a type, until the type's ring closes. */
 export function serveBackups(cluster: Cluster, type: EntityType): void {
   const { ring, table, definition, host } = type
-  const evict = (key: string): void => type.evict(key)
   new BackupService(cluster, {
     ring,
     table,
     stateVersion: definition.version,
-    logs: new LogBackups(host.pages, () => host.wallMs()),
-    isDestroyed,
-    evict,
+    logs: new LogBackups(host.pages),
+    importer: new EntityImporter(ring, host),
   }).start()
 }

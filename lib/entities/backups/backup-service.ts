@@ -1,14 +1,13 @@
-import { randomUUID } from 'node:crypto'
-import { badOption } from '../../base/error.js'
-import type { Cluster, ClusterRing, Route } from '../../index.js'
+import { type GyreError, badOption } from '../../base/error.js'
+import type { Cluster, ClusterRing, Route, RoutedRequest } from '../../index.js'
 import { type SavedEntity, isSavedEntity } from './backup-format.js'
 import { addOperations, operationsOf } from './operation-registry.js'
 import { OwnerScan, type ScanPosition, TIMEOUT_MS } from './owner-scan.js'
 import { type NamedPages, type SavedPage, isExtendedRecord } from './saved-pages.js'
 
 /**
- * How an imported entity is written. `create` and `overwrite` store its record without a wake time,
- * and `wake` adds the wake time if the record has not changed since.
+ * How an imported entity is written. `create` and `overwrite` store a record that has an alarm, messages
+ * or tasks without a wake time, and `wake` adds the wake time if the record has not changed since.
  */
 export type WriteMode = 'create' | 'overwrite' | 'wake'
 
@@ -48,18 +47,26 @@ interface PageResponse {
   readonly entity?: SavedEntity | undefined
 }
 
-/** The logs of one entity type. `stored` is the record in the store, and `data` the imported record. */
+/** The logs of one entity type. */
 export interface BackedUpLogs {
   readPages(key: string, range: NamedPages): Promise<SavedPage[]>
   writePages(key: string, range: NamedPages, pages: readonly SavedPage[]): Promise<void>
-  /** Gives the imported logs new ids, and returns both records. */
-  reserve(stored: string | undefined, data: string): { stored: string; data: string }
-  /** Returns the record that replaces `stored`, and that deletes the pages of its logs. */
-  merge(stored: string | undefined, data: string): string
-  /** Compares records without their pending deletions, and optionally without their pages. */
-  isSame(stored: string, data: string, comparesPages: boolean): boolean
-  /** Returns when the logs of a record next have work, or Infinity. */
-  wakeTimeOf(data: string): number
+}
+
+/** Commits the records of an import. */
+export interface Importer {
+  /** Resolves with whether the store now holds the record. `reload` fetches the row from its owner. */
+  write(
+    entity: SavedEntity,
+    mode: WriteMode,
+    reload: () => Promise<SavedEntity | undefined>,
+  ): Promise<boolean>
+  /** Serves the page request `reserve` on the owner. */
+  reserve(
+    entity: SavedEntity,
+    mode: WriteMode,
+    context: Omit<RoutedRequest, 'body'>,
+  ): Promise<SavedEntity | undefined>
 }
 
 interface Row extends Omit<SavedEntity, 'key'> {
@@ -72,17 +79,14 @@ interface BackedUpType {
   readonly stateVersion: number
   readonly table: {
     load(key: string): Promise<Row | undefined>
-    commit(key: string, etag: string | undefined, row?: Row & { wakeAt?: number }): Promise<boolean>
+    commit(key: string, etag: string | undefined): Promise<boolean>
     keys(page: {
       cursor?: string
       limit: number
     }): Promise<{ keys: readonly string[]; cursor?: string }>
   }
   readonly logs: BackedUpLogs
-  /** Returns whether a record only retains the receipts of a destroyed entity. */
-  readonly isDestroyed: (data: string) => boolean
-  /** Makes the next call to an entity load its row again. */
-  readonly evict: (key: string) => void
+  readonly importer: Importer
 }
 
 /** How far the rows of one owner have been read. */
@@ -99,15 +103,15 @@ interface Page extends Position {
 }
 
 const EXPORT_TOPIC = 'entities.export'
-const IMPORT_ROUTE = 'gyre:import'
 const PAGES_ROUTE = 'gyre:pages'
 const MODES: readonly unknown[] = ['create', 'overwrite', 'wake'] satisfies WriteMode[]
+/** It is short, because a request for a route that the owner lacks is retried until it times out. */
+const RELOAD_TIMEOUT_MS = 1_000
 const KEYS_PER_PAGE = 512
 const CONCURRENT_LOADS = 64
 /** The total length of the records in a page or an import batch, unless it has only one record. */
 export const MAX_BATCH_LENGTH: number = 512 * 1_024
 export const MAX_BATCH_ENTITIES = 256
-const MAX_WRITE_ATTEMPTS = 10
 
 /** @throws GyreError `BAD_OPTION` if the member has not registered the entity type */
 export function backupServiceOf(cluster: Cluster, type: string): BackupEndpoint {
@@ -121,14 +125,12 @@ export function backupServiceOf(cluster: Cluster, type: string): BackupEndpoint 
 export class BackupService implements BackupEndpoint {
   private readonly cluster: Cluster
   private readonly type: BackedUpType
-  private readonly imports: Route<readonly [SavedEntity, WriteMode], boolean>
   private readonly pageRequests: Route<PageRequest, PageResponse>
   private readonly scan: OwnerScan<Position, Page>
 
   constructor(cluster: Cluster, type: BackedUpType) {
     this.cluster = cluster
     this.type = type
-    this.imports = type.ring.route(IMPORT_ROUTE)
     this.pageRequests = type.ring.route(PAGES_ROUTE)
     this.scan = new OwnerScan(type.ring, EXPORT_TOPIC, this.readPage)
   }
@@ -136,8 +138,7 @@ export class BackupService implements BackupEndpoint {
   /** Serves requests until the type's ring closes. */
   start(): void {
     const options = { idempotent: true, reportErrors: false }
-    this.imports.handle(({ body }) => this.store(...body), options)
-    this.pageRequests.handle(({ body }) => this.servePages(body), options)
+    this.pageRequests.handle((request) => this.servePages(request.body, request), options)
     addOperations(this.cluster, this.type.ring, {
       describe: () => this.describe(),
       read: (request) => this.read(request),
@@ -171,23 +172,35 @@ export class BackupService implements BackupEndpoint {
     if (!(Array.isArray(entities) && entities.length <= MAX_BATCH_ENTITIES)) {
       throw badOption(`expected an array of at most ${MAX_BATCH_ENTITIES} entities`)
     }
+    for (const entity of entities) checkWrite(entity, mode)
     const writes = entities.map((entity) => {
-      checkWrite(entity, mode)
-      return [entity, mode] as const
+      return this.type.importer.write(entity, mode, () => this.reload(entity.key))
     })
-    const options = { timeoutMs: TIMEOUT_MS }
-    const stored = await Promise.all(
-      writes.map((one) => this.imports.forward(one[0].key, one, options)),
-    )
-    return { stored: stored.filter(Boolean).length }
+    // No write may still be retried once the import has reported its failure.
+    await Promise.allSettled(writes)
+    return { stored: (await Promise.all(writes)).filter(Boolean).length }
   }
 
   pages(request: PageRequest): Promise<PageResponse> {
     return this.pageRequests.forward(request.key, request, { timeoutMs: TIMEOUT_MS })
   }
 
-  private async servePages(request: PageRequest): Promise<PageResponse> {
-    const { logs } = this.type
+  /** Resolves with undefined if there is no row, or if the owner runs a release without logs. */
+  private async reload(key: string): Promise<SavedEntity | undefined> {
+    const options = { timeoutMs: RELOAD_TIMEOUT_MS }
+    try {
+      return (await this.pageRequests.forward(key, { action: 'reload', key }, options)).entity
+    } catch (error) {
+      if ((error as GyreError).code === 'NO_HANDLER') return undefined
+      throw error
+    }
+  }
+
+  private async servePages(
+    request: PageRequest,
+    context: Omit<RoutedRequest, 'body'>,
+  ): Promise<PageResponse> {
+    const { logs, importer } = this.type
     const { key } = request
     switch (request.action) {
       case 'read':
@@ -195,7 +208,8 @@ export class BackupService implements BackupEndpoint {
       case 'reload':
         return { entity: await this.load(key) }
       case 'reserve':
-        return { entity: await this.reserve({ key, data: request.data }, request.mode) }
+        checkWrite(request, request.mode)
+        return { entity: await importer.reserve(request, request.mode, context) }
       default:
         await logs.writePages(key, request.range, request.pages)
         return {}
@@ -237,67 +251,10 @@ export class BackupService implements BackupEndpoint {
     await table.commit(key, row?.etag)
     return row && { key, data: row.data, wakeAt: row.wakeAt }
   }
-
-  /** Resolves with whether the store now holds the record. Repeating a write has no effect. */
-  private async store(entity: SavedEntity, mode: WriteMode): Promise<boolean> {
-    const { logs } = this.type
-    checkWrite(entity, mode)
-    let isStored = false
-    await this.update(entity.key, (row) => {
-      const isSame = row !== undefined && logs.isSame(row.data, entity.data, mode === 'overwrite')
-      isStored = isSame || (mode !== 'wake' && !this.isKept(row, mode))
-      if (!isStored || (isSame && mode !== 'wake')) return undefined
-      const data = isSame ? row.data : logs.merge(row?.data, entity.data)
-      // The logs need not wait for the last pass if nothing else can wake with them.
-      const mayWake = mode === 'wake' || entity.wakeAt === undefined
-      const wakeAt = mayWake ? earliest(entity.wakeAt, logs.wakeTimeOf(data)) : undefined
-      return isSame && (wakeAt ?? row.wakeAt) === row.wakeAt ? undefined : { data, wakeAt }
-    })
-    return isStored
-  }
-
-  private async reserve(entity: SavedEntity, mode: WriteMode): Promise<SavedEntity | undefined> {
-    const { logs } = this.type
-    const { key } = entity
-    checkWrite(entity, mode)
-    let reserved: SavedEntity | undefined
-    await this.update(key, (row) => {
-      if (this.isKept(row, mode)) return (reserved = undefined)
-      const { stored, data } = logs.reserve(row?.data, entity.data)
-      reserved = { key, data }
-      return { data: stored, wakeAt: earliest(row?.wakeAt, logs.wakeTimeOf(stored)) }
-    })
-    return reserved
-  }
-
-  private isKept(row: Row | undefined, mode: WriteMode): boolean {
-    return mode === 'create' && row !== undefined && !this.type.isDestroyed(row.data)
-  }
-
-  /** Replaces a row with the result of `change`, unless that is undefined. */
-  private async update(
-    key: string,
-    change: (row: Row | undefined) => Omit<Row, 'etag'> | undefined,
-  ): Promise<void> {
-    const { table, evict } = this.type
-    for (let attempt = 0; attempt < MAX_WRITE_ATTEMPTS; attempt++) {
-      const row = await table.load(key)
-      const next = change(row)
-      if (next === undefined) return
-      const { data, wakeAt } = next
-      const isStored = await table.commit(key, row?.etag, { etag: randomUUID(), data, wakeAt })
-      evict(key)
-      if (isStored) return
-    }
-    throw new Error(`the entity ${JSON.stringify(key)} keeps changing; stop the calls to it`)
-  }
 }
 
-function earliest(time: number | undefined, other: number): number | undefined {
-  return other < (time ?? Infinity) ? other : time
-}
-
-function checkWrite(entity: unknown, mode: unknown): void {
+/** @throws GyreError `BAD_OPTION` */
+export function checkWrite(entity: unknown, mode: unknown): void {
   if (isSavedEntity(entity) && MODES.includes(mode)) return
   throw badOption('expected an entity with a key and data, and the mode create, overwrite or wake')
 }

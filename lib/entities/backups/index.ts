@@ -1,12 +1,16 @@
 // Export and import of entities, and the parts that they share with the other operations on entities.
 // `gyre/entities` runs a `BackupService` for each entity type. The functions that read and write the
 // files call the service directly, or through the admin server.
+export type { SavedEntity } from './backup-format.js'
 export {
   type BackedUpLogs,
   type BackupEndpoint,
   BackupService,
+  type Importer,
   MAX_BATCH_LENGTH,
+  type WriteMode,
   backupServiceOf,
+  checkWrite,
 } from './backup-service.js'
 export {
   type BackupOptions,

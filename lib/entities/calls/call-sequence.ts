@@ -12,6 +12,18 @@ export function randomId(): string {
   return Buffer.from(crypto.getRandomValues(new Uint8Array(9))).toString('base64url')
 }
 
+/** No random id starts with this character. */
+const TRANSIENT_MARK = '.'
+
+/** Returns the id of a caller whose calls are never stored, so that no backup can bring them back. */
+export function transientCallerId(): string {
+  return `${TRANSIENT_MARK}${randomId().slice(1)}`
+}
+
+export function isTransientCaller(id: string): boolean {
+  return id.startsWith(TRANSIENT_MARK)
+}
+
 /** An element of a circular list of unfinished calls, in ascending order of `seq`. */
 class Link {
   readonly seq: number
@@ -40,7 +52,7 @@ class Link {
  * numbers to discard receipts, so a record needs only one short entry per sequence.
  */
 export class CallSequence {
-  readonly id: string = randomId()
+  readonly id: string
   private readonly all = new Link(0)
   private readonly byTarget = new Map<string, Link>()
   private count = 0
@@ -48,6 +60,10 @@ export class CallSequence {
   /** The `count` from which the summary must be updated. */
   private summaryOutdatedAt = 0
   private attemptsUntilSummary = 0
+
+  constructor(id: string = transientCallerId()) {
+    this.id = id
+  }
 
   /** Numbers a new call to `target`. */
   take(target: string): Ticket {
@@ -148,7 +164,7 @@ class SequenceTicket implements Ticket {
  * removed from the stored record.
  */
 export class DurableSequence {
-  private current = new CallSequence()
+  private current = new CallSequence(randomId())
 
   take(target: string): Ticket {
     return this.current.take(target)
@@ -159,6 +175,6 @@ export class DurableSequence {
    * so later calls use a new sequence.
    */
   abandon(ticket: Ticket): void {
-    if (ticket.caller === this.current.id) this.current = new CallSequence()
+    if (ticket.caller === this.current.id) this.current = new CallSequence(randomId())
   }
 }

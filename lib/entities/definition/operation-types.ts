@@ -113,14 +113,19 @@ export interface EntityError {
  * - `cancel` removes its `target`, which is `'alarm'`, `'tasks'`, `'messages'` or the id of one
  *   message. The callbacks of cancelled tasks do not run.
  * - `replace` stores a new `state`, and keeps the logs. With a codec, you can pass the state's text as
- *   `encodedState` instead.
+ *   `encodedState` instead. If the state comes from `inspect`, also pass its `version`, so that
+ *   `migrate` still converts it. The default is the version of the running code.
  * - `delete` removes the state, the logs, the alarm, the tasks and the undelivered messages.
  */
 export type EntityRepair<State = unknown> =
   | { readonly action: 'retry' | 'delete' }
   | { readonly action: 'cancel'; readonly target: string }
-  | { readonly action: 'replace'; readonly state: State }
-  | { readonly action: 'replace'; readonly encodedState: string }
+  | { readonly action: 'replace'; readonly state: State; readonly version?: number | undefined }
+  | {
+      readonly action: 'replace'
+      readonly encodedState: string
+      readonly version?: number | undefined
+    }
 
 /** The result of `Entities.repair`. */
 export interface EntityRepairResult {

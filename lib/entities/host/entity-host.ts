@@ -162,7 +162,7 @@ export class EntityHost implements LaneHost {
       storeResponded,
       mayBeDue: deps.mayBeDue,
       maxAlarms: definition.maxAlarms,
-      wake: (key) => this.runJob(key, undefined),
+      wake: (key) => this.wake(key),
       storeOperations: () => this.storeOperations,
       failed: (topic, error) => this.reporter.retrying(topic, error),
     })
@@ -203,24 +203,7 @@ export class EntityHost implements LaneHost {
 
   /** Runs the handler of a socket's event. The socket's own run keeps the slot on this member. */
   serveEvent(call: Call, event: SocketEvent, own: SlotContext): Promise<Outcome> {
-    if (!own.check()) return Promise.resolve({ retry: 'the entity has moved' })
-    const endsAt = this.now() + call.leftMs
-    return new Promise((resolve) => {
-      this.enqueue({
-        call,
-        own,
-        endsAt,
-        isWake: false,
-        event,
-        rewrite: undefined,
-        trace: undefined,
-        outcome: '',
-        resolve: (outcome) => {
-          this.measure(call, endsAt)
-          resolve(outcome)
-        },
-      })
-    })
+    return this.serveInRun(call, own, event, undefined)
   }
 
   /** Runs a call that a task on this member makes to its own entity. */
@@ -240,11 +223,18 @@ export class EntityHost implements LaneHost {
 
   /**
    * Replaces the record of an entity in one commit, without running any of the user's code. A running
-   * turn is rolled back and repeated afterwards. Resolves with an empty string on success, and with a
-   * failure if `rewrite` throws.
+   * turn is rolled back and repeated afterwards. Resolves with a failure if the rewrite throws. A caller
+   * that is already a run of the ring passes `own`, because a handoff would reject a second run.
    */
-  rewrite(key: string, rewrite: Rewrite): Promise<Outcome> {
-    return this.runJob(key, rewrite)
+  rewrite(key: string, rewrite: Rewrite, own?: SlotContext): Promise<Outcome> {
+    const call = { ...WAKE_CALL, method: rewrite.kind, key, leftMs: this.definition.timeoutMs }
+    if (own !== undefined) return this.serveInRun(call, own, undefined, rewrite)
+    return new Promise((settle) => this.admit(call, { settle }, false, rewrite))
+  }
+
+  /** Returns whether an entity has a turn, a commit or a delivery in flight. */
+  isBusy(key: string): boolean {
+    return this.activations.get(this.ring.slotOf(key), key)?.lane !== undefined
   }
 
   /** Returns the number of undelivered messages of the active entities, and when the oldest was sent. */
@@ -351,10 +341,35 @@ export class EntityHost implements LaneHost {
     return this.now() - (this.acquiredAt[slot] ?? this.openedAt)
   }
 
-  /** Wakes or rewrites an entity. */
-  private runJob(key: string, rewrite: Rewrite | undefined): Promise<Outcome> {
+  private wake(key: string): Promise<Outcome> {
     const call = { ...WAKE_CALL, key, leftMs: this.definition.timeoutMs }
-    return new Promise((settle) => this.admit(call, { settle }, rewrite === undefined, rewrite))
+    return new Promise((settle) => this.admit(call, { settle }, true))
+  }
+
+  private serveInRun(
+    call: Call,
+    own: SlotContext,
+    event: SocketEvent | undefined,
+    rewrite: Rewrite | undefined,
+  ): Promise<Outcome> {
+    if (!own.check()) return Promise.resolve({ retry: 'the entity has moved' })
+    const endsAt = this.now() + call.leftMs
+    return new Promise((resolve) => {
+      this.enqueue({
+        call,
+        own,
+        endsAt,
+        isWake: false,
+        event,
+        rewrite,
+        trace: undefined,
+        outcome: '',
+        resolve: (outcome) => {
+          if (rewrite === undefined) this.measure(call, endsAt)
+          resolve(outcome)
+        },
+      })
+    })
   }
 
   /** Runs the call as a run of the ring, so that a handoff waits for the call's commit. */
@@ -402,7 +417,8 @@ export class EntityHost implements LaneHost {
     let activation = activations.get(slot, job.call.key)
     if (activation === undefined) {
       activation = new EntityActivation(job.call.key, slot)
-      if (!activations.add(activation)) {
+      // The lane of an import ends with its commit, so it can do without a place in a full table.
+      if (!activations.add(activation) && job.rewrite?.kind !== 'import') {
         return job.resolve({
           retry: `all ${activations.size} active entities are busy (maxActive)`,
         })

@@ -22,7 +22,7 @@ import { parseRecord } from '../records/record-parser.js'
 import type { EntityRow } from '../stores/entity-store.js'
 import { AlarmAttempt, kindOf } from './alarm-attempt.js'
 import type { Interruptible } from './handoff-guard.js'
-import type { CachedEntity, Job, Lane, LaneHost, Rewrite, Waiter } from './lane-host.js'
+import type { CachedEntity, Job, Lane, LaneHost, Rewrite, Rewritten, Waiter } from './lane-host.js'
 import { Outbox } from './outbox.js'
 import { SocketOutput, type SocketRegistry } from './socket-registry.js'
 import { runStoreOperation } from './store-operation.js'
@@ -72,6 +72,8 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
   private alarm: AlarmAttempt | undefined
   /** Whether a turn has awaited something, so that later calls may have had to wait for it. */
   private hasWaited = false
+  /** The import that is being committed. It shares its commit with no turn. */
+  private imported: Rewritten | undefined
   private isOver = false
 
   constructor(host: LaneHost, entity: CachedEntity) {
@@ -162,6 +164,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
   /** Starts the job at the head of the queue. Returns false if the job must wait. */
   private startNext(job: Job): boolean {
     if (job.rewrite !== undefined) return this.rewrite(job, job.rewrite)
+    if (this.imported !== undefined) return false
     const record = this.record ?? this.open()
     if (record === undefined || (this.entity.soloTurns && !this.isSettled)) return false
     if (record.logs !== undefined && this.isWritingPages && isBacklogged(record.logs)) return false
@@ -410,11 +413,11 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     }
   }
 
-  /** A repair goes first, and must not wait for a turn that may be stuck. */
+  /** Rewrites go first, in their own order, and must not wait for a turn that may be stuck. */
   private addRewrite(job: Job): void {
-    this.queue.unshift(job)
+    this.queue.splice(this.queue.findLastIndex((one) => one.rewrite !== undefined) + 1, 0, job)
     if (this.running !== undefined)
-      return this.running.turn.interrupt('the entity is being repaired')
+      return this.running.turn.interrupt('the entity is being repaired or imported')
     this.withdrawAlarm()
     this.resume()
   }
@@ -430,19 +433,40 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
       return false
     }
     this.queue.shift()
+    let result: Rewritten
     try {
-      this.record = rewrite(entity.row ?? undefined)
+      result = rewrite.apply(entity.row ?? undefined)
     } catch (error) {
-      job.resolve(failureOf(error))
+      result = { outcome: failureOf(error) }
+    }
+    if (result.record === undefined) {
+      this.discard()
+      job.resolve(result.outcome)
       return true
     }
     const resolve = (outcome: Outcome): void => {
       if (outcome === '') host.forgetFailures(entity.key)
       job.resolve(outcome)
     }
-    this.isDirty = true
-    this.release({ outcome: '', resolve }, this.record)
+    this.record = result.record
+    this.isDirty = result.isDirty === true
+    if (rewrite.kind === 'import') this.imported = result
+    this.release({ ...job, outcome: result.outcome, resolve }, this.record)
     return true
+  }
+
+  /** Stops the work that a committed import has replaced. */
+  private finishImport({ isHeld }: Rewritten, { tasks }: EntityRecord): void {
+    const { host, entity } = this
+    host.tasks.confirmed(entity.key, isHeld ? undefined : tasks)
+    if (isHeld) {
+      // A wake or a task of the replaced record would start the imported work too early.
+      host.wakes.cancel(entity.key)
+      this.interrupt('the entity is being imported')
+    }
+    for (const waiter of this.committing.splice(0)) waiter.resolve(waiter.outcome)
+    this.discard()
+    this.storeFinished()
   }
 
   private removeExpired(record: EntityRecord): boolean {
@@ -492,6 +516,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
       host.statistics.stored(entity.key, entity.row?.data.length ?? 0)
       entity.soloTurns &&= Math.max(0, entity.soloTurns - this.committing.filter(isJob).length)
       this.reporter.committed(entity, row !== undefined)
+      if (this.imported !== undefined) return this.finishImport(this.imported, record)
       if (alarm !== undefined && this.alarm === undefined) host.wakes.expect(entity.key, alarm.at)
       host.tasks.confirmed(entity.key, tasks)
       for (const waiter of this.committing.splice(0)) waiter.resolve(waiter.outcome)
@@ -510,9 +535,12 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
   }
 
   private encode(record: EntityRecord): EntityRow | null {
-    this.removeExpired(record)
+    const { imported } = this
+    // An owner of an earlier release completes an import only if the record still equals the file's.
+    if (!imported?.isHeld) this.removeExpired(record)
     limitOutcomes(record)
-    return rowOf(record, this.host.newEtag())
+    const row = rowOf(record, this.host.newEtag())
+    return row !== null && imported?.isHeld ? { etag: row.etag, data: row.data } : row
   }
 
   /** Fails the call whose changes the store will never accept. A shared commit is first split up. */
@@ -535,7 +563,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
 
   /** Discards the working copy and the cached row. */
   private discard(): void {
-    this.entity.row = this.record = undefined
+    this.entity.row = this.record = this.imported = undefined
     this.isDirty = false
     this.outbox?.abandon()
     this.keeper?.abandon()

@@ -23,8 +23,24 @@ export interface Waiter {
   readonly resolve: (outcome: Outcome) => void
 }
 
-/** Computes the record that replaces a stored row. It must not change anything else. */
-export type Rewrite = (row: EntityRow | undefined) => EntityRecord
+/** A change of a record that runs none of the user's code. */
+export interface Rewrite {
+  /** An import leaves the entity's alarm, messages and pages to the next poll, which paces them. */
+  readonly kind: 'repair' | 'import'
+  /** Computes the record that replaces a stored row. */
+  readonly apply: (row: EntityRow | undefined) => Rewritten
+}
+
+export interface Rewritten {
+  /** An empty string means that the entity has changed, so that its failures are forgotten. */
+  readonly outcome: Outcome
+  /** Without a record, the outcome needs no commit. */
+  readonly record?: EntityRecord
+  /** Whether the record is written. Otherwise the commit only verifies the row. */
+  readonly isDirty?: boolean
+  /** Whether the row is stored without a wake time, so that its work waits for the end of an import. */
+  readonly isHeld?: boolean
+}
 
 /** A call that has been admitted on the owner. */
 export interface Job extends Waiter {
@@ -35,7 +51,7 @@ export interface Job extends Waiter {
   readonly isWake: boolean
   /** The event of a WebSocket, if the job runs the handler of one. */
   readonly event?: SocketEvent | undefined
-  /** The repair, if the job replaces the record instead of running a method. */
+  /** The repair or import, if the job replaces the record instead of running a method. */
   readonly rewrite?: Rewrite | undefined
   readonly trace?: TurnTrace | undefined
 }

@@ -120,6 +120,13 @@ export class WakeScheduler {
     this.alarms.forget(key)
   }
 
+  /** Cancels the timer of an entity whose work must wait until a poll lists the entity again. */
+  cancel(key: string): void {
+    this.timers.get(key)?.cancel()
+    this.timers.delete(key)
+    if (this.waking.has(key)) this.waking.set(key, false)
+  }
+
   close(): void {
     this.isPollOverdue = false
     this.stopPolling()

@@ -12,8 +12,9 @@ import { currentTurn } from '../host/turn.js'
 import type { EntityRow } from '../stores/entity-store.js'
 import { describeRow } from './entity-details.js'
 import { KeyListing } from './key-listing.js'
-import { OwnerRequests, type OwnerResponse } from './owner-requests.js'
-import { type Repair, applyRepair, prepareRepair } from './repair.js'
+import { type AttemptInfo, OwnerRequests, type OwnerResponse } from './owner-requests.js'
+import { EDITED, commitEdit, responseTo } from './record-edit.js'
+import { type Repair, editOf, prepareRepair } from './repair.js'
 
 interface InspectRequest {
   readonly key: string
@@ -83,26 +84,14 @@ export class EntityOperations {
   }
 
   private readonly repairOnOwner = async (
-    { key, repair }: RepairRequest,
+    { key, repair, startedAt, isRepeated }: RepairRequest & Partial<AttemptInfo>,
     by: string,
   ): Promise<OwnerResponse<EntityRepairResult>> => {
-    const { host, ring } = this
-    let changed = true
-    const rewriting = host.rewrite(key, (row) => {
-      const record = applyRepair(repair, row, host.wallMs())
-      changed = record !== undefined
-      // Throwing leaves the row as it is.
-      if (record === undefined) throw new Error('there is nothing to change')
-      return record
-    })
+    const commit = commitEdit(this.host, key, { ...editOf(repair), startedAt, isRepeated })
     // The commit can still succeed after the request has timed out.
-    void rewriting.then((outcome) => outcome === '' && this.logRepair(key, repair, by))
-    const outcome = await limitStoreTime(ring, rewriting).catch((error: Error) => {
-      return { retry: error.message, mayHaveRun: true }
-    })
-    // The next repair must load the row again, because an operator may edit the database first.
-    if (!changed || typeof outcome !== 'string') host.evict(key)
-    return changed && typeof outcome !== 'string' ? outcome : { result: { changed } }
+    void commit.then((outcome) => outcome === EDITED.changed && this.logRepair(key, repair, by))
+    const response = await responseTo(this.ring, commit)
+    return 'result' in response ? { result: { changed: response.result } } : response
   }
 
   private logRepair(key: string, repair: Repair, by: string): void {

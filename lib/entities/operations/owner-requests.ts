@@ -3,7 +3,7 @@ import { GyreError } from '../../base/error.js'
 import type { ClusterRing } from '../../index.js'
 import { TIMEOUT_MS, unsupportedBy } from '../backups/index.js'
 import type { Retry } from '../calls/call.js'
-import { type Failure, errorOf } from '../calls/failure.js'
+import { type Failure, failureOf } from '../calls/failure.js'
 
 const INITIAL_DELAY_MS = 10
 const MAX_DELAY_MS = 250
@@ -12,8 +12,59 @@ const MAX_UNSUPPORTED_ATTEMPTS = 8
 
 export type OwnerResponse<Result> = { readonly result: Result } | Retry | Failure
 
+/** What an owner must know about an attempt in order to apply its request at most once. */
+export interface AttemptInfo {
+  /** See `Call.startedAt`. */
+  readonly startedAt: number
+  /** Whether an earlier attempt may have run, or may still run. */
+  readonly isRepeated: boolean
+}
+
 /** Handles a request on the member that the requester believes to own the key. */
-type Handler<Request, Result> = (request: Request, from: string) => Promise<OwnerResponse<Result>>
+type Handler<Request, Result> = (
+  request: Request & Partial<AttemptInfo>,
+  from: string,
+) => Promise<OwnerResponse<Result>>
+
+/**
+ * Repeats an attempt for up to `TIMEOUT_MS`, until the owner responds with a result or a failure.
+ * `problem` starts the message of an error, and is told whether an attempt may have had an effect.
+ * @throws GyreError `DEADLINE`, `CLOSED`, or the failure of the owner
+ */
+export async function retryOnOwner<Result>(
+  ring: ClusterRing,
+  problem: (mayHaveRun: boolean) => string,
+  attempt: (info: AttemptInfo, timeoutMs: number) => Promise<OwnerResponse<Result>>,
+): Promise<Result> {
+  const { clock } = ring.peers
+  const backoff = new Backoff(INITIAL_DELAY_MS, MAX_DELAY_MS)
+  const endsAt = clock.now() + TIMEOUT_MS
+  let [startedAt, isRepeated] = [clock.wallMs(), false]
+  let reason: string | undefined
+  const fail = ({
+    code = 'HANDLER_FAILED',
+    message,
+  }: Pick<Failure, 'code' | 'message'>): GyreError => {
+    return new GyreError(code as GyreError['code'], `${problem(isRepeated)}: ${message}`)
+  }
+  const unanswered = ({ code, message }: GyreError): Retry | Failure => {
+    isRepeated = true
+    // The timeout of the last attempt must not hide the reason why earlier attempts have failed.
+    return code === 'DEADLINE' ? { retry: reason ?? message } : { name: 'GyreError', code, message }
+  }
+  while (!ring.closed) {
+    const timeoutMs = Math.max(1, Math.ceil(endsAt - clock.now()))
+    const response = await attempt({ startedAt, isRepeated }, timeoutMs).catch(unanswered)
+    if ('result' in response) return response.result
+    if (!('retry' in response)) throw fail(response)
+    isRepeated ||= response.mayHaveRun === true
+    startedAt = response.startedAt ?? startedAt
+    reason = response.retry
+    if (clock.now() + MAX_DELAY_MS >= endsAt) throw fail({ code: 'DEADLINE', message: reason })
+    await new Promise<void>((resolve) => void clock.after(backoff.next(), resolve))
+  }
+  throw fail({ code: 'CLOSED', message: 'this member has closed the entity type' })
+}
 
 /**
  * Sends requests about one entity to the owner of its key, and retries them for `TIMEOUT_MS`. They
@@ -23,7 +74,6 @@ export class OwnerRequests<Request extends { readonly key: string }, Result> {
   private readonly ring: ClusterRing
   private readonly topic: string
   private readonly handler: Handler<Request, Result>
-  private isClosed = false
 
   /** Serves the requests of other members until the ring closes. */
   constructor(ring: ClusterRing, topic: string, handler: Handler<Request, Result>) {
@@ -31,53 +81,31 @@ export class OwnerRequests<Request extends { readonly key: string }, Result> {
     this.topic = topic
     this.handler = handler
     const stopServing = ring.peers.handle(topic, (body, from) => this.serve(body, from))
-    ring.once('closed', () => {
-      this.isClosed = true
-      stopServing()
-    })
+    ring.once('closed', stopServing)
   }
 
-  /**
-   * `problem` starts the message of an error, and is told whether an attempt may have had an effect.
-   * @throws GyreError `DEADLINE`, `CLOSED`, `NO_HANDLER`, or the failure of the handler
-   */
-  async send(request: Request, problem: (mayHaveRun: boolean) => string): Promise<Result> {
-    const { clock } = this.ring.peers
-    const body = Buffer.from(JSON.stringify(request))
-    const backoff = new Backoff(INITIAL_DELAY_MS, MAX_DELAY_MS)
-    const endsAt = clock.now() + TIMEOUT_MS
-    let [mayHaveRun, unsupported] = [false, 0]
-    let reason: string | undefined
-    const fail = ({ code, message }: Pick<GyreError, 'code' | 'message'>): GyreError => {
-      return new GyreError(code, `${problem(mayHaveRun)}: ${message}`)
-    }
-    while (!this.isClosed) {
+  /** @throws GyreError `NO_HANDLER`, or the errors of `retryOnOwner` */
+  send(request: Request, problem: (mayHaveRun: boolean) => string): Promise<Result> {
+    let unsupported = 0
+    return retryOnOwner(this.ring, problem, (info, timeoutMs) => {
       const owner = this.ring.owner(request.key)?.member.id
-      const response = await this.attempt(owner, body, endsAt).catch((error: GyreError): Retry => {
-        // The timeout of the last attempt must not hide the reason why earlier attempts have failed.
-        const retry = (error.code === 'DEADLINE' && reason) || error.message
-        if (error.code !== 'NO_HANDLER') return { retry, mayHaveRun: true }
-        if (++unsupported < MAX_UNSUPPORTED_ATTEMPTS) return { retry }
-        throw fail(unsupportedBy(owner as string))
+      const body = Buffer.from(JSON.stringify({ ...request, ...info }))
+      return this.attempt(owner, body, timeoutMs).catch((error: GyreError) => {
+        if (error.code === 'DEADLINE') throw error
+        if (error.code !== 'NO_HANDLER') return { retry: error.message, mayHaveRun: true }
+        if (++unsupported < MAX_UNSUPPORTED_ATTEMPTS) return { retry: error.message }
+        return failureOf(unsupportedBy(owner as string))
       })
-      if ('result' in response) return response.result
-      if (!('retry' in response)) throw fail(errorOf(response) as GyreError)
-      mayHaveRun ||= response.mayHaveRun === true
-      reason = response.retry
-      if (clock.now() + MAX_DELAY_MS >= endsAt) throw fail({ code: 'DEADLINE', message: reason })
-      await new Promise<void>((resolve) => void clock.after(backoff.next(), resolve))
-    }
-    throw fail({ code: 'CLOSED', message: 'this member has closed the entity type' })
+    })
   }
 
   private async attempt(
     owner: string | undefined,
     body: Uint8Array,
-    endsAt: number,
+    timeoutMs: number,
   ): Promise<OwnerResponse<Result>> {
     const { peers, name } = this.ring
     if (owner === undefined) return { retry: `no member hosts the type "${name}"` }
-    const timeoutMs = Math.max(1, Math.ceil(endsAt - peers.clock.now()))
     const response = await (owner === peers.self.id
       ? this.serve(body, owner)
       : peers.request(owner, this.topic, body, { timeoutMs }))

@@ -1,32 +1,37 @@
 import { GyreError, badOption, errorMessage } from '../../base/error.js'
 import { checkOption, checkOptionNames, formatValue } from '../../base/option-validation.js'
-import { type Call, isString } from '../calls/call.js'
+import { isString } from '../calls/call.js'
 import { randomId } from '../calls/call-sequence.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
 import type { EntityRepair } from '../definition/operation-types.js'
-import { dropped, mapLogs, withRechecks } from '../logs/log-changes.js'
-import { type EntityRecord, emptyRecord } from '../records/entity-record.js'
-import { addReceipt, findOutcome } from '../records/receipts.js'
-import { parseRecord, salvageLogs } from '../records/record-parser.js'
+import { dropped, mapLogs } from '../logs/log-changes.js'
+import type { EntityRecord } from '../records/entity-record.js'
 import { mapTasks } from '../records/stored-tasks.js'
 import { CODEC_MARK } from '../records/value-codec.js'
-import type { EntityRow } from '../stores/entity-store.js'
 import { MESSAGE_ID, isEmpty, messageId } from './entity-details.js'
+import { EDITED, type Edit } from './record-edit.js'
 
 type Change =
   | { readonly action: 'retry' | 'delete' }
   | { readonly action: 'cancel'; readonly target: string }
-  | { readonly action: 'replace'; readonly state: string; readonly version: number }
+  | {
+      readonly action: 'replace'
+      readonly state: string
+      readonly version: number
+      /** Otherwise `version` is that of the requester's code. Earlier releases omit this field. */
+      readonly isVersionGiven?: boolean
+    }
 
 /** A validated repair. All attempts of one repair have the same `id`. */
 export type Repair = Change & { readonly id: string }
 
+export const REPAIR_PREFIX = 'repair:'
 const TARGETS = ['alarm', 'tasks', 'messages']
 
 const FIELDS = {
   retry: {},
   cancel: { target: true },
-  replace: { state: true, encodedState: true },
+  replace: { state: true, encodedState: true, version: true },
   delete: {},
 }
 
@@ -38,10 +43,12 @@ export function prepareRepair(definition: EntityDefinition, request: EntityRepai
   const context = `${definition.name}.repair`
   checkOption(`${context}: action`, { choices: Object.keys(FIELDS) }, request?.action)
   checkOptionNames({ action: true, ...FIELDS[request.action] }, request, context)
-  const id = `repair:${randomId()}`
+  const id = `${REPAIR_PREFIX}${randomId()}`
   if (request.action === 'replace') {
-    const state = definition.codec.encode(stateOf(definition, request), 'repair', 'state')
-    return { id, action: 'replace', state, version: definition.version }
+    const { version = definition.version } = request
+    checkOption(`${context}: version`, { range: [1, definition.version], whole: true }, version)
+    const state = encodeState(definition, request, version)
+    return { id, action: 'replace', state, version, isVersionGiven: request.version !== undefined }
   }
   if (request.action !== 'cancel') return { id, action: request.action }
   const { target } = request
@@ -51,50 +58,44 @@ export function prepareRepair(definition: EntityDefinition, request: EntityRepai
   throw badOption(`${context}: target: expected ${expected}, got ${formatValue(target)}`)
 }
 
-function stateOf({ name, codec }: EntityDefinition, request: object): unknown {
+function encodeState(
+  { name, codec, version: current }: EntityDefinition,
+  request: object,
+  version: number,
+): string {
   const { state, encodedState } = request as Record<string, unknown>
-  if (state !== undefined && encodedState === undefined) return state
+  if (state !== undefined && encodedState === undefined)
+    return codec.encode(state, 'repair', 'state')
   if (state !== undefined || !isString(encodedState)) {
     throw badOption(`${name}.repair: expected either state, or encodedState as a string`)
   }
+  const text = `${CODEC_MARK}${encodedState}`
+  codec.checkSize(text, 'repair', 'state')
+  let decoded: unknown
   try {
-    const decoded = codec.decode(`${CODEC_MARK}${encodedState}`)
-    if (decoded !== undefined) return decoded
-    throw new Error('the codec returned undefined')
+    decoded = codec.decode(text)
+    if (decoded === undefined) throw new Error('the codec returned undefined')
   } catch (cause) {
     const problem = `${name}.repair: encodedState cannot be decoded: ${errorMessage(cause)}`
     throw new GyreError('BAD_VALUE', problem, { cause })
   }
+  // The codec may no longer be able to write the state of an earlier version.
+  return version < current ? text : codec.encode(decoded, 'repair', 'state')
 }
 
-/**
- * Returns the repaired record, or undefined if there is nothing to change. The record includes a
- * receipt for the repair, so a repeated attempt cannot undo the calls that have run in between.
- * @throws GyreError `BAD_VALUE` if the repair requires a readable record
- */
-export function applyRepair(
-  repair: Repair,
-  row: EntityRow | undefined,
-  wallMs: number,
-): EntityRecord | undefined {
-  const stored = row === undefined ? emptyRecord() : readRecord(repair, row)
-  const record = stored ?? { ...emptyRecord(), logs: salvageLogs((row as EntityRow).data) }
-  record.logs &&= mapLogs(record.logs, (log) => withRechecks(log, wallMs))
-  const call = { caller: repair.id, seq: 0, step: '', floor: 0, flags: 0, startedAt: 0 } as Call
-  if (findOutcome(record, call) !== undefined) return record
-  if (!change(record, repair, wallMs) && stored !== undefined) return undefined
-  addReceipt(record, call, '', wallMs)
-  return record
-}
-
-/** Returns undefined if the record is unreadable, and the repair discards it. */
-function readRecord({ action }: Repair, row: EntityRow): EntityRecord | undefined {
-  try {
-    return parseRecord(row.data)
-  } catch (error) {
-    if (action === 'replace' || action === 'delete') return undefined
-    const problem = `the stored record cannot be read: ${errorMessage(error)}`
-    throw new GyreError('BAD_VALUE', `${problem}; replace the state, or delete the entity`)
+/** The edit throws `BAD_VALUE` if the record is unreadable, unless the repair discards the record. */
+export function editOf(repair: Repair): Edit {
+  const { id, action } = repair
+  return {
+    kind: 'repair',
+    id,
+    change({ record, damage }, wallMs) {
+      if (damage !== undefined && action !== 'replace' && action !== 'delete') {
+        const problem = `the stored record cannot be read: ${damage.message}`
+        throw new GyreError('BAD_VALUE', `${problem}; replace the state, or delete the entity`)
+      }
+      return change(record, repair, wallMs) || damage ? EDITED.changed : EDITED.skipped
+    },
   }
 }
 
@@ -120,10 +121,13 @@ function change(record: EntityRecord, repair: Change, wallMs: number): boolean {
         record.alarm !== alarm || record.tasks !== tasks || record.outbox.length < outbox.length
       )
     }
-    case 'replace':
+    case 'replace': {
+      // A state that has been read and passed back unedited still needs its migration.
+      const isUnmigrated = record.state === repair.state && record.version < repair.version
+      if (repair.isVersionGiven || !isUnmigrated) record.version = repair.version
       record.state = repair.state
-      record.version = repair.version
       return true
+    }
     case 'delete': {
       const existed = !isEmpty(record)
       record.logs &&= mapLogs(record.logs, dropped)

@@ -88,7 +88,8 @@ export class ValueCodec {
     throw new GyreError('BAD_VALUE', `${problem}; set the same codec option on every member`)
   }
 
-  private checkSize(text: string, method: string, name: string): void {
+  /** @throws GyreError `MESSAGE_TOO_LARGE` */
+  checkSize(text: string, method: string, name: string): void {
     // A UTF-16 code unit takes at most three bytes in UTF-8.
     if (3 * text.length <= MAX_VALUE_BYTES) return
     const bytes = Buffer.byteLength(text)

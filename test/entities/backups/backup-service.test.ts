@@ -78,10 +78,14 @@ t.test('an import keeps existing entities, and repeating it has no effect', asyn
     rows.set('destroyed', { etag: 'e', data: '{"format":1,"version":1,"receipts":[]}' })
     rows.set('unreadable', { etag: 'e', data: '{"format":3}' })
     const entities = ['key-0', 'new', 'destroyed', 'unreadable'].map((key) => {
-      return { key, data: record('saved'), wakeAt: 2 ** 50 }
+      return {
+        key,
+        data: record('saved').replace('[],', `[],"alarm":{"at":${2 ** 50}},`),
+        wakeAt: 2 ** 50,
+      }
     })
     const describe = () =>
-      entities.map(({ key, data }) => [rows.get(key)?.data === data, rows.get(key)?.wakeAt])
+      entities.map(({ key }) => [rows.get(key)?.data.includes('saved'), rows.get(key)?.wakeAt])
     t.same(await service.write({ entities, mode: 'create' }), { stored: 2 })
     t.same(
       describe(),
@@ -99,8 +103,11 @@ t.test('an import keeps existing entities, and repeating it has no effect', asyn
 
     let changes = 0
     store.before = () => rows.set('hot', { etag: `${changes++}`, data: record('hot') })
-    const hot = service.write({ entities: [{ key: 'hot', data: '{}' }], mode: 'overwrite' })
-    await t.rejects(hot, /"hot" keeps changing/)
+    const hot = service.write({
+      entities: [{ key: 'hot', data: record('cold') }],
+      mode: 'overwrite',
+    })
+    await t.rejects(hot, /cannot import carts\("hot"\): another member has changed/)
     for (const bad of [{}, { entities: [{ key: 'a' }], mode: 'create' }, { entities, mode: 'x' }]) {
       await t.rejects(service.write(bad as never), { code: 'BAD_OPTION' })
     }

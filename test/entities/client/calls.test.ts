@@ -262,9 +262,9 @@ t.test('active entities are bounded, and are evicted when they are idle', async 
     let loads = 0
     members.intercept.load = (real) => (loads++, real())
     const type = openTypes(members.clusters[0]).get('lists')!
-    type.evict('a')
+    type.host.evict('a')
     t.same([await lists.get('a').read(), await lists.get('a').read(), loads], [['a'], ['a'], 1])
-    type.evict('a')
+    type.host.evict('a')
     t.same([await lists.get('a').read(), loads], [['a'], 2])
   })
 })

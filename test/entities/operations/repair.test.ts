@@ -1,11 +1,18 @@
 import t from 'tap'
 import { describeRow } from '../../../lib/entities/operations/entity-details.js'
-import { applyRepair } from '../../../lib/entities/operations/repair.js'
+import { applyEdit } from '../../../lib/entities/operations/record-edit.js'
+import { type Repair, editOf } from '../../../lib/entities/operations/repair.js'
 import { rowOf } from '../../../lib/entities/records/entity-record.js'
 
 const NOW = 1_000_000
 const rowWith = (members: object): { etag: string; data: string } => {
   return { etag: 'e', data: JSON.stringify({ format: 1, version: 1, receipts: [], ...members }) }
+}
+
+/** Returns the record that the first attempt of a repair writes, if it writes one. */
+function applyRepair(repair: Repair, row: ReturnType<typeof rowWith>, wallMs: number) {
+  const { record, isDirty } = applyEdit({ ...editOf(repair), isRepeated: false }, row, wallMs)
+  return isDirty ? record : undefined
 }
 
 t.test('a retry brings forward only an alarm that has failed', async (t) => {

@@ -156,7 +156,7 @@ t.test('a broadcast waits for its commit, and clients reconnect if the commit fa
 
   let failures = 2
   control.hook = (operation) => (failures-- > 0 ? Promise.reject(new Error('down')) : operation())
-  openTypes(members[0].cluster).get('rooms')!.evict('a')
+  openTypes(members[0].cluster).get('rooms')!.host.evict('a')
   t.same((await connect('a')).heard, ['history:uncertain'], 'a turn that has not run is retried')
 })
 

@@ -1,0 +1,142 @@
+import type { ClusterRing, Route, RoutedRequest, SlotContext } from '../../index.js'
+import { type Importer, type SavedEntity, type WriteMode, checkWrite } from '../backups/index.js'
+import { type Outcome, entityName } from '../calls/call.js'
+import { transientCallerId } from '../calls/call-sequence.js'
+import type { EntityHost } from '../host/entity-host.js'
+import { awaitStoreOperation } from '../host/store-operation.js'
+import { reserveLogs } from '../logs/log-backups.js'
+import { rowOf } from '../records/entity-record.js'
+import { parseRecord } from '../records/record-parser.js'
+import { applyImport, hasSameContents, isKept } from './import-changes.js'
+import { type AttemptInfo, type OwnerResponse, retryOnOwner } from './owner-requests.js'
+import { EDITED, type Edit, applyEdit, commitEdit, responseTo } from './record-edit.js'
+
+const IMPORT_ROUTE = 'gyre:import'
+
+/** Earlier releases neither send nor read the identity, and their response is a boolean. */
+type ImportRequest = readonly [
+  entity: SavedEntity,
+  mode: WriteMode,
+  identity?: AttemptInfo & { readonly id: string },
+]
+type ImportResponse = OwnerResponse<boolean> | boolean
+type Context = Omit<RoutedRequest, 'body'>
+
+/** Sends imported records to their owners, which commit them as they commit repairs. */
+export class EntityImporter implements Importer {
+  private readonly ring: ClusterRing
+  private readonly host: EntityHost
+  private readonly route: Route<ImportRequest, ImportResponse>
+  private readonly idPrefix = transientCallerId()
+  private writes = 0
+
+  /** Serves the requests of other members until the ring closes. */
+  constructor(ring: ClusterRing, host: EntityHost) {
+    this.ring = ring
+    this.host = host
+    this.route = ring.route(IMPORT_ROUTE)
+    const options = { idempotent: true, reportErrors: false }
+    this.route.handle((request) => this.serve(request.body, request), options)
+  }
+
+  write(
+    entity: SavedEntity,
+    mode: WriteMode,
+    reload: () => Promise<SavedEntity | undefined>,
+  ): Promise<boolean> {
+    const { key } = entity
+    const id = `${this.idPrefix}${(++this.writes).toString(36)}`
+    return retryOnOwner(this.ring, this.problemOf(key), async (info, timeoutMs) => {
+      const send = (saved: SavedEntity): Promise<ImportResponse> => {
+        return this.route.forward(key, [saved, mode, { id, ...info }], { timeoutMs })
+      }
+      let response = await send(entity)
+      if (response === false) {
+        // An owner of an earlier release also compares the receipts, to which an import has added one.
+        const stored = await reload()
+        if (stored && isSame(stored, entity))
+          response = await send({ ...entity, data: stored.data })
+      }
+      return typeof response === 'boolean' ? { result: response } : response
+    })
+  }
+
+  /** A reservation needs no receipt, because a repetition only schedules the deletion of unused ids. */
+  async reserve(
+    { key, data }: SavedEntity,
+    mode: WriteMode,
+    context: Context,
+  ): Promise<SavedEntity | undefined> {
+    let reserved: SavedEntity | undefined
+    await this.commitUnidentified(key, context, (draft, wallMs) => {
+      reserved = undefined
+      if (isKept(draft, mode)) return EDITED.skipped
+      const imported = parseRecord(data)
+      reserveLogs(draft.record, imported, wallMs)
+      reserved = { key, data: rowOf(imported, '')?.data ?? data }
+      return EDITED.changed
+    })
+    return reserved
+  }
+
+  private async serve(
+    [entity, mode, identity]: ImportRequest,
+    context: Context,
+  ): Promise<ImportResponse> {
+    checkWrite(entity, mode)
+    const { key, data } = entity
+    const change: Edit['change'] = (draft, now) => applyImport(draft, parseRecord(data), mode, now)
+    if (identity === undefined) return this.commitUnidentified(key, context, change)
+    // The route also repeats requests, of which the requester learns only from this response.
+    const isRepeated = identity.isRepeated || context.attempt !== 1
+    const { id, startedAt } = identity
+    const edit: Edit = { kind: 'import', id, startedAt, isRepeated, change }
+    const response = await responseTo(this.ring, this.commit(key, edit, context.own))
+    return isRepeated && 'retry' in response ? { ...response, mayHaveRun: true } : response
+  }
+
+  /** Retries on behalf of a requester that expects only a final response. */
+  private commitUnidentified(
+    key: string,
+    context: Context,
+    change: Edit['change'],
+  ): Promise<boolean> {
+    return retryOnOwner(this.ring, this.problemOf(key), () => {
+      context.signal.throwIfAborted()
+      return responseTo(this.ring, this.commit(key, { kind: 'import', change }, context.own))
+    })
+  }
+
+  private async commit(key: string, edit: Edit, own: SlotContext): Promise<Outcome> {
+    const { host } = this
+    // If the preview fails, the lane meets the same failure, and reports it.
+    const preview = host.isBusy(key) ? await this.preview(key, edit).catch(() => {}) : undefined
+    const outcome = preview ?? (await commitEdit(host, key, edit, own))
+    // A large import would otherwise displace the active entities.
+    host.evict(key)
+    return outcome
+  }
+
+  /** Resolves with the outcome if the edit writes nothing, and so need not roll back a running turn. */
+  private async preview(key: string, edit: Edit): Promise<Outcome | undefined> {
+    const { host } = this
+    const row = await awaitStoreOperation(host, () => host.table.load(key))
+    const { outcome, isDirty } = applyEdit(edit, row, host.wallMs())
+    if (isDirty) return undefined
+    // The comparison rejects if this member's copy is no longer authoritative.
+    await awaitStoreOperation(host, () => host.table.commit(key, row?.etag))
+    return outcome
+  }
+
+  private problemOf(key: string): () => string {
+    return () => `cannot import ${entityName(this.ring.name, key)}`
+  }
+}
+
+function isSame(stored: SavedEntity, imported: SavedEntity): boolean {
+  try {
+    return hasSameContents(parseRecord(stored.data), parseRecord(imported.data))
+  } catch {
+    return false
+  }
+}
