@@ -12,21 +12,25 @@ export function scanJson(text: string, visit: (character: string, index: number)
   }
 }
 
-/** Counts the arrays and objects in JSON text, which does not have to be complete or valid. */
+/** Counts the arrays, objects and separators in JSON text, which does not have to be complete or valid. */
 export function measureJson(text: string): {
   readonly containers: number
   readonly maxDepth: number
   readonly unclosed: number
+  readonly commas: number
+  readonly colons: number
 } {
-  let [containers, maxDepth, unclosed] = [0, 0, 0]
+  let [containers, maxDepth, unclosed, commas, colons] = [0, 0, 0, 0, 0]
   scanJson(text, (character) => {
     if (character === '}' || character === ']') unclosed--
+    else if (character === ',') commas++
+    else if (character === ':') colons++
     else if (character === '{' || character === '[') {
       containers++
       maxDepth = Math.max(maxDepth, ++unclosed)
     }
   })
-  return { containers, maxDepth, unclosed }
+  return { containers, maxDepth, unclosed, commas, colons }
 }
 
 /** Returns the name and the text of each member of a valid JSON object, including duplicates. */

@@ -1,7 +1,9 @@
+import { isUtf8 } from 'node:buffer'
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { readFileSync, statSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import { GyreError, OptionError, describeSystemError } from '../base/error.js'
+import { parseStrictJson } from '../base/strict-json.js'
 import { decodeTextFile, permissiveMode } from '../base/text-file.js'
 import type { Cluster, OwnTraitsChange } from '../index.js'
 import { runOperation } from '../entities/backups/index.js'
@@ -94,9 +96,11 @@ export function actionNamed(name: string): Action | undefined {
 
 /** Parses a request body. The action validates its fields. */
 function jsonOf<T>(body: Uint8Array): T {
+  if (!isUtf8(body)) throw new GyreError('BAD_OPTION', 'the request body is not valid UTF-8')
   try {
-    return Object(JSON.parse(String(body)))
-  } catch {
+    return Object(parseStrictJson(String(body)))
+  } catch (error) {
+    if (error instanceof GyreError) throw error
     throw new GyreError('BAD_OPTION', 'expected a JSON object as the request body')
   }
 }
@@ -175,10 +179,13 @@ export class OperatorActions {
 async function bodyOf(request: IncomingMessage): Promise<Uint8Array | undefined> {
   const parts: Buffer[] = []
   let length = 0
-  for await (const part of request as AsyncIterable<Buffer>) {
+  for await (const part of request.iterator({ destroyOnReturn: false })) {
     length += part.length
-    if (length > MAX_BODY_BYTES) return undefined
+    if (length > MAX_BODY_BYTES) break
     parts.push(part)
   }
-  return Buffer.concat(parts)
+  if (length <= MAX_BODY_BYTES) return Buffer.concat(parts)
+  // The rest is discarded, because the next request on this connection would otherwise wait behind it.
+  request.resume()
+  return undefined
 }

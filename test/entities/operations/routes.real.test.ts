@@ -1,3 +1,5 @@
+import { once } from 'node:events'
+import { connect } from 'node:net'
 import t from 'tap'
 import { observe } from '../../../lib/observe/index.js'
 import { SharedStore, register } from '../../support/accounts.js'
@@ -11,6 +13,28 @@ async function request(url: string, body?: unknown, token = TOKEN): Promise<[num
   const response = await fetch(url, { ...post, headers: { authorization: `Bearer ${token}` } })
   return [response.status, await (response.ok ? response.json() : response.text())]
 }
+
+t.test('a body is rejected with its cause, and its connection stays usable', async (t) => {
+  const [member] = await cluster(t, 1)
+  await register([member], ['carts'], {})
+  const { port } = new URL((await startAdminServer(t, member, t.testdir())).url)
+  const socket = connect(Number(port), '127.0.0.1')
+  t.teardown(() => socket.destroy())
+  for (const [state, response] of [
+    [`"${'x'.repeat(9e6)}"`, / 413 /],
+    [`[${'{},'.repeat(7e5)}{}]`, / 400 .*more than 600000 values/s],
+    ['['.repeat(1e5), / 400 .*nested too deeply/s],
+    ['"Zoë"', / 400 .*not valid UTF-8/s],
+    ['1', / 200 /],
+  ] as const) {
+    const body = `{"type":"carts","key":"ann","action":"replace","state":${state}}`
+    const headers = `host: localhost\r\nauthorization: Bearer ${TOKEN}\r\ncontent-length: ${body.length}`
+    socket.write(`POST /entities/repair HTTP/1.1\r\n${headers}\r\n\r\n${body}`, 'latin1')
+    let text = ''
+    while (!text.endsWith('0\r\n\r\n')) text += (await once(socket, 'data'))[0]
+    t.match(text, response)
+  }
+})
 
 t.test('any member serves the entity routes, and only with the admin token', async (t) => {
   const folder = t.testdir()
