@@ -9,19 +9,26 @@ interface FileBytes extends ArrayLike<number> {
   toString(encoding: 'utf8' | 'utf16le'): string
 }
 
+/** A file without a byte order mark is treated as UTF-16 if either of its first two bytes is zero. */
+export function encodingOf({
+  0: first,
+  1: second,
+}: ArrayLike<number>): 'utf-8' | 'utf-16le' | 'utf-16be' {
+  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return 'utf-16be'
+  return (first === 0xff && second === 0xfe) || (first !== 0 && second === 0) ? 'utf-16le' : 'utf-8'
+}
+
 /**
- * Decodes a text file that is saved as UTF-8 or UTF-16, with or without a byte order mark. A file
- * without a byte order mark is treated as UTF-16 if either of its first two bytes is zero. Invalid
- * bytes are replaced with U+FFFD.
+ * Decodes a text file that is saved as UTF-8 or UTF-16, with or without a byte order mark. Invalid
+ * bytes are replaced with U+FFFD, because they are harmless in a comment.
  */
 export function decodeTextFile(bytes: FileBytes): string {
-  const [first, second] = [bytes[0], bytes[1]]
-  const isBigEndian = (first === 0xfe && second === 0xff) || (first === 0 && second !== 0)
-  const isLittleEndian = (first === 0xff && second === 0xfe) || (first !== 0 && second === 0)
+  const encoding = encodingOf(bytes)
   const pairs = bytes.subarray(0, bytes.length & ~1)
-  const text = isBigEndian
-    ? pairs.swap16().toString('utf16le')
-    : bytes.toString(isLittleEndian ? 'utf16le' : 'utf8')
+  const text =
+    encoding === 'utf-16be'
+      ? pairs.swap16().toString('utf16le')
+      : bytes.toString(encoding === 'utf-16le' ? 'utf16le' : 'utf8')
   // Strip the byte order mark. Also convert lone carriage returns to newlines, because some editors
   // use them as line endings.
   return text.replace(/^\ufeff/, '').replace(/\r(?!\n)/g, '\n')

@@ -1,5 +1,4 @@
-import { isUtf8 } from 'node:buffer'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { errorMessage, describeSystemError } from '../../base/error.js'
 import { jsonLine, printable } from '../../base/printable.js'
 import type { ClusterStatus, MemberStatus, RingStatus } from '../../cluster/index.js'
@@ -7,7 +6,7 @@ import { leaveText } from '../../membership/core/index.js'
 import { SigningIdentity } from '../../network/encryption/index.js'
 import {
   parse,
-  readText,
+  readExactText,
   table,
   UsageError,
   type Flags,
@@ -312,10 +311,7 @@ function readSavedState(
   file: string,
   id: string,
 ): readonly (readonly [string, string | Uint8Array])[] {
-  const content = readText(file)
-  if (content.includes('\ufffd') && !isUtf8(readFileSync(file))) {
-    throw new UsageError(`${file}: the file is not valid UTF-8; save it as UTF-8`)
-  }
+  const content = readExactText(file)
   let all: Readonly<Record<string, Readonly<Record<string, { text?: string; base64?: string }>>>>
   try {
     all = Object(JSON.parse(content))

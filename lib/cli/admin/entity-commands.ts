@@ -1,5 +1,4 @@
-import { errorMessage } from '../../base/error.js'
-import { hasRoundedInteger } from '../../base/json-scanner.js'
+import { GyreError } from '../../base/error.js'
 import { didYouMean } from '../../base/option-validation.js'
 import { jsonLine, printable } from '../../base/printable.js'
 import { type BackupEndpoint, exportToFile, importFromFiles } from '../../entities/backups/index.js'
@@ -10,7 +9,7 @@ import {
   type KeyPage,
   normalizeRecord,
 } from '../../entities/index.js'
-import { type Terminal, UsageError, parse, readText } from '../../terminal/index.js'
+import { type Terminal, UsageError, parse } from '../../terminal/index.js'
 import {
   type AdminClient,
   CONNECTION_FLAGS,
@@ -18,6 +17,7 @@ import {
   connectToAdmin,
 } from './admin-client.js'
 import { entityLines, entityName } from './entity-view.js'
+import { isUnedited, readReplacement } from './state-file.js'
 
 export const ENTITIES_HELP: string = `gyre entities — list, inspect, repair, export or import the entities of a running cluster
 
@@ -25,7 +25,7 @@ export const ENTITIES_HELP: string = `gyre entities — list, inspect, repair, e
   gyre entities show TYPE KEY            Show the errors, alarm, tasks, outbox and state of an entity.
   gyre entities retry TYPE KEY           Retry a failed alarm, delayed tasks and undelivered messages now.
   gyre entities cancel TYPE KEY TARGET   Cancel the "alarm", all "tasks", all "messages", or one message by id.
-  gyre entities replace TYPE KEY FILE    Replace the state with the JSON value in a file.
+  gyre entities replace TYPE KEY FILE    Replace the state. FILE is the edited output of 'show --json', or a bare state.
   gyre entities delete TYPE KEY          Delete the state, the alarm, the tasks and the undelivered messages.
   gyre entities export TYPE FILE         Write all entities of a type to a file.
   gyre entities import FILE...           Import files into the stores of their entity types. Import
@@ -133,9 +133,14 @@ async function list(
   return cursor === undefined ? 0 : 1
 }
 
+function inspect(admin: AdminClient, type: string, key: string): Promise<EntityDetails> {
+  return admin.get(
+    `entities/inspect?${new URLSearchParams({ type, key })}`,
+  ) as Promise<EntityDetails>
+}
+
 async function show({ admin, print }: Context, [type, key]: readonly string[]): Promise<number> {
-  const query = new URLSearchParams({ type, key })
-  const details = (await admin.get(`entities/inspect?${query}`)) as EntityDetails
+  const details = await inspect(admin, type, key)
   print(details, entityLines(details, Date.now()))
   return details.exists ? 0 : 1
 }
@@ -152,12 +157,32 @@ function cancel(context: Context, args: readonly string[]): Promise<void> {
   return repair(context, args, { action: 'cancel', target }, done, `has no ${what}`)
 }
 
-function replace(context: Context, args: readonly string[]): Promise<void> {
-  const file = args[2]
-  const state = context.flags.encoded
-    ? { encodedState: readText(file).replace(/\r?\n$/, '') }
-    : { state: readState(file) }
-  return repair(context, args, { action: 'replace', ...state }, 'replaced the state of')
+async function replace(context: Context, args: readonly string[]): Promise<void> {
+  const { admin, flags, terminal, print } = context
+  const [type, key, file] = args
+  const stored = await inspect(admin, type, key)
+  const replacement = readReplacement(file, flags.encoded === true, stored)
+  if (isUnedited(replacement, stored)) {
+    const line = `nothing changed, because ${entityName(stored)} already has this state`
+    return print({ type, key, action: 'replace', changed: false }, [line])
+  }
+  const { version = stored.ownerVersion } = replacement
+  const send = (fields: object): Promise<void> => {
+    const change = { action: 'replace', ...replacement, ...fields } as EntityRepair
+    return repair(context, args, change, 'replaced the state of')
+  }
+  await send({ version }).catch(async (error: GyreError) => {
+    if (error.code !== 'BAD_OPTION') throw error
+    // An earlier release rejects the field, and stores every state under the version of its own code.
+    const { stateVersion } = await endpointOf(admin, type).describe()
+    if (stateVersion === version) return send({ version: undefined })
+    if (stateVersion < version) throw error
+    throw new GyreError(error.code, `${error.message}; the member may run an older release of gyre`)
+  })
+  if (replacement.version !== undefined || version === 1) return
+  terminal.err(
+    `warning: the file gives no version, so its state was stored as version ${version}, without migration`,
+  )
 }
 
 function remove(context: Context, args: readonly string[]): Promise<void> {
@@ -177,27 +202,6 @@ async function repair(
   const name = entityName({ type, key })
   const line = changed ? `${done} ${name}` : `nothing changed, because ${name} ${unchanged}`
   print({ type, key, action: change.action, changed }, [line])
-}
-
-/** @throws UsageError */
-function readState(file: string): unknown {
-  const text = readText(file)
-  let state: unknown
-  try {
-    state = JSON.parse(text, (_, value) => {
-      // The request would otherwise contain null instead.
-      if (value === Infinity || value === -Infinity) throw new Error('a number is too large')
-      return value
-    })
-    if (hasRoundedInteger(text))
-      throw new Error('JavaScript would round an integer; write it as a string')
-  } catch (error) {
-    throw new UsageError(`${file}: expected the state as JSON: ${errorMessage(error)}`)
-  }
-  if (!['ownerVersion', 'lastErrors'].every((name) => name in Object(state))) return state
-  throw new UsageError(
-    `${file}: expected only the state, got the whole output of 'gyre entities show'; extract it with 'jq .state'`,
-  )
 }
 
 async function exportType(

@@ -27,7 +27,7 @@ async function start(t: Test, options: EntityOptions<Types> = {}) {
     )
     return `${code} ${[...terminal.lines, ...terminal.errors].join('\n')}`
   }
-  const file = (name: string, content: string): string => {
+  const file = (name: string, content: string | Buffer): string => {
     writeFileSync(join(folder, name), content)
     return join(folder, name)
   }
@@ -90,7 +90,10 @@ t.test('a stuck entity is found, shown and repaired', async (t) => {
     [['replace', 'carts', 'ann', file('cut', '{')], /^64 .*cut: expected the state as JSON/],
     [['replace', 'carts', 'ann', file('huge', '[-1e999]')], /^64 .*a number is too large/],
     [['replace', 'carts', 'ann', file('id', '[9007199254740993]')], /^64 .*would round an integer/],
-    [['replace', 'carts', 'ann', file('all', json.slice(2))], /^64 .*expected only the state/],
+    [
+      ['replace', 'carts', 'ann', file('all', json.slice(2))],
+      /^0 nothing changed, .* already has this state/,
+    ],
     [
       ['replace', 'carts', 'ann', file('big', `"${'x'.repeat(2 ** 20)}"`)],
       /^1 .*MESSAGE_TOO_LARGE/,
@@ -150,6 +153,52 @@ t.test('the state of a type with a codec is shown and replaced as text', async (
   await gyre(['replace', 'carts', 'ann', file('state', 'v1:{"items":["milk"]}\n'), '--encoded'])
   t.same(await carts.get('ann').list(), ['milk'])
 })
+
+const WRAPPING_CODEC = {
+  stringify: (value: unknown) => JSON.stringify({ json: value }),
+  parse: (text: string) => JSON.parse(text).json,
+}
+const migrate = ({ items }: { items: string[] }): unknown => ({ items: [...items, 'migrated'] })
+
+for (const codec of [undefined, WRAPPING_CODEC]) {
+  t.test(
+    `an old state is still migrated after show and replace${codec ? ', with a codec' : ''}`,
+    async (t) => {
+      const { carts, rows, gyre, file } = await start(t, { version: 2, migrate, codec })
+      const state = { items: ['Zoë'] }
+      const contents = codec ? { encoded: codec.stringify(state) } : { state }
+      const row = {
+        etag: 'e',
+        data: JSON.stringify({ format: 1, version: 1, receipts: [], ...contents }),
+      }
+      rows.set('ann', row)
+      const replace = (content: string | Buffer): Promise<string> => {
+        return gyre(['replace', 'carts', 'ann', file('ann.json', content)])
+      }
+      const shown = (await gyre(['show', 'carts', 'ann', '--json'])).slice(2)
+      t.match(await replace(shown), /^0 nothing changed/)
+      t.match(
+        await replace(JSON.stringify(state)),
+        /^64 .*has version 1 while the code has version 2/,
+      )
+      t.match(await replace(Buffer.from(shown, 'latin1')), /^64 .*not valid UTF-8/)
+      t.match(
+        await replace(shown.replace('"version":1', '"version":3')),
+        /^64 .*from 1 to 2, got 3/,
+      )
+      t.equal(rows.get('ann'), row)
+
+      await carts.repair('ann', { action: 'replace', state })
+      t.same(await carts.get('ann').list(), ['Zoë', 'migrated'], 'code can omit the version')
+      await carts.repair('ann', { action: 'replace', state, version: 2 })
+      t.same(await carts.get('ann').list(), ['Zoë'])
+      t.match(await replace(shown.replace('Zoë', 'Chloë')), /^0 replaced[^\n]*$/)
+      await carts.get('ann').add('tea')
+      t.same(await carts.get('ann').list(), ['Chloë', 'migrated', 'tea'])
+      t.match(await replace('{"items":[]}'), /^0 replaced.*\nwarning: .*stored as version 2/)
+    },
+  )
+}
 
 t.test('an admin server without the entity routes is reported as an older release', async (t) => {
   const server = createServer((_, response) => response.writeHead(404).end('not found'))
