@@ -151,6 +151,7 @@ export class InboundDispatcher implements DriverListener {
     if (member.isSelf && hasJumped) disseminator.advanceRun(member.incarnation)
     const wasLive = before !== undefined && isLiveMember(before)
     if (isLiveMember(member) && !wasLive) disseminator.joined(member.id)
+    if (isLiveMember(member) !== wasLive) this.deps.joiner.forgetContact(member.endpoint)
     if (from === ABSENT) this.deps.met()
     this.deps.ringListFetcher.follow(member.id)
     if (!isLiveMember(member)) messenger.disconnect(member.id, member.state === 'left')

@@ -55,7 +55,8 @@ export class RingListFetcher {
     this.stopped = true
   }
 
-  private lacks(id: string): boolean {
+  /** Returns whether a live member's ring list is missing or outdated. */
+  lacks(id: string): boolean {
     const { roster, lists } = this.deps
     return !this.stopped && roster.isLive(id) && lists.lacks(id)
   }

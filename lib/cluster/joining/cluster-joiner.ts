@@ -27,6 +27,15 @@ const MAX_QUICK_RETRIES = 120
 /** The shortest time between two searches that an adapter has requested. */
 const CONTACT_INTERVAL_MS = 2_000
 
+/** An address that has neither accepted nor refused a connection, or a lookup without an answer. */
+interface SilentSeed {
+  readonly name: string
+  /** Whether the seed is part of a fixed list, which may name hosts that do not exist. */
+  readonly isFixed: boolean
+  /** Whether an attempt to connect has finished. */
+  readonly wasTried: boolean
+}
+
 interface ClusterJoinerDeps {
   readonly discovery: Discovery
   /**
@@ -62,10 +71,12 @@ export class ClusterJoiner {
   isFirstSeed = false
   /** A seed from the latest attempt that is on another host, if there is such a seed. */
   remoteSeed: Endpoint | undefined
+  /** When this member last started to search for peers. */
+  aloneSince: number = Infinity
   private readonly deps: ClusterJoinerDeps
   private readonly backoff = new Backoff(RETRY_DELAY_MS, MAX_RETRY_DELAY_MS)
-  /** The seeds that refused the connection in the latest attempt. */
-  private readonly closedSeeds = new Set<Endpoint>()
+  /** The outcome of the latest finished sync with each current seed. */
+  private readonly contacts = new Map<Endpoint, 'accepted' | 'closed' | 'failed'>()
   private areSeedsClosed = false
   private quickRetries = 0
   private nextContactAt = -Infinity
@@ -111,7 +122,7 @@ export class ClusterJoiner {
     const { table, self } = this.deps.driver.node
     this.withdraw ??=
       this.deps.discovery.announce?.(table.endpoint(self), table.id(self)) ?? (() => {})
-    const { endpoints, failures } = await this.deps.discovery.find()
+    const { endpoints, failures } = await this.findSeeds()
     for (const failure of failures) this.deps.notifier.fault(failure)
     const seeds = this.withoutSelf(endpoints)
     this.remoteSeed = seeds.find((seed) => !this.isOnThisHost(seed))
@@ -122,10 +133,10 @@ export class ClusterJoiner {
     const { transport } = this.deps.driver
     const refusals = new Map<Endpoint, Error>()
     const [, ...otherKeys] = transport.keyIds ?? []
-    this.closedSeeds.clear()
     for (const keyId of [undefined, ...otherKeys]) {
       const result = await this.tryAll(seeds, keyId)
-      this.areSeedsClosed = seeds.length > 0 && seeds.every((seed) => this.closedSeeds.has(seed))
+      this.areSeedsClosed =
+        seeds.length > 0 && seeds.every((seed) => this.contacts.get(seed) === 'closed')
       this.isFirstSeed =
         this.areSeedsClosed && failures.length === 0 && seeds.length < endpoints.length
       if (result === true && keyId !== undefined) transport.useKey?.(keyId)
@@ -201,6 +212,7 @@ export class ClusterJoiner {
   keepTrying(): void {
     if (this.trying || this.stopped) return
     this.trying = true
+    this.aloneSince = this.deps.runtime.now()
     this.backoff.reset()
     this.quickRetries = 0
     this.scheduleRetry()
@@ -266,7 +278,7 @@ export class ClusterJoiner {
   }
 
   private async tryMissing(count: number = 1): Promise<void> {
-    const { endpoints } = await this.deps.discovery.find()
+    const { endpoints } = await this.findSeeds()
     const live = new Set(this.deps.roster.live().map(({ endpoint }) => endpoint))
     const missing = this.withoutSelf(endpoints).filter((seed) => !live.has(seed))
     const first = (this.deps.runtime.random() >>> 0) % missing.length
@@ -280,11 +292,51 @@ export class ClusterJoiner {
    * returned the seed, if the seed was passed to `joinVia`.
    * @throws GyreError if the seed rejects this member
    */
-  private sync(seed: Endpoint, keyId?: string, explicit?: Found): Promise<boolean> {
+  private async sync(seed: Endpoint, keyId?: string, explicit?: Found): Promise<boolean> {
     const { driver, remembered } = this.deps
     const expectedIds = explicit ? explicit.ids?.get(seed) : remembered.expectedAt(seed)
-    const onPortClosed = (): void => void this.closedSeeds.add(seed)
-    return driver.syncWith(seed, !driver.node.started, keyId, expectedIds, onPortClosed)
+    let [isAccepted, isClosed] = [false, false]
+    const onPortClosed = (): void => void (isClosed = true)
+    try {
+      const isJoining = !driver.node.started
+      isAccepted = await driver.syncWith(seed, isJoining, keyId, expectedIds, onPortClosed)
+      return isAccepted
+    } finally {
+      this.contacts.set(seed, isAccepted ? 'accepted' : isClosed ? 'closed' : 'failed')
+    }
+  }
+
+  private async findSeeds(): Promise<Found> {
+    const found = await this.deps.discovery.find()
+    const current = new Set(found.endpoints)
+    for (const seed of this.contacts.keys()) if (!current.has(seed)) this.contacts.delete(seed)
+    return found
+  }
+
+  /** Discards an outcome that is outdated, because the member at that address has come or gone. */
+  forgetContact(endpoint: Endpoint): void {
+    this.contacts.delete(endpoint)
+  }
+
+  /**
+   * Returns the configured seeds behind which an unreached member may be running. The addresses from
+   * the snapshot are left out, because they are often obsolete after a restart of the whole cluster.
+   */
+  silentSeeds(): SilentSeed[] {
+    const { given, driver, roster } = this.deps
+    const live = new Set(roster.live().map(({ endpoint }) => endpoint))
+    const isSilent = (seed: Endpoint): boolean => {
+      // `localhost` can resolve to an address family that this host has disabled.
+      const isOtherFamily = seed.startsWith('[') !== driver.transport.endpoint.startsWith('[')
+      if (live.has(seed) || (isOtherFamily && isLoopback(seed))) return false
+      return (this.contacts.get(seed) ?? 'failed') === 'failed'
+    }
+    return (given.lookups?.() ?? []).flatMap(({ name, endpoints, isAnswered, isFixed = false }) => {
+      const silent = this.withoutSelf(endpoints).filter(isSilent)
+      const seeds = silent.map((one) => ({ name: one, isFixed, wasTried: this.contacts.has(one) }))
+      const lookup = { name: `the lookup of ${name}`, isFixed, wasTried: false }
+      return isAnswered ? seeds : seeds.concat(lookup)
+    })
   }
 
   private get isAlone(): boolean {

@@ -31,6 +31,18 @@ export interface Discovery {
    * first, because the choice depends on the seeds. gyre passes the member's id as `id`.
    */
   announce?(self: Endpoint, id?: string): () => void
+  /** @internal Returns the latest lookup of each source that this source combines. */
+  lookups?(): readonly Lookup[]
+}
+
+/** The latest finished lookup of one source. */
+interface Lookup {
+  readonly name: string
+  readonly endpoints: readonly Endpoint[]
+  /** False if the source may know further endpoints, because it has failed or has not responded. */
+  readonly isAnswered: boolean
+  /** Whether the source is part of a fixed list, which may name hosts that do not exist. */
+  readonly isFixed?: boolean
 }
 
 /** The result of a seed lookup: the endpoints that were found, and any errors that occurred. */
@@ -63,7 +75,7 @@ const MAX_MICROTASK_TURNS = 20
 export function combineSources(
   sources: readonly Discovery[],
   names: readonly string[] = [],
-): Discovery {
+): Required<Discovery> {
   const wrapped = sources.map(
     (source, i) => new DiscoverySource(source, names[i] ?? 'a discovery source'),
   )
@@ -85,6 +97,7 @@ export function combineSources(
         ...(ids.size > 0 && { ids }),
       }
     },
+    lookups: () => wrapped.map((one) => one.latest),
     watch(changed): () => void {
       const stops = wrapped.map((one) => one.watch(changed))
       return () => stops.forEach((end) => end())
@@ -138,6 +151,7 @@ class DiscoverySource {
   /** The time at which the current lookup started, as returned by `performance.now()`. */
   private startedAt = 0
   private found: Found = EMPTY_RESULT
+  private isAnswered = false
   /** Errors collected since the last call of `takeResult`. */
   private failures: readonly GyreError[] = []
 
@@ -153,6 +167,10 @@ class DiscoverySource {
 
   get hasFound(): boolean {
     return !this.isPending && this.found.endpoints.length > 0
+  }
+
+  get latest(): Lookup {
+    return { name: this.name, endpoints: this.found.endpoints, isAnswered: this.isAnswered }
   }
 
   refresh(): Promise<void> {
@@ -215,15 +233,34 @@ class DiscoverySource {
     try {
       this.found = await this.source.find()
       this.failures = [...this.failures, ...this.found.failures]
+      this.isAnswered = this.found.failures.every(isNegativeAnswer)
     } catch (cause) {
       this.found = EMPTY_RESULT
-      this.failures = [...this.failures, sourceError(cause)]
+      const failure = sourceError(cause)
+      this.failures = [...this.failures, failure]
+      this.isAnswered = isNegativeAnswer(failure)
     }
     this.pending = undefined
   }
 }
 
 type Stop = (() => unknown) | undefined
+
+/**
+ * Returns whether a failure shows that there is nothing to find, as a missing name or file does. A
+ * source reports an empty answer as a failure without a cause.
+ */
+function isNegativeAnswer({ code, cause }: GyreError): boolean {
+  if (cause === undefined) return true
+  const reason = (cause as NodeJS.ErrnoException | null)?.code
+  if (reason === 'ENOENT') return code === 'SEEDS_UNREADABLE'
+  return reason === 'ENOTFOUND' || reason === 'ENODATA'
+}
+
+/** Returns the result of a lookup whose source has responded, but lists no endpoint. */
+export function emptyAnswer(seed: string, reason: string): Found {
+  return { endpoints: [], failures: [new GyreError('SEED_UNRESOLVED', `seed ${seed}: ${reason}`)] }
+}
 
 function sourceError(cause: unknown): GyreError {
   return new GyreError('SEEDS_UNREADABLE', `a discovery source failed: ${errorMessage(cause)}`, {

@@ -4,7 +4,7 @@ import { isIP } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Endpoint, endpointOf, parseEndpoint, splitEndpoint } from '../../base/endpoint.js'
 import { GyreError, describeSystemError } from '../../base/error.js'
-import type { Discovery, Found } from './discovery.js'
+import { type Discovery, type Found, emptyAnswer } from './discovery.js'
 
 /** The port used for a seed that does not specify one. */
 const DEFAULT_PORT = 7_946
@@ -127,8 +127,7 @@ export function srvSeeds(name: string, ResolverClass: typeof Resolver = Resolver
         // A target of `.` means that the service is not available (RFC 2782). Node reports that
         // target as an empty name.
         const services = records.filter(({ name: host, port }) => /[^.]/.test(host) && port > 0)
-        if (services.length === 0)
-          throw Object.assign(new Error('no service'), { code: NO_SERVICE })
+        if (services.length === 0) return emptyAnswer(`srv:${name}`, NO_SERVICE)
         return await resolveAll(services.map(({ name: host, port }) => ({ host, port })))
       } catch (cause) {
         return { endpoints: [], failures: [unresolvedError(`srv:${name}`, cause)] }

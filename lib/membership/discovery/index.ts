@@ -1,4 +1,5 @@
 import { isIP } from 'node:net'
+import type { Endpoint } from '../../base/endpoint.js'
 import { type Discovery, combineSources } from './discovery.js'
 import { staticSeeds, parseHost, srvSeeds } from './dns.js'
 import { fileSeeds } from './file.js'
@@ -22,7 +23,30 @@ export type Seed = string | Discovery
 export function seedsOf(seeds: readonly Seed[]): Discovery {
   const sources = seeds.map((seed) => (typeof seed === 'string' ? sourceOf(seed) : seed))
   const names = seeds.map((seed, i) => (typeof seed === 'string' ? seed : `seeds[${i}]`))
-  return combineSources(sources, names)
+  const combined = combineSources(sources, names)
+  const isList = seeds.filter(isHost).length > 1
+  return {
+    ...combined,
+    lookups: () => {
+      return combined.lookups().map(({ name, endpoints, isAnswered }, i) => {
+        return { name, endpoints, isAnswered, isFixed: isFixed(seeds[i], endpoints, isList) }
+      })
+    },
+  }
+}
+
+function isHost(seed: Seed): boolean {
+  return typeof seed === 'string' && !/^(file|srv|k8s|mdns):/.test(seed) && !isLocal(seed)
+}
+
+/**
+ * Whether a seed is part of a fixed list of hosts. A host name stands for a whole service instead if
+ * it is the only host among the seeds, or if it has several addresses of one family.
+ */
+function isFixed(seed: Seed, endpoints: readonly Endpoint[], isList: boolean): boolean {
+  if (!isHost(seed)) return typeof seed === 'string' && seed.startsWith('file:')
+  const families = new Set(endpoints.map((endpoint) => endpoint.startsWith('[')))
+  return !canBeStale(seed) || (isList && families.size === endpoints.length)
 }
 
 /**

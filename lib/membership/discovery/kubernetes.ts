@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers'
 import { endpointOf, type Endpoint } from '../../base/endpoint.js'
 import { GyreError } from '../../base/error.js'
 import { printable } from '../../base/printable.js'
-import type { Discovery, Found } from './discovery.js'
+import { type Discovery, type Found, emptyAnswer } from './discovery.js'
 
 /** The folder in which Kubernetes mounts a pod's API credentials. */
 const SERVICE_ACCOUNT_DIR = '/var/run/secrets/kubernetes.io/serviceaccount'
@@ -60,7 +60,10 @@ export function kubernetesSeeds(
         const endpoints = endpointsIn(slices, port)
         if (endpoints.length > 0) return { endpoints, failures: [] }
         const problem = slices.length === 0 ? 'does not exist' : 'has no pods with an address yet'
-        throw new Error(`the service "${name}" in namespace "${own}" ${problem}`)
+        return emptyAnswer(
+          `k8s:${service}`,
+          `the service "${name}" in namespace "${own}" ${problem}`,
+        )
       } catch (cause) {
         const { code, message } = cause as NodeJS.ErrnoException
         const reason = signal.aborted

@@ -13,6 +13,8 @@ const REASONS = {
     'this member served them while it was separated from the rest of the store, and the writes of that period were discarded',
   superseded:
     "another process has taken over this member's id, and the writes that no other member has are discarded",
+  discarded:
+    'this member is leaving with the last copy, which the remaining hosts have not taken over',
 } as const
 
 const pendingReports = new WeakMap<Cluster, Set<() => void>>()
@@ -54,6 +56,11 @@ export class LossReporter {
     const report = (): void => this.reportLoss(slots, REASONS.superseded)
     const reports = pendingReportsOf(cluster).add(report)
     ring.peers.clock.soon(() => reports.delete(report))
+  }
+
+  /** Reports the slots whose last copy this leaving member could not hand over, if there are any. */
+  reportDiscarded(slots: readonly number[]): void {
+    if (slots.length > 0) this.reportLoss(slots, REASONS.discarded)
   }
 
   status(): AdapterStatus {

@@ -169,6 +169,7 @@ export class MemoryTable implements EntityTable {
       this.checkLeave()
     })
     this.health.logLastCopies()
+    this.losses.reportDiscarded(this.health.discardedSlots())
   }
 
   private checkLeave(): void {

@@ -17,6 +17,7 @@ export class TableHealth {
   private readonly driver: ReplicaDriver
   /** When the view was first found to be missing or to contain an unreachable replica. */
   private disruptedAt: number | undefined
+  private changedAt = 0
   private loggedObstacle: string | undefined
   private loggedStalls = ''
 
@@ -28,10 +29,14 @@ export class TableHealth {
 
   /** Whether this member's copies are elsewhere, or there is no member that could take them. */
   get mayLeave(): boolean {
+    const { replica, directory } = this.driver
+    return !directory.namesOf(replica.view).includes(replica.name) || !this.hasSuccessor
+  }
+
+  /** Whether a live member may be able to take this member's copies. */
+  private get hasSuccessor(): boolean {
     const { replica, directory, membership } = this.driver
-    if (!directory.namesOf(replica.view).includes(replica.name)) return true
-    const hasSuccessor = membership.hosts.some((name) => name !== replica.name)
-    return !hasSuccessor && directory.strangers.length === 0
+    return membership.hosts.some((name) => name !== replica.name) || directory.strangers.length > 0
   }
 
   /** Call this method after the view or the membership has changed. */
@@ -40,6 +45,7 @@ export class TableHealth {
     const names = directory.namesOf(replica.view)
     const isIntact = names.length > 0 && names.every((name) => membership.live.includes(name))
     this.disruptedAt = isIntact ? undefined : (this.disruptedAt ?? this.now())
+    this.changedAt = this.now()
     this.logStalls()
   }
 
@@ -87,20 +93,60 @@ export class TableHealth {
     cluster.log('warn', { event: 'entities-discarded', type }, message)
   }
 
+  /**
+   * Returns the slots whose rows end with this leaving member although other hosts remain. If no host
+   * remains, the whole store is being shut down, which is not a fault.
+   */
+  discardedSlots(): number[] {
+    const { cluster, ring } = this.settings
+    const { view, name, rows } = this.driver.replica
+    const { ended, leaving } = this.driver.membership
+    const { hasSuccessor } = this
+    if (!view || !(hasSuccessor || cluster.silentPeers.hasUnreached(ring.name))) return []
+    // Another leaving holder can still pass its copy on, but only if there is a successor.
+    const gone = [name, ...ended, ...(hasSuccessor ? [] : leaving)]
+    return view.slots.flatMap(({ holders }, slot) => {
+      return rows[slot].size > 0 && holders.every((one) => gone.includes(one)) ? [slot] : []
+    })
+  }
+
   /** Returns why a starting member is not ready yet, or undefined if it is ready. */
   readiness(): string | undefined {
-    const { ring, type, minMembers } = this.settings
+    const { ring, minMembers } = this.settings
     const { replica, directory, membership } = this.driver
     const { view, name } = replica
     const { hosts } = membership
-    if (ring.peers.members.length === 0) return undefined
-    const joining = `the memory store of "${type}" is contacting the other members`
+    if (ring.peers.members.length === 0) {
+      // With a `minMembers` of 1, the application has chosen to let a member start a store alone.
+      const isComplete = view === undefined ? minMembers === 1 : !this.copyingObstacle(view)
+      return isComplete ? undefined : this.silenceObstacle()
+    }
+    const { joining } = this
     if (hosts.length === 0 || (directory.strangers.length > 0 && view === undefined)) return joining
     if (!hosts.includes(name)) return undefined
+    if (view !== undefined) return this.copyingObstacle(view)
     // A member that waited for `minMembers` could prevent the remaining members from being started.
-    if (view === undefined)
-      return hosts.length < minMembers && this.isLasting() ? undefined : joining
-    if (!view.voters.some((voter) => voter.name === name)) return joining
+    // However, a host that it has only just met may be about to send a view.
+    const isQuiet = this.now() - this.changedAt >= LASTING_MS
+    return hosts.length < minMembers && isQuiet ? this.silenceObstacle() : joining
+  }
+
+  private get joining(): string {
+    return `the memory store of "${this.settings.type}" is contacting the other members`
+  }
+
+  /** A rollout stops the holders once this member is ready, so silence must not pass for absence. */
+  private silenceObstacle(): string | undefined {
+    const { cluster, ring, type } = this.settings
+    const awaited = cluster.silentPeers.awaited(ring.name)
+    if (awaited === undefined) return undefined
+    return `the memory store of "${type}" has not received its copies, and is waiting for a response from ${awaited}; check the network and the seeds`
+  }
+
+  private copyingObstacle(view: View): string | undefined {
+    const { type } = this.settings
+    const { name } = this.driver.replica
+    if (!view.voters.some((voter) => voter.name === name)) return this.joining
     if (view.stalls?.some(({ follower }) => follower === name)) {
       return `the memory store of "${type}" does not receive the writes of the other members`
     }
