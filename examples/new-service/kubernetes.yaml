@@ -73,6 +73,8 @@ spec:
             - { name: KEY_FILE, value: /run/secrets/new-service/cluster.key }
           volumeMounts:
             - { name: key, mountPath: /run/secrets/new-service, readOnly: true }
+          # A rollout stops the next pod only when this pod has received its data. Without this probe,
+          # a rollout can erase the memory store.
           readinessProbe: { httpGet: { path: /readyz, port: 3000 }, periodSeconds: 2 }
           livenessProbe: { httpGet: { path: /healthz, port: 3000 }, periodSeconds: 10 }
       volumes:

@@ -1,5 +1,8 @@
-import { spawn } from 'node:child_process'
+import { fork, spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import '../support/children.js'
 import { posix } from '../support/systems.js'
@@ -41,3 +44,43 @@ t.test(
     t.equal(errors, '', 'no worker has reported an error')
   },
 )
+
+/** Becomes ready on a message, which it requests when its readiness is first checked. */
+const SLOW_APP = `
+export function createApp(cluster) {
+  let reason = 'loading'
+  let checks = 0
+  process.on('message', () => (reason = undefined))
+  cluster.addReadinessCheck(() => {
+    if (checks++ === 0) process.send(reason)
+    return reason
+  })
+  return (_request, response) => response.end()
+}
+`
+
+t.test('a worker waits for readiness, and keeps idle connections as it stops', posix, async (t) => {
+  const service = new WorkerService()
+  await service.install()
+  writeFileSync(join(service.dir, 'app.mjs'), SLOW_APP)
+  // With a longer keep-alive timeout, a stall of this test cannot make the connection expire.
+  const file = join(service.dir, 'server.mjs')
+  const source = readFileSync(file, 'utf8')
+  writeFileSync(file, source.replace('createServer(', '$&{ keepAliveTimeout: 50_000 }, '))
+  const worker = fork(file, { execArgv: [], env: { TMPDIR: service.dir } })
+  const exited = once(worker, 'exit')
+  t.teardown(async () => {
+    worker.kill('SIGKILL')
+    await exited
+    service.remove()
+  })
+  const [first] = await once(worker, 'message')
+  if (t.equal(first, 'loading')) {
+    worker.send('loaded')
+    t.equal((await once(worker, 'message'))[0], 'ready')
+  }
+  const post = await service.keepConnection()
+  worker.kill('SIGINT')
+  await sleep(2_000)
+  t.match(await post(), /^HTTP\/1.1 200/)
+})

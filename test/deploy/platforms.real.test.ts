@@ -1,14 +1,15 @@
 import { execFileSync } from 'node:child_process'
+import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
-import ts from 'typescript'
 import { newKey } from '../../lib/index.js'
 import { type HostOptions, type HostProcess, NamedHosts } from '../support/named-hosts.js'
 import { withoutNamespaces } from '../support/namespace.js'
 import { isSoak } from '../support/soak.js'
 import { until } from '../support/until.js'
 import { blocksIn, documentsIn } from './platforms/files.js'
+import { compileService } from './platforms/new-service.js'
 
 // Models the network of each platform with namespaces and a DNS server, and runs two replicas with
 // the settings from the platform's page or manifest. Only file paths and the notice period are
@@ -29,6 +30,8 @@ interface Model {
   readonly name: string
   /** Whether the name resolves only after the first replica has started. */
   readonly isLate?: boolean
+  /** The command with which the platform checks that a replica is ready. */
+  readonly healthCheck?: readonly string[]
   host(n: number): HostOptions
   replica(n: number, ip: string): Replica
 }
@@ -36,11 +39,7 @@ interface Model {
 const key = newKey()
 const dir = t.testdir({ key })
 const KEY_FILE = join(dir, 'key')
-for (const name of ['main', 'store', 'visits']) {
-  const source = readFileSync(`examples/new-service/src/${name}.ts`, 'utf8')
-  const options = { target: ts.ScriptTarget.ES2022, module: ts.ModuleKind.ESNext }
-  writeFileSync(join(dir, `${name}.js`), ts.transpile(source, options))
-}
+compileService(dir)
 
 const page = (name: string): string => `docs/operations/platforms/${name}.md`
 const ipv4 = (n: number): HostOptions => ({ addresses: [`10.77.0.${n}/24`] })
@@ -97,6 +96,8 @@ const MANIFESTS = {
 const [compose, swarm] = documentsIn(page('docker')).map(({ services }) => {
   return { env: { ...services.shop.environment, KEY_FILE } }
 })
+const dockerfile = readFileSync('examples/new-service/Dockerfile', 'utf8')
+const ecs = JSON.parse(blocksIn(page('ecs'), 'json')[0])
 const railway = (): Replica => ({ env: assignmentsIn('railway', 'ini') })
 
 const MODELS: Record<string, Model> = {
@@ -108,18 +109,25 @@ const MODELS: Record<string, Model> = {
       return { args: command.replace('/keys/key', KEY_FILE).split(' '), probes: [9700] }
     },
   },
-  'Docker Compose': { name: 'shop', host: ipv4, replica: () => compose },
+  'Docker Compose': {
+    name: 'shop',
+    healthCheck: JSON.parse(/^ +CMD (.*)/m.exec(dockerfile)![1]),
+    host: ipv4,
+    replica: () => compose,
+  },
   'Docker Swarm': {
     name: 'tasks.shop',
+    healthCheck: documentsIn(page('docker'))[1].services.shop.healthcheck.test.slice(1),
     isLate: true,
     host: (n) => ({ ...ipv4(n), decoy: '172.18.0.3/16' }),
     replica: () => swarm,
   },
   'Amazon ECS': {
     name: 'shop.prod.internal',
+    healthCheck: ecs.healthCheck.command.slice(1),
     isLate: true,
     host: (n) => ({ ...ipv4(n), decoy: '169.254.172.2/22' }),
-    replica: () => ({ env: variablesOf(JSON.parse(blocksIn(page('ecs'), 'json')[0]).environment) }),
+    replica: () => ({ env: variablesOf(ecs.environment) }),
   },
   'Fly.io': {
     name: 'shop.internal',
@@ -187,6 +195,10 @@ async function check(t: Test, model: Model): Promise<void> {
   }
   if (!model.isLate) await network.publish(model.name, all)
   const first = await start(0)
+  if (model.healthCheck) {
+    const [code] = await once(network.start(hosts[0], model.healthCheck).child, 'exit')
+    t.equal(code, 0, 'the first replica passes its health check while it is alone')
+  }
   if (model.isLate) await network.publish(model.name, all)
   const second = await start(1)
   // The agent prints JSON, and the service prints log messages.

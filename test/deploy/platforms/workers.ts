@@ -1,5 +1,7 @@
+import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { Agent, request } from 'node:http'
+import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { text } from 'node:stream/consumers'
@@ -152,6 +154,18 @@ export class WorkerService {
   /** Adds an item to a cart that no client uses, and returns the number of its items. */
   async addItem(): Promise<number> {
     return Number(await send(this.port, '/carts/spare'))
+  }
+
+  /** Opens a keep-alive connection, and returns a function that sends another request on it. */
+  async keepConnection(): Promise<() => Promise<string>> {
+    const socket = connect(this.port, '127.0.0.1').on('error', () => {})
+    const closed = new Promise((resolve) => socket.once('close', () => resolve('closed')))
+    const post = async (): Promise<string> => {
+      socket.write('POST /carts/kept HTTP/1.1\r\nHost: shop\r\n\r\n')
+      return String(await Promise.race([closed, once(socket, 'data')]))
+    }
+    await post()
+    return post
   }
 
   async stopClients(): Promise<void> {
