@@ -76,10 +76,11 @@ async function removeComments(text) {
 }
 
 /**
- * Bundles the given source files. Resolves with the output files, which still contain placeholders, and with the
- * imports of each output file.
+ * Bundles the given source files. Resolves with the output files as `modules`, which list their imports and still
+ * contain placeholders, and with the `metafiles` of all builds that have contributed code.
  */
 export async function bundle(entryPoints) {
+  const embedded = []
   const { outputFiles, metafile } = await build({
     entryPoints,
     outbase: '.',
@@ -92,7 +93,7 @@ export async function bundle(entryPoints) {
     target: TARGET,
     packages: 'external',
     legalComments: 'none',
-    plugins: [embedFiles, markRelativeUrls, inlinePackages],
+    plugins: [embedFiles(embedded), markRelativeUrls, inlinePackages],
     metafile: true,
     write: false,
   })
@@ -106,5 +107,5 @@ export async function bundle(entryPoints) {
       imports: imports.map((one) => rename(one.path)),
     }
   })
-  return Promise.all(files)
+  return { modules: await Promise.all(files), metafiles: [metafile, ...embedded] }
 }

@@ -4,16 +4,18 @@ import { build, buildSync } from 'esbuild'
 import { inlinePackages } from './inline-packages.js'
 
 /** Bundles the status page of `gyre/observe` into one self-contained HTML file. */
-export const bundlePage = () => {
+export const bundlePage = (metafiles = []) => {
   const options = {
     bundle: true,
     minify: true,
+    metafile: true,
     write: false,
     jsx: 'automatic',
     jsxImportSource: 'preact',
   }
   const entryPoints = ['page/page.tsx', 'page/page.css']
-  const { outputFiles } = buildSync({ ...options, entryPoints, outdir: 'page' })
+  const { outputFiles, metafile } = buildSync({ ...options, entryPoints, outdir: 'page' })
+  metafiles.push(metafile)
   const [script, style] = outputFiles.map(({ text }) =>
     text.trim().replaceAll('</script', '<\\/script'),
   )
@@ -22,8 +24,8 @@ export const bundlePage = () => {
 }
 
 /** Bundles the heartbeat thread into one CommonJS script that requires only Node.js modules. */
-const bundleThread = async () => {
-  const { outputFiles } = await build({
+const bundleThread = async (metafiles) => {
+  const { outputFiles, metafile } = await build({
     entryPoints: ['lib/membership/heartbeat/thread.ts'],
     bundle: true,
     format: 'cjs',
@@ -33,8 +35,10 @@ const bundleThread = async () => {
     minifyWhitespace: true,
     minifySyntax: true,
     plugins: [inlinePackages],
+    metafile: true,
     write: false,
   })
+  metafiles.push(metafile)
   return outputFiles[0].text
 }
 
@@ -42,15 +46,18 @@ const exportString = (name, text) => ({
   contents: `export const ${name} = ${JSON.stringify(text)}`,
 })
 
-/** An esbuild plugin that replaces two modules with the strings that they stand for. */
-export const embedFiles = {
+/**
+ * Creates an esbuild plugin that replaces two modules with the strings that they stand for. The plugin appends the
+ * metafiles of its own builds to `metafiles`.
+ */
+export const embedFiles = (metafiles) => ({
   name: 'embed-files',
   setup({ onLoad }) {
     onLoad({ filter: /observe[\\/]status-page\.ts$/ }, () =>
-      exportString('STATUS_PAGE', bundlePage()),
+      exportString('STATUS_PAGE', bundlePage(metafiles)),
     )
     onLoad({ filter: /heartbeat[\\/]thread-script\.ts$/ }, async () => {
-      return exportString('THREAD_SCRIPT', await bundleThread())
+      return exportString('THREAD_SCRIPT', await bundleThread(metafiles))
     })
   },
-}
+})

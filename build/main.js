@@ -11,6 +11,7 @@ import { dirname, join } from 'node:path'
 import { bundle, placeIn, prepareForBundlers } from './bundle.js'
 import { commonJsCopy } from './commonjs.js'
 import { removeUnreachableDeclarations } from './declarations.js'
+import { licenceNotices, NOTICES_FILE } from './licence-notices.js'
 import { REQUIRE_SHIM, REQUIRE_SHIM_SOURCE } from './require-shim.js'
 import { LAYERS } from '../rules.js'
 
@@ -51,9 +52,10 @@ if (process.argv.includes('--check')) {
   rmSync('dist', { recursive: true, force: true })
   compile('tsconfig.build.json')
   removeUnreachableDeclarations(exports)
-  const modules = await bundle(sources)
+  const { modules, metafiles } = await bundle(sources)
   for (const { path, text } of modules) write(path, prepareForBundlers(path, placeIn(path, text)))
   for (const [path, text] of await commonJsCopy(entries, modules)) write(path, text)
+  write(NOTICES_FILE, licenceNotices(metafiles))
   write(REQUIRE_SHIM, REQUIRE_SHIM_SOURCE)
   for (const files of ['sim/scenarios/files', 'sim/report/page']) {
     // The filter is a workaround. Without one, Node.js uses a native copy routine that fails on
