@@ -16,6 +16,7 @@ import { redisStore, type Evaluate } from '../../../lib/adapters/redis/index.js'
 import { freePort } from '../../support/free-port.js'
 import { noBouncer, noPostgres, startBouncer, startPostgres } from '../../support/postgres.js'
 import { noRedis, startRedis } from '../../support/redis.js'
+import { rounds } from '../../support/rounds.js'
 import { until } from '../../support/until.js'
 
 // Tests the PostgreSQL and Redis entity stores against real servers.
@@ -315,6 +316,37 @@ t.test('postgresStore', { skip: noPostgres }, async (t) => {
       t.notOk(codes.has('40P01'))
     })
   }
+
+  t.test('a table without statistics is listed in linear time', async (t) => {
+    const size = rounds(100_000, 20_000)
+    const widestStep = (plan: any): number => {
+      const rows = plan['Actual Rows'] + (plan['Rows Removed by Filter'] ?? 0)
+      return Math.max(rows, ...(plan.Plans ?? []).map(widestStep))
+    }
+    let rowsRead = 0
+    const measured: Query = async (text, values) => {
+      const { rows } = await pool.query(
+        `explain (analyze, timing off, format json) ${text}`,
+        values,
+      )
+      rowsRead += widestStep(rows[0]['QUERY PLAN'][0].Plan)
+      return query(text, values)
+    }
+    const store = postgresStore({ query: measured, table: 'restored', timeoutMs })
+    await pool.query(`${store.schema}; alter table restored set (autovacuum_enabled = off);
+      insert into restored (type, key, etag, data, wake_at)
+        select 'b', md5(n::text), 'e', repeat('x', 60), n % 100 from generate_series(1, ${size}) n
+        union all values ('a', 'other', 'e', 'x', 98), ('c', 'other', 'e', 'x', 98)`)
+    const table = open(store, 'b')
+    for (const [list, count] of [
+      [(page: KeyPageRequest) => table.keys(page), size],
+      [(page: KeyPageRequest) => table.due(98, page), size - size / 100],
+    ] as const) {
+      rowsRead = 0
+      t.equal((await listAll((page) => list({ ...page, limit: 512 }))).length, count)
+      t.ok(rowsRead >= count && rowsRead < 3 * size, `${rowsRead} rows were read for ${count} keys`)
+    }
+  })
 
   t.test('a row that the server rejects fails only its own commit', async (t) => {
     const store = postgresStore({ query, table: 'checked', timeoutMs })

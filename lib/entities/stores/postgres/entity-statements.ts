@@ -16,7 +16,10 @@ export interface EntityStatements {
   readonly commit: string
   /** Like `commit`, but also makes all earlier commits durable. It takes longer to plan. */
   readonly commitWithBarrier: string
+  /** The first page of due rows. Every poll runs it, so it reads no row that is not due. */
   readonly due: string
+  /** A later page of due rows. */
+  readonly moreDue: string
   readonly keys: string
 }
 
@@ -30,11 +33,21 @@ export function entityStatements(name: string): EntityStatements {
   const table = quoteTableName(name)
   const layout = `select coalesce(
     (select data from ${table} where type = '' and key = 'layout'), '${LAYOUT}') as layout`
-  const page = (condition: string, order: string): string => `
+  const page = (source: string, condition: string, order: string): string => `
     select layout, page.* from (${layout}) as version$ left join (
-      select key, long_key, wake_at from ${table}
+      select key, long_key, wake_at from ${source}
         where type = $1 and ${condition} order by ${order} limit $2) as page on true
     order by ${order}`
+  // Without statistics, the planner expects `type = $1` to match so few rows that it would read and
+  // sort all of them for each page. It expects this comparison to match a third of the table, because
+  // the subquery hides the type, and so it follows the index. The last page discards the extra rows.
+  const rowsAfter = (order: string, cursor: string, indexCondition = 'true'): string => `(
+    select type, key, long_key, wake_at from ${table}
+      where (type, ${order}) > ((select $1::text), ${cursor}) and ${indexCondition}
+      order by type, ${order} limit $2) as following$`
+  const due = (source: string): string => {
+    return page(source, 'wake_at <= $3 and (wake_at, key) > ($4, $5)', 'wake_at, key')
+  }
   return {
     table: name,
     layout,
@@ -63,8 +76,9 @@ end $$`,
         order by position`,
     commit: commitStatement(table, layout, { steps: '', outcome: '' }),
     commitWithBarrier: commitStatement(table, layout, standbyBarrier(table)),
-    due: page('wake_at <= $3 and (wake_at, key) > ($4, $5)', 'wake_at, key'),
-    keys: page('key > $3', 'key'),
+    due: due(table),
+    moreDue: due(rowsAfter('wake_at, key', '$4, $5', 'wake_at is not null')),
+    keys: page(rowsAfter('key', '$3'), 'key > $3', 'key'),
   }
 }
 

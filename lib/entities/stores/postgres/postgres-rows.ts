@@ -81,7 +81,8 @@ export class PostgresRows implements RowServer {
 
   async due(now: number, { cursor, limit }: KeyPageRequest): Promise<KeyPage> {
     const after = cursor === undefined ? ['-Infinity', ''] : (JSON.parse(cursor) as unknown[])
-    const rows = await this.run(this.statements.due, [limit, now, ...after])
+    const { due, moreDue } = this.statements
+    const rows = await this.run(cursor === undefined ? due : moreDue, [limit, now, ...after])
     return toPage(rows, limit, (last) => JSON.stringify([last.wake_at, last.key]))
   }
 
