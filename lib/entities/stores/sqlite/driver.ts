@@ -22,8 +22,22 @@ export interface OwnedDatabase extends SqliteDatabase {
 const RESULT_NAMES: Readonly<Record<number, string>> = {
   5: 'BUSY',
   11: 'CORRUPT',
+  13: 'FULL',
   18: 'TOOBIG',
   19: 'CONSTRAINT',
+}
+
+/** The extended result codes, as numbers and as names, for a file that could not be extended. */
+const GROWTH_ERRORS: ReadonlySet<unknown> = new Set([
+  778,
+  'SQLITE_IOERR_WRITE',
+  4874,
+  'SQLITE_IOERR_SHMSIZE',
+])
+
+interface DriverError {
+  readonly errcode?: number
+  readonly code?: string
 }
 
 /** @throws GyreError `BAD_OPTION` without `node:sqlite`; `BAD_STORE` */
@@ -55,9 +69,15 @@ export function select<Row extends unknown[]>(statement: Statement, ...values: u
 
 /** Returns the name of an error's primary result code, such as `BUSY` for `SQLITE_BUSY_RECOVERY`. */
 export function resultName(error: unknown): string | undefined {
-  const { errcode, code } = Object(error) as { readonly errcode?: number; readonly code?: string }
+  const { errcode, code } = Object(error) as DriverError
   // `node:sqlite` reports the number of the extended code, and the other drivers report its name.
   return errcode === undefined ? String(code).split('_')[1] : RESULT_NAMES[errcode & 0xff]
+}
+
+/** Whether an error is one that a full disk or an exhausted quota causes. */
+export function isOutOfSpace(error: unknown): boolean {
+  const { errcode, code } = Object(error) as DriverError
+  return resultName(error) === 'FULL' || GROWTH_ERRORS.has(errcode ?? code)
 }
 
 /** Runs `work` in a transaction, which is committed if `work` returns and rolled back otherwise. */

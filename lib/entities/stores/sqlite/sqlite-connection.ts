@@ -2,7 +2,9 @@ import { randomUUID } from 'node:crypto'
 import { errorMessage, GyreError } from '../../../base/error.js'
 import { newerLayoutError } from '../batching/index.js'
 import { Checkpointer } from './checkpointer.js'
+import { DatabaseFiles } from './database-files.js'
 import {
+  isOutOfSpace,
   resultName,
   select,
   transact,
@@ -42,20 +44,29 @@ export class SqliteConnection {
   readonly writes: TransactionQueue<Statements>
   private readonly database: SqliteDatabase
   private readonly table: string
+  private readonly fault: (error: GyreError) => void
+  private files: DatabaseFiles | undefined
   private setup: Setup | undefined
+  private isLossReported = false
 
   /** @throws GyreError `BAD_OPTION`, `BAD_STORE` */
-  constructor(database: SqliteDatabase, table: string, timeoutMs: number) {
+  constructor(
+    database: SqliteDatabase,
+    table: string,
+    timeoutMs: number,
+    fault: (error: GyreError) => void,
+  ) {
     this.database = database
     this.table = table
+    this.fault = fault
     this.reads = new TransactionQueue((work) => this.run('deferred', work), timeoutMs)
     this.writes = new TransactionQueue((work) => this.run('immediate', work), timeoutMs)
     try {
       this.disableBlocking()
       this.setup = this.setUp()
     } catch (error) {
-      // If another process holds the lock, the first transaction repeats the setup.
-      if (resultName(error) !== 'BUSY') throw this.explain(error)
+      // If another process holds the lock or the disk is full, each transaction repeats the setup.
+      if (resultName(error) !== 'BUSY' && !isOutOfSpace(error)) throw this.explain(error)
     }
   }
 
@@ -70,13 +81,24 @@ export class SqliteConnection {
   }
 
   private run<T>(mode: TransactionMode, work: (statements: Statements) => T): T {
+    // A write through outdated files could damage what other processes have committed since.
+    this.checkFiles()
     const { statements, checkpointer } = (this.setup ??= this.setUp())
     const result = transact(this.database, mode, () => {
       this.checkLayout(statements.layout)
       return work(statements)
     })
-    if (mode === 'immediate') checkpointer.runIfDue()
+    if (mode === 'deferred') return result
+    this.checkFiles()
+    checkpointer.runIfDue()
     return result
+  }
+
+  private checkFiles(): void {
+    const loss = this.files?.findLoss()
+    if (loss !== undefined && !this.isLossReported) this.fault(loss)
+    this.isLossReported = loss !== undefined
+    if (loss !== undefined) throw loss
   }
 
   private disableBlocking(): void {
@@ -90,9 +112,27 @@ export class SqliteConnection {
 
   private setUp(): Setup {
     const { database } = this
-    const table = `"${this.table}"`
+    const files = (this.files ??= new DatabaseFiles(database))
     for (const setting of SETTINGS) database.exec(`pragma ${setting}`)
-    const checkpointer = new Checkpointer(database)
+    const checkpointer = new Checkpointer(database, files, this.fault)
+    // If a process was killed before it flushed its last commit, SQLite can recover that commit from
+    // the kernel's cache. Both branches flush the whole log, so that every visible row is durable.
+    let statements: Statements
+    try {
+      statements = this.openTable({ writesLayout: true })
+      files.addLog()
+    } catch (error) {
+      if (!isOutOfSpace(error)) throw error
+      statements = this.openTable({ writesLayout: false })
+      files.addLog()
+      files.flushLog()
+    }
+    return { statements, checkpointer }
+  }
+
+  private openTable({ writesLayout }: { readonly writesLayout: boolean }): Statements {
+    const { database } = this
+    const table = `"${this.table}"`
     return transact(database, 'immediate', () => {
       // `data` comes last, so that reading the other columns never touches its overflow pages.
       database.exec(`create table if not exists ${table} (
@@ -105,10 +145,8 @@ export class SqliteConnection {
       database.exec(`create index if not exists "${this.table}$due"
         on ${table} (type, wake_at, key) where wake_at is not null`)
       const statements = { layout, ...prepareRowStatements(database, table) }
-      // If a process was killed before it flushed its last commit, SQLite can recover that commit from
-      // the kernel's cache. This write flushes the whole log, so that every visible row is durable.
-      statements.write.run('', 'layout', randomUUID(), null, LAYOUT)
-      return { statements, checkpointer }
+      if (writesLayout) statements.write.run('', 'layout', randomUUID(), null, LAYOUT)
+      return statements
     })
   }
 

@@ -1,8 +1,8 @@
 import { resolve } from 'node:path'
-import { badOption } from '../../../base/error.js'
+import { badOption, type GyreError } from '../../../base/error.js'
 import { checkOptionNames, formatValue } from '../../../base/option-validation.js'
 import { BatchedTable, resolveTimeout } from '../batching/index.js'
-import type { EntityStore } from '../../index.js'
+import type { EntityStore, EntityStoreContext } from '../../index.js'
 import { openFile, type SqliteDatabase } from './driver.js'
 import { SqliteConnection } from './sqlite-connection.js'
 import { SqliteRows } from './sqlite-rows.js'
@@ -22,11 +22,11 @@ export interface SqliteStoreOptions {
   readonly timeoutMs?: number | undefined
 }
 
-/** A connection, and the number of open entity types that use it. */
+/** A connection, and the open entity types that use it. */
 interface ConnectionUse {
   readonly connection: SqliteConnection
   readonly close?: () => void
-  types: number
+  readonly types: Set<EntityStoreContext>
 }
 
 /**
@@ -41,7 +41,7 @@ interface ConnectionUse {
  * const carts = entities(cluster, 'carts', Cart, { store: sqliteStore('data.db') })
  *
  * @throws GyreError `BAD_OPTION`, also for a file name if the runtime lacks `node:sqlite`;
- * `BAD_STORE` if the database cannot be opened or written
+ * `BAD_STORE` if the database cannot be opened or is read-only
  */
 export function sqliteStore(
   database: string | SqliteDatabase,
@@ -62,11 +62,12 @@ export function sqliteStore(
     // The path is left out, because the processes of one host can reach a file by different paths.
     description: `the SQLite table ${table}`,
     shared: true,
-    open({ type }) {
+    open({ type, cluster, ring }) {
       const use = (current ??= connect(source, table, timeoutMs))
-      use.types++
+      const context = { type, cluster, ring }
+      use.types.add(context)
       const close = (): void => {
-        if (--use.types > 0 || !isPath) return
+        if (!use.types.delete(context) || use.types.size > 0 || !isPath) return
         current = undefined
         use.close?.()
       }
@@ -87,13 +88,19 @@ function checkDatabase(database: string | SqliteDatabase): void {
 }
 
 function connect(source: string | SqliteDatabase, table: string, timeoutMs: number): ConnectionUse {
+  const types = new Set<EntityStoreContext>()
+  const fault = (error: GyreError): void => {
+    const ringByMember = new Map([...types].map(({ cluster, ring }) => [cluster, ring]))
+    // A script that only reads or writes rows can open a table without a ring.
+    for (const ring of ringByMember.values()) ring?.peers.fault(error)
+  }
   if (typeof source !== 'string') {
-    return { connection: new SqliteConnection(source, table, timeoutMs), types: 0 }
+    return { connection: new SqliteConnection(source, table, timeoutMs, fault), types }
   }
   const file = openFile(source)
   try {
-    const connection = new SqliteConnection(file, table, timeoutMs)
-    return { connection, close: () => file.close(), types: 0 }
+    const connection = new SqliteConnection(file, table, timeoutMs, fault)
+    return { connection, close: () => file.close(), types }
   } catch (error) {
     file.close()
     throw error

@@ -1,7 +1,16 @@
 import { randomUUID } from 'node:crypto'
-import { existsSync, readdirSync, statSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
 import { createRequire } from 'node:module'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import type { EntityRow, EntityStore, EntityTable } from '../../../../lib/entities/index.js'
@@ -30,6 +39,14 @@ function watch(database: SqliteDatabase): string[] {
   const exec = database.exec.bind(database)
   database.exec = (sql) => (statements.push(sql), exec(sql))
   return statements
+}
+
+/** Opens two types as one member does, and collects the messages of that member's faults. */
+function openWithFaults(store: EntityStore): [EntityTable, string[]] {
+  const faults: string[] = []
+  const peers = { fault: ({ code, message }: any) => faults.push(`${code}: ${message}`) }
+  const [table] = ['carts', 'users'].map((type) => store.open({ type, ring: { peers } } as never))
+  return [table, faults]
 }
 
 t.test('invalid arguments are rejected immediately', async (t) => {
@@ -157,16 +174,102 @@ t.test('the log is checkpointed under the write lock, and stays small', async (t
   const file = fileIn(t)
   const database = connect(t, file)
   const table = open(sqliteStore(database))
-  const statements = watch(database)
+  const prepare = database.prepare.bind(database)
+  const statements: string[] = []
+  database.prepare = (sql: string) => (statements.push(sql), prepare(sql))
   for (const key of numbered(10)) await table.commit(key, undefined, row('x'.repeat(2 ** 20)))
   t.equal(statements.filter((sql) => sql === 'pragma wal_checkpoint(full)').length, 2)
   t.equal(statSync(`${file}-wal`).size, 4 * 2 ** 20)
-  const exec = database.exec.bind(database)
-  database.exec = (sql: string) => exec(sql.includes('checkpoint') ? 'a failing statement' : sql)
+  database.prepare = () => prepare('a failing statement')
   t.ok(
     await table.commit('a', undefined, row('x'.repeat(2 ** 22))),
     'a failed checkpoint is harmless',
   )
+})
+
+t.test('a log that a reader keeps from shrinking is reported', async (t) => {
+  const file = fileIn(t)
+  const [database, reader] = [connect(t, file), connect(t, file)]
+  const [table, faults] = openWithFaults(sqliteStore(database, { timeoutMs: 60_000 }))
+  database.exec('pragma synchronous = off')
+  const write = (mib: number) => table.commit(randomUUID(), undefined, row('x'.repeat(mib << 20)))
+  for (const reports of [0, 1]) {
+    reader.exec('begin; select count(*) from gyre_entities')
+    await write(31)
+    t.equal(faults.length, reports)
+    for (const mib of [1, 1]) await write(mib)
+    reader.exec('commit')
+    for (const mib of [0, 0]) await write(mib)
+    t.equal(statSync(`${file}-wal`).size, 4 * 2 ** 20)
+    t.equal(faults.length, reports + 1, 'each reader is reported once')
+    t.match(faults[reports], /^BAD_STORE: .*data\.db-wal" has grown to 32 MiB.*transaction open/)
+  }
+})
+
+for (const suffix of ['', '-wal', '-shm']) {
+  for (const loss of ['deleted', 'replaced']) {
+    t.test(`nothing is acknowledged once data.db${suffix} was ${loss}`, async (t) => {
+      const file = fileIn(t)
+      const database = connect(t, file)
+      const [[table, faults], stored] = [openWithFaults(sqliteStore(database)), row()]
+      await table.commit('a', undefined, stored)
+      const exec = database.exec.bind(database)
+      database.exec = (sql: string) => {
+        if (sql === 'commit') rmSync(file + suffix)
+        if (sql === 'commit' && loss === 'replaced') writeFileSync(file + suffix, '')
+        exec(sql)
+      }
+      const error = { code: 'BAD_STORE', message: new RegExp(`data.db${suffix}" was ${loss}`) }
+      await t.rejects(table.commit('b', undefined, row()), error, 'the commit in flight fails')
+      const statements = watch(database)
+      await t.rejects(table.commit('c', undefined, row()), error)
+      await t.rejects(table.commit('a', stored.etag), error)
+      await t.rejects(table.load('a'), error)
+      t.same(statements, [], 'the outdated files are no longer used')
+      t.equal(faults.length, 1)
+    })
+  }
+}
+
+t.test('closing the store saves the commits of a deleted log', async (t) => {
+  const file = fileIn(t)
+  const [table, stored] = [open(sqliteStore(file)), row()]
+  await table.commit('a', undefined, stored)
+  rmSync(`${file}-wal`)
+  await t.rejects(table.commit('a', stored.etag, row()), { code: 'BAD_STORE' })
+  await table.close?.()
+  t.same(await open(sqliteStore(connect(t, file))).load('a'), stored)
+})
+
+t.test(
+  'a moved folder is a loss, but a link or a path that cannot be examined is not',
+  async (t) => {
+    const folder = join(t.testdir(), 'data')
+    mkdirSync(folder)
+    symlinkSync(join(folder, 'data.db'), join(dirname(folder), 'link.db'))
+    const table = open(sqliteStore(connect(t, join(dirname(folder), 'link.db'))))
+    t.ok(await table.commit('a', undefined, row()))
+    renameSync(folder, `${folder}.old`)
+    writeFileSync(folder, '')
+    await t.rejects(table.commit('b', undefined, row()), { message: /was deleted/ })
+    rmSync(folder)
+    symlinkSync(folder, folder)
+    t.ok(await table.commit('b', undefined, row()))
+  },
+)
+
+t.test('a store that starts without space serves reads, or else waits for space', async (t) => {
+  for (const file of [fileIn(t), ':memory:']) {
+    const [database, stored] = [connect(t, file), row()]
+    database.exec('pragma max_page_count = 1')
+    const table = open(sqliteStore(database))
+    await t.rejects(table.load('a'), { code: 'BAD_STORE', message: /disk is full/ })
+    database.exec('pragma max_page_count = 100')
+    t.ok(await table.commit('a', undefined, stored))
+    database.exec(`create table filler (a); create trigger fill after update on gyre_entities
+      begin insert into filler values (zeroblob(1000000)); end`)
+    t.same(await open(sqliteStore(database)).load('a'), stored)
+  }
 })
 
 t.test('no query scans the table or sorts its rows', async (t) => {
