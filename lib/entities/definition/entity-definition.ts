@@ -72,8 +72,10 @@ export interface EntityOptions<Env = unknown> {
   readonly maxTasks?: number | undefined
   /**
    * Whether an unhandled rejection or an uncaught exception from a method becomes a `fault` and rolls
-   * the turn back. If it is false, such an error ends the process, as any other does.
-   * @default true
+   * the turn back, instead of ending the process. If the option is omitted, a rejection that one of
+   * the application's own listeners receives is only reported. If it is true, such a rejection rolls
+   * the turn back too. If it is false, gyre ignores all of these errors.
+   * @default errors are contained
    */
   readonly containErrors?: boolean | undefined
   /**
@@ -115,6 +117,8 @@ export interface EntityDefinition extends Readonly<Record<Limit, number>> {
   readonly migrate: EntityOptions['migrate']
   readonly codec: ValueCodec
   readonly containErrors: boolean
+  /** Whether a rejection that the application's listener receives still fails its turn or task. */
+  readonly failsOnObserved: boolean
   readonly drainMs: number
 }
 
@@ -155,6 +159,7 @@ export function define(
   return {
     ...limits,
     containErrors,
+    failsOnObserved: options.containErrors === true,
     drainMs: options.ring?.drainMs ?? DEFAULT_DRAIN_MS,
     name,
     Class,

@@ -6,7 +6,20 @@ export type StrayVerdict = 'contained' | 'fatal'
 
 /** The part of a turn that its async context exposes. */
 export interface TurnScope {
-  judgeStrayError(error: unknown, isRejection: boolean): StrayVerdict
+  /** `isObserved` marks a rejection that goes to a listener of the application instead of crashing. */
+  judgeStrayError(error: unknown, isRejection: boolean, isObserved: boolean): StrayVerdict
+}
+
+/** The last stray error of a turn or a task. Node.js can raise one error through several events. */
+export interface JudgedError {
+  readonly error: unknown
+  readonly verdict: StrayVerdict
+  readonly isObserved: boolean
+}
+
+/** Whether an earlier verdict still applies. An observed rejection can later be thrown, and crash. */
+export function isJudged(last: JudgedError, error: unknown, isObserved: boolean): boolean {
+  return last.error === error && (isObserved || !last.isObserved)
 }
 
 /** The turn that has started the current code. The turn may have ended since. */

@@ -6,6 +6,8 @@ import { type Failure, errorOf } from '../calls/failure.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
 import type { FailureKind, FailureLog } from './failure-log.js'
 
+type StrayEffect = 'and was rolled back' | 'and continued' | 'after its turn had ended'
+
 /** The shortest interval between two faults about the same kind of work that is being retried. */
 const REPORT_INTERVAL_MS = 30_000
 /** The number of consecutive failed commits at which a fault is emitted. A failover causes fewer. */
@@ -90,8 +92,7 @@ export class TurnReporter {
   }
 
   /** Reports an unhandled rejection or an uncaught exception that did not end the process. */
-  stray(call: Call, cause: unknown, isRolledBack: boolean): void {
-    const effect = isRolledBack ? 'and was rolled back' : 'after its turn had ended'
+  stray(call: Call, cause: unknown, effect: StrayEffect): void {
     const advice = 'await every promise that the method starts, or handle its error'
     const problem = `${this.nameOf(call)} left an error unhandled ${effect}: ${errorMessage(cause)}; ${advice}`
     this.deps.counters.strayErrors++

@@ -28,7 +28,14 @@ import type { EntityRecord, OutboxMessage } from '../records/entity-record.js'
 import { type SocketEvent, SocketOutput, type SocketRegistry } from './socket-registry.js'
 import type { Invoke } from '../client/stub-factory.js'
 import type { Identity, TaskCall, TaskService } from './task-hooks.js'
-import { type StrayVerdict, type TurnScope, outsideTurn, turns } from './turn-context.js'
+import {
+  type JudgedError,
+  type StrayVerdict,
+  type TurnScope,
+  isJudged,
+  outsideTurn,
+  turns,
+} from './turn-context.js'
 import type { TurnReporter } from './turn-reporter.js'
 import type { TurnTracing } from './turn-tracing.js'
 import { withMigrationHint } from './migration-hint.js'
@@ -125,7 +132,7 @@ export class Turn implements TurnContext, TurnScope {
   private cancellation: GyreError | undefined
   private hasEnded = false
   private hasReportedLateness = false
-  private lastStray: readonly [error: unknown, verdict: StrayVerdict] | undefined
+  private lastStray: JudgedError | undefined
 
   constructor(owner: TurnOwner, call: TaskCall, endsAt: number, alarmAt: number | undefined) {
     this.owner = owner
@@ -175,15 +182,19 @@ export class Turn implements TurnContext, TurnScope {
   }
 
   /** Connections inherit the context of a turn, so a later exception may not be the turn's fault. */
-  judgeStrayError(error: unknown, isRejection: boolean): StrayVerdict {
-    if (this.lastStray !== undefined && this.lastStray[0] === error) return this.lastStray[1]
+  judgeStrayError(error: unknown, isRejection: boolean, isObserved: boolean): StrayVerdict {
+    if (this.lastStray && isJudged(this.lastStray, error, isObserved)) return this.lastStray.verdict
     const isRunning = !this.hasEnded
     const isContained = this.owner.definition.containErrors && (isRejection || isRunning)
-    this.lastStray = [error, isContained ? 'contained' : 'fatal']
+    this.lastStray = { error, isObserved, verdict: isContained ? 'contained' : 'fatal' }
     if (!isContained) return 'fatal'
     outsideTurn(() => {
-      this.owner.reporter.stray(this.call, error, isRunning)
-      if (!isRunning) return
+      const { reporter, definition } = this.owner
+      if (!isRunning) return reporter.stray(this.call, error, 'after its turn had ended')
+      if (isObserved && !definition.failsOnObserved) {
+        return reporter.stray(this.call, error, 'and continued')
+      }
+      reporter.stray(this.call, error, 'and was rolled back')
       this.outcome = failureOf(error)
       const problem = `${this.name} left an error unhandled, and was rolled back`
       this.cancel(new GyreError('HANDLER_FAILED', problem, { cause: error }))

@@ -2,7 +2,14 @@ import { GyreError, errorMessage } from '../../base/error.js'
 import type { Expiring } from '../calls/deadlines.js'
 import { failureOf } from '../calls/failure.js'
 import type { EntityHost } from '../host/entity-host.js'
-import { type StrayVerdict, type TurnScope, outsideTurn, turns } from '../host/turn-context.js'
+import {
+  type JudgedError,
+  type StrayVerdict,
+  type TurnScope,
+  isJudged,
+  outsideTurn,
+  turns,
+} from '../host/turn-context.js'
 import type { StoredOutcome } from '../records/stored-tasks.js'
 
 /** How long after an abort an exception is blamed on the run, because streams fail asynchronously. */
@@ -25,7 +32,7 @@ export class TaskRun implements TurnScope {
   private patience: Expiring | undefined
   private hasSettled = false
   private abortedAt = -Infinity
-  private lastStray: readonly [error: unknown, verdict: StrayVerdict] | undefined
+  private lastStray: JudgedError | undefined
 
   constructor(host: EntityHost, key: string, name: string, title: string) {
     this.host = host
@@ -80,25 +87,25 @@ export class TaskRun implements TurnScope {
   }
 
   /** Connections inherit the context of a run, so a later exception may not be the run's fault. */
-  judgeStrayError(error: unknown, isRejection: boolean): StrayVerdict {
+  judgeStrayError(error: unknown, isRejection: boolean, isObserved: boolean): StrayVerdict {
     const { host } = this
-    if (this.lastStray !== undefined && this.lastStray[0] === error) return this.lastStray[1]
+    if (this.lastStray && isJudged(this.lastStray, error, isObserved)) return this.lastStray.verdict
     const isRecent = !this.hasSettled || host.now() - this.abortedAt < ABORT_ERRORS_MS
     const isContained = host.definition.containErrors && (isRejection || isRecent)
-    this.lastStray = [error, isContained ? 'contained' : 'fatal']
+    this.lastStray = { error, isObserved, verdict: isContained ? 'contained' : 'fatal' }
     // After an abort, every call through `self` that nobody awaits is rejected with the reason.
     const isExpected = this.signal.aborted && error === this.signal.reason
-    if (isContained && !isExpected) outsideTurn(() => this.contain(error))
-    return this.lastStray[1]
+    if (isContained && !isExpected) outsideTurn(() => this.contain(error, isObserved))
+    return this.lastStray.verdict
   }
 
-  private contain(cause: unknown): void {
+  private contain(cause: unknown, isObserved: boolean): void {
     const advice = 'await every promise that the function starts, or handle its error'
     const problem = `${this.title} left an error unhandled: ${errorMessage(cause)}; ${advice}`
     const error = new GyreError('HANDLER_FAILED', problem, { cause })
     this.host.counters.strayErrors++
     this.report(error)
-    if (!this.isActive) return
+    if (!this.isActive || (isObserved && !this.host.definition.failsOnObserved)) return
     this.settle({ status: 'failed', error: failureOf(cause) })
     this.abort(error)
   }

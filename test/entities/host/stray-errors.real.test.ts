@@ -1,3 +1,4 @@
+import { inspect } from 'node:util'
 import t from 'tap'
 import { Entity, containStrayError, entities } from '../../../lib/entities/index.js'
 import { joinCluster } from '../../../lib/index.js'
@@ -32,7 +33,7 @@ t.test('gyre listens to the process only as far as that changes no other error',
   const own = (): void => {}
   process.on('unhandledRejection', own)
   const ring = { slots: 4 }
-  const probes = entities(cluster, 'probes', Probe, { ring, store })
+  const probes = entities(cluster, 'probes', Probe, { ring, store, containErrors: true })
   const others = entities(cluster, 'others', Probe, { ring, store })
 
   inTurn = () => emit('unhandledRejection', new Error('forgotten'))
@@ -41,6 +42,7 @@ t.test('gyre listens to the process only as far as that changes no other error',
     { message: 'forgotten' },
     "the application's listener does not hide the error",
   )
+  await t.resolves(others.get('a').run(), 'by default, the turn continues')
   process.once('unhandledRejection', own).off('unhandledRejection', own)
   t.equal(count('unhandledRejection'), 2)
   process.off('unhandledRejection', own)
@@ -59,7 +61,23 @@ t.test('gyre listens to the process only as far as that changes no other error',
 
   await probes.close()
   t.equal(count('uncaughtExceptionMonitor'), before[1] + 1)
+  inTurn = () => emit('uncaughtExceptionMonitor', new Error('forgotten'), 'unhandledRejection')
+  process.once('uncaughtException', own)
+  await t.resolves(others.get('a').run(), 'a listener for exceptions receives rejections too')
+  emit('uncaughtException', new Error('forgotten'))
   await others.close()
+
+  let prints = 0
+  const unprintable = {
+    [inspect.custom]() {
+      throw new Error(`print ${++prints} has failed`)
+    },
+  }
+  process.on('uncaughtException', own)
+  emit('uncaughtExceptionMonitor', unprintable, 'uncaughtException')
+  emit('uncaughtExceptionMonitor', unprintable, 'uncaughtException')
+  process.off('uncaughtException', own)
+  t.equal(prints, 1, 'the error after a contained error is printed, even if all types have closed')
   t.same([count('uncaughtException'), count('uncaughtExceptionMonitor')], before)
 })
 

@@ -45,7 +45,7 @@ async function useGyre() {
     'fault',
     ({ message }) => message.includes(': stray;') && console.log(`fault: ${message}`),
   )
-  const containErrors = place !== 'uncontained'
+  const containErrors = { uncontained: false, explicit: true }[place]
   const leaky = entities(cluster, 'leaks', Leaky, { containErrors }).get('key')
   HANDLERS[handler]()
   if (place === 'after') await leaky.after()
@@ -55,7 +55,7 @@ async function useGyre() {
     escape('stray')
   } else await leaky.during('stray').catch(() => {})
   await sleep(300)
-  if (place === 'during') console.log(`count: ${await leaky.read()}`)
+  if (['during', 'explicit'].includes(place)) console.log(`count: ${await leaky.read()}`)
   await cluster.close()
 }
 

@@ -46,7 +46,12 @@ for (const one of CASES) {
     `${kind}, with the handler ${handler}${mode ? `, in the mode ${mode}` : ''}`,
     async (t) => {
       const plain = await run('without gyre', one)
-      t.same(await run('outside', one), plain, 'an error outside a turn behaves as without gyre')
+      const hasSeenEarlier = ['uncaughtException', 'capture'].includes(handler)
+      t.same(
+        await run('outside', one),
+        { ...plain, isPrinted: plain.isPrinted || hasSeenEarlier },
+        'an error outside a turn behaves as without gyre, and no listener can hide it',
+      )
       const unchanged = kind === 'exception' ? ['uncontained', 'after'] : ['uncontained']
       for (const place of unchanged) {
         const { lines, ...rest } = await run(place, one)
@@ -56,17 +61,20 @@ for (const one of CASES) {
       // In the other modes, Node.js never treats a rejection as fatal, and gyre does not see it.
       if (mode !== undefined && mode !== 'strict') return
       const handled = plain.lines.filter((line) => line !== 'survived')
-      for (const place of kind === 'rejection' ? ['during', 'after'] : ['during']) {
+      const isObserved = kind === 'rejection' && plain.code === 0
+      const places = kind === 'rejection' ? ['during', 'after'] : ['during']
+      for (const place of isObserved ? [...places, 'explicit'] : places) {
         const { code, lines } = await run(place, one)
-        const rolledBack = place === 'during' ? ['count: 0'] : []
+        const count =
+          place === 'after' ? [] : [`count: ${isObserved && place === 'during' ? 1 : 0}`]
         t.same(
           [code, ...lines.filter((line) => !isFault(line))],
-          [0, ...handled, ...rolledBack, 'survived'],
+          [0, ...handled, ...count, 'survived'],
           `the error is contained, and the application's handler still runs (${place})`,
         )
         const faults = lines.filter(isFault)
         t.equal(faults.length, 1)
-        t.match(faults[0], `leaks("key").${place}()`)
+        t.match(faults[0], `leaks("key").${place === 'after' ? place : 'during'}()`)
       }
     },
   )

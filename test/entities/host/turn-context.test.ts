@@ -39,6 +39,38 @@ t.test('a stray error rolls back a running turn, whose later calls are rejected'
   })
 })
 
+t.test(
+  'a rejection that the application observes is reported, and rolls nothing back',
+  async (t) => {
+    await withMembers(1, async (members) => {
+      const [things] = await members.open('things', Thing)
+      const [strict] = await members.open('strict', Thing, { containErrors: true })
+      script = async (self, isThrownLater) => {
+        await sleep(1)
+        const error = new Error('forgotten')
+        containStrayError(error, true, true)
+        containStrayError(error, true, true)
+        if (isThrownLater) containStrayError(error, false)
+        return ++self.state
+      }
+      t.equal(await things.get('a').run(false), 1)
+      t.equal(members.faults.length, 1)
+      t.match(members.faults[0].message, 'left an error unhandled and continued: forgotten')
+      await t.rejects(
+        things.get('a').run(true),
+        { message: 'forgotten' },
+        'unless it is also thrown',
+      )
+      await t.rejects(
+        strict.get('a').run(false),
+        { message: 'forgotten' },
+        'unless the option is set',
+      )
+      t.same([await things.get('a').add(0), await strict.get('a').add(0)], [1, 0])
+    })
+  },
+)
+
 t.test('after its turn, a rejection is contained, but an exception is not', async (t) => {
   await withMembers(1, async (members, world) => {
     const [things] = await members.open('things', Thing)

@@ -27,6 +27,21 @@ t.test('a stray error fails a running task, and aborts its signal', async (t) =>
   })
 })
 
+t.test('a rejection that the application observes fails a task only on request', async (t) => {
+  for (const containErrors of [undefined, true]) {
+    const test = async (workshop: Workshop): Promise<void> => {
+      const { world, runs, get, faults } = workshop
+      const stray = await startLeaky(workshop)
+      stray(new Error('forgotten'), true, true)
+      runs[0].resolve('r')
+      await world.sleep(100)
+      t.same(await get().read(), [containErrors ? 'failed forgotten' : 'completed r'])
+      t.match(faults(), 'left an error unhandled: forgotten')
+    }
+    await withWorkshop(1, test, { containErrors })
+  }
+})
+
 t.test('after a run, a rejection is contained, but an exception is not', async (t) => {
   await withWorkshop(1, async (workshop) => {
     const { world, runs, get } = workshop
