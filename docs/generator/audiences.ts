@@ -12,7 +12,7 @@ export const COMMON_NAMES: readonly string[] = words(`
   Topic ClusterState SharedStateEntry StateChange
   newKey GyreError
   entities memoryStore outsideTurn Entities Entity EntitySender EntitySocket EntityStub entitySockets
-  EntityTask TaskContext TaskOutcome
+  RegisteredEntities EntityTask TaskContext TaskOutcome
   EntityLog EntityLogEntry
   testEntity SentMessage TestEntity TestSocket
   objectsOnRing CloseReason ObjectContext RingObjects
@@ -45,5 +45,6 @@ export const ADVANCED_NAMES: readonly string[] = words(`
   NetworkFault NoteName OwnersOnly OwnTraitsChange PacketListener PeerClock PeerHandler PeerTokens Phase
   Plan PlannedChange ProcessEnd ProcessState ProfileName Reached Readiness ReadinessCheck Receiver
   RingChange RingClock RingMember RingMoves RingPart RingPeers RingShare RingStatus SeenPacket States
+  RingCandidate RingGate RingStanding
   StatusAnswer Stream TracedCall Tracing Transport TransportFailures Trouble TrustedKeys
 `)

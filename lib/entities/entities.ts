@@ -1,7 +1,7 @@
 import { badOption } from '../base/error.js'
-import type { Cluster } from '../index.js'
+import type { Cluster, RingGate } from '../index.js'
 import { serveBackups } from './entity-backups.js'
-import type { Entities, Entity, EntityStub, EnvOf } from './definition/entity.js'
+import type { Entity, EntityStub, EnvOf, RegisteredEntities } from './definition/entity.js'
 import { type EntityOptions, define } from './definition/entity-definition.js'
 import { EntityType, openTypes } from './entity-type.js'
 import { EntityOperations } from './operations/entity-operations.js'
@@ -24,26 +24,28 @@ export function entities<E extends Entity>(
   name: string,
   Class: new () => E,
   options: EntityOptions<EnvOf<E>> = {},
-): Entities<E> {
+): RegisteredEntities<E> {
   const definition = define(name, Class, options)
   if (openTypes(cluster).has(name)) {
     throw badOption(`entities "${name}" are already registered; reuse the result of the first call`)
   }
-  const ring = cluster.ring(name, options.ring)
+  // The kind of store is known only once the store has opened its table, for which it needs the ring.
+  let gate: RingGate = () => ({ standby: true })
+  const ring = cluster.ring(name, options.ring, (others, slots) => gate(others, slots))
   // The type's own listeners must not use up the limit at which Node.js warns of a leak.
   ring.setMaxListeners(2 * ring.getMaxListeners())
   let type: EntityType
   try {
     type = new EntityType(cluster, ring, definition)
   } catch (error) {
-    // Otherwise this member would own keys that it cannot serve.
+    // Otherwise the ring would stay open without its type.
     void ring.leave()
     throw error
   }
   serveBackups(cluster, type)
   serveOverview(cluster, ring, type.host)
   const operations = new EntityOperations(cluster, ring, type.host)
-  const handle: Entities<E> = {
+  const handle: RegisteredEntities<E> = {
     name,
     ring,
     get: (key) => type.get(key) as EntityStub<E>,
@@ -53,5 +55,7 @@ export function entities<E extends Entity>(
     close: () => ring.leave(),
   }
   receivers.set(handle, type)
+  gate = (others, slots) => type.admission.decide(others, slots)
+  ring.reviewGate()
   return handle
 }

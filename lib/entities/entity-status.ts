@@ -4,6 +4,7 @@ import type { AdapterProblem, AdapterStatus, Cluster, ClusterRing } from '../ind
 import type { EntityClient } from './client/entity-client.js'
 import type { EntityHost } from './host/entity-host.js'
 import type { EntityFailure, FailureKind } from './host/failure-log.js'
+import type { HostAdmission } from './stores/admission/host-admission.js'
 import type { StoreMonitor } from './stores/store-monitor.js'
 import type { TokenCheck } from './stores/token-check.js'
 
@@ -91,6 +92,7 @@ interface EntityStatusDeps {
   readonly client: EntityClient
   readonly monitor: StoreMonitor
   readonly tokenCheck: TokenCheck | undefined
+  readonly admission: HostAdmission
 }
 
 /**
@@ -121,7 +123,7 @@ export class EntityStatus {
   }
 
   report(): AdapterStatus {
-    const { ring, host, client, monitor, tokenCheck } = this.deps
+    const { ring, host, client, monitor, tokenCheck, admission } = this.deps
     const failing = this.failingCounts()
     const now = host.wallMs()
     const commitMs = host.commitMs.view
@@ -145,6 +147,7 @@ export class EntityStatus {
         alarmLateMs: host.alarmLateMs.view,
       },
       problems: [
+        ...admission.problems(),
         ...monitor.problems(),
         ...(tokenCheck?.problems() ?? []),
         ...this.problemsOf(failing),

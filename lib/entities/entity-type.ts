@@ -7,6 +7,7 @@ import { EntityClient } from './client/entity-client.js'
 import type { EntityDefinition } from './definition/entity-definition.js'
 import { EntityStatus } from './entity-status.js'
 import { EntityHost } from './host/entity-host.js'
+import { HostAdmission } from './stores/admission/host-admission.js'
 import type { EntityTable } from './stores/entity-store.js'
 import { MemoryTable } from './stores/memory/memory-table.js'
 import { PAGES_PREFIX } from './stores/page-rows.js'
@@ -41,6 +42,7 @@ export class EntityType implements Receiver {
   readonly ring: ClusterRing
   readonly table: EntityTable
   readonly host: EntityHost
+  readonly admission: HostAdmission
   readonly createStub: Receiver['createStub']
   private readonly cluster: Cluster
   private readonly deadlines: Deadlines
@@ -60,6 +62,7 @@ export class EntityType implements Receiver {
     this.createStub = stubFactory(definition.methods)
     const storeCheck = new StoreCheck(ring, definition.store)
     const { store } = definition
+    const admission = (this.admission = new HostAdmission(cluster, ring, store))
     this.tokenCheck = store.shared === true ? new TokenCheck({ cluster, ring, store }) : undefined
     const isMonitored = !(table instanceof MemoryTable)
     this.monitor = new StoreMonitor({ cluster, ring, table, deadlines, isMonitored })
@@ -77,6 +80,7 @@ export class EntityType implements Receiver {
       tick: () => {
         this.client.forgetDeparted()
         status.tick()
+        admission.tick()
         void storeCheck.update()
         void this.tokenCheck?.update()
       },
@@ -91,8 +95,10 @@ export class EntityType implements Receiver {
       client: this.client,
       monitor: this.monitor,
       tokenCheck: this.tokenCheck,
+      admission,
     })
     const stopReporting = cluster.addStatus(() => status.report())
+    const stopChecking = cluster.addReadinessCheck(() => admission.readiness())
     const stopWatching = definition.containErrors ? watchStrayErrors() : undefined
     ring.beforeLeave(({ signal }) => this.finishCalls(signal))
     ring.once('closed', () => {
@@ -101,6 +107,8 @@ export class EntityType implements Receiver {
       storeCheck.close()
       this.monitor.close()
       stopReporting()
+      stopChecking()
+      admission.close()
       status.close()
       return this.close()
     })

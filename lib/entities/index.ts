@@ -12,6 +12,7 @@ export {
   type EntitySender,
   type EntitySocket,
   type EntityStub,
+  type RegisteredEntities,
 } from './definition/entity.js'
 export type { EntityOptions } from './definition/entity-definition.js'
 export type {

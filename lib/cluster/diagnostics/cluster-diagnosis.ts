@@ -43,6 +43,7 @@ export interface Trouble {
     | 'COMMITS_REJECTED'
     | 'DATABASE_UNREACHABLE'
     | 'ENTITIES_LOST'
+    | 'HOST_WITHHELD'
     | 'MESSAGES_STUCK'
     | 'POSSIBLE_LOSS'
     | 'RECORDS_DAMAGED'

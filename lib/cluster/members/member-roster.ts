@@ -2,7 +2,7 @@ import type { Endpoint, StateName, SwimNode, MemberIndex } from '../../membershi
 import type { VoterMemory } from '../../rings/ownership/index.js'
 import type { Runtime } from '../../runtime/index.js'
 import type { TrustedKeys } from '../../network/encryption/index.js'
-import { isLiveMember, isOther, isSameToUsers, memberAt, type Member } from './member.js'
+import { isLiveMember, isOther, isSameToUsers, memberAt, type Member, withRings } from './member.js'
 import type { RingListCache } from './ring-list-cache.js'
 import type { RingPart } from './traits.js'
 
@@ -151,7 +151,7 @@ export class MemberRoster {
    */
   updateRings(id: string): Member {
     const member = this.known.get(id) as Member
-    const updated = { ...member, rings: this.deps.lists.last(id) }
+    const updated = withRings(member, this.deps.lists.last(id))
     this.put(updated)
     this.version++
     return updated
@@ -159,7 +159,7 @@ export class MemberRoster {
 
   /** Sets `stagedRings`, and returns the updated local member, whose id is `id`. */
   stageRings(id: string, rings: readonly RingPart[]): Member {
-    const updated = { ...(this.known.get(id) as Member), rings }
+    const updated = withRings(this.known.get(id) as Member, rings)
     this.stagedRings = rings
     this.known.set(id, updated)
     this.liveMembers = undefined
@@ -254,7 +254,7 @@ export class MemberRoster {
     const { node, lists } = this.deps
     const member = memberAt(node.table, memberIndex, node.self, lists)
     const rings = this.stagedRings
-    return member.isSelf && rings !== undefined ? { ...member, rings } : member
+    return member.isSelf && rings !== undefined ? withRings(member, rings) : member
   }
 }
 

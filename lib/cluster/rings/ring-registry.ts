@@ -12,17 +12,26 @@ import { RingListPublisher } from './ring-list-publisher.js'
 import { RingWorkQueue } from './ring-work-queue.js'
 import type { RingDeps } from './slots/ring-deps.js'
 import {
+  type Announcement,
+  type EffectiveRules,
   type RingConfig,
   findEarlierConfig,
   toParticipant,
   findEffectiveRules,
   isGenerationDue,
+  findFallbackConfig,
   findLaterConfig,
   mismatchError,
   otherParticipants,
 } from './options/rule-negotiation.js'
 import type { RingStatus } from './slots/ring-status.js'
 import { InFlightWorkTracker } from './slots/in-flight-work-tracker.js'
+import {
+  type RingGate,
+  type RingStanding,
+  candidatesOf,
+  checkStanding,
+} from './options/ring-gate.js'
 import { RingConfigCache } from './options/ring-config-cache.js'
 import { type ClusterRingOptions, RING_OPTION_NAMES } from './options/ring-settings.js'
 
@@ -105,15 +114,22 @@ export class RingRegistry {
    * omitted but must not differ.
    * @throws GyreError `BAD_OPTION`, `RING_MISMATCH`
    */
-  of(name: string, wanted: ClusterRingOptions): ClusterRing {
+  of(name: string, wanted: ClusterRingOptions, gate?: RingGate): ClusterRing {
+    if (gate !== undefined && typeof gate !== 'function') {
+      throw new GyreError(
+        'BAD_OPTION',
+        `ring "${name}": expected a gate function, got ${typeof gate}`,
+      )
+    }
     checkOptionNames(RING_OPTION_NAMES, wanted, `ring "${name}"`)
     const known = this.opened.get(name)
     const refusal = this.failures.get(name)
     // A mismatch is not permanent, because the other members may have left or changed their
     // options.
-    if (refusal?.code === 'RING_MISMATCH') return this.open(name, { ...known?.options, ...wanted })
+    if (refusal?.code === 'RING_MISMATCH')
+      return this.open(name, { ...known?.options, ...wanted }, gate)
     if (refusal !== undefined) throw refusal
-    if (known === undefined) return this.open(name, wanted)
+    if (known === undefined) return this.open(name, wanted, gate)
     for (const [option, got] of Object.entries(wanted)) {
       const has = known.options[option as keyof ClusterRingOptions]
       const isNew = option === 'voters' && known.ring.electorate?.epoch !== 0
@@ -121,6 +137,7 @@ export class RingRegistry {
       const message = `ring "${name}" is already open with ${option}: ${String(has)} and cannot be reopened with ${option}: ${String(got)}`
       throw new GyreError('BAD_OPTION', message)
     }
+    known.gate = gate ?? known.gate
     return known.ring
   }
 
@@ -240,9 +257,9 @@ export class RingRegistry {
    * Calls `publish`. Any error is emitted as a fault instead of being thrown, because the caller of
    * `leave` could not act on it. Returns false after an error.
    */
-  private announce(names: readonly string[]): boolean {
+  private announce(names: readonly string[], toRefresh: readonly string[] = names): boolean {
     try {
-      if (!this.closed) this.publish(names)
+      if (!this.closed) this.publish(names, toRefresh)
       return true
     } catch (error) {
       this.deps.notifier.fault(error)
@@ -250,7 +267,7 @@ export class RingRegistry {
     }
   }
 
-  private open(name: string, wanted: ClusterRingOptions): ClusterRing {
+  private open(name: string, wanted: ClusterRingOptions, gate: RingGate | undefined): ClusterRing {
     if (typeof name !== 'string' || name === '' || Buffer.byteLength(name) > MAX_NAME_BYTES) {
       const message = `expected a ring name of 1 to ${MAX_NAME_BYTES} bytes, got ${JSON.stringify(name)}`
       throw new GyreError('BAD_OPTION', message)
@@ -282,7 +299,10 @@ export class RingRegistry {
       opened.isWithdrawn = isWithdrawn
       return this.announce([name])
     }
-    const callbacks = { failed, votersChanged, leave, setWithdrawn }
+    const reviewGate = (): void => {
+      if (this.consultGate(name, opened)) this.scheduleRefresh(name, this.list.hasStagedChanges)
+    }
+    const callbacks = { failed, votersChanged, leave, setWithdrawn, reviewGate }
     const ring = new ClusterRing(this.deps, callbacks, name, config)
     this.deps.notifier.trackContexts(ring)
     const later = before === undefined ? undefined : next
@@ -294,12 +314,14 @@ export class RingRegistry {
       isSwitchingGeneration: false,
       isWaiting: true,
       canOwnSlots,
+      gate,
+      standing: { standby: gate !== undefined },
       since,
       refresh: () => this.refreshOne(name, opened),
     }
     this.opened.set(name, opened)
     try {
-      this.publish([name], [])
+      if (gate === undefined) this.publish([name], [])
     } catch (error) {
       this.opened.delete(name)
       this.list.set(name, undefined)
@@ -325,7 +347,7 @@ export class RingRegistry {
   private publish(names: readonly string[], toRefresh: readonly string[] = names): void {
     for (const name of names) {
       const opened = this.opened.get(name)
-      const isListed = opened?.canOwnSlots === true && !this.failures.has(name)
+      const isListed = opened !== undefined && isAnnounced(opened) && !this.failures.has(name)
       this.list.set(name, isListed ? partOf(name, opened, this.yieldedRings.has(name)) : undefined)
     }
     this.publishing = toRefresh
@@ -344,21 +366,38 @@ export class RingRegistry {
     else this.queue.run(opened.refresh)
   }
 
+  /** Announces the decision of the ring's gate. Returns whether the decision has changed. */
+  private consultGate(name: string, opened: OpenRing): boolean {
+    const { gate, standing: before, config, next = config } = opened
+    if (!gate || !opened.canOwnSlots || opened.leaving || opened.ring.closed) return false
+    try {
+      const candidates = candidatesOf(this.deps.roster, name)
+      opened.standing = checkStanding(name, gate(candidates, next.settings.ring.slots))
+    } catch (error) {
+      this.deps.notifier.fault(error, `the gate of ring "${name}"`)
+    }
+    const { standby, label } = opened.standing
+    if (standby === before.standby && label === before.label && !opened.isUnannounced) return false
+    opened.isUnannounced = false
+    if (!this.announce([name], [])) opened.isUnannounced = true
+    return true
+  }
+
   private refreshOne(name: string, opened: OpenRing): void {
-    const { ring, config, next, since } = opened
+    this.consultGate(name, opened)
+    const { ring, config, since } = opened
     ring.setOutdated(false)
     if (opened.isSwitchingGeneration || ring.closed) return
     const { id, roster } = this.deps
     const others = otherParticipants(roster, name)
-    const later = opened.canOwnSlots ? undefined : findLaterConfig(name, config, others)
-    const newer = next !== undefined && isGenerationDue(next, others) ? next : later
-    if (newer !== undefined) {
+    const change = findChange(name, opened, others)
+    if (change !== undefined) {
       opened.isSwitchingGeneration = true
-      return void this.replace(name, opened, newer)
+      return void this.replace(name, opened, change)
     }
     const { rules, sent } = config
     const own = { member: roster.get(id) as Member, since, rules, sent, voters: votersOf(opened) }
-    const { other, ours, holds } = findEffectiveRules(own, others)
+    const { other, ours, holds } = this.negotiate(name, opened, own, others)
     if (other !== undefined && !this.failures.has(name)) {
       this.closeWithError(name, mismatchError(name, ours, other))
     }
@@ -368,18 +407,42 @@ export class RingRegistry {
       ring.refresh(roster.all().map((member) => toParticipant(member, name, holds)))
   }
 
-  /** Switches a ring to the options of its next generation. */
-  private async replace(name: string, opened: OpenRing, next: RingConfig): Promise<void> {
+  /** Like `findEffectiveRules`, but the options of members that the gate ignores are only reported. */
+  private negotiate(
+    name: string,
+    opened: OpenRing,
+    ...[own, others]: Parameters<typeof findEffectiveRules>
+  ): EffectiveRules {
+    const all = findEffectiveRules(own, others)
+    const { isOverruled, standing } = opened
+    opened.isOverruled = all.other !== undefined
+    if (all.other === undefined) return all
+    const heeded = others.filter(({ member, sent }) => {
+      return sent.key === own.sent.key || !standing.ignored?.includes(member.id)
+    })
+    const rules = findEffectiveRules(own, heeded)
+    if (rules.other === undefined && !isOverruled && !standing.standby) {
+      this.deps.notifier.fault(mismatchError(name, all.ours, all.other))
+    }
+    return rules
+  }
+
+  /** Switches a ring to the options of another generation. */
+  private async replace(
+    name: string,
+    opened: OpenRing,
+    { config, next }: ConfigChange,
+  ): Promise<void> {
     const { ring } = opened
     try {
-      await ring.replace(next.settings, next.wireName)
+      await ring.replace(config.settings, config.wireName)
     } catch (error) {
       return this.closeWithError(name, internalError(`ring "${name}"`, error))
     }
     if (ring.closed) return
     Object.assign(opened, {
-      config: next,
-      next: undefined,
+      config,
+      next,
       isSwitchingGeneration: false,
       isWaiting: true,
     })
@@ -439,6 +502,40 @@ interface OpenRing {
   leaving?: Promise<void>
   /** Whether an adapter has given up this member's slots. See `ClusterRing.setWithdrawn`. */
   isWithdrawn?: boolean
+  gate: RingGate | undefined
+  /** The latest decision of the gate. */
+  standing: RingStanding
+  /** Whether the announcement of `standing` has failed, and must be repeated. */
+  isUnannounced?: boolean
+  /** Whether the options of another member take precedence over those of this member. */
+  isOverruled?: boolean
+}
+
+type ConfigChange = Pick<OpenRing, 'config' | 'next'>
+
+/** Returns the generation to which a ring must switch now, if there is one. */
+function findChange(
+  name: string,
+  opened: OpenRing,
+  others: readonly Announcement[],
+): ConfigChange | undefined {
+  const { config, next, standing } = opened
+  // A member on standby that sees no participants may only be partitioned from them.
+  if (standing.standby && others.length === 0) return undefined
+  if (next !== undefined && isGenerationDue(next, others)) return { config: next, next: undefined }
+  if (!isAnnounced(opened)) {
+    const later = findLaterConfig(name, config, others)
+    return later && { config: later, next: undefined }
+  }
+  // Members with a gate may ignore a later generation instead of closing the ring.
+  const earlier = opened.gate && findFallbackConfig(name, config, others)
+  const mayReturn = standing.standby || earlier?.settings.ring.slots === config.settings.ring.slots
+  return earlier && mayReturn ? { config: earlier, next: next ?? config } : undefined
+}
+
+/** Returns whether a ring has an entry in this member's metadata. */
+function isAnnounced({ canOwnSlots, standing }: OpenRing): boolean {
+  return canOwnSlots && !(standing.standby && standing.label === undefined)
 }
 
 /** Builds the entry for a ring that this member publishes in its metadata. */
@@ -455,6 +552,8 @@ function partOf(name: string, opened: OpenRing, isYielded: boolean): RingPart {
     next: next?.rules ?? '',
     nextData: next?.rulesData,
     hanging: isYielded || opened.isWithdrawn || undefined,
+    label: opened.standing.label,
+    standby: opened.standing.standby || undefined,
   }
 }
 

@@ -48,7 +48,13 @@ export type EntitySender<E> = {
     : never
 }
 
-/** The entities of one type, as returned by `entities()`. */
+/**
+ * The result of `entities()`. Later releases add their methods to this type, so use `Entities` for
+ * parameters and test doubles.
+ */
+export interface RegisteredEntities<E> extends Entities<E> {}
+
+/** The entities of one type. This interface gains no required members, so you can implement it. */
 export interface Entities<E> {
   /** The name of the type. */
   readonly name: string

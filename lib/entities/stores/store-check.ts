@@ -1,5 +1,5 @@
 import { GyreError } from '../../base/error.js'
-import type { ClusterRing, Term } from '../../index.js'
+import type { CallOptions, ClusterRing, RingPeers, Term } from '../../index.js'
 import type { EntityStore } from './entity-store.js'
 
 const TOPIC = 'entity-store'
@@ -33,7 +33,7 @@ export class StoreCheck {
     this.term = owner.term
     let other: string
     try {
-      other = normalise(await ring.peers.request(id, TOPIC, new Uint8Array(0)))
+      other = await requestDescription(ring.peers, id)
     } catch (error) {
       // A member of an earlier release has no handler, and will never have one.
       if ((error as GyreError).code !== 'NO_HANDLER') this.term = undefined
@@ -45,6 +45,15 @@ export class StoreCheck {
     const advice = 'give every member the same store option'
     ring.peers.fault(new GyreError('RING_MISMATCH', `${problem}, ${effect}; ${advice}`))
   }
+}
+
+/** Resolves with the description of another member's store. */
+export async function requestDescription(
+  peers: RingPeers,
+  id: string,
+  options?: CallOptions,
+): Promise<string> {
+  return normalise(await peers.request(id, TOPIC, new Uint8Array(0), options))
 }
 
 /** Limits a description to one short line, because it is logged. */

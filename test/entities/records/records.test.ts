@@ -139,7 +139,8 @@ t.test('members that host a type with different stores report it once', async (t
     await members.open('same', Counter)
     const first = members.openOn(0, 'mixed', Counter)
     await first.ring.settled()
-    members.openOn(1, 'mixed', Counter, { store: memoryStore({ minMembers: 1 }) })
+    const other = { ...world.node(1).store.entities, description: 'another store' }
+    members.openOn(1, 'mixed', Counter, { store: other })
     const store = { ...memoryStore(), description: 'the store of a member that only calls' }
     members.clusters[2].setTraits({ weight: 0 })
     await world.sleep(1_000)
@@ -150,7 +151,7 @@ t.test('members that host a type with different stores report it once', async (t
       code: 'RING_MISMATCH',
       message: /"mixed".* on member "node-[01]"/,
     })
-    t.match(members.faults[0].message, 'the memory store on')
+    t.match(members.faults[0].message, 'another store on')
     t.match(members.faults[0].message, 'a custom store on')
     t.throws(
       () => members.openOn(0, 'bad', Counter, { store: { ...store, description: 1 as any } }),

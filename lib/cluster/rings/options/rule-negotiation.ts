@@ -228,6 +228,22 @@ export function findEarlierConfig(
 }
 
 /**
+ * Returns the configuration of the other members if this member alone uses a later generation,
+ * because it was cut off from them. A ring with leases never returns to an earlier generation.
+ */
+export function findFallbackConfig(
+  name: string,
+  config: RingConfig,
+  others: readonly Announcement[],
+): RingConfig | undefined {
+  const { generation, mode } = config.settings
+  const areBehind = others.every(({ sent }) => sent.generation < generation && sent.mode === mode)
+  if (mode !== 'available' || !areBehind || isGenerationDue(config, others)) return undefined
+  const found = adoptRules(name, findLeadingMember(others) as Announcement, config.settings)
+  return found && configOf(name, found)
+}
+
+/**
  * Returns whether to switch to the next generation of the ring's options. The switch is due when
  * all other members are ready for it, or when any member has already switched.
  */

@@ -1,4 +1,5 @@
 import { GyreError, badOption } from '../../../base/error.js'
+import type { CallOptions, RingPeers } from '../../../index.js'
 import type { KeyPage, KeyPageRequest } from '../entity-store.js'
 import { finite, type FrameReader, FrameWriter, integer, list, optional, text } from './frame.js'
 import type { ReplicaDriver } from './replica-driver.js'
@@ -107,6 +108,15 @@ export class KeyLister {
     }
     return { keys }
   }
+}
+
+/** Sends a request that has no effect, and that fails with `NO_HANDLER` without a memory store. */
+export function requestEmptyListing(
+  peers: RingPeers,
+  id: string,
+  options: CallOptions,
+): Promise<unknown> {
+  return peers.request(id, TOPIC, new FrameWriter().finish({ slots: [], limit: 1 }), options)
 }
 
 function isEntityKey(key: string): boolean {

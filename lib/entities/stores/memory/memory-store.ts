@@ -53,6 +53,11 @@ const NAMES: NamesOf<MemoryStoreOptions> = { ...SPECS, lossAfterMs: true, quorum
 /** The table of each ring, which also holds the pages of its entities. */
 const tables = new WeakMap<object, MemoryTable>()
 
+/** Returns the table of a ring if it uses the memory store, even through a custom store. */
+export function memoryTableOf(ring: object): MemoryTable | undefined {
+  return tables.get(ring)
+}
+
 /**
  * Creates a store that keeps entities in the members' memory, and replicates each commit to backup
  * members before it completes. The data survives the crash of any one member, and rolling restarts.

@@ -14,12 +14,12 @@ import type { TableSettings } from './table-settings.js'
 /** The rows of one entity type in the memory store, as seen by one member. */
 export class MemoryTable implements EntityTable {
   private readonly settings: TableSettings
-  private readonly peers: TablePeers
-  private readonly driver: ReplicaDriver
-  private readonly health: TableHealth
+  private peers!: TablePeers
+  private driver!: ReplicaDriver
+  private health!: TableHealth
   private readonly losses: LossReporter
-  private readonly router: OperationRouter
-  private readonly lister: KeyLister
+  private router!: OperationRouter
+  private lister!: KeyLister
   private readonly removers: (() => void)[]
   /** Ends the wait of `leave()`. Undefined unless the member is waiting to leave. */
   private allowLeave: (() => void) | undefined
@@ -30,37 +30,22 @@ export class MemoryTable implements EntityTable {
   constructor(settings: TableSettings) {
     const { cluster, ring } = settings
     this.settings = settings
-    this.peers = new TablePeers(ring)
     this.losses = new LossReporter(settings)
-    this.driver = new ReplicaDriver(settings, this.peers, {
-      finished: (operation) => {
-        this.quietUntil = undefined
-        this.router.finished(operation)
-      },
-      lost: (loss) => this.losses.report(loss),
-      changed: () => {
-        this.quietUntil = undefined
-        this.health.update()
-        this.router.retry()
-        this.checkLeave()
-      },
-      tick: (now) => {
-        this.health.logWaiting()
-        this.checkLeave()
-        return this.router.expire(now)
-      },
-    })
-    this.health = new TableHealth(settings, this.driver)
-    this.router = new OperationRouter(settings, this.peers, this.driver, this.health)
-    this.lister = new KeyLister(this.peers, this.driver)
+    this.openReplica()
     this.removers = [
       ring.beforeLeave(({ signal }) => this.handOver(signal)),
-      cluster.addReadinessCheck(() => this.health.readiness()),
+      cluster.addReadinessCheck(() => (this.isUnused ? undefined : this.health.readiness())),
       cluster.addStatus(() => this.health.status()),
       cluster.addStatus(() => this.losses.status()),
     ]
     ring.on('acquire', () => (this.quietUntil = undefined))
+    ring.on('change', () => this.followSlots())
     ring.once('closed', () => this.close())
+  }
+
+  /** Whether this member knows of a store that has started, and that may therefore have data. */
+  get isFounded(): boolean {
+    return this.driver.replica.view !== undefined
   }
 
   load(key: string): Promise<EntityRow | undefined> {
@@ -121,11 +106,63 @@ export class MemoryTable implements EntityTable {
     this.isClosed = true
     for (const remove of this.removers) remove()
     this.losses.reportIfSuperseded(this.driver.replica)
+    this.closeReplica()
+    this.allowLeave?.()
+    for (const rows of this.driver.replica.rows) rows.clear()
+  }
+
+  /** Whether this member cannot own slots, and the members that can all use another store. */
+  private get isUnused(): boolean {
+    const { cluster, ring } = this.settings
+    const { directory, membership } = this.driver
+    const { weight, rings } = cluster.self
+    if (weight > 0 && rings.some(({ name }) => name === ring.name)) return false
+    const isAnswered = directory.strangers.length + membership.strangers.length === 0
+    return isAnswered && membership.hosts.length === 0 && ring.ownerOfSlot(0) !== undefined
+  }
+
+  private openReplica(): void {
+    const { settings } = this
+    this.peers = new TablePeers(settings.ring)
+    this.driver = new ReplicaDriver(settings, this.peers, {
+      finished: (operation) => {
+        this.quietUntil = undefined
+        this.router.finished(operation)
+      },
+      lost: (loss) => this.losses.report(loss),
+      changed: () => {
+        this.quietUntil = undefined
+        this.health.update()
+        this.router.retry()
+        this.checkLeave()
+      },
+      tick: (now) => {
+        this.health.logWaiting()
+        this.checkLeave()
+        return this.router.expire(now)
+      },
+    })
+    this.health = new TableHealth(settings, this.driver)
+    this.router = new OperationRouter(settings, this.peers, this.driver, this.health)
+    this.lister = new KeyLister(this.peers, this.driver)
+  }
+
+  private closeReplica(): void {
     this.peers.close()
     this.driver.close()
     this.router.close()
-    this.allowLeave?.()
-    for (const rows of this.driver.replica.rows) rows.clear()
+  }
+
+  /**
+   * A member that is withheld for its `slots` uses the number of the other hosts until they have
+   * gone. Its replica has never held a copy, so it can be replaced.
+   */
+  private followSlots(): void {
+    const { replica, directory } = this.driver
+    if (this.isClosed || this.settings.ring.slots === replica.rows.length) return
+    if (directory.namesOf(replica.view).includes(replica.name)) return
+    this.closeReplica()
+    this.openReplica()
   }
 
   private run(

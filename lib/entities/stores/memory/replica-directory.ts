@@ -61,7 +61,11 @@ export class ReplicaDirectory {
   /** The members of the ring that have not said yet whether they have a replica. */
   get strangers(): Member[] {
     return this.settings.ring.peers.members.filter(({ id, instance }) => {
-      return instance !== undefined && this.contacts.get(id)?.instance !== instance
+      return (
+        instance !== undefined &&
+        this.contacts.get(id)?.instance !== instance &&
+        this.hasSameSlots(id)
+      )
     })
   }
 
@@ -194,6 +198,11 @@ export class ReplicaDirectory {
       this.contacts.set(id, { instance, name: undefined, minOpening: 0 })
     }
     return this.contacts.get(id)
+  }
+
+  /** Replicas with different numbers of slots cannot read each other's views, and must never meet. */
+  private hasSameSlots(id: string): boolean {
+    return (this.partOf(id) as RingPart).rules.split(', ').includes(`slots ${this.slots}`)
   }
 
   private partOf(id: string): RingPart | undefined {

@@ -1,0 +1,219 @@
+import { GyreError } from '../../../base/error.js'
+import type {
+  AdapterProblem,
+  Cluster,
+  ClusterRing,
+  Member,
+  RingCandidate,
+  RingStanding,
+} from '../../../index.js'
+import type { EntityStore } from '../entity-store.js'
+import { memoryTableOf } from '../memory/memory-store.js'
+import {
+  type HostOptions,
+  type StoreKind,
+  areIncompatible,
+  describeConflict,
+  kindOfDatabase,
+  kindOfLabel,
+  precedes,
+} from './store-kinds.js'
+import { StoreSurvey } from './store-survey.js'
+
+/** The label of a member that cannot own slots, and whose store therefore does not matter. */
+const EXEMPT = 'none'
+/** The winner of a simultaneous start is withheld for a moment too, which is not worth a report. */
+const REPORT_AFTER_MS = 2_000
+/** The interval of the reviews during that time. Later reviews follow the type's ticks. */
+const REVIEW_MS = 50
+const ADVICE =
+  'restart this member with the options of the other hosts, or export the entities, stop all hosts, and import them with the new options'
+
+interface Host extends HostOptions {
+  readonly member: Member
+  readonly standby: boolean
+}
+
+/** Why this member is withheld. Unless there is a conflict, the wait is normally brief. */
+interface Obstacle {
+  readonly reason: string
+  readonly isConflict: boolean
+}
+
+/**
+ * Keeps a new host on standby while other hosts have incompatible options, because it would serve
+ * their entities empty. This class is the gate of the type's ring.
+ *
+ *     withheld ◄── conflict ── admitted ── it or a compatible host serves ──► serving
+ *         └───── no conflict ─────►┘
+ *
+ * Each host announces its kind of store as its label, so the decision normally needs no request. In
+ * a simultaneous start, both sides go on standby, and the host that precedes the others returns.
+ */
+export class HostAdmission {
+  private readonly cluster: Cluster
+  private readonly ring: ClusterRing
+  private readonly kind: StoreKind
+  private readonly survey: StoreSurvey
+  private state: 'new' | 'exempt' | 'withheld' | 'admitted' | 'serving' = 'new'
+  /** The incompatible hosts that took part in the ring, and are not known to have stopped. */
+  private rivals: readonly Host[] = []
+  private obstacle: Obstacle | undefined
+  private withheldAt = 0
+  private isReported = false
+  private cancelReview: (() => void) | undefined
+
+  /** The store must already have opened its table. */
+  constructor(cluster: Cluster, ring: ClusterRing, store: EntityStore) {
+    this.cluster = cluster
+    this.ring = ring
+    this.kind = memoryTableOf(ring) ? 'memory' : kindOfDatabase(store.description)
+    this.survey = new StoreSurvey(ring.peers, this.review)
+  }
+
+  /** Implements `RingGate`. */
+  decide(others: readonly RingCandidate[], slots: number): RingStanding {
+    const own = { id: this.cluster.id, kind: this.kind, slots }
+    if (this.isExempt) {
+      this.enter('exempt')
+      return { standby: false, label: EXEMPT }
+    }
+    const { hosts, awaited } = this.identify(others, own)
+    const conflicting = hosts.filter((host) => areIncompatible(own, host))
+    if (this.state !== 'serving') {
+      const allies = hosts.filter((host) => !host.standby && !areIncompatible(own, host))
+      const isServed = this.isServedBy(allies)
+      if (isServed && this.state === 'admitted') this.enter('serving')
+      else {
+        // If compatible hosts serve, one more of them does no further harm to an unreachable rival.
+        const missing = isServed ? [] : this.rivals.filter((one) => this.isMissing(one, others))
+        this.rivals = [...conflicting.filter(({ standby }) => !standby), ...missing]
+        const ahead = hosts.filter((host) => !isServed && host.standby && precedes(host, own))
+        const waitsFor = this.state === 'admitted' ? awaited : [...awaited, ...ahead]
+        const obstacle = this.findObstacle(own, ahead, allies.length > 0 ? [] : waitsFor)
+        this.enter(obstacle ? 'withheld' : 'admitted', obstacle)
+      }
+    }
+    // A ring closes if other options override its own, which would discard the copies in memory.
+    const hasCopies = this.state === 'serving' && this.kind === 'memory'
+    const ignored = (hasCopies ? others : conflicting).map(({ member }) => member.id)
+    return { standby: this.state === 'withheld', label: this.kind, ignored }
+  }
+
+  /** Must be called about once per second. */
+  tick(): void {
+    const isSettled = this.state === (this.isExempt ? 'exempt' : 'serving')
+    if (!isSettled) this.review()
+  }
+
+  /** Returns why this member is withheld, or undefined if it is not. */
+  readiness(): string | undefined {
+    const { obstacle, ring } = this
+    return (
+      obstacle &&
+      `this member does not host the entities "${ring.name}", because ${obstacle.reason}`
+    )
+  }
+
+  problems(): AdapterProblem[] {
+    if (!this.isReported) return []
+    const message = this.readiness() as string
+    const effect = 'it owns no slots of this type until the incompatible hosts have stopped'
+    return [{ code: 'HOST_WITHHELD', message, effect, help: ADVICE, urgent: true }]
+  }
+
+  close(): void {
+    this.cancelReview?.()
+  }
+
+  /** A member keeps its slots with weight 0 if no other member can take them. */
+  private get isExempt(): boolean {
+    return this.cluster.self.weight === 0 && this.ring.owned.length === 0
+  }
+
+  /** Returns the hosts whose options are known, and those whose first response is outstanding. */
+  private identify(
+    others: readonly RingCandidate[],
+    own: HostOptions,
+  ): { hosts: Host[]; awaited: Member[] } {
+    const hosts: Host[] = []
+    const awaited: Member[] = []
+    for (const { member, standby, label, slots = own.slots, nextSlots = slots } of others) {
+      const host = { id: member.id, member, standby, slots: nextSlots }
+      if (label === EXEMPT || (label === undefined && member.weight === 0)) {
+        // Even an exempt member keeps the ring from switching to this member's number of slots.
+        const delaysSwitch = this.ring.slots !== own.slots && nextSlots !== own.slots
+        if (delaysSwitch) hosts.push({ ...host, kind: own.kind })
+      } else if (label !== undefined) hosts.push({ ...host, kind: kindOfLabel(label) })
+      else if (this.state !== 'serving') {
+        const kind = this.survey.find(member)
+        const isKnown = kind !== 'pending' && kind !== 'silent' && kind !== 'absent'
+        // The memory store of an earlier release keeps the number of slots with which it opened.
+        if (isKnown) hosts.push({ ...host, kind, slots })
+        else if (own.kind === 'memory' && slots !== own.slots)
+          hosts.push({ ...host, kind: own.kind, slots })
+        else if (kind === 'pending' && member.state === 'alive') awaited.push(member)
+      }
+    }
+    return { hosts, awaited }
+  }
+
+  /** A memory store that still waits for `minMembers` serves nothing, although its hosts own slots. */
+  private isServedBy(allies: readonly Host[]): boolean {
+    const { ring, state } = this
+    if (state === 'new' || memoryTableOf(ring)?.isFounded === false) return false
+    if (state === 'admitted' && ring.owned.length > 0) return true
+    const ids = new Set(allies.map(({ id }) => id))
+    for (let slot = 0; ids.size > 0 && slot < ring.slots; slot++) {
+      const owner = ring.ownerOfSlot(slot)
+      if (owner?.term && ids.has(owner.member.id)) return true
+    }
+    return false
+  }
+
+  /** Returns whether a rival has disappeared from the ring, but may still have the entities. */
+  private isMissing({ id, member }: Host, others: readonly RingCandidate[]): boolean {
+    if (others.some((other) => other.member.id === id)) return false
+    const state = member.instance && this.cluster.processState(id, member.instance)
+    // A member with many rings announces none of them while its event loop is blocked.
+    return state === 'live' ? this.survey.find(member) !== 'absent' : state === 'unknown'
+  }
+
+  private findObstacle(
+    own: HostOptions,
+    ahead: readonly Host[],
+    [awaited]: readonly { readonly id: string }[],
+  ): Obstacle | undefined {
+    const rival = this.rivals.at(0) ?? ahead.find((host) => areIncompatible(own, host))
+    if (rival === undefined) {
+      return awaited && { reason: `it is waiting for member "${awaited.id}"`, isConflict: false }
+    }
+    const hint = this.ring.peers.live(rival.id)
+      ? ''
+      : ' and is unreachable (run `gyre forget` if its process has stopped)'
+    return { reason: describeConflict(own, rival) + hint, isConflict: true }
+  }
+
+  private enter(state: HostAdmission['state'], obstacle?: Obstacle): void {
+    const { clock } = this.ring.peers
+    if (this.state !== 'withheld') this.withheldAt = clock.now()
+    this.state = state
+    this.obstacle = obstacle
+    this.isReported &&= obstacle !== undefined
+    this.cancelReview?.()
+    if (obstacle && !this.isLasting) this.cancelReview = clock.after(REVIEW_MS, this.review)
+  }
+
+  private get isLasting(): boolean {
+    return this.ring.peers.clock.now() - this.withheldAt >= REPORT_AFTER_MS
+  }
+
+  /** The fault is not emitted within `decide`, because its listeners may call back into the ring. */
+  private readonly review = (): void => {
+    const { ring } = this
+    ring.reviewGate()
+    if (this.isReported || !this.obstacle?.isConflict || !this.isLasting) return
+    this.isReported = true
+    ring.peers.fault(new GyreError('RING_MISMATCH', `${this.readiness()}; ${ADVICE}`))
+  }
+}
