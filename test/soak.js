@@ -62,7 +62,7 @@ const CHECKS = {
   ],
   'stray-errors': [
     '--import=./test/typescript.mjs',
-    'test/entities/host/stray-program.real.test.ts',
+    'test/entities/turns/stray-program.real.test.ts',
     'all',
   ],
   replication: ['dist/lib/cli/main.js', 'sim', 'explore', 'replication', '--depth', '3'],

@@ -6,7 +6,7 @@ import { type EntityOptions, define } from './definition/entity-definition.js'
 import { EntityType, openTypes } from './entity-type.js'
 import { EntityOperations } from './operations/entity-operations.js'
 import { serveOverview } from './operations/type-overview.js'
-import { receivers } from './host/turn.js'
+import { receivers } from './client/stub-factory.js'
 
 /**
  * Registers a type of entity, which is an object per key that any member can call. Calls to one key

@@ -27,7 +27,7 @@ export type {
 export { EntityLog, type EntityLogEntry, type EntityLogReadOptions } from './logs/entity-log.js'
 export { memoryStore, type MemoryStoreOptions } from './stores/memory/memory-store.js'
 export { EntityTask, type TaskContext, type TaskOutcome } from './tasks/entity-task.js'
-export { outsideTurn } from './host/turn-context.js'
+export { outsideTurn } from './turns/turn-context.js'
 export type { EntityCodec } from './records/value-codec.js'
 export type {
   EntityRow,
@@ -51,12 +51,12 @@ export {
 export type { TestSocket } from './unit-tests/test-socket.js'
 // The simulator passes the stray errors of its processes to this function.
 /** @internal */
-export { containStrayError } from './host/stray-errors.js'
+export { containStrayError } from './turns/stray-errors.js'
 // The following internal exports let `gyre/entity-sockets` run its handlers as turns.
 /** @internal */
-export { SocketTurns } from './socket-turns.js'
+export { SocketTurns } from './sockets/socket-turns.js'
 /** @internal */
-export type { Connection, SocketEvent } from './host/socket-registry.js'
+export type { Connection, SocketEvent } from './sockets/socket-registry.js'
 // The `gyre` command validates the records that it imports.
 /** @internal */
 export { normalizeRecord } from './records/record-normalizer.js'

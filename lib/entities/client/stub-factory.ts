@@ -1,8 +1,19 @@
+import type { EntityDefinition } from '../definition/entity-definition.js'
+
 const KEY = Symbol('key')
 const INVOKE = Symbol('invoke')
 
 /** Handles a call of a stub's method. */
 export type Invoke = (key: string, method: string, args: unknown[]) => unknown
+
+/** What a turn needs to know about a type to which it sends messages. */
+export interface Receiver {
+  readonly definition: EntityDefinition
+  readonly createStub: (key: string, invoke: Invoke) => object
+}
+
+/** The receivers, by the objects that `entities()` has returned. */
+export const receivers: WeakMap<object, Receiver> = new WeakMap()
 
 /** Returns a function that creates stubs with the given methods. Stubs share one prototype. */
 export function stubFactory(methods: Iterable<string>): (key: string, invoke: Invoke) => object {

@@ -4,7 +4,7 @@ import { backgroundDelayMs, crashDelayMs } from '../calls/retry-delays.js'
 import type { Alarm, EntityRecord } from '../records/entity-record.js'
 import type { AlarmKind } from './alarm-limiter.js'
 import type { CachedEntity, LaneHost, Waiter } from './lane-host.js'
-import type { Identity } from './task-hooks.js'
+import type { Identity } from '../turns/task-hooks.js'
 
 /** The lateness from which an alarm is part of a backlog. It exceeds the duration of a failover. */
 const OVERDUE_MS = 10_000

@@ -14,11 +14,9 @@ import { backgroundDelayMs, crashDelayMs, maxCrashDelayMs } from '../calls/retry
 import type { CallOrigin } from '../client/entity-client.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
 import type { EntityRecord, OutboxMessage } from '../records/entity-record.js'
-import { MAX_VALUE_BYTES } from '../records/value-codec.js'
-import type { FailureLog } from './failure-log.js'
-import type { HostCounters, TurnReporter } from './turn-reporter.js'
+import type { FailureLog } from '../reports/failure-log.js'
+import type { HostCounters, TurnReporter } from '../reports/turn-reporter.js'
 
-const MAX_MESSAGES = 1_024
 /** The most messages that travel to one receiver together. */
 const MAX_BATCH = 512
 /** The longest time for which an outbox sleeps before it verifies its record again. */
@@ -70,26 +68,6 @@ interface Route {
   failures: number
   /** The owners that were lost during a delivery, and the messages that may have caused that. */
   crashes: { readonly limit: CrashLimit; readonly suspects: Set<OutboxMessage> } | undefined
-}
-
-/**
- * Returns whether these messages fit into one outbox. The reserve doubles the limits, and is for
- * turns that handle a message. Without it, two full outboxes could wait for each other forever.
- */
-export function fitsOutbox(messages: readonly Draft[], mayUseReserve = false): boolean {
-  const factor = mayUseReserve ? 2 : 1
-  let bytes = 0
-  for (const { key, args } of messages) {
-    for (const text of [key, ...args]) bytes += Buffer.byteLength(text)
-  }
-  return messages.length <= MAX_MESSAGES * factor && bytes <= MAX_VALUE_BYTES * factor
-}
-
-/** The failure of a turn whose messages would not even fit into an empty outbox. */
-export function outboxLimitError(call: string): GyreError {
-  const limit = `${MAX_MESSAGES} messages or ${MAX_VALUE_BYTES} bytes of keys and arguments`
-  const advice = 'send the rest from an alarm'
-  return new GyreError('MESSAGE_TOO_LARGE', `${call} sent more than ${limit}; ${advice}`)
 }
 
 /**

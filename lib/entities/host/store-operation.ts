@@ -1,6 +1,6 @@
 import { errorMessage } from '../../base/error.js'
 import type { LaneHost } from './lane-host.js'
-import { outsideTurn } from './turn-context.js'
+import { outsideTurn } from '../turns/turn-context.js'
 
 /**
  * Runs a load or a commit with a time limit that leaves the callers time for retries. Calls either

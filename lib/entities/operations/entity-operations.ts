@@ -8,7 +8,7 @@ import type {
   EntityRepairResult,
 } from '../definition/operation-types.js'
 import type { EntityHost } from '../host/entity-host.js'
-import { currentTurn } from '../host/turn.js'
+import { currentTurn } from '../turns/turn.js'
 import type { EntityRow } from '../stores/entity-store.js'
 import { describeRow } from './entity-details.js'
 import { KeyListing } from './key-listing.js'

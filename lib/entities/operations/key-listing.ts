@@ -4,7 +4,7 @@ import type { ClusterRing } from '../../index.js'
 import { OwnerScan, type ScanPosition, TIMEOUT_MS } from '../backups/index.js'
 import { isCount, isString } from '../calls/call.js'
 import type { EntityKeysOptions } from '../definition/operation-types.js'
-import type { FailureLog } from '../host/failure-log.js'
+import type { FailureLog } from '../reports/failure-log.js'
 import type { EntityTable, KeyPage } from '../stores/entity-store.js'
 import { isDestroyed } from './entity-details.js'
 

@@ -1,8 +1,8 @@
 import type { AdapterStatus, Cluster, ClusterRing, ClusterStatus, Trouble } from '../../index.js'
 import { addOperations } from '../backups/index.js'
 import type { EntityHost } from '../host/entity-host.js'
-import { type Rankings, mergeRankings } from '../host/entity-statistics.js'
-import type { EntityFailure } from '../host/failure-log.js'
+import { type Rankings, mergeRankings } from '../reports/entity-statistics.js'
+import type { EntityFailure } from '../reports/failure-log.js'
 
 const FIGURES_TOPIC = 'entities.figures'
 const NOTABLE_TOPIC = 'entities.notable'

@@ -59,6 +59,8 @@ export interface OutboxMessage {
   retryAt?: number | undefined
 }
 
+export type MessageDraft = Omit<OutboxMessage, 'caller' | 'seq'>
+
 export interface Alarm {
   /** When the alarm is due, in milliseconds since the Unix epoch. */
   readonly at: number

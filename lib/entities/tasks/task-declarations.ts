@@ -2,8 +2,8 @@ import { badOption } from '../../base/error.js'
 import type { Call } from '../calls/call.js'
 import { type Entity, construct } from '../definition/entity.js'
 import type { EntityHost } from '../host/entity-host.js'
-import { Turn, type TurnOwner } from '../host/turn.js'
-import { turns } from '../host/turn-context.js'
+import { Turn, type TurnOwner } from '../turns/turn.js'
+import { turns } from '../turns/turn-context.js'
 
 /** The function and the callback that an `EntityTask` was constructed with. */
 interface Declaration {

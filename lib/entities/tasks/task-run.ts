@@ -9,7 +9,7 @@ import {
   isJudged,
   outsideTurn,
   turns,
-} from '../host/turn-context.js'
+} from '../turns/turn-context.js'
 import type { StoredOutcome } from '../records/stored-tasks.js'
 
 /** How long after an abort an exception is blamed on the run, because streams fail asynchronously. */

@@ -2,7 +2,7 @@ import { randomId } from '../calls/call-sequence.js'
 import { errorOf } from '../calls/failure.js'
 import type { EntitySocket } from '../definition/entity.js'
 import type { TurnPart } from '../definition/turn-part.js'
-import type { Turn } from '../host/turn.js'
+import type { Turn } from '../turns/turn.js'
 import type { EntityRecord } from '../records/entity-record.js'
 import {
   type StoredOutcome,

@@ -1,6 +1,6 @@
 import { GyreError } from '../../base/error.js'
 import { randomId } from '../calls/call-sequence.js'
-import { type Connection, INTERNAL_ERROR, type SocketEvent } from '../host/socket-registry.js'
+import { type Connection, INTERNAL_ERROR, type SocketEvent } from '../sockets/socket-registry.js'
 
 /** The client's end of a WebSocket in a unit test. See `TestEntity.connect`. */
 export interface TestSocket {

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { SocketTurns } from '../../../lib/entities/index.js'
 import { sleep } from '../members.js'
-import { type Workshop, withWorkshop } from './workshop.js'
+import { type Workshop, withWorkshop } from '../tasks/workshop.js'
 
 /** Connects a socket to the entity "a", and returns the list of what the socket receives. */
 async function connect({ types: [type] }: Workshop, data?: string): Promise<unknown[]> {

@@ -1,8 +1,11 @@
+import { GyreError } from '../../base/error.js'
 import { FLAG, type Outcome } from '../calls/call.js'
 import { type Failure, failureOf } from '../calls/failure.js'
-import type { EntityRecord } from '../records/entity-record.js'
-import { fitsOutbox, outboxLimitError } from './outbox.js'
+import type { EntityRecord, MessageDraft } from '../records/entity-record.js'
+import { MAX_VALUE_BYTES } from '../records/value-codec.js'
 import type { Turn } from './turn.js'
+
+const MAX_MESSAGES = 1_024
 
 /** Decides whether a turn that has ended is committed, fails its call, or is repeated. */
 export function outcomeOf(turn: Turn, record: EntityRecord, isLeaving: () => boolean): Outcome {
@@ -30,4 +33,24 @@ export function outcomeOf(turn: Turn, record: EntityRecord, isLeaving: () => boo
   }
   if (fitsOutbox([...record.outbox, ...messages], isDurable)) return outcome
   return { retry: "the entity's outbox is full of undelivered messages", mayHaveRun: true }
+}
+
+/**
+ * Returns whether these messages fit into one outbox. The reserve doubles the limits, and is for
+ * turns that handle a message. Without it, two full outboxes could wait for each other forever.
+ */
+function fitsOutbox(messages: readonly MessageDraft[], mayUseReserve = false): boolean {
+  const factor = mayUseReserve ? 2 : 1
+  let bytes = 0
+  for (const { key, args } of messages) {
+    for (const text of [key, ...args]) bytes += Buffer.byteLength(text)
+  }
+  return messages.length <= MAX_MESSAGES * factor && bytes <= MAX_VALUE_BYTES * factor
+}
+
+/** The failure of a turn whose messages would not even fit into an empty outbox. */
+function outboxLimitError(call: string): GyreError {
+  const limit = `${MAX_MESSAGES} messages or ${MAX_VALUE_BYTES} bytes of keys and arguments`
+  const advice = 'send the rest from an alarm'
+  return new GyreError('MESSAGE_TOO_LARGE', `${call} sent more than ${limit}; ${advice}`)
 }

@@ -1,4 +1,4 @@
-import { type Connection, type SocketRegistry, encodeMessage } from '../host/socket-registry.js'
+import { type Connection, type SocketRegistry, encodeMessage } from './socket-registry.js'
 
 const MAX_REPLAY_BYTES = 256 * 1_024
 /** The least that a message counts towards the limit, because small messages take more memory. */

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { SocketOutput, SocketRegistry } from '../../../lib/entities/host/socket-registry.js'
+import { SocketOutput, SocketRegistry } from '../../../lib/entities/sockets/socket-registry.js'
 
 t.test('the methods of a socket have no effect after their turn has ended', async (t) => {
   const effects: string[] = []

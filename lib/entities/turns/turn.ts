@@ -24,9 +24,9 @@ import type { CallOrigin } from '../client/entity-client.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
 import type { TurnPart, TurnPartClass } from '../definition/turn-part.js'
 import type { PageStore } from '../logs/page-store.js'
-import type { EntityRecord, OutboxMessage } from '../records/entity-record.js'
-import { type SocketEvent, SocketOutput, type SocketRegistry } from './socket-registry.js'
-import type { Invoke } from '../client/stub-factory.js'
+import type { EntityRecord, MessageDraft } from '../records/entity-record.js'
+import { type SocketEvent, SocketOutput, type SocketRegistry } from '../sockets/socket-registry.js'
+import { receivers } from '../client/stub-factory.js'
 import type { Identity, TaskCall, TaskService } from './task-hooks.js'
 import {
   type JudgedError,
@@ -36,7 +36,7 @@ import {
   outsideTurn,
   turns,
 } from './turn-context.js'
-import type { TurnReporter } from './turn-reporter.js'
+import type { TurnReporter } from '../reports/turn-reporter.js'
 import type { TurnTracing } from './turn-tracing.js'
 import { withMigrationHint } from './migration-hint.js'
 
@@ -52,15 +52,6 @@ export function currentTurn(): Turn | undefined {
   const turn = turns.getStore() as Turn | undefined
   return turn?.hasReturned ? undefined : turn
 }
-
-/** What a turn needs to know about a type to which it sends messages. */
-export interface Receiver {
-  readonly definition: EntityDefinition
-  readonly createStub: (key: string, invoke: Invoke) => object
-}
-
-/** The receivers, by the objects that `entities()` has returned. */
-export const receivers: WeakMap<object, Receiver> = new WeakMap()
 
 /** The lane in which a turn runs. */
 export interface TurnOwner {
@@ -97,7 +88,7 @@ export class Turn implements TurnContext, TurnScope {
   /** Whether the method has changed the state. */
   isChanged = false
   alarmAt: number | undefined
-  messages: Omit<OutboxMessage, 'caller' | 'seq'>[] | undefined
+  messages: MessageDraft[] | undefined
   /** What the method has sent to WebSockets. */
   output: SocketOutput | undefined
   /** The number of nested calls by their target and method. It is undefined if there were none. */

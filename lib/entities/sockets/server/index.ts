@@ -6,23 +6,23 @@
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { WebSocketServer } from 'ws'
-import { GyreError, badOption } from '../../base/error.js'
+import { GyreError, badOption } from '../../../base/error.js'
 import {
   type NamesOf,
   type OptionSpecs,
   checkOptionNames,
   resolveOptions,
-} from '../../base/option-validation.js'
-import { allowWithdrawal } from '../../base/upgrade-withdrawal.js'
-import type { RingClock } from '../../index.js'
-import { type Entities, SocketTurns } from '../index.js'
+} from '../../../base/option-validation.js'
+import { allowWithdrawal } from '../../../base/upgrade-withdrawal.js'
+import type { RingClock } from '../../../index.js'
+import { type Entities, SocketTurns } from '../../index.js'
 import {
   type HttpOnRingOptions,
   type UpgradeHandler,
   endUnread,
   httpOnRing,
   writeResponseHead,
-} from '../../adapters/http/index.js'
+} from '../../../adapters/http/index.js'
 import { ClientConnection } from './client-connection.js'
 
 /** Options of `entitySockets`. */

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { memoryStore } from '../../../lib/entities/index.js'
 import { keyOn, never } from '../members.js'
-import { PAGES, large, numbers, run, withNotes } from './notebooks.js'
+import { PAGES, large, numbers, run, withNotes } from '../logs/notebooks.js'
 
 const failing = (): Promise<never> => Promise.reject(new Error('disk full'))
 

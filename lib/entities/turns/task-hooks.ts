@@ -2,7 +2,7 @@ import type { Call, Outcome } from '../calls/call.js'
 import type { Entity } from '../definition/entity.js'
 import type { EntityRecord } from '../records/entity-record.js'
 import type { StoredTasks } from '../records/stored-tasks.js'
-import type { Connection } from './socket-registry.js'
+import type { Connection } from '../sockets/socket-registry.js'
 
 // The host knows only these interfaces of the folder `tasks`.
 

@@ -3,19 +3,22 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import t, { type Test } from 'tap'
 import { type ClientOptions, WebSocket } from 'ws'
-import { openTypes } from '../../../lib/entities/entity-type.js'
+import { openTypes } from '../../../../lib/entities/entity-type.js'
 import {
   type Entities,
   Entity,
   type EntitySocket,
   type EntityStore,
   entities,
-} from '../../../lib/entities/index.js'
-import { type EntitySocketsOptions, entitySockets } from '../../../lib/entities/sockets/index.js'
-import { pathPart } from '../../../lib/adapters/http/index.js'
-import { type GyreError, joinCluster } from '../../../lib/index.js'
-import { simulatedEntityStore } from '../../../sim/simulate/simulated-entity-store.js'
-import { until } from '../../support/until.js'
+} from '../../../../lib/entities/index.js'
+import {
+  type EntitySocketsOptions,
+  entitySockets,
+} from '../../../../lib/entities/sockets/server/index.js'
+import { pathPart } from '../../../../lib/adapters/http/index.js'
+import { type GyreError, joinCluster } from '../../../../lib/index.js'
+import { simulatedEntityStore } from '../../../../sim/simulate/simulated-entity-store.js'
+import { until } from '../../../support/until.js'
 
 class Room extends Entity {
   state = { said: [] as string[], closed: [] as number[] }

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { Entity } from '../../../lib/entities/index.js'
 import { keyOn, never, sleep } from '../members.js'
-import { Worker, withWorkshop } from './workshop.js'
+import { Worker, withWorkshop } from '../tasks/workshop.js'
 
 t.test('after a crash, the task starts on the next owner without a call', async (t) => {
   await withWorkshop(2, async ({ world, runs, get, ownerOf, faults }) => {

@@ -1,19 +1,27 @@
-import { GyreError, badOption } from '../base/error.js'
-import { OwnerRetryPolicy } from '../base/owner-retry-policy.js'
-import { ReportThrottle } from '../base/report-throttle.js'
-import type { SlotContext } from '../index.js'
-import { FLAG, checkKey, entityName, isRetry } from './calls/call.js'
-import { CallSequence } from './calls/call-sequence.js'
-import type { EntityType } from './entity-type.js'
+import { GyreError, badOption } from '../../base/error.js'
+import { OwnerRetryPolicy } from '../../base/owner-retry-policy.js'
+import { ReportThrottle } from '../../base/report-throttle.js'
+import type { ClusterRing, SlotContext } from '../../index.js'
+import { type Call, FLAG, type Outcome, checkKey, entityName, isRetry } from '../calls/call.js'
+import { CallSequence } from '../calls/call-sequence.js'
+import { type Receiver, receivers } from '../client/stub-factory.js'
 import {
   type Connection,
   INTERNAL_ERROR,
   SERVICE_RESTART,
   type SocketEvent,
-} from './host/socket-registry.js'
-import { receivers } from './host/turn.js'
+  type SocketRegistry,
+} from './socket-registry.js'
 
 const REPORT_INTERVAL_MS = 30_000
+
+interface EntityType extends Receiver {
+  readonly ring: ClusterRing
+  readonly host: {
+    readonly sockets: SocketRegistry
+    serveEvent(call: Call, event: SocketEvent, own: SlotContext): Promise<Outcome>
+  }
+}
 
 /** @internal Runs the events of a type's WebSockets as turns. */
 export class SocketTurns {

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { FailureLog } from '../../../lib/entities/host/failure-log.js'
+import { FailureLog } from '../../../lib/entities/reports/failure-log.js'
 
 let now = 0
 const kindsOf = (log: FailureLog, key?: string): string[] => log.list(key).map(({ kind }) => kind)

@@ -3,12 +3,12 @@ import { createServer, request } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import t, { type Test } from 'tap'
 import { WebSocket } from 'ws'
-import { Entity, type EntityOptions, entities } from '../../../lib/entities/index.js'
-import { entitySockets } from '../../../lib/entities/sockets/index.js'
-import { type GyreError, joinCluster } from '../../../lib/index.js'
-import { simulatedEntityStore } from '../../../sim/simulate/simulated-entity-store.js'
-import { until } from '../../support/until.js'
-import { keyOn, sleep } from '../members.js'
+import { Entity, type EntityOptions, entities } from '../../../../lib/entities/index.js'
+import { entitySockets } from '../../../../lib/entities/sockets/server/index.js'
+import { type GyreError, joinCluster } from '../../../../lib/index.js'
+import { simulatedEntityStore } from '../../../../sim/simulate/simulated-entity-store.js'
+import { until } from '../../../support/until.js'
+import { keyOn, sleep } from '../../members.js'
 
 class Room extends Entity<{ turnMs: number }> {
   state = { said: [] as number[], closed: 0 }

@@ -14,7 +14,7 @@ const CALLS = [
 for (const [version, node] of Object.entries(RUNTIMES)) {
   t.test(`a call without await ends no process on the ${version} Node.js`, async (t) => {
     for (const call of CALLS) {
-      const args = ['test/entities/host/forgotten-calls.js', call]
+      const args = ['test/entities/turns/forgotten-calls.js', call]
       const { stdout, stderr } = spawnSync(node, args, { encoding: 'utf8', timeout: 60_000 })
       t.match(stdout, /^survived$/m, call, { stderr })
     }

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { EntityStatistics, mergeRankings } from '../../../lib/entities/host/entity-statistics.js'
+import { EntityStatistics, mergeRankings } from '../../../lib/entities/reports/entity-statistics.js'
 
 const keysOf = (ranking: readonly (readonly [string, number])[]): string[] => {
   return ranking.map(([key]) => key)

@@ -1,8 +1,8 @@
 import { EventEmitter } from 'node:events'
 import { setImmediate as settle } from 'node:timers/promises'
 import t from 'tap'
-import type { SocketEvent } from '../../../lib/entities/index.js'
-import { ClientConnection } from '../../../lib/entities/sockets/client-connection.js'
+import type { SocketEvent } from '../../../../lib/entities/index.js'
+import { ClientConnection } from '../../../../lib/entities/sockets/server/client-connection.js'
 
 class FakeSocket extends EventEmitter {
   isPaused = false
