@@ -1,12 +1,18 @@
+import { DROP, PASS, type Rule } from '../network/packet.js'
 import { others } from '../plans/plan.js'
 import type { SimulatedWorld } from '../simulate/simulated-world.js'
 import type { JournalService } from './journal-service.js'
-import type { EventKind } from './sequence-plan.js'
+import type { Disruption } from './procedure-plan.js'
+import { oneOf } from './workload.js'
 
 /** The duration of a pause or a network fault, which is long enough for a failover. */
 export const FAULT_MS = 6_500
 /** How long an orchestrator waits for a process to exit, and for a new process to become ready. */
 const GRACE_MS = 8_000
+/** How long after the end of a partition TCP may deliver the data that was sent during it. */
+const LATE_DELIVERIES_MS = [2_000, 5_000, 9_000]
+/** How long a new host may be partitioned from all others. */
+const ISOLATIONS_MS = [2_000, 12_000]
 
 /** Applies ordinary events to the processes of a `JournalService`. */
 export class ClusterEvents {
@@ -14,9 +20,14 @@ export class ClusterEvents {
   abruptEnds = 0
   private readonly world: SimulatedWorld
   private readonly service: JournalService
+  private readonly graceMs: number
   private newIds = 0
+  /** Called before a process starts. */
+  private onStart: ((index: number) => void) | undefined
 
-  constructor(world: SimulatedWorld, service: JournalService) {
+  /** `graceMs` is the time after which a process that is leaving is killed. */
+  constructor(world: SimulatedWorld, service: JournalService, graceMs: number = GRACE_MS) {
+    this.graceMs = graceMs
     this.world = world
     this.service = service
   }
@@ -26,7 +37,7 @@ export class ClusterEvents {
    * whole side, and failures of a process or a host affect its first node. A network fault lasts
    * until `hold` has resolved.
    */
-  async apply(kind: EventKind, side: number[], hold: () => Promise<void>): Promise<void> {
+  async apply(kind: Disruption, side: number[], hold: () => Promise<void>): Promise<void> {
     const { world, service } = this
     const [first] = side
     const few = side.slice(0, service.wanted.size > 4 ? 2 : 1)
@@ -47,6 +58,10 @@ export class ClusterEvents {
         return this.disturb(world.partition([few, rest]), hold)
       case 'one-way cut':
         return this.disturb(Math.random() < 0.5 ? world.cut(few, rest) : world.cut(rest, few), hold)
+      case 'late delivery':
+        return this.deliverLate(few)
+      case 'isolated start':
+        return this.isolateStarts()
       case 'leave':
         return this.stop(first)
       case 'scale down':
@@ -80,7 +95,7 @@ export class ClusterEvents {
   }
 
   /** Replaces the processes one at a time. Half of the new ids run on another host. */
-  private async roll(side: number[], hasNewIds: boolean): Promise<void> {
+  async roll(side: number[], hasNewIds: boolean): Promise<void> {
     for (const [position, index] of side.entries()) {
       await this.stop(index)
       const isMoved = hasNewIds && Math.random() < 0.5
@@ -99,6 +114,7 @@ export class ClusterEvents {
     const { world, service } = this
     service.ids.set(index, id)
     service.wanted.add(index)
+    this.onStart?.(index)
     world.start(index)
     const isReady = (): boolean => {
       return service.serving.some(({ node, cluster }) => {
@@ -109,14 +125,14 @@ export class ClusterEvents {
   }
 
   /** Asks a process to leave, and kills it if it has not exited after the grace period. */
-  private async stop(index: number): Promise<void> {
+  async stop(index: number): Promise<void> {
     const { world, service } = this
     const instance = world.processAt(index)
     service.wanted.delete(index)
     if (!instance.alive) return
     // A process that is still joining has no cluster that it could leave.
     instance.after(0, () => instance.cluster?.leave())
-    await this.waitFor(() => !instance.alive || instance.cluster?.closed !== false, GRACE_MS)
+    await this.waitFor(() => !instance.alive || instance.cluster?.closed !== false, this.graceMs)
     await world.sleep(1)
     if (!instance.alive) return
     if (instance.cluster?.closed) world.kill(index)
@@ -137,10 +153,44 @@ export class ClusterEvents {
     await world.sleep(FAULT_MS - earlyMs)
   }
 
-  private async disturb(heal: () => void, hold: () => Promise<void>): Promise<void> {
+  /** Partitions some nodes, and delivers their TCP data only after they have regained their slots. */
+  private async deliverLate(nodes: readonly number[]): Promise<void> {
+    const { world } = this
+    const lateMs = oneOf(LATE_DELIVERIES_MS)
+    const healsAtUs = 1_000 * (world.now + FAULT_MS)
+    const judge: Rule['judge'] = (packet) => {
+      const { source, target, time, stream, opens } = packet
+      if (time >= healsAtUs || nodes.includes(source) === nodes.includes(target)) return PASS
+      if (!stream || opens) return DROP
+      packet.delayUs += Math.round(healsAtUs + 1_000 * lateMs - time)
+      return PASS
+    }
+    await this.disturb(world.rule({ judge }), () => world.sleep(lateMs + 500))
+  }
+
+  /** Partitions each new process at first. If no deploy starts a process, this event starts one. */
+  private async isolateStarts(): Promise<void> {
+    const { world } = this
+    const forMs = oneOf(ISOLATIONS_MS)
+    const isolations: Promise<void>[] = []
+    this.onStart = (index) => {
+      const heal = world.partition([[index], others(world.nodes, [index])])
+      isolations.push(this.disturb(heal, async () => {}, forMs))
+    }
+    await world.sleep(500)
+    await Promise.all([this.grow(Number(isolations.length === 0)), world.sleep(FAULT_MS)])
+    this.onStart = undefined
+    await Promise.all(isolations)
+  }
+
+  private async disturb(
+    heal: () => void,
+    hold: () => Promise<void>,
+    forMs: number = FAULT_MS,
+  ): Promise<void> {
     const { world, service } = this
     const end = service.disturbances.begin(world.now, true)
-    await world.sleep(FAULT_MS)
+    await world.sleep(forMs)
     await hold()
     heal()
     end(world.now)

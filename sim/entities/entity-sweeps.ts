@@ -12,6 +12,8 @@ import {
 } from './isolation/isolation-plan.js'
 import { IsolationRun } from './isolation/isolation-run.js'
 import { ISOLATION_NODES } from './isolation/subject-service.js'
+import { PROCEDURE_CASES, procedurePlan } from './procedure-plan.js'
+import { ProcedureRun } from './procedure-run.js'
 import { PAIRS, sequencePlan } from './sequence-plan.js'
 import { SEQUENCE_NODES, SequenceRun } from './sequence-run.js'
 import { STREAMING_NODES, StreamingRun } from './streaming-run.js'
@@ -25,7 +27,7 @@ const DESCRIPTIONS: Readonly<Record<SweepKind, string>> = {
 }
 
 /** A run that disturbs a service and audits it. */
-type Run = EntitySweep | SequenceRun | IsolationRun | StreamingRun
+type Run = EntitySweep | SequenceRun | ProcedureRun | IsolationRun | StreamingRun
 
 /** The service of the run to which a node belongs. */
 const services = new WeakMap<SimulatedNode, Run['service']>()
@@ -60,6 +62,12 @@ const SEQUENCES = shipped(
   (world) => new SequenceRun(world, sequencePlan(world.seed)),
 )
 
+const PROCEDURES = shipped(
+  `rollouts, repairs and imports damage no entity during any fault (seeds 1 to ${PROCEDURE_CASES})`,
+  { nodes: SEQUENCE_NODES },
+  (world) => new ProcedureRun(world, procedurePlan(world.seed)),
+)
+
 const TASKS = shipped(
   'a task replays its output once, contains its stray errors, and waits only after repeated crashes',
   { nodes: STREAMING_NODES, limitMs: HOUR_MS },
@@ -81,6 +89,7 @@ export const ENTITY_SWEEPS: ReadonlyMap<string, ShippedSimulation> = new Map([
     return [`entities-${kind}`, sweepOf(kind)] as const
   }),
   ['entities-sequences', SEQUENCES],
+  ['entities-procedures', PROCEDURES],
   ['entities-tasks', TASKS],
   ['entities-isolation', isolationCheck(isolationPlan)],
 ])

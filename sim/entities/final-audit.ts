@@ -70,6 +70,24 @@ function isAwaited(cluster: Cluster, id: string): boolean {
   })
 }
 
+/** Polls until a problem is gone, with the operator's help. Returns the problem if it outlasts the limit. */
+export async function retryWithOperator(
+  world: SimulatedWorld,
+  service: JournalService,
+  findProblem: () => Promise<string | undefined> | string | undefined,
+  pollMs: number,
+  limitMs: () => number = () => RECOVERY_MS,
+): Promise<string | undefined> {
+  const operator = new Operator(service)
+  const startMs = world.now
+  for (;;) {
+    if (world.now >= startMs + PATIENCE_MS) operator.intervene()
+    const problem = await findProblem()
+    if (problem === undefined || world.now >= startMs + limitMs()) return problem
+    await world.sleep(pollMs)
+  }
+}
+
 /** Checks that a `JournalService` recovers from its faults, and that it has lost nothing silently. */
 export class FinalAudit {
   private limitMs = RECOVERY_MS
@@ -91,6 +109,7 @@ export class FinalAudit {
     const violation =
       losses.findFalseReport(isHarmless) ??
       workload.findViolation(this.expectationFor) ??
+      this.service.edits.findViolation(this.expectationFor) ??
       findWronglyLostCall(workload.lostCalls, this.service) ??
       this.service.logs.findViolation(this.intactLogKeys) ??
       problem
@@ -98,20 +117,13 @@ export class FinalAudit {
   }
 
   /** Waits until calls succeed, and messages and alarms have run. Describes what remains undone. */
-  private async recover(): Promise<string | undefined> {
-    const { world, service } = this
-    const operator = new Operator(service)
-    const startMs = world.now
-    for (;;) {
-      if (world.now >= startMs + PATIENCE_MS) operator.intervene()
-      const problem = await this.findProblem().catch(String)
-      if (problem === undefined || world.now >= startMs + this.limitMs) return problem
-      await world.sleep(POLL_MS)
-    }
+  private recover(): Promise<string | undefined> {
+    const find = (): Promise<string | undefined> => this.findProblem().catch(String)
+    return retryWithOperator(this.world, this.service, find, POLL_MS, () => this.limitMs)
   }
 
   private async findProblem(): Promise<string | undefined> {
-    const { serving, workload, isRepaired } = this.service
+    const { serving, workload, edits, isRepaired } = this.service
     if (!isRepaired) {
       const troubles = serving.flatMap(({ cluster }) => cluster.status().troubles)
       const waiting = troubles.find(({ code }) => code === 'SLOTS_WAITING')?.message
@@ -120,6 +132,7 @@ export class FinalAudit {
     const process = oneOf(serving)
     const { node, journals, table } = process
     return node.run(async () => {
+      forbid(!(await edits.readAll(process)), `edits still fail: ${edits.failures.at(-1)}`)
       // The rows are read directly, because a call would wake an entity that has been overlooked.
       const rows = await Promise.all(KEYS.map((key) => table.load(key)))
       const records = rows.map((row) => JSON.parse(row?.data ?? '{}'))

@@ -1,25 +1,30 @@
 import { type Entities, type EntityTable, entities, memoryStore } from '../../lib/entities/index.js'
-import type { Cluster } from '../../lib/cluster/index.js'
+import type { Cluster, ClusterRingOptions } from '../../lib/cluster/index.js'
 import { others } from '../plans/plan.js'
 import { intercept } from '../simulate/interception.js'
 import type { SimulatedNode } from '../simulate/simulated-node.js'
 import type { SimulatedWorld } from '../simulate/simulated-world.js'
+import { EditWorkload } from './edit-workload.js'
+import { EditedJournal } from './edited-journal.js'
 import type { JournalEnv } from './journal.js'
 import { LogWorkload } from './log-workload.js'
-import type { LoggingJournal } from './logging-journal.js'
 import { LossAudit } from './loss-audit.js'
 import type { SweepPlan } from './sweep-plan.js'
-import { TaskJournal } from './task-journal.js'
 import { MAX_TASKS, TaskWorkload } from './task-workload.js'
 import { type ReplicaHost, ViewMonitor } from './view-monitor.js'
 import { Workload } from './workload.js'
 
-const SLOTS = 8
+export const SLOTS = 8
 /** The timeout of a call outside the guarantee. It is short, so that some calls time out. */
 const SHORT_TIMEOUT_MS = 3_000
 
 /** How the processes of a run are configured. */
 type ServicePlan = Pick<SweepPlan, 'store' | 'members' | 'backups' | 'isGuaranteed' | 'hasFreshIds'>
+
+/** The options that a deploy can change. */
+export interface Revision extends Pick<SweepPlan, 'store'> {
+  readonly ring: Pick<ClusterRingOptions, 'slots' | 'replicas' | 'generation'>
+}
 
 /** The time in which members find each other after a disturbance. */
 const DISCOVERY_MS = 6_000
@@ -70,7 +75,12 @@ export interface JournalProcess extends ReplicaHost {
   readonly node: SimulatedNode
   readonly cluster: Cluster
   readonly startedAtMs: number
-  journals: Entities<LoggingJournal>
+  readonly revision: Revision
+  /** The codes of the faults that the process has emitted. */
+  readonly faults: Set<string>
+  /** Resolves when the process has ended. */
+  ended: Promise<void>
+  journals: Entities<EditedJournal>
   table: EntityTable
   endedAtMs?: number
   /** Whether the process ended because its host failed. */
@@ -83,6 +93,7 @@ export interface JournalProcess extends ReplicaHost {
 export class JournalService {
   readonly workload: Workload
   readonly tasks: TaskWorkload = new TaskWorkload()
+  readonly edits: EditWorkload = new EditWorkload()
   readonly views: ViewMonitor
   readonly logs: LogWorkload
   /** The indexes of the nodes that should run a member. */
@@ -93,6 +104,8 @@ export class JournalService {
   readonly disturbances: Disturbances = new Disturbances()
   /** All processes so far, including those that have ended. */
   readonly processes: JournalProcess[] = []
+  /** The options of the processes that start from now on. */
+  revision: Revision
   private readonly world: SimulatedWorld
   private readonly plan: ServicePlan
   private starts = 0
@@ -100,6 +113,7 @@ export class JournalService {
   constructor(world: SimulatedWorld, plan: ServicePlan) {
     this.world = world
     this.plan = plan
+    this.revision = { store: plan.store, ring: { slots: SLOTS } }
     this.workload = new Workload(world)
     this.logs = new LogWorkload(this.workload)
     this.wanted = new Set(others(plan.members, []))
@@ -110,6 +124,11 @@ export class JournalService {
   /** The processes that accept requests from users. */
   get serving(): JournalProcess[] {
     return this.processes.filter((one) => one.isRunning() && one.cluster.phase !== 'leaving')
+  }
+
+  /** The running processes that have not been asked to leave, even if their ring has closed. */
+  get members(): JournalProcess[] {
+    return this.processes.filter((one) => one.endedAtMs === undefined && this.wanted.has(one.node.index))
   }
 
   /** Whether every wanted member runs and passes its readiness check. */
@@ -134,7 +153,7 @@ export class JournalService {
 
   /** The program of each process. */
   async serve(node: SimulatedNode): Promise<void> {
-    const { world, plan, views } = this
+    const { world, plan, views, revision } = this
     if (!this.wanted.has(node.index)) return
     const instance = world.processAt(node.index)
     const fresh = (): string => `${crypto.randomUUID().slice(0, 4)}-${++this.starts}`
@@ -142,7 +161,10 @@ export class JournalService {
     const seeds = others(world.nodes, [node.index]).map((index) => world.node(index).endpoint)
     const cluster = await node.join({ id, seeds })
     cluster.on('fault', (error) => this.losses.note(error))
+    cluster.on('fault', ({ code }) => host.faults.add(code))
     const host = {
+      revision,
+      faults: new Set(),
       node,
       cluster,
       startedAtMs: world.now,
@@ -153,10 +175,13 @@ export class JournalService {
         return known || this.disturbances.isCalm(world.now)
       },
     } as JournalProcess
-    intercept(instance, 'end', (end, hostIsGone) => {
-      const ending = { endedAtMs: world.now, hasVanished: hostIsGone, hasLeft: cluster.closed }
-      if (instance.alive) Object.assign(host, ending)
-      end(hostIsGone)
+    host.ended = new Promise((resolve) => {
+      intercept(instance, 'end', (end, hostIsGone) => {
+        const ending = { endedAtMs: world.now, hasVanished: hostIsGone, hasLeft: cluster.closed }
+        if (instance.alive) Object.assign(host, ending)
+        end(hostIsGone)
+        resolve()
+      })
     })
     const injector = world.callbackFaults[node.index]
     const env = {
@@ -164,11 +189,12 @@ export class JournalService {
       disturb: (body: () => unknown) => (injector ? injector.call('handlers', body) : body()),
     }
     const store =
-      plan.store === 'memory'
+      revision.store === 'memory'
         ? views.observe(memoryStore({ backups: plan.backups }), host)
         : node.store.entities
-    const journals: Entities<TaskJournal> = entities(cluster, 'journals', TaskJournal, {
+    const journals: Entities<EditedJournal> = entities(cluster, 'journals', EditedJournal, {
       store: {
+        ...store,
         open: (context) => {
           const table = store.open(context)
           host.table ??= table
@@ -178,10 +204,21 @@ export class JournalService {
       env: env as unknown as JournalEnv,
       timeoutMs: plan.isGuaranteed ? undefined : SHORT_TIMEOUT_MS,
       maxTasks: MAX_TASKS,
-      ring: { slots: SLOTS },
+      ring: revision.ring,
     })
     Object.assign(env, { journals })
     this.processes.push(Object.assign(host, { journals }))
+  }
+
+  /** Makes a random call in each interval, and returns a function that stops the calls. */
+  loadEvery(intervalMs: number): () => void {
+    let cancel: () => void
+    const load = (): void => {
+      this.load(1, intervalMs)
+      cancel = this.world.after(1_000 * intervalMs, load)
+    }
+    load()
+    return () => cancel()
   }
 
   /** Makes `count` random calls from random processes, at random times within `withinMs`. */

@@ -12,6 +12,8 @@ export type Expectation = 'linearizable' | 'durable' | 'nothing'
 
 /** Compares the losses that the members report with the losses that were really possible. */
 export class LossAudit {
+  /** Whether members with different stores have both served, because they could not meet in time. */
+  isExcused = false
   private readonly views: ViewMonitor
   /** The slots for which some member has reported `STATE_LOST`. */
   private readonly lostSlots = new Set<number>()
@@ -51,6 +53,7 @@ export class LossAudit {
   /** Call this method only if `findFalseReport` finds nothing. */
   expectationFor(slot: number): Expectation {
     const { views } = this
+    if (this.isExcused) return 'nothing'
     if (this.lostSlots.has(slot) || this.hasReportedFork || views.hasVanished(slot))
       return 'nothing'
     return views.histories > 1 ? 'durable' : 'linearizable'

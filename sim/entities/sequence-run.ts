@@ -54,12 +54,7 @@ export class SequenceRun {
     await world.until(() => service.isWhole && service.isRepaired, RECOVERY_MS)
     service.load(2 * BURST_CALLS, WARM_UP_MS)
     await world.sleep(WARM_UP_MS)
-    let stopLoad!: () => void
-    const load = (): void => {
-      service.load(1, CALL_INTERVAL_MS)
-      stopLoad = world.after(1_000 * CALL_INTERVAL_MS, load)
-    }
-    load()
+    const stopLoad = service.loadEvery(CALL_INTERVAL_MS)
     await this.play(0)
     await world.sleep(BURST_MS)
     stopLoad()

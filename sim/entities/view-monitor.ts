@@ -65,6 +65,12 @@ export class ViewMonitor {
     return this.histories > 1 + (this.yielded.get(slot)?.size ?? 0)
   }
 
+  /** Returns whether a process knows no history, although another running process does. */
+  isOutsider(process: ReplicaHost): boolean {
+    const all = [...this.replicas.values()]
+    return this.hasView && all.some(({ host, replica }) => host === process && !replica.view)
+  }
+
   /** Returns a store that behaves like `store`, which must be a memory store, and is observed. */
   observe(store: EntityStore, host: ReplicaHost): EntityStore {
     const open: EntityStore['open'] = (context) => {
@@ -80,7 +86,7 @@ export class ViewMonitor {
       })
       return table
     }
-    return { open }
+    return { ...store, open }
   }
 
   private get running(): Replica[] {

@@ -25,8 +25,8 @@ async function violationOf(
 }
 
 for (const [name, { says }] of ENTITY_SWEEPS) {
-  // A seed of the aged sweep takes several seconds, and the other two have their own test files.
-  if (['entities-aged', 'entities-sequences', 'entities-isolation'].includes(name)) continue
+  // A seed of the aged sweep takes several seconds, and the other three have their own test files.
+  if (/aged|sequences|procedures|isolation/.test(name)) continue
   t.test(says, async (t) => {
     for (let seed = 1; seed <= rounds(6, 1); seed++) {
       t.equal(await violationOf(name, seed), undefined, `${name}, seed ${seed}`)

@@ -1,4 +1,5 @@
 import t from 'tap'
+import { EditWorkload } from '../../../sim/entities/edit-workload.js'
 import { FinalAudit } from '../../../sim/entities/final-audit.js'
 
 /** Audits a service that never recovers, and returns the time at which the audit has failed. */
@@ -9,6 +10,7 @@ async function timeOfFailure(attempts: number): Promise<number | void> {
     isRepaired: true,
     serving: [{ table, node: { run: (work: () => unknown) => work() } }],
     views: {},
+    edits: new EditWorkload(),
     tasks: { findProblem: async () => 'a task is stuck' },
     losses: { findFalseReport: () => 'the audit has ended' },
   }
