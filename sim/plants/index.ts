@@ -6,6 +6,7 @@ import { MEMBERSHIP_PLANTS } from './membership-plants.js'
 import type { Plant } from './plant.js'
 import { PLACEMENT_PLANTS } from './placement-plants.js'
 import { PROBE_PLANTS } from './probe-plants.js'
+import { PROCEDURE_PLANTS } from './procedure-plants.js'
 import { REPLICATION_PLANTS } from './replication-plants.js'
 import { RING_PLANTS } from './ring-plants.js'
 import { TASK_PLANTS } from './task-plants.js'
@@ -34,6 +35,7 @@ export const ALL_PLANTS: readonly Plant[] = [
   ...ENTITY_PLANTS,
   ...ISOLATION_PLANTS,
   ...LOG_PLANTS,
+  ...PROCEDURE_PLANTS,
   ...TASK_PLANTS,
 ]
 
