@@ -128,7 +128,9 @@ export class JournalService {
 
   /** The running processes that have not been asked to leave, even if their ring has closed. */
   get members(): JournalProcess[] {
-    return this.processes.filter((one) => one.endedAtMs === undefined && this.wanted.has(one.node.index))
+    return this.processes.filter(
+      (one) => one.endedAtMs === undefined && this.wanted.has(one.node.index),
+    )
   }
 
   /** Whether every wanted member runs and passes its readiness check. */

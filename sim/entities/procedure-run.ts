@@ -119,6 +119,9 @@ export class ProcedureRun {
     const unclear = edits.failures.find((error) => !(error instanceof GyreError))
     forbid(unclear !== undefined, `an edit has failed without an error code: ${unclear}`)
     const lost = others(SLOTS, []).filter((slot) => losses.expectationFor(slot) !== 'linearizable')
-    forbid(lost.length > 0 && !losses.isExcused && !mayLoseData(this.plan), `the procedure has lost the slots ${lost}`)
+    forbid(
+      lost.length > 0 && !losses.isExcused && !mayLoseData(this.plan),
+      `the procedure has lost the slots ${lost}`,
+    )
   }
 }

@@ -57,6 +57,7 @@ export const PROCEDURE_PLANTS: readonly Plant[] = [
     name: 'import-erases-receipts',
     says: 'an import removes the receipts of earlier calls, repairs and imports',
     finds,
-    plant: () => alterRewrites('import', ({ record }) => (record.receipts = record.receipts.slice(-1))),
+    plant: () =>
+      alterRewrites('import', ({ record }) => (record.receipts = record.receipts.slice(-1))),
   },
 ]
