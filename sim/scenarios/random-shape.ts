@@ -22,8 +22,8 @@ const ROLE = 'owner'
 
 /**
  * Replaces the deployment in a plan with a random one, which has from `leastNodes` to `plan.nodes`
- * members. The cluster runs until its slots have owners, and then one member dies. In some runs
- * with punctual timers, links between the survivors are cut in one direction after the failover.
+ * members. The cluster runs until its slots have owners, and then one member dies. In some runs,
+ * links between the survivors are cut in one direction after the failover.
  */
 export function withRandomShape(plan: Plan, leastNodes: number, seed: number): Plan {
   const random = new ShapeRandom(seed)
@@ -38,8 +38,7 @@ export function withRandomShape(plan: Plan, leastNodes: number, seed: number): P
   const [victim, slowPeer, ...rest] = random.shuffle(others(nodes, []))
   const ring = plan.ring && randomRing(random, plan.ring, nodes)
   const faults: Fault[] = []
-  const hasLateTimers = random.chance(0.25)
-  if (hasLateTimers) {
+  if (random.chance(0.25)) {
     const ms = random.integer(1, Math.floor((2 * probeTimeoutMs) / 3))
     faults.push({ kind: 'jitter', atMs: 0, nodes: others(nodes, []), with: { ms } })
   }
@@ -70,10 +69,7 @@ export function withRandomShape(plan: Plan, leastNodes: number, seed: number): P
   faults.push({ kind: death, atMs: diesAtMs, nodes: [victim] })
   const recoveredMs =
     diesAtMs + Math.ceil(failoverMs(death, conditionsOf(shaped), ring ?? DEFAULT_RING))
-  const cuts =
-    rest.length >= 2 && !hasLateTimers && random.chance(0.2)
-      ? randomCuts(random, [slowPeer, ...rest])
-      : []
+  const cuts = rest.length >= 2 && random.chance(0.2) ? randomCuts(random, [slowPeer, ...rest]) : []
   for (const cut of cuts) faults.push({ kind: 'cut', atMs: recoveredMs + periodMs, ...cut })
   return { ...shaped, durationMs: recoveredMs + (cuts.length > 0 ? 40 : 1) * periodMs }
 }

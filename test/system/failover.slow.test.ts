@@ -4,6 +4,7 @@ import { EMPTY_PLAN, run, simulate, type Fault, type Plan } from '../../sim/inde
 import { others } from '../../sim/plans/plan.js'
 import { DEFAULT_RING } from '../../sim/plans/ring-plan.js'
 import { StatefulMember } from '../cluster/rings/stateful-members.js'
+import { rounds } from '../support/rounds.js'
 
 // Tests failure detection and failover in the deployments that are the hardest for each of them.
 
@@ -42,6 +43,22 @@ t.test('healthy owners keep short leases when a voter dies', async (t) => {
     const ring = { ...DEFAULT_RING, mode: 'majority', slots: 16, ...timings } as const
     const faults = [{ kind: 'kill', atMs: 30 * stopAfterMs, nodes: [2] }] as const
     t.same(violationsOf({ nodes: 3, profile, ring, faults, durationMs: 50 * stopAfterMs }, 1), [])
+  }
+})
+
+t.test('a cycle of one-way cuts with late timers causes no false death', async (t) => {
+  const groups = [[0, 3], [1], [2]]
+  const faults: Fault[] = [
+    { kind: 'jitter', atMs: 0, nodes: others(4, []), with: { ms: 50 } },
+    ...groups.map((from, i): Fault => ({
+      kind: 'cut',
+      atMs: 10_000,
+      from,
+      to: groups[(i + 1) % 3],
+    })),
+  ]
+  for (let seed = 1; seed <= rounds(200); seed++) {
+    t.same(violationsOf({ nodes: 4, faults, durationMs: 70_000 }, seed), [], `seed ${seed}`)
   }
 })
 

@@ -35,6 +35,8 @@ t.test('the shapes cover every input of the guarantees', async (t) => {
   const valuesOf = <T>(of: (plan: sim.Plan) => T[]): T[] => [...new Set(plans.flatMap(of))]
   const kinds = valuesOf(({ faults }) => faults.map(({ kind }) => kind))
   t.same(kinds.toSorted(), ['crash', 'cut', 'delay', 'jitter', 'kill'])
+  const mixes = valuesOf(({ faults }) => [String([...new Set(faults.map(({ kind }) => kind))])])
+  t.equal(mixes.length, 16, 'each death meets every combination of the three other faults')
   t.same(valuesOf(({ profile }) => [profile]).toSorted(), ['lan', 'local', 'wan'])
   t.equal(valuesOf(({ nodes }) => [nodes]).length, 31)
   t.equal(valuesOf(({ ring }) => [ring!.voters!.length]).length, 7)

@@ -43,7 +43,7 @@ export class SuspectNotifier {
    * `isUnconditional` is true, a random draw decides whether this node sends the notification.
    */
   enqueue(member: MemberIndex, isUnconditional: boolean): void {
-    if ((isUnconditional || this.shouldNotify(member)) && !this.accused.includes(member))
+    if ((isUnconditional || this.shouldNotify()) && !this.accused.includes(member))
       this.accused.push(member)
   }
 
@@ -56,7 +56,7 @@ export class SuspectNotifier {
     const { suspicions } = this.deps
     const few = Math.min(suspicions.size, MAX_REMINDERS)
     for (let i = 0; i < few; i++) {
-      if (this.shouldNotify(suspicions.memberAt(i))) accused.push(suspicions.memberAt(i))
+      if (this.shouldNotify()) accused.push(suspicions.memberAt(i))
     }
   }
 
@@ -66,7 +66,7 @@ export class SuspectNotifier {
    */
   sendFinalNotice(): void {
     const member = this.deps.suspicions.takeFinalNotice()
-    if (this.shouldNotify(member, FINAL_NOTIFIERS)) this.accused.push(member)
+    if (this.shouldNotify(FINAL_NOTIFIERS)) this.accused.push(member)
   }
 
   /**
@@ -88,12 +88,12 @@ export class SuspectNotifier {
 
   /**
    * Decides at random whether this node notifies the suspect. The probability is chosen so that
-   * about `notifiers` members of the cluster send a notice.
+   * about `notifiers` members of the cluster send a notice. A degraded suspect is notified like any
+   * other, because the notice may be its only way to learn of the suspicion.
    */
-  private shouldNotify(member: MemberIndex, notifiers: number = NOTIFIERS): boolean {
-    const { options, table, rng } = this.deps
-    // Do not notify a degraded member, because it is already overloaded.
-    if (!options.challenge || table.degraded(member)) return false
+  private shouldNotify(notifiers: number = NOTIFIERS): boolean {
+    const { options, rng } = this.deps
+    if (!options.challenge) return false
     const live = this.deps.liveMembers.size + 1
     return live <= notifiers || rng.below(live) < notifiers
   }

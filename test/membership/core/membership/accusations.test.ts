@@ -108,7 +108,7 @@ t.test('an accuser immediately receives our record, even long after we have refu
   t.notOk(to(rig.take()).includes('undefined'), 'an unknown sender receives no record')
 })
 
-t.test('a few members remind a suspect once per period, unless it is degraded', async (t) => {
+t.test('a few members remind a suspect once per period, even if it is degraded', async (t) => {
   const told = (members: number, degraded = false): number => {
     const names = Array.from({ length: members - 1 }, (_, i) => String.fromCharCode(98 + i))
     const rig = new Rig(ASKS).start(...names)
@@ -125,5 +125,5 @@ t.test('a few members remind a suspect once per period, unless it is degraded', 
   }
   const [few, many] = [told(4), told(25)]
   t.ok(few > many, `${few} times, ${many} times`)
-  t.equal(told(4, true), 0)
+  t.equal(told(4, true), few)
 })
