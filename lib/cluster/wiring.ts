@@ -12,7 +12,7 @@ import { ClusterJoiner } from './joining/cluster-joiner.js'
 import { RememberedPeers } from './joining/remembered-peers.js'
 import { ReachabilityMonitor } from './connectivity/reachability-monitor.js'
 import { type Settings, defaultId, isOpen } from './joining/cluster-options.js'
-import { NOTHING, SnapshotFile, readSnapshot } from './joining/snapshot-file.js'
+import { NOTHING, type SnapshotDisk, SnapshotFile, readSnapshot } from './joining/snapshot-file.js'
 import { VoterStateStore } from './joining/voter-state-store.js'
 import { ClusterEventLogger } from './members/cluster-event-logger.js'
 import { MemberRoster } from './members/member-roster.js'
@@ -43,6 +43,7 @@ export interface ClusterEnvironment {
   /** The address that this member advertises. */
   readonly endpoint: Endpoint
   readonly isOnlyMachine?: boolean
+  readonly disk?: SnapshotDisk
   readonly engineOf?: EngineOf
   readonly ownershipDriverOf?: OwnershipDriverFactory
   readonly versions?: WireVersions
@@ -79,7 +80,7 @@ export function createComponents(
   // Determine this member's identity, and load the state that it persisted before a restart.
   const id = settings.id ?? defaultId(endpoint, settings)
   const notifier = new EventNotifier(emitter, settings.logger, runtime, { cluster: name, by: id })
-  const past = path ? readSnapshot(path, name, notifier) : NOTHING
+  const past = path ? readSnapshot(path, name, notifier, environment.disk) : NOTHING
   identity?.pin(past.pins)
   const seed = [runtime.random(), runtime.random()] as const
   const instance = createHash('sha256').update(seed.join()).digest('hex').slice(0, 16)
@@ -232,7 +233,7 @@ export function createComponents(
   })
   const snapshot = path
     ? new SnapshotFile(
-        { runtime, roster, rings, identity, notifier },
+        { runtime, roster, rings, identity, notifier, disk: environment.disk },
         { cluster: name, past, path },
       )
     : undefined

@@ -18,6 +18,7 @@ import type { Memory } from '../world/world-options.js'
 import { SafetyCheckAdapter } from './safety-check-adapter.js'
 import { UserProcess } from './user-process.js'
 import { SimulatedDatabaseContents, SimulatedDatabase } from './simulated-database.js'
+import { simulatedSnapshotDisk } from './simulated-snapshot-disk.js'
 import { runIn } from './process-context.js'
 import { injectIntoCluster, injectIntoRing } from './faulty-callbacks.js'
 import { intercept } from './interception.js'
@@ -124,6 +125,7 @@ export abstract class UserProcessManager extends SafetyCheckAdapter {
       runtime: instance,
       bind: async () => instance,
       isOnlyMachine: this.nodes === 1,
+      disk: simulatedSnapshotDisk(instance, this.disks[index]),
       engineOf,
       ownershipDriverOf: this.slotChecks?.driverOf(instance, driverOf) ?? driverOf,
     }

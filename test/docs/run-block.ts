@@ -118,8 +118,7 @@ export async function runBlock(block: Block): Promise<void> {
 function memberFor(block: Block, node: SimulatedNode, dir: string): Promise<Cluster> | undefined {
   if (declares(block, 'cluster')) return undefined
   const id = IDS[node.index]
-  // Writing a snapshot takes real time, so snapshots are enabled only for blocks that change the
-  // voters.
+  // Only a change of the voters requires snapshots.
   const snapshot = block.code.includes('changeVoters') ? join(dir, id) : undefined
   return node.join({ id, minMembers: IDS.length, snapshot })
 }

@@ -32,6 +32,22 @@ export const NOTHING: SnapshotContent = {
   pins: {},
 }
 
+/** The storage of a snapshot, which is either the file system or a simulated disk. */
+export interface SnapshotDisk {
+  /** Parses the stored text. `parse` must throw if the text is incomplete. */
+  read<T>(path: string, parse: (text: string) => T): T
+  /** Replaces the text atomically, and resolves once the new text is durable. */
+  replace(path: string, text: string): Promise<void>
+  /** Waits for a write, and rejects if the disk hangs for `ms` milliseconds. */
+  withTimeout<T>(ms: number, writing: Promise<T>): Promise<T>
+}
+
+const FILE_SYSTEM: SnapshotDisk = {
+  read: (path, parse) => readReplaced(path, (file) => parse(readFileSync(file, 'utf8'))),
+  replace: replaceFile,
+  withTimeout: withWriteTimeout,
+}
+
 /**
  * Reads the snapshot that a previous process instance wrote. A missing file is not an error. An
  * unreadable or invalid file is reported as a `fault` and ignored.
@@ -40,9 +56,10 @@ export function readSnapshot(
   path: string,
   cluster: string,
   notifier: Pick<EventNotifier, 'fault'>,
+  disk: SnapshotDisk = FILE_SYSTEM,
 ): SnapshotContent {
   try {
-    return readReplaced(path, (file) => parseSnapshot(readFileSync(file, 'utf8'), cluster))
+    return disk.read(path, (text) => parseSnapshot(text, cluster))
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException
     if (code === 'ENOENT') return NOTHING
@@ -126,6 +143,7 @@ function parseVoters(found: object): Map<string, VoterMemory> {
 
 interface SnapshotFileDeps {
   readonly runtime: Runtime
+  readonly disk?: SnapshotDisk | undefined
   readonly roster: Pick<MemberRoster, 'remember'>
   readonly rings: PersistedRingState
   readonly identity?: Pick<SigningIdentity, 'pins'> | undefined
@@ -148,6 +166,7 @@ interface SnapshotOptions {
 export class SnapshotFile {
   private readonly deps: SnapshotFileDeps
   private readonly options: SnapshotOptions
+  private readonly disk: SnapshotDisk
   private readonly writeTimer: CoalescingTimer
   /** The latest content, which may not have been written yet. */
   private text = ''
@@ -170,6 +189,7 @@ export class SnapshotFile {
   constructor(deps: SnapshotFileDeps, options: SnapshotOptions) {
     this.deps = deps
     this.options = options
+    this.disk = deps.disk ?? FILE_SYSTEM
     this.endpoints = options.past.endpoints
     this.ids = options.past.ids
     this.writeTimer = new CoalescingTimer(deps.runtime, () => this.write())
@@ -231,10 +251,12 @@ export class SnapshotFile {
   /** Waits for the pending writes, and resolves with whether they succeeded before the timeout. */
   private async waitForWrites(): Promise<boolean> {
     const { writeMsMax = WRITE_TIMEOUT_MS } = this.options
-    return withWriteTimeout(writeMsMax, this.writes).catch(({ code }: NodeJS.ErrnoException) => {
-      this.fail(String(code))
-      return false
-    })
+    return this.disk
+      .withTimeout(writeMsMax, this.writes)
+      .catch(({ code }: NodeJS.ErrnoException) => {
+        this.fail(String(code))
+        return false
+      })
   }
 
   private async replace(): Promise<boolean> {
@@ -247,7 +269,7 @@ export class SnapshotFile {
       // Pad the content to a whole block, so that the file can still be overwritten in place when
       // the disk is full.
       const blanks = ' '.repeat(Math.max(0, BLOCK_BYTES - Buffer.byteLength(text)))
-      await replaceFile(this.options.path, text + blanks)
+      await this.disk.replace(this.options.path, text + blanks)
       this.lastText = text
       this.failing = false
       return true

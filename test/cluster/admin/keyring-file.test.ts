@@ -12,23 +12,11 @@ import { tmpdir } from 'node:os'
 import { join as pathTo } from 'node:path'
 import t, { type Test } from 'tap'
 import { joinCluster, newKey } from '../../../lib/index.js'
-import { KeyringFile, readKeyring, writeKeyring } from '../../../lib/network/encryption/index.js'
+import { readKeyring, writeKeyring } from '../../../lib/network/encryption/index.js'
 import { simulate } from '../../../sim/index.js'
 import { onWindows, posix } from '../../support/systems.js'
 
 // These tests cover the keyring file, in which a member persists its encryption keys.
-
-/**
- * Makes keyring writes synchronous, because simulated time would not wait for a real disk. Slow
- * disks are covered by test/files/file-durability.test.ts.
- */
-function standStill(t: Test): void {
-  const { persist: keep } = KeyringFile.prototype
-  t.teardown(() => void (KeyringFile.prototype.persist = keep))
-  KeyringFile.prototype.persist = async function (keys) {
-    writeKeyring((this as unknown as { path: string }).path, keys)
-  }
-}
 
 function folder(t: Test): string {
   const made = mkdtempSync(pathTo(tmpdir(), 'gyre-keyring-'))
@@ -40,7 +28,6 @@ t.test(
   'a restarted member uses the keys from rotations since its first start',
   posix,
   async (t) => {
-    standStill(t)
     const made = folder(t)
     const keys = newKey()
     const keyring = (index: number): string => pathTo(made, `keys-${index}`)
@@ -68,7 +55,6 @@ t.test(
 t.test(
   'a rotation names the member that cannot persist the key, and succeeds when retried',
   async (t) => {
-    standStill(t)
     const made = folder(t)
     const keys = newKey()
     await simulate({ nodes: 3 }, async (world) => {

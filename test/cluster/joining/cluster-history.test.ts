@@ -4,8 +4,6 @@ import { RememberedPeers } from '../../../lib/cluster/joining/remembered-peers.j
 import type { ClusterComponents } from '../../../lib/cluster/wiring.js'
 import { LEFT, parseEndpoint } from '../../../lib/membership/core/index.js'
 import { simulate } from '../../../sim/index.js'
-import { readFileSync, writeFileSync } from 'node:fs'
-import { join as pathOf } from 'node:path'
 
 type World = Parameters<Parameters<typeof simulate>[1]>[0]
 
@@ -46,7 +44,7 @@ for (const format of ['current', 'without ids']) {
   t.test(
     `a member that restarts from a snapshot (${format}) rejoins only its own cluster`,
     async (t) => {
-      const snapshot = pathOf(t.testdir(), 'snapshot')
+      const snapshot = 'snapshot.json'
       await simulate({ nodes: 4, checks: false }, async (world) => {
         const { join } = helpers(world)
         await join(1, 'prod-2', [])
@@ -55,8 +53,9 @@ for (const format of ['current', 'without ids']) {
         await world.sleep(1_000)
         await first.close()
         if (format !== 'current') {
-          const content = JSON.parse(readFileSync(snapshot, 'utf8')) as object
-          writeFileSync(snapshot, JSON.stringify({ ...content, ids: undefined }))
+          const { disk } = world.node(2)
+          const content = JSON.parse(String(disk.get(snapshot))) as object
+          disk.set(snapshot, JSON.stringify({ ...content, ids: undefined }))
         }
         for (const index of [0, 2]) world.kill(index)
         const staging = await join(0, 'staging-1', [])

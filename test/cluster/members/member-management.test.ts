@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { readSnapshot } from '../../../lib/cluster/joining/snapshot-file.js'
@@ -172,7 +172,7 @@ t.test('the public key that is pinned to a member id survives a restart', async 
   t.teardown(() => rmSync(folder, { recursive: true }))
   const snapshot = join(folder, 'snapshot')
   const identity = newIdentity()
-  await simulate({ nodes: 3 }, async (world) => {
+  const text = await simulate({ nodes: 3 }, async (world) => {
     const first = await world.join(0, { identity, snapshot })
     await world.join(1, { identity: newIdentity() })
     await world.until(() => first.members.length === 2, 5_000)
@@ -184,9 +184,10 @@ t.test('the public key that is pinned to a member id survives a restart', async 
       code: 'JOIN_REFUSED',
       message: /BAD_IDENTITY/,
     })
+    return String(world.node(0).disk.get(snapshot))
   })
   const faults: string[] = []
-  const changed = readFileSync(snapshot, 'utf8').replace(/"node-1":"[^"]*"/, '"node-1":"me"')
+  const changed = text.replace(/"node-1":"[^"]*"/, '"node-1":"me"')
   writeFileSync(snapshot, changed)
   readSnapshot(snapshot, 'gyre', { fault: (error) => void faults.push(String(error)) })
   t.match(faults, [/the "pins" field contains an invalid public key/])
