@@ -24,8 +24,9 @@ function faultList(matches: (spec: FaultSpec) => boolean): string {
 }
 
 export function faultsPage(): string {
-  const figures = Object.entries(FIGURES).map(([name, { says }]) => {
-    return listItem(`**${code(name)}** · ${sentence(says)}`)
+  const figures = Object.entries(FIGURES).map(([name, { says, needs }]) => {
+    const condition = needs === undefined ? '' : ` The figure needs ${needs}.`
+    return listItem(`**${code(name)}** · ${sentence(says)}${condition}`)
   })
   return blocks(
     '# Simulator faults',
@@ -47,6 +48,9 @@ Both lists default to all nodes.`,
     '## Figures',
     `In a scenario, \`expect\` sets an upper limit for a figure in every run. \`budget\` sets upper limits for the \`mean\`,
 \`p50\` and \`p99\` of a figure across all runs of a sweep.`,
+    `A run fails if it does not measure a figure that \`expect\` limits. If only some seeds measure a figure, use \`budget\`,
+which covers those runs and fails if there are none. A time whose end never comes, such as a failover without a quorum,
+has the value -1 and exceeds every limit.`,
     figures.join('\n'),
   )
 }

@@ -1,5 +1,5 @@
 import * as core from '../../lib/membership/core/index.js'
-import { nodesOf, type Plan } from '../plans/plan.js'
+import { DEFAULT_RATE, nodesOf, type Plan } from '../plans/plan.js'
 import { conditionsOf, keepsSlots } from '../plans/timing-bounds.js'
 import type { World } from '../world/world.js'
 import type { CheckContext } from './check.js'
@@ -211,7 +211,7 @@ export const LIVENESS: readonly LivenessCheck[] = [
     evaluate({ plan, falseSuspects, falseDeaths }, { report }) {
       if (!hasOnlyFaults(plan, 'loss', 'crash') || plan.start !== 'together') return
       const lossy = plan.faults.some(
-        ({ kind, with: w }) => kind === 'loss' && Number(w?.rate ?? 1) > 0.1,
+        ({ kind, with: w }) => kind === 'loss' && Number(w?.rate ?? DEFAULT_RATE) > 0.1,
       )
       if (lossy || !isLossAtMost(plan, 0.1)) return
       // At most one in a thousand false suspicions may end with the member being declared faulty.
@@ -257,7 +257,7 @@ export const LIVENESS: readonly LivenessCheck[] = [
       const narrow = plan.faults.every((fault) => {
         return fault.kind === 'cut' && fault.from?.length === 1 && fault.to?.length === 1
       })
-      if (narrow && plan.faults.length === 1 && plan.nodes > 4 && falseDeaths > 0) {
+      if (narrow && plan.faults.length === 1 && plan.nodes > 2 && falseDeaths > 0) {
         report('L13', -1, -1, `running members were declared faulty ${falseDeaths} times`)
       }
     },

@@ -94,6 +94,10 @@ async function runExperiment(
   const before = process.cpuUsage()
   const rows = await experiment.measure(parameters, seed)
   const { user, system } = process.cpuUsage(before)
+  if (rows.length === 0) {
+    const message = `"${experiment.name}" measured nothing with these parameters; use larger values with --set`
+    throw new SimError('USAGE', message)
+  }
   const ok = rows.every((row) => row.ok)
   const { name, source, expected } = experiment
   const cpuSeconds = (user + system) / 1e6

@@ -60,7 +60,8 @@ export function near(what: string, expected: number, measured: number, by: numbe
 }
 
 export function atMost(what: string, most: number, measured: number, expected = ''): Row {
-  const ok = measured <= most
+  // The maximum of no measurements is -Infinity.
+  const ok = Number.isFinite(measured) && measured <= most
   return { what, expected, measured: formatNumber(measured), gate: `≤ ${formatNumber(most)}`, ok }
 }
 
@@ -86,8 +87,9 @@ export function mean(values: readonly number[]): number {
   return values.reduce((sum, value) => sum + value, 0) / values.length
 }
 
+/** NaN stands for an event that never happened, so it ranks above every number. */
 export function percentile(values: readonly number[], part: number): number {
-  const sorted = values.toSorted((a, b) => a - b)
+  const sorted = Float64Array.from(values).toSorted()
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * part))]
 }
 

@@ -76,6 +76,11 @@ export const PARTITIONING_FAULTS: ReadonlySet<string> = new Set<FaultKind>([
   'address',
 ])
 
+/** The default of the argument `ms` of the faults `delay` and `jitter`. */
+export const DEFAULT_DELAY_MS = 50
+/** The default of the argument `rate` of network faults. */
+export const DEFAULT_RATE = 0.1
+
 /** One fault in a plan. The fields that apply depend on its kind (see `FAULTS`). */
 export interface Fault {
   readonly kind: FaultKind

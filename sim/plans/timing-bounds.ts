@@ -1,7 +1,7 @@
 // The formulas of the timing guarantees in docs/reference/guarantees.md. All times are in milliseconds.
 import { protocolOptions, type ProtocolOptions } from '../../lib/membership/core/index.js'
 import { SITE_LATENCY, type Latency } from '../network/latency.js'
-import type { Plan } from './plan.js'
+import { DEFAULT_DELAY_MS, type Plan } from './plan.js'
 import type { RingPlan } from './ring-plan.js'
 
 /** The properties of a deployment on which the timing guarantees depend. */
@@ -29,7 +29,7 @@ export function conditionsOf(plan: Plan): Conditions {
   const { latency = SITE_LATENCY, siteLatency = latency } = plan.network
   const mostMs = (kind: string): number => {
     const faults = plan.faults.filter((fault) => fault.kind === kind)
-    return Math.max(0, ...faults.map((fault) => Number(fault.with?.ms)))
+    return Math.max(0, ...faults.map((fault) => Number(fault.with?.ms ?? DEFAULT_DELAY_MS)))
   }
   const oneWayMs = Math.max(longestMs(latency), longestMs(siteLatency)) + mostMs('delay')
   return {

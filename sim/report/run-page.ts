@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
-import { formatFigure, FIGURES } from '../plans/figures.js'
+import { formatFigure, FIGURES, isWithinLimit } from '../plans/figures.js'
 import { formatMeasured, tokenOf, type Outcome } from '../runs/outcome.js'
 import { causalDiagram } from './causal-diagram.js'
 import { chartsOf } from './charts.js'
@@ -122,7 +122,7 @@ function figureTable(outcome: Outcome): string {
   const { figures, expect } = outcome
   const rows = Object.entries(figures).map(([name, value]) => {
     const most = expect[name]
-    const verdict = value > most ? 'exceeded' : 'met'
+    const verdict = isWithinLimit(value, most) ? 'met' : 'exceeded'
     const { label, says } = FIGURES[name]
     const gate = most === undefined ? '' : ` (limit ${formatFigure(name, most)}: ${verdict})`
     return [label, `${formatMeasured(outcome, name)}${gate}`, `${name}: ${says}`]

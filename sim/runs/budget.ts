@@ -1,4 +1,4 @@
-import { formatFigure } from '../plans/figures.js'
+import { formatFigure, isWithinLimit, NEVER_MS } from '../plans/figures.js'
 import type { Budget } from '../scenarios/scenario.js'
 
 type Statistic = 'mean' | 'p50' | 'p99'
@@ -29,11 +29,15 @@ export function spentOf(
   runs: readonly Readonly<Record<string, number>>[],
 ): BudgetResult[] {
   return Object.entries(budget).flatMap(([figure, bounds]) => {
-    const sorted = runs.flatMap((run) => run[figure] ?? []).toSorted((a, b) => a - b)
+    const sorted = runs
+      .flatMap((run) => run[figure] ?? [])
+      .map((value) => (value === NEVER_MS ? Infinity : value))
+      .toSorted((a, b) => a - b)
     return (Object.keys(bounds) as Statistic[]).map((part) => {
       const most = bounds[part] as number
-      const got = sorted.length === 0 ? undefined : STATISTICS[part](sorted)
-      return { figure, part, most, got, ok: got !== undefined && got <= most }
+      const value = sorted.length === 0 ? undefined : STATISTICS[part](sorted)
+      const got = value === Infinity ? NEVER_MS : value
+      return { figure, part, most, got, ok: isWithinLimit(got, most) }
     })
   })
 }

@@ -1,12 +1,12 @@
 import type { Violation } from '../checks/index.js'
-import { formatFigure } from '../plans/figures.js'
+import { FIGURES, formatFigure, isWithinLimit, NEVER_MS } from '../plans/figures.js'
 import type { Plan } from '../plans/plan.js'
 import type { RunMeasurements } from './run-measurements.js'
 import { encodeToken } from './token.js'
 
 /**
  * The overall result of a run. `gate` means that all safety and liveness checks passed, but a
- * metric exceeded its limit.
+ * metric with a limit exceeded that limit or was not measured.
  */
 export type Verdict = 'pass' | 'safety' | 'liveness' | 'gate'
 
@@ -45,18 +45,28 @@ export function formatMeasured({ figures, measures }: Outcome, name: string): st
   return name === 'healMs' && measures.isOpen ? `not recovered after ${said}` : said
 }
 
-/** Returns a violation for each metric that exceeds its limit. */
+/** Returns a violation for each limit whose metric is too high or was not measured. */
 export function gateViolations(
   figures: Outcome['figures'],
   expect: Readonly<Record<string, number>>,
   atMs: number,
 ): Violation[] {
-  const beyond = Object.entries(expect).filter(([name, most]) => figures[name] > most)
+  const beyond = Object.entries(expect).filter(
+    ([name, most]) => !isWithinLimit(figures[name], most),
+  )
   return beyond.map(([name, most]) => {
-    const [bound, got] = [most, figures[name]].map((value) => formatFigure(name, value))
-    const what = `${name}: expected at most ${bound}, got ${got}`
+    const what = `${name}: expected at most ${formatFigure(name, most)}, ${describeMiss(name, figures[name])}`
     return { check: 'gate', atMs, observer: -1, subject: -1, what }
   })
+}
+
+function describeMiss(name: string, value: number | undefined): string {
+  if (value === NEVER_MS) return 'but the awaited event never happened'
+  if (value !== undefined) return `got ${formatFigure(name, value)}`
+  if (!(name in FIGURES))
+    return `but no figure has this name; use one of ${Object.keys(FIGURES).join(', ')}`
+  const { needs = 'a run that finishes' } = FIGURES[name]
+  return `but the figure was not measured, because it needs ${needs}; change the scenario or remove the limit`
 }
 
 /** Returns the replay token that reproduces a run. */

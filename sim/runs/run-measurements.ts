@@ -1,6 +1,7 @@
 import * as core from '../../lib/membership/core/index.js'
 import type { RunningCheck } from '../checks/check.js'
 import type { CheckedWorld } from '../checks/index.js'
+import { longestOf, NEVER_MS } from '../plans/figures.js'
 import type { World } from '../world/world.js'
 import { TimeSeries } from './time-series.js'
 import { RecoveryTimer } from './recovery-timer.js'
@@ -64,6 +65,9 @@ export class RunMeasurements implements RunningCheck {
    * node faulty.
    */
   private readonly hangs = new Map<number, { readonly atMs: number; readonly seenMs: number[] }>()
+  /** The detection times of the deaths whose nodes have restarted, and of earlier stalls. */
+  private readonly earlierDeathsMs: number[] = []
+  private readonly earlierHangsMs: number[] = []
   /** For each member that a partition has cut off, the incarnation that was accused at the time. */
   private readonly cutOff = new Map<number, number>()
   /** The members that were declared faulty while they were running and not cut off. */
@@ -88,7 +92,7 @@ export class RunMeasurements implements RunningCheck {
     if (observer === subject || subject >= nodes) return
     this.recovery.changed(from, to)
     if (isGone(world, observer, subject)) {
-      if (to === core.FAULTY) this.recordDetection(subject)
+      if (to === core.FAULTY && isLive(from)) this.recordDetection(subject)
     } else if (from !== to && to === core.SUSPECT) {
       this.falseSuspects++
       this.noteIfCutOff(observer, subject)
@@ -110,7 +114,10 @@ export class RunMeasurements implements RunningCheck {
     this.recovery.fault(name, begins)
     if (name !== 'stall') return
     const { now } = this.world
-    if (begins) return nodes.forEach((node) => this.hangs.set(node, { atMs: now, seenMs: [] }))
+    if (begins) {
+      this.earlierHangsMs.push(...nodes.flatMap((node) => this.hangMsOf(node)))
+      return nodes.forEach((node) => this.hangs.set(node, { atMs: now, seenMs: [] }))
+    }
     for (const node of nodes.filter((index) => this.world.up(index))) {
       const engine = this.world.engine(node)
       const before = engine.counters.datagramsSent
@@ -122,6 +129,8 @@ export class RunMeasurements implements RunningCheck {
   }
 
   booted(index: number): void {
+    // A process may restart before its death can be detected, which is not a missed detection.
+    this.earlierDeathsMs.push(...this.deathMsOf(index).filter((ms) => ms !== NEVER_MS))
     this.openDeaths.delete(index)
   }
 
@@ -185,13 +194,10 @@ export class RunMeasurements implements RunningCheck {
   get figures(): Record<string, number> {
     const { falseSuspects, falseDeaths, healthyDeaths, falselyDead, all, recovery } = this
     const seconds = Math.max(1, this.nodeSeconds)
-    const detection = this.detectionMs().filter((ms) => ms >= 0)
-    const others = this.world.running().length - 1
-    // A stall counts as detected only if every peer detected it, and there is at least one peer.
-    const known = [...this.hangs.values()].filter(
-      ({ seenMs }) => seenMs.length >= Math.max(1, others),
-    )
-    const hangs = known.map(({ seenMs }) => Math.max(...seenMs))
+    const detection = this.detectionMs()
+    const hangs = [...this.hangs.keys()]
+      .flatMap((node) => this.hangMsOf(node))
+      .concat(this.earlierHangsMs)
     return {
       falseSuspects,
       falseDeaths,
@@ -201,22 +207,38 @@ export class RunMeasurements implements RunningCheck {
       datagrams: Number((all.datagrams / seconds).toFixed(1)),
       syncs: Number(((60 * all.syncs) / seconds).toFixed(2)),
       ...(recovery.ms !== undefined && { healMs: recovery.ms }),
-      ...(detection.length > 0 && { detectionMs: Math.max(...detection) }),
+      ...(detection.length > 0 && { detectionMs: longestOf(detection) }),
       ...(hangs.length > 0 && { hangMs: Math.max(...hangs) }),
     }
   }
 
   /**
    * Returns, for each dead process, the time in milliseconds until all survivors had declared it
-   * faulty. The entry is -1 if any survivor has not done so yet. The list is empty if there are no
-   * survivors.
+   * faulty. The entry is -1 if any survivor has not done so yet. A death that no survivor had to
+   * detect has no entry.
    */
   detectionMs(): number[] {
-    const alive = this.world.running().length
-    if (alive === 0) return []
-    return this.deaths
-      .filter((death) => this.openDeaths.get(death.node) === death)
-      .map(({ seenMs }) => (seenMs.length < alive ? -1 : Math.max(...seenMs)))
+    const open = [...this.openDeaths.keys()].flatMap((node) => this.deathMsOf(node))
+    return [...this.earlierDeathsMs, ...open]
+  }
+
+  /** Returns the detection time of a node that is down, or an empty list if there is none. */
+  private deathMsOf(node: number): number[] {
+    const { world } = this
+    const seenMs = this.openDeaths.get(node)?.seenMs
+    if (seenMs === undefined) return []
+    // Counting the verdicts would not do, because a partition may have caused some before the death.
+    const isMissed = world.running().some((observer) => {
+      const isSurvivor = observer !== node && world.truth.leaving[observer] === 0
+      return isSurvivor && isLive(world.standing(observer, node))
+    })
+    return isMissed ? [NEVER_MS] : seenMs.slice(-1)
+  }
+
+  /** Returns the detection time of a node's latest stall, or an empty list if a peer missed it. */
+  private hangMsOf(node: number): number[] {
+    const seenMs = this.hangs.get(node)?.seenMs ?? []
+    return seenMs.length >= this.world.running().length - 1 ? seenMs.slice(-1) : []
   }
 
   /**
@@ -236,6 +258,10 @@ export class RunMeasurements implements RunningCheck {
     const death = this.openDeaths.get(subject)
     death?.seenMs.push(this.world.now - death.atMs)
   }
+}
+
+function isLive(standing: core.Standing): boolean {
+  return standing === core.ALIVE || standing === core.SUSPECT
 }
 
 /** Returns true if packets can travel from one node to another, directly or via a third node. */

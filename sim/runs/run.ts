@@ -14,11 +14,13 @@ import { checkEngineFault } from '../scenarios/program-faults.js'
 import { SimulatedRing } from '../world/rings/simulated-ring.js'
 import { RingInvariantCheck } from '../checks/rings/ring-invariant-check.js'
 import type { Report } from '../checks/rings/slot-ownership-check.js'
+import { longestOf } from '../plans/figures.js'
 import type { Plan } from '../plans/plan.js'
 import { injectBug } from '../plants/index.js'
 import type { Observer } from '../world/observer.js'
 import type { WorldOptions } from '../world/world-options.js'
 import { World } from '../world/world.js'
+import { FailoverTimer } from './failover-timer.js'
 import { RunMeasurements, type MeasuredWorld } from './run-measurements.js'
 import { gateViolations, type Outcome } from './outcome.js'
 import { extrasOf, playPrelude } from './play-prelude.js'
@@ -36,8 +38,8 @@ export interface RunOptions {
   readonly layout?: WorldOptions['layout']
   readonly idOf?: WorldOptions['idOf']
   /**
-   * Upper limits on the metrics, keyed by name. A metric above its limit is reported as a
-   * violation.
+   * Upper limits on the metrics, keyed by name. A metric that exceeds its limit, or that the run
+   * does not measure, is reported as a violation.
    */
   readonly expect?: Readonly<Record<string, number>>
   /**
@@ -99,6 +101,7 @@ class ScenarioRunner {
   private readonly owners: SimulatedRing | undefined
   private readonly ringCheck: RingInvariantCheck | undefined
   private readonly timing: TimingCheck | undefined
+  private failover: FailoverTimer | undefined
   private readonly measures: RunMeasurements
   private readonly sometimes: SituationCoverageTracker
   private readonly faults: FaultScheduler
@@ -180,8 +183,13 @@ class ScenarioRunner {
   }
 
   private startMeasuring(): void {
-    const { world } = this
+    const { world, owners } = this
     world.observe(this.measures)
+    if (owners !== undefined) {
+      this.failover = new FailoverTimer(owners)
+      world.observe(this.failover)
+      owners.observe(this.failover)
+    }
     if (world.nodes <= 256) world.observe(this.sometimes)
     for (const observer of this.observers?.(world) ?? []) world.observe(observer)
   }
@@ -320,7 +328,7 @@ class ScenarioRunner {
         check.evaluate(aftermath, { world, report, decoder: this.checks.decoder })
     Object.assign(this.figures, {
       healMs: restedMs.alive,
-      restMs: Math.max(...Object.values(restedMs)),
+      restMs: longestOf(Object.values(restedMs)),
     })
   }
 
@@ -366,7 +374,7 @@ class ScenarioRunner {
       ...this.figures,
       ...measures.figures,
       ...this.ringCheck?.figures,
-      ...this.timing?.figures,
+      ...this.failover?.figures,
     }
     const gates = gateViolations(figures, this.expect, world.now)
     return {

@@ -68,11 +68,11 @@ class PlanShrinker {
   }
 
   /**
-   * Records the original error message of a user's simulation, so that a different error is not
-   * mistaken for the same failure.
+   * Records the original message of a user's simulation or of a limit, so that a different error is
+   * not mistaken for the same failure.
    */
   async begin(): Promise<void> {
-    if (this.check === TEST) this.what = await this.failureOf(this.best)
+    if (this.check === TEST || this.check === 'gate') this.what = await this.failureOf(this.best)
   }
 
   /**
@@ -98,7 +98,9 @@ class PlanShrinker {
         ? await this.violations(plan)
         : await this.violationsInFreshWorker(plan)
     const failure = found.find(({ check }) => check === this.check)
-    return failure?.what.split('\n', 1)[0].replaceAll(/\d+/g, '#')
+    const line = failure?.what.split('\n', 1)[0]
+    // The unit and the format of a measured value depend on its size.
+    return (this.check === 'gate' ? line?.replace(/got .*/, '') : line)?.replaceAll(/\d+/g, '#')
   }
 
   private async violations(plan: Plan): Promise<readonly Violation[]> {

@@ -1,6 +1,6 @@
 import type { Rule } from '../network/packet.js'
 import type { Faultable } from '../world/faultable.js'
-import { nodesOf, type Fault } from '../plans/plan.js'
+import { DEFAULT_RATE, nodesOf, type Fault } from '../plans/plan.js'
 
 /**
  * Describes one argument of a fault, including its valid range (`least` to `most`) and its default
@@ -39,7 +39,7 @@ export const rate: Argument = {
   says: 'the fraction of packets that are affected',
   least: 0,
   most: 1,
-  usual: 0.1,
+  usual: DEFAULT_RATE,
   unit: 'rate',
 }
 

@@ -24,7 +24,7 @@ export class RingInvariantCheck implements RunningCheck, RingObserver {
    * The longest time that any change of voters has taken, from the request until all members knew
    * the new voters.
    */
-  private votersMs = 0
+  private votersMs: number | undefined
 
   /**
    * Set `isFaultFree` if the plan contains only planned joins and leaves. Clear `keepsSlots` if the
@@ -98,7 +98,8 @@ export class RingInvariantCheck implements RunningCheck, RingObserver {
   }
 
   get figures(): Record<string, number> {
-    return { ...this.slotOwnership.figures, votersMs: this.votersMs }
+    const { votersMs } = this
+    return { ...this.slotOwnership.figures, ...(votersMs !== undefined && { votersMs }) }
   }
 
   end(): void {
@@ -109,7 +110,10 @@ export class RingInvariantCheck implements RunningCheck, RingObserver {
   private measureVoterChange(): void {
     const { requestedVoters, world } = this.simulatedRing
     if (requestedVoters === undefined) return
-    this.votersMs = Math.max(this.votersMs, Math.round((world.time - requestedVoters.atUs) / 1_000))
+    this.votersMs = Math.max(
+      this.votersMs ?? 0,
+      Math.round((world.time - requestedVoters.atUs) / 1_000),
+    )
     const areKnown = this.simulatedRing.all().every(({ ownership: { voterConfig } }) => {
       return String(voterConfig?.voters.ids.toSorted()) === String(requestedVoters.ids)
     })

@@ -118,6 +118,7 @@ export class SlotOwnershipCheck {
    * The number of times that a slot was acquired, not counting the first acquisition of each slot.
    */
   private moves = 0
+  private hasSeenHandoff = false
   private checkedRing: CheckedRing
   private readonly report: Report
   /**
@@ -180,6 +181,7 @@ export class SlotOwnershipCheck {
     this.checkedRing = { ...this.checkedRing, isFaultFree }
     for (const name of Object.keys(this.spans) as (keyof OwnershipGaps)[]) this.spans[name] = 0
     this.conflicts = this.moves = 0
+    this.hasSeenHandoff = false
     this.trackPairs()
   }
 
@@ -293,7 +295,9 @@ export class SlotOwnershipCheck {
 
   /** The ownership measurements that are included in the outcome of the run. */
   get figures(): Record<string, number> {
-    const spans = Object.entries(this.spans).map(([name, ms]) => [name, Math.round(ms)])
+    const spans = Object.entries(this.spans)
+      .filter(([name]) => name !== 'inFlightMaxMs' || this.hasSeenHandoff)
+      .map(([name, ms]) => [name, Math.round(ms)])
     return { ...Object.fromEntries(spans), conflicts: this.conflicts, moves: this.moves }
   }
 
@@ -494,6 +498,7 @@ export class SlotOwnershipCheck {
   private removeOwner(index: number, slot: number, isHandoff: boolean): void {
     const holders = this.holders[slot]
     if (!holders.delete(index)) return
+    this.hasSeenHandoff ||= isHandoff
     if (holders.size === 1) this.endDualPeriod(slot)
     if (holders.size > 0) return
     this.unownedSince[slot] = this.now

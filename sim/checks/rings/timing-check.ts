@@ -24,8 +24,6 @@ interface PendingDeath {
  * are computed from the plan, so they do not depend on anything that the members measure.
  */
 export class TimingCheck implements RunningCheck, RingObserver {
-  /** The figure `failoverMs`, once a slot has failed over. */
-  readonly figures: Record<string, number> = {}
   /** False if the lease timings are too short for the plan's delays, so that only safety holds. */
   readonly keepsSlots: boolean
   private readonly world: CheckedWorld
@@ -71,7 +69,6 @@ export class TimingCheck implements RunningCheck, RingObserver {
     const slot = slots.find((one) => death?.slots.has(one))
     if (death === undefined || slot === undefined) return
     for (const one of slots) death.slots.delete(one)
-    this.figures.failoverMs = this.world.now - death.atMs
     this.checkFailover(death, member.index, slot)
   }
 

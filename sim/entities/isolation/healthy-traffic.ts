@@ -56,7 +56,9 @@ export class HealthyTraffic {
     const counts = await this.service.call((subjects) => {
       return Promise.all(entries.map(([key]) => subjects.get(key).read()))
     })
-    const at = entries.findIndex(([, { least, most }], i) => counts[i] < least || counts[i] > most)
+    const at = entries.findIndex(
+      ([, { least, most }], i) => !(counts[i] >= least && counts[i] <= most),
+    )
     if (at < 0) return undefined
     const [key, { least }] = entries[at]
     return `the healthy key "${key}" has counted ${counts[at]} of ${least} operations`

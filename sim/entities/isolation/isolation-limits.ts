@@ -99,7 +99,11 @@ function judgeLatency(_plan: IsolationPlan, { baseline, loaded }: Observations):
   }
   const latenessMs = Math.round(Math.max(...loaded.latencies.alarm))
   const extraBytes = Math.round(loaded.bytes - baseline.bytes)
+  const unmeasured = [baseline, loaded]
+    .flatMap(({ latencies }) => Object.entries(latencies))
+    .find(([, values]) => values.length === 0)
   return [
+    unmeasured !== undefined && `the latency of a healthy ${unmeasured[0]} was never measured`,
     ...(['call', 'nested call', 'message'] as const).map(compare),
     latenessMs > MAX_ALARM_LATENESS_MS && `a healthy alarm was ${latenessMs} ms late`,
     extraBytes > MAX_EXTRA_BYTES && `each healthy operation has written ${extraBytes} more bytes`,
@@ -134,7 +138,7 @@ function mostWithinWindow(times: readonly number[]): number {
   return most
 }
 
-/** Returns NaN if no operation has finished, which the audit of the counts reports. */
+/** Returns NaN if no operation has finished. */
 export function p99(values: readonly number[]): number {
   return Number(values.toSorted((a, b) => a - b)[Math.ceil(0.99 * values.length) - 1])
 }

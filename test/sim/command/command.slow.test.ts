@@ -263,6 +263,7 @@ t.test('invalid usage prints a one-line error and exits with code 64', async (t)
       /"ring-order" is an experiment and does not accept --report/,
     ],
     [['list', 'x'], /unexpected argument "x"/],
+    [['run', 'partition-family', '--set', 'largest=2'], /measured nothing/],
     [['run', file('ring.yaml')], /takeAfterMs/],
     [['run', 'crash', '--set', 'nodes'], /--set: expected path=value, got "nodes"/],
     [['run', 'crash', '--set', 'nodes=1'], /--set nodes: expected an integer from 2 to 100000/],
@@ -324,7 +325,7 @@ t.test('run writes every kind of output file', async (t) => {
   t.equal(failed.code, 1)
   for (const name of names) t.notOk(existsSync(`${file(name)}.part`))
   const read = (name: string): string => readFileSync(file(name), 'utf8')
-  t.match(JSON.parse(read('result')), { verdict: 'safety', token: /^gyre4\./ })
+  t.match(JSON.parse(read('result')), { verdict: 'safety', token: /^gyre5\./ })
   t.match(read('junit'), /<testsuite name="gyre sim" tests="\d+" failures="\d+"[^]*S12/)
   t.match(read('csv'), /^second,changes,false_positives,bytes,datagrams,unwell\n1,/)
   const log = read('shiviz').split('\n')

@@ -4,6 +4,7 @@ import {
   deviation,
   near,
   onlyIf,
+  percentile,
   ungated,
   within,
 } from '../../../sim/experiments/experiment.js'
@@ -16,6 +17,11 @@ t.test('result rows pass or fail according to their limits', async (t) => {
   t.match(atMost('a', 1e-6, 2e-6, 'x'), { ok: false, gate: '≤ 1.00e-6', expected: 'x' })
   t.match(ungated('a', 1_234.5), { ok: true, measured: '1234.5' })
   t.notOk(atMost('a', 1, NaN).ok)
+  t.notOk(atMost('a', 1, Math.max()).ok)
+  t.same(
+    [0.5, 0.99].map((part) => percentile([30, NaN, 4], part)),
+    [30, NaN],
+  )
   t.equal(deviation([1, 3]), 1)
   t.same([onlyIf(true, 3), onlyIf(false, 3)], [3, NaN])
 })

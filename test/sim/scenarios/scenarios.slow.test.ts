@@ -54,11 +54,8 @@ t.test('the shipped scenarios pass their checks and stay within their limits', a
   t.ok(all.filter(({ plan }) => plan.prelude !== undefined).length >= 4, 'some clusters are aged')
   // Scenarios with more than 100 nodes are left to `gyre sim run`.
   for (const one of all.filter(({ plan }) => plan.nodes <= 100)) {
-    const { violations, figures } = run(planOf(one, 1), 1, { expect: one.expect })
+    const { violations } = run(planOf(one, 1), 1, { expect: one.expect })
     t.same(violations, [], one.name)
-    for (const [figure, most] of Object.entries(one.expect)) {
-      t.ok((figures[figure] ?? 0) <= most, `${one.name}: ${figure}`)
-    }
   }
 })
 

@@ -55,6 +55,8 @@ const CASES: readonly [Partial<IsolationPlan>, Partial<Observations>, RegExp?][]
   [{}, used({ operations: 81 }), /81 loads and commits/],
   [{ kind: 'floods a receiver' }, used({ runs: every(1, 1_000) }, 'bad/sink')],
   [{ kind: 'floods a receiver' }, used({ runs: every(1, 11) }), /11 runs/],
+  [{}, { baseline: experience({ call: [] }) }, /healthy call was never measured/],
+  [{}, { loaded: experience({ alarm: [] }) }, /healthy alarm was never measured/],
   [{}, { faults: 0 }, /no fault was reported/],
   [{ kind: 'broadcasts late', trigger: 'call' }, { ...ended(undefined), faults: 0 }, /no fault/],
   [{}, { unfinished: 1 }, /1 healthy operations have never finished/],
