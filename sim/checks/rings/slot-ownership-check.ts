@@ -371,9 +371,9 @@ export class SlotOwnershipCheck {
     if (!this.checkedRing.world.up(member.index)) return
     const subject = this.checkedRing.world.engine(member.index).table.findId(from)
     if (subject < 0 || this.disturbances?.wasNeverDisturbed(member.index, subject) !== true) return
-    // A member that has removed itself from the placement, for lack of a database, is not healthy.
+    // A member that has closed the ring, or has withdrawn for lack of a database, is not an owner.
     const former = [...this.checkedRing.members()].find(({ id }) => id === from)
-    if (former?.ring.loads().has(from) === false) return
+    if (former?.ring.loads().has(from) !== true) return
     const what = `the node took over ${slots.length} slots from "${from}", although that member was healthy and reachable`
     this.report('R14', member.index, subject, what)
   }

@@ -12,7 +12,7 @@ import { tmpdir } from 'node:os'
 import { join as pathTo } from 'node:path'
 import t, { type Test } from 'tap'
 import { joinCluster, newKey } from '../../../lib/index.js'
-import { readKeyring, writeKeyring } from '../../../lib/network/encryption/index.js'
+import { readKeyring } from '../../../lib/network/encryption/index.js'
 import { simulate } from '../../../sim/index.js'
 import { onWindows, posix } from '../../support/systems.js'
 
