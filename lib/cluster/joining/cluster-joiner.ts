@@ -333,7 +333,11 @@ export class ClusterJoiner {
     }
     return (given.lookups?.() ?? []).flatMap(({ name, endpoints, isAnswered, isFixed = false }) => {
       const silent = this.withoutSelf(endpoints).filter(isSilent)
-      const seeds = silent.map((one) => ({ name: one, isFixed, wasTried: this.contacts.has(one) }))
+      const seeds = silent.map((one): SilentSeed => ({
+        name: one,
+        isFixed,
+        wasTried: this.contacts.has(one),
+      }))
       const lookup = { name: `the lookup of ${name}`, isFixed, wasTried: false }
       return isAnswered ? seeds : seeds.concat(lookup)
     })
