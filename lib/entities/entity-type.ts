@@ -121,12 +121,6 @@ export class EntityType implements Receiver {
     return this.createStub(key, this.invoke)
   }
 
-  /** Makes the next call to an entity load its row again, because an import has replaced it. */
-  evict(key: string): void {
-    this.host.evict(key)
-    this.host.forgetFailures(key)
-  }
-
   private openPageTable(): EntityTable {
     const { cluster, ring, definition } = this
     if (ring.closed) throw new GyreError('CLOSED', 'this member has closed the entity type')

@@ -523,14 +523,26 @@ function findChange(
   // A member on standby that sees no participants may only be partitioned from them.
   if (standing.standby && others.length === 0) return undefined
   if (next !== undefined && isGenerationDue(next, others)) return { config: next, next: undefined }
-  if (!isAnnounced(opened)) {
-    const later = findLaterConfig(name, config, others)
-    return later && { config: later, next: undefined }
+  const wanted = next ?? config
+  const mayFollow =
+    !isAnnounced(opened) ||
+    others.some(({ member, sent }) => {
+      return sent.generation > config.sent.generation && standing.ignored?.includes(member.id)
+    })
+  const later = mayFollow ? findLaterConfig(name, config, others) : undefined
+  if (!isAnnounced(opened)) return later && { config: later, next: undefined }
+  // The members of a later generation wait for this member, which does not close its ring for them.
+  if (
+    later &&
+    [config, wanted].every(({ settings }) => settings.ring.slots === later.settings.ring.slots)
+  ) {
+    return {
+      config: later,
+      next: wanted.sent.generation > later.sent.generation ? wanted : undefined,
+    }
   }
-  // Members with a gate may ignore a later generation instead of closing the ring.
-  const earlier = opened.gate && findFallbackConfig(name, config, others)
-  const mayReturn = standing.standby || earlier?.settings.ring.slots === config.settings.ring.slots
-  return earlier && mayReturn ? { config: earlier, next: next ?? config } : undefined
+  const earlier = standing.standby ? findFallbackConfig(name, config, others) : undefined
+  return earlier && { config: earlier, next: wanted }
 }
 
 /** Returns whether a ring has an entry in this member's metadata. */

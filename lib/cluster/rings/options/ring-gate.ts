@@ -26,7 +26,10 @@ export interface RingStanding {
    * Those gates do not see a member that is on standby without a label.
    */
   readonly label?: string | undefined
-  /** The ids of the members whose ring options must not override those of this member. */
+  /**
+   * The ids of the members whose ring options must not close this member's ring. This member adopts
+   * their later `generation` if it has the same number of slots, and otherwise only emits a fault.
+   */
   readonly ignored?: readonly string[] | undefined
 }
 

@@ -283,6 +283,24 @@ for (const ring of [MORE_SLOTS, { replicas: 2, generation: 1 }]) {
   )
 }
 
+t.test('a memory host that was cut off during a switch of options adopts them', (t) =>
+  withFleet(async (fleet, world) => {
+    await fleet.start([0], 'memory')
+    await fleet.start([1, 2], 'memory', { replicas: 2, generation: 1 })
+    await fleet.start([3], 'memory', { replicas: 3, generation: 2 })
+    await fleet.add(0)
+    const heal = world.partition([
+      [0, 3],
+      [1, 2],
+    ])
+    await world.until(() => fleet.types[1].ring.replicas === 2, 30_000)
+    heal()
+    await world.healed()
+    t.same([await fleet.add(0), fleet.types.map(({ ring }) => ring.replicas)], [[2], [2, 2, 2, 2]])
+    t.match(fleet.types[3].ring.status.next, 'generation 2')
+  }),
+)
+
 t.test('a host that does not respond is not a mismatch', (t) =>
   withFleet(async (fleet) => {
     await fleet.startUnlabelled([0], 'postgres')
