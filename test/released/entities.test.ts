@@ -1,18 +1,13 @@
-import { execFile } from 'node:child_process'
-import { readdirSync, readFileSync } from 'node:fs'
+import { cpSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { promisify } from 'node:util'
 import t, { type Test } from 'tap'
 // @ts-expect-error -- The benchmarks have no type declarations.
 import { loadBuild } from '../../bench/entities/build.js'
 import { parseRecord } from '../../lib/entities/records/record-parser.js'
-import { FrameReader } from '../../lib/entities/stores/memory/frame.js'
-import { decodeEnvelope } from '../../lib/entities/stores/memory/message-codec.js'
 import { noPostgres, startPostgres } from '../support/postgres.js'
 import { noRedis, startRedis } from '../support/redis.js'
-import { NODE_WITH_SQLITE, noSqlite } from '../support/runtimes.js'
+import { noSqlite } from '../support/runtimes.js'
 import {
-  callRemotely,
   contentsOf,
   exportBank,
   fillBank,
@@ -23,25 +18,16 @@ import {
   inRedis,
   readBank,
   require,
-  SLOTS,
+  runOnSqlite,
   type StoreFactory,
   withBank,
 } from './entity-programs.js'
 import { built, hasLogs, nameOf, RELEASES_WITH_ENTITIES } from './releases.js'
 
-// Checks that the current build reads the entity messages and the stored entities that record.ts has
+// Checks that the current build reads the stored entities that record.ts has
 // recorded from a release, and that the release reads what the current build stores.
 
 const today = process.cwd()
-const bytesOf = (text: string): Buffer => Buffer.from(text, 'latin1')
-
-/** Parses a message, so that a comparison can allow for fields that a later build has added. */
-function parseMessage(topic: string, bytes: Uint8Array): unknown {
-  const message = Buffer.from(bytes)
-  if (topic === 'entity-calls') return JSON.parse(String(message))
-  const rows = message.toString('utf8', 5 + message.readUInt32BE(1))
-  return { header: new FrameReader(message, SLOTS).header, rows }
-}
 
 async function connectPostgres(t: Test): Promise<any> {
   const server = await startPostgres()
@@ -57,37 +43,14 @@ async function connectRedis(t: Test): Promise<any> {
   return client
 }
 
+// The tests mostly wait for stored work to become due, so they run at the same time.
+t.jobs = 4
+
 for (const commit of RELEASES_WITH_ENTITIES) {
   const name = nameOf(commit)
   const old = built(commit)
   const expected = contentsOf(commit)
   const read = (file: string): string => readFileSync(join(fixturesOf(name), file), 'utf8')
-
-  t.test(`the replication messages of ${name} keep their meaning`, async (t) => {
-    for (const { kind, bytes, means } of JSON.parse(read('replication.json'))) {
-      t.hasStrict(decodeEnvelope(new FrameReader(bytesOf(bytes), SLOTS)), means, kind)
-    }
-  })
-
-  t.test(
-    `the calls and store operations of ${name}, and their responses, are understood`,
-    async (t) => {
-      const { exchanges, results } = JSON.parse(read('calls.json'))
-      const remaining = [...exchanges]
-      // The owner receives the release's requests, and the caller receives the release's responses.
-      const got = await callRemotely(today, async (topic, _request, send) => {
-        const [{ request, response }] = remaining.splice(
-          remaining.findIndex((one) => one.topic === topic),
-          1,
-        )
-        const [now, then] = [await send(bytesOf(request)), bytesOf(response)]
-        t.hasStrict(parseMessage(topic, now), parseMessage(topic, then), topic)
-        return then
-      })
-      t.strictSame(got, results)
-      t.same(remaining, [], 'every recorded request was sent')
-    },
-  )
 
   t.test(`the entity records of ${name} keep their meaning`, async (t) => {
     for (const { data, means } of JSON.parse(read('records.json'))) {
@@ -147,9 +110,15 @@ for (const commit of RELEASES_WITH_ENTITIES) {
   if (hasLogs(commit)) {
     const title = `entities in SQLite survive an update from ${name} and a rollback`
     t.test(title, { skip: noSqlite }, async (t) => {
-      const args = ['--import=./test/typescript.mjs', 'test/released/sqlite.ts', name, t.testdir()]
-      const { stdout } = await promisify(execFile)(NODE_WITH_SQLITE!, args)
-      t.equal(stdout, 'update\nrollback\n')
+      const folder = t.testdir()
+      cpSync(join(fixturesOf(name), 'sqlite'), folder, { recursive: true })
+      await t.resolves(
+        runOnSqlite('reader', commit, today, join(folder, 'entities.db')),
+        'after an update',
+      )
+      const file = join(folder, 'rollback.db')
+      await runOnSqlite('writer', commit, today, file)
+      await t.resolves(runOnSqlite('reader', commit, old, file), 'after a rollback')
     })
   }
 

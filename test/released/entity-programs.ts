@@ -1,9 +1,12 @@
+import { execFile } from 'node:child_process'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { promisify } from 'node:util'
 // @ts-expect-error -- The benchmarks have no type declarations.
 import { loadBuild } from '../../bench/entities/build.js'
 import type { Entity } from '../../lib/entities/index.js'
+import { NODE_WITH_SQLITE } from '../support/runtimes.js'
 import { until } from '../support/until.js'
 import { DIARY_CONTENTS, fillDiaries, openDiaries, readDiaries } from './diaries.js'
 import { hasLogs } from './releases.js'
@@ -160,6 +163,17 @@ export async function readBank({ accounts, tallies, diaries }: Bank): Promise<ob
     large: await tallies.get('large').add(1n),
     diaries: diaries && (await readDiaries(diaries)),
   }
+}
+
+/** Fills a SQLite file, or rejects unless the file has the expected contents. */
+export async function runOnSqlite(
+  role: 'writer' | 'reader',
+  commit: string,
+  build: string,
+  file: string,
+): Promise<void> {
+  const program = ['--import=./test/typescript.mjs', 'test/released/sqlite.ts']
+  await promisify(execFile)(NODE_WITH_SQLITE!, [...program, role, commit, build, file])
 }
 
 const exportOf = (folder: string, type: string): string => join(folder, `${type}.jsonl`)

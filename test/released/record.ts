@@ -1,6 +1,6 @@
 // Records the entity fixtures of a release from its own build, after `npm run released` has built it.
 //
-//     node --import=./test/typescript.mjs test/released/record.ts a4b0a36
+//     node --import=./test/typescript.mjs test/released/record.ts 34b5332
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -19,6 +19,7 @@ import {
   intercept,
   loadModule,
   require,
+  runOnSqlite,
   SLOTS,
   withBank,
 } from './entity-programs.js'
@@ -184,5 +185,7 @@ await withBank(name, release, inMemory, 'writer', async (bank) => {
 })
 await recordPostgres()
 await recordRedis()
+mkdirSync(join(folder, 'sqlite'))
+await runOnSqlite('writer', name, release, join(folder, 'sqlite/entities.db'))
 await recordCalls()
 await recordReplication()

@@ -35,7 +35,7 @@ interface Report {
   }[]
 }
 
-const IDS = ['a', 'b', 'c', 'd']
+const IDS = ['a', 'b', 'c', 'd', 'e']
 /**
  * The timeouts allow for a busy machine, because an owner that cannot reach a quorum for
  * `stopAfterMs` gives up its slots.
@@ -107,7 +107,7 @@ const TRIALS = isSoak
   ? RELEASES_WITH_OWN_FORMATS.map((commit) => [commit])
   : [[...RELEASES_WITH_OWN_FORMATS.slice(-1), ...RELEASES_WITH_OWN_FORMATS.slice(0, -1)]]
 
-// The trials take turns. Twelve members on two cores would miss the deadlines of their snapshots.
+// The trials take turns. Together on two cores, their members would miss the deadlines of their snapshots.
 for (const commits of TRIALS) {
   // A complete rollback is tested only in the last trial, because it has the releases to which
   // operators are most likely to roll back.
