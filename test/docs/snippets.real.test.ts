@@ -52,21 +52,24 @@ const folder = (t: Test, { code }: Block, after = ''): string => {
   return join(project(t, files), 'block.js')
 }
 
-/**
- * Starts the database that a block needs, if any, and returns its environment variables. Returns
- * undefined if that database is not installed.
- */
-async function databaseFor(t: Test, { code }: Block): Promise<NodeJS.ProcessEnv | undefined> {
-  if (/from 'pg'|sqlGuard/.test(code)) {
-    if (noPostgres !== undefined) return undefined
+const USES_POSTGRES = /from 'pg'|sqlGuard/
+
+/** Returns the reason for skipping a block whose database is not installed. */
+function missingDatabaseOf({ code }: Block): string | undefined {
+  if (USES_POSTGRES.test(code)) return noPostgres
+  if (code.includes('gyre/sqlite')) return noSqlite
+  return code.includes('redis') ? noRedis : undefined
+}
+
+/** Starts the database server that a block needs, if any, and returns its environment variables. */
+async function databaseFor(t: Test, { code }: Block): Promise<NodeJS.ProcessEnv> {
+  if (USES_POSTGRES.test(code)) {
     const server = await startPostgres()
     t.teardown(() => server.stop())
     const { hostname, port, username } = new URL(server.url)
     return { PGHOST: hostname, PGPORT: port, PGUSER: username, PGDATABASE: 'postgres' }
   }
-  if (/gyre\/sqlite/.test(code)) return noSqlite === undefined ? {} : undefined
-  if (!/redis/.test(code)) return {}
-  if (noRedis !== undefined) return undefined
+  if (!code.includes('redis')) return {}
   const port = await freePort()
   const server = await startRedis(port)
   t.teardown(() => server.stop())
@@ -74,9 +77,8 @@ async function databaseFor(t: Test, { code }: Block): Promise<NodeJS.ProcessEnv 
 }
 
 for (const block of blocks.filter(({ needsSockets }) => needsSockets)) {
-  t.test(`${block.where} runs`, async (t) => {
+  t.test(`${block.where} runs`, { skip: missingDatabaseOf(block) }, async (t) => {
     const database = await databaseFor(t, block)
-    if (database === undefined) return t.pass('skipped because the database is not installed')
     const listens = block.code.includes('listen(8080)')
     const port = String(await freePort())
     const consul = createServer((_request, response) => {

@@ -52,7 +52,10 @@ t.test('every example starts', async (t) => {
     const args = rest.trim().split(/ +/).filter(Boolean)
     const database = args.findIndex((arg) => arg.startsWith('postgres:'))
     if (database >= 0) {
-      if (noPostgres !== undefined) continue
+      if (noPostgres !== undefined) {
+        t.test(file, { skip: noPostgres })
+        continue
+      }
       const server = await startPostgres()
       t.teardown(() => server.stop())
       args[database] = server.url

@@ -8,7 +8,7 @@ import t from 'tap'
 import { EXTENSIONS } from '../../rules.js'
 import '../support/children.js'
 import { isSoak } from '../support/soak.js'
-import { complaints, TSC, TSC_6 } from './consumers/project.js'
+import { complaints, diagnosticsOf, TSC, TSC_6 } from './consumers/project.js'
 
 const run = promisify(execFile)
 
@@ -27,6 +27,11 @@ t.test('a strict program compiles with node10 module resolution', async (t) => {
   // --skipLibCheck is needed because node10 resolution ignores the package.json `imports` field,
   // which gyre's types use.
   t.equal(await complaints(t, TSC_6, '--module', 'esnext', ...node10, '--skipLibCheck'), '')
+})
+
+t.test('a compiler that is missing or that fails silently does not pass', async (t) => {
+  t.match(await complaints(t, `${TSC}-missing`), /ENOENT/)
+  t.match(await complaints(t, 'false'), /Command failed/)
 })
 
 t.test('the package is small and passes publint and attw', async (t) => {
@@ -70,11 +75,7 @@ t.test('the extensions use only the published types of gyre', async (t) => {
   const own = { extends: './base.json', include, exclude: ['**/*.d.ts'] }
   writeFileSync(join(dir, 'tsconfig.json'), JSON.stringify(own))
   writeFileSync(join(dir, 'package.json'), '{"type":"module"}')
-  const compile = (): Promise<string> =>
-    run(TSC, ['-p', dir]).then(
-      ({ stdout }) => stdout,
-      ({ stdout }) => stdout,
-    )
+  const compile = (): Promise<string> => diagnosticsOf(TSC, ['-p', dir])
   t.equal(await compile(), '')
   writeFileSync(
     join(dir, 'lib/entities/bad.ts'),

@@ -13,7 +13,8 @@ t.test(
   'a ring works in every partially broken network, and a member reports the cause',
   async (t) => {
     const table = run(process.execPath, ['test/system/broken-networks.js', '--short'])
-    const { stdout } = await table.catch((error: { readonly stdout: string }) => error)
+    const { stdout, stderr, code = 0 } = await table.catch((error) => error)
+    t.equal(code, 0, 'the program succeeds', { stderr })
     const cells = stdout.trimEnd().split('\n').slice(1)
     t.equal(cells.length, 28)
     for (const cell of cells) t.match(cell, /^well/, cell)

@@ -3,7 +3,7 @@ import t from 'tap'
 import { NEWEST_NODE } from '../../support/runtimes.js'
 
 // Node.js 24 changed which async context a rejection is reported in, so both kinds are tested.
-const RUNTIMES = { current: process.execPath, ...(NEWEST_NODE && { newest: NEWEST_NODE }) }
+const RUNTIMES = { current: process.execPath, newest: NEWEST_NODE }
 const CALLS = [
   'self after the end',
   'self that throws',
@@ -12,11 +12,15 @@ const CALLS = [
 ]
 
 for (const [version, node] of Object.entries(RUNTIMES)) {
-  t.test(`a call without await ends no process on the ${version} Node.js`, async (t) => {
+  const skip = node === undefined && 'is not installed'
+  t.test(`a call without await ends no process on the ${version} Node.js`, { skip }, async (t) => {
     for (const call of CALLS) {
       const args = ['test/entities/host/forgotten-calls.js', call]
-      const { stdout, stderr } = spawnSync(node, args, { encoding: 'utf8', timeout: 60_000 })
-      t.match(stdout, /^survived$/m, call, { stderr })
+      const { status, stdout, stderr } = spawnSync(node!, args, {
+        encoding: 'utf8',
+        timeout: 60_000,
+      })
+      t.match({ status, stdout }, { status: 0, stdout: /^survived$/m }, call, { stderr })
     }
   })
 }

@@ -33,6 +33,14 @@ export function project(t: Test, files: Readonly<Record<string, string>>): strin
   return dir
 }
 
+/** Runs a compiler. The result is empty only if the compiler succeeded without any diagnostics. */
+export function diagnosticsOf(tsc: string, args: readonly string[], cwd?: string): Promise<string> {
+  return run(tsc, args, { cwd }).then(
+    ({ stdout }) => stdout,
+    ({ stdout, message }) => `${stdout}${message}`,
+  )
+}
+
 /** Type-checks the sample service in strict mode, and returns the compiler's diagnostics. */
 export async function complaints(
   t: Test,
@@ -42,6 +50,5 @@ export async function complaints(
   const cwd = project(t, { 'package.json': '{"type":"module"}' })
   const strict = ['--strict', '--exactOptionalPropertyTypes', '--types', 'node']
   const args = ['--ignoreConfig', '--noEmit', '--target', 'es2022', ...strict, ...flags]
-  const compiled = await run(tsc, [...args, 'service.ts'], { cwd }).catch((error) => error)
-  return compiled.stdout
+  return diagnosticsOf(tsc, [...args, 'service.ts'], cwd)
 }
