@@ -1,9 +1,10 @@
-// Checks for performance regressions, and exits with code 1 if it finds one. Each check is a ratio
-// of two measurements from the same run, so the speed of the machine does not affect the result.
+// Checks for performance regressions, and exits with code 1 if it finds one. Each check of speed
+// is a ratio of two measurements from the same run, so the machine does not affect the result.
 //
-//     npm run bench:gate -- [--skip=types,steady]
+//     npm run bench:gate -- [--skip=types,steady,leases]
 //
-// `--skip` leaves out groups of checks. The group `steady` takes about 30 s.
+// `--skip` leaves out groups of checks. The group `steady` takes about 30 s, and `leases` a minute.
+import { execFileSync } from 'node:child_process'
 import { parseArgs } from 'node:util'
 import { Ring } from 'gyre/ring'
 import { counters, valuesOf } from './entities/runs.js'
@@ -38,6 +39,15 @@ const STEADY_RATIOS = {
     measure: steadyRatio,
   },
 }
+const LEASE_RATIOS = {
+  'Recovery from an outage of a lease store: documented limit / slowest': {
+    minimum: 1,
+    measure: leaseRecoveryRatio,
+    rounds: 1,
+  },
+}
+/** The limit in docs/guides/lease-stores.md. Timeouts determine the recovery, not the CPU. */
+const MAX_LEASE_RECOVERY_MS = 5_000
 const ROUNDS = 4
 const MANY_TYPES = 25
 
@@ -99,15 +109,25 @@ async function steadyRatio() {
   return cpuOf(redlock) / cpuOf(current)
 }
 
+function leaseRecoveryRatio() {
+  const args = ['--import=./test/typescript.mjs', 'test/adapters/lease-stores.real.test.ts']
+  const env = { ...process.env, TAP_FAIL_SKIP: '1', TAP_TIMEOUT: '600' }
+  const output = execFileSync(process.execPath, args, { env, encoding: 'utf8' })
+  const durations = [...output.matchAll(/resumes after (\d+) ms/g)].map(([, ms]) => Number(ms))
+  if (durations.length === 0) throw new Error('the test of the lease stores reported no duration')
+  return MAX_LEASE_RECOVERY_MS / Math.max(...durations)
+}
+
 const rows = [['Ratio', 'Measured', 'Minimum']]
 
 async function check(checks) {
-  for (const [name, { minimum, measure }] of Object.entries(checks)) {
+  for (const [name, { minimum, measure, rounds = ROUNDS }] of Object.entries(checks)) {
     const ratios = []
-    while (ratios.length < ROUNDS && !ratios.some((ratio) => ratio >= minimum))
+    while (ratios.length < rounds && !ratios.some((ratio) => ratio >= minimum))
       ratios.push(await measure())
     const ratio = Math.max(...ratios)
-    if (!(ratio >= minimum)) process.exitCode = 1
+    // A ratio is infinite if its divisor was not measured.
+    if (!Number.isFinite(ratio) || ratio < minimum) process.exitCode = 1
     rows.push([name, ratio.toFixed(2), minimum.toFixed(2)])
   }
 }
@@ -134,11 +154,12 @@ function checkWithIdleTypes(checks) {
 
 const { values } = parseArgs({ options: { skip: { type: 'string', default: '' } } })
 const skipped = values.skip.split(',').filter(Boolean)
-const unknown = skipped.find((group) => !['types', 'steady'].includes(group))
+const unknown = skipped.find((group) => !['types', 'steady', 'leases'].includes(group))
 if (unknown !== undefined) {
-  console.error(`expected the groups types or steady, got "${unknown}"`)
+  console.error(`expected the groups types, steady or leases, got "${unknown}"`)
   process.exit(64)
 }
 await (skipped.includes('types') ? check(RATIOS) : checkWithIdleTypes(RATIOS))
 if (!skipped.includes('steady')) await check(STEADY_RATIOS)
+if (!skipped.includes('leases')) await check(LEASE_RATIOS)
 printTables(table('Performance regression checks', rows))

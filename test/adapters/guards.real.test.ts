@@ -200,12 +200,12 @@ t.test('redisGuard and redisLeases', { skip: noRedis }, async (t) => {
       const evaluate: Evaluate = (script, keys, args) =>
         client.eval(script, { keys, arguments: args })
       await checkLeaseContract(t, redisLeases({ evaluate }))
-      const late: Evaluate = (script, keys, args) => {
-        t.match(script, "local time = redis.call('TIME')")
-        const hourAgo = "local time = redis.call('TIME') time[1] = time[1] - 3600"
-        return evaluate(script.replace("local time = redis.call('TIME')", hourAgo), keys, args)
-      }
-      await checkClockSetBack(t, redisLeases({ evaluate }), redisLeases({ evaluate: late }))
+      await checkClockSetBack(t, (seconds) => {
+        const frozen: Evaluate = (script, keys, args) => {
+          return evaluate(script.replace("redis.call('TIME')", `{ ${seconds}, 0 }`), keys, args)
+        }
+        return redisLeases({ evaluate: frozen })
+      })
       t.throws(() => redisLeases({ evaluate: 7 as never }), { code: 'BAD_OPTION' })
       t.throws(() => redisLeases({ evaluate, prefx: 'x' } as never), { message: /prefix/ })
       // Two members divide the slots of a ring, and one takes over all slots when the other crashes.

@@ -21,11 +21,6 @@ import { until } from '../support/until.js'
  * have renewed its lease.
  */
 const LEASE_MS = 2_000
-/**
- * Maximum time for a member to resume after its store recovers, as documented in
- * docs/guides/lease-stores.md.
- */
-const BACK_MS = 5_000
 /** Duration of an outage, which is long enough for all earlier leases to expire. */
 const TROUBLE_MS = 3_000
 
@@ -164,8 +159,8 @@ for (;;) {
 }
 
 /**
- * Causes an outage with `befall`, and checks that every member resumes writing in time after the
- * store has recovered.
+ * Causes an outage with `befall`, and checks that every member resumes writing after the store has
+ * recovered. bench/gate.js reads the durations from the comments.
  */
 async function outlast(
   t: Test,
@@ -178,9 +173,9 @@ async function outlast(
   const back = members.map(async (member) => {
     await until(() => member.wroteAfter(backAt + LEASE_MS), 30_000)
     const tookMs = Math.round(performance.now() - backAt)
-    t.ok(tookMs <= BACK_MS, `${trouble}: with ${member.name} the member resumes after ${tookMs} ms`)
+    t.comment(`${trouble}: with ${member.name} the member resumes after ${tookMs} ms`)
   })
-  await Promise.all(back)
+  await t.resolves(Promise.all(back), `every member resumes after ${trouble}`)
 }
 
 /** Resolves when all members have stopped writing and have logged `reason`. */
@@ -223,7 +218,7 @@ t.test('a member recovers from PostgreSQL outages', { skip: noPostgres }, async 
     t.teardown(() => bouncer.stop())
     const pooled = { ...env, PGPORT: String(bouncer.port), PGDATABASE: 'pooled' }
     members.push(new Member(t, 'pg', pooled, 'PgBouncer'))
-  }
+  } else t.test('behind PgBouncer', { skip: noBouncer })
   await outlast(t, members, 'its start', () => {
     return until(() => members.every((member) => member.wroteAfter(0)))
   })

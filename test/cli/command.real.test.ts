@@ -114,6 +114,7 @@ t.test('The gyre command', async (t) => {
 
 t.test('gyre agent', async (t) => {
   t.test('prints events as JSON, and leaves when interrupted', async (t) => {
+    const startedAt = Date.now()
     const [one, two] = [new FakeTerminal(), new FakeTerminal()]
     const first = run(
       ['agent', '--id', 'a', '--profile', 'local', '--ring', 'jobs:64', '--json'],
@@ -121,7 +122,7 @@ t.test('gyre agent', async (t) => {
     )
     await until(() => one.events('ready').length === 1)
     const [{ endpoint, t: at, members }] = one.events('ready')
-    t.ok(Math.abs((at as number) - Date.now()) < 5_000)
+    t.ok((at as number) >= startedAt && (at as number) <= Date.now())
     t.equal(members, 1)
     const seed = ['--seed', String(endpoint), '--profile', 'local', '--json']
     const second = run(['agent', '--id', 'b', '--ring', 'jobs:64', '--ring', 'other', ...seed], two)

@@ -3,28 +3,31 @@ import type { Test } from 'tap'
 import type { LeaseStore } from '../../lib/index.js'
 
 /**
- * Checks that a lease expires on time even if the store's clock is set back. `late` accesses the
- * same store, but with a clock that is an hour behind.
+ * Checks that a lease expires on time even if the store's clock is set back. `storeAt` returns a
+ * client of the store, for which the store's clock stands still at the given Unix time in seconds.
  */
 export async function checkClockSetBack(
   t: Test,
-  store: LeaseStore,
-  late: LeaseStore,
+  storeAt: (seconds: number) => LeaseStore,
 ): Promise<void> {
-  const request = { ring: 'c/clock', giver: '', slots: [1, 2], ttlMs: 200 }
+  const start = 1_800_000_000
+  const request = { ring: 'c/clock', giver: '', slots: [1, 2], ttlMs: 10_000 }
   const first = { ...request, holder: 'a/1', token: 5n }
-  t.same((await store.acquire(first)).slots, [1, 2])
   const next = { ...request, holder: 'b/1', token: 9n }
-  t.same(
-    await late.acquire(next),
-    { slots: [], seen: 5n },
-    'a lease that has not expired is denied to others',
-  )
-  t.same((await late.acquire({ ...first, slots: [2] })).slots, [2], 'the holder renews its lease')
-  await sleep(150)
-  t.same((await late.acquire({ ...first, slots: [2] })).slots, [2])
-  await sleep(100)
-  t.same(await late.acquire(next), { slots: [1], seen: 5n })
+  t.same((await storeAt(start + 3_600).acquire(first)).slots, [1, 2])
+  for (const store of [storeAt(start), storeAt(start + 9)]) {
+    t.same(
+      await store.acquire(next),
+      { slots: [], seen: 5n },
+      'a lease that has not expired is denied to others',
+    )
+    t.same(
+      (await store.acquire({ ...first, slots: [2] })).slots,
+      [2],
+      'the holder renews its lease',
+    )
+  }
+  t.same(await storeAt(start + 11).acquire(next), { slots: [1], seen: 5n })
 }
 
 /** Checks the behaviour that every lease store must have. */

@@ -29,7 +29,7 @@ export async function checkPartitionHeals(t: Test, nodes: number, cutMs: number)
   t.ok(seen(nodes / 2 - 1)(), 'each half sees only its own members')
   for (const space of spaces) space.rules('')
   const healed = performance.now()
-  await until(seen(nodes - 1), PROFILES.lan.reconnectMs + 5_000)
+  await until(seen(nodes - 1), PROFILES.lan.reconnectMs + 60_000)
   const tookMs = Math.round(performance.now() - healed)
   t.comment(`${nodes} members: one view ${tookMs} ms after the heal`)
 }

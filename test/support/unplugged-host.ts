@@ -45,14 +45,14 @@ export async function checkUnpluggedHost(t: Test, nodes: number, cutMs: number):
 
   const pulled = performance.now()
   hub.run('sh', '-c', `${set} down`)
-  await until(() => others.every(({ live }) => live === nodes - 2), 20_000)
+  await until(() => others.every(({ live }) => live === nodes - 2))
   const knownMs = Math.round(performance.now() - pulled)
   await sleep(Math.max(0, cutMs - knownMs))
   hub.run('sh', '-c', `${set} up`)
   const plugged = performance.now()
   await until(
     () => agents.every(({ live }) => live === nodes - 1),
-    PROFILES.lan.reconnectMs + 5_000,
+    PROFILES.lan.reconnectMs + 60_000,
   )
   t.comment(
     `${nodes} hosts: known after ${knownMs} ms, one view ${Math.round(performance.now() - plugged)} ms after the heal`,

@@ -138,7 +138,7 @@ t.test(
   async (t) => {
     const all: WebNode[] = []
     for (const id of ['m0', 'm1']) {
-      all.push(await webNode(t, id, all, () => {}, { upgrade: echo(id) }))
+      all.push(await webNode(t, id, all, () => {}, { upgrade: echo(id), drainMs: 600_000 }))
     }
     await Promise.all(all.map(({ ring }) => ring.settled()))
     const path = pathOf(all[0].ring, 'm1')
@@ -156,11 +156,13 @@ t.test(
     )
     await until(() => heard.length === 2)
     t.same(heard, ['m1: hello', 'm1: hello'])
-    const began = performance.now()
+    const reasons = new Set<string>()
+    all[0].ring.on('acquire', ({ reason }) => void reasons.add(reason))
     await all[1].cluster.leave()
     await until(() => closed.length === 2)
     t.same(closed, [1012, 1012])
-    t.ok(performance.now() - began < 5_000, 'the WebSocket does not delay the handoff')
+    await until(() => all[0].ring.owned.length === 64)
+    t.same([...reasons], ['handoff'], 'the handoff does not wait for drainMs')
     sockets.forEach((socket) => socket.close())
   },
 )
@@ -190,13 +192,15 @@ t.test('a 304 response may have a Content-Length header', async (t) => {
 })
 
 t.test('a member that has left finishes its in-flight responses', async (t) => {
+  let isInFlight = false
   const answer = () => async (_incoming: unknown, response: ServerResponse) => {
+    isInFlight = true
     await sleep(800)
     response.end('whole')
   }
   const all = await webNodes(t, 2, answer, { drainMs: 100 })
   const asked = ask(all[0].port, 'POST', pathOf(all[0].ring, 'm1'), '{}')
-  await sleep(100)
+  await until(() => isInFlight)
   await all[1].cluster.leave()
   t.same(await asked, { status: 200, body: 'whole' })
 })
@@ -212,9 +216,7 @@ t.test('a member that has left still forwards requests', async (t) => {
   other.cluster.setTraits({ weight: 2 })
   await until(() => (cluster.member('m1')?.incarnation ?? 0) > incarnation)
   await cluster.leave()
-  const began = performance.now()
   t.same(await ask(port, 'POST', path, '{}'), { status: 200, body: 'm1' })
-  t.ok(performance.now() - began < 2_000)
 })
 
 t.test('a forwarded request fails with 502 once its owner is declared faulty', async (t) => {

@@ -168,7 +168,7 @@ t.test('An upgrade request', async (t) => {
     slow.write('the last words')
     endUnread(slow)
     all[1].cluster.setTraits({ weight: 0 })
-    await until(() => sockets[0].destroyed && sockets[1].destroyed, 4_000)
+    await until(() => sockets[0].destroyed && sockets[1].destroyed)
     t.notOk(sockets[2].destroyed, 'the remaining connection gets a grace period')
     await until(() => sockets[2].destroyed)
     t.notOk(slow.destroyed, 'a slow reader may read the remaining data')

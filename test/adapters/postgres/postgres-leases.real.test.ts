@@ -61,12 +61,12 @@ t.test('postgresLeases with a real server', { skip: noPostgres }, async (t) => {
   )
 
   t.test("leases expire on time even if the server's clock is set back", async (t) => {
-    const late = (text: string, values: unknown[]) => {
-      t.match(text, 'clock_timestamp()')
-      const hourAgo = "(clock_timestamp() - interval '1 hour')"
-      return query(text.replaceAll('clock_timestamp()', hourAgo), values)
-    }
-    await checkClockSetBack(t, postgresLeases({ query }), postgresLeases({ query: late }))
+    await checkClockSetBack(t, (seconds) => {
+      const frozen = (text: string, values: unknown[]) => {
+        return query(text.replaceAll('clock_timestamp()', `to_timestamp(${seconds})`), values)
+      }
+      return postgresLeases({ query: frozen })
+    })
   })
 
   t.test('a role without the necessary privileges gets a permission error', async (t) => {

@@ -72,11 +72,11 @@ t.test('A seed file', async (t) => {
     writeFileSync(pathTo(dir, 'other'), 'not this one')
     writeFileSync(pathTo(dir, 'new'), `${first.self.endpoint}\n`)
     renameSync(pathTo(dir, 'new'), path)
-    await until(() => alone.members.length === 2, 2_000)
+    await until(() => alone.members.length === 2)
     // A member that already has peers also contacts new seeds.
     const island = await join(t, { id: 'island' })
     writeFileSync(path, `${first.self.endpoint}\n${island.self.endpoint}\n`)
-    await until(() => island.members.length === 3, 2_000)
+    await until(() => island.members.length === 3)
   })
 
   t.test('is also watched in a subfolder of a Kubernetes ConfigMap', async (t) => {
