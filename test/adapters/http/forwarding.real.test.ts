@@ -162,7 +162,7 @@ t.test(
     await until(() => closed.length === 2)
     t.same(closed, [1012, 1012])
     await until(() => all[0].ring.owned.length === 64)
-    t.same([...reasons], ['handoff'], 'the handoff does not wait for drainMs')
+    t.same([...reasons], ['moved'], 'the handoff does not wait for drainMs')
     sockets.forEach((socket) => socket.close())
   },
 )

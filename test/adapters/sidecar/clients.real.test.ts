@@ -102,39 +102,48 @@ t.test(
   },
 )
 
+t.test('a busy service keeps its slots for silenceMs', async (t) => {
+  const state = { isBusy: false }
+  const all = await copies(
+    t,
+    async (copy, _asked, response) => {
+      if (copy === 0) while (state.isBusy) await sleep(20)
+      response.end(`${copy}`)
+    },
+    { key: 'header x-user', health: '/healthz', silenceMs: 4_000 },
+  )
+  const ring = all[0].cluster.ring('web')
+  const user = Array.from({ length: 99 }, (_, i) => `${i}`).find((one) => ring.owns(one)) as string
+  const ask = async (headers: Record<string, string> = {}): Promise<string> => {
+    const answer = await fetch(`http://${all[0].sidecar.endpoint}/`, { headers })
+    return `${answer.status} ${await answer.text()}`
+  }
+  state.isBusy = true
+  const slow = ask({ 'x-user': user })
+  await sleep(3_000)
+  t.ok(ring.owns(user), 'the member keeps its slot while the service is busy for three seconds')
+  state.isBusy = false
+  t.equal(await slow, '200 0')
+  state.isBusy = true
+  await until(() => !ring.owns(user))
+  state.isBusy = false
+  await until(() => ring.owns(user))
+})
+
 t.test(
-  'a busy service keeps its slots for silenceMs, and one that refuses connections loses them',
+  'a service that refuses connections loses its slots without a wait for silenceMs',
   async (t) => {
-    const state = { isBusy: false }
-    const all = await copies(
-      t,
-      async (copy, _asked, response) => {
-        if (copy === 0) while (state.isBusy) await sleep(20)
-        response.end(`${copy}`)
-      },
-      { key: 'header x-user', health: '/healthz', silenceMs: 4_000 },
-    )
+    const all = await copies(t, (copy, _asked, response) => void response.end(`${copy}`), {
+      key: 'header x-user',
+      health: '/healthz',
+      silenceMs: 600_000,
+    })
     const ring = all[0].cluster.ring('web')
-    const user = Array.from({ length: 99 }, (_, i) => `${i}`).find((one) =>
-      ring.owns(one),
-    ) as string
-    const ask = async (headers: Record<string, string> = {}): Promise<string> => {
-      const answer = await fetch(`http://${all[0].sidecar.endpoint}/`, { headers })
-      return `${answer.status} ${await answer.text()}`
-    }
-    state.isBusy = true
-    const slow = ask({ 'x-user': user })
-    await sleep(3_000)
-    t.ok(ring.owns(user), 'the member keeps its slot while the service is busy for three seconds')
-    state.isBusy = false
-    t.equal(await slow, '200 0')
-    state.isBusy = true
-    await until(() => !ring.owns(user))
-    state.isBusy = false
-    await until(() => ring.owns(user))
+    t.not(ring.owned.length, 0)
     all[0].service.close().closeAllConnections()
-    await until(() => !ring.owns(user))
-    t.equal(await ask(), '200 1', 'a request without a key goes to a healthy instance')
+    await until(() => ring.owned.length === 0)
+    const response = await fetch(`http://${all[0].sidecar.endpoint}/`)
+    t.equal(await response.text(), '1', 'a request without a key goes to a healthy instance')
   },
 )
 
