@@ -197,8 +197,7 @@ t.test('pure layers use no clock, timers, randomness or Node.js globals', async 
   t.same(offenders, [])
 })
 
-// The coverage report lists only the files that were loaded, so it would not reveal a source file
-// that nothing imports.
+// A small file that no test imports would not take its layer below the minimum coverage.
 t.test('every source file is imported by a test, directly or indirectly', async (t) => {
   // These files are started as a process or as a worker thread, and are never imported.
   const entryPoints = [

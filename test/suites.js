@@ -21,6 +21,9 @@ export function kindOf(file) {
   return suffix ?? (isIn(file, 'released') ? 'real' : 'quick')
 }
 
+/** Whether the result and the coverage of a kind of file are independent of real time. */
+export const isDeterministic = (kind) => kind === 'quick' || kind === 'slow'
+
 /**
  * Returns the name of the process that runs a file. Loading and optimising the code takes seconds,
  * so quick files share a process for each top-level folder, and slow files for each of its folders.
@@ -37,8 +40,32 @@ const hasRounds = (file) => /\/support\/(rounds|fast-check)\.js'/.test(readFileS
 function isPortable(file) {
   if (isIn(file, 'sim') || file.startsWith('test/site/playground.')) return true
   if (isIn(file, 'architecture', 'docs', 'package', 'site')) return false
-  return ['quick', 'slow'].includes(kindOf(file))
+  return isDeterministic(kindOf(file))
 }
+
+/**
+ * The long tests that the release check runs instead of CI. They test what accompanies the library:
+ * the examples, the packaging, the deployment files, the site and the benchmarks.
+ */
+const RELEASE_ONLY = [
+  /^test\/(bench|deploy|examples)\//,
+  /^test\/package\/(?!install\.|projects\.|systems\.)/,
+  /^test\/docs\/(signals|snippets)\.real\./,
+  /^test\/site\/site\./,
+  /^test\/observe\/page-(entities|network)\./,
+  /^test\/adapters\/sidecar\/(fleet|services)\./,
+  /^test\/network\/wire\/dissector\./,
+  /^test\/released\/older-hosts\./,
+]
+
+/** Returns the name of the one suite in which CI or the release check runs a file. */
+function suiteOf(file) {
+  if (kindOf(file) === 'quick') return 'quick'
+  if (RELEASE_ONLY.some((pattern) => pattern.test(file))) return 'release-check'
+  return isIn(file, 'released') ? 'released' : 'long'
+}
+
+const filesOf = (suite) => testFiles.filter((file) => suiteOf(file) === suite)
 
 /**
  * @typedef Suite
@@ -52,18 +79,23 @@ function isPortable(file) {
 /** @type {Readonly<Record<string, Suite>>} */
 export const SUITES = {
   quick: {
-    files: testFiles.filter((file) => kindOf(file) === 'quick'),
+    files: filesOf('quick'),
     timeoutSeconds: 240,
     isCovered: true,
   },
   long: {
-    files: testFiles.filter((file) => kindOf(file) !== 'quick' && !isIn(file, 'released')),
+    files: filesOf('long'),
     timeoutSeconds: 600,
     // The CPU-bound files can wait for most of the run, because they have the lowest priority.
     slowTimeoutSeconds: 2_400,
     isCovered: true,
   },
-  released: { files: testFiles.filter((file) => isIn(file, 'released')), timeoutSeconds: 900 },
+  released: { files: filesOf('released'), timeoutSeconds: 900 },
+  'release-check': {
+    files: filesOf('release-check'),
+    timeoutSeconds: 1_200,
+    env: { TAP_FAIL_SKIP: '1' },
+  },
   systems: { files: testFiles.filter(isPortable), timeoutSeconds: 1_200 },
   rounds: {
     files: testFiles.filter(hasRounds),

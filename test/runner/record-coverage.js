@@ -4,9 +4,7 @@ import { randomUUID } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { Session } from 'node:inspector'
 
-// Versions of V8 divide code into different blocks, so COVERAGE_ONLY limits a child process that runs
-// another version to the files whose paths contain that text.
-const { COVERAGE_FOLDER, COVERAGE_ONLY = '' } = process.env
+const { COVERAGE_FOLDER } = process.env
 const SOURCES = ['lib', 'sim'].map((folder) => new URL(`../../${folder}/`, import.meta.url).href)
 const isSource = ({ url }) => url.endsWith('.ts') && SOURCES.some((path) => url.startsWith(path))
 
@@ -18,7 +16,7 @@ session.post('Profiler.startPreciseCoverage', { callCount: true, detailed: true 
 process.on('exit', () => {
   session.post('Profiler.takePreciseCoverage', (error, coverage) => {
     if (error) throw error
-    const result = coverage.result.filter(isSource).filter(({ url }) => url.includes(COVERAGE_ONLY))
+    const result = coverage.result.filter(isSource)
     writeFileSync(`${COVERAGE_FOLDER}/${randomUUID()}.json`, JSON.stringify({ result }))
   })
 })

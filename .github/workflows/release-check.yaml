@@ -1,0 +1,18 @@
+# Runs the tests that CI omits and the whole benchmark gate every night, so that a release does not wait for their repair.
+name: release check
+on:
+  schedule: [{ cron: '17 3 * * *' }]
+  workflow_dispatch:
+permissions: { contents: read }
+jobs:
+  release-check:
+    runs-on: ubuntu-latest
+    # The script installs Debian packages, and the tests create network namespaces.
+    container: { image: 'node:20-bookworm', options: --privileged --init }
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v7
+        with: { persist-credentials: false, fetch-depth: 0 }
+      - uses: mamba-org/setup-micromamba@v2
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: .ci/run release
