@@ -1,6 +1,5 @@
 // Lets Node.js run this repository's TypeScript files: `node --import=./test/typescript.mjs FILE.ts`.
 import { register } from 'node:module'
 
-if (process.execArgv.includes('--expose-internals')) await import('./runner/in-thread-hooks.js')
-else register('./typescript-hooks.mjs', import.meta.url)
+register('./typescript-hooks.mjs', import.meta.url)
 if (process.env.COVERAGE_FOLDER !== undefined) await import('./runner/record-coverage.js')

@@ -1,9 +1,5 @@
 // test/typescript-hooks.mjs substitutes this module for tap. It loads tap's CommonJS build, whose
-// 250 files do not pass through the module hooks, and replaces tap's slow async-hook-domain package.
+// 250 files do not pass through the module hooks.
 import { createRequire } from 'node:module'
-import { Domain } from '../support/domain.js'
 
-const require = createRequire(import.meta.url)
-require.cache[require.resolve('async-hook-domain')] = { loaded: true, exports: { Domain } }
-
-export default require('tap').t
+export default createRequire(import.meta.url)('tap').t

@@ -22,9 +22,6 @@ const COMPILER_FLAGS = process.version.startsWith('v20.')
     ]
   : []
 
-/** Makes test/typescript.mjs use test/runner/in-thread-hooks.js, which depends on this version. */
-const LOADER_FLAGS = process.version.startsWith('v20.20.') ? ['--expose-internals'] : []
-
 const children = new Set()
 for (const signal of ['SIGINT', 'SIGTERM']) {
   process.once(signal, () => {
@@ -58,11 +55,7 @@ function entryOf({ name, files }) {
 function flagsOf({ kind }) {
   // Simulations create short-lived objects at a high rate, so a larger young generation saves time.
   const tuning = ['--min-semi-space-size=16', ...COMPILER_FLAGS]
-  return [
-    ...(['quick', 'slow'].includes(kind) ? tuning : []),
-    ...LOADER_FLAGS,
-    '--import=./test/typescript.mjs',
-  ]
+  return [...(['quick', 'slow'].includes(kind) ? tuning : []), '--import=./test/typescript.mjs']
 }
 
 function environmentOf({ name, env, timeoutSeconds }) {
