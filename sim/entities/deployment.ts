@@ -47,24 +47,14 @@ export class Deployment {
     const change = kind === 'new slots' ? { slots: 2 * SLOTS } : { replicas: 2 }
     const next = { store, ring: { ...ring, ...change, generation: 1 } }
     if (kind === 'new slots' && store === 'memory') return this.expectRejection(next, faultEnded)
-    await this.roll(next)
+    await (this.plan.isAborted ? this.replaceNext(next) : this.roll(next))
     await this.roll({ store, ring: { ...ring, generation: 2 } })
   }
 
   /** Replaces the processes one at a time, and waits until the ring uses the new options. */
   private async roll(revision: Revision): Promise<void> {
-    const { service, events } = this
-    service.revision = revision
-    for (;;) {
-      await this.waitForReadiness()
-      const old = service.members.find((one) => one.revision !== revision)
-      if (old === undefined) break
-      const { hasSurge } = this
-      await this.startSuccessor(old)
-      if (!hasSurge) continue
-      await this.waitForReadiness()
-      if (service.members.includes(old)) await events.stop(old.node.index)
-    }
+    const { service } = this
+    while (await this.replaceNext(revision));
     const { generation = 0 } = revision.ring
     await this.require(() => {
       const behind = service.members.find(
@@ -72,6 +62,20 @@ export class Deployment {
       )
       return behind && `"${behind.cluster.id}" has not switched to the new ring options`
     })
+  }
+
+  /** Replaces one process of another revision. Returns false if there is none. */
+  private async replaceNext(revision: Revision): Promise<boolean> {
+    const { service, events } = this
+    service.revision = revision
+    await this.waitForReadiness()
+    const old = service.members.find((one) => one.revision !== revision)
+    if (old === undefined) return false
+    const { hasSurge } = this
+    await this.startSuccessor(old)
+    await this.waitForReadiness()
+    if (hasSurge && service.members.includes(old)) await events.stop(old.node.index)
+    return true
   }
 
   /** If the fault has left only one member, its successor must start first. */

@@ -3,10 +3,11 @@ import type { EditKind } from './procedure-plan.js'
 
 /**
  * An operation on a journal that an operator edits. `swap` and `schedule` are calls. `back off`
- * imports a record whose alarm has failed, and waits for a distant retry.
+ * imports a record whose alarm has failed, and waits for a distant retry. `queue` imports a record
+ * with a message that cannot be delivered.
  */
 export interface Edit {
-  readonly kind: EditKind | 'swap' | 'schedule' | 'back off'
+  readonly kind: EditKind | 'swap' | 'schedule' | 'back off' | 'queue'
   readonly value: string
 }
 
@@ -16,8 +17,8 @@ export type EditResult = string | boolean
 interface State {
   /** The value is empty if the entity does not exist. */
   readonly value: string
-  /** The journal's alarm or task. Work that is `due` can finish at any time. */
-  readonly work: 'none' | 'scheduled' | 'failed' | 'due'
+  /** The journal's alarm, task or message. Work that is `due` can finish at any time. */
+  readonly work: 'none' | 'scheduled' | 'queued' | 'failed' | 'due'
 }
 
 const ABSENT: State = { value: '', work: 'none' }
@@ -43,9 +44,11 @@ function apply(state: State, { kind, value }: Edit): [State, EditResult | undefi
       return [{ value, work: 'scheduled' }, state.value]
     case 'back off':
       return [{ value, work: 'failed' }, true]
+    case 'queue':
+      return [{ value, work: 'queued' }, true]
     case 'retry':
       if (work === 'failed') return [{ ...state, work: 'due' }, true]
-      return [state, work === 'due' ? undefined : false]
+      return [state, work === 'due' ? undefined : work === 'queued']
     case 'cancel':
       return [{ ...state, work: 'none' }, work === 'due' ? undefined : work !== 'none']
     case 'replace':

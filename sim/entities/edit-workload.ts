@@ -1,16 +1,16 @@
-import { backupServiceOf } from '../../lib/entities/backups/index.js'
 import type { Cluster } from '../../lib/cluster/index.js'
 import type { Entities } from '../../lib/entities/index.js'
 import { History } from '../histories/history.js'
 import { unexplained } from '../histories/linearizable.js'
 import { EDITS, type Edit, type EditResult } from './edit-model.js'
-import { DISTANT_MS, type EditedJournal } from './edited-journal.js'
+import type { EditedJournal } from './edited-journal.js'
 import { Journal } from './journal.js'
+import { importJournal } from './journal-import.js'
 import type { Expectation } from './loss-audit.js'
 import type { EditKind } from './procedure-plan.js'
 import { oneOf } from './workload.js'
 
-/** The journals that an operator edits. The first one has a task where the others have an alarm. */
+/** The journals that an operator edits. */
 export const EDITED_KEYS: readonly string[] = Array.from({ length: 24 }, (_, at) => `edited-${at}`)
 
 /** The member through which the operator works. */
@@ -29,6 +29,11 @@ export class EditWorkload {
   private ticks = 0
   private readonly history = new History<Edit, EditResult>(() => ++this.ticks)
   private readonly unread = new Set<string>()
+
+  /** The keys that have been used so far. */
+  get keys(): string[] {
+    return [...new Set(this.history.operations.map(({ key }) => key))]
+  }
 
   /** Creates half of the journals, because an edit that finds nothing must be fenced too. */
   async prepare(gateway: Gateway, kind: EditKind): Promise<void> {
@@ -70,6 +75,7 @@ export class EditWorkload {
 
   /** Gives an edit of this kind something to change. */
   private write(gateway: Gateway, key: string, kind: EditKind): Promise<unknown> {
+    if (targetOf(key) === 'messages') return this.record(gateway, key, 'queue')
     const backsOff = kind === 'retry' && targetOf(key) === 'alarm' && Math.random() < 0.8
     return this.record(gateway, key, backsOff ? 'back off' : 'schedule')
   }
@@ -85,8 +91,9 @@ export class EditWorkload {
   }
 }
 
+/** Returns the kind of work that a journal can have. Tasks are rare, because they wait for each other. */
 function targetOf(key: string): string {
-  return key === EDITED_KEYS[0] ? 'tasks' : 'alarm'
+  return ['tasks', 'messages', 'messages'][EDITED_KEYS.indexOf(key)] ?? 'alarm'
 }
 
 async function perform(gateway: Gateway, key: string, { kind, value }: Edit): Promise<EditResult> {
@@ -104,15 +111,7 @@ async function perform(gateway: Gateway, key: string, { kind, value }: Edit): Pr
       return (await journals.repair(key, { action: kind, target: targetOf(key) })).changed
     case 'replace':
       return (await journals.repair(key, { action: kind, state })).changed
+    default:
+      return importJournal(cluster, key, kind, state)
   }
-  // A simulation has no files, so these are the requests that an import sends to the admin server.
-  const endpoint = backupServiceOf(cluster, journals.name)
-  const wakeAt = kind === 'back off' ? Math.round(Date.now()) + DISTANT_MS : undefined
-  const alarm = wakeAt && { at: wakeAt, failures: 1 }
-  const data = JSON.stringify({ format: 1, version: 1, receipts: [], alarm, state })
-  const entities = [{ key, data, wakeAt }]
-  const mode = kind === 'import' ? 'create' : 'overwrite'
-  const { stored } = await endpoint.write({ entities, mode })
-  if (wakeAt !== undefined) await endpoint.write({ entities, mode: 'wake' })
-  return stored === 1
 }

@@ -155,8 +155,8 @@ export class FinalAudit {
   }
 
   private async findLogProblem(process: JournalProcess): Promise<string | undefined> {
-    const { serving, logs, workload } = this.service
-    for (const key of this.intactLogKeys) {
+    const { serving, logs, edits, workload } = this.service
+    for (const key of [...LOG_KEYS, ...edits.keys].filter(this.isIntact)) {
       const problem = await findPageProblem(process, serving, key)
       if (problem !== undefined) return problem
     }
@@ -166,8 +166,10 @@ export class FinalAudit {
   }
 
   private get intactLogKeys(): string[] {
-    return LOG_KEYS.filter((key) => this.expectationFor(key) === 'linearizable')
+    return LOG_KEYS.filter(this.isIntact)
   }
+
+  private readonly isIntact = (key: string): boolean => this.expectationFor(key) === 'linearizable'
 
   private readonly expectationFor = (key: string): Expectation => {
     const { losses, processes } = this.service

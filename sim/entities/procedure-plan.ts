@@ -18,6 +18,8 @@ export interface ProcedurePlan extends Pick<SweepPlan, 'store' | 'members'> {
   readonly isFaultFirst: boolean
   /** Whether a rollout starts each new process before it stops an old one. */
   readonly hasSurge: boolean
+  /** Whether a compatible change of ring options is rolled back after its first new process. */
+  readonly isAborted: boolean
 }
 
 const PROCEDURES = [...DEPLOY_KINDS, ...EDIT_KINDS]
@@ -46,6 +48,7 @@ export function procedurePlan(seed: number): ProcedurePlan {
     store: round < 2 ? 'memory' : 'database',
     members,
     hasSurge: needsSurge || draw(seed, PURPOSE, 1, 0, 0) < 0.5,
+    isAborted: draw(seed, PURPOSE, 2, 0, 0) < 0.3,
   }
 }
 
