@@ -102,36 +102,48 @@ class StatefulSet {
   }
 }
 
-const options = { skip: withoutNamespaces(), timeout: STOPPED_MS + 240_000 }
+const skip = withoutNamespaces()
+const timeout = STOPPED_MS + 240_000
 t.jobs = 4
-t.setTimeout(options.timeout)
+t.setTimeout(timeout)
 
-t.test('a rollout stops at a new host whose packets are all dropped', options, async (t) => {
-  const set = new StatefulSet(t)
-  await set.create()
-  t.equal(await set.visit(1), USERS)
-  const [old, last] = [[...set.pods], PODS - 1]
-  let isPolicyWrong = true
-  const rollout = set.roll(() => (isPolicyWrong ? Infinity : 0))
-  await until(() => set.pods[last] !== old[last] && /listening/.test(set.pods[last].service.output))
-  await sleep(STOPPED_MS)
-  t.equal(old.filter(({ service }) => service.child.killed).length, 1, 'one pod was stopped')
-  const response = await set.probe(set.pods[last])
-  t.match(response, /^HTTP\/1.1 503.*"visits" has not received its copies/s)
-  for (const ip of set.ips.slice(0, last)) t.match(response, `${ip}:7946`)
-  t.equal(await set.visit(2), USERS, 'the other pods keep serving')
-  isPolicyWrong = false
-  set.pods[last].host.rules('')
-  await rollout
-  t.equal(await set.visit(3), USERS, 'the rollout completes after the network is repaired')
-})
-
-for (const seconds of isWhole ? [2, 12, 60] : []) {
-  t.test(`new hosts that are cut off for ${seconds} s lose nothing`, options, async (t) => {
+t.test(
+  'a rollout stops at a new host whose packets are all dropped',
+  { skip, timeout },
+  async (t) => {
     const set = new StatefulSet(t)
     await set.create()
     t.equal(await set.visit(1), USERS)
-    await set.roll(() => seconds * 1_000)
-    t.equal(await set.visit(2), USERS)
-  })
+    const [old, last] = [[...set.pods], PODS - 1]
+    let isPolicyWrong = true
+    const rollout = set.roll(() => (isPolicyWrong ? Infinity : 0))
+    await until(
+      () => set.pods[last] !== old[last] && /listening/.test(set.pods[last].service.output),
+    )
+    await sleep(STOPPED_MS)
+    t.equal(old.filter(({ service }) => service.child.killed).length, 1, 'one pod was stopped')
+    const response = await set.probe(set.pods[last])
+    t.match(response, /^HTTP\/1.1 503.*"visits" has not received its copies/s)
+    for (const ip of set.ips.slice(0, last)) t.match(response, `${ip}:7946`)
+    t.equal(await set.visit(2), USERS, 'the other pods keep serving')
+    if (!t.passing()) return void rollout.catch(() => {})
+    isPolicyWrong = false
+    set.pods[last].host.rules('')
+    await rollout
+    t.equal(await set.visit(3), USERS, 'the rollout completes after the network is repaired')
+  },
+)
+
+for (const seconds of isWhole ? [2, 12, 60] : []) {
+  t.test(
+    `new hosts that are cut off for ${seconds} s lose nothing`,
+    { skip, timeout },
+    async (t) => {
+      const set = new StatefulSet(t)
+      await set.create()
+      t.equal(await set.visit(1), USERS)
+      await set.roll(() => seconds * 1_000)
+      t.equal(await set.visit(2), USERS)
+    },
+  )
 }
