@@ -12,7 +12,7 @@ const MAX_NAMES = 5
 
 interface SilentPeersDeps {
   readonly runtime: Pick<Runtime, 'now'>
-  readonly joiner: Pick<ClusterJoiner, 'aloneSince' | 'silentSeeds'>
+  readonly joiner: Pick<ClusterJoiner, 'aloneSince' | 'contactMissing' | 'silentSeeds'>
   readonly roster: Pick<MemberRoster, 'all' | 'live'>
   readonly processes: Pick<ProcessTracker, 'hasEnded'>
   readonly ringListFetcher: Pick<RingListFetcher, 'lacks'>
@@ -34,10 +34,11 @@ export class SilentPeers {
    */
   awaited(ring: string): string | undefined {
     const { runtime, joiner, roster, ringListFetcher, notifier } = this.deps
-    if (roster.live().length > 1) {
-      const unlisted = roster.live().filter(({ id }) => ringListFetcher.lacks(id))
-      return listNames(unlisted.map(({ endpoint }) => endpoint))
-    }
+    const unlisted = roster.live().filter(({ id }) => ringListFetcher.lacks(id))
+    if (unlisted.length > 0) return listNames(unlisted.map(({ endpoint }) => endpoint))
+    // Once this member has been alone, a peer does not end the wait, because it may be cut off too.
+    if (roster.live().length > 1 && joiner.aloneSince === Infinity) return undefined
+    joiner.contactMissing()
     const seeds = joiner.silentSeeds()
     const names = listNames([...seeds.map(({ name }) => name), ...this.lostMembers(ring)])
     const isOverdue = runtime.now() - joiner.aloneSince >= MAX_WAIT_MS

@@ -71,7 +71,7 @@ export class ClusterJoiner {
   isFirstSeed = false
   /** A seed from the latest attempt that is on another host, if there is such a seed. */
   remoteSeed: Endpoint | undefined
-  /** When this member last started to search for peers. */
+  /** When this member last started to search for peers. Infinity if it has never been alone. */
   aloneSince: number = Infinity
   private readonly deps: ClusterJoinerDeps
   private readonly backoff = new Backoff(RETRY_DELAY_MS, MAX_RETRY_DELAY_MS)

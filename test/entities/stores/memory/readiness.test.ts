@@ -92,6 +92,27 @@ t.test('a refused connection is not silence, but does not excuse a silent seed',
   })
 })
 
+t.test('a peer that does not host the type does not end the wait', async (t) => {
+  await withTables({ nodes: 3, started: 0 }, async (tables, world) => {
+    const heal = isolate(world, 2)
+    const host = await tables.start(0)
+    await world.join(1)
+    await world.sleep(3_000)
+    t.equal(host.cluster.members.length, 2)
+    t.match(reasonOf(host), `from ${world.node(2).endpoint};`)
+    heal()
+    await world.until(() => isReady(host), 5_000)
+  })
+})
+
+t.test('the first host of a type in a running cluster does not wait for a dead seed', async (t) => {
+  await withTables({ nodes: 3, started: 0 }, async (tables, world) => {
+    isolate(world, 2)
+    await world.join(1)
+    t.ok(isReady(await tables.start(0)))
+  })
+})
+
 t.test('a lookup that fails is silence, and a missing name is not', async (t) => {
   await withTables({ nodes: 2, started: 0 }, async (tables, world) => {
     const error = Object.assign(new Error('the lookup failed'), { code: 'EAI_AGAIN' })
