@@ -1,8 +1,11 @@
 import { GyreError } from './error.js'
 import { hasRoundedInteger, measureJson } from './json-scanner.js'
 
-/** A state of 1 MiB has fewer commas, and fewer arrays and objects. Millions could exhaust the heap. */
-const MAX_VALUES = 600_000
+/**
+ * The most brackets, separators and quotes of names. A state of 1 MiB cannot have more, and each of them
+ * can take about a hundred bytes of the heap once it is parsed.
+ */
+const MAX_PUNCTUATION = 1_100_000
 /** It is twice the depth of the deepest state, and far below the depth that overflows the stack. */
 const MAX_DEPTH = 1_000
 
@@ -14,8 +17,8 @@ const MAX_DEPTH = 1_000
 export function parseStrictJson(text: string): unknown {
   const { containers, maxDepth, commas, colons } = measureJson(text)
   if (maxDepth > MAX_DEPTH) throw badValue(`the JSON is nested too deeply (${maxDepth} levels)`)
-  if (Math.max(containers, commas) > MAX_VALUES) {
-    throw new GyreError('MESSAGE_TOO_LARGE', `the JSON contains more than ${MAX_VALUES} values`)
+  if (2 * containers + commas + 3 * colons > MAX_PUNCTUATION) {
+    throw new GyreError('MESSAGE_TOO_LARGE', 'the JSON contains more values than fit into 1 MiB')
   }
   const value: unknown = JSON.parse(text)
   if (countMembers(value) < colons) throw badValue('an object contains the same name twice')

@@ -65,7 +65,7 @@ t.test('the file of replace is read exactly, or is rejected with the cause', asy
     [/would round an integer/, '9007199254740993'],
     [/a number is too large/, '1e999'],
     [/nested too deeply/, '['.repeat(1_001)],
-    [/more than 600000 values/, `[${'0,'.repeat(600_001)}`],
+    [/more values than fit/, `[${'{"a":0},'.repeat(200_000)}`],
   ]
   for (const [message, ...args] of mistakes) t.throws(() => read(...args), message)
   truncateSync(file, 2 ** 24 + 1)

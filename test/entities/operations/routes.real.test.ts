@@ -22,7 +22,7 @@ t.test('a body is rejected with its cause, and its connection stays usable', asy
   t.teardown(() => socket.destroy())
   for (const [state, response] of [
     [`"${'x'.repeat(9e6)}"`, / 413 /],
-    [`[${'{},'.repeat(7e5)}{}]`, / 400 .*more than 600000 values/s],
+    [`[${'{},'.repeat(7e5)}{}]`, / 400 .*more values than fit/s],
     ['['.repeat(1e5), / 400 .*nested too deeply/s],
     ['"Zoë"', / 400 .*not valid UTF-8/s],
     ['1', / 200 /],
