@@ -154,6 +154,7 @@ interface CheckedBackup {
   readonly normalize: NormalizeRecord
   readonly type: string
   readonly target: BackupEndpoint
+  readonly hasWakeTimes: boolean
 }
 
 /**
@@ -182,7 +183,8 @@ export async function importFromFiles(
     const results: ImportResult[] = []
     const mode = options.overwrite ? 'overwrite' : 'create'
     for (const backup of backups) results.push(await writeEntities(backup, mode, options))
-    for (const backup of backups) await writeEntities(backup, 'wake', options)
+    for (const backup of backups)
+      if (backup.hasWakeTimes) await writeEntities(backup, 'wake', options)
     return results
   } finally {
     await Promise.all(files.map((file) => file.close()))
@@ -195,13 +197,16 @@ async function check(
   normalize: NormalizeRecord,
   targetOf: (type: string) => BackupEndpoint,
 ): Promise<CheckedBackup> {
-  const summary = await decodeBackup(path, chunksOf(path, file), normalize, () => {})
+  let hasWakeTimes = false
+  const summary = await decodeBackup(path, chunksOf(path, file), normalize, ({ wakeAt }) => {
+    hasWakeTimes ||= wakeAt !== undefined
+  })
   const { type, stateVersion, versionLine } = summary
   const target = targetOf(type)
   const own = await target.describe().catch((cause: unknown) => {
     throw failure(`the import of ${path} could not start`, cause)
   })
-  if (stateVersion <= own.stateVersion) return { path, file, normalize, type, target }
+  if (stateVersion <= own.stateVersion) return { path, file, normalize, type, target, hasWakeTimes }
   throw new GyreError(
     'BACKUP_INVALID',
     `cannot import ${path}, because line ${versionLine} has version ${stateVersion}, but "${type}" is registered with version ${own.stateVersion}; deploy the newer code first`,
