@@ -7,6 +7,7 @@ import { awaitStoreOperation } from '../host/store-operation.js'
 import { reserveLogs } from '../logs/log-backups.js'
 import { rowOf } from '../records/entity-record.js'
 import { parseRecord } from '../records/record-parser.js'
+import type { EntityRow } from '../stores/entity-store.js'
 import { applyImport, hasSameContents, isKept } from './import-changes.js'
 import { type AttemptInfo, type OwnerResponse, retryOnOwner } from './owner-requests.js'
 import { EDITED, type Edit, applyEdit, commitEdit, responseTo } from './record-edit.js'
@@ -73,7 +74,7 @@ export class EntityImporter implements Importer {
       if (isKept(draft, mode)) return EDITED.skipped
       const imported = parseRecord(data)
       reserveLogs(draft.record, imported, wallMs)
-      reserved = { key, data: rowOf(imported, '')?.data ?? data }
+      reserved = { key, data: (rowOf(imported, '') as EntityRow).data }
       return EDITED.changed
     })
     return reserved

@@ -37,8 +37,9 @@ class Counter extends Entity<{ counters: Entities<Counter> }> {
     this.setAlarm(Date.now() + 500)
   }
 
-  alarm(): void {
+  async alarm(): Promise<void> {
     events.push('alarm')
+    await sleep(5_000)
   }
 }
 
@@ -137,6 +138,11 @@ t.test('an import aborts the replaced work, and only its last pass starts work',
     await expectEvents()
     await write(members, 'wake', 'a', data)
     await expectEvents('alarm', 'started')
+    await write(members, 'overwrite', 'a', recordOf(7, { alarm: { at: 1 } }))
+    await expectEvents('aborted')
+    await write(members, 'overwrite', 'a', recordOf(0))
+    await counters.get('a').start()
+    await expectEvents('alarm', 'started')
     members.intercept.commit = async (real) => {
       members.intercept = {}
       await real()
@@ -178,6 +184,24 @@ t.test('an import neither waits for busy entities nor disturbs those that it ski
     const error = Object.assign(new Error('the row is too large'), { isPermanent: true })
     members.intercept.commit = () => Promise.reject(error)
     await t.rejects(write(members, 'create', 'c', recordOf(1)), { code: 'BAD_STORE' })
+  })
+})
+
+t.test('a log is imported only under the id that its entity has reserved', async (t) => {
+  await withMembers(1, async (members) => {
+    const [counters] = await members.open('counters', Counter)
+    const service = backupServiceOf(members.clusters[0], 'counters')
+    const lines = { id: 'old', from: 0, to: 1, start: 0, firstPageEnd: 1, tailStart: 1 }
+    const data = recordOf(1, { format: 2, logs: { lines: { ...lines, tail: [], deletions: [] } } })
+    const reserve = () => service.pages({ action: 'reserve', key: 'a', data, mode: 'create' })
+    await t.rejects(write(members, 'create', 'a', data), /were not imported/)
+    const { entity } = await reserve()
+    for (const mode of ['create', 'overwrite'] as const)
+      t.equal(await write(members, mode, 'a', entity!.data), 1)
+    t.same(await reserve(), {}, 'an entity that is kept reserves nothing')
+    t.match((await counters.inspect('a')).logs, [{ name: 'lines', pages: 1 }])
+    await write(members, 'overwrite', 'a', recordOf(2))
+    t.equal((await counters.inspect('a')).logs, undefined)
   })
 })
 

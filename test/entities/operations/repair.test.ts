@@ -24,6 +24,17 @@ t.test('a retry brings forward only an alarm that has failed', async (t) => {
   t.equal(retry({ at: NOW + 5 }), undefined)
 })
 
+t.test('an unedited state keeps its old version, unless the repair gives a version', async (t) => {
+  const versionAfter = (state: string, isVersionGiven: boolean): unknown => {
+    const repair = { id: 'r', action: 'replace', state, version: 2, isVersionGiven } as const
+    return applyRepair(repair, rowWith({ state: 25 }), NOW)?.version
+  }
+  t.same(
+    [versionAfter('25', false), versionAfter('25', true), versionAfter('2500', false)],
+    [1, 2, 2],
+  )
+})
+
 t.test('a repeated repair keeps the state that a call has written in between', async (t) => {
   const repair = { id: 'r', action: 'delete' } as const
   const deleted = applyRepair(repair, rowWith({ state: 1 }), NOW)!
