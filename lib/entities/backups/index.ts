@@ -27,4 +27,4 @@ export {
   limitStoreTime,
   unsupportedBy,
 } from './owner-scan.js'
-export { type NamedPages, type PageCheck, type SavedPage, isExtendedRecord } from './saved-pages.js'
+export type { NamedPages, PageCheck, SavedPage } from './saved-pages.js'
