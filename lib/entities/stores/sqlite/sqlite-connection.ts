@@ -37,6 +37,13 @@ interface Setup {
   readonly checkpointer: Checkpointer
 }
 
+/** The store that uses a connection. */
+interface ConnectionOwner {
+  readonly fault: (error: GyreError) => void
+  /** Closes the database. It is undefined if the application has opened the database. */
+  readonly close?: () => void
+}
+
 /** One connection to a SQLite database, which the entity types of a store share. */
 export class SqliteConnection {
   /** Runs jobs that read the latest commit. They do not wait for a writer. */
@@ -44,21 +51,16 @@ export class SqliteConnection {
   readonly writes: TransactionQueue<Statements>
   private readonly database: SqliteDatabase
   private readonly table: string
-  private readonly fault: (error: GyreError) => void
+  private readonly owner: ConnectionOwner
   private files: DatabaseFiles | undefined
   private setup: Setup | undefined
-  private isLossReported = false
+  private loss: GyreError | undefined
 
   /** @throws GyreError `BAD_OPTION`, `BAD_STORE` */
-  constructor(
-    database: SqliteDatabase,
-    table: string,
-    timeoutMs: number,
-    fault: (error: GyreError) => void,
-  ) {
+  constructor(database: SqliteDatabase, table: string, timeoutMs: number, owner: ConnectionOwner) {
     this.database = database
     this.table = table
-    this.fault = fault
+    this.owner = owner
     this.reads = new TransactionQueue((work) => this.run('deferred', work), timeoutMs)
     this.writes = new TransactionQueue((work) => this.run('immediate', work), timeoutMs)
     try {
@@ -68,6 +70,10 @@ export class SqliteConnection {
       // If another process holds the lock or the disk is full, each transaction repeats the setup.
       if (resultName(error) !== 'BUSY' && !isOutOfSpace(error)) throw this.explain(error)
     }
+  }
+
+  close(): void {
+    if (this.loss === undefined) this.owner.close?.()
   }
 
   /** Adds the table's name and advice to an error of the driver. */
@@ -95,10 +101,14 @@ export class SqliteConnection {
   }
 
   private checkFiles(): void {
-    const loss = this.files?.findLoss()
-    if (loss !== undefined && !this.isLossReported) this.fault(loss)
-    this.isLossReported = loss !== undefined
-    if (loss !== undefined) throw loss
+    if (this.loss !== undefined) throw this.loss
+    this.loss = this.files?.findLoss()
+    if (this.loss === undefined) return
+    // Closing copies the open log to the database, and deletes whichever file has the log's name. Now,
+    // that saves the commits of a deleted log. Later, it could destroy the commits of a new process.
+    this.owner.close?.()
+    this.owner.fault(this.loss)
+    throw this.loss
   }
 
   private disableBlocking(): void {
@@ -114,7 +124,7 @@ export class SqliteConnection {
     const { database } = this
     const files = (this.files ??= new DatabaseFiles(database))
     for (const setting of SETTINGS) database.exec(`pragma ${setting}`)
-    const checkpointer = new Checkpointer(database, files, this.fault)
+    const checkpointer = new Checkpointer(database, files, this.owner.fault)
     // If a process was killed before it flushed its last commit, SQLite can recover that commit from
     // the kernel's cache. Both branches flush the whole log, so that every visible row is durable.
     let statements: Statements

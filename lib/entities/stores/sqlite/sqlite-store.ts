@@ -25,7 +25,6 @@ export interface SqliteStoreOptions {
 /** A connection, and the open entity types that use it. */
 interface ConnectionUse {
   readonly connection: SqliteConnection
-  readonly close?: () => void
   readonly types: Set<EntityStoreContext>
 }
 
@@ -69,7 +68,7 @@ export function sqliteStore(
       const close = (): void => {
         if (!use.types.delete(context) || use.types.size > 0 || !isPath) return
         current = undefined
-        use.close?.()
+        use.connection.close()
       }
       const rows = new SqliteRows(use.connection, type)
       return Object.assign(new BatchedTable(rows, timeoutMs), { close })
@@ -95,12 +94,12 @@ function connect(source: string | SqliteDatabase, table: string, timeoutMs: numb
     for (const ring of ringByMember.values()) ring?.peers.fault(error)
   }
   if (typeof source !== 'string') {
-    return { connection: new SqliteConnection(source, table, timeoutMs, fault), types }
+    return { connection: new SqliteConnection(source, table, timeoutMs, { fault }), types }
   }
   const file = openFile(source)
   try {
-    const connection = new SqliteConnection(file, table, timeoutMs, fault)
-    return { connection, close: () => file.close(), types }
+    const owner = { fault, close: () => file.close() }
+    return { connection: new SqliteConnection(file, table, timeoutMs, owner), types }
   } catch (error) {
     file.close()
     throw error

@@ -10,7 +10,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { createRequire } from 'node:module'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import type { EntityRow, EntityStore, EntityTable } from '../../../../lib/entities/index.js'
@@ -231,32 +231,31 @@ for (const suffix of ['', '-wal', '-shm']) {
   }
 }
 
-t.test('closing the store saves the commits of a deleted log', async (t) => {
+t.test('the store saves the commits of a deleted log, and leaves the next log alone', async (t) => {
   const file = fileIn(t)
   const [table, stored] = [open(sqliteStore(file)), row()]
   await table.commit('a', undefined, stored)
-  rmSync(`${file}-wal`)
+  for (const suffix of ['-wal', '-shm']) rmSync(file + suffix)
   await t.rejects(table.commit('a', stored.etag, row()), { code: 'BAD_STORE' })
+  const next = open(sqliteStore(connect(t, file)))
+  t.same(await next.load('a'), stored)
   await table.close?.()
-  t.same(await open(sqliteStore(connect(t, file))).load('a'), stored)
+  t.ok(await next.commit('a', stored.etag, row()))
 })
 
-t.test(
-  'a moved folder is a loss, but a link or a path that cannot be examined is not',
-  async (t) => {
-    const folder = join(t.testdir(), 'data')
-    mkdirSync(folder)
-    symlinkSync(join(folder, 'data.db'), join(dirname(folder), 'link.db'))
-    const table = open(sqliteStore(connect(t, join(dirname(folder), 'link.db'))))
-    t.ok(await table.commit('a', undefined, row()))
-    renameSync(folder, `${folder}.old`)
-    writeFileSync(folder, '')
-    await t.rejects(table.commit('b', undefined, row()), { message: /was deleted/ })
-    rmSync(folder)
-    symlinkSync(folder, folder)
-    t.ok(await table.commit('b', undefined, row()))
-  },
-)
+t.test('a link, or a path that cannot be examined, is not a lost file', async (t) => {
+  const folder = join(t.testdir(), 'data')
+  mkdirSync(folder)
+  symlinkSync(join(folder, 'data.db'), `${folder}.link`)
+  const table = open(sqliteStore(connect(t, `${folder}.link`)))
+  t.ok(await table.commit('a', undefined, row()))
+  renameSync(folder, `${folder}.old`)
+  symlinkSync(folder, folder)
+  t.ok(await table.commit('b', undefined, row()))
+  rmSync(folder)
+  writeFileSync(folder, '')
+  await t.rejects(table.commit('c', undefined, row()), { message: /was deleted/ })
+})
 
 t.test('a store that starts without space serves reads, or else waits for space', async (t) => {
   for (const file of [fileIn(t), ':memory:']) {
