@@ -80,6 +80,8 @@ t.test('every code block runs on four simulated members', async (t) => {
     if (notRun !== undefined || needsSockets || /^(README|docs\/tutorial)/.test(where)) continue
     // test/deploy/node-cluster.real.test.ts runs the files of the PM2 page together.
     if (where.includes('/pm2.md')) continue
+    // test/docs/error-listeners.real.test.ts runs the blocks that listen for the errors of the process.
+    if (block.code.includes('uncaughtException')) continue
     await t.resolves(runBlock(block), where)
   }
 })
