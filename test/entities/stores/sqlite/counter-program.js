@@ -32,7 +32,6 @@ const STEPS = {
   read: () => counter.add(0),
   add: () => counter.add(1),
   addOrFault: () => Promise.race([counter.add(1), fault]),
-  stopFlushing: () => void database.exec('pragma synchronous = off'),
   freeSpace: () => rmSync(join(file, '../log')),
   readFiles: () => void ['', '-wal', '-shm'].map((suffix) => readFileSync(file + suffix)),
   backUp: () => void execFileSync(process.execPath, ['--eval', BACK_UP, file]),

@@ -48,10 +48,9 @@ for (const driver of isWhole ? DRIVERS : DRIVERS.slice(0, 1)) {
 
   t.test(`a member starts on a full disk with ${name}`, { skip }, async (t) => {
     const disk = new TestDisk(t)
-    t.same(await run(driver, disk.at, 'add stopFlushing add'), ['1', '2'])
+    t.same(await run(driver, disk.at, 'add add'), ['1', '2'])
     disk.fill()
     t.same(await run(driver, disk.at, 'read'), ['2'], 'it serves reads')
-    t.same(await run(driver, disk.afterPowerLoss().at, 'read'), ['2'], 'what it reads is durable')
     t.same(await run(driver, disk.at, 'read freeSpace add close'), ['2', '3'], 'it resumes writing')
     disk.fill()
     t.same(await run(driver, disk.at, 'freeSpace add'), ['4'], 'it also starts without its log')

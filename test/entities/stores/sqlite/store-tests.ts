@@ -9,7 +9,7 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs'
-import { createRequire } from 'node:module'
+import { createRequire, syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'
@@ -258,7 +258,17 @@ t.test('a link, or a path that cannot be examined, is not a lost file', async (t
 })
 
 t.test('a store that starts without space serves reads, or else waits for space', async (t) => {
-  for (const file of [fileIn(t), ':memory:']) {
+  const fs = require('node:fs')
+  const { fsyncSync } = fs
+  const flushed: number[] = []
+  fs.fsyncSync = (descriptor: number) => flushed.push(fs.fstatSync(descriptor).ino)
+  syncBuiltinESMExports()
+  t.teardown(() => {
+    fs.fsyncSync = fsyncSync
+    syncBuiltinESMExports()
+  })
+  const path = fileIn(t)
+  for (const file of [path, ':memory:']) {
     const [database, stored] = [connect(t, file), row()]
     database.exec('pragma max_page_count = 1')
     const table = open(sqliteStore(database))
@@ -269,6 +279,7 @@ t.test('a store that starts without space serves reads, or else waits for space'
       begin insert into filler values (zeroblob(1000000)); end`)
     t.same(await open(sqliteStore(database)).load('a'), stored)
   }
+  t.same(flushed, [statSync(`${path}-wal`).ino], 'the log is flushed although nothing is written')
 })
 
 t.test('no query scans the table or sorts its rows', async (t) => {
