@@ -71,7 +71,7 @@ export class ClusterJoiner {
   isFirstSeed = false
   /** A seed from the latest attempt that is on another host, if there is such a seed. */
   remoteSeed: Endpoint | undefined
-  /** When this member last started to search for peers. */
+  /** When this member last started to search for peers. Infinity if it has never been alone. */
   aloneSince: number = Infinity
   private readonly deps: ClusterJoinerDeps
   private readonly backoff = new Backoff(RETRY_DELAY_MS, MAX_RETRY_DELAY_MS)
@@ -333,7 +333,11 @@ export class ClusterJoiner {
     }
     return (given.lookups?.() ?? []).flatMap(({ name, endpoints, isAnswered, isFixed = false }) => {
       const silent = this.withoutSelf(endpoints).filter(isSilent)
-      const seeds = silent.map((one) => ({ name: one, isFixed, wasTried: this.contacts.has(one) }))
+      const seeds = silent.map((one): SilentSeed => ({
+        name: one,
+        isFixed,
+        wasTried: this.contacts.has(one),
+      }))
       const lookup = { name: `the lookup of ${name}`, isFixed, wasTried: false }
       return isAnswered ? seeds : seeds.concat(lookup)
     })
