@@ -125,16 +125,8 @@ export class EntityStatus {
   report(): AdapterStatus {
     const { ring, host, client, monitor, tokenCheck, admission } = this.deps
     const failing = this.failingCounts()
-    const now = host.wallMs()
     const commitMs = host.commitMs.view
-    const { messages, oldestSentAt = now } = host.backlog()
-    const gauges = {
-      active: host.size,
-      ...host.tasks.gauges(),
-      outboxMessages: messages,
-      oldestMessageSeconds: Math.max(0, Math.floor((now - oldestSentAt) / 1_000)),
-      ...failing,
-    }
+    const gauges = { active: host.size, ...host.work.gauges(), ...failing }
     const commits = { commits: commitMs.count, conflicts: host.conflicts }
     return {
       adapter: 'entities',

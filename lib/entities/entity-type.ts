@@ -11,7 +11,7 @@ import { HostAdmission } from './stores/admission/host-admission.js'
 import type { EntityTable } from './stores/entity-store.js'
 import { MemoryTable } from './stores/memory/memory-table.js'
 import { PAGES_PREFIX } from './stores/page-rows.js'
-import type { Deliver } from './host/outbox.js'
+import type { Deliver } from './work/work-host.js'
 import { StoreCheck } from './stores/store-check.js'
 import { StoreMonitor } from './stores/store-monitor.js'
 import { TokenCheck } from './stores/token-check.js'
@@ -19,7 +19,7 @@ import { type Invoke, type Receiver, stubFactory } from './client/stub-factory.j
 import { watchStrayErrors } from './turns/stray-errors.js'
 import { currentTurn } from './turns/turn.js'
 import { inCallersContext } from './turns/turn-context.js'
-import { TaskRunner } from './tasks/task-runner.js'
+import { WorkRunner } from './work/work-runner.js'
 
 /** How long a leaving member keeps accepting new calls while earlier calls are unfinished. */
 const LEAVE_GRACE_MS = 500
@@ -75,7 +75,7 @@ export class EntityType implements Receiver {
       deliver: this.deliver,
       storeResponded: this.monitor.responded,
       log: (...entry) => cluster.log(...entry),
-      openTasks: (host) => new TaskRunner(ring, host, this.createStub),
+      openWork: (host) => new WorkRunner(ring, host),
       mayBeDue: (wallMs) => isMonitored || table.mayBeDue(wallMs),
       tick: () => {
         this.client.forgetDeparted()

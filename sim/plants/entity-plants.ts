@@ -1,4 +1,10 @@
-import { EntityHost, EntityLane, Outbox, Turn, WakeScheduler } from '../../lib/entities/testing.js'
+import {
+  EntityHost,
+  EntityLane,
+  MessageWorker,
+  Turn,
+  WakeScheduler,
+} from '../../lib/entities/testing.js'
 import { type Plant, replace } from './plant.js'
 
 /** One bug for each main rule of the entity runtime. `finds` names a sweep that finds the bug. */
@@ -64,7 +70,11 @@ export const ENTITY_PLANTS: readonly Plant[] = [
     plant: () => {
       return replace(EntityLane, 'encode', (encode) => {
         return function (record) {
-          this.openOutbox(record).committed(record.outbox)
+          const { outbox } = record
+          this.host.work.confirmed(this.entity.key, {
+            ...JSON.parse(this.entity.row?.data ?? '{}'),
+            outbox,
+          })
           return encode.call(this, record)
         }
       })
@@ -75,7 +85,7 @@ export const ENTITY_PLANTS: readonly Plant[] = [
     says: 'a message gets a new identity each time that it is delivered',
     finds: ['entities-database'],
     plant: () => {
-      return replace(Outbox, 'deliver', (deliver) => {
+      return replace(MessageWorker, 'deliver', (deliver) => {
         return function (message, ...rest) {
           return deliver.call(
             this,

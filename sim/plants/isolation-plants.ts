@@ -2,7 +2,7 @@ import { CrashLimit } from '../../lib/base/crash-limit.js'
 import {
   EntityClient,
   EntityHost,
-  Outbox,
+  MessageWorker,
   Turn,
   WakeScheduler,
 } from '../../lib/entities/testing.js'
@@ -56,7 +56,8 @@ export const ISOLATION_PLANTS: readonly Plant[] = [
     plant: () => {
       return replace(WakeScheduler, 'wakeDue', (wakeDue) => {
         return function (until) {
-          return this.alarms.size > 0 ? undefined : wakeDue.call(this, until)
+          const isRunningAlarm = this.deps.work.alarmPools.at(-1).running > 0
+          return isRunningAlarm ? undefined : wakeDue.call(this, until)
         }
       })
     },
@@ -66,9 +67,9 @@ export const ISOLATION_PLANTS: readonly Plant[] = [
     says: 'an outbox is rewritten after every few messages',
     finds,
     plant: () => {
-      return replace(Outbox, 'attempt', (attempt) => {
-        return function (route, batch) {
-          return attempt.call(this, route, batch.slice(0, 32))
+      return replace(MessageWorker, 'nextBatch', (nextBatch) => {
+        return function () {
+          return nextBatch.call(this).slice(0, 32)
         }
       })
     },

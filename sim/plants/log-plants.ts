@@ -31,7 +31,7 @@ export const LOG_PLANTS: readonly Plant[] = [
     plant: () => {
       return replace(EntityLane, 'encode', (encode) => {
         return function (record) {
-          if (record.logs !== undefined) this.openKeeper(record).committed(record.logs)
+          if (record.logs !== undefined) this.host.work.confirmed(this.entity.key, { ...record })
           return encode.call(this, record)
         }
       })

@@ -2,12 +2,14 @@ import {
   CallbackWorker,
   FunctionWorker,
   SocketRegistry,
-  TaskLimiter,
+  TaskClaims,
+  EntityHost,
   TaskOutput,
   TaskRun,
-  TaskRunner,
   TaskWorker,
   TurnTasks,
+  WorkRunner,
+  Worker,
 } from '../../lib/entities/testing.js'
 import { type Internals, type Plant, replace } from './plant.js'
 
@@ -24,7 +26,10 @@ export const TASK_PLANTS: readonly Plant[] = [
       return replace(TurnTasks, 'start', (start) => {
         return function (name, values) {
           start.call(this, name, values)
-          this.turn.owner.tasks.confirmed(this.turn.key, this.tasks)
+          const { host, key } = this.turn
+          const [tasks, settle] = host.work.claims.claimNew(key, this.before, this.tasks)
+          host.work.confirmed(key, { tasks })
+          settle()
         }
       })
     },
@@ -48,8 +53,8 @@ export const TASK_PLANTS: readonly Plant[] = [
     finds,
     plant: () => {
       return replace(TaskWorker, 'start', (start) => {
-        return function (isContested) {
-          if (this.task.run === undefined || this.hasClaim) start.call(this, isContested)
+        return function () {
+          if (this.item.run === undefined || this.hasClaim) start.call(this)
         }
       })
     },
@@ -70,13 +75,30 @@ export const TASK_PLANTS: readonly Plant[] = [
     name: 'keeps-moved-tasks',
     says: 'a task is not aborted when its entity moves',
     finds,
-    plant: () => replace(TaskRunner, 'release', () => () => {}),
+    plant: () => {
+      return replace(WorkRunner, 'dismiss', (dismiss) => {
+        return function (key, isAffected) {
+          dismiss.call(
+            this,
+            key,
+            (worker: Internals) => worker.kind !== 'task' && isAffected(worker),
+          )
+        }
+      })
+    },
   },
   {
     name: 'trusts-stale-runs',
     says: 'a turn does not check the run that has called it',
     finds,
-    plant: () => replace(FunctionWorker, 'refuseIfStale', () => () => undefined),
+    plant: () => {
+      return replace(EntityHost, 'request', (request) => {
+        return function (key, job, call) {
+          if (job.kind === 'self') job.turn.isCurrent = () => true
+          return request.call(this, key, job, call)
+        }
+      })
+    },
   },
   {
     name: 'repeats-callbacks',
@@ -100,11 +122,9 @@ export const TASK_PLANTS: readonly Plant[] = [
     finds,
     plant: () => {
       return replace(CallbackWorker, 'postpone', () => {
-        return function () {
-          return this.host.editTasks(this.key, (record: Internals) => {
-            const later = record.tasks?.[this.name].filter((one: object) => !this.isFor(one))
-            record.tasks = later?.length ? { [this.name]: later } : undefined
-          })
+        return function ({ tasks }) {
+          const later = tasks[this.name].slice(1)
+          return { tasks: later.length > 0 ? { [this.name]: later } : undefined }
         }
       })
     },
@@ -114,16 +134,16 @@ export const TASK_PLANTS: readonly Plant[] = [
     says: 'the callback of a task runs after its entity has been destroyed',
     finds,
     plant: () => {
-      return replace(TaskRunner, 'confirmed', (confirmed) => {
-        return function (key, tasks) {
-          const [worker] = this.workers.get(key) ?? []
-          confirmed.call(this, key, tasks)
-          if (tasks !== undefined || !(worker instanceof FunctionWorker)) return
-          void this.host.editTasks(key, (record: Internals) => {
-            const task = { ...worker.task, outcome: { status: 'stopped' }, run: undefined }
-            if (record.state === '') record.state = '{}'
-            record.tasks ??= { [worker.name]: [task] }
-          })
+      return replace(WorkRunner, 'confirmed', (confirmed) => {
+        return function (key, work) {
+          const [worker] = this.workersOf(key)
+          confirmed.call(this, key, work)
+          if (work.tasks !== undefined || !(worker instanceof FunctionWorker)) return
+          const task = { ...worker.item, outcome: { status: 'stopped' }, run: undefined }
+          const edit = ({ state, tasks }: Internals): object => {
+            return { state: state || '{}', tasks: tasks ?? { [worker.name]: [task] } }
+          }
+          void this.host.request(key, { kind: 'edit', edit })
         }
       })
     },
@@ -132,7 +152,13 @@ export const TASK_PLANTS: readonly Plant[] = [
     name: 'ignores-max-tasks',
     says: 'more than maxTasks tasks run at once',
     finds,
-    plant: () => replace(TaskLimiter, 'take', () => async () => {}),
+    plant: () => {
+      return replace(Worker, 'occupy', () => {
+        return async function (place) {
+          this.places.push(place)
+        }
+      })
+    },
   },
   {
     name: 'replays-text-twice',
@@ -162,13 +188,13 @@ export const TASK_PLANTS: readonly Plant[] = [
     name: 'restarts-tasks-immediately',
     says: 'a task does not wait after repeated crashes',
     finds: streamingCheck,
-    plant: () => replace(TaskWorker, 'waitUntilDue', () => async () => {}),
+    plant: () => replace(Worker, 'waitUntilDue', () => async () => {}),
   },
   {
     name: 'counts-handoffs-as-crashes',
     says: 'a handoff does not withdraw the claim on a task',
     finds: streamingCheck,
-    plant: () => replace(TaskRunner, 'withdrawClaims', () => () => {}),
+    plant: () => replace(TaskClaims, 'withdraw', () => () => {}),
   },
   {
     name: 'never-forgets-crashes',

@@ -14,25 +14,20 @@ export function rerunDelayMs(runs: number): number {
   return withJitter(RERUN_DELAYS_MS[Math.min(runs, RERUN_DELAYS_MS.length) - 1])
 }
 
-/** Returns the delay for an alarm or a message that has failed `failures` times in a row. */
-export function backgroundDelayMs(failures: number): number {
-  return withJitter(Math.min(MAX_BACKGROUND_DELAY_MS, BACKGROUND_DELAY_MS * 2 ** (failures - 1)))
+/** Returns the delay for work that has failed `failures` times in a row. */
+export function backgroundDelayMs(failures: number, jitter?: number): number {
+  return withJitter(
+    Math.min(MAX_BACKGROUND_DELAY_MS, BACKGROUND_DELAY_MS * 2 ** (failures - 1)),
+    jitter,
+  )
 }
 
-/** Returns the delay for an alarm or a message of which `attempts` counted attempts are unfinished. */
-export function crashDelayMs(attempts: number): number {
-  return withJitter(minCrashDelayMs(attempts))
+/** Returns the delay for work that has crashed `repeats` times after its first crash. */
+export function crashDelayMs(repeats: number, jitter?: number): number {
+  return withJitter(CRASH_DELAYS_MS[Math.min(repeats, CRASH_DELAYS_MS.length) - 1], jitter)
 }
 
-/** Returns the upper bound of `crashDelayMs`. */
-export function maxCrashDelayMs(attempts: number): number {
-  return minCrashDelayMs(attempts) * (1 + MAX_JITTER)
-}
-
-function minCrashDelayMs(attempts: number): number {
-  return CRASH_DELAYS_MS[Math.min(attempts, CRASH_DELAYS_MS.length) - 1]
-}
-
-function withJitter(delayMs: number): number {
-  return Math.floor(delayMs * (1 + Math.random() * MAX_JITTER))
+/** A `jitter` of 1 yields the upper bound of the delay. */
+function withJitter(delayMs: number, jitter: number = Math.random()): number {
+  return Math.floor(delayMs * (1 + jitter * MAX_JITTER))
 }

@@ -8,30 +8,29 @@ import { DurableSequence, randomId } from '../calls/call-sequence.js'
 import type { Attempt } from '../calls/call-session.js'
 import type { Deadlines } from '../calls/deadlines.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
-import { EntityLane } from './entity-lane.js'
+import { EntityLane, hasCaller } from './entity-lane.js'
 import { EntityStatistics } from '../reports/entity-statistics.js'
 import { HandoffGuard } from './handoff-guard.js'
-import type { CachedEntity, Job, Lane, LaneHost, Rewrite } from './lane-host.js'
+import type { CachedEntity, Job, JobRequest, Lane, LaneHost, Rewrite } from './lane-host.js'
 import { type HostCounters, TurnReporter } from '../reports/turn-reporter.js'
 import { PageStore, type PageTable } from '../logs/page-store.js'
-import type { EntityRecord } from '../records/entity-record.js'
 import type { EntityRow, EntityTable } from '../stores/entity-store.js'
 import { FailureLog } from '../reports/failure-log.js'
-import type { Deliver, Outbox } from './outbox.js'
 import { awaitStoreOperation } from './store-operation.js'
 import { type TurnTrace, TurnTracing } from '../turns/turn-tracing.js'
 import { type SocketEvent, SocketRegistry } from '../sockets/socket-registry.js'
-import type { TaskCall, TaskService } from '../turns/task-hooks.js'
-import { WakeScheduler } from './wake-scheduler.js'
+import type { Deliver } from '../work/work-host.js'
+import type { WorkRunner } from '../work/work-runner.js'
+import { WakeScheduler } from '../work/wake-scheduler.js'
 
 /** How long turns may run before the event loop gets a break. */
 const MAX_SLICE_MS = 20
 /** How long, beyond `timeoutMs`, a new owner waits for repeated calls before receipts can expire. */
 const RECEIPT_GRACE_MS = 30_000
 
-/** The fields of the call that wakes an entity. Nobody reads its result, as with a message. */
-const WAKE_CALL: Omit<Call, 'key' | 'leftMs'> = {
-  method: 'alarm',
+const CALL: JobRequest = { kind: 'call' }
+/** The fields of a call that has no caller. Nobody reads its result, as with a message. */
+const OWN_CALL: Omit<Call, 'key' | 'method' | 'leftMs'> = {
   args: [],
   caller: '',
   seq: 0,
@@ -65,7 +64,7 @@ interface EntityHostDeps {
   readonly deliver: Deliver
   readonly storeResponded: () => void
   readonly log: Cluster['log']
-  readonly openTasks: (host: EntityHost) => TaskService
+  readonly openWork: (host: EntityHost) => WorkRunner
   /** Returns false if a poll of the table would certainly find no key. */
   readonly mayBeDue?: (wallMs: number) => boolean
   /** Called about once per second. */
@@ -102,9 +101,8 @@ export class EntityHost implements LaneHost {
   readonly reporter: TurnReporter
   readonly wakes: WakeScheduler
   readonly handoffs: HandoffGuard
-  readonly tasks: TaskService
+  readonly work: WorkRunner
   readonly tracing: TurnTracing | undefined
-  readonly outboxes: Set<Outbox> = new Set()
   conflicts = 0
   storeOperations = 0
   private readonly ring: ClusterRing
@@ -153,7 +151,7 @@ export class EntityHost implements LaneHost {
     const { tracing, self } = ring.peers
     this.tracing = tracing && new TurnTracing(tracing, definition.name, self.id)
     this.handoffs = new HandoffGuard(ring, definition.drainMs)
-    this.tasks = deps.openTasks(this)
+    this.work = deps.openWork(this)
     this.wakes = new WakeScheduler({
       ring,
       table,
@@ -161,10 +159,10 @@ export class EntityHost implements LaneHost {
       tick,
       storeResponded,
       mayBeDue: deps.mayBeDue,
-      maxAlarms: definition.maxAlarms,
-      wake: (key) => this.wake(key),
+      work: this.work,
+      wake: (key) => this.request(key, { kind: 'wake' }),
       storeOperations: () => this.storeOperations,
-      failed: (topic, error) => this.reporter.retrying(topic, error),
+      reporter: this.reporter,
     })
     ring.on('change', ({ lost }) => {
       // The next owner reports the failures that continue.
@@ -192,9 +190,9 @@ export class EntityHost implements LaneHost {
       return attempt.settle({ retry: "the key's owner has restarted", hasRestarted: true })
     }
     if (methods.has(call.method)) {
-      if (this.tracing === undefined) return this.admit(call, attempt, false)
+      if (this.tracing === undefined) return this.admit(CALL, call, attempt)
       return this.tracing.serve(call, from, attempt, (traced, trace) => {
-        this.admit(call, traced, false, undefined, trace)
+        this.admit(CALL, call, traced, trace)
       })
     }
     const problem = `the class of "${name}" on the key's owner has no method "${call.method}"`
@@ -203,22 +201,12 @@ export class EntityHost implements LaneHost {
 
   /** Runs the handler of a socket's event. The socket's own run keeps the slot on this member. */
   serveEvent(call: Call, event: SocketEvent, own: SlotContext): Promise<Outcome> {
-    return this.serveInRun(call, own, event, undefined)
+    return this.serveInRun({ kind: 'socket', event }, call, own)
   }
 
-  /** Runs a call that a task on this member makes to its own entity. */
-  serveTask(call: TaskCall): Promise<Outcome> {
-    return new Promise((settle) => this.admit(call, { settle }, false))
-  }
-
-  /** Lets `edit` replace `record.tasks` between two turns, and commits or verifies the record. */
-  editTasks(key: string, edit: (record: EntityRecord) => void): Promise<Outcome> {
-    const prepare = (record: EntityRecord): Outcome => {
-      edit(record)
-      return ''
-    }
-    const leftMs = this.definition.timeoutMs
-    return this.serveTask({ ...WAKE_CALL, method: 'task', key, leftMs, task: { prepare } })
+  request(key: string, request: JobRequest, fields?: Partial<Call>): Promise<Outcome> {
+    const call = { ...this.ownCall(key, request), ...fields }
+    return new Promise((settle) => this.admit(request, call, { settle }))
   }
 
   /**
@@ -227,24 +215,14 @@ export class EntityHost implements LaneHost {
    * that is already a run of the ring passes `own`, because a handoff would reject a second run.
    */
   rewrite(key: string, rewrite: Rewrite, own?: SlotContext): Promise<Outcome> {
-    const call = { ...WAKE_CALL, method: rewrite.kind, key, leftMs: this.definition.timeoutMs }
-    if (own !== undefined) return this.serveInRun(call, own, undefined, rewrite)
-    return new Promise((settle) => this.admit(call, { settle }, false, rewrite))
+    return own
+      ? this.serveInRun(rewrite, this.ownCall(key, rewrite), own)
+      : this.request(key, rewrite)
   }
 
-  /** Returns whether an entity has a turn, a commit or a delivery in flight. */
-  isBusy(key: string): boolean {
-    return this.activations.get(this.ring.slotOf(key), key)?.lane !== undefined
-  }
-
-  /** Returns the number of undelivered messages of the active entities, and when the oldest was sent. */
-  backlog(): { readonly messages: number; readonly oldestSentAt: number | undefined } {
-    let [messages, oldest] = [0, Infinity]
-    for (const { record } of this.outboxes) {
-      messages += record.outbox.length
-      oldest = Math.min(oldest, record.outbox[0]?.sentAt ?? Infinity)
-    }
-    return { messages, oldestSentAt: oldest === Infinity ? undefined : oldest }
+  /** Returns the lane of an entity that has a turn, a commit or a delivery in flight. */
+  laneOf(key: string): EntityLane | undefined {
+    return this.activations.get(this.ring.slotOf(key), key)?.lane
   }
 
   /** Forgets the cached row of an idle entity. A busy entity notices a change when it commits. */
@@ -258,7 +236,7 @@ export class EntityHost implements LaneHost {
     this.isClosed = true
     this.wakes.close()
     this.handoffs.close()
-    this.tasks.close()
+    this.work.stop()
     this.activations.clear()
   }
 
@@ -290,13 +268,14 @@ export class EntityHost implements LaneHost {
     return Math.max(0, this.definition.timeoutMs + RECEIPT_GRACE_MS - this.ownedMs(slot))
   }
 
-  predatesOwnership(slot: number, wallMs: number): boolean {
-    return wallMs < this.wallMs() - this.ownedMs(slot)
+  predatesOwnership(key: string, wallMs: number): boolean {
+    return wallMs < this.wallMs() - this.ownedMs(this.ring.slotOf(key))
   }
 
   forgetFailures(key: string): void {
     for (const { kind } of this.failures.list(key)) this.failures.clear(key, kind)
     this.wakes.forget(key)
+    for (const worker of this.work.workersOf(key)) worker.hurry()
   }
 
   mayRunTurn(lane: Lane, now: number): boolean {
@@ -341,64 +320,33 @@ export class EntityHost implements LaneHost {
     return this.now() - (this.acquiredAt[slot] ?? this.openedAt)
   }
 
-  private wake(key: string): Promise<Outcome> {
-    const call = { ...WAKE_CALL, key, leftMs: this.definition.timeoutMs }
-    return new Promise((settle) => this.admit(call, { settle }, true))
+  private ownCall(key: string, { kind }: JobRequest): Call {
+    return { ...OWN_CALL, key, method: kind, leftMs: this.definition.timeoutMs }
   }
 
-  private serveInRun(
-    call: Call,
-    own: SlotContext,
-    event: SocketEvent | undefined,
-    rewrite: Rewrite | undefined,
-  ): Promise<Outcome> {
+  private serveInRun(request: JobRequest, call: Call, own: SlotContext): Promise<Outcome> {
     if (!own.check()) return Promise.resolve({ retry: 'the entity has moved' })
     const endsAt = this.now() + call.leftMs
-    return new Promise((resolve) => {
-      this.enqueue({
-        call,
-        own,
-        endsAt,
-        isWake: false,
-        event,
-        rewrite,
-        trace: undefined,
-        outcome: '',
-        resolve: (outcome) => {
-          if (rewrite === undefined) this.measure(call, endsAt)
-          resolve(outcome)
-        },
-      })
+    return new Promise((settle) => {
+      const resolve = (outcome: Outcome): void => {
+        this.measure(request, call, endsAt)
+        settle(outcome)
+      }
+      this.enqueue({ request, call, own, endsAt, trace: undefined, outcome: '', resolve })
     })
   }
 
-  /** Runs the call as a run of the ring, so that a handoff waits for the call's commit. */
-  private admit(
-    call: Call,
-    attempt: Attempt,
-    isWake: boolean,
-    rewrite?: Rewrite,
-    trace?: TurnTrace,
-  ): void {
+  /** Runs the job as a run of the ring, so that a handoff waits for the job's commit. */
+  private admit(request: JobRequest, call: Call, attempt: Attempt, trace?: TurnTrace): void {
     const endsAt = this.now() + call.leftMs
     const work = (own: SlotContext): Promise<Outcome> => {
       return new Promise((resolve) => {
-        this.enqueue({
-          call,
-          own,
-          endsAt,
-          isWake,
-          event: undefined,
-          rewrite,
-          trace,
-          outcome: '',
-          resolve,
-        })
+        this.enqueue({ request, call, own, endsAt, trace, outcome: '', resolve })
       })
     }
     this.ring.peers.runLeaf(call.key, work).then(
       (outcome) => {
-        if (!isWake && rewrite === undefined) this.measure(call, endsAt)
+        this.measure(request, call, endsAt)
         return attempt.settle(outcome)
       },
       ({ message }: GyreError) => {
@@ -407,7 +355,8 @@ export class EntityHost implements LaneHost {
     )
   }
 
-  private measure({ key, leftMs }: Call, endsAt: number): void {
+  private measure(request: JobRequest, { key, leftMs }: Call, endsAt: number): void {
+    if (!hasCaller(request)) return
     this.statistics.served(key, Math.max(0, this.now() - (endsAt - leftMs)))
   }
 
@@ -418,7 +367,7 @@ export class EntityHost implements LaneHost {
     if (activation === undefined) {
       activation = new EntityActivation(job.call.key, slot)
       // The lane of an import ends with its commit, so it can do without a place in a full table.
-      if (!activations.add(activation) && job.rewrite?.kind !== 'import') {
+      if (!activations.add(activation) && job.request.kind !== 'import') {
         return job.resolve({
           retry: `all ${activations.size} active entities are busy (maxActive)`,
         })

@@ -1,12 +1,8 @@
 import { GyreError, errorMessage } from '../../base/error.js'
 import { FLAG, type Outcome, type Retry, entityName, isRetry } from '../calls/call.js'
 import { failureOf } from '../calls/failure.js'
-import type { Deadlines } from '../calls/deadlines.js'
-import type { EntityDefinition } from '../definition/entity-definition.js'
 import { dropped, mapLogs, withRechecks } from '../logs/log-changes.js'
 import { isBacklogged } from '../logs/log-turn.js'
-import { type Committer, PageKeeper } from '../logs/page-keeper.js'
-import type { PageStore } from '../logs/page-store.js'
 import { type EntityRecord, emptyRecord, rowOf } from '../records/entity-record.js'
 import {
   addReceipt,
@@ -20,24 +16,28 @@ import {
 } from '../records/receipts.js'
 import { parseRecord } from '../records/record-parser.js'
 import type { EntityRow } from '../stores/entity-store.js'
-import { AlarmAttempt, kindOf } from './alarm-attempt.js'
-import type { Interruptible } from './handoff-guard.js'
-import type { CachedEntity, Job, Lane, LaneHost, Rewrite, Rewritten, Waiter } from './lane-host.js'
-import { Outbox } from './outbox.js'
-import { SocketOutput, type SocketRegistry } from '../sockets/socket-registry.js'
-import { runStoreOperation } from './store-operation.js'
-import type { Identity, TaskService } from '../turns/task-hooks.js'
-import { Turn, type TurnOwner } from '../turns/turn.js'
+import { SocketOutput } from '../sockets/socket-registry.js'
+import { type Identity, Turn, type TurnOwner } from '../turns/turn.js'
 import { outcomeOf } from '../turns/turn-outcome.js'
-import type { TurnReporter } from '../reports/turn-reporter.js'
-import type { TurnTracing } from '../turns/turn-tracing.js'
+import { POLL_MS } from '../work/wake-scheduler.js'
+import type { StoredTurn, Work, WorkEdit } from '../work/work-host.js'
+import type { Interruptible } from './handoff-guard.js'
+import type {
+  CachedEntity,
+  Job,
+  JobRequest,
+  Lane,
+  LaneHost,
+  Rewrite,
+  Rewritten,
+  Waiter,
+} from './lane-host.js'
+import { runStoreOperation } from './store-operation.js'
 
 /** The maximum number of unfinished calls for one key. Callers retry further calls. */
 const MAX_JOBS = 1_024
 /** How long a message waits behind the earlier messages of its batch, and so delays other calls. */
 const MAX_BATCH_WAIT_MS = 500
-/** How long the polls skip an entity whose work is waiting for something else. */
-const SNOOZE_MS = 30_000
 
 /**
  * Runs the turns of one busy entity, one at a time, and commits their effects.
@@ -48,11 +48,6 @@ const SNOOZE_MS = 30_000
  * leaves the lane before the store has confirmed the record on which the outcome is based.
  */
 export class EntityLane implements Lane, TurnOwner, Interruptible {
-  readonly definition: EntityDefinition
-  readonly deadlines: Deadlines
-  readonly sockets: SocketRegistry
-  readonly reporter: TurnReporter
-  readonly tracing: TurnTracing | undefined
   private readonly host: LaneHost
   private readonly entity: CachedEntity
   private readonly queue: Job[] = []
@@ -66,10 +61,8 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
   private committing: Waiter[] = []
   /** Whether a load or a commit is scheduled or in flight. */
   private isUsingStore = false
-  private outbox: Outbox | undefined
-  private keeper: PageKeeper | undefined
-  /** The attempt of the alarm that is running, or that the wake at the head of the queue will run. */
-  private alarm: AlarmAttempt | undefined
+  /** The alarm at the head of the queue, once its attempt has begun. */
+  private alarm: { readonly turn: StoredTurn; isHeld: boolean } | undefined
   /** Whether a turn has awaited something, so that later calls may have had to wait for it. */
   private hasWaited = false
   /** The import that is being committed. It shares its commit with no turn. */
@@ -79,29 +72,25 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
   constructor(host: LaneHost, entity: CachedEntity) {
     this.host = host
     this.entity = entity
-    this.definition = host.definition
-    this.deadlines = host.deadlines
-    this.sockets = host.sockets
-    this.reporter = host.reporter
-    this.tracing = host.tracing
-  }
-
-  get tasks(): TaskService {
-    return this.host.tasks
-  }
-
-  get pages(): PageStore {
-    return this.host.pages
   }
 
   add(job: Job): void {
-    if (job.rewrite !== undefined) return this.addRewrite(job)
+    if (isRewrite(job.request)) return this.addRewrite(job)
     const jobs = this.queue.length + this.waiting.length + this.committing.length
-    if (jobs >= MAX_JOBS && !job.isWake) {
+    if (jobs >= MAX_JOBS && hasCaller(job.request)) {
       return job.resolve({ retry: `the entity is busy with ${MAX_JOBS} other calls` })
     }
     this.queue.push(job)
     this.resume()
+  }
+
+  /** Applies the edit of a worker that holds this lane, even while a turn is running. */
+  async edit(edit: WorkEdit): Promise<Outcome> {
+    const record = this.record as EntityRecord
+    // A commit by a former owner would only make the new owner repeat a turn.
+    if (!this.host.owns(this.entity.key)) return { retry: 'the entity is moving' }
+    this.update(record, edit(record))
+    return this.confirm(record)
   }
 
   /** Does whatever can be done next. */
@@ -113,24 +102,18 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
       this.isUsingStore = true
       return host.commitSoon(this)
     }
-    if (queue.length > 0 || this.running !== undefined || this.outbox?.deliveries) return
-    if (this.keeper?.isBusy) return
+    if (queue.length > 0 || this.running !== undefined || host.work.holdsLane(this.entity.key))
+      return
     this.isOver = true
-    this.outbox?.abandon()
+    host.work.discarded(this.entity.key)
     host.idle(this.entity)
   }
 
   async beforeNestedCall(hasCrashed: boolean): Promise<Identity> {
     const { job, record } = this.running as NonNullable<EntityLane['running']>
-    const { alarm, tasks } = record
-    const identity =
-      this.alarm?.identify(hasCrashed) ?? job.call.task?.identify?.(record, hasCrashed) ?? job.call
-    this.isDirty ||= record === this.record && (record.alarm !== alarm || record.tasks !== tasks)
-    const outcome = await new Promise<Outcome>((resolve) => {
-      this.release({ outcome: '', resolve }, record)
-      // The method may still be on the stack of `resume`. Fake timers can replace `queueMicrotask`.
-      void Promise.resolve().then(() => this.resume())
-    })
+    const [identity, changes] = storedTurnOf(job)?.identify(record, hasCrashed) ?? [job.call]
+    this.update(record, changes)
+    const outcome = await this.confirm(record)
     if (!isRetry(outcome)) return identity
     throw new GyreError('NOT_OWNER', `this turn is discarded and repeated: ${outcome.retry}`)
   }
@@ -158,12 +141,13 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
 
   /** Whether the tails of the logs are about to shrink, so that a turn had better wait for that. */
   private get isWritingPages(): boolean {
-    return !this.keeper?.failures && (this.keeper?.isBusy === true || !this.isSettled)
+    const writer = this.host.work.workersOf(this.entity.key).find(({ kind }) => kind === 'log')
+    return writer ? !writer.isFailing : !this.isSettled
   }
 
   /** Starts the job at the head of the queue. Returns false if the job must wait. */
   private startNext(job: Job): boolean {
-    if (job.rewrite !== undefined) return this.rewrite(job, job.rewrite)
+    if (isRewrite(job.request)) return this.rewrite(job, job.request)
     if (this.imported !== undefined) return false
     const record = this.record ?? this.open()
     if (record === undefined || (this.entity.soloTurns && !this.isSettled)) return false
@@ -194,34 +178,35 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
       this.record = row === null ? emptyRecord() : parseRecord(row.data)
       this.record.logs &&= mapLogs(this.record.logs, (log) => withRechecks(log, this.host.wallMs()))
       this.host.failures.clear(key, 'record')
-      if (this.record.version <= this.definition.version) this.host.failures.clear(key, 'version')
+      if (this.record.version <= this.host.definition.version)
+        this.host.failures.clear(key, 'version')
     } catch (error) {
       const reason = `the stored record cannot be read: ${errorMessage(error)}`
-      this.reporter.unusable(key, 'record', reason)
+      this.host.reporter.unusable(key, 'record', reason)
       this.reset(reason)
     }
     return this.record
   }
 
   private refusalOf(
-    { call, own, endsAt, isWake }: Job,
+    { call, own, endsAt, request }: Job,
     record: EntityRecord,
     now: number,
   ): Retry | undefined {
     const { state, version } = record
     const waitedMs = now - (endsAt - call.leftMs)
     if (!own.check()) return { retry: 'the entity is moving to another member' }
-    if (state !== '' && version > this.definition.version) {
-      const versions = `version ${version}, but its owner runs version ${this.definition.version}`
+    if (state !== '' && version > this.host.definition.version) {
+      const versions = `version ${version}, but its owner runs version ${this.host.definition.version}`
       const retry = `the entity's state has ${versions}; finish the deployment`
-      this.reporter.unusable(call.key, 'version', retry)
+      this.host.reporter.unusable(call.key, 'version', retry)
       return { retry, isLasting: true }
     }
     if (call.after !== undefined && (waitedMs > MAX_BATCH_WAIT_MS || isOutOfOrder(record, call))) {
       return { retry: 'an earlier message has not been handled' }
     }
     // Under overload, every call would otherwise start just before its deadline, and time out.
-    if (isWake || waitedMs < call.leftMs / 2) return undefined
+    if (waitedMs < call.leftMs / 2 || !hasCaller(request)) return undefined
     const isBusy = this.hasWaited || !this.isSettled
     return {
       retry: isBusy ? 'the entity is busy with earlier calls' : 'the entity is slow to load',
@@ -232,129 +217,109 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
    * Delays an alarm until the store has confirmed its record. An alarm often acts on other systems,
    * and must not do so for a call that is never acknowledged.
    */
-  private holdsAlarm({ isWake }: Job, record: EntityRecord): boolean {
-    if (!isWake || this.alarm !== undefined) return this.alarm?.isHeld === true
-    const { host, entity } = this
-    const { alarm } = record
-    const wallMs = host.wallMs()
-    if (alarm === undefined || alarm.at > wallMs) return false
-    if (!host.wakes.admitAlarm(entity.key, kindOf(alarm, wallMs))) return false
-    const attempt = (this.alarm = new AlarmAttempt(host, entity, record))
-    this.isDirty ||= attempt.isCounted
-    attempt.isHeld = !entity.isConfirmed || !this.isSettled
-    if (attempt.isHeld)
-      this.release({ outcome: '', resolve: () => (attempt.isHeld = false) }, record)
-    return attempt.isHeld
+  private holdsAlarm({ request }: Job, record: EntityRecord): boolean {
+    if (request.kind !== 'alarm') return false
+    if (this.alarm !== undefined) return this.alarm.isHeld
+    if (!request.turn.isCurrent(record)) return false
+    this.update(record, request.turn.begin(record))
+    const alarm = { turn: request.turn, isHeld: !this.entity.isConfirmed || !this.isSettled }
+    this.alarm = alarm
+    if (alarm.isHeld) this.release({ outcome: '', resolve: () => (alarm.isHeld = false) }, record)
+    return alarm.isHeld
   }
 
-  /** Ends an attempt of the alarm that has not run, or that was stopped from outside. */
+  /** Ends an attempt of the alarm that has begun, but will not run. */
   private withdrawAlarm(): void {
-    const { alarm } = this
+    const record = this.record as EntityRecord
+    this.update(record, this.alarm?.turn.withdraw(record))
     this.alarm = undefined
-    if (!alarm?.isCounted) return
-    alarm.withdraw()
-    this.isDirty ||= alarm.record === this.record
   }
 
   private start(job: Job, record: EntityRecord): void {
-    const { host, alarm } = this
-    const { call, isWake } = job
-    if (isWake && alarm === undefined) return this.wake(job, record)
-    const known = isWake ? undefined : findOutcome(record, call)
+    const { host } = this
+    const { call, request } = job
+    this.alarm = undefined
+    if (request.kind === 'wake') return this.wake(job, record)
+    if (request.kind === 'edit') {
+      this.update(record, request.edit(record))
+      return this.release(job, record)
+    }
+    const known = hasCaller(request) ? findOutcome(record, call) : undefined
     if (known !== undefined) {
       job.outcome = known
-      if (hasOtherArguments(record, call)) this.reporter.otherArguments(call)
+      if (hasOtherArguments(record, call)) this.host.reporter.otherArguments(call)
       // The receipt may stem from a commit that failed, and a custom store may confirm only writes.
       this.isDirty ||= !this.entity.isConfirmed
       return this.release(job, record)
     }
-    if (call.task !== undefined && this.preparesTask(job, record)) return this.release(job, record)
+    const hooks = 'turn' in request ? request.turn : undefined
+    if (hooks?.isCurrent(record) === false) {
+      // The commit confirms the record, which dismisses the worker.
+      job.outcome = { retry: 'the work has ended' }
+      return this.release(job, record)
+    }
     // A deleted row leaves no trace of its receipts, so only the clock limits what has expired.
     const expiredUpTo = this.entity.row === null ? host.wallMs() : record.expiredUpTo
     const tooOld = refuseIfTooOld(call, expiredUpTo)
     if (tooOld !== undefined) return job.resolve(tooOld)
-    alarm?.start()
-    const endsAt = isWake ? host.now() + this.definition.timeoutMs : job.endsAt
-    const turn = new Turn(this, call, endsAt, isWake ? undefined : record.alarm?.at)
+    const endsAt = hasCaller(request) ? job.endsAt : host.now() + call.leftMs
+    const alarmAt = request.kind === 'alarm' ? undefined : record.alarm?.at
+    const turn = new Turn(host, this, call, endsAt, alarmAt)
+    const event = request.kind === 'socket' ? request.event : undefined
     this.running = { turn, job, record }
-    const trace = job.trace ?? this.tracing?.untraced
-    const hasEnded = trace?.run(() => turn.run(record, job.event)) ?? turn.run(record, job.event)
+    const trace = job.trace ?? this.host.tracing?.untraced
+    const hasEnded =
+      trace?.run(() => turn.run(record, event, hooks)) ?? turn.run(record, event, hooks)
     if (hasEnded) return this.finish(turn)
     this.hasWaited = true
     host.handoffs.started(this.entity.slot, this)
   }
 
-  /** Lets a task check or edit the record. Returns true if that has determined the job's outcome. */
-  private preparesTask(job: Job, record: EntityRecord): boolean {
-    const { tasks } = record
-    const outcome = job.call.task?.prepare(record)
-    this.isDirty ||= record.tasks !== tasks
-    job.outcome = outcome ?? ''
-    return outcome !== undefined
-  }
-
-  /** Deletes what has expired. The commit then resumes the outbox, and sets a timer for the alarm. */
+  /** Deletes what has expired. The commit then starts the entity's work. */
   private wake(job: Job, record: EntityRecord): void {
     const { host, entity } = this
-    const { alarm } = record
-    const wallMs = host.wallMs()
-    const untilAlarmMs = (alarm?.at ?? Infinity) - wallMs
     if (this.removeExpired(record)) this.isDirty = true
-    if (alarm?.attempts !== undefined) {
-      this.reporter.unfinishedAlarm(entity.key, alarm.attempts, Math.max(0, untilAlarmMs))
+    else if (hasExpired(record, host.wallMs())) {
+      // Every poll would otherwise verify the record, although nothing can be deleted yet.
+      const untilAlarmMs = (record.alarm?.at ?? Infinity) - host.wallMs() - 2 * POLL_MS
+      host.wakes.delay(entity.key, Math.min(host.receiptGraceMs(entity.slot), untilAlarmMs))
     }
-    // Every poll would otherwise list the entity and verify its record, although nothing can be done.
-    const isWaiting =
-      this.outbox?.deliveries ||
-      this.keeper?.isBusy ||
-      record.tasks ||
-      alarm?.attempts !== undefined
-    const graceMs = hasExpired(record, wallMs) ? host.receiptGraceMs(entity.slot) : 0
-    host.wakes.snooze(entity.key, isWaiting ? SNOOZE_MS : graceMs, untilAlarmMs)
     this.release(job, record)
   }
 
   private finish(turn: Turn): void {
     const { job, record } = this.running as NonNullable<EntityLane['running']>
-    const { alarm, host } = this
+    const { host } = this
+    const isAlarm = job.request.kind === 'alarm'
     this.running = undefined
     job.outcome = outcomeOf(turn, record, () => host.isLeaving())
-    if (turn.hasTimedOut) this.reporter.abandoned(job.call, job.isWake, turn.abandonment as string)
-    if (turn.abandonment !== undefined && !turn.hasTimedOut) this.withdrawAlarm()
+    if (turn.hasTimedOut) host.reporter.abandoned(job.call, isAlarm, turn.abandonment as string)
     if (record === this.record) this.apply(job, turn, record)
-    this.alarm = undefined
     if (turn.output && typeof job.outcome === 'string') this.release(turn.output, record)
-    // The record already determines when the alarm runs again.
-    if (job.isWake) job.outcome = ''
+    // The record already determines when an alarm or a callback runs again.
+    if (!hasCaller(job.request)) job.outcome = ''
     job.trace?.traceCommit()
     this.release(job, record)
-    const ticket = alarm?.ticketWaiter()
-    if (ticket !== undefined) this.release(ticket, record)
   }
 
   /** Writes the effects of a turn and its receipt to the working copy. */
-  private apply({ call, outcome, isWake }: Job, turn: Turn, record: EntityRecord): void {
+  private apply(job: Job, turn: Turn, record: EntityRecord): void {
+    const { call, outcome } = job
+    const { tasks } = record
+    const isAlarm = job.request.kind === 'alarm'
     const hasSucceeded = typeof outcome === 'string'
-    const hasChangedParts = hasSucceeded && turn.applyParts(record)
+    const hasEffects =
+      turn.isChanged || turn.alarmAt !== record.alarm?.at || turn.messages || isAlarm
     const isChanged =
-      hasSucceeded &&
-      (hasChangedParts ||
-        turn.isChanged ||
-        turn.alarmAt !== record.alarm?.at ||
-        turn.messages !== undefined ||
-        isWake) &&
-      this.change(turn, record, isWake)
-    if (!hasSucceeded && !isRetry(outcome)) this.reporter.threw(call, isWake, outcome)
-    if (isWake) {
-      if (hasSucceeded || this.alarm === undefined) return
-      if (isRetry(outcome) && !turn.hasTimedOut) {
-        this.host.failures.add(call.key, 'alarm', outcome.retry)
-      }
-      const keepsIdentity = isRetry(outcome) || turn.isHindered || turn.steps === undefined
-      this.alarm.postpone(keepsIdentity, turn.hasCrashedOthers)
-      this.isDirty = true
-      return
+      hasSucceeded && (turn.applyParts(record) || hasEffects) && this.change(turn, record, isAlarm)
+    if (!hasSucceeded && !isRetry(outcome)) this.host.reporter.threw(call, isAlarm, outcome)
+    if (record.tasks !== tasks) {
+      const [claimed, resolve] = this.host.work.claims.claimNew(call.key, tasks, record.tasks)
+      record.tasks = claimed
+      this.release({ outcome: '', resolve }, record)
     }
+    const stored = storedTurnOf(job)
+    if (stored !== undefined) return this.update(record, stored.end(record, turn, outcome))
     // A call without effects needs a receipt only to stop another attempt from having effects.
     if (isRetry(outcome) || !(isChanged || turn.steps || call.flags & FLAG.repeated)) return
     addReceipt(record, call, outcome, this.host.wallMs())
@@ -373,16 +338,15 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     if (state === '') record.logs &&= mapLogs(record.logs, dropped)
     record.state = state
     if (state === '') record.tasks &&= undefined
-    record.version = this.definition.version
+    record.version = this.host.definition.version
     if (isAlarmChanged) {
       record.alarm = alarmAt === undefined ? undefined : { at: alarmAt }
       host.failures.clear(entity.key, 'alarm')
-      // The commit of an alarm's own turn can still fail, in which case its backoff must continue.
-      if (!isAlarm) host.wakes.forget(entity.key)
+      host.wakes.forget(entity.key)
     }
     if (messages !== undefined) {
-      const outbox = this.openOutbox(record)
-      record.outbox = [...record.outbox, ...messages.map((draft) => outbox.number(draft))]
+      const numbered = messages.map((draft) => host.work.number(entity.key, draft))
+      record.outbox = [...record.outbox, ...numbered]
     }
     return (this.isDirty = true)
   }
@@ -393,29 +357,23 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     else waiter.resolve({ retry: 'an earlier commit of the entity failed', mayHaveRun: true })
   }
 
-  private openOutbox(record: EntityRecord): Outbox {
-    return (this.outbox ??= new Outbox(this.host, this.entity, record, this.committerOf(record)))
+  /** Applies what a worker has returned. Background work changes the record only through this method. */
+  private update(record: EntityRecord, changes: Work | undefined): void {
+    if (changes === undefined) return
+    Object.assign(record, changes)
+    this.isDirty ||= record === this.record
   }
 
-  private openKeeper(record: EntityRecord): PageKeeper {
-    const { host, entity } = this
-    return (this.keeper ??= new PageKeeper(host, entity.key, record, this.committerOf(record)))
-  }
-
-  /** Lets background work commit the working copy. */
-  private committerOf(record: EntityRecord): Committer {
-    return {
-      commit: (isChanged, resolve) => {
-        this.isDirty ||= isChanged
-        this.release({ outcome: '', resolve }, record)
-      },
-      resume: () => this.resume(),
-    }
+  /** Resolves once the store has committed or verified `record`. */
+  private confirm(record: EntityRecord): Promise<Outcome> {
+    // A method may still be on the stack of `resume`. Fake timers can replace `queueMicrotask`.
+    void Promise.resolve().then(() => this.resume())
+    return new Promise((resolve) => this.release({ outcome: '', resolve }, record))
   }
 
   /** Rewrites go first, in their own order, and must not wait for a turn that may be stuck. */
   private addRewrite(job: Job): void {
-    this.queue.splice(this.queue.findLastIndex((one) => one.rewrite !== undefined) + 1, 0, job)
+    this.queue.splice(this.queue.findLastIndex((one) => isRewrite(one.request)) + 1, 0, job)
     if (this.running !== undefined)
       return this.running.turn.interrupt('the entity is being repaired or imported')
     this.withdrawAlarm()
@@ -458,14 +416,15 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
   /** Stops the work that a committed import has replaced. */
   private finishImport({ isHeld }: Rewritten, { tasks }: EntityRecord): void {
     const { host, entity } = this
-    host.tasks.confirmed(entity.key, isHeld ? undefined : tasks)
+    host.work.confirmed(entity.key, isHeld ? {} : { tasks })
     if (isHeld) {
       // A wake or a task of the replaced record would start the imported work too early.
-      host.wakes.cancel(entity.key)
+      host.wakes.forget(entity.key)
       this.interrupt('the entity is being imported')
     }
     for (const waiter of this.committing.splice(0)) waiter.resolve(waiter.outcome)
     this.discard()
+    if (!isHeld && tasks !== undefined) host.wakes.delay(entity.key, 0)
     this.storeFinished()
   }
 
@@ -515,19 +474,16 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
       }
       host.statistics.stored(entity.key, entity.row?.data.length ?? 0)
       entity.soloTurns &&= Math.max(0, entity.soloTurns - this.committing.filter(isJob).length)
-      this.reporter.committed(entity, row !== undefined)
+      this.host.reporter.committed(entity, row !== undefined)
       if (this.imported !== undefined) return this.finishImport(this.imported, record)
-      if (alarm !== undefined && this.alarm === undefined) host.wakes.expect(entity.key, alarm.at)
-      host.tasks.confirmed(entity.key, tasks)
+      host.work.confirmed(entity.key, { alarm, outbox, tasks, logs })
       for (const waiter of this.committing.splice(0)) waiter.resolve(waiter.outcome)
-      if (outbox.length > 0 || this.outbox !== undefined) this.openOutbox(record).committed(outbox)
-      if (logs !== undefined) this.openKeeper(record).committed(logs)
       this.storeFinished()
     }
     const commit = (): Promise<boolean> => host.table.commit(entity.key, entity.row?.etag, row)
     runStoreOperation(host, commit, committed, (reason, isPermanent) => {
       const attempt = { isWrite: row !== undefined, elapsedMs: host.now() - startedAt }
-      this.reporter.commitFailed(entity, reason, isPermanent, attempt)
+      this.host.reporter.commitFailed(entity, reason, isPermanent, attempt)
       if (isPermanent) this.reject(reason)
       this.reset(reason)
       this.storeFinished()
@@ -550,8 +506,8 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     if (jobs.length > 1) entity.soloTurns = 2 * jobs.length
     const [job] = jobs
     // A message is never dropped, and an alarm has no caller.
-    if (jobs.length !== 1 || job.isWake || job.call.flags & FLAG.durable) return
-    const name = `${entityName(this.definition.name, entity.key)}.${job.call.method}()`
+    if (jobs.length !== 1 || job.request.kind === 'alarm' || job.call.flags & FLAG.durable) return
+    const name = `${entityName(this.host.definition.name, entity.key)}.${job.call.method}()`
     job.resolve(failureOf(new GyreError('BAD_STORE', `${name} was rolled back, because ${reason}`)))
     this.committing = this.committing.filter((one) => one !== job && !(one instanceof SocketOutput))
   }
@@ -563,22 +519,33 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
 
   /** Discards the working copy and the cached row. */
   private discard(): void {
-    this.entity.row = this.record = this.imported = undefined
+    const { host, entity } = this
+    entity.row = this.record = this.imported = this.alarm = undefined
     this.isDirty = false
-    this.outbox?.abandon()
-    this.keeper?.abandon()
-    this.outbox = this.keeper = undefined
-    this.host.wakes.snooze(this.entity.key, 0, 0)
+    if (host.work.holdsLane(entity.key)) host.wakes.delay(entity.key, 0)
+    host.work.discarded(entity.key)
   }
 
   /** Discards all uncommitted work, and makes all callers try again. */
   private reset(retry: string): void {
     this.discard()
-    if (this.running === undefined) this.alarm = undefined
     const unconfirmed = [...this.committing.splice(0), ...this.waiting.splice(0)]
     for (const waiter of unconfirmed) waiter.resolve({ retry, mayHaveRun: true })
     for (const job of this.queue.splice(0)) job.resolve({ retry, isLasting: true })
   }
+}
+
+/** Returns whether somebody waits for the result of a job, which therefore has a deadline and a receipt. */
+export function hasCaller({ kind }: JobRequest): boolean {
+  return kind === 'call' || kind === 'socket' || kind === 'self'
+}
+
+function isRewrite(request: JobRequest): request is Rewrite {
+  return request.kind === 'repair' || request.kind === 'import'
+}
+
+function storedTurnOf({ request }: Job): StoredTurn | undefined {
+  return request.kind === 'alarm' || request.kind === 'callback' ? request.turn : undefined
 }
 
 function isJob(waiter: Waiter): waiter is Job {

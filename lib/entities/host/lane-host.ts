@@ -1,21 +1,15 @@
-import type { GyreError } from '../../base/error.js'
 import type { Histogram } from '../../membership/core/index.js'
 import type { SlotContext } from '../../index.js'
-import type { Outcome } from '../calls/call.js'
-import type { DurableSequence } from '../calls/call-sequence.js'
-import type { Deadlines } from '../calls/deadlines.js'
-import type { EntityDefinition } from '../definition/entity-definition.js'
-import type { PageStore } from '../logs/page-store.js'
+import type { Call, Outcome } from '../calls/call.js'
 import type { EntityRecord } from '../records/entity-record.js'
 import type { EntityRow, EntityTable } from '../stores/entity-store.js'
 import type { EntityStatistics } from '../reports/entity-statistics.js'
+import type { SocketEvent } from '../sockets/socket-registry.js'
+import type { TurnTrace } from '../turns/turn-tracing.js'
+import type { WakeScheduler } from '../work/wake-scheduler.js'
+import type { WorkHost, WorkRequest } from '../work/work-host.js'
+import type { WorkRunner } from '../work/work-runner.js'
 import type { HandoffGuard } from './handoff-guard.js'
-import type { OutboxHost } from './outbox.js'
-import type { SocketEvent, SocketRegistry } from '../sockets/socket-registry.js'
-import type { TaskCall, TaskService } from '../turns/task-hooks.js'
-import type { TurnReporter } from '../reports/turn-reporter.js'
-import type { TurnTrace, TurnTracing } from '../turns/turn-tracing.js'
-import type { WakeScheduler } from './wake-scheduler.js'
 
 /** Waits until the changes of all earlier turns are committed. */
 export interface Waiter {
@@ -42,17 +36,19 @@ export interface Rewritten {
   readonly isHeld?: boolean
 }
 
-/** A call that has been admitted on the owner. */
+/** The kind of a job, and what a job of that kind needs. */
+export type JobRequest =
+  | { readonly kind: 'call' }
+  | { readonly kind: 'socket'; readonly event: SocketEvent }
+  | Rewrite
+  | WorkRequest
+
+/** A request that has been admitted on the owner. */
 export interface Job extends Waiter {
-  readonly call: TaskCall
+  readonly request: JobRequest
+  readonly call: Call
   readonly own: SlotContext
   readonly endsAt: number
-  /** Whether the job only runs the alarm if it is due, and resumes the entity's other work. */
-  readonly isWake: boolean
-  /** The event of a WebSocket, if the job runs the handler of one. */
-  readonly event?: SocketEvent | undefined
-  /** The repair or import, if the job replaces the record instead of running a method. */
-  readonly rewrite?: Rewrite | undefined
   readonly trace?: TurnTrace | undefined
 }
 
@@ -78,23 +74,14 @@ export interface Lane {
 }
 
 /** The services that all lanes of a type share. */
-export interface LaneHost extends OutboxHost {
-  readonly definition: EntityDefinition
-  readonly deadlines: Deadlines
+export interface LaneHost extends WorkHost {
   readonly table: EntityTable
-  readonly pages: PageStore
-  readonly sequence: DurableSequence
-  readonly sockets: SocketRegistry
+  readonly work: WorkRunner
   readonly wakes: WakeScheduler
   readonly handoffs: HandoffGuard
-  readonly tasks: TaskService
   readonly statistics: EntityStatistics
-  readonly reporter: TurnReporter
-  readonly tracing: TurnTracing | undefined
   /** The durations of the commits that have changed a row. */
   readonly commitMs: Histogram
-  /** How long after their time the alarms have started. */
-  readonly alarmLateMs: Histogram
   /** The number of commits that found the row changed by another member. */
   conflicts: number
   /** The number of loads and commits that are in flight. */
@@ -110,7 +97,6 @@ export interface LaneHost extends OutboxHost {
   commitSoon(lane: Lane): void
   /** Reports that an operation of the store has succeeded, even if it was too late. */
   storeResponded(): void
-  fault(error: GyreError): void
   /** Drops the failures and backoffs of an entity that has been repaired. */
   forgetFailures(key: string): void
   /** Reports that the lane has no more work. */

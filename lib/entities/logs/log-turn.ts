@@ -19,7 +19,7 @@ interface Turn {
   readonly call: { readonly method: string }
   readonly record: EntityRecord
   readonly isDestroyed: boolean
-  readonly owner: { readonly definition: { readonly codec: ValueCodec }; readonly pages: PageStore }
+  readonly host: { readonly definition: { readonly codec: ValueCodec }; readonly pages: PageStore }
   isHindered: boolean
   allows(action: string): boolean
   limited<T>(encode: () => T): T
@@ -75,7 +75,7 @@ export class LogTurn implements TurnPart {
 
   /** Returns the values from `start` to `end - 1`, as they are when this method is called. */
   async read(name: string, start: number, end: number): Promise<unknown[]> {
-    const { key, record, owner } = this.turn
+    const { key, record, host } = this.turn
     const { storedEnd, entries } = this.draft(name)
     const log = logNamed(record.logs, name) ?? emptyLog()
     const slice = (texts: readonly string[], first: number, last: number): string[] => {
@@ -88,9 +88,9 @@ export class LogTurn implements TurnPart {
     const pagesEnd = Math.min(end, log.tailStart, storedEnd)
     const older =
       start < pagesEnd
-        ? await owner.pages.read(key, log, start, pagesEnd).catch((error) => this.fail(name, error))
+        ? await host.pages.read(key, log, start, pagesEnd).catch((error) => this.fail(name, error))
         : []
-    return [...older, ...recent].map((text) => owner.definition.codec.decode(text))
+    return [...older, ...recent].map((text) => host.definition.codec.decode(text))
   }
 
   obstacle(): string | undefined {
@@ -121,8 +121,8 @@ export class LogTurn implements TurnPart {
   }
 
   private encode(name: string, value: unknown): string {
-    const { owner, call, name: turn } = this.turn
-    const text = owner.definition.codec.encode(value, call.method, `${name}.append(value): value`)
+    const { host, call, name: turn } = this.turn
+    const text = host.definition.codec.encode(value, call.method, `${name}.append(value): value`)
     if (text === '')
       throw new GyreError('BAD_VALUE', `${turn}: cannot append undefined to "${name}"`)
     const bytes = this.appendedBytes + Buffer.byteLength(text) + ENTRY_OVERHEAD

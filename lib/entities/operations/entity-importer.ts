@@ -111,7 +111,7 @@ export class EntityImporter implements Importer {
   private async commit(key: string, edit: Edit, own: SlotContext): Promise<Outcome> {
     const { host } = this
     // If the preview fails, the lane meets the same failure, and reports it.
-    const preview = host.isBusy(key) ? await this.preview(key, edit).catch(() => {}) : undefined
+    const preview = host.laneOf(key) ? await this.preview(key, edit).catch(() => {}) : undefined
     const outcome = preview ?? (await commitEdit(host, key, edit, own))
     // A large import would otherwise displace the active entities.
     host.evict(key)

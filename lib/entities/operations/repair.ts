@@ -107,7 +107,7 @@ function change(record: EntityRecord, repair: Change, wallMs: number): boolean {
       // An alarm that has never failed is not waiting for a retry, and may be meant for next month.
       const isWaiting = alarm && Boolean(alarm.failures || alarm.attempts || alarm.at <= wallMs)
       if (isWaiting) record.alarm = { ...alarm, at: Math.min(alarm.at, wallMs) }
-      for (const message of outbox) message.retryAt = undefined
+      record.outbox = outbox.map((message) => ({ ...message, retryAt: undefined }))
       record.tasks = mapTasks(tasks, (one) => (one.retryAt ? { ...one, retryAt: undefined } : one))
       return isWaiting || outbox.length > 0 || record.tasks !== tasks
     }

@@ -55,8 +55,8 @@ export interface OutboxMessage {
   /** The trace context of the turn that has sent the message. */
   readonly trace?: string | undefined
   /** The number of counted deliveries that have not finished, and the earliest time of the next. */
-  attempts?: number | undefined
-  retryAt?: number | undefined
+  readonly attempts?: number | undefined
+  readonly retryAt?: number | undefined
 }
 
 export type MessageDraft = Omit<OutboxMessage, 'caller' | 'seq'>
@@ -66,7 +66,7 @@ export interface Alarm {
   readonly at: number
   /** The number of consecutive attempts that have failed. */
   readonly failures?: number | undefined
-  /** The number of counted attempts that have not finished. See `AlarmAttempt`. */
+  /** The number of counted attempts that have not finished. See `AlarmWorker`. */
   readonly attempts?: number | undefined
   /** The identity from which the nested calls of the current attempt derive their identities. */
   readonly caller?: string

@@ -51,7 +51,7 @@ export function withTasks(
 /** Passes every task through `change`. Returns the same object if no task has changed. */
 export function mapTasks(
   tasks: StoredTasks | undefined,
-  change: (task: StoredTask) => StoredTask,
+  change: (task: StoredTask, at: number) => StoredTask,
 ): StoredTasks | undefined {
   let result = tasks
   for (const [name, list] of Object.entries(tasks ?? {})) {
@@ -65,7 +65,7 @@ export function mapTasks(
 export function withOutcome(
   { id, args, startedAt, attempt }: StoredTask,
   outcome: StoredOutcome,
-  run: string | undefined,
+  run?: string,
 ): StoredTask {
   return { id, args, startedAt, attempt, outcome, run }
 }

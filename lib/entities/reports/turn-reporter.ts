@@ -1,7 +1,7 @@
 import { GyreError, errorMessage } from '../../base/error.js'
 import { ReportThrottle } from '../../base/report-throttle.js'
 import type { Cluster } from '../../index.js'
-import { type Call, FLAG, entityName } from '../calls/call.js'
+import { type Call, FLAG, type Retry, entityName, isRetry } from '../calls/call.js'
 import { type Failure, errorOf } from '../calls/failure.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
 import type { FailureKind, FailureLog } from './failure-log.js'
@@ -120,14 +120,12 @@ export class TurnReporter {
     )
   }
 
-  /** Reports an alarm whose last attempt was counted and has not finished. */
-  unfinishedAlarm(key: string, attempts: number, delayMs: number): void {
-    const { failures, fault } = this.deps
-    if (failures.list(key).some(({ kind }) => kind === 'alarm')) return
-    const name = this.nameOf({ key, method: 'alarm' })
-    const problem = `${name} was running when its owner stopped, and may have caused that (unfinished attempts: ${attempts}); it will be retried in ${Math.ceil(delayMs / 1_000)} s`
-    failures.add(key, 'alarm', problem, delayMs, true)
-    fault(new GyreError('HANDLER_FAILED', problem))
+  /** Reports background work whose record has repeatedly failed to load or to commit. */
+  blocked(key: string, failures: number, outcome: Failure | Retry): void {
+    if (failures < MIN_FAILED_COMMITS) return
+    const problem = `the background work of ${entityName(this.deps.definition.name, key)} cannot run`
+    const reason = isRetry(outcome) ? outcome.retry : outcome.message
+    this.retrying('wake', new GyreError('BAD_STORE', `${problem}: ${reason}`))
   }
 
   /** Reports an entity that cannot run, because of its record or its version. */

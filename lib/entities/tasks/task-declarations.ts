@@ -1,8 +1,7 @@
 import { badOption } from '../../base/error.js'
 import type { Call } from '../calls/call.js'
 import { type Entity, construct } from '../definition/entity.js'
-import type { EntityHost } from '../host/entity-host.js'
-import { Turn, type TurnOwner } from '../turns/turn.js'
+import { Turn, type TurnOwner, type TurnServices } from '../turns/turn.js'
 import { turns } from '../turns/turn-context.js'
 
 /** The function and the callback that an `EntityTask` was constructed with. */
@@ -34,9 +33,9 @@ export function declarationOf(entity: Entity, name: string): Declaration {
  * arrow function could otherwise read stale state through `this`.
  * @throws GyreError `BAD_OPTION`, or the error of the class's constructor
  */
-export function functionOf(host: EntityHost, key: string, name: string): TaskFunction {
-  const owner = Object.assign(Object.create(host) as TurnOwner, { turnEnded: () => {} })
-  const turn = new Turn(owner, { key, method: 'constructor' } as Call, 0, undefined)
+export function functionOf(host: TurnServices, key: string, name: string): TaskFunction {
+  const owner = { turnEnded: (_turn) => {} } as TurnOwner
+  const turn = new Turn(host, owner, { key, method: 'constructor' } as Call, 0, undefined)
   turn.hasReturned = true
   const entity = turns.run(turn, () => construct(host.definition.Class, turn))
   const get = (): never => {

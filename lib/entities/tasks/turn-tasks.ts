@@ -34,12 +34,10 @@ export class TurnTasks implements TurnPart {
 
   start(name: string, values: readonly unknown[]): void {
     const { turn } = this
-    const { definition, tasks: service } = turn.owner
+    const { definition } = turn.host
     if (!turn.allows(`${name}.start`)) return
     const args = turn.limited(() => definition.codec.encodeArguments(values, `${name}.start`))
-    const run = service.claimFor(turn.key, false)
-    const attempt = run === undefined ? 0 : 1
-    const task = { id: randomId(), args, startedAt: service.wallMs(), attempt, run }
+    const task = { id: randomId(), args, startedAt: turn.host.wallMs(), attempt: 0 }
     this.tasks = withTasks(this.tasks, name, [...this.ended(name, 'replaced'), task])
   }
 
@@ -51,12 +49,12 @@ export class TurnTasks implements TurnPart {
 
   replay(name: string, socket: EntitySocket): void {
     const { turn } = this
-    turn.openOutput().defer(socket, (to) => turn.owner.tasks.replay(turn.key, name, to))
+    turn.openOutput().defer(socket, (to) => turn.host.work.replay(turn.key, name, to))
   }
 
   /** Removes the oldest task of a name, which has ended, and returns the argument of its callback. */
   takeOutcome(name: string): object {
-    const { codec } = this.turn.owner.definition
+    const { codec } = this.turn.host.definition
     const [task, ...later] = tasksNamed(this.tasks, name)
     const outcome = task.outcome as StoredOutcome
     this.tasks = withTasks(this.tasks, name, later)
@@ -87,9 +85,8 @@ export class TurnTasks implements TurnPart {
 
   /** Returns the tasks of a name after the running task, if there is one, has ended. */
   private ended(name: string, status: 'stopped' | 'replaced'): StoredTask[] {
-    const { owner, key } = this.turn
     return tasksNamed(this.tasks, name).map((task) => {
-      return task.outcome ? task : withOutcome(task, { status }, owner.tasks.claimFor(key, true))
+      return task.outcome ? task : withOutcome(task, { status })
     })
   }
 }

@@ -3,6 +3,7 @@ import { CrashLimit, type Process } from '../../base/crash-limit.js'
 import { GyreError, badOption } from '../../base/error.js'
 import { formatValue } from '../../base/option-validation.js'
 import {
+  type Call,
   EarlyStartError,
   FLAG,
   MAX_TIME_MS,
@@ -25,9 +26,13 @@ import type { EntityDefinition } from '../definition/entity-definition.js'
 import type { TurnPart, TurnPartClass } from '../definition/turn-part.js'
 import type { PageStore } from '../logs/page-store.js'
 import type { EntityRecord, MessageDraft } from '../records/entity-record.js'
-import { type SocketEvent, SocketOutput, type SocketRegistry } from '../sockets/socket-registry.js'
+import {
+  type Connection,
+  type SocketEvent,
+  SocketOutput,
+  type SocketRegistry,
+} from '../sockets/socket-registry.js'
 import { receivers } from '../client/stub-factory.js'
-import type { Identity, TaskCall, TaskService } from './task-hooks.js'
 import {
   type JudgedError,
   type StrayVerdict,
@@ -53,15 +58,30 @@ export function currentTurn(): Turn | undefined {
   return turn?.hasReturned ? undefined : turn
 }
 
-/** The lane in which a turn runs. */
-export interface TurnOwner {
+/** The part of a call's identity that its nested calls inherit. */
+export type Identity = Pick<Call, 'caller' | 'seq' | 'rootFloor' | 'flags' | 'finished'>
+
+/** Connects a turn to the background work that has requested it. */
+export interface TurnHooks {
+  /** Runs in place of a method. */
+  readonly body?: ((this: Entity) => unknown) | undefined
+  readonly started?: (() => void) | undefined
+}
+
+/** What all turns of a type share. */
+export interface TurnServices {
   readonly definition: EntityDefinition
   readonly deadlines: Deadlines
   readonly sockets: SocketRegistry
   readonly pages: PageStore
   readonly reporter: TurnReporter
   readonly tracing: TurnTracing | undefined
-  readonly tasks: TaskService
+  readonly work: { replay(key: string, name: string, connection: Connection): void }
+  wallMs(): number
+}
+
+/** The lane in which a turn runs. */
+export interface TurnOwner {
   /**
    * Resolves once the state on which the turn is based is committed and known to be current. With
    * `hasCrashed`, an alarm or a callback also commits that it may have caused a crash.
@@ -77,7 +97,7 @@ export interface TurnOwner {
  * outlives its turn cannot affect the entity.
  */
 export class Turn implements TurnContext, TurnScope {
-  readonly call: TaskCall
+  readonly call: Call
   readonly endsAt: number
   position = 0
   /** The encoded result or the error. It is undefined until the method has returned or failed. */
@@ -109,7 +129,9 @@ export class Turn implements TurnContext, TurnScope {
   /** The working copy on which the turn is based. The turn and its parts only read it. */
   record!: EntityRecord
   isDestroyed = false
-  readonly owner: TurnOwner
+  readonly host: TurnServices
+  private readonly owner: TurnOwner
+  private hooks: TurnHooks | undefined
   /** The parts that the method has used. It is undefined if there were none. */
   private parts: Map<TurnPartClass<TurnPart>, TurnPart> | undefined
   private entity!: Entity
@@ -125,7 +147,14 @@ export class Turn implements TurnContext, TurnScope {
   private hasReportedLateness = false
   private lastStray: JudgedError | undefined
 
-  constructor(owner: TurnOwner, call: TaskCall, endsAt: number, alarmAt: number | undefined) {
+  constructor(
+    host: TurnServices,
+    owner: TurnOwner,
+    call: Call,
+    endsAt: number,
+    alarmAt: number | undefined,
+  ) {
+    this.host = host
     this.owner = owner
     this.call = call
     this.endsAt = endsAt
@@ -137,7 +166,7 @@ export class Turn implements TurnContext, TurnScope {
   }
 
   get env(): unknown {
-    return this.owner.definition.env
+    return this.host.definition.env
   }
 
   get signal(): AbortSignal {
@@ -146,15 +175,17 @@ export class Turn implements TurnContext, TurnScope {
 
   /** Names the call in errors. */
   get name(): string {
-    return `${entityName(this.owner.definition.name, this.key)}.${this.call.method}()`
+    return `${entityName(this.host.definition.name, this.key)}.${this.call.method}()`
   }
 
   /** Starts the method. Returns true if the turn has already ended. */
-  run(record: EntityRecord, event: SocketEvent | undefined): boolean {
+  run(record: EntityRecord, event?: SocketEvent, hooks?: TurnHooks): boolean {
+    hooks?.started?.()
+    this.hooks = hooks
     this.record = record
     turns.run(this, () => this.start(record, event))
     if (this.hasReturned && this.nestedCalls === 0) return (this.hasEnded = true)
-    this.owner.deadlines.add(this)
+    this.host.deadlines.add(this)
     return false
   }
 
@@ -176,11 +207,11 @@ export class Turn implements TurnContext, TurnScope {
   judgeStrayError(error: unknown, isRejection: boolean, isObserved: boolean): StrayVerdict {
     if (this.lastStray && isJudged(this.lastStray, error, isObserved)) return this.lastStray.verdict
     const isRunning = !this.hasEnded
-    const isContained = this.owner.definition.containErrors && (isRejection || isRunning)
+    const isContained = this.host.definition.containErrors && (isRejection || isRunning)
     this.lastStray = { error, isObserved, verdict: isContained ? 'contained' : 'fatal' }
     if (!isContained) return 'fatal'
     outsideTurn(() => {
-      const { reporter, definition } = this.owner
+      const { reporter, definition } = this.host
       if (!isRunning) return reporter.stray(this.call, error, 'after its turn had ended')
       if (isObserved && !definition.failsOnObserved) {
         return reporter.stray(this.call, error, 'and continued')
@@ -195,7 +226,7 @@ export class Turn implements TurnContext, TurnScope {
 
   setAlarm(at: number | Date | undefined): void {
     if (!this.allows('setAlarm')) return
-    const { name, Class } = this.owner.definition
+    const { name, Class } = this.host.definition
     const time = at instanceof Date ? at.getTime() : at
     if (time !== undefined && !(typeof time === 'number' && time >= 0 && time <= MAX_TIME_MS)) {
       const expected = 'a date, or milliseconds since the Unix epoch'
@@ -218,7 +249,7 @@ export class Turn implements TurnContext, TurnScope {
     return receiver.createStub(key, (_, method, args) => {
       if (!this.allows('send')) return
       const encoded = this.limited(() => codec.encodeArguments(args, method))
-      const trace = this.owner.tracing?.contextOfMessage(name, method)
+      const trace = this.host.tracing?.contextOfMessage(name, method)
       const message = { type: name, key, method, args: encoded, trace }
       ;(this.messages ??= []).push(message)
     })
@@ -264,7 +295,7 @@ export class Turn implements TurnContext, TurnScope {
     method: string,
     send: (origin: CallOrigin) => Promise<unknown>,
   ): Promise<unknown> {
-    const self = entityName(this.owner.definition.name, this.key)
+    const self = entityName(this.host.definition.name, this.key)
     const chain = [...this.call.chain, self]
     if (this.cancellation !== undefined) throw this.cancellation
     if (chain.includes(target) || chain.length > MAX_CALL_DEPTH) throw cycleError(chain, target)
@@ -290,7 +321,7 @@ export class Turn implements TurnContext, TurnScope {
   /** Prolongs the turn until Node.js has reported the rejections that nothing handles. */
   private awaitStrayErrors(): void {
     this.nestedCalls++
-    this.owner.deadlines.add({ endsAt: 0, position: 0, expire: () => this.nestedCallEnded() })
+    this.host.deadlines.add({ endsAt: 0, position: 0, expire: () => this.nestedCallEnded() })
   }
 
   private nestedCallEnded(): void {
@@ -306,7 +337,7 @@ export class Turn implements TurnContext, TurnScope {
     const identity = await this.owner.beforeNestedCall(hasCrashed)
     const { caller, seq, rootFloor, flags, finished } = identity
     // Nothing repeats the event of a socket or a task's call to `self` once this member has died.
-    const isRepeatable = (flags & FLAG.durable) !== 0 || !(flags & FLAG.message || this.call.task)
+    const isRepeatable = (flags & FLAG.durable) !== 0 || !(flags & FLAG.message || this.hooks)
     try {
       return await send({
         ...origin,
@@ -341,7 +372,7 @@ export class Turn implements TurnContext, TurnScope {
   }
 
   private start({ state, version }: EntityRecord, event: SocketEvent | undefined): void {
-    const { definition } = this.owner
+    const { definition } = this.host
     const { codec } = definition
     const { method, args } = this.call
     let hasStarted = false
@@ -356,7 +387,7 @@ export class Turn implements TurnContext, TurnScope {
       // The copy keeps the method from changing an initial state that instances share.
       if (!isCurrent) entity.state = codec.decode(this.before)
       const body =
-        this.call.task?.body ?? (definition.Class.prototype as Record<string, unknown>)[method]
+        this.hooks?.body ?? (definition.Class.prototype as Record<string, unknown>)[method]
       // The handlers of sockets are optional.
       if (body === undefined && event !== undefined) return this.succeed(undefined)
       if (typeof body !== 'function') throw new TypeError(`the class has no method "${method}"`)
@@ -381,13 +412,13 @@ export class Turn implements TurnContext, TurnScope {
   private describe(error: unknown): Failure {
     const failure = failureOf(error)
     if (this.initial === undefined || this.before === '') return failure
-    const { codec } = this.owner.definition
+    const { codec } = this.host.definition
     return withMigrationHint(failure, this.initial, () => codec.decode(this.before))
   }
 
   openOutput(): SocketOutput {
     const allows = (action: string): boolean => this.allows(action)
-    return (this.output ??= new SocketOutput(this.owner.sockets, this.key, allows))
+    return (this.output ??= new SocketOutput(this.host.sockets, this.key, allows))
   }
 
   private succeed(result: unknown): void {
@@ -398,13 +429,13 @@ export class Turn implements TurnContext, TurnScope {
     else this.state = this.limited(() => this.encodeState())
     this.isChanged = this.state !== this.before
     const isRead = !(flags & FLAG.message)
-    this.outcome = isRead ? this.owner.definition.codec.encode(result, method, 'result') : ''
+    this.outcome = isRead ? this.host.definition.codec.encode(result, method, 'result') : ''
   }
 
   private encodeState(): string {
     const { state } = this.entity
     if (state !== undefined)
-      return this.owner.definition.codec.encode(state, this.call.method, 'state')
+      return this.host.definition.codec.encode(state, this.call.method, 'state')
     const advice = 'declare a field such as `state = {}`, and return the new state from migrate'
     throw new GyreError('BAD_VALUE', `${this.name}: state is undefined; ${advice}`)
   }
@@ -426,7 +457,7 @@ export class Turn implements TurnContext, TurnScope {
   private end(): void {
     if (this.hasEnded) return
     this.hasEnded = true
-    this.owner.deadlines.delete(this)
+    this.host.deadlines.delete(this)
     outsideTurn(() => this.owner.turnEnded(this))
   }
 
@@ -442,7 +473,7 @@ export class Turn implements TurnContext, TurnScope {
     if (this.cancellation !== undefined) return false
     if (this.hasReturned && !this.hasReportedLateness) {
       this.hasReportedLateness = true
-      outsideTurn(() => this.owner.reporter.late(this.call, action))
+      outsideTurn(() => this.host.reporter.late(this.call, action))
     }
     return !this.hasReturned
   }

@@ -11,31 +11,41 @@ import {
 } from '../calls/call.js'
 import { CallSequence } from '../calls/call-sequence.js'
 import { Deadlines } from '../calls/deadlines.js'
-import { type Failure, errorOf } from '../calls/failure.js'
+import { type Failure, errorOf, failureOf } from '../calls/failure.js'
 import type { CallOrigin } from '../client/entity-client.js'
 import { type Invoke, type Receiver, receivers, stubFactory } from '../client/stub-factory.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
 import { EntityHost } from '../host/entity-host.js'
 import type { SocketEvent } from '../sockets/socket-registry.js'
-import type { TaskCall } from '../turns/task-hooks.js'
+import type { JobRequest } from '../host/lane-host.js'
 import { currentTurn } from '../turns/turn.js'
 import type { EntityRecord } from '../records/entity-record.js'
 import { wakeTimeOfLogs } from '../records/stored-logs.js'
 import type { EntityTable } from '../stores/entity-store.js'
-import { HeldTasks } from './held-tasks.js'
+import { HeldWork } from './held-work.js'
 import { LocalTable } from './local-table.js'
 import { MEMBER_ID, SolitaryRing, ignore } from './solitary-ring.js'
 
-/** Retains the error of a task's callback, because the faults about retries are throttled. */
+/** Lets a test observe the turns of background work. */
 class IsolatedHost extends EntityHost {
+  /** The last error of a task's callback. It is retained because the faults about retries are throttled. */
   callbackError: Error | undefined
+  alarmRequested: (outcome: Promise<Outcome>) => void = ignore
 
-  override async serveTask(call: TaskCall): Promise<Outcome> {
-    const outcome = await super.serveTask(call)
-    if (call.task?.body !== undefined && typeof outcome !== 'string') {
-      this.callbackError = toError(this.definition.name, call, outcome)
+  override async request(key: string, request: JobRequest, call?: Partial<Call>): Promise<Outcome> {
+    const { name } = this.definition
+    if (request.kind === 'callback') {
+      const end = request.turn.end.bind(request.turn)
+      request.turn.end = (work, turn, outcome) => {
+        if (typeof outcome !== 'string') this.callbackError = toError(name, turn.call, outcome)
+        return end(work, turn, outcome)
+      }
     }
-    return outcome
+    const pending = super.request(key, request, call)
+    if (request.kind === 'alarm') this.alarmRequested(pending)
+    const outcome = await pending
+    const isRetried = request.kind === 'self' && isRetry(outcome)
+    return isRetried ? failureOf(toError(name, { ...(call as Call), key }, outcome)) : outcome
   }
 }
 
@@ -48,7 +58,7 @@ export class IsolatedType implements Receiver {
   readonly createStub: Receiver['createStub']
   readonly table: LocalTable
   readonly host: IsolatedHost
-  readonly tasks: HeldTasks
+  readonly work: HeldWork
   readonly solitary: SolitaryRing
   readonly faults: GyreError[] = []
   /** Replaces the result of `entities()`. */
@@ -77,14 +87,14 @@ export class IsolatedType implements Receiver {
       ring,
       table: this.table as LocalTable & EntityTable,
       pageTable: () => pages,
-      openTasks: (host) => new HeldTasks(ring, host, this.createStub),
+      openWork: (host) => new HeldWork(ring, host),
       deadlines: new Deadlines(ring.peers.clock),
       deliver: async () => {},
       storeResponded: ignore,
       log: ignore,
       tick: ignore,
     })
-    this.tasks = this.host.tasks as HeldTasks
+    this.work = this.host.work as HeldWork
     const unsupported = (): never => {
       throw badOption(`${name}: testEntity supports only get and send; use simulate from gyre/sim`)
     }
@@ -111,10 +121,21 @@ export class IsolatedType implements Receiver {
     return this.attempt(fields, (call) => this.host.serveEvent(call, event, this.solitary.own))
   }
 
-  /** Sets the host's wall clock to `at`, and runs the work of an entity that is then due. */
+  /** Sets the host's wall clock to `at`, and runs the alarm of an entity once. */
   async wake(key: string, at: number): Promise<void> {
     this.solitary.wallMs = at
-    await this.host.wakes.wake(key, true)
+    this.work.releasedAlarm = key
+    await new Promise((resolve) => {
+      this.host.alarmRequested = (outcome) => {
+        this.work.releasedAlarm = undefined
+        resolve(outcome)
+      }
+      // An earlier call may have cancelled the alarm.
+      void this.host.request(key, { kind: 'wake' }).then((outcome) => {
+        const isDue = (this.table.recordOf(key).alarm?.at ?? Infinity) <= at
+        return isDue || this.host.alarmRequested(Promise.resolve(outcome))
+      })
+    })
     await this.settled()
   }
 

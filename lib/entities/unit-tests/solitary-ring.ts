@@ -15,7 +15,7 @@ export class SolitaryRing {
   wallMs: number = Date.now()
   readonly own: SlotContext
   readonly events: EventEmitter = new EventEmitter()
-  /** The parts of a ring that `EntityHost` and `TaskRunner` use. */
+  /** The parts of a ring that `EntityHost` and `WorkRunner` use. */
   readonly ring: ClusterRing
 
   constructor(name: string, fault: (error: GyreError) => void) {

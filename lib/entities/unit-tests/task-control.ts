@@ -29,10 +29,11 @@ export class TaskControl {
       const entity = entityName(type.definition.name, key)
       throw badOption(`${entity}: cannot run the task "${name}", because it has not been started`)
     }
-    for (const { id } of tasks) type.tasks.released.add(id)
+    for (const { id } of tasks) type.work.released.add(id)
     const ended = this.follow(name, tasks)
     type.solitary.wallMs = Math.max(type.solitary.wallMs, tasks[0].retryAt ?? 0)
-    void type.host.editTasks(key, () => {})
+    for (const worker of type.work.workersOf(key)) worker.hurry()
+    void type.host.request(key, { kind: 'wake' })
     const outcome = await ended
     await type.settled()
     if (outcome instanceof Error) throw outcome
@@ -44,11 +45,11 @@ export class TaskControl {
 
   /** See `TestEntity.interruptTasks`. */
   async interrupt(): Promise<void> {
-    const { tasks, solitary, host } = this.type
+    const { work, solitary, host } = this.type
     const share = { slots: [solitary.own.slot], reason: 'moved' }
-    tasks.released.clear()
+    work.released.clear()
     solitary.events.emit('release', share)
-    await host.editTasks(this.key, () => {})
+    await host.request(this.key, { kind: 'wake' })
     solitary.events.emit('acquire', share)
     this.update()
   }
@@ -65,7 +66,7 @@ export class TaskControl {
     let { id: lastId, outcome } = tasks.at(-1) as StoredTask
     return new Promise((resolve) => {
       const watcher = (): void => {
-        const { released } = this.type.tasks
+        const { released } = this.type.work
         const left = this.stored(name).filter(({ id }) => failures.has(id) && released.has(id))
         const hasFailed = left.some((task) => task.failures !== failures.get(task.id))
         outcome ??= left.find(({ id }) => id === lastId)?.outcome

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { AlarmLimiter } from '../../../lib/entities/host/alarm-limiter.js'
+import { Pool } from '../../../lib/entities/work/pool.js'
 import { Entity } from '../../../lib/entities/index.js'
 import { type Members, sleep, withMembers } from '../members.js'
 
@@ -68,7 +68,7 @@ t.test('alarms with an unfinished attempt are reported, and run one at a time', 
     for (const key of 'abc') await putAlarm(members, key, { at, attempts: 1 })
     await world.sleep(6_000)
     t.equal(members.faults.length, 3)
-    t.match(members.faults[0].message, /\.alarm\(\) was running when its owner stopped/)
+    t.match(members.faults[0].message, /\.alarm\(\) was running when a member stopped/)
     t.match(members.clusters[0].status().troubles, [{ code: 'ALARMS_FAILING' }])
     t.equal(startedAt.size, 0)
     await world.sleep(6_000)
@@ -94,7 +94,7 @@ t.test('an ordinary alarm costs one commit, and an inherited alarm is counted fi
 })
 
 t.test('the number of waiting alarms is bounded', async (t) => {
-  const limiter = new AlarmLimiter(1, () => {})
-  for (let i = 0; i <= 100_001; i++) limiter.admit(`${i}`, 'punctual')
-  t.same([limiter.isWaiting('100000'), limiter.isWaiting('100001')], [true, false])
+  const pool = new Pool(1)
+  for (let i = 0; i < 100_000; i++) pool.request()
+  t.same([pool.isCrowded, pool.request().isGranted, pool.isCrowded], [false, false, true])
 })

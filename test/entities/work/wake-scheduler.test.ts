@@ -1,5 +1,5 @@
 import t from 'tap'
-import { WakeScheduler } from '../../../lib/entities/host/wake-scheduler.js'
+import { WakeScheduler } from '../../../lib/entities/work/wake-scheduler.js'
 import { turns } from '../../support/hand-stream.js'
 
 t.test('a poll never overlaps another poll, and closing cancels its pause', async (t) => {
@@ -23,7 +23,6 @@ t.test('a poll never overlaps another poll, and closing cancels its pause', asyn
     ring: { owned: [0], on() {}, peers: { clock: { now: () => 0, wallMs: () => 0, after } } },
     table: { due },
     deadlines: new Set(),
-    maxAlarms: 1,
     tick() {},
     storeResponded() {},
     storeOperations: () => 0,

@@ -1,7 +1,6 @@
 import { GyreError, errorMessage } from '../../base/error.js'
 import type { Expiring } from '../calls/deadlines.js'
 import { failureOf } from '../calls/failure.js'
-import type { EntityHost } from '../host/entity-host.js'
 import {
   type JudgedError,
   type StrayVerdict,
@@ -11,6 +10,7 @@ import {
   turns,
 } from '../turns/turn-context.js'
 import type { StoredOutcome } from '../records/stored-tasks.js'
+import type { WorkHost } from './work-host.js'
 
 /** How long after an abort an exception is blamed on the run, because streams fail asynchronously. */
 const ABORT_ERRORS_MS = 1_000
@@ -21,7 +21,7 @@ export class TaskRun implements TurnScope {
   readonly hasReturned = true
   /** Resolves once the function has settled, or has ignored its signal for too long. */
   readonly finished: Promise<void>
-  private readonly host: EntityHost
+  private readonly host: WorkHost
   private readonly key: string
   private readonly name: string
   private readonly title: string
@@ -34,7 +34,7 @@ export class TaskRun implements TurnScope {
   private abortedAt = -Infinity
   private lastStray: JudgedError | undefined
 
-  constructor(host: EntityHost, key: string, name: string, title: string) {
+  constructor(host: WorkHost, key: string, name: string, title: string) {
     this.host = host
     this.key = key
     this.name = name

@@ -1,0 +1,113 @@
+import { type Retry, isRetry } from '../calls/call.js'
+import type { Failure } from '../calls/failure.js'
+import type { Alarm } from '../records/entity-record.js'
+import type { Turn } from '../turns/turn.js'
+import { type Attempts, afterFurtherCrash } from './attempts.js'
+import { Pool } from './pool.js'
+import { TurnAttempt, type TurnSubject } from './turn-attempt.js'
+import type { Work } from './work-host.js'
+import { type Pending, Worker, type WorkerContext } from './worker.js'
+
+/** The lateness from which an alarm is part of a backlog. It exceeds the duration of a failover. */
+const OVERDUE_MS = 10_000
+/** How many overdue alarms, and how many retries, may run at once. */
+const MAX_LATE_ALARMS = 1_024
+
+/** The pools of punctual, overdue, failed and suspect alarms, and then the pool that all alarms share. */
+export function alarmPools(max: number): readonly Pool[] {
+  const retries = Math.min(MAX_LATE_ALARMS, Math.ceil(max / 2))
+  return [max, MAX_LATE_ALARMS, retries, 1, max].map((limit) => new Pool(limit))
+}
+
+type AlarmContext = WorkerContext & { readonly alarmPools: readonly Pool[] }
+
+export function pendingAlarm(context: AlarmContext, key: string, item: Alarm): Pending {
+  const { isCrowded } = context.alarmPools[rankOf(item, context.host.wallMs())]
+  return {
+    id: 'alarm',
+    item,
+    create: () => (isCrowded ? undefined : new AlarmWorker(context, key, item)),
+  }
+}
+
+/**
+ * Runs an alarm. An alarm that was already due when this member acquired its slot may have ended the
+ * previous owner. Before such an alarm runs, it is stored as it should be found after a crash.
+ */
+export class AlarmWorker extends Worker<Alarm> implements TurnSubject {
+  readonly kind = 'alarm'
+  /** The time that this worker has last given the alarm. Any other new time means a new alarm. */
+  private writtenAt: number | undefined
+  /** The alarm as it was before an attempt whose end has not been committed. */
+  private due: Alarm | undefined
+
+  override accepts({ at }: Alarm): boolean {
+    return at === this.item.at || at === this.writtenAt
+  }
+
+  findIn({ alarm }: Work): Attempts | undefined {
+    return alarm && this.accepts(alarm) ? attemptsOf(alarm) : undefined
+  }
+
+  change({ alarm }: Work, changes: Attempts): Work {
+    const { retryAt, crashes, ...rest } = { ...attemptsOf(alarm as Alarm), ...changes }
+    this.writtenAt = retryAt
+    return { alarm: { at: retryAt as number, attempts: crashes && crashes - 1, ...rest } }
+  }
+
+  expectCrash(): Attempts {
+    return afterFurtherCrash(this.attempts, this.host.wallMs())
+  }
+
+  /** The lane has already reported a turn that has thrown or timed out. */
+  postpone(work: Work, next: Attempts, outcome: Failure | Retry, turn: Turn): Work {
+    this.host.counters.alarmsFailed++
+    if (isRetry(outcome) && !turn.hasTimedOut)
+      this.host.failures.add(this.key, 'alarm', outcome.retry)
+    return this.change(work, next)
+  }
+
+  protected get title(): string {
+    return `${this.entity}.alarm()`
+  }
+
+  protected override get attempts(): Attempts {
+    return attemptsOf(this.due ?? this.item)
+  }
+
+  /** An alarm that keeps setting itself to the past must not starve the event loop. */
+  protected override async waitUntilDue(): Promise<void> {
+    await (this.item.at > this.host.wallMs() ? super.waitUntilDue() : this.nap(1))
+  }
+
+  protected async attempt(): Promise<void> {
+    const { host } = this
+    const pools = (this.context as AlarmContext).alarmPools
+    const { at, failures, attempts } = (this.due ??= this.item)
+    const rank = rankOf(this.due, host.wallMs())
+    for (const pool of [pools[rank], pools.at(-1) as Pool]) await this.occupy(pool.request(rank))
+    this.throwIfDismissed()
+    const isSuspect = attempts !== undefined || host.predatesOwnership(this.key, at)
+    const attempt = new TurnAttempt(host, this, this.attempts, isSuspect)
+    attempt.started = () => {
+      host.counters.alarms++
+      if ((failures ?? attempts) !== undefined) host.counters.alarmsRetried++
+      host.alarmLateMs.add(Math.max(0, host.wallMs() - at))
+    }
+    const outcome = await attempt.run('alarm')
+    if (typeof outcome === 'string') this.due = undefined
+    for (const place of this.places.splice(0)) place.release()
+    await this.pauseAfter(outcome)
+  }
+}
+
+/** The stored `attempts` do not include the first crash. */
+function attemptsOf({ at, attempts, failures, caller, seq }: Alarm): Attempts {
+  return { retryAt: at, crashes: attempts && attempts + 1, failures, caller, seq }
+}
+
+/** Selects a pool, so that alarms that keep failing cannot delay healthy alarms. */
+function rankOf({ at, attempts, failures }: Alarm, wallMs: number): number {
+  if (attempts !== undefined) return 3
+  return failures === undefined ? Number(wallMs - at > OVERDUE_MS) : 2
+}

@@ -1,0 +1,185 @@
+import { CrashLimit, MAX_CRASHES } from '../../base/crash-limit.js'
+import { GyreError, errorMessage } from '../../base/error.js'
+import { FLAG, OwnerLostError, entityName, isCrashError } from '../calls/call.js'
+import type { Ticket } from '../calls/call-sequence.js'
+import type { OutboxMessage } from '../records/entity-record.js'
+import { type Attempts, afterFurtherCrash } from './attempts.js'
+import { type Pending, Worker, type WorkerContext } from './worker.js'
+
+/** The most messages that travel to one receiver together. */
+const MAX_BATCH = 512
+
+type Messages = readonly OutboxMessage[]
+/** The tickets of the messages that each entity has numbered on this member. Loaded messages have none. */
+export type MessageTickets = Map<string, Map<OutboxMessage, Ticket>>
+type MessageContext = WorkerContext & { readonly tickets: MessageTickets }
+
+/** Each receiver has its own worker, so an unavailable receiver delays no other. */
+export function pendingMessages(context: MessageContext, key: string, outbox: Messages): Pending[] {
+  const byReceiver = new Map<string, OutboxMessage[]>()
+  for (const message of outbox) {
+    const receiver = entityName(message.type, message.key)
+    if (!byReceiver.get(receiver)?.push(message)) byReceiver.set(receiver, [message])
+  }
+  return Array.from(byReceiver, ([id, item]) => {
+    return { id, item, create: () => new MessageWorker(context, key, item) }
+  })
+}
+
+/**
+ * Delivers an entity's messages to one receiver, one batch at a time. Only the first message of a batch
+ * is retried. Each further message names its predecessor and runs only after it, which keeps the order.
+ *
+ * A message may already have ended a process if it was sent before this member acquired the slot, or
+ * if its receiver's owner was lost during a delivery. Its next delivery could end this member, so the
+ * message is first stored as it should be found after a crash.
+ */
+export class MessageWorker extends Worker<Messages> {
+  readonly kind = 'message'
+  override readonly holdsLane = true
+  /** The size of the next batch. It shrinks if the receiver handles only part of a batch. */
+  private window = MAX_BATCH
+  /** The owners that may have been lost, and the number of leading messages that they have received. */
+  private lost: { readonly limit: CrashLimit; readonly messages: number } | undefined
+  /** The number of leading messages that are known to have lost an owner. */
+  private suspects = 0
+  /** Whether a counted delivery of the first message has ended without a crash. */
+  private isFirstCleared = false
+
+  protected get title(): string {
+    const [{ type, key, method }] = this.item
+    return `the message from ${this.entity} to ${entityName(type, key)}.${method}()`
+  }
+
+  protected override get attempts(): Attempts {
+    return attemptsOf(this.item[0])
+  }
+
+  protected async attempt(): Promise<void> {
+    const { host } = this
+    const before = this.nextBatch()
+    const isCounted = this.isSuspect(before[0], 0)
+    const batch = isCounted ? before.map(this.withCrash) : before
+    if (isCounted) await this.replace(before, batch)
+    this.throwIfDismissed()
+    const limit = isCounted ? new CrashLimit(1) : (this.lost?.limit ?? new CrashLimit())
+    const results = await Promise.allSettled(
+      batch.map((message, at) => this.deliver(message, batch[at - 1], limit, isCounted)),
+    )
+    const isDelivered = results.map((one) => one.status === 'fulfilled' && one.value !== false)
+    const delivered = isDelivered.filter(Boolean).length
+    const isPartial = delivered < batch.length
+    const errors = results.map((one) => (one.status === 'rejected' ? one.reason : undefined))
+    const hasCrashed = errors.some(isCrashError) || (isPartial && limit.count >= MAX_CRASHES)
+    const hasLostOwner = errors.some((error) => error instanceof OwnerLostError)
+    const isOrdinary = !hasCrashed && !hasLostOwner
+    const messages = Math.max(this.lost?.messages ?? 0, batch.length) - delivered
+    this.window = Math.min(MAX_BATCH, isPartial ? 4 * delivered || 2 : 4 * this.window)
+    this.lost =
+      isOrdinary && !isCounted && limit.count && messages ? { limit, messages } : undefined
+    this.suspects = Math.max(hasLostOwner ? messages : 0, this.suspects - delivered)
+    // The other messages that are left may not have run, so their next delivery is counted again.
+    this.isFirstCleared = !isDelivered[0] && (isCounted || (this.isFirstCleared && !hasLostOwner))
+    host.counters.messages += delivered
+    host.counters.messagesRetried += Number(hasCrashed)
+    if (isDelivered[0]) this.recovered()
+    const left = hasCrashed ? before.map(this.withCrash) : before.map(withoutDelay)
+    await this.replace(
+      batch,
+      left.map((one, at) => (isDelivered[at] ? undefined : one)),
+    )
+    if (errors[0] !== undefined && isOrdinary) await this.fail(errors[0])
+  }
+
+  private get tickets(): Map<OutboxMessage, Ticket> | undefined {
+    return (this.context as MessageContext).tickets.get(this.key)
+  }
+
+  /** A batch is counted as a whole, so an uncounted batch must not contain a suspect. */
+  private nextBatch(): Messages {
+    const batch = this.item.slice(0, this.item[0].attempts ? 1 : this.window)
+    const firstSuspect = batch.findIndex((message, at) => this.isSuspect(message, at))
+    return firstSuspect > 0 ? batch.slice(0, firstSuspect) : batch
+  }
+
+  private isSuspect({ attempts, sentAt = 0 }: OutboxMessage, at: number): boolean {
+    if (attempts !== undefined) return true
+    if (at === 0 && this.isFirstCleared) return false
+    return at < this.suspects || this.host.predatesOwnership(this.key, sentAt)
+  }
+
+  private readonly withCrash = (message: OutboxMessage): OutboxMessage => {
+    const { crashes, retryAt } = afterFurtherCrash(attemptsOf(message), this.host.wallMs())
+    return { ...message, attempts: (crashes as number) - 1, retryAt }
+  }
+
+  private deliver(
+    message: OutboxMessage,
+    predecessor: OutboxMessage | undefined,
+    crashes: CrashLimit,
+    isCounted: boolean,
+  ): Promise<unknown> {
+    const ticket = this.tickets?.get(message)
+    return this.host.deliver(message, {
+      caller: message.caller,
+      seq: message.seq,
+      step: '',
+      floor: ticket?.floor ?? 0,
+      rootFloor: ticket?.rootFloor ?? 0,
+      finished: ticket?.summarise(),
+      flags: FLAG.repeated | FLAG.message | FLAG.durable,
+      chain: [],
+      startedAt: 0,
+      from: this.entity,
+      after: predecessor && [predecessor.caller, predecessor.seq],
+      crashes,
+      reportsCrash: !isCounted,
+      isWanted: () => !this.isDismissed && this.host.owns(this.key),
+    })
+  }
+
+  /** Replaces or removes messages. A ticket is finished only once no member can repeat its message. */
+  private async replace(
+    old: Messages,
+    next: readonly (OutboxMessage | undefined)[],
+  ): Promise<void> {
+    const { tickets } = this
+    const changes = new Map(old.map((one, at) => [one, next[at] ?? []] as const))
+    const removed = old.flatMap((message, at) => {
+      const ticket = tickets?.get(message) as Ticket
+      if (!tickets?.delete(message)) return []
+      if (next[at] !== undefined) tickets.set(next[at], ticket)
+      return next[at] === undefined ? ticket : []
+    })
+    try {
+      await this.edit(({ outbox }) => {
+        if (old.every((one, at) => one === next[at])) return undefined
+        return { outbox: (outbox as Messages).flatMap((one) => changes.get(one) ?? one) }
+      })
+      for (const ticket of removed.splice(0)) ticket.finish()
+    } finally {
+      for (const ticket of removed) this.host.sequence.abandon(ticket)
+    }
+  }
+
+  /** Leaves the receiver time for other calls, because the method may time out every time. */
+  private fail(error: GyreError): Promise<void> {
+    const { host, item } = this
+    const ticket = this.tickets?.get(item[0])
+    if (ticket !== undefined) host.sequence.abandon(ticket)
+    if (error.code === 'CLOSED') return this.backOff()
+    const problem = `${this.title} could not be delivered, and will be retried: ${errorMessage(error)}`
+    host.counters.messagesRetried++
+    this.report(new GyreError(error.code, problem), host.definition.timeoutMs)
+    return this.backOff()
+  }
+}
+
+/** The stored `attempts` do not include the first crash. */
+function attemptsOf({ attempts, retryAt }: OutboxMessage): Attempts {
+  return { crashes: attempts && attempts + 1, retryAt }
+}
+
+function withoutDelay(message: OutboxMessage): OutboxMessage {
+  return message.retryAt === undefined ? message : { ...message, retryAt: undefined }
+}

@@ -1,0 +1,114 @@
+import { GyreError, errorMessage } from '../../base/error.js'
+import {
+  type StoredLog,
+  type StoredLogs,
+  fullPagesOf,
+  hasTrimmedPage,
+  wakeTimeOfLogs,
+} from '../records/stored-logs.js'
+import {
+  edited,
+  endOfPage,
+  mapLogs,
+  sealed,
+  withRechecks,
+  withoutDeletion,
+  withoutPagesBefore,
+} from '../logs/log-changes.js'
+import { allFinished, forEachPage } from '../logs/page-store.js'
+import { type Pending, Worker, type WorkerContext } from './worker.js'
+
+/** The most pages of one log that are deleted between two commits of the record. */
+const MAX_DELETED_PAGES = 256
+
+/** Applies a step to the working copy of a log, which later turns may have changed. */
+type Change = (current: StoredLog) => StoredLog
+
+export function pendingPages(context: WorkerContext, key: string, item: StoredLogs): Pending[] {
+  if (wakeTimeOfLogs(item) > context.host.wallMs()) return []
+  return [{ id: 'pages', item, create: () => new PageWorker(context, key, item) }]
+}
+
+/**
+ * Writes and deletes the pages of one entity's logs in the background, in rounds. A round acts only on
+ * what has been committed, and then commits its progress, which starts the next round.
+ *
+ *     append ─► commit the tail ─► write its full pages ─► commit the shorter tail
+ *     trim   ─► commit a pending deletion ─► delete the pages ─► commit the rest of the deletion
+ *
+ * A record therefore never names a page that does not exist, and never forgets a page that does.
+ */
+class PageWorker extends Worker<StoredLogs> {
+  readonly kind = 'log'
+  override readonly holdsLane = true
+  /** The steps of the current round that have finished. */
+  private readonly progress: [name: string, Change][] = []
+
+  protected get title(): string {
+    return `the log pages of ${this.entity}`
+  }
+
+  protected async attempt(): Promise<void> {
+    // The steps are independent, so a store that is too full for writes still gets its deletions.
+    const steps = Object.entries(this.item).flatMap(([name, log]) => {
+      return [this.seal(name, log), this.releaseTrimmed(name, log), this.deleteDue(name, log)]
+    })
+    try {
+      await allFinished(steps)
+      this.recovered()
+    } catch (error) {
+      const problem = `${this.title} cannot be written or deleted, and will be retried: ${errorMessage(error)}`
+      // A failover causes a single failure.
+      this.report(new GyreError('BAD_STORE', problem), 0, this.failures > 0 ? undefined : 'quiet')
+    }
+    await this.edit(({ logs }) => ({ logs: this.progress.splice(0).reduce(applyStep, logs) }))
+    if (this.isFailing) await this.backOff()
+  }
+
+  private async seal(name: string, log: StoredLog): Promise<void> {
+    const { host, key } = this
+    const { id, to } = log
+    const pages = fullPagesOf(log)
+    if (pages.length === 0) return
+    try {
+      await forEachPage(to, to + pages.length, (number) => {
+        return host.pages.write(key, id, number, pages[number - to], this.isCurrent)
+      })
+    } catch (error) {
+      this.progress.push([name, (current) => withRechecks(current, host.wallMs())])
+      throw error
+    }
+    this.progress.push([name, (current) => (current.id === id ? sealed(current, pages) : current)])
+  }
+
+  /** The record does not list the positions of the pages, so the new first page must be searched. */
+  private async releaseTrimmed(name: string, log: StoredLog): Promise<void> {
+    if (!hasTrimmedPage(log)) return
+    if (log.start >= log.tailStart) {
+      return void this.progress.push([name, (current) => edited(current, [], current.start)])
+    }
+    const [number, page] = await this.host.pages.find(this.key, log, log.start)
+    const release: Change = (current) => withoutPagesBefore(current, number, endOfPage(page))
+    this.progress.push([name, (current) => (current.id === log.id ? release(current) : current)])
+  }
+
+  private async deleteDue(name: string, log: StoredLog): Promise<void> {
+    const { host, key } = this
+    let left = MAX_DELETED_PAGES
+    for (const range of log.deletions.filter(({ at = 0 }) => at <= host.wallMs())) {
+      const { id, from } = range
+      const to = Math.min(range.to, from + left)
+      // A recheck can include pages that are still part of the log.
+      const end = id === log.id ? Math.min(to, log.from) : to
+      await forEachPage(from, end, (number) => host.pages.delete(key, id, number))
+      this.progress.push([name, (current) => withoutDeletion(current, { ...range, to })])
+      left -= to - from
+    }
+  }
+
+  private readonly isCurrent = (): Promise<boolean> => this.edit(() => undefined).then(() => true)
+}
+
+function applyStep(logs: StoredLogs | undefined, [name, change]: [string, Change]): typeof logs {
+  return mapLogs(logs, (log, other) => (other === name ? change(log) : log))
+}

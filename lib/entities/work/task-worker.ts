@@ -1,0 +1,113 @@
+import { type StoredTask, mapTasks, tasksNamed } from '../records/stored-tasks.js'
+import { type Attempts, afterCrash } from './attempts.js'
+import type { Work } from './work-host.js'
+import { Worker, type WorkerContext } from './worker.js'
+
+/** How long a member leaves a task to another member that also believes that it owns the key. */
+const CONTESTED_MS = 15_000
+
+/** The stage of a task for which a worker is created. */
+export interface Assignment {
+  readonly key: string
+  readonly name: string
+  readonly task: StoredTask
+  /** Whether the task already has a claim of this member. */
+  readonly isClaimed: boolean
+  /** The worker from which another member has just taken the task. */
+  readonly previous: TaskWorker | undefined
+  /** Returns the id for a new claim, or undefined if the key is moving. */
+  readonly newRun: () => string | undefined
+}
+
+/**
+ * Runs either the function or the callback of one task. Before any of the user's code runs, the worker
+ * commits a claim, which is withdrawn in a handoff. A worker that finds another claim therefore knows
+ * that the previous owner has crashed.
+ */
+export abstract class TaskWorker extends Worker<StoredTask> {
+  readonly kind = 'task'
+  readonly name: string
+  protected readonly newRun: Assignment['newRun']
+  /** The id of this worker's latest claim. */
+  private run: string | undefined
+  /** Whether this worker is giving up its claim, so that the loss of the claim reveals no rival. */
+  private isReleasing = false
+  private isContested: boolean
+
+  constructor(
+    context: WorkerContext,
+    { key, name, task, isClaimed, previous, newRun }: Assignment,
+  ) {
+    super(context, key, task)
+    this.name = name
+    this.newRun = newRun
+    this.run = isClaimed ? task.run : undefined
+    this.isContested = previous !== undefined
+  }
+
+  /** Returns whether a task is still in the same stage, and nobody else has claimed it. */
+  override accepts({ id, outcome, run }: StoredTask): boolean {
+    const { item } = this
+    if (id !== item.id || (outcome === undefined) !== (item.outcome === undefined)) return false
+    return run === undefined
+      ? !this.hasClaim || this.isReleasing
+      : run === this.run || run === item.run
+  }
+
+  findIn({ tasks }: Work): StoredTask | undefined {
+    return tasksNamed(tasks, this.name).find((task) => this.accepts(task))
+  }
+
+  change(work: Work, changes: Partial<StoredTask>): Work | undefined {
+    return this.replace(work, (task) => ({ ...task, ...changes }))
+  }
+
+  protected get title(): string {
+    return `the task "${this.name}" of ${this.entity}`
+  }
+
+  protected override get attempts(): Attempts {
+    return this.item
+  }
+
+  protected get hasClaim(): boolean {
+    return this.run !== undefined && this.item.run === this.run
+  }
+
+  protected replace(work: Work, replace: (task: StoredTask) => StoredTask): Work | undefined {
+    const own = this.findIn(work)
+    const tasks = mapTasks(work.tasks, (task) => (task === own ? replace(task) : task))
+    return tasks === work.tasks ? undefined : { tasks }
+  }
+
+  protected async claim(changes: (task: StoredTask) => Partial<StoredTask>): Promise<void> {
+    if (this.hasClaim) return this.throwIfDismissed()
+    const run = (this.run = this.newRun())
+    const claim = (task: StoredTask): StoredTask => {
+      return task.run === run || this.isDismissed ? task : { ...task, ...changes(task), run }
+    }
+    this.isReleasing = this.isContested = false
+    await this.edit((work) => this.replace(work, claim))
+    this.throwIfDismissed()
+  }
+
+  /** Gives up the claim until the next attempt, so that a crash is not counted against waiting work. */
+  protected release(work: Work, changes: Partial<StoredTask>): Work | undefined {
+    this.isReleasing = true
+    return this.change(work, { ...changes, run: undefined })
+  }
+
+  /** Two owners that took a task from each other immediately would both count crashes. */
+  protected override async waitUntilDue(): Promise<void> {
+    if (this.isContested) await this.sleep(CONTESTED_MS)
+    else if (this.item.run !== undefined && !this.hasClaim) {
+      await this.edit((work) => this.replace(work, this.countCrash))
+    }
+    await super.waitUntilDue()
+  }
+
+  private readonly countCrash = (task: StoredTask): StoredTask => {
+    if (task.run === undefined) return task
+    return { ...task, ...afterCrash(task, this.host.wallMs()), run: undefined }
+  }
+}

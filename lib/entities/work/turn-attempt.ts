@@ -1,0 +1,89 @@
+import { type Call, FLAG, type Outcome, type Retry, isRetry } from '../calls/call.js'
+import type { Ticket } from '../calls/call-sequence.js'
+import type { Failure } from '../calls/failure.js'
+import type { Identity, Turn, TurnHooks } from '../turns/turn.js'
+import { type Attempts, afterFailure, afterFurtherCrash } from './attempts.js'
+import type { StoredTurn, Work, WorkHost } from './work-host.js'
+
+/** The worker of an alarm or a callback. */
+export interface TurnSubject {
+  readonly key: string
+  /** Returns undefined if the working copy no longer contains the work. */
+  findIn(work: Work): Attempts | undefined
+  change(work: Work, changes: Attempts): Work | undefined
+  /** Returns what must be stored while the turn runs, so that the next owner counts a further crash. */
+  expectCrash(): Attempts
+  /** Reports a failed turn, and returns the edit that stores `next`. */
+  postpone(work: Work, next: Attempts, outcome: Failure | Retry, turn: Turn): Work | undefined
+}
+
+/** One attempt at work that runs as a turn, and that the commit of a successful turn removes. */
+export class TurnAttempt implements StoredTurn {
+  body: TurnHooks['body']
+  started: TurnHooks['started']
+  private readonly host: WorkHost
+  private readonly subject: TurnSubject
+  private readonly before: Attempts
+  /** Whether the work may already have ended a process. */
+  private isSuspect: boolean
+  /** The ticket of the nested calls, if this attempt has numbered them. */
+  private ticket: Ticket | undefined
+  private keepsIdentity = true
+
+  constructor(host: WorkHost, subject: TurnSubject, before: Attempts, isSuspect: boolean) {
+    this.host = host
+    this.subject = subject
+    this.before = before
+    this.isSuspect = isSuspect
+  }
+
+  /** Resolves with a string once the success or the failure of the turn has been committed. */
+  async run(kind: 'alarm' | 'callback', call?: Partial<Call>): Promise<Outcome> {
+    const outcome = await this.host.request(this.subject.key, { kind, turn: this }, call)
+    if (typeof outcome === 'string' && !this.keepsIdentity) this.ticket?.finish()
+    else if (this.ticket !== undefined) this.host.sequence.abandon(this.ticket)
+    return outcome
+  }
+
+  isCurrent(work: Work): boolean {
+    return this.subject.findIn(work) !== undefined
+  }
+
+  begin(work: Work): Work | undefined {
+    return this.isSuspect ? this.subject.change(work, this.subject.expectCrash()) : undefined
+  }
+
+  /** The identity is stored, so that the nested calls of a repeated turn find their receipts. */
+  identify(work: Work, hasCrashed: boolean): readonly [Identity, Work | undefined] {
+    const { subject } = this
+    const stored = subject.findIn(work)
+    const isNew = stored?.caller === undefined
+    const { caller, seq } = (
+      isNew ? (this.ticket ??= this.host.sequence.take('')) : stored
+    ) as Ticket
+    this.isSuspect ||= hasCrashed
+    const flags = FLAG.durable | (this.isSuspect ? FLAG.crashed : 0)
+    const floors = { rootFloor: this.ticket?.rootFloor ?? 0, finished: this.ticket?.summarise() }
+    const changes = { caller, seq, ...(hasCrashed && subject.expectCrash()) }
+    const edit = isNew || hasCrashed ? subject.change(work, changes) : undefined
+    return [{ caller, seq, flags, ...floors }, edit]
+  }
+
+  withdraw(work: Work): Work | undefined {
+    const { crashes, retryAt } = this.before
+    return this.isSuspect ? this.subject.change(work, { crashes, retryAt }) : undefined
+  }
+
+  end(work: Work, turn: Turn, outcome: Outcome): Work | undefined {
+    if (typeof outcome === 'string') return void (this.keepsIdentity = false)
+    if (turn.abandonment !== undefined && !turn.hasTimedOut) return this.withdraw(work)
+    // If the turn has thrown after a nested call, the receipt of that call could make every retry throw.
+    this.keepsIdentity = isRetry(outcome) || turn.isHindered || turn.steps === undefined
+    const next = {
+      ...afterFailure(this.before, this.host.wallMs()),
+      ...(turn.hasCrashedOthers && afterFurtherCrash(this.before, this.host.wallMs())),
+      ...(!this.keepsIdentity && { caller: undefined, seq: undefined }),
+    }
+    return this.subject.postpone(work, next, outcome, turn)
+  }
+}

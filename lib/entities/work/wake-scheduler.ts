@@ -1,0 +1,175 @@
+import { AsyncResource } from 'node:async_hooks'
+import { GyreError, errorMessage } from '../../base/error.js'
+import { setSharedInterval } from '../../base/shared-interval.js'
+import type { ClusterRing, PeerClock } from '../../index.js'
+import type { Outcome } from '../calls/call.js'
+import { backgroundDelayMs } from '../calls/retry-delays.js'
+import type { Deadlines, Expiring } from '../calls/deadlines.js'
+import type { EntityTable, KeyPage } from '../stores/entity-store.js'
+import type { TurnReporter } from '../reports/turn-reporter.js'
+import { isRefusal } from './worker.js'
+
+/** How often the store is asked for the entities that will soon be due. */
+export const POLL_MS = 1_000
+/** How long polls must fail before a fault is reported, because a failover is not a fault. */
+const MIN_OUTAGE_MS = 5_000
+const PAGE_SIZE = 512
+/** How long a poll waits for one page. */
+const PAGE_TIMEOUT_MS = 10_000
+/** The number of wakes that may wait for the store before a poll pauses. */
+const MAX_WAKES = 1_024
+const PAUSE_MS = 5
+/** The most entities whose wakes are delayed. Further entities are woken by every poll. */
+const MAX_DELAYS = 100_000
+
+interface WakeSchedulerDeps {
+  readonly ring: ClusterRing
+  readonly table: EntityTable
+  readonly deadlines: Deadlines
+  /** Activates an entity. The promise never rejects. */
+  readonly wake: (key: string) => Promise<Outcome>
+  /** An entity that has workers needs no wake. */
+  readonly work: { has(key: string): boolean }
+  /** Returns the number of loads and commits that are in flight. */
+  readonly storeOperations: () => number
+  /** Returns false if the table is known to have no key that is due at this time. */
+  readonly mayBeDue?: ((wallMs: number) => boolean) | undefined
+  /** Called before each poll. */
+  readonly tick: () => void
+  readonly reporter: TurnReporter
+  readonly storeResponded: () => void
+}
+
+/**
+ * Finds the entities whose work has no worker yet, by polling the store, and makes their lanes confirm
+ * their records. A wake that fails backs off in memory, because the record may be impossible to write.
+ */
+export class WakeScheduler {
+  private readonly deps: WakeSchedulerDeps
+  private readonly clock: PeerClock
+  private readonly waking = new Set<string>()
+  /** The entities that are woken at a certain time, and that the polls skip until then. */
+  private readonly delays = new Map<string, { readonly until: number; readonly failures: number }>()
+  private readonly stopPolling: () => void
+  private cancelPause: (() => void) | undefined
+  private failingSince: number | undefined
+  private isPolling = false
+  /** Whether the next poll became due while the current one was in progress. */
+  private isPollOverdue = false
+
+  constructor(deps: WakeSchedulerDeps) {
+    this.deps = deps
+    this.clock = deps.ring.peers.clock
+    // The shared timer has the async context of whichever type was opened first.
+    const scope = new AsyncResource('gyre')
+    this.stopPolling = setSharedInterval(this.clock, POLL_MS, () =>
+      scope.runInAsyncScope(this.tick, this),
+    )
+  }
+
+  /** Wakes an entity with the first poll after `ms`. */
+  delay(key: string, ms: number, failures: number = 0): void {
+    this.delays.delete(key)
+    if (this.delays.size < MAX_DELAYS)
+      this.delays.set(key, { until: this.clock.now() + ms, failures })
+  }
+
+  /** Cancels the delay and the retry of an entity's wake, because its work has been replaced. */
+  forget(key: string): void {
+    this.delays.delete(key)
+    this.waking.delete(key)
+  }
+
+  close(): void {
+    this.isPollOverdue = false
+    this.stopPolling()
+    this.cancelPause?.()
+  }
+
+  private async wake(key: string): Promise<void> {
+    const { waking, delays, deps } = this
+    if (waking.has(key)) return
+    const failures = delays.get(key)?.failures ?? 0
+    delays.delete(key)
+    waking.add(key)
+    const outcome = await deps.wake(key)
+    if (!waking.delete(key) || typeof outcome === 'string') return
+    if (isRefusal(outcome)) return this.delay(key, 0, failures)
+    // After one failure, which is often only a stale cache, the next poll is late enough.
+    this.delay(key, failures && backgroundDelayMs(failures), failures + 1)
+    deps.reporter.blocked(key, failures + 1, outcome)
+  }
+
+  private tick(): void {
+    const { tick, mayBeDue } = this.deps
+    this.isPollOverdue = this.isPolling
+    if (this.isPolling) return
+    tick()
+    const until = this.clock.wallMs() + POLL_MS
+    if (mayBeDue?.(until) === false && this.delays.size === 0) this.failingSince = undefined
+    else void this.poll(until)
+  }
+
+  private async poll(until: number): Promise<void> {
+    const { ring, reporter } = this.deps
+    const startedAt = this.clock.now()
+    this.isPolling = true
+    try {
+      if (ring.owned.length > 0) await this.wakeDue(until)
+      this.failingSince = undefined
+    } catch (error) {
+      this.failingSince ??= startedAt
+      const problem = `the store of the entities "${ring.name}" is failing: ${errorMessage(error)}`
+      const isOutage = this.clock.now() - this.failingSince >= MIN_OUTAGE_MS
+      if (isOutage)
+        reporter.retrying('poll', new GyreError('UNREACHABLE', problem, { cause: error }))
+    }
+    this.isPolling = false
+    if (this.isPollOverdue) this.tick()
+  }
+
+  private async wakeDue(until: number): Promise<void> {
+    const { ring, work } = this.deps
+    let cursor: string | undefined
+    do {
+      const page = await this.list(until, cursor)
+      this.deps.storeResponded()
+      for (const key of page.keys) {
+        if (ring.owns(key) && !this.delays.has(key) && !work.has(key)) void this.wake(key)
+      }
+      cursor = page.cursor
+      if (cursor !== undefined) await this.pause()
+    } while (cursor !== undefined)
+    const due = [...this.delays].filter(([, delay]) => delay.until <= this.clock.now())
+    for (const [at, [key]] of due.entries()) {
+      if (!ring.owned.includes(ring.slotOf(key))) this.delays.delete(key)
+      else if (this.delays.has(key)) void this.wake(key)
+      if (at % PAGE_SIZE === PAGE_SIZE - 1) await this.pause()
+    }
+  }
+
+  /**
+   * Waits until the store has capacity, but never for users' code. A pause is needed in any case,
+   * because a store may respond immediately.
+   */
+  private async pause(): Promise<void> {
+    do
+      await new Promise<void>((resolve) => (this.cancelPause = this.clock.after(PAUSE_MS, resolve)))
+    while (Math.min(this.waking.size, this.deps.storeOperations()) >= MAX_WAKES)
+  }
+
+  private async list(until: number, cursor: string | undefined): Promise<KeyPage> {
+    const { table, deadlines } = this.deps
+    let wait!: Expiring
+    try {
+      return await new Promise((resolve, reject) => {
+        const expire = (): void => reject(new Error(`no response within ${PAGE_TIMEOUT_MS} ms`))
+        wait = { endsAt: this.clock.now() + PAGE_TIMEOUT_MS, position: 0, expire }
+        deadlines.add(wait)
+        table.due(until, { cursor, limit: PAGE_SIZE }).then(resolve, reject)
+      })
+    } finally {
+      deadlines.delete(wait)
+    }
+  }
+}

@@ -1,0 +1,67 @@
+import type { GyreError } from '../../base/error.js'
+import type { Histogram } from '../../membership/core/index.js'
+import type { Call, Outcome } from '../calls/call.js'
+import type { DurableSequence } from '../calls/call-sequence.js'
+import type { CallOrigin } from '../client/entity-client.js'
+import type { EntityRecord, OutboxMessage } from '../records/entity-record.js'
+import type { FailureLog } from '../reports/failure-log.js'
+import type { HostCounters } from '../reports/turn-reporter.js'
+import type { Identity, Turn, TurnHooks, TurnServices } from '../turns/turn.js'
+
+/** The members of a record that contain its pending work. */
+export type Work = Readonly<Partial<Pick<EntityRecord, 'alarm' | 'outbox' | 'tasks' | 'logs'>>>
+
+/** Returns the members that the lane must replace in its working copy, or undefined if there are none. */
+export type WorkEdit = (work: Work) => Work | undefined
+
+/** A turn that a worker has requested. It starts only if `isCurrent` accepts the working copy. */
+export interface WorkTurn extends TurnHooks {
+  isCurrent(work: Work): boolean
+}
+
+/** The turn of an alarm or a callback. The lane applies the edits that the methods return. */
+export interface StoredTurn extends WorkTurn {
+  /** The edit is committed before an alarm starts. */
+  begin(work: Work): Work | undefined
+  /** The edit is committed before each nested call. */
+  identify(work: Work, hasCrashed: boolean): readonly [Identity, Work | undefined]
+  /** Called if the turn has not run, or was stopped through no fault of its own. */
+  withdraw(work: Work): Work | undefined
+  /** The edit is committed together with the effects of the turn. */
+  end(work: Work, turn: Turn, outcome: Outcome): Work | undefined
+}
+
+/** What a worker can request from a lane. A wake only confirms the record, and removes expired receipts. */
+export type WorkRequest =
+  | { readonly kind: 'alarm' | 'callback'; readonly turn: StoredTurn }
+  | { readonly kind: 'self'; readonly turn: WorkTurn }
+  | { readonly kind: 'edit'; readonly edit: WorkEdit }
+  | { readonly kind: 'wake' }
+
+/**
+ * Delivers a message with the given identity. Resolves with false if the message was not handled and
+ * will not be retried, and rejects if the delivery is not confirmed in time or has lost an owner.
+ */
+export type Deliver = (
+  message: OutboxMessage,
+  origin: Omit<CallOrigin, 'endsAt'>,
+) => Promise<unknown>
+
+/** The host of a type's entities, as their work sees it. */
+export interface WorkHost extends TurnServices {
+  readonly sequence: DurableSequence
+  readonly deliver: Deliver
+  readonly counters: HostCounters
+  readonly failures: FailureLog
+  /** How long after their time the alarms have started. */
+  readonly alarmLateMs: Histogram
+  now(): number
+  owns(key: string): boolean
+  /** Whether a time on the wall clock lies before the moment at which this member acquired the key. */
+  predatesOwnership(key: string, wallMs: number): boolean
+  fault(error: GyreError): void
+  /** Queues a job in the entity's lane, and resolves after its commit. It never follows a key that moves. */
+  request(key: string, request: WorkRequest, call?: Partial<Call>): Promise<Outcome>
+  /** Returns the lane of a busy entity. `edit` does not wait for a running turn. */
+  laneOf(key: string): { edit(edit: WorkEdit): Promise<Outcome>; resume(): void } | undefined
+}

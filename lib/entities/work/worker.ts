@@ -1,0 +1,224 @@
+import { GyreError, assert } from '../../base/error.js'
+import { type Outcome, entityName, isRetry } from '../calls/call.js'
+import type { Failure } from '../calls/failure.js'
+import { backgroundDelayMs } from '../calls/retry-delays.js'
+import { type Attempts, maxDelayMs } from './attempts.js'
+import type { Place } from './pool.js'
+import type { Work, WorkEdit, WorkHost } from './work-host.js'
+
+/** How often a long delay is compared with the wall clock, which can be stepped. */
+const MAX_NAP_MS = 30_000
+/** The delay after a request that could not start, for example because its entity is moving. */
+const REFUSAL_DELAY_MS = 250
+const DISMISSAL = new Error('the worker has been dismissed')
+
+/** What the workers of one type share. */
+export interface WorkerContext {
+  readonly host: WorkHost
+  workersOf(key: string): Worker[]
+  /** Sets a timer, and returns a function that cancels it. */
+  after(ms: number, callback: () => void): () => void
+}
+
+/** A piece of work that a confirmed record calls for. Its `id` is unique within the entity. */
+export interface Pending {
+  readonly id: string
+  readonly item: unknown
+  /** `previous` is a worker with this id that did not accept the item. */
+  create(previous: Worker | undefined): Worker | undefined
+}
+
+/**
+ * Makes attempts at one piece of work, until `WorkRunner` dismisses it. All of its waits then throw.
+ * A subclass defines one attempt, and this class does the waiting, committing and reporting.
+ */
+export abstract class Worker<Item = unknown> {
+  abstract readonly kind: 'alarm' | 'message' | 'task' | 'log'
+  /** Whether the worker edits the working copy during turns. It is dismissed if that copy is discarded. */
+  readonly holdsLane: boolean = false
+  readonly key: string
+  /** The work as the store has last confirmed it. */
+  item: Item
+  isFailing = false
+  protected isDismissed = false
+  protected readonly context: WorkerContext
+  protected readonly host: WorkHost
+  /** The places that are released when the current attempt ends. */
+  protected readonly places: Place[] = []
+  /** The number of consecutive failed attempts, for work that does not store it. */
+  protected failures = 0
+  /** The number of consecutive requests that have failed in the store. */
+  private setbacks = 0
+  private hurries = 0
+  /** The functions that end the current naps. */
+  private readonly naps = new Set<() => void>()
+
+  constructor(context: WorkerContext, key: string, item: Item) {
+    this.context = context
+    this.host = context.host
+    this.key = key
+    this.item = item
+  }
+
+  async start(): Promise<void> {
+    while (!this.isDismissed) {
+      try {
+        await this.waitUntilDue()
+        this.throwIfDismissed()
+        await this.attempt()
+      } catch (error) {
+        assert(error === DISMISSAL, 'only a dismissal to throw', error)
+      }
+      for (const place of this.places.splice(0)) place.release()
+    }
+  }
+
+  /** Returns whether an item with this worker's id is still the work for which it was created. */
+  accepts(_item: Item): boolean {
+    return true
+  }
+
+  update(item: Item): void {
+    const { retryAt } = this.attempts
+    this.item = item
+    if (this.attempts.retryAt !== retryAt) this.wake()
+  }
+
+  /** Ends the delays that are not stored, because their cause may have passed. */
+  hurry(): void {
+    this.hurries++
+    this.wake()
+  }
+
+  /** `work` is the confirmed record that no longer needs this worker, if that is the reason. */
+  dismiss(_work?: Work): void {
+    this.isDismissed = true
+    this.wake()
+    this.recovered()
+  }
+
+  /** Reports that the work makes no progress. `delayMs` is the time until its next attempt. */
+  report(error: GyreError, delayMs: number, level?: 'crash' | 'quiet'): void {
+    const { host, key, kind } = this
+    if (this.isDismissed) return
+    this.isFailing = true
+    host.failures.add(key, kind, error.message, delayMs, level === 'crash')
+    if (level === 'quiet') return
+    if (kind === 'alarm') host.fault(error)
+    else host.reporter.retrying(kind, error)
+  }
+
+  protected abstract attempt(): Promise<void>
+
+  /** Names the work in errors. */
+  protected abstract get title(): string
+
+  protected get attempts(): Attempts {
+    return {}
+  }
+
+  protected get entity(): string {
+    return entityName(this.host.definition.name, this.key)
+  }
+
+  protected retryError(problem: string, delayMs: number, cause?: unknown): GyreError {
+    const message = `${this.title} ${problem}; it will be retried in ${Math.ceil(delayMs / 1_000)} s`
+    return new GyreError('HANDLER_FAILED', message, { cause })
+  }
+
+  protected recovered(): void {
+    const { key, kind, isFailing } = this
+    this.failures = 0
+    this.isFailing = false
+    const isAlike = (other: Worker): boolean => other.kind === kind && other.isFailing
+    if (isFailing && !this.context.workersOf(key).some(isAlike)) this.host.failures.clear(key, kind)
+  }
+
+  protected async waitUntilDue(): Promise<void> {
+    const { host, attempts } = this
+    const latest = host.now() + maxDelayMs(attempts)
+    const leftMs = (): number => {
+      return Math.min((this.attempts.retryAt ?? 0) - host.wallMs(), latest - host.now())
+    }
+    if (leftMs() <= 0) return
+    if ((attempts.crashes ?? 0) > 1) {
+      const problem = `was running when a member stopped, and may have caused that (crashes: ${attempts.crashes})`
+      this.report(this.retryError(problem, leftMs()), leftMs(), 'crash')
+    }
+    while (leftMs() > 0) await this.nap(Math.min(leftMs(), MAX_NAP_MS))
+  }
+
+  /** Waits after a failure that is not stored. Another owner may change the record meanwhile. */
+  protected async backOff(): Promise<void> {
+    await this.sleep(backgroundDelayMs(++this.failures))
+    await this.edit(() => undefined)
+  }
+
+  /** Waits until a place is granted, and keeps it for the rest of the attempt. */
+  protected async occupy(place: Place): Promise<void> {
+    this.places.push(place)
+    place.notify = () => this.wake()
+    while (!place.isGranted) await this.nap(Infinity)
+  }
+
+  /**
+   * Commits an idempotent edit, however long that takes. The commit may dismiss this worker. `rejected`
+   * is called if the store will never accept the record.
+   */
+  protected async edit(edit: WorkEdit, rejected?: (failure: Failure) => void): Promise<void> {
+    const { host, key } = this
+    for (let isFirst = true; ; isFirst = false) {
+      this.throwIfDismissed()
+      const lane = this.holdsLane ? host.laneOf(key) : undefined
+      const outcome = await (lane?.edit(edit) ?? host.request(key, { kind: 'edit', edit }))
+      if (typeof outcome === 'string') return void (this.setbacks = 0)
+      if (!isRetry(outcome)) rejected?.(outcome)
+      // The cause of the first failure is often a stale cache.
+      if (!isFirst) await this.pauseAfter(outcome)
+    }
+  }
+
+  /** Waits if a request has not been committed. Such trouble is gyre's own, so it is never stored. */
+  protected async pauseAfter(outcome: Outcome): Promise<void> {
+    if (typeof outcome === 'string') return void (this.setbacks = 0)
+    this.throwIfDismissed()
+    if (isRefusal(outcome)) return this.sleep(REFUSAL_DELAY_MS)
+    this.host.reporter.blocked(this.key, ++this.setbacks, outcome)
+    await this.sleep(backgroundDelayMs(this.setbacks))
+  }
+
+  protected async sleep(ms: number): Promise<void> {
+    const { host, hurries } = this
+    const endsAt = host.now() + ms
+    do await this.nap(endsAt - host.now())
+    while (host.now() < endsAt && hurries === this.hurries)
+  }
+
+  /** Sleeps for at most `ms`. */
+  protected async nap(ms: number): Promise<void> {
+    this.throwIfDismissed()
+    await new Promise<void>((resolve) => {
+      const wake = (): void => {
+        cancel?.()
+        this.naps.delete(wake)
+        resolve()
+      }
+      const cancel = ms === Infinity ? undefined : this.context.after(ms, wake)
+      this.naps.add(wake)
+    })
+    this.throwIfDismissed()
+  }
+
+  protected throwIfDismissed(): void {
+    if (this.isDismissed) throw DISMISSAL
+  }
+
+  private wake(): void {
+    for (const wake of this.naps) wake()
+  }
+}
+
+/** Returns whether a request has failed only because its entity is busy or moving. */
+export function isRefusal(outcome: Outcome): boolean {
+  return isRetry(outcome) && !outcome.mayHaveRun && !outcome.isLasting
+}
