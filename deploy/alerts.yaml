@@ -303,3 +303,25 @@ groups:
             The tasks and their callbacks are retried, but their work is not being done. The status
             page lists the keys and the errors.
           runbook: docs/operations/runbooks.md#gyretasksstuck
+      - alert: GyreTasksFailing
+        expr: >
+          sum by (namespace, job, cluster, exported_cluster, type) (gyre_entities_failing_tasks) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Tasks of entities of type "{{ $labels.type }}" keep failing'
+          description: >-
+            The functions of the tasks throw or time out, so their work is not being done.
+            The status page lists the keys and the errors.
+          runbook: docs/operations/runbooks.md#gyretasksfailing
+      - alert: GyreLogsStuck
+        expr: >
+          sum by (namespace, job, cluster, exported_cluster, type) (gyre_entities_stuck_logs) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Entities of type "{{ $labels.type }}" cannot write or delete log pages'
+          description: >-
+            The pages are retried, and appends fail once too many entries are waiting.
+            The status page lists the keys and the errors.
+          runbook: docs/operations/runbooks.md#gyrelogsstuck

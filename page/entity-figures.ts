@@ -12,6 +12,8 @@ export const FAILURE_GAUGES: Readonly<Record<string, string>> = {
   ALARMS_FAILING: 'failingAlarms',
   MESSAGES_STUCK: 'stuckOutboxes',
   TASKS_STUCK: 'stuckTasks',
+  TASKS_FAILING: 'failingTasks',
+  LOGS_STUCK: 'stuckLogs',
 }
 
 interface MemberFigures extends Omit<AdapterStatus, 'adapter' | 'name'> {

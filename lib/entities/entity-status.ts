@@ -21,16 +21,14 @@ const MAX_COMMIT_AGE_MS = 90_000
 
 /** How one kind of failure is reported. Anyone can read the texts, so they contain no key or error. */
 interface Report extends Omit<AdapterProblem, 'message' | 'urgent'> {
-  readonly kind: FailureKind
   /** The gauge that counts the affected entities. */
   readonly gauge: string
   readonly describe: (entities: string) => string
 }
 
 /** The most severe kind comes first. A method that throws at its caller is not a problem. */
-const REPORTS: readonly Report[] = [
-  {
-    kind: 'record',
+const REPORTS: Readonly<Record<Exclude<FailureKind, 'call'>, Report>> = {
+  record: {
     gauge: 'damagedRecords',
     code: 'RECORDS_DAMAGED',
     alert: 'GyreRecordsDamaged',
@@ -38,8 +36,7 @@ const REPORTS: readonly Report[] = [
     effect: 'their calls fail, and their alarms and messages wait',
     help: 'replace their state, or delete them',
   },
-  {
-    kind: 'commit',
+  commit: {
     gauge: 'rejectedRecords',
     code: 'COMMITS_REJECTED',
     alert: 'GyreCommitsRejected',
@@ -47,8 +44,7 @@ const REPORTS: readonly Report[] = [
     effect: 'calls that change these entities fail',
     help: "fix the cause that the store's error names",
   },
-  {
-    kind: 'version',
+  version: {
     gauge: 'newerRecords',
     code: 'STATE_TOO_NEW',
     alert: 'GyreStateTooNew',
@@ -56,8 +52,7 @@ const REPORTS: readonly Report[] = [
     effect: 'their calls fail, and their alarms and messages wait',
     help: 'deploy the newer version on every member, or replace their state',
   },
-  {
-    kind: 'alarm',
+  alarm: {
     gauge: 'failingAlarms',
     code: 'ALARMS_FAILING',
     alert: 'GyreAlarmsFailing',
@@ -65,8 +60,7 @@ const REPORTS: readonly Report[] = [
     effect: 'the alarms are retried, but their work is not being done',
     help: 'fix the cause, then retry or cancel the alarms',
   },
-  {
-    kind: 'message',
+  message: {
     gauge: 'stuckOutboxes',
     code: 'MESSAGES_STUCK',
     alert: 'GyreMessagesStuck',
@@ -74,8 +68,7 @@ const REPORTS: readonly Report[] = [
     effect: 'the messages are retried, and later messages to the same receivers wait',
     help: 'fix the receiver, then retry or cancel the messages',
   },
-  {
-    kind: 'task',
+  task: {
     gauge: 'stuckTasks',
     code: 'TASKS_STUCK',
     alert: 'GyreTasksStuck',
@@ -83,7 +76,23 @@ const REPORTS: readonly Report[] = [
     effect: 'the tasks and their callbacks are retried, but their work is not being done',
     help: 'fix the cause, then retry or cancel the tasks',
   },
-]
+  run: {
+    gauge: 'failingTasks',
+    code: 'TASKS_FAILING',
+    alert: 'GyreTasksFailing',
+    describe: (entities) => `the tasks of some ${entities} keep failing`,
+    effect: 'their work is not being done, and each task ends as failed after its last retry',
+    help: 'fix the cause, then start the tasks again',
+  },
+  log: {
+    gauge: 'stuckLogs',
+    code: 'LOGS_STUCK',
+    alert: 'GyreLogsStuck',
+    describe: (entities) => `the log pages of some ${entities} cannot be written or deleted`,
+    effect: 'the pages are retried, and appends fail once too many entries are waiting',
+    help: "fix the cause that the store's error names",
+  },
+}
 
 interface EntityStatusDeps {
   readonly cluster: Pick<Cluster, 'broadcast'>
@@ -152,14 +161,16 @@ export class EntityStatus {
     const { host } = this.deps
     const now = host.wallMs()
     const counts: Record<string, number> = {}
-    for (const { kind, gauge } of REPORTS) {
-      counts[gauge] = host.failures.ofKind(kind).filter((one) => this.isPersistent(one, now)).length
+    for (const [kind, { gauge }] of Object.entries(REPORTS)) {
+      counts[gauge] = host.failures
+        .ofKind(kind as FailureKind)
+        .filter((one) => this.isPersistent(one, now)).length
     }
     return counts
   }
 
   private problemsOf(counts: Readonly<Record<string, number>>): AdapterProblem[] {
-    const reports = REPORTS.filter(({ gauge }) => counts[gauge] > 0)
+    const reports = Object.values(REPORTS).filter(({ gauge }) => counts[gauge] > 0)
     const { name } = this.deps.ring
     return reports.map(({ code, alert, describe, effect, help }) => {
       const message = describe(`entities of type "${name}"`)
@@ -190,6 +201,10 @@ export class EntityStatus {
   ): boolean {
     if (!this.deps.ring.owns(key)) return false
     if (kind === 'record' || isCrash) return true
+    if (kind === 'run') {
+      // A task without retries fails only once, so the failures of other entities count too.
+      return Math.max(count, ...this.deps.host.work.claims.failedRuns.values()) >= REPEATED_FAILURES
+    }
     // An outage of the database is a problem of its own.
     if (kind === 'commit' && at <= Math.max(this.outageAt, now - MAX_COMMIT_AGE_MS)) return false
     return now - since >= (count >= REPEATED_FAILURES ? REPEATED_MS : UNRESOLVED_MS)

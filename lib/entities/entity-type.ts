@@ -79,6 +79,7 @@ export class EntityType implements Receiver {
       mayBeDue: (wallMs) => isMonitored || table.mayBeDue(wallMs),
       tick: () => {
         this.client.forgetDeparted()
+        this.host.work.tick()
         status.tick()
         admission.tick()
         void storeCheck.update()

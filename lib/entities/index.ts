@@ -26,7 +26,12 @@ export type {
 } from './definition/operation-types.js'
 export { EntityLog, type EntityLogEntry, type EntityLogReadOptions } from './logs/entity-log.js'
 export { memoryStore, type MemoryStoreOptions } from './stores/memory/memory-store.js'
-export { EntityTask, type TaskContext, type TaskOutcome } from './tasks/entity-task.js'
+export {
+  EntityTask,
+  type EntityTaskOptions,
+  type TaskContext,
+  type TaskOutcome,
+} from './tasks/entity-task.js'
 export { outsideTurn } from './turns/turn-context.js'
 export type { EntityCodec } from './records/value-codec.js'
 export type {

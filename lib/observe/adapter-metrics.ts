@@ -93,7 +93,7 @@ const ENTITIES: readonly Definition[] = [
     'counter',
     'tasksRestarted',
     'tasks_restarted_total',
-    'Attempts to run the function of a task after a crash or a handoff.',
+    'Attempts to run the function of a task after a crash, a handoff or a failure.',
   ],
   ['counter', 'tasksFailed', 'tasks_failed_total', 'Tasks whose function has failed.'],
   ['gauge', 'runningTasks', 'running_tasks', 'Number of tasks that are running on this member.'],
@@ -103,6 +103,18 @@ const ENTITIES: readonly Definition[] = [
     'stuckTasks',
     'stuck_tasks',
     'Number of entities with a task that cannot start, or whose callback keeps failing.',
+  ],
+  [
+    'gauge',
+    'failingTasks',
+    'failing_tasks',
+    'Number of entities whose task has recently failed, while tasks keep failing.',
+  ],
+  [
+    'gauge',
+    'stuckLogs',
+    'stuck_logs',
+    'Number of entities whose log pages cannot be written or deleted.',
   ],
   [
     'counter',

@@ -7,14 +7,20 @@ import { oneOf } from './workload.js'
 
 export const STREAMING_NODES = 3
 const KEY = 'ida'
-const EVENTS = ['crash', 'crash', 'handoff', 'minute', 'rejection', 'exception'] as const
+const EVENTS = ['crash', 'crash', 'handoff', 'calm', 'rejection', 'exception'] as const
 const EVENTS_PER_RUN = 6
-/** A task that has run for this long has had its count of crashes reset. */
-const STABLE_MS = 61_000
-/** The shortest delay before a task starts again, by the number of its recent crashes. */
-const DELAYS_MS = [0, 0, 10_000, 120_000]
+/** The shortest run that resets the count of crashes. */
+const LONG_RUN_MS = 60_000
+/** The shortest and the longest delay after a short run, by the number of recent crashes. */
+const DELAYS_MS = [
+  [0, 0],
+  [0, 0],
+  [10_000, 12_500],
+  [20_000, 160_000],
+]
 /** The time that a failover may add to a delay. It is shorter than the shortest delay. */
 const FAILOVER_MS = 9_000
+const BLAME_MS = 16_000
 const SETTLE_MS = 60_000
 
 /** The processes that host the streamer, and the attempts of its task. */
@@ -62,6 +68,10 @@ export class StreamingRun {
   private readonly world: SimulatedWorld
   /** The number of crashes that the task should have counted. */
   private crashes = 0
+  /** An upper bound of the time for which the task must run to reset that number. */
+  private stableMs = 0
+  private strayedAtMs = -Infinity
+  private hasHadException = false
 
   constructor(world: SimulatedWorld) {
     this.world = world
@@ -78,7 +88,7 @@ export class StreamingRun {
       const mayCrash = this.crashes < DELAYS_MS.length - 1
       const event = oneOf(EVENTS.filter((one) => one !== 'crash' || mayCrash))
       if (event === 'crash' || event === 'handoff') await this.replaceOwner(event)
-      else if (event === 'minute') await this.keepRunning()
+      else if (event === 'calm') await this.keepRunning()
       else await this.leaveUnhandled(event)
       await this.checkReplay()
     }
@@ -89,17 +99,24 @@ export class StreamingRun {
   }
 
   private async keepRunning(): Promise<void> {
-    await this.world.sleep(STABLE_MS)
+    await this.world.sleep(this.crashes > 0 ? this.stableMs + TOKEN_MS : 0)
+    if (this.crashes > 0) this.stableMs *= 2
     this.crashes = 0
   }
 
   private async replaceOwner(event: 'crash' | 'handoff'): Promise<void> {
     const { world, latest } = this
     const node = world.node(latest.node)
+    // A leave directly after a stray error would count as a crash.
+    if (event === 'handoff') await world.sleep(Math.max(0, this.strayedAtMs + BLAME_MS - world.now))
     if (event === 'handoff') await node.run(() => node.cluster?.leave())
     world.kill(node.index)
-    const delayMs = event === 'crash' ? DELAYS_MS[++this.crashes] : 0
-    await this.waitForAttempt(`a ${event}`, latest, delayMs)
+    if (event === 'crash') {
+      const ranMs = world.now - latest.startedAtMs + FAILOVER_MS
+      this.stableMs = Math.max(this.stableMs, LONG_RUN_MS, 2 * ranMs)
+      this.crashes++
+    }
+    await this.waitForAttempt(`a ${event}`, latest, DELAYS_MS[event === 'crash' ? this.crashes : 0])
     world.start(node.index)
     await this.settle()
     if (this.latest.signal.aborted) await this.waitForAttempt('a handoff', this.latest)
@@ -109,22 +126,29 @@ export class StreamingRun {
     const { world, latest, service } = this
     const node = world.node(latest.node)
     latest.stray = stray
+    this.strayedAtMs = world.now
     await world.sleep(5 * TOKEN_MS)
     forbid(!node.up, `a stray ${stray} of a task has ended its process`)
     const errors = await node.run(() => service.types[node.index].get(KEY).takeErrors())
-    forbid(String(errors) !== STRAY_MESSAGE, `a stray ${stray} did not fail its task once`)
-    this.crashes = 0
-    await this.waitForAttempt('its start', latest)
+    const isTolerated = stray === 'exception' && !this.hasHadException
+    if (isTolerated) forbid(errors.length > 0, 'the first stray exception has failed its task')
+    else {
+      forbid(String(errors) !== STRAY_MESSAGE, `a stray ${stray} did not fail its task once`)
+      this.crashes = this.stableMs = 0
+    }
+    this.hasHadException = isTolerated
+    // A callback that keeps restarting its task is slowed down.
+    await this.waitForAttempt(`a stray ${stray}`, latest, [0, FAILOVER_MS])
   }
 
-  /** Waits for the attempt that follows `previous`. Jitter lengthens a delay by up to a quarter. */
+  /** Waits for the attempt that follows `previous`. */
   private async waitForAttempt(
     cause: string,
     previous: Attempt | undefined,
-    delayMs = 0,
+    [delayMs, maxDelayMs] = DELAYS_MS[0],
   ): Promise<void> {
     const { world } = this
-    const [startMs, limitMs] = [world.now, 1.25 * delayMs + FAILOVER_MS]
+    const [startMs, limitMs] = [world.now, maxDelayMs + FAILOVER_MS]
     while (this.latest === previous && world.now - startMs < limitMs) await world.sleep(TOKEN_MS)
     const context = `after ${cause} (recent crashes: ${this.crashes})`
     forbid(this.latest === previous, `the task did not run within ${limitMs} ms ${context}`)

@@ -132,9 +132,8 @@ function findMisstep([{ id }, ...events]: readonly TaskEvent[]): string | undefi
   const { kind } = events[steps.length]
   const isOwnEnd = steps.length === STEPS && value === id
   const own = id.startsWith('failing') ? 'failed' : 'completed'
-  // A call through `self` can time out, which fails the task.
-  const isExpected =
-    kind === 'end' ? (isOwnEnd && status === own) || value.includes('timed out') : status === kind
+  // A task still counts as running after its function has ended, but can no longer be replaced.
+  const isExpected = status === kind || (kind !== 'stopped' && isOwnEnd && status === own)
   return isExpected ? undefined : `${id} has ended with the wrong outcome: ${status} ${value}`
 }
 

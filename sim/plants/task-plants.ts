@@ -198,8 +198,8 @@ export const TASK_PLANTS: readonly Plant[] = [
   },
   {
     name: 'never-forgets-crashes',
-    says: 'a minute of running does not reset the crash count of a task',
+    says: 'a long run does not reset the crash count of a task',
     finds: streamingCheck,
-    plant: () => replace(FunctionWorker, 'verifyPeriodically', () => async () => {}),
+    plant: () => replace(FunctionWorker, 'watchCrashes', () => () => {}),
   },
 ]

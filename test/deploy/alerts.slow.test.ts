@@ -1,9 +1,16 @@
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { Entity, type EntityStore, entities } from '../../lib/entities/index.js'
+import {
+  Entity,
+  EntityLog,
+  type EntityStore,
+  EntityTask,
+  entities,
+} from '../../lib/entities/index.js'
 import type { Cluster } from '../../lib/index.js'
 import type { Fault } from '../../sim/index.js'
+import { SharedStore } from '../support/accounts.js'
 import { FAULTS, FailingEntities } from '../support/failing-entities.js'
 import { fired, type Firing, RULES, tell } from '../support/shop.js'
 
@@ -381,6 +388,42 @@ t.test('each fault of an entity fires one alert, which names its type', { skip }
     failing.outages.delete('database')
     await failing.call()
     await shop.run(MINUTE, [])
+  })
+})
+
+t.test('failing tasks and unwritten log pages fire their alerts', { skip }, async (t) => {
+  const store = new SharedStore()
+  let isDown = true
+  const check = (): void => {
+    if (isDown) throw new Error('down')
+  }
+  class Archive extends Entity {
+    state = {}
+    lines = new EntityLog(this, 'lines')
+    upload = new EntityTask(this, 'upload', check, undefined, { retries: 100 })
+    add(): void {
+      this.lines.append('x'.repeat(10_000))
+      this.upload.start()
+    }
+  }
+  store.before = (_operation, _member, type) => type.startsWith('gyre:pages:') && check()
+  await tell(t, 3, async (shop) => {
+    await shop.startAll(3)
+    const [carts] = [...shop.running].map(([index, cluster]) => {
+      cluster.on('fault', () => {})
+      return shop.world
+        .node(index)
+        .run(() => entities(cluster, 'carts', Archive, { store, ring: { slots: 16 } }))
+    })
+    await shop.run(MINUTE, [])
+    await carts.get('ann').add()
+    await shop.run(6 * MINUTE, [
+      ['GyreTasksFailing', { type: 'carts' }],
+      ['GyreLogsStuck', { type: 'carts' }],
+    ])
+    await shop.run(10_000)
+    isDown = false
+    await shop.run(2 * MINUTE, [])
   })
 })
 

@@ -44,11 +44,13 @@ export interface Trouble {
     | 'DATABASE_UNREACHABLE'
     | 'ENTITIES_LOST'
     | 'HOST_WITHHELD'
+    | 'LOGS_STUCK'
     | 'MESSAGES_STUCK'
     | 'POSSIBLE_LOSS'
     | 'RECORDS_DAMAGED'
     | 'SLOTS_WAITING'
     | 'STATE_TOO_NEW'
+    | 'TASKS_FAILING'
     | 'TASKS_STUCK'
     | 'STORES_DIFFER'
   /**

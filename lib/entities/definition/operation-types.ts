@@ -83,7 +83,7 @@ export interface EntityTaskDetails {
   readonly attempt: number
   /** The number of recent crashes during the task's function or callback. */
   readonly crashes: number
-  /** The number of consecutive attempts of the callback that have failed. */
+  /** The number of consecutive failed attempts of the function, or of the callback once there is an outcome. */
   readonly failures: number
   /** When the next attempt is due, if it has been delayed. */
   readonly retryAt?: number

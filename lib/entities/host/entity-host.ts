@@ -275,7 +275,7 @@ export class EntityHost implements LaneHost {
   forgetFailures(key: string): void {
     for (const { kind } of this.failures.list(key)) this.failures.clear(key, kind)
     this.wakes.forget(key)
-    for (const worker of this.work.workersOf(key)) worker.hurry()
+    this.work.hurry(key)
   }
 
   mayRunTurn(lane: Lane, now: number): boolean {

@@ -262,7 +262,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     const expiredUpTo = this.entity.row === null ? host.wallMs() : record.expiredUpTo
     const tooOld = refuseIfTooOld(call, expiredUpTo)
     if (tooOld !== undefined) return job.resolve(tooOld)
-    const endsAt = hasCaller(request) ? job.endsAt : host.now() + call.leftMs
+    const endsAt = hooks === undefined ? job.endsAt : host.now() + call.leftMs
     const alarmAt = request.kind === 'alarm' ? undefined : record.alarm?.at
     const turn = new Turn(host, this, call, endsAt, alarmAt)
     const event = request.kind === 'socket' ? request.event : undefined
@@ -423,8 +423,8 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
       this.interrupt('the entity is being imported')
     }
     for (const waiter of this.committing.splice(0)) waiter.resolve(waiter.outcome)
+    if (entity.row?.wakeAt === 0) host.wakes.delay(entity.key, 0)
     this.discard()
-    if (!isHeld && tasks !== undefined) host.wakes.delay(entity.key, 0)
     this.storeFinished()
   }
 
@@ -485,6 +485,8 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
       const attempt = { isWrite: row !== undefined, elapsedMs: host.now() - startedAt }
       this.host.reporter.commitFailed(entity, reason, isPermanent, attempt)
       if (isPermanent) this.reject(reason)
+      // The row may have been written, and most polls would not list it.
+      else if (row?.wakeAt === 0) host.wakes.delay(entity.key, 0)
       this.reset(reason)
       this.storeFinished()
     })

@@ -87,8 +87,6 @@ export interface LaneHost extends WorkHost {
   /** The number of loads and commits that are in flight. */
   storeOperations: number
   newEtag(): string
-  /** Whether this member is leaving the type's ring, or has left it. */
-  isLeaving(): boolean
   /** Returns the time until the expiry times of the slot's receipts can be trusted. */
   receiptGraceMs(slot: number): number
   /** Returns false if the event loop needs a break, in which case `lane.resume` is called later. */

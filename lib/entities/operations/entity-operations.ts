@@ -77,7 +77,7 @@ export class EntityOperations {
       return { retry: `the store failed: ${errorMessage(error)}` }
     }
     const lastErrors = host.failures.list(key).map(({ kind, message, count, since, at }) => {
-      return { kind, message, count, since, at }
+      return { kind: kind === 'run' ? ('task' as const) : kind, message, count, since, at }
     })
     const owner = { owner: this.cluster.id, ownerVersion: host.definition.version }
     return { result: { type: ring.name, key, ...owner, ...describeRow(row), lastErrors } }

@@ -68,6 +68,8 @@ export interface Alarm {
   readonly failures?: number | undefined
   /** The number of counted attempts that have not finished. See `AlarmWorker`. */
   readonly attempts?: number | undefined
+  /** The number of members that have left after a stray error of the alarm, without delaying it. */
+  readonly exits?: number | undefined
   /** The identity from which the nested calls of the current attempt derive their identities. */
   readonly caller?: string
   readonly seq?: number
@@ -129,8 +131,8 @@ function encodeReceipts({ caller, floor, expiresAt, list, finished }: CallerRece
 function wakeTimeOf(record: EntityRecord): number | undefined {
   const { state, alarm, receipts, outbox, tasks, logs } = record
   if (tasks !== undefined) return 0
-  // A new owner must report an unfinished attempt, although the alarm is not due yet.
-  if (outbox.length > 0 || alarm?.attempts !== undefined) return 0
+  // A new owner must report a delayed alarm, and limit a delay that stems from another clock.
+  if (outbox.length > 0 || (alarm?.attempts ?? alarm?.failures) !== undefined) return 0
   let wakeAt = alarm?.at ?? Infinity
   if (state === '' && alarm === undefined && receipts.length > 0) {
     wakeAt = receipts.reduce((latest, { expiresAt }) => Math.max(latest, expiresAt), 0)

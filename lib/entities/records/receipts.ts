@@ -27,7 +27,7 @@ const RESULT_DISCARDED: Failure = {
   message:
     'the call has run, but its response was lost, and the entity could not retain so many large results; return smaller results from methods that change the state',
 }
-const RECEIPT_EXPIRED: Failure = {
+export const RECEIPT_EXPIRED: Failure = {
   name: 'GyreError',
   code: 'CALL_LOST',
   message:

@@ -135,9 +135,9 @@ function isOptionalCount(value: unknown): boolean {
 }
 
 function isAlarm(alarm: unknown): alarm is Alarm {
-  const { at, failures, attempts, caller, seq }: Members = Object(alarm)
+  const { at, failures, attempts, exits, caller, seq }: Members = Object(alarm)
   const isIdentityValid = caller === undefined || (isString(caller) && isCount(seq))
-  return isCount(at) && isIdentityValid && [failures, attempts].every(isOptionalCount)
+  return isCount(at) && isIdentityValid && [failures, attempts, exits].every(isOptionalCount)
 }
 
 function isStoredReceipts(entry: unknown): entry is StoredReceipts {

@@ -19,13 +19,21 @@ export interface StoredTask {
   /** The id of the run that has claimed the task. A claim that outlives its owner reveals a crash. */
   readonly run?: string | undefined
   readonly crashes?: number | undefined
-  /** The number of consecutive attempts of the callback that have failed. */
+  /** The number of consecutive attempts that have failed. */
   readonly failures?: number | undefined
   /** The earliest time of the next attempt. */
   readonly retryAt?: number | undefined
   /** The identity from which the nested calls of the callback derive their identities. */
   readonly caller?: string | undefined
   readonly seq?: number | undefined
+  /** When the latest attempt of the function was claimed. Earlier releases omit the following fields. */
+  readonly claimedAt?: number | undefined
+  /** How long the function must run before its crashes are forgotten. */
+  readonly stableMs?: number | undefined
+  /** The number of attempts that an uncaught exception has restarted. */
+  readonly exceptions?: number | undefined
+  /** The number of consecutive predecessors that have failed, and whose callbacks have restarted them. */
+  readonly restarts?: number | undefined
 }
 
 /**
@@ -61,13 +69,12 @@ export function mapTasks(
   return result
 }
 
-/** Returns a task that has ended. `run` claims its callback. */
+/** Returns a task that has ended. */
 export function withOutcome(
   { id, args, startedAt, attempt }: StoredTask,
   outcome: StoredOutcome,
-  run?: string,
 ): StoredTask {
-  return { id, args, startedAt, attempt, outcome, run }
+  return { id, args, startedAt, attempt, outcome }
 }
 
 /** Validates the tasks of one name. */
@@ -80,10 +87,12 @@ export function isTaskList(list: unknown): list is StoredTask[] {
 function isTask(task: unknown): task is StoredTask {
   const { id, args, startedAt, attempt, outcome, run = '', caller, seq } = Object(task)
   const { crashes = 0, failures = 0, retryAt = 0 } = Object(task)
+  const { claimedAt = 0, stableMs = 0, exceptions = 0, restarts = 0 } = Object(task)
   return (
     [id, run].every(isString) &&
     isStrings(args) &&
     [startedAt, attempt, crashes, failures, retryAt].every(isCount) &&
+    [claimedAt, stableMs, exceptions, restarts].every(isCount) &&
     (caller === undefined || (isString(caller) && isCount(seq))) &&
     (outcome === undefined || isOutcome(outcome))
   )

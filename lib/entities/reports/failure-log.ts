@@ -2,8 +2,12 @@
 const MAX_FAILURES = 1_024
 /** How long a failure is retained unless it recurs. It exceeds the longest ordinary backoff. */
 const RETENTION_MS = 150_000
-/** An unusable record fails only when it is called, but it stays unusable until somebody acts. */
-const RECORD_RETENTION_MS = 3_600_000
+/** An unusable record and a task that has failed for good need attention, although nothing retries them. */
+const LONG_RETENTION_MS: Partial<Record<FailureKind, number>> = {
+  record: 3_600_000,
+  version: 3_600_000,
+  run: 600_000,
+}
 const MAX_MESSAGE_LENGTH = 1_024
 
 /**
@@ -13,13 +17,14 @@ const MAX_MESSAGE_LENGTH = 1_024
  * - `alarm`: The alarm has failed, or has not finished before a crash.
  * - `message`: A message in the entity's outbox cannot be delivered.
  * - `task`: A task cannot start or has crashed repeatedly, or its callback has failed.
+ * - `run`: The function of a task has thrown or timed out.
  * - `commit`: The store does not accept the entity's record.
  * - `log`: The pages of a log cannot be written or deleted.
  * - `record`: The stored record is damaged, or has a newer format.
  * - `version`: The stored state has a higher version than the owner's code.
  */
 export type FailureKind =
-  'call' | 'alarm' | 'message' | 'task' | 'commit' | 'log' | 'record' | 'version'
+  'call' | 'alarm' | 'message' | 'task' | 'run' | 'commit' | 'log' | 'record' | 'version'
 
 /** The consecutive failures of one kind of one entity. Times are milliseconds since the Unix epoch. */
 export interface EntityFailure {
@@ -79,7 +84,7 @@ export class FailureLog {
       at,
       ...(isCrash && { isCrash }),
     }
-    const retentionMs = kind === 'record' || kind === 'version' ? RECORD_RETENTION_MS : RETENTION_MS
+    const retentionMs = LONG_RETENTION_MS[kind] ?? RETENTION_MS
     this.byKind.set(kind, entries)
     entries.delete(key)
     entries.set(key, { failure, expiresAt: at + delayMs + retentionMs })

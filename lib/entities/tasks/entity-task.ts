@@ -1,5 +1,5 @@
 import { badOption } from '../../base/error.js'
-import { formatValue } from '../../base/option-validation.js'
+import { checkOption, checkOptionNames, formatValue } from '../../base/option-validation.js'
 import {
   Entity,
   type EntitySocket,
@@ -12,6 +12,10 @@ import { declare } from './task-declarations.js'
 import { TurnTasks } from './turn-tasks.js'
 
 const NAME = /^[\w.-]{1,64}$/
+const OPTION_SPECS = {
+  retries: { range: [0, 1_000_000], whole: true },
+  timeoutMs: { range: [1, 2_000_000_000], whole: true },
+} as const
 
 /**
  * Unlike `EntityStub`, this type does not examine every field to find the methods. The type of the
@@ -39,9 +43,9 @@ export interface TaskContext<E> {
   readonly key: string
   /** The `env` option of the member on which the task is running. */
   readonly env: EnvOf<E>
-  /** Aborted when the task ends, is stopped or replaced, or when its entity is destroyed or moves. */
+  /** Aborted when the attempt ends, when the task is stopped or replaced, or when its entity is destroyed or moves. */
   readonly signal: AbortSignal
-  /** Starts at 1, and is higher after each crash or handoff. */
+  /** Starts at 1, and is higher after each crash, handoff or retry. */
   readonly attempt: number
   /**
    * Sends a message to the entity's WebSockets immediately. The message is not stored.
@@ -60,6 +64,22 @@ export type TaskOutcome<Args, Result> = { readonly args: Args } & (
       readonly error?: undefined
     }
 )
+
+/** Options of an `EntityTask`. */
+export interface EntityTaskOptions {
+  /**
+   * How often the function runs again after it has failed, with a delay that doubles from about 1 s to
+   * about 60 s. Crashes and handoffs use up no retry. Range 0…1,000,000.
+   * @default 0
+   */
+  readonly retries?: number | undefined
+  /**
+   * The time after which an attempt is aborted, and fails with `DEADLINE`, in milliseconds. The wait for
+   * `maxTasks` is not included. Range 1…2,000,000,000.
+   * @default no limit
+   */
+  readonly timeoutMs?: number | undefined
+}
 
 /**
  * Long work that runs on an entity's owner, outside its turns, and starts again on the next owner
@@ -92,6 +112,7 @@ export class EntityTask<E extends Entity, Args extends unknown[], Result> {
     name: string,
     work: (context: TaskContext<E>, ...args: Args) => Result | PromiseLike<Result>,
     onEnd: (outcome: TaskOutcome<Args, Result>) => unknown = () => {},
+    options?: EntityTaskOptions,
   ) {
     if (!((entity as unknown) instanceof Entity))
       throw badOption('EntityTask: expected `this` of an entity first')
@@ -102,12 +123,21 @@ export class EntityTask<E extends Entity, Args extends unknown[], Result> {
     if (typeof work !== 'function' || typeof onEnd !== 'function') {
       throw badOption(`EntityTask "${name}": expected a function for the work and for the callback`)
     }
+    if (options !== undefined) checkOptions(`EntityTask "${name}"`, options)
     this.#entity = entity
     this.#name = name
-    declare(entity, name, { work, onEnd })
+    declare(entity, name, {
+      work,
+      onEnd,
+      retries: options?.retries ?? 0,
+      timeoutMs: options?.timeoutMs,
+    })
   }
 
-  /** Whether the task has been started and has not ended. It may be waiting because of `maxTasks`. */
+  /**
+   * Whether the task has been started, and has neither been stopped nor passed its outcome to the
+   * callback. It may be waiting for `maxTasks` or for a retry.
+   */
   get isRunning(): boolean {
     return this.#tasks.isRunning(this.#name)
   }
@@ -121,7 +151,7 @@ export class EntityTask<E extends Entity, Args extends unknown[], Result> {
     this.#tasks.start(this.#name, args)
   }
 
-  /** Stops the task once the current call is committed. Returns false if the task is not running. */
+  /** Stops the task once the current call is committed. Returns false if there is no function left to stop. */
   stop(): boolean {
     return this.#tasks.stop(this.#name)
   }
@@ -140,5 +170,13 @@ export class EntityTask<E extends Entity, Args extends unknown[], Result> {
     if (this.#isField && !isConstructing()) return turn.part(TurnTasks)
     const advice = 'declare it in a field, and use it in methods instead of the constructor'
     throw badOption(`the task "${this.#name}" cannot be used here; ${advice}`)
+  }
+}
+
+function checkOptions(context: string, options: EntityTaskOptions): void {
+  checkOptionNames(OPTION_SPECS, options, context)
+  for (const name of ['retries', 'timeoutMs'] as const) {
+    if (options[name] !== undefined)
+      checkOption(`${context}: ${name}`, OPTION_SPECS[name], options[name])
   }
 }

@@ -4,13 +4,13 @@ import { type Entity, construct } from '../definition/entity.js'
 import { Turn, type TurnOwner, type TurnServices } from '../turns/turn.js'
 import { turns } from '../turns/turn-context.js'
 
-/** The function and the callback that an `EntityTask` was constructed with. */
-interface Declaration {
+/** What an `EntityTask` was constructed with. */
+export interface Declaration {
   readonly work: (context: never, ...args: never) => unknown
   readonly onEnd: (outcome: never) => unknown
+  readonly retries: number
+  readonly timeoutMs: number | undefined
 }
-
-export type TaskFunction = (context: object, ...args: unknown[]) => unknown
 
 const declarations = new WeakMap<Entity, Map<string, Declaration>>()
 
@@ -29,11 +29,11 @@ export function declarationOf(entity: Entity, name: string): Declaration {
 }
 
 /**
- * Returns the function of a task. It comes from an instance whose turn is already over, because an
+ * Returns a task's declaration. It comes from an instance whose turn is already over, because an
  * arrow function could otherwise read stale state through `this`.
  * @throws GyreError `BAD_OPTION`, or the error of the class's constructor
  */
-export function functionOf(host: TurnServices, key: string, name: string): TaskFunction {
+export function functionOf(host: TurnServices, key: string, name: string): Declaration {
   const owner = { turnEnded: (_turn) => {} } as TurnOwner
   const turn = new Turn(host, owner, { key, method: 'constructor' } as Call, 0, undefined)
   turn.hasReturned = true
@@ -43,5 +43,5 @@ export function functionOf(host: TurnServices, key: string, name: string): TaskF
   }
   Object.defineProperty(entity, 'state', { get, set: get })
   Object.defineProperty(turn, 'record', { get })
-  return declarationOf(entity, name).work as TaskFunction
+  return declarationOf(entity, name)
 }

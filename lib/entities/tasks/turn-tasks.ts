@@ -1,5 +1,6 @@
 import { randomId } from '../calls/call-sequence.js'
 import { errorOf } from '../calls/failure.js'
+import { backgroundDelayMs } from '../calls/retry-delays.js'
 import type { EntitySocket } from '../definition/entity.js'
 import type { TurnPart } from '../definition/turn-part.js'
 import type { Turn } from '../turns/turn.js'
@@ -16,20 +17,27 @@ import { MAX_VALUE_BYTES } from '../records/value-codec.js'
 
 /** The most ended tasks of one name that wait for their callbacks before a start must wait too. */
 const MAX_WAITING_CALLBACKS = 64
+/** How often in a row a callback can restart its failed task without a delay. */
+const PROMPT_RESTARTS = 2
 
 /** Collects what one turn does to the tasks of its entity. */
 export class TurnTasks implements TurnPart {
   private readonly turn: Turn
   private readonly before: StoredTasks | undefined
   private tasks: StoredTasks | undefined
+  /** The failed task whose callback this turn is. */
+  private failed: { readonly name: string; readonly restarts: number } | undefined
 
   constructor(turn: Turn) {
     this.turn = turn
     this.tasks = this.before = turn.record.tasks
   }
 
+  /** The entity sees a function end in one step, which is the turn of its callback. */
   isRunning(name: string): boolean {
-    return tasksNamed(this.tasks, name).some(({ outcome }) => outcome === undefined)
+    return tasksNamed(this.tasks, name).some(({ outcome }) => {
+      return outcome?.status !== 'stopped' && outcome?.status !== 'replaced'
+    })
   }
 
   start(name: string, values: readonly unknown[]): void {
@@ -37,12 +45,19 @@ export class TurnTasks implements TurnPart {
     const { definition } = turn.host
     if (!turn.allows(`${name}.start`)) return
     const args = turn.limited(() => definition.codec.encodeArguments(values, `${name}.start`))
-    const task = { id: randomId(), args, startedAt: turn.host.wallMs(), attempt: 0 }
+    const task = {
+      id: randomId(),
+      args,
+      startedAt: turn.host.wallMs(),
+      attempt: 0,
+      ...this.delayOf(name),
+    }
     this.tasks = withTasks(this.tasks, name, [...this.ended(name, 'replaced'), task])
   }
 
   stop(name: string): boolean {
-    if (!this.turn.allows(`${name}.stop`) || !this.isRunning(name)) return false
+    const hasEnded = tasksNamed(this.tasks, name).every(({ outcome }) => outcome !== undefined)
+    if (!this.turn.allows(`${name}.stop`) || hasEnded) return false
     this.tasks = withTasks(this.tasks, name, this.ended(name, 'stopped'))
     return true
   }
@@ -58,6 +73,7 @@ export class TurnTasks implements TurnPart {
     const [task, ...later] = tasksNamed(this.tasks, name)
     const outcome = task.outcome as StoredOutcome
     this.tasks = withTasks(this.tasks, name, later)
+    if (outcome.status === 'failed') this.failed = { name, restarts: task.restarts ?? 0 }
     return {
       status: outcome.status,
       args: task.args.map((text) => codec.decode(text)),
@@ -81,6 +97,17 @@ export class TurnTasks implements TurnPart {
     if (this.tasks === this.before || this.turn.isDestroyed) return false
     record.tasks = this.tasks
     return true
+  }
+
+  /** Slows down a callback that keeps restarting a task that fails. */
+  private delayOf(name: string): Pick<StoredTask, 'restarts' | 'retryAt'> {
+    if (this.failed?.name !== name) return {}
+    const restarts = this.failed.restarts + 1
+    if (restarts <= PROMPT_RESTARTS) return { restarts }
+    return {
+      restarts,
+      retryAt: this.turn.host.wallMs() + backgroundDelayMs(restarts - PROMPT_RESTARTS),
+    }
   }
 
   /** Returns the tasks of a name after the running task, if there is one, has ended. */

@@ -65,7 +65,9 @@ export type Identity = Pick<Call, 'caller' | 'seq' | 'rootFloor' | 'flags' | 'fi
 export interface TurnHooks {
   /** Runs in place of a method. */
   readonly body?: ((this: Entity) => unknown) | undefined
-  readonly started?: (() => void) | undefined
+  readonly started?: ((turn: Turn) => void) | undefined
+  /** Called for each stray error of the turn, which may make the application shut down. */
+  readonly strayed?: (() => void) | undefined
 }
 
 /** What all turns of a type share. */
@@ -180,7 +182,7 @@ export class Turn implements TurnContext, TurnScope {
 
   /** Starts the method. Returns true if the turn has already ended. */
   run(record: EntityRecord, event?: SocketEvent, hooks?: TurnHooks): boolean {
-    hooks?.started?.()
+    hooks?.started?.(this)
     this.hooks = hooks
     this.record = record
     turns.run(this, () => this.start(record, event))
@@ -209,6 +211,7 @@ export class Turn implements TurnContext, TurnScope {
     const isRunning = !this.hasEnded
     const isContained = this.host.definition.containErrors && (isRejection || isRunning)
     this.lastStray = { error, isObserved, verdict: isContained ? 'contained' : 'fatal' }
+    this.hooks?.strayed?.()
     if (!isContained) return 'fatal'
     outsideTurn(() => {
       const { reporter, definition } = this.host

@@ -31,8 +31,8 @@ export class TaskControl {
     }
     for (const { id } of tasks) type.work.released.add(id)
     const ended = this.follow(name, tasks)
-    type.solitary.wallMs = Math.max(type.solitary.wallMs, tasks[0].retryAt ?? 0)
-    for (const worker of type.work.workersOf(key)) worker.hurry()
+    for (const task of tasks) this.skipDelay(task)
+    type.work.hurry(key)
     void type.host.request(key, { kind: 'wake' })
     const outcome = await ended
     await type.settled()
@@ -62,13 +62,16 @@ export class TaskControl {
     name: string,
     tasks: readonly StoredTask[],
   ): Promise<StoredOutcome | Error | undefined> {
-    const failures = new Map(tasks.map((task) => [task.id, task.failures]))
+    const failures = new Map(tasks.map((task) => [task.id, task.outcome && task.failures]))
     let { id: lastId, outcome } = tasks.at(-1) as StoredTask
     return new Promise((resolve) => {
       const watcher = (): void => {
         const { released } = this.type.work
         const left = this.stored(name).filter(({ id }) => failures.has(id) && released.has(id))
-        const hasFailed = left.some((task) => task.failures !== failures.get(task.id))
+        const hasFailed = left.some(
+          (task) => task.outcome && task.failures !== failures.get(task.id),
+        )
+        for (const task of left) if (task.outcome === undefined) this.skipDelay(task)
         outcome ??= left.find(({ id }) => id === lastId)?.outcome
         if (left.length > 0 && !hasFailed) return
         this.watchers.delete(watcher)
@@ -76,6 +79,11 @@ export class TaskControl {
       }
       this.watchers.add(watcher)
     })
+  }
+
+  private skipDelay({ retryAt = 0 }: StoredTask): void {
+    const { solitary } = this.type
+    solitary.wallMs = Math.max(solitary.wallMs, retryAt)
   }
 
   private stored(name: string): readonly StoredTask[] {

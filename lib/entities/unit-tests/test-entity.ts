@@ -198,6 +198,7 @@ export class TestEntity<E extends Entity> {
    *
    * If the function throws, the promise rejects after the callback has run. If the callback throws, the
    * promise rejects, and the next `runTask` retries the callback.
+   * The `retries` of a task run without their delays, and its `timeoutMs` does not apply.
    * @throws GyreError `BAD_OPTION` if the task has not been started
    */
   runTask(name: string): Promise<unknown> {

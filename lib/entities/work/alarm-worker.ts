@@ -4,6 +4,7 @@ import type { Alarm } from '../records/entity-record.js'
 import type { Turn } from '../turns/turn.js'
 import { type Attempts, afterFurtherCrash } from './attempts.js'
 import { Pool } from './pool.js'
+import { ALARM } from './stray-blame.js'
 import { TurnAttempt, type TurnSubject } from './turn-attempt.js'
 import type { Work } from './work-host.js'
 import { type Pending, Worker, type WorkerContext } from './worker.js'
@@ -77,18 +78,24 @@ export class AlarmWorker extends Worker<Alarm> implements TurnSubject {
 
   /** An alarm that keeps setting itself to the past must not starve the event loop. */
   protected override async waitUntilDue(): Promise<void> {
-    await (this.item.at > this.host.wallMs() ? super.waitUntilDue() : this.nap(1))
+    const isEarly = this.due === undefined && this.item.at > this.host.wallMs()
+    await (isEarly ? super.waitUntilDue() : this.nap(1))
   }
 
   protected async attempt(): Promise<void> {
     const { host } = this
     const pools = (this.context as AlarmContext).alarmPools
-    const { at, failures, attempts } = (this.due ??= this.item)
+    const { at, failures, attempts, exits = 0 } = (this.due ??= this.item)
     const rank = rankOf(this.due, host.wallMs())
     for (const pool of [pools[rank], pools.at(-1) as Pool]) await this.occupy(pool.request(rank))
     this.throwIfDismissed()
     const isSuspect = attempts !== undefined || host.predatesOwnership(this.key, at)
     const attempt = new TurnAttempt(host, this, this.attempts, isSuspect)
+    attempt.strayed = this.context.strays.watch(
+      this.key,
+      ALARM,
+      Math.max(exits, this.attempts.crashes ?? 0),
+    )
     attempt.started = () => {
       host.counters.alarms++
       if ((failures ?? attempts) !== undefined) host.counters.alarmsRetried++
@@ -96,7 +103,7 @@ export class AlarmWorker extends Worker<Alarm> implements TurnSubject {
     }
     const outcome = await attempt.run('alarm')
     if (typeof outcome === 'string') this.due = undefined
-    for (const place of this.places.splice(0)) place.release()
+    this.vacate()
     await this.pauseAfter(outcome)
   }
 }

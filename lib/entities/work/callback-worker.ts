@@ -31,14 +31,20 @@ export class CallbackWorker extends TaskWorker implements TurnSubject {
 
   protected async attempt(): Promise<void> {
     const { name } = this
+    const { crashes = 0 } = this.item
+    // Suspects run one at a time, so that a further crash is counted against its cause.
+    if (crashes > 1) await this.occupy(this.suspects.request())
     await this.claim(() => ({ retryAt: undefined }))
-    const attempt = new TurnAttempt(this.host, this, this.item, Boolean(this.item.crashes))
+    const attempt = new TurnAttempt(this.host, this, this.item, crashes > 0)
+    attempt.strayed = this.context.strays.watch(this.key, name, crashes)
     // The callback's own result is ignored, so it need not be a storable value.
     attempt.body = async function () {
       const outcome = turnOf(this).part(TurnTasks).takeOutcome(name)
       await declarationOf(this, name).onEnd.call(this, outcome as never)
     }
     const call = { method: `${name}.onEnd`, flags: FLAG.durable }
-    await this.pauseAfter(await attempt.run('callback', call))
+    const outcome = await attempt.run('callback', call)
+    this.vacate()
+    await this.pauseAfter(outcome)
   }
 }

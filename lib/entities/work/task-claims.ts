@@ -17,6 +17,8 @@ export class TaskClaims implements FunctionServices {
   readonly createStub: FunctionServices['createStub']
   /** The claims whose commit is in flight, by their id. The claim on a function has a place. */
   readonly uncommitted: Map<unknown, { readonly key: string; readonly place?: Place }> = new Map()
+  readonly failedRuns: Map<string, number> = new Map()
+  private readonly suspects = { functions: new Pool(1), callbacks: new Pool(1) }
   private readonly ring: ClusterRing
   private readonly context: WorkerContext
   /** The prefix of the run ids of each slot. It changes whenever this member releases the slot. */
@@ -58,12 +60,15 @@ export class TaskClaims implements FunctionServices {
     const known = Object.values(before).flat()
     const runs: string[] = []
     const tasks = mapTasks(after, (task, at) => {
-      const mayRun = !known.includes(task) && (task.outcome ? at === 0 : this.pool.hasRoom)
+      const mayRun =
+        !known.includes(task) && (task.outcome ? at === 0 : !task.retryAt && this.pool.hasRoom)
       const run = mayRun ? this.newRun(key) : undefined
       if (run === undefined) return task
       runs.push(run)
       this.uncommitted.set(run, task.outcome ? { key } : { key, place: this.pool.request() })
-      return task.outcome ? { ...task, run } : { ...task, run, attempt: 1 }
+      return task.outcome
+        ? { ...task, run }
+        : { ...task, run, attempt: 1, claimedAt: task.startedAt }
     })
     return [tasks, () => runs.forEach((run) => this.takePlace(run)?.release())]
   }
@@ -97,7 +102,16 @@ export class TaskClaims implements FunctionServices {
     const prefix = this.prefixOf(key)
     if (prefix === undefined) return undefined
     const isClaimed = task.run?.startsWith(prefix) === true
-    const assignment = { key, name, task, isClaimed, previous, newRun: () => this.newRun(key) }
+    const suspects = this.suspects[task.outcome ? 'callbacks' : 'functions']
+    const assignment = {
+      key,
+      name,
+      task,
+      isClaimed,
+      previous,
+      suspects,
+      newRun: () => this.newRun(key),
+    }
     if (task.outcome !== undefined) return new CallbackWorker(this.context, assignment)
     if (this.pool.isCrowded) return undefined
     return new FunctionWorker(this.context, assignment, this, this.takePlace(task.run))

@@ -15,16 +15,29 @@ import type { WorkHost } from './work-host.js'
 /** How long after an abort an exception is blamed on the run, because streams fail asynchronously. */
 const ABORT_ERRORS_MS = 1_000
 
+/** The longest delay that a timer supports. */
+const MAX_TIMER_MS = 2 ** 31 - 1
+
+interface RunSubject {
+  readonly key: string
+  readonly name: string
+  readonly title: string
+  /** Whether an uncaught exception only aborts the run, because it may stem from a shared connection. */
+  readonly toleratesException: boolean
+  readonly strayed: () => void
+}
+
 /** Calls a task's function, contains its stray errors, and limits the wait for it after an abort. */
 export class TaskRun implements TurnScope {
   /** A task is not a turn, so its calls to other entities are ordinary calls. */
   readonly hasReturned = true
   /** Resolves once the function has settled, or has ignored its signal for too long. */
   readonly finished: Promise<void>
+  /** Whether an uncaught exception has aborted the run without failing it. */
+  hasTolerated = false
   private readonly host: WorkHost
-  private readonly key: string
-  private readonly name: string
-  private readonly title: string
+  private readonly subject: RunSubject
+  private readonly timers: Expiring[] = []
   private readonly control = new AbortController()
   private settle!: (outcome: StoredOutcome) => void
   private finish!: () => void
@@ -34,11 +47,9 @@ export class TaskRun implements TurnScope {
   private abortedAt = -Infinity
   private lastStray: JudgedError | undefined
 
-  constructor(host: WorkHost, key: string, name: string, title: string) {
+  constructor(host: WorkHost, subject: RunSubject) {
     this.host = host
-    this.key = key
-    this.name = name
-    this.title = title
+    this.subject = subject
     this.finished = new Promise((resolve) => (this.finish = resolve))
   }
 
@@ -56,7 +67,7 @@ export class TaskRun implements TurnScope {
     const { definition, deadlines } = this.host
     const call = async (): Promise<StoredOutcome> => {
       try {
-        const result = definition.codec.encode(await work(), this.name, 'result')
+        const result = definition.codec.encode(await work(), this.subject.name, 'result')
         return { status: 'completed', result }
       } catch (error) {
         return { status: 'failed', error: failureOf(error) }
@@ -73,9 +84,24 @@ export class TaskRun implements TurnScope {
     })
   }
 
+  /** Calls `callback` after `ms`, if the run is still active then. */
+  after(ms: number, callback: () => void): void {
+    const endsAt = this.host.now() + Math.min(ms, MAX_TIMER_MS)
+    const timer = { endsAt, position: 0, expire: () => this.isActive && callback() }
+    this.timers.push(timer)
+    this.host.deadlines.add(timer)
+  }
+
+  /** Ends the run as if its function had thrown `cause`. */
+  fail(reason: GyreError, cause: unknown): void {
+    this.settle({ status: 'failed', error: failureOf(cause) })
+    this.abort(reason)
+  }
+
   abort(reason: GyreError): void {
     const { host } = this
     if (this.signal.aborted) return
+    for (const timer of this.timers) host.deadlines.delete(timer)
     this.abortedAt = host.now()
     this.settle({ status: 'stopped' })
     if (!this.hasSettled) {
@@ -95,29 +121,31 @@ export class TaskRun implements TurnScope {
     this.lastStray = { error, isObserved, verdict: isContained ? 'contained' : 'fatal' }
     // After an abort, every call through `self` that nobody awaits is rejected with the reason.
     const isExpected = this.signal.aborted && error === this.signal.reason
-    if (isContained && !isExpected) outsideTurn(() => this.contain(error, isObserved))
+    if (!isExpected) this.subject.strayed()
+    if (isContained && !isExpected) outsideTurn(() => this.contain(error, isRejection, isObserved))
     return this.lastStray.verdict
   }
 
-  private contain(cause: unknown, isObserved: boolean): void {
+  private contain(cause: unknown, isRejection: boolean, isObserved: boolean): void {
     const advice = 'await every promise that the function starts, or handle its error'
-    const problem = `${this.title} left an error unhandled: ${errorMessage(cause)}; ${advice}`
+    const problem = `${this.subject.title} left an error unhandled: ${errorMessage(cause)}; ${advice}`
     const error = new GyreError('HANDLER_FAILED', problem, { cause })
     this.host.counters.strayErrors++
     this.report(error)
     if (!this.isActive || (isObserved && !this.host.definition.failsOnObserved)) return
-    this.settle({ status: 'failed', error: failureOf(cause) })
-    this.abort(error)
+    this.hasTolerated = !isRejection && this.subject.toleratesException
+    if (this.hasTolerated) this.abort(error)
+    else this.fail(error, cause)
   }
 
   private giveUp(): void {
-    const problem = `${this.title} is still running, although it was aborted timeoutMs ago`
+    const problem = `${this.subject.title} is still running, although it was aborted timeoutMs ago`
     this.report(new GyreError('DEADLINE', `${problem}; make the function observe its signal`))
     this.finish()
   }
 
   private report(error: GyreError): void {
-    this.host.failures.add(this.key, 'call', error.message)
+    this.host.failures.add(this.subject.key, 'call', error.message)
     this.host.fault(error)
   }
 }

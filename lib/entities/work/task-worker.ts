@@ -1,10 +1,9 @@
+import { crashDelayMs } from '../calls/retry-delays.js'
 import { type StoredTask, mapTasks, tasksNamed } from '../records/stored-tasks.js'
-import { type Attempts, afterCrash } from './attempts.js'
+import { type Attempts, afterTaskCrash } from './attempts.js'
+import type { Pool } from './pool.js'
 import type { Work } from './work-host.js'
 import { Worker, type WorkerContext } from './worker.js'
-
-/** How long a member leaves a task to another member that also believes that it owns the key. */
-const CONTESTED_MS = 15_000
 
 /** The stage of a task for which a worker is created. */
 export interface Assignment {
@@ -15,6 +14,8 @@ export interface Assignment {
   readonly isClaimed: boolean
   /** The worker from which another member has just taken the task. */
   readonly previous: TaskWorker | undefined
+  /** The pool of the tasks in this stage that have crashed repeatedly. */
+  readonly suspects: Pool
   /** Returns the id for a new claim, or undefined if the key is moving. */
   readonly newRun: () => string | undefined
 }
@@ -27,22 +28,27 @@ export interface Assignment {
 export abstract class TaskWorker extends Worker<StoredTask> {
   readonly kind = 'task'
   readonly name: string
+  protected readonly suspects: Pool
   protected readonly newRun: Assignment['newRun']
   /** The id of this worker's latest claim. */
   private run: string | undefined
   /** Whether this worker is giving up its claim, so that the loss of the claim reveals no rival. */
   private isReleasing = false
   private isContested: boolean
+  /** How often the task has changed hands between this member and a rival. */
+  private contests: number
 
   constructor(
     context: WorkerContext,
-    { key, name, task, isClaimed, previous, newRun }: Assignment,
+    { key, name, task, isClaimed, previous, suspects, newRun }: Assignment,
   ) {
     super(context, key, task)
     this.name = name
     this.newRun = newRun
     this.run = isClaimed ? task.run : undefined
     this.isContested = previous !== undefined
+    this.contests = previous ? Math.max(1, previous.contests + Number(previous.hasClaim)) : 0
+    this.suspects = suspects
   }
 
   /** Returns whether a task is still in the same stage, and nobody else has claimed it. */
@@ -52,6 +58,16 @@ export abstract class TaskWorker extends Worker<StoredTask> {
     return run === undefined
       ? !this.hasClaim || this.isReleasing
       : run === this.run || run === item.run
+  }
+
+  override update(task: StoredTask): void {
+    super.update(task)
+    if (this.isContested) this.wake()
+  }
+
+  override hurry(): void {
+    this.contests = 0
+    super.hurry()
   }
 
   findIn({ tasks }: Work): StoredTask | undefined {
@@ -97,17 +113,27 @@ export abstract class TaskWorker extends Worker<StoredTask> {
     return this.change(work, { ...changes, run: undefined })
   }
 
-  /** Two owners that took a task from each other immediately would both count crashes. */
   protected override async waitUntilDue(): Promise<void> {
-    if (this.isContested) await this.sleep(CONTESTED_MS)
+    if (this.isContested) await this.yieldToRival()
     else if (this.item.run !== undefined && !this.hasClaim) {
+      // The previous owner may only be cut off.
+      this.contests = 1
       await this.edit((work) => this.replace(work, this.countCrash))
     }
     await super.waitUntilDue()
   }
 
+  /** In a partition, the delays grow until one of the two owners has enough time to finish the task. */
+  private async yieldToRival(): Promise<void> {
+    const { run } = this.item
+    const delayMs = crashDelayMs(run === undefined ? 1 : this.contests || 1)
+    const problem = 'was taken over by another member that also acts as its owner'
+    this.report(this.retryError(problem, delayMs), delayMs)
+    await this.sleep(delayMs, () => this.item.run !== run)
+  }
+
   private readonly countCrash = (task: StoredTask): StoredTask => {
     if (task.run === undefined) return task
-    return { ...task, ...afterCrash(task, this.host.wallMs()), run: undefined }
+    return afterTaskCrash(task, this.host.wallMs())
   }
 }

@@ -21,6 +21,7 @@ export interface TurnSubject {
 export class TurnAttempt implements StoredTurn {
   body: TurnHooks['body']
   started: TurnHooks['started']
+  strayed: TurnHooks['strayed']
   private readonly host: WorkHost
   private readonly subject: TurnSubject
   private readonly before: Attempts

@@ -5,12 +5,16 @@ import type { ClusterRing, PeerClock } from '../../index.js'
 import type { Outcome } from '../calls/call.js'
 import { backgroundDelayMs } from '../calls/retry-delays.js'
 import type { Deadlines, Expiring } from '../calls/deadlines.js'
-import type { EntityTable, KeyPage } from '../stores/entity-store.js'
+import type { EntityTable, KeyPage, KeyPageRequest } from '../stores/entity-store.js'
 import type { TurnReporter } from '../reports/turn-reporter.js'
 import { isRefusal } from './worker.js'
 
 /** How often the store is asked for the entities that will soon be due. */
 export const POLL_MS = 1_000
+/** How often a poll includes the wake time 0, in order to find the late commits of a former owner. */
+const SWEEP_MS = 60_000
+/** How long every poll does so after slots have been acquired, because most such commits arrive soon. */
+const TAKEOVER_MS = 5_000
 /** How long polls must fail before a fault is reported, because a failover is not a fault. */
 const MIN_OUTAGE_MS = 5_000
 const PAGE_SIZE = 512
@@ -19,7 +23,7 @@ const PAGE_TIMEOUT_MS = 10_000
 /** The number of wakes that may wait for the store before a poll pauses. */
 const MAX_WAKES = 1_024
 const PAUSE_MS = 5
-/** The most entities whose wakes are delayed. Further entities are woken by every poll. */
+/** The most entities whose wakes are delayed. The polls find further entities again. */
 const MAX_DELAYS = 100_000
 
 interface WakeSchedulerDeps {
@@ -43,16 +47,25 @@ interface WakeSchedulerDeps {
 /**
  * Finds the entities whose work has no worker yet, by polling the store, and makes their lanes confirm
  * their records. A wake that fails backs off in memory, because the record may be impossible to write.
+ *
+ * Rows with tasks, messages or retries have the wake time 0. This member learns of such work from its own
+ * commits, so most polls skip those rows.
  */
 export class WakeScheduler {
   private readonly deps: WakeSchedulerDeps
   private readonly clock: PeerClock
   private readonly waking = new Set<string>()
   /** The entities that are woken at a certain time, and that the polls skip until then. */
-  private readonly delays = new Map<string, { readonly until: number; readonly failures: number }>()
+  private readonly delays = new Map<string, { until: number; readonly failures: number }>()
   private readonly stopPolling: () => void
   private cancelPause: (() => void) | undefined
   private failingSince: number | undefined
+  private failedAt = -Infinity
+  /** When the request for a page was sent, if one is in flight. */
+  private listingSince = Infinity
+  /** The polls list all rows until one that has started after this time succeeds. */
+  private completeUntil: number | undefined
+  private sweepAt = 0
   private isPolling = false
   /** Whether the next poll became due while the current one was in progress. */
   private isPollOverdue = false
@@ -60,6 +73,8 @@ export class WakeScheduler {
   constructor(deps: WakeSchedulerDeps) {
     this.deps = deps
     this.clock = deps.ring.peers.clock
+    deps.ring.on('acquire', ({ slots }) => this.takeOver(slots))
+    deps.ring.on('invalidate', ({ slots }) => this.takeOver(slots))
     // The shared timer has the async context of whichever type was opened first.
     const scope = new AsyncResource('gyre')
     this.stopPolling = setSharedInterval(this.clock, POLL_MS, () =>
@@ -80,10 +95,23 @@ export class WakeScheduler {
     this.waking.delete(key)
   }
 
+  /** Returns whether the store has failed to list keys since `time`, or is overdue with a listing. */
+  hasFailedSince(time: number): boolean {
+    return this.failedAt >= time || this.clock.now() - this.listingSince > POLL_MS
+  }
+
   close(): void {
     this.isPollOverdue = false
     this.stopPolling()
     this.cancelPause?.()
+  }
+
+  /** Another owner may have changed any entity of these slots. */
+  private takeOver(slots: readonly number[]): void {
+    const taken = new Set(slots)
+    this.completeUntil = this.clock.now() + TAKEOVER_MS
+    for (const [key, delay] of this.delays)
+      if (taken.has(this.deps.ring.slotOf(key))) delay.until = 0
   }
 
   private async wake(key: string): Promise<void> {
@@ -118,6 +146,7 @@ export class WakeScheduler {
       if (ring.owned.length > 0) await this.wakeDue(until)
       this.failingSince = undefined
     } catch (error) {
+      this.failedAt = this.clock.now()
       this.failingSince ??= startedAt
       const problem = `the store of the entities "${ring.name}" is failing: ${errorMessage(error)}`
       const isOutage = this.clock.now() - this.failingSince >= MIN_OUTAGE_MS
@@ -130,19 +159,27 @@ export class WakeScheduler {
 
   private async wakeDue(until: number): Promise<void> {
     const { ring, work } = this.deps
+    const startedAt = this.clock.now()
+    const isSweep = startedAt >= this.sweepAt
+    const from = isSweep || this.completeUntil !== undefined ? undefined : 1
+    // A slot counts even while this member may not act on it, because no later poll may list its keys.
+    let owned: Set<number> | undefined
+    const isOwned = (key: string): boolean => (owned ??= new Set(ring.owned)).has(ring.slotOf(key))
     let cursor: string | undefined
     do {
-      const page = await this.list(until, cursor)
+      const page = await this.list(until, { cursor, limit: PAGE_SIZE, from })
       this.deps.storeResponded()
       for (const key of page.keys) {
-        if (ring.owns(key) && !this.delays.has(key) && !work.has(key)) void this.wake(key)
+        if (!work.has(key) && !this.delays.has(key) && isOwned(key)) void this.wake(key)
       }
       cursor = page.cursor
       if (cursor !== undefined) await this.pause()
     } while (cursor !== undefined)
+    if (isSweep) this.sweepAt = startedAt + SWEEP_MS - POLL_MS / 2
+    if (startedAt >= (this.completeUntil ?? 0)) this.completeUntil = undefined
     const due = [...this.delays].filter(([, delay]) => delay.until <= this.clock.now())
     for (const [at, [key]] of due.entries()) {
-      if (!ring.owned.includes(ring.slotOf(key))) this.delays.delete(key)
+      if (!isOwned(key)) this.delays.delete(key)
       else if (this.delays.has(key)) void this.wake(key)
       if (at % PAGE_SIZE === PAGE_SIZE - 1) await this.pause()
     }
@@ -158,17 +195,19 @@ export class WakeScheduler {
     while (Math.min(this.waking.size, this.deps.storeOperations()) >= MAX_WAKES)
   }
 
-  private async list(until: number, cursor: string | undefined): Promise<KeyPage> {
+  private async list(until: number, page: KeyPageRequest & { from?: number }): Promise<KeyPage> {
     const { table, deadlines } = this.deps
     let wait!: Expiring
+    this.listingSince = this.clock.now()
     try {
       return await new Promise((resolve, reject) => {
         const expire = (): void => reject(new Error(`no response within ${PAGE_TIMEOUT_MS} ms`))
         wait = { endsAt: this.clock.now() + PAGE_TIMEOUT_MS, position: 0, expire }
         deadlines.add(wait)
-        table.due(until, { cursor, limit: PAGE_SIZE }).then(resolve, reject)
+        table.due(until, page).then(resolve, reject)
       })
     } finally {
+      this.listingSince = Infinity
       deadlines.delete(wait)
     }
   }

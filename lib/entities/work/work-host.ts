@@ -55,7 +55,10 @@ export interface WorkHost extends TurnServices {
   readonly failures: FailureLog
   /** How long after their time the alarms have started. */
   readonly alarmLateMs: Histogram
+  readonly wakes: { hasFailedSince(time: number): boolean; delay(key: string, ms: number): void }
   now(): number
+  /** Whether this member is leaving the type's ring, or has left it. */
+  isLeaving(): boolean
   owns(key: string): boolean
   /** Whether a time on the wall clock lies before the moment at which this member acquired the key. */
   predatesOwnership(key: string, wallMs: number): boolean

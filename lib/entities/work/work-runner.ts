@@ -7,6 +7,7 @@ import { FunctionWorker } from './function-worker.js'
 import { type MessageTickets, MessageWorker, pendingMessages } from './message-worker.js'
 import { pendingPages } from './page-worker.js'
 import type { Pool } from './pool.js'
+import { StrayBlame } from './stray-blame.js'
 import { TaskClaims } from './task-claims.js'
 import { POLL_MS } from './wake-scheduler.js'
 import type { Work, WorkHost } from './work-host.js'
@@ -14,6 +15,20 @@ import type { Pending, Worker, WorkerContext } from './worker.js'
 
 /** The number of entities with workers from which distant alarms are left to the polls. */
 const MAX_ENTITIES = 200_000
+/** How long after an acquisition the commits of the former owner are expected to arrive. */
+const LATE_COMMIT_MS = 30_000
+/** The record of a queued task is verified again after between one and two times this long. */
+const TRUST_MS = 600_000
+/** How long no task may start, although tasks are waiting, before that is reported. */
+const STALL_MS = 600_000
+/** How often records with workers are verified. A second owner's changes are then seen within a minute. */
+const CHECK_MS = 55_000
+
+/** The workers of one entity, by the id of their work. */
+class Workers extends Map<string, Worker> {
+  /** Until when the record is assumed to contain no other work. */
+  trustedUntil = 0
+}
 
 /**
  * Keeps one worker for each piece of work that the confirmed records of this member's entities call for.
@@ -25,37 +40,44 @@ const MAX_ENTITIES = 200_000
 export class WorkRunner implements WorkerContext {
   readonly host: WorkHost
   readonly claims: TaskClaims
+  readonly strays: StrayBlame
   readonly alarmPools: readonly Pool[]
   readonly tickets: MessageTickets = new Map()
   private readonly ring: ClusterRing
-  /** The workers of each entity, by the id of their work. */
-  private readonly entities = new Map<string, Map<string, Worker>>()
+  private readonly entities = new Map<string, Workers>()
+  private checkAt = 0
+  /** The number of tasks that had started when the queue last moved or was empty, and that time. */
+  private progress = { grants: 0, at: 0 }
 
   constructor(ring: ClusterRing, host: WorkHost) {
     this.ring = ring
     this.host = host
     this.claims = new TaskClaims(ring, this)
+    this.strays = new StrayBlame(host)
     this.alarmPools = alarmPools(host.definition.maxAlarms)
     ring.on('release', ({ slots, reason }) => this.releaseTasks(slots, reason))
+    ring.on('acquire', ({ slots }) => this.refresh(slots))
+    ring.on('invalidate', ({ slots }) => this.refresh(slots))
     ring.on('change', ({ lost }) => lost.length > 0 && this.stop(this.keysIn(lost)))
-    // A second owner may have changed the work.
-    ring.on('invalidate', ({ slots }) => {
-      for (const key of this.keysIn(slots)) void host.request(key, { kind: 'wake' })
-    })
   }
 
   /** Reports the work in a record that the store has just confirmed. */
   confirmed(key: string, work: Work): void {
     const before = this.entities.get(key)
     if (!(before ?? work.alarm ?? work.tasks ?? work.logs ?? work.outbox?.length)) return
-    const { ring } = this
+    const { ring, host } = this
     const isOwned = !ring.closed && (ring.owns(key) || ring.owned.includes(ring.slotOf(key)))
-    const workers = new Map<string, Worker>()
-    for (const { id, item, create } of isOwned ? this.pendingIn(key, work) : []) {
+    const pending = isOwned && !this.strays.blamed.has(key) ? this.pendingIn(key, work) : []
+    const workers = new Workers()
+    for (const { id, item, create } of pending) {
       const previous = before?.get(id)
       const worker = previous?.accepts(item) ? previous : create(previous)
       worker?.update(item)
       if (worker !== undefined) workers.set(id, worker)
+    }
+    const isComplete = workers.size === pending.length && (!work.alarm || workers.has('alarm'))
+    if (work.tasks && isComplete && !host.predatesOwnership(key, host.wallMs() - LATE_COMMIT_MS)) {
+      workers.trustedUntil = host.now() + TRUST_MS * (1 + Math.random())
     }
     if (workers.size > 0) this.entities.set(key, workers)
     else this.entities.delete(key)
@@ -80,6 +102,27 @@ export class WorkRunner implements WorkerContext {
 
   has(key: string): boolean {
     return this.entities.has(key)
+  }
+
+  /** Ends the delays of an entity that are not stored. */
+  hurry(key: string): void {
+    for (const worker of this.workersOf(key)) worker.hurry()
+  }
+
+  /** Must be called about once per second. */
+  tick(): void {
+    const { grants, queue } = this.claims.pool
+    const now = this.host.now()
+    if (queue.length === 0 || grants !== this.progress.grants) this.progress = { grants, at: now }
+    if (now < this.checkAt) return
+    this.checkAt = now + CHECK_MS
+    for (const [key, { trustedUntil }] of this.entities) {
+      const workers = this.workersOf(key)
+      const isDormant = workers.every(({ isQueued, kind }) => isQueued || kind === 'alarm')
+      if (!isDormant || now >= trustedUntil) this.host.wakes.delay(key, 0)
+      if (now - this.progress.at < STALL_MS) continue
+      for (const worker of workers) if (worker instanceof FunctionWorker) worker.reportStall()
+    }
   }
 
   holdsLane(key: string): boolean {
@@ -145,6 +188,15 @@ export class WorkRunner implements WorkerContext {
     return pending
   }
 
+  /** Verifies the entities that have kept workers through a cancelled handoff, or beside a second owner. */
+  private refresh(slots: readonly number[]): void {
+    this.strays.blamed.clear()
+    for (const key of this.keysIn(slots)) {
+      this.host.wakes.delay(key, 0)
+      this.hurry(key)
+    }
+  }
+
   /** A handoff does not wait for tasks, whereas all other work continues until the slot has moved. */
   private releaseTasks(slots: readonly number[], reason: string): void {
     const isTask = ({ kind }: Worker): boolean => kind === 'task'
@@ -153,6 +205,9 @@ export class WorkRunner implements WorkerContext {
     const isPlanned = reason === 'moved' || reason === 'leave'
     this.claims.release(slots, isPlanned ? [...working, ...this.keysIn(slots, claiming)] : [])
     for (const key of working) this.dismiss(key, isTask)
+    if (!isPlanned || !this.host.isLeaving()) return
+    this.strays.blame((key) => slots.includes(this.ring.slotOf(key)))
+    this.stop(this.strays.blamed)
   }
 
   private dismiss(key: string, isAffected: (worker: Worker) => boolean): void {

@@ -4,6 +4,7 @@ import type { Failure } from '../calls/failure.js'
 import { backgroundDelayMs } from '../calls/retry-delays.js'
 import { type Attempts, maxDelayMs } from './attempts.js'
 import type { Place } from './pool.js'
+import type { StrayBlame } from './stray-blame.js'
 import type { Work, WorkEdit, WorkHost } from './work-host.js'
 
 /** How often a long delay is compared with the wall clock, which can be stepped. */
@@ -15,6 +16,7 @@ const DISMISSAL = new Error('the worker has been dismissed')
 /** What the workers of one type share. */
 export interface WorkerContext {
   readonly host: WorkHost
+  readonly strays: StrayBlame
   workersOf(key: string): Worker[]
   /** Sets a timer, and returns a function that cancels it. */
   after(ms: number, callback: () => void): () => void
@@ -60,6 +62,11 @@ export abstract class Worker<Item = unknown> {
     this.item = item
   }
 
+  /** Whether the work is waiting for a place in a pool. */
+  get isQueued(): boolean {
+    return this.places.at(-1)?.isGranted === false
+  }
+
   async start(): Promise<void> {
     while (!this.isDismissed) {
       try {
@@ -69,7 +76,7 @@ export abstract class Worker<Item = unknown> {
       } catch (error) {
         assert(error === DISMISSAL, 'only a dismissal to throw', error)
       }
-      for (const place of this.places.splice(0)) place.release()
+      this.vacate()
     }
   }
 
@@ -117,6 +124,10 @@ export abstract class Worker<Item = unknown> {
     return {}
   }
 
+  protected get maxDelayMs(): number {
+    return maxDelayMs(this.attempts)
+  }
+
   protected get entity(): string {
     return entityName(this.host.definition.name, this.key)
   }
@@ -136,7 +147,7 @@ export abstract class Worker<Item = unknown> {
 
   protected async waitUntilDue(): Promise<void> {
     const { host, attempts } = this
-    const latest = host.now() + maxDelayMs(attempts)
+    const latest = host.now() + this.maxDelayMs
     const leftMs = (): number => {
       return Math.min((this.attempts.retryAt ?? 0) - host.wallMs(), latest - host.now())
     }
@@ -155,10 +166,15 @@ export abstract class Worker<Item = unknown> {
   }
 
   /** Waits until a place is granted, and keeps it for the rest of the attempt. */
-  protected async occupy(place: Place): Promise<void> {
+  protected async occupy(place: Place, limitMs?: number): Promise<void> {
     this.places.push(place)
     place.notify = () => this.wake()
+    if (limitMs !== undefined) return this.sleep(limitMs, () => place.isGranted)
     while (!place.isGranted) await this.nap(Infinity)
+  }
+
+  protected vacate(): void {
+    for (const place of this.places.splice(0)) place.release()
   }
 
   /**
@@ -187,11 +203,12 @@ export abstract class Worker<Item = unknown> {
     await this.sleep(backgroundDelayMs(this.setbacks))
   }
 
-  protected async sleep(ms: number): Promise<void> {
+  protected async sleep(ms: number, isOver: () => boolean = () => false): Promise<void> {
     const { host, hurries } = this
     const endsAt = host.now() + ms
-    do await this.nap(endsAt - host.now())
-    while (host.now() < endsAt && hurries === this.hurries)
+    while (host.now() < endsAt && hurries === this.hurries && !isOver()) {
+      await this.nap(endsAt - host.now())
+    }
   }
 
   /** Sleeps for at most `ms`. */
@@ -213,7 +230,7 @@ export abstract class Worker<Item = unknown> {
     if (this.isDismissed) throw DISMISSAL
   }
 
-  private wake(): void {
+  protected wake(): void {
     for (const wake of this.naps) wake()
   }
 }

@@ -12,18 +12,30 @@ async function startLeaky({ script, get }: Workshop): Promise<typeof containStra
   return stray
 }
 
-t.test('a stray error fails a running task, and aborts its signal', async (t) => {
+t.test('an unhandled rejection fails a running task, and aborts its signal', async (t) => {
   await withWorkshop(1, async (workshop) => {
     const { members, world, runs, get, faults } = workshop
     const stray = await startLeaky(workshop)
     const error = new Error('forgotten')
-    t.same([stray(error, false), stray(error, false)], ['contained', 'contained'])
+    t.same([stray(error, true), stray(error, true)], ['contained', 'contained'])
     t.match(runs[0].signal.reason, { code: 'HANDLER_FAILED', cause: error })
     await t.rejects(runs[0].self.note('late'), { code: 'HANDLER_FAILED' })
     await world.sleep(100)
     t.same(await get().read(), ['failed forgotten'])
     t.match(faults(), /the task "job" of workers\("a"\) left an error unhandled: forgotten/)
     t.equal(members.faults.filter(({ message }) => message.includes('unhandled')).length, 1)
+  })
+})
+
+t.test('an uncaught exception restarts a task once, and a second one fails it', async (t) => {
+  await withWorkshop(1, async ({ world, script, runs, get }) => {
+    script.onRun = ({ attempt }) =>
+      setTimeout(containStrayError, 1_000, new Error(`in ${attempt}`), false)
+    await get().start()
+    await world.sleep(1_500)
+    t.same([runs.map(({ signal }) => signal.aborted), await get().read()], [[true, false], []])
+    await world.sleep(5_000)
+    t.same([runs.length, await get().read()], [2, ['failed in 2']])
   })
 })
 

@@ -39,11 +39,21 @@ export class Worker extends Entity<any> {
     this.state.push([end.status, ...end.args, end.result ?? end.error?.message].join(' ').trim())
     await script.onEnd?.(this, end)
   })
+  limited: EntityTask<Worker, unknown[], unknown> = new EntityTask(
+    this,
+    'limited',
+    work,
+    ({ status, error }) => this.state.push(error?.message ?? status),
+    { retries: 2, timeoutMs: 10_000 },
+  )
   // The name is also a property of every object.
   other: EntityTask<Worker, unknown[], unknown> = new EntityTask(this, 'constructor', work)
 
   start(...args: unknown[]): void {
     this.job.start(...args)
+  }
+  startLimited(): void {
+    this.limited.start()
   }
   startOther(): void {
     this.other.start('other')

@@ -146,6 +146,30 @@ t.test('the errors of a function and of a callback reach the test', async (t) =>
   t.strictSame(await job.log('outcomes'), ['started', 'a failed'])
 })
 
+t.test('calls through self that a cluster would retry fail with BUSY', async (t) => {
+  const env: Env = {
+    work: ({ self }) => Promise.all(Array.from({ length: 1_500 }, () => self.advance())),
+  }
+  const job = testEntity(Job, { env })
+  await job.stub.start('a')
+  await t.rejects(job.runTask('task'), { code: 'BUSY' })
+})
+
+t.test('retries and restarts run without their delays', async (t) => {
+  let runs = 0
+  const fail = () => Promise.reject(new Error(`run ${++runs}`))
+  class Stubborn extends Entity {
+    state = {}
+    task = new EntityTask(this, 'task', fail, this.start, { retries: 2 })
+    start(): void {
+      this.task.start()
+    }
+  }
+  const job = testEntity(Stubborn)
+  await job.stub.start()
+  for (const last of [3, 6, 9, 12]) await t.rejects(job.runTask('task'), { message: `run ${last}` })
+})
+
 t.test('a log is read across its pages, without the trimmed entries', async (t) => {
   const job = testEntity(Job)
   const values = Array.from({ length: 700 }, (_, index) => `${index}`.repeat(300))

@@ -71,7 +71,7 @@ t.test('a task that ends its owners is retried ever more slowly', async (t) => {
     await world.sleep(30_000)
     t.equal(runs.length, 3)
     t.ok(times[1] - times[0] < 3_000 && times[2] - times[1] >= 10_000)
-    t.match(faults(), /may have caused that \(crashes: 3\); it will be retried in 1\d\d s/)
+    t.match(faults(), /may have caused that \(crashes: 3\); it will be retried in \d+ s/)
     const type = types[ownerOf()]
     t.match(await type.inspect('a'), {
       tasks: [{ status: 'waiting', attempt: 3, crashes: 3 }],
@@ -80,12 +80,17 @@ t.test('a task that ends its owners is retried ever more slowly', async (t) => {
     script.onRun = undefined
     t.same(await type.repair('a', { action: 'retry' }), { changed: true })
     await world.sleep(100)
-    t.match(await type.inspect('a'), { tasks: [{ status: 'running' }], lastErrors: { length: 0 } })
+    t.match(await type.inspect('a'), {
+      tasks: [{ status: 'running' }],
+      lastErrors: [{ message: /running again/ }],
+    })
     t.same(await type.repair('a', { action: 'retry' }), { changed: false })
+    await world.sleep(61_000)
+    t.match(await type.inspect('a'), { tasks: [{ crashes: 0 }], lastErrors: { length: 0 } })
   })
 })
 
-t.test('a minute of running resets the count of crashes', async (t) => {
+t.test('a minute of running resets the count of early crashes', async (t) => {
   await withWorkshop(3, async ({ world, runs, get, ownerOf, stored }) => {
     await get().start()
     world.kill(ownerOf())
@@ -201,7 +206,7 @@ t.test('in a partition, two runs may overlap, but only one can change the entity
     t.notOk(runs[0].signal.aborted)
     await runs[1].self.note('new')
     await t.rejects(runs[0].self.note('old'), { code: 'NOT_OWNER', message: /another member runs/ })
-    await world.sleep(14_000)
+    await world.sleep(9_000)
     t.equal(runs.length, 2, 'the previous owner does not take the task back immediately')
     await world.sleep(120_000)
     t.ok(((await stored(key))?.[0].crashes ?? 0) <= 1, 'the two owners do not count crashes')

@@ -26,7 +26,7 @@ const FINDINGS: Readonly<Record<string, readonly [seed: number, RegExp]>> = {
   'replays-text-twice': [1, /repeated: [1-9]/],
   'replays-nothing': [1, /missing: [1-9]/],
   'contains-no-task-errors': [5, /a stray rejection of a task has ended its process/],
-  'swallows-task-errors': [1, /a stray exception did not fail its task/],
+  'swallows-task-errors': [1, /did not fail its task|did not run .* after a stray/],
   'restarts-tasks-immediately': [12, /did not wait for 10000 ms after a crash/],
   'counts-handoffs-as-crashes': [4, /after a handoff \(recent crashes: 0\)/],
   'never-forgets-crashes': [13, /did not run within .* after a crash/],
@@ -56,7 +56,7 @@ t.test('the audit checks the outcome of each task against its events', async (t)
     const events = [{ kind: 'start', id }, ...middle, { kind: 'end', id, status, value }] as const
     return findTaskViolation(events, [id])
   }
-  t.equal(check([step], 'failed', 'the call timed out'), undefined)
+  t.match(check([step], 'failed', 'the call timed out'), 'the wrong outcome')
   t.match(check([step], 'completed', id), 'the wrong outcome')
   t.match(check([{ kind: 'stopped', id }], 'replaced'), 'the wrong outcome')
   t.match(check([{ ...step, isLate: true }], 'completed'), 'after it was stopped')

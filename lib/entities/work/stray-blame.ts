@@ -1,0 +1,86 @@
+import { tasksNamed, withTasks } from '../records/stored-tasks.js'
+import { afterCrash, afterTaskCrash } from './attempts.js'
+import type { Work, WorkHost } from './work-host.js'
+
+/** Stands for the alarm among the names of tasks, which are never empty. */
+export const ALARM = ''
+/** How long after a stray error a leave is attributed to that error. */
+const RECENT_MS = 15_000
+const MAX_ENTRIES = 10_000
+
+interface Entry {
+  readonly key: string
+  readonly name: string
+  /** The earlier crashes, which a successful turn may have removed from the record since `countedAt`. */
+  crashes: number
+  countedAt: number
+  strayedAt: number
+}
+
+/**
+ * Counts a leave as a crash of the work that has just raised a stray error. Many applications shut down
+ * gracefully on such an error, so the work would otherwise end one member after another.
+ */
+export class StrayBlame {
+  /** The entities that have been blamed. Their work must not run here again, or it would reset the count. */
+  readonly blamed: Set<string> = new Set()
+  private readonly host: WorkHost
+  private readonly entries = new Map<string, Entry>()
+
+  constructor(host: WorkHost) {
+    this.host = host
+  }
+
+  /** Notes the start of an attempt, and returns the function to call for its stray errors. */
+  watch(key: string, name: string, crashes: number): () => void {
+    if (crashes > 0) this.note(key, name, crashes)
+    return () => void (this.note(key, name, crashes).strayedAt = this.host.now())
+  }
+
+  /** Commits the counts of the entities that this member is handing off in order to leave. */
+  blame(isMoving: (key: string) => boolean): void {
+    const { host } = this
+    for (const [id, entry] of this.entries) {
+      if (host.now() - entry.strayedAt > RECENT_MS || !isMoving(entry.key)) continue
+      this.entries.delete(id)
+      this.blamed.add(entry.key)
+      void host.request(entry.key, {
+        kind: 'edit',
+        edit: (work) => withCrash(work, entry, host.wallMs()),
+      })
+    }
+  }
+
+  private note(key: string, name: string, crashes: number): Entry {
+    const { entries } = this
+    const [id, now] = [`${name} ${key}`, this.host.now()]
+    const entry = entries.get(id) ?? { key, name, crashes, countedAt: now, strayedAt: -Infinity }
+    if (crashes >= entry.crashes || now - entry.countedAt > RECENT_MS)
+      Object.assign(entry, { crashes, countedAt: now })
+    entries.delete(id)
+    if (entries.set(id, entry).size > MAX_ENTRIES)
+      entries.delete(entries.keys().next().value as string)
+    return entry
+  }
+}
+
+function withCrash(
+  { alarm, tasks }: Work,
+  { name, crashes }: Entry,
+  wallMs: number,
+): Work | undefined {
+  if (name !== ALARM) {
+    const [task, ...later] = tasksNamed(tasks, name)
+    return (
+      task && {
+        tasks: withTasks(tasks, name, [afterTaskCrash({ ...task, crashes }, wallMs), ...later]),
+      }
+    )
+  }
+  if (alarm === undefined) return undefined
+  // `attempts` would turn the time of a later alarm into a delay, which the next owner may shorten.
+  const { retryAt: at = 0 } = afterCrash({ crashes }, wallMs)
+  return {
+    alarm: at > alarm.at ? { ...alarm, at, attempts: crashes } : { ...alarm, exits: crashes + 1 },
+  }
+}
