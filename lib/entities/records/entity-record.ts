@@ -68,7 +68,7 @@ export interface Alarm {
   readonly failures?: number | undefined
   /** The number of counted attempts that have not finished. See `AlarmWorker`. */
   readonly attempts?: number | undefined
-  /** The number of members that have left after a stray error of the alarm, without delaying it. */
+  /** The number of owners that may have exited after a stray error of the alarm. See `StrayBlame`. */
   readonly exits?: number | undefined
   /** The identity from which the nested calls of the current attempt derive their identities. */
   readonly caller?: string

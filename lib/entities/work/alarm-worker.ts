@@ -1,8 +1,9 @@
 import { type Retry, isRetry } from '../calls/call.js'
 import type { Failure } from '../calls/failure.js'
+import { crashDelayMs } from '../calls/retry-delays.js'
 import type { Alarm } from '../records/entity-record.js'
 import type { Turn } from '../turns/turn.js'
-import { type Attempts, afterFurtherCrash } from './attempts.js'
+import { type Attempts, afterCrash, afterFurtherCrash } from './attempts.js'
 import { Pool } from './pool.js'
 import { ALARM } from './stray-blame.js'
 import { TurnAttempt, type TurnSubject } from './turn-attempt.js'
@@ -53,7 +54,12 @@ export class AlarmWorker extends Worker<Alarm> implements TurnSubject {
   change({ alarm }: Work, changes: Attempts): Work {
     const { retryAt, crashes, ...rest } = { ...attemptsOf(alarm as Alarm), ...changes }
     this.writtenAt = retryAt
-    return { alarm: { at: retryAt as number, attempts: crashes && crashes - 1, ...rest } }
+    return { alarm: { ...alarm, at: retryAt as number, attempts: crashes && crashes - 1, ...rest } }
+  }
+
+  amend({ alarm }: Work): Work | undefined {
+    const exits = alarm && this.context.strays.exitsAfterTurn(this.key, alarm)
+    return alarm === undefined || exits === alarm.exits ? undefined : { alarm: { ...alarm, exits } }
   }
 
   expectCrash(): Attempts {
@@ -85,7 +91,14 @@ export class AlarmWorker extends Worker<Alarm> implements TurnSubject {
   protected async attempt(): Promise<void> {
     const { host } = this
     const pools = (this.context as AlarmContext).alarmPools
-    const { at, failures, attempts, exits = 0 } = (this.due ??= this.item)
+    const exits = this.context.strays.exitsBefore(this.key, this.item)
+    if (exits > 1 && this.item.attempts === undefined) {
+      // The last owner has exited without storing a delay, which may not have passed since.
+      const delayed = afterCrash({ crashes: exits - 1 }, host.wallMs())
+      const isEarly = host.predatesOwnership(this.key, host.wallMs() - crashDelayMs(exits - 1, 0))
+      if (isEarly) return this.edit((work) => this.findIn(work) && this.change(work, delayed))
+    }
+    const { at, failures, attempts } = (this.due ??= this.item)
     const rank = rankOf(this.due, host.wallMs())
     for (const pool of [pools[rank], pools.at(-1) as Pool]) await this.occupy(pool.request(rank))
     this.throwIfDismissed()

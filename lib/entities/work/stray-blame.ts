@@ -1,3 +1,4 @@
+import type { Alarm } from '../records/entity-record.js'
 import { tasksNamed, withTasks } from '../records/stored-tasks.js'
 import { afterCrash, afterTaskCrash } from './attempts.js'
 import type { Work, WorkHost } from './work-host.js'
@@ -6,6 +7,7 @@ import type { Work, WorkHost } from './work-host.js'
 export const ALARM = ''
 /** How long after a stray error a leave is attributed to that error. */
 const RECENT_MS = 15_000
+const RETENTION_MS = 600_000
 const MAX_ENTRIES = 10_000
 
 interface Entry {
@@ -37,6 +39,22 @@ export class StrayBlame {
     return () => void (this.note(key, name, crashes).strayedAt = this.host.now())
   }
 
+  /**
+   * Returns the `exits` to store with an alarm that has just run. A frequent alarm can raise a second error
+   * during the shutdown, on which applications exit without a leave, so that exit is counted in advance.
+   */
+  exitsAfterTurn(key: string, { at }: Alarm): number | undefined {
+    const { host } = this
+    const entry = this.entries.get(`${ALARM} ${key}`)
+    if (entry === undefined || host.now() - entry.strayedAt > RECENT_MS) return undefined
+    return at - host.wallMs() < RECENT_MS ? entry.crashes + 1 : undefined
+  }
+
+  /** Returns the stored `exits`, unless this process has counted itself in advance and is still running. */
+  exitsBefore(key: string, { exits = 0 }: Alarm): number {
+    return exits > 0 && this.entries.has(`${ALARM} ${key}`) ? 0 : exits
+  }
+
   /** Commits the counts of the entities that this member is handing off in order to leave. */
   blame(isMoving: (key: string) => boolean): void {
     const { host } = this
@@ -58,8 +76,9 @@ export class StrayBlame {
     if (crashes >= entry.crashes || now - entry.countedAt > RECENT_MS)
       Object.assign(entry, { crashes, countedAt: now })
     entries.delete(id)
-    if (entries.set(id, entry).size > MAX_ENTRIES)
-      entries.delete(entries.keys().next().value as string)
+    const [oldestId, oldest] = entries.entries().next().value ?? [id, entry]
+    if (now - oldest.countedAt > RETENTION_MS) entries.delete(oldestId)
+    if (entries.size < MAX_ENTRIES) entries.set(id, entry)
     return entry
   }
 }

@@ -13,6 +13,8 @@ export interface TurnSubject {
   change(work: Work, changes: Attempts): Work | undefined
   /** Returns what must be stored while the turn runs, so that the next owner counts a further crash. */
   expectCrash(): Attempts
+  /** Returns an edit that replaces the result of any turn. `work` already includes that result. */
+  amend?(work: Work): Work | undefined
   /** Reports a failed turn, and returns the edit that stores `next`. */
   postpone(work: Work, next: Attempts, outcome: Failure | Retry, turn: Turn): Work | undefined
 }
@@ -76,6 +78,11 @@ export class TurnAttempt implements StoredTurn {
   }
 
   end(work: Work, turn: Turn, outcome: Outcome): Work | undefined {
+    const changes = this.conclude(work, turn, outcome)
+    return this.subject.amend?.({ ...work, ...changes }) ?? changes
+  }
+
+  private conclude(work: Work, turn: Turn, outcome: Outcome): Work | undefined {
     if (typeof outcome === 'string') return void (this.keepsIdentity = false)
     if (turn.abandonment !== undefined && !turn.hasTimedOut) return this.withdraw(work)
     // If the turn has thrown after a nested call, the receipt of that call could make every retry throw.

@@ -58,6 +58,36 @@ for (const [title, what, ms, expected] of [
   })
 }
 
+t.test('an exit on the second stray error of a recurring alarm counts as a crash', async (t) => {
+  await withMembers(5, async (members, world) => {
+    const types = await members.open('careless', Careless)
+    const warned = new Set<number>()
+    stray = (member) => {
+      containStrayError(new Error('forgotten'), true, true)
+      if (warned.has(member)) world.kill(member)
+      warned.add(member)
+    }
+    await types[0].get('a').start(200)
+    await world.sleep(40_000)
+    t.equal(warned.size, 3)
+  })
+})
+
+t.test('an alarm whose stray errors are only logged stays punctual through deploys', async (t) => {
+  await withMembers(3, async (members, world) => {
+    const types = await members.open('careless', Careless)
+    const times: number[] = []
+    stray = () => times.push(Date.now()) && containStrayError(new Error('logged'), true, true)
+    await types[0].get('a').start(500)
+    for (let leaves = 0; leaves < 2; leaves++) {
+      await world.sleep(20_000)
+      await members.clusters[types.findIndex(({ ring }) => !ring.closed && ring.owns('a'))].leave()
+    }
+    await world.sleep(5_000)
+    t.ok(times.every((time, at) => (times[at + 1] ?? Date.now()) - time < 4_000))
+  })
+})
+
 t.test('a leave long after a stray error is an ordinary handoff', async (t) => {
   await withMembers(2, async (members, world) => {
     const types = await members.open('careless', Careless)
