@@ -38,13 +38,22 @@ export function pendingAlarm(context: AlarmContext, key: string, item: Alarm): P
  */
 export class AlarmWorker extends Worker<Alarm> implements TurnSubject {
   readonly kind = 'alarm'
-  /** The time that this worker has last given the alarm. Any other new time means a new alarm. */
+  /** The time that this worker has last given the alarm. */
   private writtenAt: number | undefined
   /** The alarm as it was before an attempt whose end has not been committed. */
   private due: Alarm | undefined
 
-  override accepts({ at }: Alarm): boolean {
-    return at === this.item.at || at === this.writtenAt
+  /** Whether the worker is waiting for the time of an alarm that has not been attempted. */
+  private isIdle = false
+
+  /** An idle worker follows a new time, because some entities postpone their alarm in every call. */
+  override accepts(alarm: Alarm): boolean {
+    if (alarm.at === this.item.at || alarm.at === this.writtenAt) return true
+    return (
+      this.isIdle &&
+      this.item.at > this.host.wallMs() &&
+      (alarm.failures ?? alarm.attempts) === undefined
+    )
   }
 
   findIn({ alarm }: Work): Attempts | undefined {
@@ -85,7 +94,9 @@ export class AlarmWorker extends Worker<Alarm> implements TurnSubject {
   /** An alarm that keeps setting itself to the past must not starve the event loop. */
   protected override async waitUntilDue(): Promise<void> {
     const isEarly = this.due === undefined && this.item.at > this.host.wallMs()
+    this.isIdle = isEarly && this.maxDelayMs === Infinity
     await (isEarly ? super.waitUntilDue() : this.nap(1))
+    this.isIdle = false
   }
 
   protected async attempt(): Promise<void> {

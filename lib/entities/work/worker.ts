@@ -86,9 +86,9 @@ export abstract class Worker<Item = unknown> {
   }
 
   update(item: Item): void {
-    const { retryAt } = this.attempts
+    const { retryAt = 0 } = this.attempts
     this.item = item
-    if (this.attempts.retryAt !== retryAt) this.wake()
+    if ((this.attempts.retryAt ?? 0) < retryAt) this.wake()
   }
 
   /** Ends the delays that are not stored, because their cause may have passed. */
