@@ -281,7 +281,9 @@ export const suspicionDeadlineCheck: Check = {
         )
       }
       const dueAt = Math.max(deadline + behindMs[observer], joiningAt[observer])
-      const isLate = world.clockOf(observer) - dueAt > MAX_LATENESS_MS
+      // A member that has left declares no other member faulty.
+      const isLate =
+        world.truth.leaving[observer] === 0 && world.clockOf(observer) - dueAt > MAX_LATENESS_MS
       if (isLate && world.truth.stalledUntil[observer] < world.time - 1_000 * MAX_LATENESS_MS) {
         report(
           'S7',

@@ -89,25 +89,24 @@ export class PlacementCheck {
       )
     }
     const limits = this.maxLoads(participants)
-    const [id] =
-      [...node.ring.loads()].find(([one, load]) => load > (limits.get(one) as number)) ?? []
+    const [id] = [...node.ring.loads()].find(([one, load]) => load > (limits.get(one) ?? 0)) ?? []
     if (id !== undefined)
       this.report(
         'R5',
         node.index,
         -1,
-        `"${id}" exceeds the load bound of ${limits.get(id)} slots; the loads are ${loads}`,
+        `"${id}" exceeds the load bound of ${limits.get(id) ?? 0} slots; the loads are ${loads}`,
       )
   }
 
   /** Verifies that a member knows whether it sees a quorum of the voters (R17). */
-  private checkMinority({ index, id, ownership, ringMembers }: SimulatedRingMember): void {
+  private checkMinority({ index, ownership, ringMembers }: SimulatedRingMember): void {
     const { voterConfig } = ownership
     if (voterConfig === undefined) return
     const { world } = this.simulatedRing
     const sees = (voter: string): boolean => {
       const subject = world.engine(index).table.findId(voter)
-      return voter === id || (subject >= 0 && !isConsideredGone(world, index, subject))
+      return subject >= 0 && !isConsideredGone(world, index, subject)
     }
     const { ids, next } = voterConfig.voters
     const lists = [ids, next].filter(({ length }) => length > 0)

@@ -1,5 +1,12 @@
 import t from 'tap'
-import { planOf, run, shippedScenarios, type Scenario } from '../../../sim/index.js'
+import {
+  planOf,
+  readScenario,
+  run,
+  shippedScenarios,
+  simulate,
+  type Scenario,
+} from '../../../sim/index.js'
 
 // Regression tests for seeds in which the engine behaves as designed, but a check could mistake
 // that behaviour for a violation.
@@ -19,3 +26,15 @@ for (const [situation, name, seeds] of RUNS) {
       t.same(run(planOf(scenario, seed), seed).violations, [], `seed ${seed}`)
   })
 }
+
+t.test('a member that has left neither counts as a voter nor expires its suspicions', async (t) => {
+  const text =
+    'nodes: 2\nfor: 12s\nring: { mode: majority, slots: 16 }\ntimeline: [{ at: 6889ms, leave: 1 }]'
+  t.same(run(planOf(readScenario(text, 'x.yaml'), 1), 1).violations, [])
+  await simulate({ nodes: 2 }, async (world) => {
+    const [first] = await world.joinAll()
+    world.partition([[0], [1]])
+    await world.until(() => first.member('node-1')?.state === 'suspect', 5_000)
+    await first.leave()
+  })
+})
