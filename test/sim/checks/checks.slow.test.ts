@@ -12,6 +12,23 @@ import { EMPTY_PLAN, type Plan, run, World } from '../../../sim/index.js'
 import { injectBug } from '../../../sim/plants/index.js'
 import t from 'tap'
 
+t.test('false deaths are reported at the default loss rate, and among three members', async (t) => {
+  const protocol = { suspicionMult: 0, relays: 0, streamPing: false }
+  for (const [name, fault] of [
+    ['L7', { kind: 'loss', atMs: 0 }],
+    ['L13', { kind: 'cut', atMs: 0, from: [1], to: [2] }],
+  ] as const) {
+    const { violations } = run(
+      { ...EMPTY_PLAN, nodes: 3, durationMs: 10_000, protocol, faults: [fault] },
+      1,
+    )
+    t.ok(
+      violations.some(({ check }) => check === name),
+      name,
+    )
+  }
+})
+
 t.test('the liveness checks report a cluster that never settles', async (t) => {
   const plan: Plan = {
     ...EMPTY_PLAN,

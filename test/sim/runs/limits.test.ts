@@ -102,5 +102,5 @@ t.test('the timing limits allow for faults that use their default delay', async 
     { kind: 'jitter', atMs: 0 },
     { kind: 'delay', atMs: 0 },
   ] as const
-  t.match(conditionsOf({ ...plan, faults }), { lateMs: 50, oneWayMs: 51 })
+  t.match(conditionsOf({ ...plan, name: 'x', faults }), { lateMs: 50, oneWayMs: 51 })
 })

@@ -190,8 +190,17 @@ t.test('the ring check measures how long slots have no owner or two owners', asy
   judge.second()
   judge.end()
   t.equal(judge.figures.dualMs, 0)
-  const spans = ['unownedMs', 'unownedMaxMs', 'dualMs', 'dualMaxMs', 'inFlightMaxMs']
+  const spans = ['unownedMs', 'unownedMaxMs', 'dualMs', 'dualMaxMs']
   t.match(Object.keys(judge.figures), spans)
+  t.notOk('inFlightMaxMs' in judge.figures, 'no slot was handed off')
+})
+
+t.test('a member outside the ring exceeds the load bound with any load', async (t) => {
+  const owners = settled(2)
+  const found: string[] = []
+  owners.node(0)!.ring.loads = () => new Map([['stranger', 16]])
+  new PlacementCheck(owners, (check) => void found.push(check)).second()
+  t.same(found, ['R5'])
 })
 
 t.test('a process opens the ring only after it has joined the cluster', async (t) => {
