@@ -1,7 +1,7 @@
 import { forbid } from '../histories/forbid.js'
 import type { SimulatedWorld } from '../simulate/simulated-world.js'
 import type { ClusterEvents } from './cluster-events.js'
-import { retryWithOperator } from './final-audit.js'
+import { RECOVERY_MS, retryWithOperator } from './final-audit.js'
 import {
   type JournalProcess,
   type JournalService,
@@ -14,6 +14,8 @@ import type { DeployKind, ProcedurePlan } from './procedure-plan.js'
 const PROBE_MS = 50
 /** The minimum time for which an incompatible member runs before the rollback. */
 const OBSERVATION_MS = 2_000
+/** The documented time for which a member without copies waits for a fixed list of seeds. */
+const SEED_WAIT_MS = 300_000
 
 /** Deploys a revision as an orchestrator does, which sees nothing but the readiness of the members. */
 export class Deployment {
@@ -159,7 +161,13 @@ export class Deployment {
   private async require(
     findProblem: () => Promise<string | undefined> | string | undefined,
   ): Promise<void> {
-    const problem = await retryWithOperator(this.world, this.service, findProblem, PROBE_MS)
+    const { world, service } = this
+    const limitMs = (): number => {
+      // If the last holder has vanished, a new member cannot know that nobody is left to wait for.
+      const isOrphaned = !service.views.hasView && service.processes.some((one) => one.hasVanished)
+      return RECOVERY_MS + SEED_WAIT_MS * Number(isOrphaned && this.plan.store === 'memory')
+    }
+    const problem = await retryWithOperator(world, service, findProblem, PROBE_MS, limitMs)
     forbid(problem !== undefined, String(problem))
   }
 }

@@ -76,7 +76,7 @@ export async function retryWithOperator(
   service: JournalService,
   findProblem: () => Promise<string | undefined> | string | undefined,
   pollMs: number,
-  limitMs: () => number = () => RECOVERY_MS,
+  limitMs: () => number,
 ): Promise<string | undefined> {
   const operator = new Operator(service)
   const startMs = world.now
