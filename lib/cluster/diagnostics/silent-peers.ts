@@ -59,11 +59,14 @@ export class SilentPeers {
   /** Returns the addresses of a ring's faulty members whose processes may still be running. */
   private lostMembers(ring: string): string[] {
     const { roster, processes } = this.deps
+    // A predecessor at this member's own address can never respond.
+    const own = roster.live().find(({ isSelf }) => isSelf)?.endpoint
     return roster
       .all()
       .filter(({ id, state }) => state === 'faulty' && !processes.hasEnded(id))
       .filter(({ rings }) => rings.some(({ name }) => name === ring))
       .map(({ endpoint }) => endpoint)
+      .filter((endpoint) => endpoint !== own)
   }
 }
 

@@ -55,6 +55,14 @@ t.test('a procedure damages no data during a fault', async (t) => {
   for (const seed of SAMPLE) t.equal(await violationOf(seed), undefined, `seed ${seed}`)
 })
 
+t.test('a rollout completes if an isolated member makes the ring switch early', async (t) => {
+  t.equal(await violationOf(242), undefined)
+})
+
+t.test('an isolated member does not become ready by meeting a withheld member', async (t) => {
+  t.equal(await violationOf(874), undefined)
+})
+
 for (const { name } of PROCEDURE_PLANTS) {
   const [first, expected] = FINDINGS[name]
   t.test(`the procedures find the injected bug ${name}`, async (t) => {
