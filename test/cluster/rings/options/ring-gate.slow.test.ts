@@ -24,6 +24,15 @@ for (const otherRings of [0, 40]) {
   )
 }
 
+t.test('a member on standby without a label follows a later generation', (t) =>
+  withMembers(2, async ({ clusters: [a, b], faults }, world) => {
+    const caller = b.ring('jobs', OPTIONS, () => ({ standby: true }))
+    a.ring('jobs', { slots: 4, generation: 1 })
+    await world.sleep(3_000)
+    t.same([caller.slots, caller.owner('key')?.member.id, faults], [4, a.id, []])
+  }),
+)
+
 t.test('a gate that fails is reported, and its previous decision stays in effect', (t) =>
   withMembers(1, async ({ clusters: [cluster], faults }) => {
     t.throws(() => cluster.ring('jobs', {}, 1 as never), { code: 'BAD_OPTION' })

@@ -140,6 +140,17 @@ for (const start of ['start', 'startUnlabelled'] as const) {
   }
 }
 
+t.test('a member stays withheld while the hosts of an earlier release are replaced', (t) =>
+  withFleet(async (fleet) => {
+    await fleet.startUnlabelled([0, 1], 'sqlite')
+    await fleet.start([3], 'postgres')
+    await fleet.stop(0)
+    await fleet.startUnlabelled([2], 'sqlite')
+    await fleet.stop(1)
+    t.same([await fleet.add(3), fleet.hasOwned[3], fleet.faults[3].length], [[1], false, 1])
+  }),
+)
+
 t.test('a refused change of slots is rolled back without a new generation', (t) =>
   withFleet(async (fleet) => {
     await fleet.start([0, 1, 2], 'memory')
@@ -221,6 +232,14 @@ t.test('the database wins a simultaneous start, whatever the order of the member
     }
   }
 })
+
+t.test('the memory store with fewer slots wins a simultaneous start', (t) =>
+  withFleet(async (fleet) => {
+    for (const index of [0, 1, 2, 3]) await fleet.join(index)
+    await Promise.all([fleet.start([0, 1], 'memory', MORE_SLOTS), fleet.start([2, 3], 'memory')])
+    t.same([await fleet.add(0), fleet.hasOwned], [[1], [false, false, true, true]])
+  }),
+)
 
 t.test('a memory store that waits for minMembers yields to a database', (t) =>
   withFleet(async (fleet) => {
