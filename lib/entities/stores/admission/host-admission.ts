@@ -74,6 +74,8 @@ export class HostAdmission {
   /** Implements `RingGate`. */
   decide(others: readonly RingCandidate[], slots: number): RingStanding {
     const own = { id: this.cluster.id, kind: this.kind, slots }
+    const table = memoryTableOf(this.ring)
+    if (table !== undefined) table.hasWithheldHosts = others.some(({ standby }) => standby)
     if (this.isExempt) {
       this.enter('exempt')
       return { standby: false, label: EXEMPT }

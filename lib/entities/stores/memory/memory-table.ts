@@ -13,6 +13,8 @@ import type { TableSettings } from './table-settings.js'
 
 /** The rows of one entity type in the memory store, as seen by one member. */
 export class MemoryTable implements EntityTable {
+  /** Whether other members wait to host the type, so that it outlives this store. */
+  hasWithheldHosts = false
   private readonly settings: TableSettings
   private peers!: TablePeers
   private driver!: ReplicaDriver
@@ -206,7 +208,7 @@ export class MemoryTable implements EntityTable {
       this.checkLeave()
     })
     this.health.logLastCopies()
-    this.losses.reportDiscarded(this.health.discardedSlots())
+    this.losses.reportDiscarded(this.health.discardedSlots(this.hasWithheldHosts))
   }
 
   private checkLeave(): void {

@@ -97,12 +97,13 @@ export class TableHealth {
    * Returns the slots whose rows end with this leaving member although other hosts remain. If no host
    * remains, the whole store is being shut down, which is not a fault.
    */
-  discardedSlots(): number[] {
+  discardedSlots(hasWithheldHosts: boolean): number[] {
     const { cluster, ring } = this.settings
     const { view, name, rows } = this.driver.replica
     const { ended, leaving } = this.driver.membership
     const { hasSuccessor } = this
-    if (!view || !(hasSuccessor || cluster.silentPeers.hasUnreached(ring.name))) return []
+    if (!view || !(hasSuccessor || hasWithheldHosts || cluster.silentPeers.hasUnreached(ring.name)))
+      return []
     // Another leaving holder can still pass its copy on, but only if there is a successor.
     const gone = [name, ...ended, ...(hasSuccessor ? [] : leaving)]
     return view.slots.flatMap(({ holders }, slot) => {

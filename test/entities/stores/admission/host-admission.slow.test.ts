@@ -151,6 +151,18 @@ t.test('a member stays withheld while the hosts of an earlier release are replac
   }),
 )
 
+t.test('a rollout that ignores readiness reports the entities that it discards', (t) =>
+  withFleet(async (fleet) => {
+    await fleet.start([0, 1], 'memory')
+    await fleet.add(0)
+    await fleet.start([2], 'memory', MORE_SLOTS)
+    const codes: string[] = []
+    fleet.clusters[1].on('fault', ({ code }) => void codes.push(code))
+    await fleet.stop(0, 1)
+    t.same(codes, ['STATE_LOST'])
+  }),
+)
+
 t.test('a refused change of slots is rolled back without a new generation', (t) =>
   withFleet(async (fleet) => {
     await fleet.start([0, 1, 2], 'memory')
