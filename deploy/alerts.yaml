@@ -292,6 +292,17 @@ groups:
             The messages are retried, and later messages to the same receivers wait behind them. The
             status page lists the senders and the errors.
           runbook: docs/operations/runbooks.md#gyremessagesstuck
+      - alert: GyreMessagesDropped
+        expr: >
+          sum by (namespace, job, cluster, exported_cluster, type) (gyre_entities_dropping_receivers) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Entities of type "{{ $labels.type }}" have dropped messages'
+          description: >-
+            The receiving methods have thrown, and the messages are kept for up to seven days.
+            The status page lists the keys and the errors.
+          runbook: docs/operations/runbooks.md#gyremessagesdropped
       - alert: GyreTasksStuck
         expr: >
           sum by (namespace, job, cluster, exported_cluster, type) (gyre_entities_stuck_tasks) > 0

@@ -11,6 +11,7 @@ export const FAILURE_GAUGES: Readonly<Record<string, string>> = {
   STATE_TOO_NEW: 'newerRecords',
   ALARMS_FAILING: 'failingAlarms',
   MESSAGES_STUCK: 'stuckOutboxes',
+  MESSAGES_DROPPED: 'droppingReceivers',
   TASKS_STUCK: 'stuckTasks',
   TASKS_FAILING: 'failingTasks',
   LOGS_STUCK: 'stuckLogs',

@@ -68,6 +68,15 @@ const REPORTS: Readonly<Record<Exclude<FailureKind, 'call'>, Report>> = {
     effect: 'the messages are retried, and later messages to the same receivers wait',
     help: 'fix the receiver, then retry or cancel the messages',
   },
+  dropped: {
+    gauge: 'droppingReceivers',
+    code: 'MESSAGES_DROPPED',
+    alert: 'GyreMessagesDropped',
+    describe: (entities) => `some ${entities} have dropped messages by throwing`,
+    effect:
+      'the messages have had no effect and are not retried, but are kept for up to seven days',
+    help: 'fix the cause, then resend or discard the messages',
+  },
   task: {
     gauge: 'stuckTasks',
     code: 'TASKS_STUCK',
@@ -200,7 +209,7 @@ export class EntityStatus {
     now: number,
   ): boolean {
     if (!this.deps.ring.owns(key)) return false
-    if (kind === 'record' || isCrash) return true
+    if (kind === 'record' || kind === 'dropped' || isCrash) return true
     if (kind === 'run') {
       // A task without retries fails only once, so the failures of other entities count too.
       return Math.max(count, ...this.deps.host.work.claims.failedRuns.values()) >= REPEATED_FAILURES

@@ -427,6 +427,34 @@ t.test('failing tasks and unwritten log pages fire their alerts', { skip }, asyn
   })
 })
 
+t.test('a dropped message fires an alert until it is discarded', { skip }, async (t) => {
+  const store = new SharedStore()
+  await tell(t, 3, async (shop) => {
+    class Thrower extends Entity {
+      state = {}
+      post(): void {
+        this.send(carts, 'bob').reject()
+      }
+      reject(): void {
+        throw new Error('down')
+      }
+    }
+    await shop.startAll(3)
+    const [carts] = [...shop.running].map(([index, cluster]) => {
+      cluster.on('fault', () => {})
+      return shop.world
+        .node(index)
+        .run(() => entities(cluster, 'carts', Thrower, { store, ring: { slots: 16 } }))
+    })
+    await shop.run(MINUTE, [])
+    await carts.get('ann').post()
+    await shop.run(2 * MINUTE, [['GyreMessagesDropped', { type: 'carts' }]])
+    await shop.run(10_000)
+    await carts.repair('bob', { action: 'discard', target: 'all' })
+    await shop.run(MINUTE, [])
+  })
+})
+
 t.test('the dashboard shows one cluster and labels members by id', { skip }, async (t) => {
   const text = readFileSync('deploy/grafana.json', 'utf8')
   const { panels, templating } = JSON.parse(text)

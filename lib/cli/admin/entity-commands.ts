@@ -25,8 +25,10 @@ export const ENTITIES_HELP: string = `gyre entities — list, inspect, repair, e
   gyre entities show TYPE KEY            Show the errors, alarm, tasks, outbox and state of an entity.
   gyre entities retry TYPE KEY           Retry a failed alarm, delayed tasks and undelivered messages now.
   gyre entities cancel TYPE KEY TARGET   Cancel the "alarm", all "tasks", all "messages", or one message by id.
+  gyre entities resend TYPE KEY TARGET   Deliver "all" messages that the entity has dropped again, or one by id.
+  gyre entities discard TYPE KEY TARGET  Remove "all" messages that the entity has dropped, or one by id.
   gyre entities replace TYPE KEY FILE    Replace the state. FILE is the edited output of 'show --json', or a bare state.
-  gyre entities delete TYPE KEY          Delete the state, the alarm, the tasks and the undelivered messages.
+  gyre entities delete TYPE KEY          Delete the state, the alarm, the tasks, and the undelivered and dropped messages.
   gyre entities export TYPE FILE         Write all entities of a type to a file.
   gyre entities import FILE...           Import files into the stores of their entity types. Import
                                          types that call each other in one command.
@@ -74,6 +76,8 @@ const SUBCOMMANDS: Readonly<Record<string, Subcommand>> = {
   show: { usage: 'TYPE KEY', run: show },
   retry: { usage: 'TYPE KEY', run: retry },
   cancel: { usage: 'TYPE KEY TARGET', run: cancel },
+  resend: { usage: 'TYPE KEY TARGET', run: repairDropped('resend', 'resent') },
+  discard: { usage: 'TYPE KEY TARGET', run: repairDropped('discard', 'discarded') },
   replace: { usage: 'TYPE KEY FILE', flags: ['encoded'], run: replace },
   delete: { usage: 'TYPE KEY', run: remove },
   export: { usage: 'TYPE FILE', flags: ['overwrite'], run: exportType },
@@ -155,6 +159,14 @@ function cancel(context: Context, args: readonly string[]): Promise<void> {
   const what = ['alarm', 'tasks', 'messages'].includes(target) ? target : `message ${target}`
   const done = `cancelled the ${what} of`
   return repair(context, args, { action: 'cancel', target }, done, `has no ${what}`)
+}
+
+function repairDropped(action: 'resend' | 'discard', done: string): Subcommand['run'] {
+  return (context, args) => {
+    const target = args[2]
+    const what = target === 'all' ? 'dropped messages' : `dropped message ${target}`
+    return repair(context, args, { action, target }, `${done} the ${what} of`, `has no ${what}`)
+  }
 }
 
 async function replace(context: Context, args: readonly string[]): Promise<void> {

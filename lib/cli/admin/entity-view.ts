@@ -34,6 +34,7 @@ export function entityLines(details: EntityDetails, now: number): string[] {
   return [
     `${entityName(details)} ${exists ? 'is' : 'does not exist; its key is'} owned by member "${owner}"`,
     ...(exists || errors.length > 0 ? section('errors', errors) : []),
+    ...(details.dropped ? section('dropped', droppedLines(details.dropped, when)) : []),
     ...(exists ? stored : []),
   ].map(printable)
 }
@@ -55,6 +56,23 @@ function outboxLines(outbox: readonly EntityMessage[], when: (at: number) => str
   const rest =
     outbox.length > lines.length ? `; --json lists more than the oldest ${lines.length}` : ''
   return [`${countOf(outbox.length, 'undelivered message')}${rest}`, ...lines]
+}
+
+function droppedLines(
+  { messages, discarded }: NonNullable<EntityDetails['dropped']>,
+  when: (at: number) => string,
+): string[] {
+  const lines = messages
+    .slice(0, MAX_LISTED_MESSAGES)
+    .map(({ id, from = 'an unknown sender', method, args, error, at }) => {
+      return `${id}  ${method}(${formatArguments(args)}) from ${from} threw ${when(at)}: ${error}`
+    })
+  const rest =
+    messages.length > lines.length ? `; --json lists more than the oldest ${lines.length}` : ''
+  return [
+    `${countOf(messages.length, 'message')} kept, ${discarded} discarded at a limit${rest}`,
+    ...lines,
+  ]
 }
 
 function taskLine(task: EntityTaskDetails, when: (at: number) => string): string {

@@ -45,6 +45,7 @@ export interface Trouble {
     | 'ENTITIES_LOST'
     | 'HOST_WITHHELD'
     | 'LOGS_STUCK'
+    | 'MESSAGES_DROPPED'
     | 'MESSAGES_STUCK'
     | 'POSSIBLE_LOSS'
     | 'RECORDS_DAMAGED'

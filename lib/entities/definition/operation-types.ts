@@ -36,6 +36,22 @@ export interface EntityDetails {
   readonly alarm?: { readonly at: number; readonly failures: number }
   /** The messages that the entity has sent, and that have not been delivered yet. Oldest first. */
   readonly outbox: readonly EntityMessage[]
+  /**
+   * The messages that the entity has received, and whose method has thrown, if there are any. The oldest
+   * comes first. `from` names the sender, `args` are as in `outbox`, and `at` is the time of the error.
+   * `discarded` counts further messages, which exceeded a limit and cannot be resent.
+   */
+  readonly dropped?: {
+    readonly messages: readonly {
+      readonly id: string
+      readonly from?: string | undefined
+      readonly method: string
+      readonly args: readonly string[]
+      readonly error: string
+      readonly at: number
+    }[]
+    readonly discarded: number
+  }
   /** The tasks that are running, and those whose callback has not been committed. */
   readonly tasks: readonly EntityTaskDetails[]
   /**
@@ -115,11 +131,14 @@ export interface EntityError {
  * - `replace` stores a new `state`, and keeps the logs. With a codec, you can pass the state's text as
  *   `encodedState` instead. If the state comes from `inspect`, also pass its `version`, so that
  *   `migrate` still converts it. The default is the version of the running code.
- * - `delete` removes the state, the logs, the alarm, the tasks and the undelivered messages.
+ * - `delete` removes the state, the logs, the alarm, the tasks, and the undelivered and dropped messages.
+ * - `resend` delivers a dropped message again, and `discard` removes it. Their `target` is `'all'` or
+ *   the id of one message. Do not resend a message for which the program has already compensated.
  */
 export type EntityRepair<State = unknown> =
   | { readonly action: 'retry' | 'delete' }
   | { readonly action: 'cancel'; readonly target: string }
+  | { readonly action: 'resend' | 'discard'; readonly target: string }
   | { readonly action: 'replace'; readonly state: State; readonly version?: number | undefined }
   | {
       readonly action: 'replace'
@@ -129,6 +148,6 @@ export type EntityRepair<State = unknown> =
 
 /** The result of `Entities.repair`. */
 export interface EntityRepairResult {
-  /** False if there was nothing to retry, cancel or delete. */
+  /** False if there was nothing to retry, cancel, resend, discard or delete. */
   readonly changed: boolean
 }

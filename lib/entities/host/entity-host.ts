@@ -91,6 +91,7 @@ export class EntityHost implements LaneHost {
     messages: 0,
     messagesRetried: 0,
     messagesDropped: 0,
+    messagesDiscarded: 0,
     commitsFailed: 0,
     strayErrors: 0,
     tasks: 0,

@@ -1,8 +1,16 @@
 import { GyreError, errorMessage } from '../../base/error.js'
-import { FLAG, type Outcome, type Retry, entityName, isRetry } from '../calls/call.js'
-import { failureOf } from '../calls/failure.js'
+import { type Call, FLAG, type Outcome, type Retry, entityName, isRetry } from '../calls/call.js'
+import { type Failure, failureOf } from '../calls/failure.js'
 import { dropped, mapLogs, withRechecks } from '../logs/log-changes.js'
 import { isBacklogged } from '../logs/log-turn.js'
+import {
+  type DroppedMessage,
+  discarding,
+  excessOf,
+  messageId,
+  withMessage,
+  withoutMessage,
+} from '../records/dropped-messages.js'
 import { type EntityRecord, emptyRecord, rowOf } from '../records/entity-record.js'
 import {
   addReceipt,
@@ -32,6 +40,7 @@ import type {
   Rewritten,
   Waiter,
 } from './lane-host.js'
+import { RowFitting } from './row-fitting.js'
 import { runStoreOperation } from './store-operation.js'
 
 /** The maximum number of unfinished calls for one key. Callers retry further calls. */
@@ -323,7 +332,28 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     // A call without effects needs a receipt only to stop another attempt from having effects.
     if (isRetry(outcome) || !(isChanged || turn.steps || call.flags & FLAG.repeated)) return
     addReceipt(record, call, outcome, this.host.wallMs())
+    if (call.flags & FLAG.message && call.flags & FLAG.durable)
+      this.keepIfDropped(record, call, outcome)
     this.isDirty = true
+  }
+
+  private keepIfDropped(record: EntityRecord, call: Call, outcome: string | Failure): void {
+    if (typeof outcome === 'string' && record.dropped === undefined) return
+    const id = messageId(this.host.definition.name, call)
+    // After an import, a sender can deliver a message that has already been dropped.
+    record.dropped &&= withoutMessage(record.dropped, id)
+    if (typeof outcome === 'string') return
+    record.dropped = withMessage(
+      record.dropped,
+      id,
+      { ...call, error: outcome.message },
+      this.host.wallMs(),
+    )
+  }
+
+  private discardDropped(record: EntityRecord, messages: readonly DroppedMessage[]): void {
+    this.host.counters.messagesDiscarded += messages.length
+    record.dropped &&= discarding(record.dropped, messages)
   }
 
   private change(
@@ -457,6 +487,8 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     const record = this.record as EntityRecord
     const { outbox, alarm, tasks, logs } = record
     const row = this.isDirty ? this.encode(record) : undefined
+    const fitting = row && record.dropped && new RowFitting(row)
+    const kept = record.dropped
     const startedAt = host.now()
     this.isDirty = false
     this.committing = this.waiting
@@ -469,18 +501,25 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
       }
       entity.isConfirmed = true
       if (row !== undefined) {
-        entity.row = row
+        entity.row = fitting?.row ?? row
+        if (fitting) this.discardDropped(record, fitting.omitted)
         host.commitMs.add(host.now() - startedAt)
       }
       host.statistics.stored(entity.key, entity.row?.data.length ?? 0)
       entity.soloTurns &&= Math.max(0, entity.soloTurns - this.committing.filter(isJob).length)
       this.host.reporter.committed(entity, row !== undefined)
       if (this.imported !== undefined) return this.finishImport(this.imported, record)
-      host.work.confirmed(entity.key, { alarm, outbox, tasks, logs })
+      host.work.confirmed(entity.key, { alarm, outbox, tasks, logs, dropped: kept })
       for (const waiter of this.committing.splice(0)) waiter.resolve(waiter.outcome)
       this.storeFinished()
     }
-    const commit = (): Promise<boolean> => host.table.commit(entity.key, entity.row?.etag, row)
+    const etag = entity.row?.etag
+    const commit = (): Promise<boolean> => {
+      return (
+        fitting?.commit((fitted) => host.table.commit(entity.key, etag, fitted)) ??
+        host.table.commit(entity.key, etag, row)
+      )
+    }
     runStoreOperation(host, commit, committed, (reason, isPermanent) => {
       const attempt = { isWrite: row !== undefined, elapsedMs: host.now() - startedAt }
       this.host.reporter.commitFailed(entity, reason, isPermanent, attempt)
@@ -497,6 +536,11 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     // An owner of an earlier release completes an import only if the record still equals the file's.
     if (!imported?.isHeld) this.removeExpired(record)
     limitOutcomes(record)
+    if (record.dropped !== undefined) {
+      const wallMs = this.host.wallMs()
+      this.discardDropped(record, excessOf(record.dropped, wallMs))
+      if (record.dropped.expiresAt <= wallMs) record.dropped = undefined
+    }
     const row = rowOf(record, this.host.newEtag())
     return row !== null && imported?.isHeld ? { etag: row.etag, data: row.data } : row
   }

@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto'
 import { errorMessage } from '../../base/error.js'
 import { measureJson } from '../../base/json-scanner.js'
 import type {
@@ -6,6 +5,7 @@ import type {
   EntityMessage,
   EntityTaskDetails,
 } from '../definition/operation-types.js'
+import { type DroppedMessages, messageId } from '../records/dropped-messages.js'
 import { type EntityRecord, type OutboxMessage, emptyRecord } from '../records/entity-record.js'
 import { parseRecord } from '../records/record-parser.js'
 import { endOf } from '../records/stored-logs.js'
@@ -51,6 +51,7 @@ function describeRecord(record: EntityRecord): StoredDetails {
       return list.map((task) => describeTask(name, task))
     }),
     ...(logs.length > 0 && { logs }),
+    ...(record.dropped && { dropped: describeDropped(record.dropped) }),
   }
 }
 
@@ -66,7 +67,22 @@ function checkShowable(state: string): void {
 
 function describeMessage(message: OutboxMessage): EntityMessage {
   const { type, key, method, args, sentAt, retryAt } = message
-  return { id: messageId(message), type, key, method, args: args.map(withoutMark), sentAt, retryAt }
+  return {
+    id: messageId(type, message),
+    type,
+    key,
+    method,
+    args: args.map(withoutMark),
+    sentAt,
+    retryAt,
+  }
+}
+
+function describeDropped({ list, discarded }: DroppedMessages): EntityDetails['dropped'] {
+  const messages = list.map(([at, id, , , { from, method, args, error }]) => {
+    return { id, from, method, args: args.map(withoutMark), error, at }
+  })
+  return { messages, discarded }
 }
 
 function describeTask(name: string, task: StoredTask): EntityTaskDetails {
@@ -80,16 +96,7 @@ function withoutMark(text: string): string {
   return text.startsWith(CODEC_MARK) ? text.slice(CODEC_MARK.length) : text
 }
 
-/** Matches the ids that `messageId` returns. */
-export const MESSAGE_ID: RegExp = /^[0-9a-f]{12}$/
-
-/** Returns an id that stays the same when the message is retried or the entity moves. */
-export function messageId({ type, key, caller, seq }: OutboxMessage): string {
-  const identity = JSON.stringify([type, key, caller, seq])
-  return createHash('sha256').update(identity).digest('hex').slice(0, 12)
-}
-
-/** Returns whether a record contains nothing but receipts. */
+/** Returns whether a record contains nothing but receipts and dropped messages. */
 export function isEmpty({ state, alarm, outbox }: EntityRecord): boolean {
   return state === '' && alarm === undefined && outbox.length === 0
 }

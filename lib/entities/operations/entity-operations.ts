@@ -4,6 +4,7 @@ import { addOperations, limitStoreTime } from '../backups/index.js'
 import { checkKey, entityName } from '../calls/call.js'
 import type {
   EntityDetails,
+  EntityError,
   EntityRepair,
   EntityRepairResult,
 } from '../definition/operation-types.js'
@@ -32,6 +33,8 @@ export class EntityOperations {
   private readonly host: EntityHost
   private readonly inspections: OwnerRequests<InspectRequest, EntityDetails>
   private readonly repairs: OwnerRequests<RepairRequest, EntityRepairResult>
+  /** These repairs have their own topic, because an earlier release does not reject an unknown action. */
+  private readonly droppedRepairs: OwnerRequests<RepairRequest, EntityRepairResult>
 
   /** Serves the requests of other members and of the admin server until the ring closes. */
   constructor(cluster: Cluster, ring: ClusterRing, host: EntityHost) {
@@ -41,6 +44,7 @@ export class EntityOperations {
     this.listing = new KeyListing(ring, host.table, host.failures)
     this.inspections = new OwnerRequests(ring, 'entities.inspect', this.inspectOnOwner)
     this.repairs = new OwnerRequests(ring, 'entities.repair', this.repairOnOwner)
+    this.droppedRepairs = new OwnerRequests(ring, 'entities.dropped', this.repairOnOwner)
     addOperations(cluster, ring, {
       keys: (request) => this.listing.page(request),
       inspect: ({ key }: InspectRequest) => this.inspect(key),
@@ -59,7 +63,10 @@ export class EntityOperations {
     checkKey(name, key)
     checkNotWaitingFor(entityName(name, key))
     const repair = prepareRepair(this.host.definition, request)
-    return this.repairs.send({ key, repair }, (mayHaveRun) => {
+    const requests = ['resend', 'discard'].includes(repair.action)
+      ? this.droppedRepairs
+      : this.repairs
+    return requests.send({ key, repair }, (mayHaveRun) => {
       const effect = mayHaveRun ? 'may or may not have taken effect' : 'has not taken effect'
       return `the repair of ${entityName(name, key)} failed, and ${effect}`
     })
@@ -77,7 +84,9 @@ export class EntityOperations {
       return { retry: `the store failed: ${errorMessage(error)}` }
     }
     const lastErrors = host.failures.list(key).map(({ kind, message, count, since, at }) => {
-      return { kind: kind === 'run' ? ('task' as const) : kind, message, count, since, at }
+      const shown: EntityError['kind'] =
+        kind === 'run' ? 'task' : kind === 'dropped' ? 'message' : kind
+      return { kind: shown, message, count, since, at }
     })
     const owner = { owner: this.cluster.id, ownerVersion: host.definition.version }
     return { result: { type: ring.name, key, ...owner, ...describeRow(row), lastErrors } }
@@ -87,7 +96,11 @@ export class EntityOperations {
     { key, repair, startedAt, isRepeated }: RepairRequest & Partial<AttemptInfo>,
     by: string,
   ): Promise<OwnerResponse<EntityRepairResult>> => {
-    const commit = commitEdit(this.host, key, { ...editOf(repair), startedAt, isRepeated })
+    const { host, ring } = this
+    const edit = editOf(repair, (message) =>
+      host.work.number(key, { type: ring.name, key, ...message }),
+    )
+    const commit = commitEdit(host, key, { ...edit, startedAt, isRepeated })
     // The commit can still succeed after the request has timed out.
     void commit.then((outcome) => outcome === EDITED.changed && this.logRepair(key, repair, by))
     const response = await responseTo(this.ring, commit)

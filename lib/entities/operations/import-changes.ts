@@ -29,6 +29,7 @@ export function applyImport(
     imported.logs = mergeLogs(record.logs, imported.logs, wallMs)
   }
   draft.record.receipts = mergeReceipts(record, imported)
+  draft.record.dropped = (mode === 'create' && record.dropped) || imported.dropped
   draft.record.expiredUpTo = Math.max(record.expiredUpTo, imported.expiredUpTo)
   return EDITED.changed
 }

@@ -5,15 +5,17 @@ import { randomId } from '../calls/call-sequence.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
 import type { EntityRepair } from '../definition/operation-types.js'
 import { dropped, mapLogs } from '../logs/log-changes.js'
-import type { EntityRecord } from '../records/entity-record.js'
+import { MESSAGE_ID, messageId, withoutMessage } from '../records/dropped-messages.js'
+import type { EntityRecord, MessageDraft, OutboxMessage } from '../records/entity-record.js'
 import { mapTasks } from '../records/stored-tasks.js'
 import { CODEC_MARK } from '../records/value-codec.js'
-import { MESSAGE_ID, isEmpty, messageId } from './entity-details.js'
+import { fitsOutbox } from '../turns/turn-outcome.js'
+import { isEmpty } from './entity-details.js'
 import { EDITED, type Edit } from './record-edit.js'
 
 type Change =
   | { readonly action: 'retry' | 'delete' }
-  | { readonly action: 'cancel'; readonly target: string }
+  | { readonly action: keyof typeof TARGETS; readonly target: string }
   | {
       readonly action: 'replace'
       readonly state: string
@@ -25,14 +27,24 @@ type Change =
 /** A validated repair. All attempts of one repair have the same `id`. */
 export type Repair = Change & { readonly id: string }
 
+/** Addresses a message to the repaired entity, and gives it a new identity. */
+type Readdress = (message: Omit<MessageDraft, 'type' | 'key'>) => OutboxMessage
+
 export const REPAIR_PREFIX = 'repair:'
-const TARGETS = ['alarm', 'tasks', 'messages']
+/** The targets of each action, apart from the ids of messages. */
+const TARGETS: Readonly<Record<'cancel' | 'resend' | 'discard', readonly string[]>> = {
+  cancel: ['alarm', 'tasks', 'messages'],
+  resend: ['all'],
+  discard: ['all'],
+}
 
 const FIELDS = {
   retry: {},
   cancel: { target: true },
   replace: { state: true, encodedState: true, version: true },
   delete: {},
+  resend: { target: true },
+  discard: { target: true },
 }
 
 /**
@@ -50,11 +62,12 @@ export function prepareRepair(definition: EntityDefinition, request: EntityRepai
     const state = encodeState(definition, request, version)
     return { id, action: 'replace', state, version, isVersionGiven: request.version !== undefined }
   }
-  if (request.action !== 'cancel') return { id, action: request.action }
-  const { target } = request
-  if (TARGETS.includes(target) || (isString(target) && MESSAGE_ID.test(target)))
-    return { id, action: 'cancel', target }
-  const expected = '"alarm", "tasks", "messages" or the id of a message'
+  const { action } = request
+  if (action === 'retry' || action === 'delete') return { id, action }
+  const { target } = request as { readonly target: unknown }
+  if (isString(target) && (TARGETS[action].includes(target) || MESSAGE_ID.test(target)))
+    return { id, action, target }
+  const expected = `"${TARGETS[action].join('", "')}" or the id of a message`
   throw badOption(`${context}: target: expected ${expected}, got ${formatValue(target)}`)
 }
 
@@ -84,7 +97,7 @@ function encodeState(
 }
 
 /** The edit throws `BAD_VALUE` if the record is unreadable, unless the repair discards the record. */
-export function editOf(repair: Repair): Edit {
+export function editOf(repair: Repair, readdress: Readdress): Edit {
   const { id, action } = repair
   return {
     kind: 'repair',
@@ -94,13 +107,18 @@ export function editOf(repair: Repair): Edit {
         const problem = `the stored record cannot be read: ${damage.message}`
         throw new GyreError('BAD_VALUE', `${problem}; replace the state, or delete the entity`)
       }
-      return change(record, repair, wallMs) || damage ? EDITED.changed : EDITED.skipped
+      return change(record, repair, wallMs, readdress) || damage ? EDITED.changed : EDITED.skipped
     },
   }
 }
 
 /** Modifies the record, and returns whether the repair has found anything to change. */
-function change(record: EntityRecord, repair: Change, wallMs: number): boolean {
+function change(
+  record: EntityRecord,
+  repair: Change,
+  wallMs: number,
+  readdress: Readdress,
+): boolean {
   const { alarm, outbox, tasks } = record
   switch (repair.action) {
     case 'retry': {
@@ -116,10 +134,33 @@ function change(record: EntityRecord, repair: Change, wallMs: number): boolean {
       if (target === 'alarm') record.alarm = undefined
       else if (target === 'tasks') record.tasks = undefined
       else
-        record.outbox = outbox.filter((one) => target !== 'messages' && target !== messageId(one))
+        record.outbox = outbox.filter(
+          (one) => target !== 'messages' && target !== messageId(one.type, one),
+        )
       return (
         record.alarm !== alarm || record.tasks !== tasks || record.outbox.length < outbox.length
       )
+    }
+    case 'resend':
+    case 'discard': {
+      const [{ target }, before] = [repair, record.dropped]
+      if (before === undefined) return false
+      if (repair.action === 'resend') {
+        const chosen = before.list.filter(([, id]) => target === 'all' || id === target)
+        if (chosen.length === 0) return false
+        record.outbox = [
+          ...outbox,
+          ...chosen.map(({ 4: { from, method, args } }) => readdress({ from, method, args })),
+        ]
+        if (!fitsOutbox(record.outbox, true)) {
+          throw new GyreError(
+            'BUSY',
+            "the entity's outbox is full; wait for its undelivered messages, or cancel them",
+          )
+        }
+      }
+      record.dropped = target === 'all' ? undefined : withoutMessage(before, target)
+      return record.dropped !== before
     }
     case 'replace': {
       // A state that has been read and passed back unedited still needs its migration.
@@ -129,7 +170,8 @@ function change(record: EntityRecord, repair: Change, wallMs: number): boolean {
       return true
     }
     case 'delete': {
-      const existed = !isEmpty(record)
+      const existed = !isEmpty(record) || record.dropped !== undefined
+      record.dropped = undefined
       record.logs &&= mapLogs(record.logs, dropped)
       Object.assign(record, { state: '', alarm: undefined, outbox: [], tasks: undefined })
       return existed

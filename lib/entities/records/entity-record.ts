@@ -1,6 +1,7 @@
 import type { Failure } from '../calls/failure.js'
 import type { FinishedCalls } from '../calls/finished-calls.js'
 import type { EntityRow } from '../stores/entity-store.js'
+import { type DroppedMessages, encodeDropped } from './dropped-messages.js'
 import { type StoredLogs, wakeTimeOfLogs } from './stored-logs.js'
 import type { StoredTasks } from './stored-tasks.js'
 import { CODEC_MARK } from './value-codec.js'
@@ -52,6 +53,8 @@ export interface OutboxMessage {
   readonly seq: number
   /** When the message was sent, in milliseconds since the Unix epoch. Earlier releases omit it. */
   readonly sentAt?: number | undefined
+  /** The name of the original sender, if the receiver is resending a message that it has dropped. */
+  readonly from?: string | undefined
   /** The trace context of the turn that has sent the message. */
   readonly trace?: string | undefined
   /** The number of counted deliveries that have not finished, and the earliest time of the next. */
@@ -91,6 +94,8 @@ export interface EntityRecord {
   logs?: StoredLogs | undefined
   /** The tasks by name. The object is never empty, and is replaced instead of modified. */
   tasks?: StoredTasks | undefined
+  /** The messages whose method has thrown. */
+  dropped?: DroppedMessages | undefined
 }
 
 export function emptyRecord(): EntityRecord {
@@ -108,6 +113,7 @@ export function rowOf(record: EntityRecord, etag: string): EntityRow | null {
     if (parts.length > 1) parts.push(',')
     parts.push((entry.json ??= encodeReceipts(entry)))
   }
+  if (record.dropped) parts.push(parts.length > 1 ? ',' : '', encodeDropped(record.dropped))
   parts.push(']')
   if (expiredUpTo > 0) parts.push(`,"expiredUpTo":${expiredUpTo}`)
   if (alarm !== undefined) parts.push(',"alarm":', JSON.stringify(alarm))
@@ -130,7 +136,7 @@ function encodeReceipts({ caller, floor, expiresAt, list, finished }: CallerRece
 /** Returns when the entity must deliver messages, run its alarm, or clean up its record or logs. */
 function wakeTimeOf(record: EntityRecord): number | undefined {
   const { state, alarm, receipts, outbox, tasks, logs } = record
-  if (tasks !== undefined) return 0
+  if ((tasks ?? record.dropped) !== undefined) return 0
   // A new owner must report a delayed alarm, and limit a delay that stems from another clock.
   if (outbox.length > 0 || (alarm?.attempts ?? alarm?.failures) !== undefined) return 0
   let wakeAt = alarm?.at ?? Infinity

@@ -24,7 +24,8 @@ export function normalizeRecord(text: string): {
   const record = parseRecord(text)
   const { version, outbox, receipts } = record
   record.state = normalizeValue('the state', record.state)
-  for (const { args } of outbox) {
+  const dropped = record.dropped?.list.map(({ 4: contents }) => contents) ?? []
+  for (const { args } of [...outbox, ...dropped]) {
     checkSize('the list of arguments of a message', args.join(''))
     for (const value of args) normalizeValue('an argument of a message', value)
   }

@@ -1,5 +1,6 @@
 import { membersOfJson } from '../../base/json-scanner.js'
 import { isCount, isKey, isString, isStrings } from '../calls/call.js'
+import { DROPPED_CALLER, REWRITE_CALLER, isDroppedMessage } from './dropped-messages.js'
 import {
   type Alarm,
   type CallerReceipts,
@@ -52,6 +53,7 @@ export function parseRecord(data: string): EntityRecord {
   if (state === '') rejectUnknownMembers(members)
   const decoded = receipts.map(decodeReceipts)
   const record: EntityRecord = { state, version, alarm, receipts: decoded, expiredUpTo, outbox }
+  if (decoded.some(isReserved)) separateDropped(record)
   if (members.logs !== undefined) record.logs = readNamed('logs', members.logs, isStoredLog)
   if (members.tasks !== undefined) record.tasks = readNamed('tasks', members.tasks, isTaskList)
   expectValid('state', state !== '' || record.tasks === undefined)
@@ -59,6 +61,19 @@ export function parseRecord(data: string): EntityRecord {
     throw damaged('it has a log, but no "state"')
   }
   return record
+}
+
+function isReserved({ caller }: CallerReceipts): boolean {
+  return caller === DROPPED_CALLER || caller === REWRITE_CALLER
+}
+
+function separateDropped(record: EntityRecord): void {
+  const entry = record.receipts.find(({ caller }) => caller === DROPPED_CALLER)
+  record.receipts = record.receipts.filter((one) => !isReserved(one))
+  if (entry === undefined) return
+  const list: unknown = entry.list
+  expectValid('receipts', isArrayOf(list, isDroppedMessage))
+  record.dropped = { list, discarded: entry.floor, expiresAt: entry.expiresAt }
 }
 
 /** Returns the logs of a damaged record if they are intact, so that their pages are not forgotten. */
@@ -161,10 +176,20 @@ function isReceipt(receipt: unknown): receipt is Receipt {
 }
 
 function isMessage(message: unknown): message is OutboxMessage {
-  const { type, key, method, args, caller, seq, sentAt, retryAt, attempts }: Members =
-    Object(message)
+  const {
+    type,
+    key,
+    method,
+    args,
+    caller,
+    seq,
+    sentAt,
+    retryAt,
+    attempts,
+    from = '',
+  }: Members = Object(message)
   return (
-    [type, method, caller].every(isString) &&
+    [type, method, caller, from].every(isString) &&
     isKey(key) &&
     isStrings(args) &&
     isCount(seq) &&

@@ -16,6 +16,7 @@ const MAX_MESSAGE_LENGTH = 1_024
  * - `call`: A method has thrown, has timed out, or has left a stray error.
  * - `alarm`: The alarm has failed, or has not finished before a crash.
  * - `message`: A message in the entity's outbox cannot be delivered.
+ * - `dropped`: The entity's record contains messages whose method has thrown.
  * - `task`: A task cannot start or has crashed repeatedly, or its callback has failed.
  * - `run`: The function of a task has thrown or timed out.
  * - `commit`: The store does not accept the entity's record.
@@ -24,7 +25,16 @@ const MAX_MESSAGE_LENGTH = 1_024
  * - `version`: The stored state has a higher version than the owner's code.
  */
 export type FailureKind =
-  'call' | 'alarm' | 'message' | 'task' | 'run' | 'commit' | 'log' | 'record' | 'version'
+  | 'call'
+  | 'alarm'
+  | 'message'
+  | 'dropped'
+  | 'task'
+  | 'run'
+  | 'commit'
+  | 'log'
+  | 'record'
+  | 'version'
 
 /** The consecutive failures of one kind of one entity. Times are milliseconds since the Unix epoch. */
 export interface EntityFailure {
@@ -71,23 +81,23 @@ export class FailureLog {
     isCrash: boolean = false,
   ): void {
     const at = this.wallMs()
-    const entries = this.byKind.get(kind) ?? new Map<string, Entry>()
-    const earlier = entries.get(key)
+    const earlier = this.byKind.get(kind)?.get(key)
     const { count = 0, since = at } = earlier && earlier.expiresAt > at ? earlier.failure : {}
-    const text = message.slice(0, MAX_MESSAGE_LENGTH).toWellFormed()
-    const failure = {
-      key,
-      kind,
-      message: text,
-      count: count + 1,
-      since,
-      at,
-      ...(isCrash && { isCrash }),
-    }
+    this.set(
+      { key, kind, message, count: count + 1, since, at, ...(isCrash && { isCrash }) },
+      delayMs,
+    )
+  }
+
+  /** Records a failure whose count and times are already known. */
+  set(known: EntityFailure, delayMs: number = 0): void {
+    const { key, kind, message } = known
+    const failure = { ...known, message: message.slice(0, MAX_MESSAGE_LENGTH).toWellFormed() }
+    const entries = this.byKind.get(kind) ?? new Map<string, Entry>()
     const retentionMs = LONG_RETENTION_MS[kind] ?? RETENTION_MS
     this.byKind.set(kind, entries)
     entries.delete(key)
-    entries.set(key, { failure, expiresAt: at + delayMs + retentionMs })
+    entries.set(key, { failure, expiresAt: this.wallMs() + delayMs + retentionMs })
     if (entries.size > MAX_FAILURES) entries.delete(entries.keys().next().value as string)
   }
 

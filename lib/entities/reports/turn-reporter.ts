@@ -23,6 +23,7 @@ export type HostCounters = Record<
   | 'messages'
   | 'messagesRetried'
   | 'messagesDropped'
+  | 'messagesDiscarded'
   | 'commitsFailed'
   | 'strayErrors'
   | 'tasks'

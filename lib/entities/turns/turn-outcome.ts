@@ -39,7 +39,10 @@ export function outcomeOf(turn: Turn, record: EntityRecord, isLeaving: () => boo
  * Returns whether these messages fit into one outbox. The reserve doubles the limits, and is for
  * turns that handle a message. Without it, two full outboxes could wait for each other forever.
  */
-function fitsOutbox(messages: readonly MessageDraft[], mayUseReserve = false): boolean {
+export function fitsOutbox(
+  messages: readonly MessageDraft[],
+  mayUseReserve: boolean = false,
+): boolean {
   const factor = mayUseReserve ? 2 : 1
   let bytes = 0
   for (const { key, args } of messages) {

@@ -130,7 +130,7 @@ export class MessageWorker extends Worker<Messages> {
       flags: FLAG.repeated | FLAG.message | FLAG.durable,
       chain: [],
       startedAt: 0,
-      from: this.entity,
+      from: message.from ?? this.entity,
       after: predecessor && [predecessor.caller, predecessor.seq],
       crashes,
       reportsCrash: !isCounted,

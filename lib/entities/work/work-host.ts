@@ -9,7 +9,9 @@ import type { HostCounters } from '../reports/turn-reporter.js'
 import type { Identity, Turn, TurnHooks, TurnServices } from '../turns/turn.js'
 
 /** The members of a record that contain its pending work. */
-export type Work = Readonly<Partial<Pick<EntityRecord, 'alarm' | 'outbox' | 'tasks' | 'logs'>>>
+export type Work = Readonly<
+  Partial<Pick<EntityRecord, 'alarm' | 'outbox' | 'tasks' | 'logs' | 'dropped'>>
+>
 
 /** Returns the members that the lane must replace in its working copy, or undefined if there are none. */
 export type WorkEdit = (work: Work) => Work | undefined

@@ -3,6 +3,7 @@ import { entityName } from '../calls/call.js'
 import type { MessageDraft, OutboxMessage } from '../records/entity-record.js'
 import type { Connection } from '../sockets/socket-registry.js'
 import { alarmPools, pendingAlarm } from './alarm-worker.js'
+import { pendingDropped } from './dropped-worker.js'
 import { FunctionWorker } from './function-worker.js'
 import { type MessageTickets, MessageWorker, pendingMessages } from './message-worker.js'
 import { pendingPages } from './page-worker.js'
@@ -64,7 +65,8 @@ export class WorkRunner implements WorkerContext {
   /** Reports the work in a record that the store has just confirmed. */
   confirmed(key: string, work: Work): void {
     const before = this.entities.get(key)
-    if (!(before ?? work.alarm ?? work.tasks ?? work.logs ?? work.outbox?.length)) return
+    if (!(before ?? work.alarm ?? work.tasks ?? work.logs ?? work.dropped ?? work.outbox?.length))
+      return
     const { ring, host } = this
     const isOwned = !ring.closed && (ring.owns(key) || ring.owned.includes(ring.slotOf(key)))
     const pending = isOwned && !this.strays.blamed.has(key) ? this.pendingIn(key, work) : []
@@ -173,11 +175,12 @@ export class WorkRunner implements WorkerContext {
     }
   }
 
-  protected pendingIn(key: string, { alarm, outbox, tasks, logs }: Work): Pending[] {
+  protected pendingIn(key: string, { alarm, outbox, tasks, logs, dropped }: Work): Pending[] {
     const pending = [
       ...(tasks ? this.claims.pending(key, tasks) : []),
       ...(outbox?.length ? pendingMessages(this, key, outbox) : []),
       ...(logs ? pendingPages(this, key, logs) : []),
+      ...(dropped ? [pendingDropped(this, key, dropped)] : []),
     ]
     if (alarm === undefined) return pending
     // The polls announce an alarm in time only if the row has the alarm's time as its wake time.

@@ -35,7 +35,7 @@ export interface Pending {
  * A subclass defines one attempt, and this class does the waiting, committing and reporting.
  */
 export abstract class Worker<Item = unknown> {
-  abstract readonly kind: 'alarm' | 'message' | 'task' | 'log'
+  abstract readonly kind: 'alarm' | 'message' | 'task' | 'log' | 'dropped'
   /** Whether the worker edits the working copy during turns. It is dismissed if that copy is discarded. */
   readonly holdsLane: boolean = false
   readonly key: string

@@ -34,6 +34,32 @@ async function start(t: Test, options: EntityOptions<Types> = {}) {
   return { carts, rows: store.rows('carts'), gyre, file, folder }
 }
 
+t.test('dropped messages are found, shown, discarded and resent', async (t) => {
+  const { carts, gyre, file } = await start(t)
+  await gyre(['replace', 'carts', 'bob', file('broken', '{}')])
+  for (const item of ['tea', 'milk']) await carts.get('ann').give('carts', 'bob', item)
+  const show = (): Promise<string> => gyre(['show', 'carts', 'bob'])
+  await until(async () => (await show()).includes('dropped 2 messages kept, 0 discarded'))
+  t.equal(await gyre(['list', 'carts', '--failing']), '0 bob')
+  const [, id] =
+    /(\w{12}) {2}add\("tea"\) from carts\("ann"\) threw .*push/.exec(await show()) ?? []
+  await gyre(['replace', 'carts', 'bob', file('fixed', '{"items":[]}')])
+  t.equal(
+    await gyre(['discard', 'carts', 'bob', id]),
+    `0 discarded the dropped message ${id} of carts("bob")`,
+  )
+  t.equal(
+    await gyre(['resend', 'carts', 'bob', 'all']),
+    '0 resent the dropped messages of carts("bob")',
+  )
+  t.match(
+    await gyre(['resend', 'carts', 'bob', 'all']),
+    /^0 nothing changed.* has no dropped messages/,
+  )
+  t.match(await gyre(['resend', 'carts', 'bob', 'alarm']), /^64 .*expected "all" or the id/)
+  await until(async () => `${await carts.get('bob').list()}` === 'milk')
+})
+
 t.test('a stuck entity is found, shown and repaired', async (t) => {
   const { carts, rows, gyre, file, folder } = await start(t)
   await carts.get('bob').add('tea')

@@ -11,7 +11,14 @@ const rowWith = (members: object): { etag: string; data: string } => {
 
 /** Returns the record that the first attempt of a repair writes, if it writes one. */
 function applyRepair(repair: Repair, row: ReturnType<typeof rowWith>, wallMs: number) {
-  const { record, isDirty } = applyEdit({ ...editOf(repair), isRepeated: false }, row, wallMs)
+  const { record, isDirty } = applyEdit(
+    {
+      ...editOf(repair, (message) => ({ ...message, type: 't', key: 'k', caller: 'c', seq: 1 })),
+      isRepeated: false,
+    },
+    row,
+    wallMs,
+  )
   return isDirty ? record : undefined
 }
 

@@ -1,0 +1,229 @@
+import t from 'tap'
+import { entityLines } from '../../../lib/cli/admin/entity-view.js'
+import { backupServiceOf } from '../../../lib/entities/backups/index.js'
+import { Entity, type RegisteredEntities, normalizeRecord } from '../../../lib/entities/index.js'
+import { type Members, keyOn, sleep, withMembers } from '../members.js'
+
+const WEEK_MS = 7 * 86_400_000
+const RESEND = { action: 'resend', target: 'all' } as const
+let isDown = true
+
+class Box extends Entity<{ boxes: RegisteredEntities<Box> }> {
+  state = { items: [] as string[] }
+  post(to: string, items: string[]): void {
+    for (const item of items) this.send(this.env.boxes, to).add(item)
+  }
+  add(item: string): void {
+    if (isDown && !item.startsWith('ok')) throw new Error('down')
+    this.state.items.push(item)
+  }
+  list(): string[] {
+    return this.state.items
+  }
+  remind(ms: number): void {
+    this.setAlarm(Date.now() + ms)
+  }
+  alarm(): void {
+    this.add('ok alarm')
+  }
+}
+
+/** The receiver `key` is on the last member. */
+async function openScene(members: Members) {
+  const all = await members.open('boxes', Box)
+  const [boxes, key] = [all[0] as RegisteredEntities<Box>, keyOn(all.at(-1)!)]
+  const dropped = async () => (await boxes.inspect(key)).dropped
+  const status = () => members.clusters[0].status()
+  isDown = true
+  return {
+    members,
+    boxes,
+    key,
+    dropped,
+    post: (...items: string[]) =>
+      boxes
+        .get('sender')
+        .post(key, items)
+        .then(() => sleep(2_000)),
+    kept: async () => (await dropped())?.messages.map(({ args }) => JSON.parse(args[0]).trim()),
+    isReported: () => status().troubles.some(({ code }) => code === 'MESSAGES_DROPPED'),
+    discarded: () => (status().adapters as any[])[0].counters.messagesDiscarded,
+    async edit(change: (record: any, entry: any) => unknown) {
+      const record = JSON.parse((await members.row('boxes', key))!.data)
+      change(record, record.receipts.at(-2))
+      await members.put('boxes', key, JSON.stringify(record), 0)
+    },
+  }
+}
+
+function withScene(
+  nodes: number,
+  body: (scene: Awaited<ReturnType<typeof openScene>>) => Promise<void>,
+) {
+  return withMembers(nodes, async (members) => body(await openScene(members)))
+}
+
+t.test('a dropped message is reported by each owner until it is resent or discarded', async (t) => {
+  await withScene(2, async ({ members, boxes, key, post, dropped, kept, isReported }) => {
+    await t.rejects(boxes.get(key).add('an ordinary call'))
+    await post('a', 'ok', 'b', 'c')
+    t.same(
+      [await kept(), await boxes.get(key).list(), isReported()],
+      [['a', 'b', 'c'], ['ok'], true],
+    )
+    await members.clusters[1].leave()
+    await sleep(200_000)
+    t.ok(isReported(), 'the next owner finds the messages without a call')
+    t.equal((await boxes.keys({ failing: true }).next()).value, key)
+    const details = await boxes.inspect(key)
+    t.match(details.lastErrors, [{ kind: 'message', count: 3, message: /dropped: down/ }])
+    t.match(
+      entityLines(details, Date.now()).join(),
+      /add\("a"\) from boxes\("sender"\) threw 3 min ago: down/,
+    )
+
+    const [a, b] = (await dropped())!.messages
+    for (const changed of [true, false]) {
+      t.same(await boxes.repair(key, { action: 'resend', target: a.id }), { changed })
+      t.same(await boxes.repair(key, { action: 'discard', target: b.id }), { changed })
+      await sleep(1_000)
+    }
+    t.same([await kept(), isReported()], [['c', 'a'], true])
+    t.same(
+      members.faults.map((one) => one.dropped?.from),
+      Array(4).fill('boxes("sender")'),
+    )
+    isDown = false
+    await boxes.repair(key, RESEND)
+    await sleep(1_000)
+    t.same(
+      [await kept(), await boxes.get(key).list(), isReported()],
+      [undefined, ['ok', 'c', 'a'], false],
+    )
+    t.same(await boxes.repair(key, RESEND), { changed: false })
+  })
+})
+
+t.test(
+  'a message is kept once and resent once, whichever write fails or loses its response',
+  async (t) => {
+    for (let fault = 0; fault < 12; fault++) {
+      await withScene(1, async ({ members, boxes, key, post, kept }) => {
+        members.intercept.commit = async (real, _key, _etag, row) => {
+          if (!row || members.writes !== 1 + (fault >> 1)) return real()
+          if (fault % 2) await real()
+          throw new Error('lost')
+        }
+        await post('a').then(() => sleep(3_000))
+        const before = await kept()
+        isDown = false
+        await boxes.repair(key, RESEND)
+        await sleep(5_000)
+        t.same([before, await kept(), await boxes.get(key).list()], [['a'], undefined, ['a']])
+      })
+    }
+  },
+)
+
+t.test(
+  'the oldest messages are discarded and counted at the limits of number and size',
+  async (t) => {
+    await withScene(1, async ({ boxes, key, post, kept, dropped, discarded, isReported }) => {
+      await post('huge'.padEnd(300_000))
+      t.same([await dropped(), isReported()], [{ messages: [], discarded: 1 }, true])
+      const items = Array.from({ length: 1_003 }, (_, at) => `${at}`)
+      await post(...items)
+      t.same([`${await kept()}`, discarded()], [`${items.slice(3)}`, 4])
+      await post(...['a', 'b', 'c'].map((one) => one.padEnd(100_000)), 'huge'.padEnd(300_000))
+      t.same([await kept(), (await dropped())?.discarded], [['b', 'c'], 1_006])
+      t.same(await boxes.repair(key, { action: 'delete' }), { changed: true })
+      t.same([await dropped(), isReported()], [undefined, false])
+    })
+  },
+)
+
+t.test('messages expire after a week without a call, and do not hide an alarm', async (t) => {
+  await withScene(1, async ({ members, boxes, key, post, kept, edit, discarded, isReported }) => {
+    await post('a', 'b')
+    await boxes.get(key).remind(20_000)
+    await sleep(20_100)
+    t.same(await boxes.get(key).list(), ['ok alarm'])
+    await edit((_, entry) => {
+      entry[2] = Date.now() + 100_000
+      entry[3][0][0] -= WEEK_MS
+      entry[3][1][0] = entry[2] - WEEK_MS
+    })
+    await sleep(70_000)
+    t.same([await kept(), isReported()], [['b'], true])
+    await sleep(100_000)
+    t.same([await kept(), discarded(), isReported()], [undefined, 2, false])
+    t.equal((await members.row('boxes', key))?.wakeAt, undefined)
+  })
+})
+
+t.test(
+  'messages make room in a store with a size limit, but only if that saves the turn',
+  async (t) => {
+    await withScene(1, async ({ members, boxes, key, post, kept, discarded }) => {
+      members.intercept.commit = async (real, _key, _etag, row) => {
+        if (!row || row.data.length < 25_000) return real()
+        throw Object.assign(new Error('too large'), { isPermanent: true })
+      }
+      await post('a'.padEnd(10_000), 'b'.padEnd(10_000))
+      await t.rejects(boxes.get(key).add('ok'.padEnd(30_000)), { code: 'BAD_STORE' })
+      t.same([await kept(), discarded()], [['a', 'b'], 0])
+      await boxes.get(key).add('ok'.padEnd(10_000))
+      t.same([await kept(), discarded()], [['b'], 1])
+    })
+  },
+)
+
+t.test('messages never make a record exceed the size that every store accepts', async (t) => {
+  await withScene(1, async ({ post, kept, edit }) => {
+    await post('a'.padEnd(10_000))
+    await edit((record) =>
+      record.receipts.push(['c'.repeat(2 ** 22 - 15_000), 0, Date.now() + WEEK_MS, []]),
+    )
+    await post('b'.padEnd(10_000))
+    t.same(await kept(), ['b'])
+  })
+})
+
+t.test('a full outbox rejects a resend, and the message stays', async (t) => {
+  await withScene(1, async ({ boxes, key, post, kept, edit }) => {
+    await post('a')
+    const stuck = {
+      type: 'gone',
+      key,
+      method: 'add',
+      args: ['1'.repeat(2 ** 21)],
+      caller: 'c',
+      seq: 1,
+    }
+    await edit((record) => (record.outbox = [stuck]))
+    await t.rejects(boxes.repair(key, RESEND), { code: 'BUSY' })
+    t.same(await kept(), ['a'])
+  })
+})
+
+t.test('an import restores dropped messages, and removes them only if it overwrites', async (t) => {
+  await withScene(1, async ({ members, key, post, kept, isReported }) => {
+    await post('a')
+    const saved = normalizeRecord((await members.row('boxes', key))!.data).data
+    t.throws(
+      () => normalizeRecord(saved.replace('"method"', '"verb"')),
+      /"receipts" is missing or invalid/,
+    )
+    const plain = '{"format":1,"version":1,"receipts":[],"state":{"items":[]}}'
+    const steps = [
+      [plain, 'create', ['a']],
+      [plain, 'overwrite', undefined],
+      [saved, 'overwrite', ['a']],
+    ] as const
+    for (const [data, mode, expected] of steps) {
+      await backupServiceOf(members.clusters[0], 'boxes').write({ entities: [{ key, data }], mode })
+      await sleep(2_000)
+      t.same([await kept(), isReported()], [expected, expected !== undefined])
+    }
+  })
+})

@@ -1,0 +1,76 @@
+import { join } from 'node:path'
+import t, { type Test } from 'tap'
+// @ts-expect-error -- The benchmarks have no type declarations.
+import { loadBuild } from '../../bench/entities/build.js'
+import { SharedStore } from '../support/accounts.js'
+import { until } from '../support/until.js'
+import { built } from './releases.js'
+
+/** The last release that does not keep dropped messages. */
+const RELEASE = '34b5332'
+const RESEND = { action: 'resend', target: 'all' }
+const KEYS = ['with state', 'without state']
+
+/** Only the first member of a cluster throws, so any later delivery would change a balance. */
+async function start(t: Test, folder: string, store: object | undefined, seed?: any) {
+  const gyre = await loadBuild(folder)
+  class Account extends gyre.Entity {
+    state = 0
+    pay(to: string): void {
+      ;(this as any).send(accounts, to).deposit(100)
+    }
+    deposit(amount: number): number {
+      if (seed === undefined && amount === 100) throw new Error('down')
+      return (this.state += amount)
+    }
+  }
+  const cluster = await gyre.joinCluster({
+    bind: '127.0.0.1:0',
+    seeds: seed ? [seed.cluster.self.endpoint] : [],
+  })
+  const faults: unknown[] = []
+  cluster.on('fault', (error: unknown) => faults.push(error))
+  t.teardown(() => cluster.close())
+  const accounts = gyre.entities(cluster, 'accounts', Account, { store, ring: { slots: 4 } })
+  await until(() => cluster.readiness().ready && accounts.ring.owned.length > 0)
+  const deposit = (amount: number) =>
+    Promise.all(KEYS.map((key) => accounts.get(key).deposit(amount)))
+  return { gyre, cluster, accounts, faults, deposit }
+}
+
+t.jobs = 2
+
+for (const kind of ['the memory store', 'a shared store']) {
+  t.test(
+    `${RELEASE} serves entities with dropped messages in ${kind}, and delivers none`,
+    async (t) => {
+      const file = join(t.testdir(), 'accounts.jsonl')
+      const store = kind === 'a shared store' ? new SharedStore() : undefined
+      const now = await start(t, process.cwd(), store)
+      await now.accounts.get(KEYS[0]).deposit(5)
+      for (const key of KEYS) {
+        await now.accounts.get('ann').pay(key)
+        await until(async () => (await now.accounts.inspect(key)).dropped !== undefined)
+      }
+      await until(async () => (await now.accounts.inspect('ann')).outbox.length === 0)
+      await now.gyre.exportEntities(now.cluster, 'accounts', file)
+
+      const old = await start(t, built(RELEASE), store, now)
+      await now.cluster.setTraits({ weight: 0 })
+      await until(() => old.accounts.ring.owned.length === 4)
+      await t.rejects(now.accounts.repair(KEYS[0], RESEND), { code: 'NO_HANDLER' })
+      await now.cluster.leave()
+      t.same(await old.deposit(1), [6, 1])
+      t.match(await old.gyre.importEntities(old.cluster, file, { overwrite: true }), [
+        { imported: 3 },
+      ])
+      t.same([await old.deposit(2), old.faults], [[7, 2], []])
+
+      const again = await start(t, process.cwd(), store, old)
+      await old.cluster.leave()
+      t.same(await again.deposit(0), [7, 2])
+      for (const key of KEYS) t.same(await again.accounts.repair(key, RESEND), { changed: true })
+      await until(async () => `${await again.deposit(0)}` === '107,102')
+    },
+  )
+}
