@@ -28,7 +28,8 @@ export class Agent extends Entity {
   }
 
   async #recent() {
-    const entries = await this.history.read({ limit: 50 })
+    // The arguments of a task are limited to 1 MiB, and every commit rewrites them.
+    const entries = await this.history.read({ limit: 50, maxBytes: 200_000 })
     return entries.map(({ value }) => value)
   }
 }

@@ -4,6 +4,7 @@ import {
   BackupService,
   type ExportResult,
   type ImportResult,
+  RecordParts,
   backupServiceOf,
   exportToFile,
   importFromFiles,
@@ -60,11 +61,13 @@ export async function importEntities(
 /** Lets this member take part in exports and imports of a type, until the type's ring closes. */
 export function serveBackups(cluster: Cluster, type: EntityType): void {
   const { ring, table, definition, host } = type
+  const parts = new RecordParts(ring)
   new BackupService(cluster, {
     ring,
     table,
     stateVersion: definition.version,
     logs: new LogBackups(host.pages),
-    importer: new EntityImporter(ring, host),
+    importer: new EntityImporter(ring, host, parts),
+    parts,
   }).start()
 }

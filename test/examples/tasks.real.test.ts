@@ -2,6 +2,8 @@ import { existsSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { chromium, type Page } from 'playwright-core'
 import t, { type Test } from 'tap'
+// @ts-expect-error -- The benchmarks have no type declarations.
+import { loadBuild } from '../../bench/entities/build.js'
 import { type ExampleProcess, startExample, stopExample } from '../support/example-process.js'
 
 // Kills the processes of the examples that use tasks. If SCREENSHOTS names a folder, the test saves
@@ -27,6 +29,22 @@ const WATCH_DRAFT = `
   const draft = document.querySelector('#draft')
   window.drafts = []
   new MutationObserver(() => drafts.push(draft.textContent)).observe(draft, { childList: true })`
+
+t.test('the agent accepts questions after its history has exceeded 1 MiB', async (t) => {
+  const { testEntity } = await loadBuild(process.cwd(), ['./entities'])
+  const { Agent } = await import(new URL('../../examples/agent/agent.js', import.meta.url).href)
+  const questions: string[] = []
+  const model = (messages: { text: string }[]): string[] => {
+    questions.push(messages.at(-1)!.text)
+    return ['y'.repeat(150_000)]
+  }
+  const agent = testEntity(Agent, { env: { model } })
+  for (const question of '0123456789') {
+    await (await agent.connect()).send(question)
+    await agent.runTask('reply')
+  }
+  t.equal(questions.join(''), '0123456789')
+})
 
 t.test('agent: killing the owner during an answer leaves one answer', { skip }, async (t) => {
   const ids = ['north', 'south']

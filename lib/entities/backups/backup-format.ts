@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { GyreError, errorMessage } from '../../base/error.js'
-import { type JsonLine, MAX_LINE_BYTES, readJsonLines } from './line-reader.js'
+import { type JsonLine, readJsonLines } from './line-reader.js'
 import { type PageCheck, type SavedPage, isExtendedRecord } from './saved-pages.js'
 
 // docs/operations/entity-backups.md specifies the format that this file reads and writes.
@@ -28,6 +28,8 @@ export interface SavedEntity {
   readonly key: string
   readonly data: string
   readonly wakeAt?: number | undefined
+  /** Refers to a record in `RecordParts`. `data` is then empty, which earlier releases reject. */
+  readonly parts?: { readonly id: string; readonly count: number }
 }
 
 /**
@@ -91,9 +93,8 @@ export class BackupEncoder {
     const line = this.line({ key, data, wakeAt })
     this.count++
     if (isExtendedRecord(data)) this.variant = this.variants[1]
-    if (isSavedEntity({ key, data, wakeAt }) && Buffer.byteLength(line) <= MAX_LINE_BYTES)
-      return line
-    throw new Error(`the row of the key ${JSON.stringify(key)} is invalid or too large`)
+    if (isSavedEntity({ key, data, wakeAt })) return line
+    throw new Error(`the row of the key ${JSON.stringify(key)} is invalid`)
   }
 
   page({ key, log, first, entries }: SavedPage): string {

@@ -3,6 +3,7 @@ import type { Cluster, ClusterRing, Route, RoutedRequest } from '../../index.js'
 import { type SavedEntity, isSavedEntity } from './backup-format.js'
 import { addOperations, operationsOf } from './operation-registry.js'
 import { OwnerScan, type ScanPosition, TIMEOUT_MS } from './owner-scan.js'
+import type { RecordParts } from './record-parts.js'
 import { type NamedPages, type SavedPage, isExtendedRecord } from './saved-pages.js'
 
 /**
@@ -16,7 +17,11 @@ export interface BackupEndpoint {
   /** Waits until every slot has its owner, and describes the entity type. */
   describe(): Promise<{ readonly cluster: string; readonly stateVersion: number }>
   /** Reads the next entities. The last page has no cursor. Earlier releases omit `format`. */
-  read(request: { readonly cursor?: string | undefined; readonly format?: 2 }): Promise<{
+  read(request: {
+    readonly cursor?: string | undefined
+    readonly format?: 2
+    readonly acceptsParts?: true
+  }): Promise<{
     readonly entities: readonly SavedEntity[]
     readonly cursor?: string | undefined
   }>
@@ -25,7 +30,7 @@ export interface BackupEndpoint {
     readonly entities: readonly SavedEntity[]
     readonly mode: WriteMode
   }): Promise<{ readonly stored: number }>
-  /** Transfers the pages of one entity's logs. */
+  /** Transfers the pages of one entity's logs, and the parts of a large record. */
   pages(request: PageRequest): Promise<PageResponse>
 }
 
@@ -34,15 +39,24 @@ export interface BackupEndpoint {
  * - `reload` responds with the entity as it is now, if it has a row.
  * - `reserve` responds with the record under which pages can be written, unless the entity is kept.
  * - `write` stores the first pages of a range.
+ * - `download` responds with a part of a large record in Base64, and `upload` passes such a part.
  */
-type PageRequest = { readonly key: string } & (
+type PageRequest = { readonly key: string; readonly acceptsParts?: true } & (
   | { readonly action: 'read'; readonly range: NamedPages }
   | { readonly action: 'reload' }
+  | { readonly action: 'download'; readonly id: string; readonly index: number }
+  | {
+      readonly action: 'upload'
+      readonly id: string
+      readonly index: number
+      readonly part: string
+    }
   | { readonly action: 'reserve'; readonly data: string; readonly mode: WriteMode }
   | { readonly action: 'write'; readonly range: NamedPages; readonly pages: readonly SavedPage[] }
 )
 
 interface PageResponse {
+  readonly part?: string
   readonly pages?: readonly SavedPage[]
   readonly entity?: SavedEntity | undefined
 }
@@ -87,6 +101,7 @@ interface BackedUpType {
   }
   readonly logs: BackedUpLogs
   readonly importer: Importer
+  readonly parts: RecordParts
 }
 
 /** How far the rows of one owner have been read. */
@@ -96,6 +111,7 @@ interface Position {
   /** The store's cursor. It is undefined at the start, and null once all keys have been listed. */
   readonly after?: string | null | undefined
   readonly format?: 2 | undefined
+  readonly acceptsParts?: true | undefined
 }
 
 interface Page extends Position {
@@ -155,10 +171,16 @@ export class BackupService implements BackupEndpoint {
   async read({
     cursor,
     format,
+    acceptsParts,
   }: Parameters<BackupEndpoint['read']>[0]): ReturnType<BackupEndpoint['read']> {
     const at: ScanPosition & Position =
       cursor === undefined ? { ...this.scan.start(), keys: [] } : JSON.parse(cursor)
-    const { page, following } = await this.scan.read(at, { keys: at.keys, after: at.after, format })
+    const { page, following } = await this.scan.read(at, {
+      keys: at.keys,
+      after: at.after,
+      format,
+      acceptsParts,
+    })
     const { entities, keys, after } = page
     const isOwnerDone = keys.length === 0 && after === null
     const next = isOwnerDone ? following && { ...following, keys } : { ...at, keys, after }
@@ -172,7 +194,8 @@ export class BackupService implements BackupEndpoint {
     if (!(Array.isArray(entities) && entities.length <= MAX_BATCH_ENTITIES)) {
       throw badOption(`expected an array of at most ${MAX_BATCH_ENTITIES} entities`)
     }
-    for (const entity of entities) checkWrite(entity, mode)
+    // Only the owner can check a record that it has received in parts.
+    for (const entity of entities) if (entity?.parts === undefined) checkWrite(entity, mode)
     const writes = entities.map((entity) => {
       return this.type.importer.write(entity, mode, () => this.reload(entity.key))
     })
@@ -200,16 +223,26 @@ export class BackupService implements BackupEndpoint {
     request: PageRequest,
     context: Omit<RoutedRequest, 'body'>,
   ): Promise<PageResponse> {
-    const { logs, importer } = this.type
-    const { key } = request
+    const { logs, importer, parts } = this.type
+    const { key, acceptsParts } = request
+    const respondWith = (entity: SavedEntity | undefined): PageResponse => {
+      return { entity: entity && acceptsParts ? parts.offer(entity) : entity }
+    }
     switch (request.action) {
       case 'read':
         return { pages: await logs.readPages(key, request.range) }
       case 'reload':
-        return { entity: await this.load(key) }
-      case 'reserve':
-        checkWrite(request, request.mode)
-        return { entity: await importer.reserve(request, request.mode, context) }
+        return respondWith(await this.load(key))
+      case 'reserve': {
+        const entity = parts.assemble(request)
+        checkWrite(entity, request.mode)
+        return respondWith(await importer.reserve(entity, request.mode, context))
+      }
+      case 'download':
+        return { part: parts.get(request.id, request.index).toString('base64') }
+      case 'upload':
+        parts.put(request.id, request.index, Buffer.from(request.part, 'base64'))
+        return {}
       default:
         await logs.writePages(key, request.range, request.pages)
         return {}
@@ -217,7 +250,7 @@ export class BackupService implements BackupEndpoint {
   }
 
   private readonly readPage = async (
-    { keys, after, format }: Position,
+    { keys, after, format, acceptsParts }: Position,
     isIncluded: (key: string) => boolean,
   ): Promise<Page> => {
     const { table } = this.type
@@ -240,7 +273,8 @@ export class BackupService implements BackupEndpoint {
     if (format === undefined && entities.some(({ data }) => isExtendedRecord(data))) {
       throw new Error('some entities have logs or tasks; export them with a newer release of gyre')
     }
-    return { entities, keys: keys.slice(taken), after }
+    const sent = acceptsParts ? entities.map((entity) => this.type.parts.offer(entity)) : entities
+    return { entities: sent, keys: keys.slice(taken), after }
   }
 
   private async load(key: string): Promise<SavedEntity | undefined> {

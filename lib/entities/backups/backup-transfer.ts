@@ -16,6 +16,7 @@ import {
   type WriteMode,
 } from './backup-service.js'
 import { type ExportSink, PageImport, exportWithPages } from './page-transfer.js'
+import { withLargeRecords } from './part-transfer.js'
 import { type SavedPage, namedPagesOf } from './saved-pages.js'
 
 /** Options of `exportEntities` and `importEntities`. */
@@ -68,7 +69,9 @@ export async function exportToFile(
     throw unwritable(path, cause)
   })
   try {
-    const exported = await writeBackup(source, type, file, options).finally(() => file.close())
+    const exported = await writeBackup(withLargeRecords(source), type, file, options).finally(() =>
+      file.close(),
+    )
     await rename(partial, destination)
     await syncDirectory(dirname(destination))
     return { exported }
@@ -202,7 +205,7 @@ async function check(
     hasWakeTimes ||= wakeAt !== undefined
   })
   const { type, stateVersion, versionLine } = summary
-  const target = targetOf(type)
+  const target = withLargeRecords(targetOf(type))
   const own = await target.describe().catch((cause: unknown) => {
     throw failure(`the import of ${path} could not start`, cause)
   })

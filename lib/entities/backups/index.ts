@@ -19,6 +19,7 @@ export {
   exportToFile,
   importFromFiles,
 } from './backup-transfer.js'
+export { maxRecordBytes } from './line-reader.js'
 export { addOperations, runOperation } from './operation-registry.js'
 export {
   OwnerScan,
@@ -27,4 +28,5 @@ export {
   limitStoreTime,
   unsupportedBy,
 } from './owner-scan.js'
+export { RecordParts } from './record-parts.js'
 export type { NamedPages, PageCheck, SavedPage } from './saved-pages.js'

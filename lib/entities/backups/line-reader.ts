@@ -1,11 +1,21 @@
+import { constants } from 'node:buffer'
 import { measureJson } from '../../base/json-scanner.js'
 
-/** A longer line could not be sent to the entity's owner in one message. */
-export const MAX_LINE_BYTES: number = 8 * 1_024 * 1_024 - 4_096
+/** The limit of a line without a record. */
+const MAX_LINE_BYTES = 8 * 1_024 * 1_024 - 4_096
+/** An import holds several copies of a record, and some of them take two bytes per character. */
+const HEAP_PER_BYTE = 16
 /** A line needs only one object. Millions of them would exhaust the heap while it is parsed. */
 const MAX_CONTAINERS = 1_000
 const LINE_FEED = 0x0a
 const ENCODINGS: Readonly<Record<number, string>> = { 0xff: 'utf-16le', 0xfe: 'utf-16be' }
+
+/** A turn can commit a record of any size, so only the heap of the importing process limits its line. */
+export function maxRecordBytes(): number {
+  const { getHeapStatistics } = process.getBuiltinModule('node:v8')
+  const share = Math.floor(getHeapStatistics().heap_size_limit / HEAP_PER_BYTE)
+  return Math.min(Math.max(share, MAX_LINE_BYTES), constants.MAX_STRING_LENGTH - MAX_LINE_BYTES)
+}
 
 /** One JSON value of a file. `problem` is the reason why the value could not be read. */
 export interface JsonLine {
@@ -21,7 +31,7 @@ export interface JsonLine {
  * first value that has a problem.
  */
 export async function* readJsonLines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<JsonLine> {
-  let [number, start, bytes, containers, unclosed] = [0, 0, 0, 0, 0]
+  let [number, start, bytes, containers, unclosed, commas] = [0, 0, 0, 0, 0, 0]
   let parts: string[] = []
   for await (const line of readLines(chunks)) {
     number++
@@ -30,14 +40,15 @@ export async function* readJsonLines(chunks: AsyncIterable<Uint8Array>): AsyncGe
     }
     if (parts.length === 0) {
       if (line.trim() === '') continue
-      ;[start, bytes, containers, unclosed] = [number, -1, 0, 0]
+      ;[start, bytes, containers, unclosed, commas] = [number, -1, 0, 0, 0]
     } else if (line.startsWith('{')) break // The previous value has been cut off.
     const measured = measureJson(line)
     parts.push(line)
     bytes += Buffer.byteLength(line) + 1
     containers += measured.containers
     unclosed += measured.unclosed
-    const problem = problemOf(bytes, containers)
+    commas += measured.commas
+    const problem = problemOfSize(parts, bytes, commas) ?? problemOf(containers)
     if (unclosed > 0 && problem === undefined) continue
     yield { number: start, text: parts.join('\n'), problem }
     parts = []
@@ -45,8 +56,21 @@ export async function* readJsonLines(chunks: AsyncIterable<Uint8Array>): AsyncGe
   if (parts.length > 0) yield { number: start, text: '', problem: 'it is incomplete' }
 }
 
-function problemOf(bytes: number, containers: number): string | undefined {
-  if (bytes > MAX_LINE_BYTES) return `it is longer than ${MAX_LINE_BYTES} bytes`
+function problemOfSize(
+  lines: readonly string[],
+  bytes: number,
+  commas: number,
+): string | undefined {
+  if (bytes <= MAX_LINE_BYTES) return undefined
+  const isRecord =
+    lines.length + commas <= MAX_CONTAINERS && lines.some((line) => line.includes('"data"'))
+  if (!isRecord) return `it is longer than ${MAX_LINE_BYTES} bytes`
+  const limit = maxRecordBytes()
+  if (bytes <= limit) return undefined
+  return `it is longer than ${limit} bytes; if it is intact, raise --max-old-space-size in NODE_OPTIONS`
+}
+
+function problemOf(containers: number): string | undefined {
   if (containers <= MAX_CONTAINERS) return undefined
   return `it contains more than ${MAX_CONTAINERS} arrays and objects`
 }
@@ -74,7 +98,7 @@ async function* readLines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<str
       rest = lines.pop() as string
       for (const line of lines) yield line.replace(/\r$/, '')
     }
-    if (rest.length > MAX_LINE_BYTES) break
+    if (rest.length > MAX_LINE_BYTES && rest.length > maxRecordBytes()) break
   }
   yield rest
 }

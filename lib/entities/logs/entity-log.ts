@@ -6,6 +6,7 @@ import { LogTurn } from './log-turn.js'
 const MAX_NAME_LENGTH = 64
 const DEFAULT_LIMIT = 100
 const LIMIT = { range: [1, 10_000], whole: true } as const
+const BYTES = { range: [1, Number.MAX_SAFE_INTEGER], whole: true } as const
 const POSITION = { range: [0, Number.MAX_SAFE_INTEGER], whole: true } as const
 
 /** An entry of an `EntityLog`. */
@@ -32,6 +33,12 @@ export interface EntityLogReadOptions {
    * @default 100
    */
   readonly limit?: number | undefined
+  /**
+   * The maximum total size of the encoded values. A read with `from` keeps the oldest entries, and any
+   * other read keeps the newest. One entry is returned even if it is larger, so a reader always advances.
+   * @default no limit
+   */
+  readonly maxBytes?: number | undefined
 }
 
 /**
@@ -46,7 +53,7 @@ export interface EntityLogReadOptions {
  *     return this.history.append(text)
  *   }
  *   page(before) {
- *     return this.history.read({ before, limit: 50 })
+ *     return this.history.read({ before, limit: 50, maxBytes: 500_000 })
  *   }
  * }
  */
@@ -90,15 +97,20 @@ export class EntityLog<T = unknown> {
    */
   async read(options: EntityLogReadOptions = {}): Promise<EntityLogEntry<T>[]> {
     const context = `${this.#name}.read`
-    checkOptionNames({ from: true, before: true, limit: true }, options, context)
+    checkOptionNames({ from: true, before: true, limit: true, maxBytes: true }, options, context)
     const [oldest, next] = this.#turn.bounds(this.#name)
-    const { from, before = next, limit = DEFAULT_LIMIT } = options
+    const { from, before = next, limit = DEFAULT_LIMIT, maxBytes } = options
     if (from !== undefined) checkOption(`${context}: from`, POSITION, from)
     checkOption(`${context}: before`, POSITION, before)
     checkOption(`${context}: limit`, LIMIT, limit)
+    if (maxBytes !== undefined) checkOption(`${context}: maxBytes`, BYTES, maxBytes)
     const start = Math.max(oldest, from ?? Math.min(before, next) - limit)
-    const values = await this.#turn.read(this.#name, start, Math.min(before, next, start + limit))
-    return values.map((value, index) => ({ position: start + index, value: value as T }))
+    const end = Math.min(before, next, start + limit)
+    const budget =
+      maxBytes === undefined ? undefined : { maxBytes, isBackwards: from === undefined }
+    const values = await this.#turn.read(this.#name, start, end, budget)
+    const first = from === undefined ? end - values.length : start
+    return values.map((value, index) => ({ position: first + index, value: value as T }))
   }
 
   /**

@@ -4,7 +4,7 @@ import type { EntityRecord } from '../records/entity-record.js'
 import { ENTRY_OVERHEAD, type StoredLogs, endOf } from '../records/stored-logs.js'
 import { MAX_VALUE_BYTES, type ValueCodec } from '../records/value-codec.js'
 import { edited, emptyLog, logNamed } from './log-changes.js'
-import { MissingPageError, type PageStore } from './page-store.js'
+import { MissingPageError, type PageStore, type ReadBudget, bytesOf } from './page-store.js'
 
 const MAX_LOGS = 32
 /** The total length of the tails from which appends wait. It exceeds `MAX_LOGS` incomplete pages. */
@@ -42,6 +42,17 @@ export function isBacklogged(logs: StoredLogs): boolean {
   return length > MAX_TAIL_LENGTH
 }
 
+/** Returns the entries that fit into a budget, and at least one entry. */
+function within(entries: string[], budget: ReadBudget | undefined): string[] {
+  if (budget === undefined) return entries
+  let bytes = 0
+  const count = (budget.isBackwards ? entries.toReversed() : entries).findIndex((entry, at) => {
+    return (bytes += Buffer.byteLength(entry)) > budget.maxBytes && at > 0
+  })
+  if (count < 0) return entries
+  return budget.isBackwards ? entries.slice(-count) : entries.slice(0, count)
+}
+
 /** Collects what one turn does to the logs of its entity. */
 export class LogTurn implements TurnPart {
   private readonly turn: Turn
@@ -74,7 +85,7 @@ export class LogTurn implements TurnPart {
   }
 
   /** Returns the values from `start` to `end - 1`, as they are when this method is called. */
-  async read(name: string, start: number, end: number): Promise<unknown[]> {
+  async read(name: string, start: number, end: number, budget?: ReadBudget): Promise<unknown[]> {
     const { key, record, host } = this.turn
     const { storedEnd, entries } = this.draft(name)
     const log = logNamed(record.logs, name) ?? emptyLog()
@@ -86,11 +97,16 @@ export class LogTurn implements TurnPart {
       ...slice(entries, storedEnd, end),
     ]
     const pagesEnd = Math.min(end, log.tailStart, storedEnd)
+    const left = budget?.isBackwards
+      ? { ...budget, maxBytes: budget.maxBytes - bytesOf(recent) }
+      : budget
     const older =
-      start < pagesEnd
-        ? await host.pages.read(key, log, start, pagesEnd).catch((error) => this.fail(name, error))
+      start < pagesEnd && (left === undefined || left.maxBytes > 0)
+        ? await host.pages
+            .read(key, log, start, pagesEnd, left)
+            .catch((error) => this.fail(name, error))
         : []
-    return [...older, ...recent].map((text) => host.definition.codec.decode(text))
+    return within([...older, ...recent], budget).map((text) => host.definition.codec.decode(text))
   }
 
   obstacle(): string | undefined {

@@ -11,6 +11,12 @@ const MAX_INTERPOLATIONS = 3
 
 export type PageTable = Pick<EntityTable, 'load' | 'commit'>
 
+/** Limits a read to the entries at one end of its range. */
+export interface ReadBudget {
+  readonly maxBytes: number
+  readonly isBackwards: boolean
+}
+
 interface PageStoreDeps {
   /** Returns the table of pages. It is first called when a page is needed. */
   readonly table: () => PageTable
@@ -73,15 +79,26 @@ export class PageStore {
   }
 
   /**
-   * Returns the encoded entries from `start` to `end - 1`, all of which must be in pages.
+   * Returns the encoded entries from `start` to `end - 1`, all of which must be in pages. With a budget, no
+   * further page is loaded once the entries exceed it.
    * @throws MissingPageError
    */
-  async read(key: string, log: StoredLog, start: number, end: number): Promise<string[]> {
+  async read(
+    key: string,
+    log: StoredLog,
+    start: number,
+    end: number,
+    budget?: ReadBudget,
+  ): Promise<string[]> {
     // The search starts at the newest page if that page is wanted, because its number is known.
-    const isBackwards = end === log.tailStart
+    const { isBackwards = end === log.tailStart, maxBytes = Infinity } = budget ?? {}
+    const wanted = ({ first, entries }: Page): string[] =>
+      entries.slice(Math.max(0, start - first), end - first)
     const [found, anchor] = await this.find(key, log, isBackwards ? end - 1 : start)
     const pages = [anchor]
+    let bytes = 0
     for (let last = anchor; isBackwards ? last.first > start : endOfPage(last) < end;) {
+      if (budget && (bytes += bytesOf(wanted(last))) > maxBytes) break
       const page = await this.load(key, log.id, found + (isBackwards ? -1 : 1) * pages.length)
       const position = isBackwards ? last.first - 1 : endOfPage(last)
       if (page === undefined || (isBackwards ? endOfPage(page) - 1 : page.first) !== position) {
@@ -90,8 +107,7 @@ export class PageStore {
       pages.push((last = page))
     }
     if (isBackwards) pages.reverse()
-    const [{ first }] = pages
-    return pages.flatMap(({ entries }) => entries).slice(start - first, end - first)
+    return pages.flatMap(wanted)
   }
 
   /**
@@ -130,6 +146,10 @@ export class PageStore {
   private commit(rowKey: string, etag?: string, row?: EntityRow | null): Promise<boolean> {
     return this.deps.run(() => this.deps.table().commit(rowKey, etag, row))
   }
+}
+
+export function bytesOf(entries: readonly string[]): number {
+  return entries.reduce((sum, entry) => sum + Buffer.byteLength(entry), 0)
 }
 
 /** Calls `work` for the numbers from `from` to `to - 1`. A failure leaves no call in flight. */

@@ -1,5 +1,11 @@
 import type { ClusterRing, Route, RoutedRequest, SlotContext } from '../../index.js'
-import { type Importer, type SavedEntity, type WriteMode, checkWrite } from '../backups/index.js'
+import {
+  type Importer,
+  type RecordParts,
+  type SavedEntity,
+  type WriteMode,
+  checkWrite,
+} from '../backups/index.js'
 import { type Outcome, entityName } from '../calls/call.js'
 import { transientCallerId } from '../calls/call-sequence.js'
 import type { EntityHost } from '../host/entity-host.js'
@@ -27,14 +33,16 @@ type Context = Omit<RoutedRequest, 'body'>
 export class EntityImporter implements Importer {
   private readonly ring: ClusterRing
   private readonly host: EntityHost
+  private readonly parts: RecordParts
   private readonly route: Route<ImportRequest, ImportResponse>
   private readonly idPrefix = transientCallerId()
   private writes = 0
 
   /** Serves the requests of other members until the ring closes. */
-  constructor(ring: ClusterRing, host: EntityHost) {
+  constructor(ring: ClusterRing, host: EntityHost, parts: RecordParts) {
     this.ring = ring
     this.host = host
+    this.parts = parts
     this.route = ring.route(IMPORT_ROUTE)
     const options = { idempotent: true, reportErrors: false }
     this.route.handle((request) => this.serve(request.body, request), options)
@@ -81,9 +89,10 @@ export class EntityImporter implements Importer {
   }
 
   private async serve(
-    [entity, mode, identity]: ImportRequest,
+    [received, mode, identity]: ImportRequest,
     context: Context,
   ): Promise<ImportResponse> {
+    const entity = this.parts.assemble(received)
     checkWrite(entity, mode)
     const { key, data } = entity
     const change: Edit['change'] = (draft, now) => applyImport(draft, parseRecord(data), mode, now)

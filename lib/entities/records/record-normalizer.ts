@@ -1,13 +1,17 @@
 import { hasRoundedInteger, measureJson } from '../../base/json-scanner.js'
-import type { PageCheck } from '../backups/index.js'
+import { type PageCheck, maxRecordBytes } from '../backups/index.js'
 import { FORMAT, rowOf } from './entity-record.js'
 import { PageSequence } from './page-check.js'
 import { parseRecord } from './record-parser.js'
 import { type StoredLogs, endOf } from './stored-logs.js'
 import { CODEC_MARK, MAX_DEPTH, MAX_VALUE_BYTES, encodeJson } from './value-codec.js'
 
-/** More arrays and objects than fit into a valid record. Parsing them could exhaust the heap. */
+/** More arrays and objects than fit into a valid value. Parsing them could exhaust the heap. */
 const MAX_CONTAINERS = 2 ** 19
+/** The properties of a stored error are limited only by their 8,192 characters. */
+const MAX_RECORD_DEPTH = 4_200
+/** The length of a line that takes as much of the heap as one parsed array or object. */
+const BYTES_PER_CONTAINER = 16
 
 /**
  * Validates a record that another tool may have written, and returns it as `rowOf` writes it, because
@@ -20,7 +24,10 @@ export function normalizeRecord(text: string): {
   readonly stateVersion: number
   readonly pages?: PageCheck
 } {
-  checkStructure('the record', text, MAX_DEPTH + 1)
+  // The number of receipts and tasks has no limit. Each value is checked separately below.
+  const containers =
+    text.length > MAX_CONTAINERS ? maxRecordBytes() / BYTES_PER_CONTAINER : Infinity
+  checkStructure('the record', text, MAX_RECORD_DEPTH, containers)
   const record = parseRecord(text)
   const { version, outbox, receipts } = record
   record.state = normalizeValue('the state', record.state)
@@ -62,7 +69,7 @@ function checkEntries(entries: readonly string[]): void {
 /** Returns an encoded value as an entity would encode it. The text of a custom codec is opaque. */
 function normalizeValue(name: string, text: string): string {
   if (text === '' || text.startsWith(CODEC_MARK)) return checkSize(name, text)
-  checkStructure(name, text, MAX_DEPTH)
+  checkStructure(name, text, MAX_DEPTH, MAX_CONTAINERS)
   let normalized: string
   try {
     normalized = encodeJson(JSON.parse(text))
@@ -77,11 +84,17 @@ function normalizeValue(name: string, text: string): string {
   return checkSize(name, normalized)
 }
 
-function checkStructure(name: string, text: string, allowedDepth: number): void {
+function checkStructure(
+  name: string,
+  text: string,
+  allowedDepth: number,
+  allowedContainers: number,
+): void {
   const { containers, maxDepth } = measureJson(text)
   if (maxDepth > allowedDepth)
     throw new Error(`${name} is nested more than ${MAX_DEPTH} levels deep`)
-  if (containers > MAX_CONTAINERS) throw new Error(`${name} contains too many arrays and objects`)
+  if (containers > allowedContainers)
+    throw new Error(`${name} contains too many arrays and objects`)
 }
 
 function checkSize(name: string, text: string): string {

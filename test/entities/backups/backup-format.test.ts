@@ -46,8 +46,7 @@ t.test('the encoder writes exactly the stored fixture of version 1', (t) => {
     FIXTURE,
   )
   const encode = (data: string): string => new BackupEncoder().entity({ key: 'a', data })
-  t.throws(() => encode(''), /"a" is invalid or too large/)
-  t.throws(() => encode('"'.repeat(2 ** 22)), /too large/)
+  t.throws(() => encode(''), /"a" is invalid/)
   t.end()
 })
 
@@ -71,7 +70,7 @@ t.test('a foreign or damaged file is rejected with the reason', async (t) => {
   const [header, first, second, trailer] = LINES
   const invalidUtf8 = Buffer.from(FIXTURE.replace(/,"sha256":"\w+"/, ''))
   invalidUtf8[invalidUtf8.indexOf('tea')] = 0xc3
-  const long = JSON.stringify({ key: 'a', data: 'x'.repeat(2 ** 23) })
+  const long = JSON.stringify({ key: 'a', other: 'x'.repeat(2 ** 23) })
   const cases: readonly (readonly [string | Buffer, RegExp])[] = [
     ['\n', /it is empty/],
     ['id,name\n1,ann\n', /not written by 'gyre entities export'/],

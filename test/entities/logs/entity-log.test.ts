@@ -250,3 +250,40 @@ t.test(
     })
   },
 )
+
+t.test(
+  'a read with maxBytes returns the entries that fit, and loads only their pages',
+  async (t) => {
+    await withNotes(1, async ({ notes, store }) => {
+      await notes.get('a').fill(0, 31)
+      await new Promise((resolve) => setTimeout(resolve, 1_000))
+      const wrong: unknown[] = []
+      await run(notes, 'a', async ({ lines }) => {
+        lines.append('€'.repeat(1_000))
+        const ranges = numbers(0, 34).flatMap((at) => [
+          { from: at },
+          { before: at },
+          { from: 4, before: at },
+        ])
+        for (const range of ranges) {
+          const all = await lines.read(range)
+          for (const maxBytes of [1, 6_003, 6_004, 9_006, 20_000, 1e6]) {
+            const count = Math.max(1, Math.floor(maxBytes / 3_002))
+            const expected = 'from' in range ? all.slice(0, count) : all.slice(-count)
+            store.pageLoads = 0
+            const actual = await lines.read({ ...range, maxBytes })
+            const isEqual =
+              actual.length === expected.length &&
+              actual.every(
+                ({ position, value }, at) =>
+                  position === expected[at].position && value === expected[at].value,
+              )
+            if (!isEqual || store.pageLoads > 2 + count / 3) wrong.push({ range, maxBytes })
+          }
+        }
+      })
+      t.same(wrong, [])
+      await t.rejects(notes.get('a').labels({ maxBytes: 0 }), { code: 'BAD_OPTION' })
+    })
+  },
+)

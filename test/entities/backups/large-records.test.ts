@@ -1,0 +1,98 @@
+import { join } from 'node:path'
+import t from 'tap'
+import { run } from '../../../lib/cli/dispatch.js'
+import { backupServiceOf } from '../../../lib/entities/backups/index.js'
+import {
+  Entity,
+  EntityLog,
+  EntityTask,
+  entities,
+  normalizeRecord,
+} from '../../../lib/entities/index.js'
+import { FakeTerminal } from '../../cli/terminal.js'
+import { SharedStore } from '../../support/accounts.js'
+import { cluster } from '../../support/real-cluster.js'
+import { until } from '../../support/until.js'
+import { keyOn, never, sleep, withMembers } from '../members.js'
+import { startAdminServer } from '../operations/admin-server.js'
+
+/** Each quote takes eight bytes in a backup. */
+const TEXT = '""""""""😀'.repeat(45_000)
+
+class Upload extends Entity {
+  state = {}
+  lines = new EntityLog<string>(this, 'lines')
+  jobs = ['a', 'b', 'c'].map(
+    (name) => new EntityTask(this, name, (_context: unknown, _text: string) => never()),
+  )
+  start(): void {
+    this.lines.append('x'.repeat(10_000))
+    for (const job of this.jobs) job.start(TEXT)
+  }
+  async logged(): Promise<number> {
+    return (await this.lines.read())[0].value.length
+  }
+}
+
+t.test(
+  'a record that exceeds a message is exported and imported through another member',
+  async (t) => {
+    const [folder, store, members] = [t.testdir(), new SharedStore(), await cluster(t, 2)]
+    const [other, uploads] = members.map((one) =>
+      entities(one, 'uploads', Upload, { store, ring: { slots: 32 } }),
+    )
+    await Promise.all([other.ring.settled(), uploads.ring.settled()])
+    const [key, file] = [keyOn(uploads), join(folder, 'uploads.jsonl')]
+    const { url, tokenFile } = await startAdminServer(t, members[0], folder)
+    const gyre = async (...args: string[]): Promise<string> => {
+      const terminal = new FakeTerminal()
+      await run(['entities', ...args, '--member', url, '--token-file', tokenFile], terminal)
+      return [...terminal.lines, ...terminal.errors].join()
+    }
+    const data = (): string => store.rows('uploads').get(key)!.data
+    await uploads.get(key).start()
+    await until(() => data().includes('"tail":[]'))
+    t.ok(JSON.stringify(data()).length > 2 ** 23)
+    t.match(await gyre('export', 'uploads', file), /^exported 1 /)
+    await uploads.repair(key, { action: 'delete' })
+    t.match(await gyre('import', file), /^imported 1 /)
+    const tasks = Object.values<any>(JSON.parse(data()).tasks)
+    t.same(
+      tasks.map(([{ args }]) => JSON.parse(args[0]) === TEXT),
+      [true, true, true],
+    )
+    t.same([store.rows('uploads').get(key)?.wakeAt, await uploads.get(key).logged()], [0, 10_000])
+  },
+)
+
+t.test(
+  'an owner holds few records for a short time, and writes none that lacks a part',
+  async (t) => {
+    await withMembers(1, async (members) => {
+      await members.open('uploads', Upload)
+      const service = backupServiceOf(members.clusters[0], 'uploads')
+      const part = btoa('{"format":1,"version":1,"receipts":[],"state":{}}')
+      const upload = (id: string, index = 0) =>
+        service.pages({ action: 'upload', key: 'a', id, index, part })
+      const write = (id: string, count = 1) =>
+        service.write({ entities: [{ key: 'a', data: '', parts: { id, count } }], mode: 'create' })
+      for (const id of 'abcde') await upload(id)
+      await t.rejects(upload('e', -1), /expected the index/)
+      await t.rejects(write('a'), /was interrupted/)
+      await t.rejects(write('b', 2), /was interrupted/)
+      t.equal(await members.row('uploads', 'a'), undefined)
+      t.same(await write('c'), { stored: 1 })
+      await sleep(31_000)
+      await t.rejects(write('d'), /was interrupted/)
+    })
+  },
+)
+
+t.test(
+  'an import accepts a stored error whose properties are nested more deeply than a state',
+  async (t) => {
+    const error = `{"name":"Error","message":"","properties":{"a":${'['.repeat(600)}${']'.repeat(600)}}}`
+    const data = `{"format":1,"version":1,"receipts":[["c",0,1,[[1,"",${error}]]]],"state":0}`
+    t.equal(normalizeRecord(data).data, data)
+  },
+)
