@@ -1,0 +1,110 @@
+import {
+  type Entities,
+  Entity,
+  EntityLog,
+  EntityTask,
+  type TaskContext,
+  type TaskOutcome,
+} from '../../../lib/entities/index.js'
+
+/** The number of steps in one run of any work. */
+export const STEPS = 10
+/** The `timeoutMs` option of the type. */
+export const TIMEOUT_MS = 10_000
+/** The time limit of the task that has one. */
+export const TASK_LIMIT_MS = 80_000
+const LIMITS = { retries: 1, timeoutMs: TASK_LIMIT_MS }
+
+export interface SubjectEnv {
+  subjects: Entities<Subject>
+  /** The code of all work. The test records each run, and decides how it behaves. */
+  work(signal?: AbortSignal, afterStep?: () => unknown): Promise<void>
+}
+
+type Saving = 'never' | 'awaited' | 'unawaited'
+type Task = EntityTask<Subject, [Saving], string>
+
+export const initialState = () => ({ ends: [] as string[], saves: [] as string[] })
+
+/** Starts each kind of work, and stores how that work has ended. */
+export class Subject extends Entity<SubjectEnv> {
+  state = initialState()
+  task: Task = new EntityTask(this, 'task', runTask, (end) => this.#recordEnd(end))
+  limited: Task = new EntityTask(this, 'limited', runTask, (end) => this.#recordEnd(end), LIMITS)
+  prelude: EntityTask<Subject, [], void> = new EntityTask(this, 'prelude', () => {}, this.receive)
+  log = new EntityLog<string>(this, 'log')
+
+  start(kind: string, receiver: string): void {
+    KINDS[kind].start(this, receiver)
+  }
+
+  schedule(): void {
+    this.setAlarm(Date.now())
+  }
+
+  post(receiver: string): void {
+    this.send(this.env.subjects, receiver).receive()
+  }
+
+  alarm(): Promise<void> {
+    return this.receive()
+  }
+
+  async receive(): Promise<void> {
+    await this.env.work(this.signal)
+    this.state.ends.push('completed')
+  }
+
+  save(run: string): void {
+    this.state.saves.push(run)
+  }
+
+  async readLog(): Promise<string[]> {
+    return (await this.log.read()).map(({ value }) => value.trim())
+  }
+
+  #recordEnd({ status, args, result, error }: TaskOutcome<[Saving], string>): void {
+    const saves = this.state.saves.filter((run) => run === result).length
+    const isWhole = args[0] === 'never' || saves === STEPS
+    const failure = (error as NodeJS.ErrnoException | undefined)?.code ?? error?.message
+    this.state.ends.push(failure ?? (isWhole ? status : `${status} with ${saves} saves`))
+  }
+}
+
+async function runTask({ env, self, signal }: TaskContext<Subject>, saving: Saving) {
+  const run: string = crypto.randomUUID()
+  await env.work(signal, () => {
+    const saved = saving !== 'never' && self.save(run)
+    return saving === 'awaited' && saved
+  })
+  return run
+}
+
+/** One kind of durable work. The code of a page is the store's write of that page. */
+export interface Kind {
+  readonly family: 'alarm' | 'message' | 'function' | 'callback' | 'page'
+  /** Whether the sender and the receiver share a slot, so that every trouble affects both. */
+  readonly isLocal?: boolean
+  /** Set for a task that has retries and a time limit. */
+  readonly retries?: number
+  start(subject: Subject, receiver: string): unknown
+}
+
+export const KINDS: Readonly<Record<string, Kind>> = {
+  'an alarm': { family: 'alarm', start: (subject) => subject.schedule() },
+  'a remote message': { family: 'message', start: (subject, to) => subject.post(to) },
+  'a local message': { family: 'message', isLocal: true, start: (subject, to) => subject.post(to) },
+  'a task': { family: 'function', start: ({ task }) => task.start('never') },
+  'a task that saves': { family: 'function', start: ({ task }) => task.start('awaited') },
+  'a task with unawaited calls': {
+    family: 'function',
+    start: ({ task }) => task.start('unawaited'),
+  },
+  'a task with limits': {
+    family: 'function',
+    retries: LIMITS.retries,
+    start: ({ limited }) => limited.start('never'),
+  },
+  'a callback': { family: 'callback', start: ({ prelude }) => prelude.start() },
+  'a log page': { family: 'page', start: ({ log }) => log.append('completed'.padEnd(9_000)) },
+}
