@@ -9,6 +9,7 @@ import { EditedJournal } from './edited-journal.js'
 import type { JournalEnv } from './journal.js'
 import { LogWorkload } from './log-workload.js'
 import { LossAudit } from './loss-audit.js'
+import { RepetitionAudit } from './repetition-audit.js'
 import type { SweepPlan } from './sweep-plan.js'
 import { MAX_TASKS, TaskWorkload } from './task-workload.js'
 import { type ReplicaHost, ViewMonitor } from './view-monitor.js'
@@ -109,6 +110,7 @@ export class JournalService {
   private readonly world: SimulatedWorld
   private readonly plan: ServicePlan
   private starts = 0
+  private readonly fail = (violation: string): void => this.world.fail(new Error(violation))
 
   constructor(world: SimulatedWorld, plan: ServicePlan) {
     this.world = world
@@ -117,7 +119,7 @@ export class JournalService {
     this.workload = new Workload(world)
     this.logs = new LogWorkload(this.workload)
     this.wanted = new Set(others(plan.members, []))
-    this.views = new ViewMonitor((violation) => world.fail(new Error(violation)))
+    this.views = new ViewMonitor(this.fail)
     this.losses = new LossAudit(this.views)
   }
 
@@ -188,6 +190,7 @@ export class JournalService {
     const injector = world.callbackFaults[node.index]
     const env = {
       runs: this.tasks,
+      repetitions: new RepetitionAudit(this.fail),
       disturb: (body: () => unknown) => (injector ? injector.call('handlers', body) : body()),
     }
     const store =
@@ -209,6 +212,7 @@ export class JournalService {
       ring: revision.ring,
     })
     Object.assign(env, { journals })
+    env.repetitions.watch(journals.ring)
     this.processes.push(Object.assign(host, { journals }))
   }
 

@@ -1,8 +1,10 @@
 import { type Entities, Entity } from '../../lib/entities/index.js'
+import type { RepetitionAudit } from './repetition-audit.js'
 
 /** What a journal needs from its process. */
 export interface JournalEnv {
   readonly journals: Entities<Journal>
+  readonly repetitions: RepetitionAudit
   /** Runs a method's body. A `misbehave` fault makes the body slow, hang or throw. */
   disturb<T>(body: () => T): T | Promise<T>
 }
@@ -60,6 +62,7 @@ export class Journal extends Entity<JournalEnv> {
   }
 
   async receive(item: string, from: string): Promise<void> {
+    this.env.repetitions.started('message', item)
     ;(this.state.received[from] ??= []).push(item)
     try {
       await this.read()
@@ -75,6 +78,7 @@ export class Journal extends Entity<JournalEnv> {
   }
 
   async alarm(): Promise<void> {
+    this.env.repetitions.started('alarm', `of ${this.key} for [${this.state.reminders}]`)
     this.state.idleAlarms += Number(this.state.reminders.splice(0).length === 0)
     await this.read()
   }

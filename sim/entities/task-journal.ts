@@ -85,6 +85,7 @@ export class TaskJournal extends LoggingJournal {
   private async recordEnd(outcome: TaskOutcome<[id: string], string>): Promise<void> {
     const { status, result, error, args } = outcome
     const [id] = args
+    this.env.repetitions.started('callback', id)
     this.record({ kind: 'end', id, status, value: result ?? error?.message ?? '' })
     await this.env.disturb(() => {})
     if (Math.random() < 0.1 && (this.env as TaskEnv).runs.allowThrow(id)) {
@@ -100,6 +101,7 @@ async function work(context: TaskContext<TaskJournal>, id: string): Promise<stri
   const { self, signal, attempt } = context
   const env = context.env as TaskEnv
   const run = Math.random()
+  env.repetitions.started('task', id)
   const ended = env.runs.started(context, id)
   try {
     for (let step = await self.countSteps(id); step < STEPS; step++) {

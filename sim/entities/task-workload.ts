@@ -85,8 +85,7 @@ export class TaskWorkload implements RunObserver {
     const isIntact = keys.map((key) => expectationFor(key) === 'linearizable')
     for (const [index, key] of keys.entries()) {
       const tasks: { args: string[]; crashes: number }[] = records[index].tasks?.work ?? []
-      // After repeated crashes, a task waits for minutes unless the operator ends the delay.
-      if (tasks.some(({ crashes }) => crashes > 1)) await journals.repair(key, { action: 'retry' })
+      if (tasks.some(({ crashes }) => crashes > 1)) await retryIfReported(journals, key)
       if (tasks.length > 0) return `the task ${tasks[0].args} of "${key}" has not ended`
     }
     return (
@@ -95,6 +94,16 @@ export class TaskWorkload implements RunObserver {
       (isIntact[1] ? findTaskViolation(events[1], []) : undefined) ??
       (isIntact[0] && isIntact[2] ? findUnwitnessed(events[0], events[2]) : undefined)
     )
+  }
+}
+
+/**
+ * After repeated crashes, a task waits for minutes unless the operator ends the delay. The operator
+ * knows only what gyre reports, so a task that waits unreported fails the progress check.
+ */
+async function retryIfReported(journals: Entities<Journal>, prefix: string): Promise<void> {
+  for await (const key of journals.keys({ prefix, failing: true })) {
+    await journals.repair(key, { action: 'retry' })
   }
 }
 

@@ -64,10 +64,13 @@ t.test('the audit checks the outcome of each task against its events', async (t)
   t.match(findUnwitnessed([step], [step, step]), 'took effect 2 times')
 })
 
-t.test('the audit ends the delay of a task only after repeated crashes', async (t) => {
-  const repairsAfter = async (crashes: number) => {
+t.test('the audit ends the delay of a task only after reported crashes', async (t) => {
+  const repairsAfter = async (crashes: number, failing = ['ida']) => {
     const repairs: unknown[] = []
-    const journals = { repair: async (...args: unknown[]) => repairs.push(args) }
+    const journals = {
+      keys: () => failing,
+      repair: async (...args: unknown[]) => repairs.push(args),
+    }
     const data = JSON.stringify({ tasks: { work: [{ args: ['task-1'], crashes }] } })
     const table = { load: async () => ({ data }) }
     const problem = await new TaskWorkload().findProblem(
@@ -79,5 +82,6 @@ t.test('the audit ends the delay of a task only after repeated crashes', async (
     return repairs
   }
   t.same(await repairsAfter(1), [])
+  t.same(await repairsAfter(2, []), [])
   t.same(await repairsAfter(2), [['ida', { action: 'retry' }]])
 })
