@@ -91,6 +91,8 @@ and its results do not describe Cloudflare's hosted service. To include it, run 
 The SQLite store flushes every commit to disk, and its three members share one file. Its results therefore depend on the disk, and it is compared with
 \`workerd\` in a run of its own. If the current Node.js lacks \`node:sqlite\`, the members use the newest Node.js instead.
 
+The trial with waiting tasks counts the rows that one member reads in a minute without events. It runs only with \`--set parts=waiting\`.
+
 The trial with messages compares concurrent calls with the messages of one turn. Each duration is the median of 7 trials, and ends when the receiver has committed all operations.
 
 The trial with a million entities kills and replaces one member, and then also reads back every fifth entity. A block is the time between two ticks of a 2 ms timer. Other programs can lengthen a block, but not its CPU time. Each block is the median of the longest blocks in 3 trials.

@@ -2,6 +2,7 @@
 //
 //     npm run bench -- entities --set parts=kills,rolling --set stores=memory --set kills=8
 //     npm run bench -- entities --set parts=release --set stores=memory
+//     npm run bench -- entities --set parts=waiting --set stores=memory,sqlite,redis,postgres
 //     npm run bench -- entities --set parts=steady,deploys,types --set compare=1
 //
 // `DEFAULTS` lists the settings. The exit code is 1 if a part fails or a guarantee is violated.
@@ -23,6 +24,7 @@ import { describeMessages, measureMessages } from './messages.js'
 import { describeSteady, measureSteady } from './steady.js'
 import { describeTasks, measureTasks } from './tasks.js'
 import { describeTypes, measureTypes } from './types.js'
+import { describeWaiting, measureWaiting } from './waiting.js'
 
 const LABELS = {
   memory: 'Entities, memory store',
@@ -248,7 +250,8 @@ const PARTS = {
   ],
   messages: [measureMessages, describeMessages],
   tasks: [measureTasks, describeTasks],
-  heap: [measureHeap, describeHeap],
+  waiting: [measureWaiting, describeWaiting],
+heap: [measureHeap, describeHeap],
   scale: [measureScale, describeScale],
   logs: [measureLogs, describeLogs],
   listing: [measureListing, describeListing],
@@ -258,8 +261,8 @@ const PARTS = {
 export const ENTITY_PARTS = Object.keys(PARTS)
 
 const DEFAULTS = {
-  // The comparison with a release runs only on request, because it has to build that release.
-  parts: ENTITY_PARTS.filter((part) => part !== 'release'),
+  // These comparisons run only on request, because they have to build an earlier release.
+parts: ENTITY_PARTS.filter((part) => part !== 'release' && part !== 'waiting'),
   stores: ['memory', 'redis', 'postgres'],
   peers: ['redlock', 'redlock-tuned', 'workerd'],
   kills: 100,
@@ -289,6 +292,7 @@ const DEFAULTS = {
   // The part `listing` fails if a member computes for longer without a break.
   maxBlockMs: 100,
   taskRounds: 1_000,
+waitingTasks: 20_000,
   logBytes: 100_000_000,
   logAppends: 1_000,
   logRounds: 7,

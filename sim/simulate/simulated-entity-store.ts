@@ -29,7 +29,10 @@ export function simulatedEntityStore(
             return true
           })
         },
-        due: (now, page) => call(() => list(page, ({ wakeAt = Infinity }) => wakeAt <= now)),
+        due: (now, page) => {
+const { from = -Infinity } = page
+return call(() => list(page, ({ wakeAt = Infinity }) => wakeAt >= from && wakeAt <= now))
+},
         keys: (page) => call(() => list(page, () => true)),
       }
     },

@@ -16,6 +16,11 @@ export interface KeyPageRequest {
   readonly cursor?: string
   /** The approximate maximum number of keys in the page. */
   readonly limit: number
+  /**
+   * Lets `due` omit the keys whose `wakeAt` is lower. A store may ignore this bound, but then lists every
+   * waiting task each second. All pages of a listing have the same bound.
+   */
+  readonly from?: number | undefined
 }
 
 /** One page of keys, in any order. A key can appear in more than one page. */

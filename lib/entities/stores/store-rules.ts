@@ -166,7 +166,24 @@ export const STORE_RULES: Readonly<Record<string, StoreRule>> = {
     await expectKeys('a second due()', (page) => table.due(NOW, page), expected)
   },
 
-  'paging skips no key while listed rows are deleted': async ({ table }) => {
+  'due() with a lower bound omits only the keys that wake earlier': async ({ table }) => {
+    const times = [0, 1, NOW - 1, NOW, NOW + 1]
+    const keys = numberedKeys(100)
+    const timeOf = (key: string): number => times[keys.indexOf(key) % times.length]
+    await Promise.all(keys.map((key) => write(table, key, undefined, timeOf(key))))
+    for (const from of [1, NOW, 0, undefined]) {
+      // A store may ignore the bound.
+      const isOptional = (key: string): boolean => timeOf(key) < (from ?? 0)
+      const list = async (request: KeyPageRequest): Promise<KeyPage> => {
+        const page = await table.due(NOW, { ...request, from })
+        return { ...page, keys: page.keys.filter((key) => !isOptional(key)) }
+      }
+      const expected = keys.filter((key) => !isOptional(key) && timeOf(key) <= NOW)
+      await expectKeys(`due() from ${from}`, list, expected)
+    }
+  },
+
+'paging skips no key while listed rows are deleted': async ({ table }) => {
     const listings = {
       'keys()': (page: KeyPageRequest) => table.keys(page),
       'due()': (page: KeyPageRequest) => table.due(NOW, page),

@@ -195,7 +195,7 @@ export class WakeScheduler {
     while (Math.min(this.waking.size, this.deps.storeOperations()) >= MAX_WAKES)
   }
 
-  private async list(until: number, page: KeyPageRequest & { from?: number }): Promise<KeyPage> {
+  private async list(until: number, page: KeyPageRequest): Promise<KeyPage> {
     const { table, deadlines } = this.deps
     let wait!: Expiring
     this.listingSince = this.clock.now()

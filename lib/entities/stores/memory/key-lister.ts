@@ -19,6 +19,8 @@ interface Query {
   readonly slots: readonly number[]
   /** If set, only the keys whose `wakeAt` is at most this time are listed. */
   readonly dueAt: number | undefined
+  /** See `KeyPageRequest.from`. Earlier releases ignore it. */
+  readonly from: number | undefined
   readonly after: Position | undefined
   readonly limit: number
 }
@@ -49,12 +51,15 @@ export class KeyLister {
     const limit = Math.min(MAX_PAGE_KEYS, Math.max(1, Math.floor(request.limit) || 1))
     const slotsByPrimary = new Map<string | undefined, number[]>()
     const { view, name, rows } = this.driver.replica
+    const { from } = request
     const firstSlot = after?.[0] ?? 0
     // Every type is polled once per second, so an idle slot must cost next to nothing.
     const isWanted = (slot: number): boolean => {
       if (slot < firstSlot) return false
       return (
-        dueAt === undefined || view?.slots[slot].holders[0] !== name || rows[slot].mayBeDue(dueAt)
+        dueAt === undefined ||
+        view?.slots[slot].holders[0] !== name ||
+        rows[slot].mayBeDue(dueAt, from)
       )
     }
     for (const slot of slots.filter(isWanted)) {
@@ -66,7 +71,7 @@ export class KeyLister {
     if (slotsByPrimary.size === 0) return { keys: [] }
     const listings = await Promise.all(
       [...slotsByPrimary].map(([primary, group]) => {
-        return this.listAt(primary, { slots: group, dueAt, after, limit })
+        return this.listAt(primary, { slots: group, dueAt, from, after, limit })
       }),
     )
     if (dueAt === undefined && listings.some(({ keys }) => keys === undefined)) {
@@ -94,14 +99,14 @@ export class KeyLister {
     return response.catch(() => ({ keys: undefined }))
   }
 
-  private listLocally({ slots, dueAt, after, limit }: Query): Listing {
+  private listLocally({ slots, dueAt, from, after, limit }: Query): Listing {
     const { view, name, rows } = this.driver.replica
     const keys: Position[] = []
     for (const slot of slots) {
       if (!view?.slots[slot].holders.includes(name)) return { keys: undefined }
       if (rows[slot].size === 0) continue
       const all =
-        dueAt === undefined ? rows[slot].keys().filter(isEntityKey) : rows[slot].due(dueAt)
+        dueAt === undefined ? rows[slot].keys().filter(isEntityKey) : rows[slot].due(dueAt, from)
       const start = after?.[0] === slot ? after[1] : undefined
       for (const key of firstKeys(all, start, limit - keys.length)) keys.push([slot, key])
       if (keys.length === limit) break
@@ -155,10 +160,11 @@ function decodePosition(value: unknown, reader: FrameReader): Position {
 }
 
 function decodeQuery(reader: FrameReader): Query {
-  const { slots, dueAt, after, limit } = reader.header
+  const { slots, dueAt, from, after, limit } = reader.header
   return {
     slots: list(slots).map((slot) => reader.slot(slot)),
     dueAt: optional(dueAt, finite),
+    from: optional(from, finite),
     after: optional(after, (value) => decodePosition(value, reader)),
     limit: integer(limit, MAX_PAGE_KEYS),
   }

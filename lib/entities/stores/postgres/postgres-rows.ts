@@ -79,8 +79,8 @@ export class PostgresRows implements RowServer {
     })
   }
 
-  async due(now: number, { cursor, limit }: KeyPageRequest): Promise<KeyPage> {
-    const after = cursor === undefined ? ['-Infinity', ''] : (JSON.parse(cursor) as unknown[])
+  async due(now: number, { cursor, limit, from = -Infinity }: KeyPageRequest): Promise<KeyPage> {
+    const after = cursor === undefined ? [String(from), ''] : (JSON.parse(cursor) as unknown[])
     const { due, moreDue } = this.statements
     const rows = await this.run(cursor === undefined ? due : moreDue, [limit, now, ...after])
     return toPage(rows, limit, (last) => JSON.stringify([last.wake_at, last.key]))

@@ -3,6 +3,7 @@ import { WakeHeap } from './wake-heap.js'
 
 /** The number of obsolete index entries that a slot may have in addition to one for each row. */
 const SPARE_INDEX_ENTRIES = 16
+const NO_WAKES = new WakeHeap()
 
 /**
  * One copy of a slot: its rows, with an index on `wakeAt`. Most slots of a small table are empty, so
@@ -12,6 +13,8 @@ export class SlotRows {
   private rows: Map<string, Row> | undefined
   /** Changing a row leaves its old entry, so an entry is valid only if the row still has that time. */
   private wakes: WakeHeap | undefined
+  /** The keys whose wake time is 0. They are not in the heap, so that a listing can skip them for free. */
+  private alwaysDue: Set<string> | undefined
 
   get size(): number {
     return this.rows?.size ?? 0
@@ -30,6 +33,7 @@ export class SlotRows {
     const rows = (this.rows ??= new Map<string, Row>())
     const wakeAt = row?.wakeAt
     const old = rows.get(key)
+    if (old?.wakeAt === 0 && wakeAt !== 0) this.alwaysDue?.delete(key)
     if (wakeAt !== undefined && wakeAt !== old?.wakeAt) this.index(key, wakeAt)
     if (row === undefined) rows.delete(key)
     else rows.set(old === undefined ? copyOf(key) : key, row)
@@ -39,32 +43,40 @@ export class SlotRows {
   }
 
   clear(): void {
-    this.rows = this.wakes = undefined
+    this.rows = this.wakes = this.alwaysDue = undefined
   }
 
   /** The time before which `due` certainly returns no key. */
   get quietUntil(): number {
-    return this.wakes?.size ? this.wakes.earliestTime : Infinity
+    const earliest = this.wakes?.size ? this.wakes.earliestTime : Infinity
+    return this.alwaysDue?.size ? Math.min(0, earliest) : earliest
   }
 
   /** Returns false if `due` would certainly return no key. */
-  mayBeDue(now: number): boolean {
+  mayBeDue(now: number, from: number = -Infinity): boolean {
+    if (from <= 0) return this.quietUntil <= now
     return this.wakes !== undefined && this.wakes.earliestTime <= now
   }
 
-  /** Returns the keys whose `wakeAt` is at most `now`. */
-  due(now: number): string[] {
-    const keys = new Set<string>()
-    while (this.mayBeDue(now)) {
-      const { earliestKey, earliestTime } = this.wakes as WakeHeap
-      if (this.get(earliestKey)?.wakeAt === earliestTime) keys.add(earliestKey)
-      ;(this.wakes as WakeHeap).removeEarliest()
+  /** Returns the keys whose `wakeAt` is at least `from` and at most `now`. */
+  due(now: number, from: number = -Infinity): string[] {
+    const { wakes = NO_WAKES, alwaysDue = [] } = this
+    const times = new Map<string, number>()
+    while (wakes.earliestTime <= now) {
+      const { earliestKey, earliestTime } = wakes
+      if (this.get(earliestKey)?.wakeAt === earliestTime) times.set(earliestKey, earliestTime)
+      wakes.removeEarliest()
     }
-    for (const key of keys) this.index(key, (this.get(key) as Row).wakeAt as number)
-    return [...keys]
+    const keys = from <= 0 && now >= 0 ? [...alwaysDue] : []
+    for (const [key, time] of times) {
+      this.index(key, time)
+      if (time >= from) keys.push(key)
+    }
+    return keys
   }
 
   private index(key: string, time: number): void {
+    if (time === 0) return void (this.alwaysDue ??= new Set()).add(key)
     this.wakes ??= new WakeHeap()
     this.wakes.add(key, time)
   }

@@ -50,8 +50,8 @@ export class SqliteRows implements RowServer {
       .catch((error) => this.toOutcomes(changes, error))
   }
 
-  async due(now: number, { cursor, limit }: KeyPageRequest): Promise<KeyPage> {
-    const after = cursor === undefined ? [-Infinity, ''] : (JSON.parse(cursor) as unknown[])
+  async due(now: number, { cursor, limit, from = -Infinity }: KeyPageRequest): Promise<KeyPage> {
+    const after = cursor === undefined ? [from, ''] : (JSON.parse(cursor) as unknown[])
     const rows = await this.list<[number, string]>('due', now, ...after, limit)
     const keys = rows.map(([, key]) => key)
     return keys.length < limit ? { keys } : { keys, cursor: JSON.stringify(rows.at(-1)) }
