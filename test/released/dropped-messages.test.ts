@@ -2,6 +2,8 @@ import { join } from 'node:path'
 import t, { type Test } from 'tap'
 // @ts-expect-error -- The benchmarks have no type declarations.
 import { loadBuild } from '../../bench/entities/build.js'
+import { withMessage } from '../../lib/entities/records/dropped-messages.js'
+import { emptyRecord, rowOf } from '../../lib/entities/records/entity-record.js'
 import { SharedStore } from '../support/accounts.js'
 import { until } from '../support/until.js'
 import { built } from './releases.js'
@@ -37,6 +39,29 @@ async function start(t: Test, folder: string, store: object | undefined, seed?: 
     Promise.all(KEYS.map((key) => accounts.get(key).deposit(amount)))
   return { gyre, cluster, accounts, faults, deposit }
 }
+
+await t.test(`${RELEASE} soon stops polling an idle entity with a dropped message`, async (t) => {
+  const { simulate, Entity, entities } = await loadBuild(built(RELEASE), ['./sim', './entities'])
+  class Account extends Entity {
+    state = 0
+    deposit(): void {
+      this.state++
+    }
+  }
+  await simulate({ nodes: 1, seed: 1 }, async (world: any) => {
+    const [[cluster], store] = [await world.joinAll(), new SharedStore()]
+    const dropped = withMessage(
+      undefined,
+      'id',
+      { method: 'deposit', args: [], error: 'down' },
+      Date.now(),
+    )
+    store.rows('accounts').set('bob', rowOf({ ...emptyRecord(), dropped }, 'etag')!)
+    world.node(0).run(() => entities(cluster, 'accounts', Account, { store }))
+    await new Promise((resolve) => setTimeout(resolve, 90_000))
+    t.match(store.rows('accounts').get('bob'), { wakeAt: dropped.expiresAt, data: /"down"/ })
+  })
+})
 
 t.jobs = 2
 
