@@ -130,6 +130,7 @@ function testDatabase(t: Test, database: Database): void {
     for (const [at, time] of times.entries()) {
       t.equal((await table.load(`k${at}`))?.wakeAt, time)
       t.same(await listAll((page) => table.due(time, page)), numbered(at + 1))
+      t.same(await listAll((page) => table.due(time, { ...page, from: time })), [`k${at}`])
     }
   })
 

@@ -200,11 +200,15 @@ t.test('alarms are listed by an owner that has no copy yet', async (t) => {
     )
     await startWithoutCopies(tables)
     const host = tables.hosts[2]
-    const due = (limit: number) => {
-      return tables.on(2, (table) => allPages((cursor) => table.due(99, { cursor, limit })))
+    const due = (limit: number, from?: number) => {
+      return tables.on(2, (table) => allPages((cursor) => table.due(99, { cursor, limit, from })))
     }
     const expected = keysUpTo(100).filter((key) => host.ring.owns(key))
     t.same([await due(3), await due(0)], [expected.sort(), expected])
+    t.same(
+      await due(3, 50),
+      expected.filter((key) => !keysUpTo(50).includes(key)),
+    )
     intercept(host, 'memory.list', async () => Buffer.of(0))
     t.same(await due(3), [], 'a primary that fails does not delay the other slots')
     t.ok(host.cluster.stats.messagesMalformed > 0)

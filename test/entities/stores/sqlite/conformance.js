@@ -63,6 +63,7 @@ const DRIVER_CHECKS = {
     for (const [at, time] of times.entries()) {
       deepStrictEqual((await table.load(`k${at}`)).wakeAt, time)
       deepStrictEqual((await listAll((page) => table.due(time, page))).length, at + 1)
+      deepStrictEqual(await listAll((page) => table.due(time, { ...page, from: time })), [`k${at}`])
     }
   },
 
