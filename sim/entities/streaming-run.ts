@@ -149,11 +149,26 @@ export class StreamingRun {
   ): Promise<void> {
     const { world } = this
     const [startMs, limitMs] = [world.now, maxDelayMs + FAILOVER_MS]
+    if (delayMs > 0) await this.checkWaiting(previous)
     while (this.latest === previous && world.now - startMs < limitMs) await world.sleep(TOKEN_MS)
     const context = `after ${cause} (recent crashes: ${this.crashes})`
     forbid(this.latest === previous, `the task did not run within ${limitMs} ms ${context}`)
     const isEarly = delayMs > 0 && this.latest.startedAtMs < startMs + delayMs
     forbid(isEarly, `the task did not wait for ${delayMs} ms ${context}`)
+  }
+
+  /** Checks what an operator sees of a delayed task once the failover is over. */
+  private async checkWaiting(previous: Attempt | undefined): Promise<void> {
+    const { world, service } = this
+    await world.sleep(FAILOVER_MS)
+    const node = world.node(service.types.findIndex((_, at) => world.node(at).up))
+    const { tasks } = await node.run(() => service.types[node.index].inspect(KEY))
+    const problems = node.run(() => node.cluster?.status().troubles.map(({ code }) => code))
+    const isShown = tasks[0].status === 'waiting' && problems?.includes('TASKS_STUCK')
+    forbid(
+      this.latest === previous && !isShown,
+      `a delayed task is shown as ${tasks[0].status}, with the problems [${problems}]`,
+    )
   }
 
   /** Connects a client, which must receive exactly the output of the current attempt. */
