@@ -31,6 +31,9 @@ const CHECKS = {
   voters: sweep('new-voters', 1_000),
   power: sweep('power-cuts', 1_000),
   'broken-links': sweep('broken-links', 1_000),
+  'mixed-available': sweep('mixed-available', 1_000),
+  'mixed-majority': sweep('mixed-majority', 1_000),
+  'mixed-lease': sweep('mixed-lease', 1_000),
   'broken-networks': ['test/system/broken-networks.js'],
   'false-deaths': ['test/system/false-deaths.js'],
   'shapes-available': sweep('shapes-available', 2_000),
@@ -51,6 +54,8 @@ const CHECKS = {
   'entities-database': sweep('entities-database', 2_000),
   // The first 2,904 seeds are all pairs of events, and the remaining seeds are triples.
   'entities-sequences': sweep('entities-sequences', 3_500),
+  // The first 520 seeds are all pairs of a procedure and a fault, and the remaining seeds repeat them.
+  'entities-procedures': sweep('entities-procedures', 1_040),
   'entities-aged': sweep('entities-aged', 20),
   'entities-tasks': sweep('entities-tasks', 500),
   // The first 136 seeds have up to 10,000 misbehaving entities, and the next 136 have one.

@@ -50,7 +50,7 @@ function isPortable(file) {
 const RELEASE_ONLY = [
   /^test\/(bench|deploy|examples)\//,
   /^test\/package\/(?!install\.|projects\.|systems\.)/,
-  /^test\/docs\/(signals|snippets)\.real\./,
+  /^test\/docs\/(error-listeners|signals|snippets)\.real\./,
   /^test\/site\/site\./,
   /^test\/observe\/page-(entities|network)\./,
   /^test\/adapters\/sidecar\/(fleet|services)\./,

@@ -33,9 +33,7 @@ for (const [driver, [runtime, ...folder]] of Object.entries({
 
 t.test('the store', { skip: noSqlite }, async (t) => {
   const args = ['--no-warnings', '--import=./test/typescript.mjs', `${FOLDER}/store-tests.ts`]
-  await t.spawn(NODE_WITH_SQLITE!, args, {
-    env: { ...process.env, COVERAGE_ONLY: '/stores/sqlite/' },
-  })
+  await t.spawn(NODE_WITH_SQLITE!, args)
 })
 
 const COUNT_AND_STOP = `
