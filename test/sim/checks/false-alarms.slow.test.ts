@@ -1,10 +1,12 @@
 import t from 'tap'
+import { SUSPECT } from '../../../lib/membership/core/index.js'
+import { SafetyCheckRunner } from '../../../sim/checks/index.js'
 import {
   planOf,
   readScenario,
   run,
   shippedScenarios,
-  simulate,
+  World,
   type Scenario,
 } from '../../../sim/index.js'
 
@@ -31,10 +33,12 @@ t.test('a member that has left neither counts as a voter nor expires its suspici
   const text =
     'nodes: 2\nfor: 12s\nring: { mode: majority, slots: 16 }\ntimeline: [{ at: 6889ms, leave: 1 }]'
   t.same(run(planOf(readScenario(text, 'x.yaml'), 1), 1).violations, [])
-  await simulate({ nodes: 2 }, async (world) => {
-    const [first] = await world.joinAll()
-    world.partition([[0], [1]])
-    await world.until(() => first.member('node-1')?.state === 'suspect', 5_000)
-    await first.leave()
-  })
+  const world = new World({ nodes: 2 })
+  const checks = new SafetyCheckRunner(world, false)
+  world.crash(1)
+  while (world.standing(0, 1) !== SUSPECT) world.run(100)
+  world.leave(0)
+  world.run(20_000)
+  checks.second()
+  t.same(checks.violations, [])
 })
