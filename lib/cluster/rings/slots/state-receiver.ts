@@ -78,6 +78,8 @@ export class StateReceiver {
   private readonly drainMs: number
   private readonly capacity = new Semaphore(MAX_UNPACKING)
   private readonly incoming = new Map<number, IncomingTransfer>()
+  /** The slots of each request to resend states that is in flight. */
+  private readonly resendRequests = new Set<readonly number[]>()
   private readonly expiry: CoalescingTimer
   private incomingBytes = 0
   private receiptsInFlight = 0
@@ -126,6 +128,7 @@ export class StateReceiver {
     const { slot, length, offset, part } = message
     if (length > MAX_SLOT_STATE_BYTES || offset + part.length > length) return false
     const known = this.incoming.get(slot)
+    if (this.isLateCopy(from, message)) return true
     if (offset === 0) {
       const others = this.incomingBytes - (known?.state?.length ?? 0)
       if (others + length > MAX_INCOMING_BYTES) return false
@@ -183,10 +186,25 @@ export class StateReceiver {
     for (const slot of this.incoming.keys()) this.drop(slot)
   }
 
+  /**
+   * Returns whether a chunk belongs to a handoff that has already finished, as when a partition has
+   * delayed an attempt that the sender then repeated. Nothing would collect or expire such a state,
+   * so it would delay the next leave or change of generation until `leaveMs`.
+   */
+  private isLateCopy(from: string, { slot, transfer }: Required<SlotState>): boolean {
+    const known = this.incoming.get(slot)
+    if (transfer === 0 || (known?.from === from && known.number === transfer)) return false
+    return (
+      this.deps.isClaimed(slot) && ![...this.resendRequests].some((slots) => slots.includes(slot))
+    )
+  }
+
   private async requestAgain(from: string, slots: number[]): Promise<Map<number, ReceivedState>> {
     // If the request fails, the old owner gets no receipt and reports the loss.
     const notice = { kind: NOTICE.resend, slots, transfer: 0 }
+    this.resendRequests.add(slots)
     await this.deps.protocol.ask(from, notice).catch(() => {})
+    this.resendRequests.delete(slots)
     return this.take(from, slots)
   }
 

@@ -212,3 +212,15 @@ t.test(
     })
   },
 )
+
+t.test('a chunk that arrives after its handoff does not delay the next leave', async (t) => {
+  await withState(2, {}, async (world, [a, b]) => {
+    const chunk = { slot: b.ring.owned[0], length: 1, offset: 0, part: Buffer.of(1), transfer: 5 }
+    const { deps, protocol } = a.exchange
+    await deps.messenger.callInternal('node-1', protocol.partTopic, encodeSlotState(chunk))
+    t.equal(b.exchange.receiver.incomingCount, 0)
+    const startedAt = world.now
+    await b.cluster.leave()
+    t.ok(world.now - startedAt < 3_000, `the leave takes ${world.now - startedAt} ms`)
+  })
+})
