@@ -70,10 +70,14 @@ export class OwnershipMonitor {
    */
   watch(index: number, cluster: Cluster): void {
     this.requests.watch(cluster, (name, slot, waitedMs) => {
-      const own = [...this.rings.values()].filter((ring) => ring.name === name)
-      const ring = own.find(({ actors }) => actors.get(index)?.hasClosed === false)
-      ring?.check.ownerNotFound(index, slot, waitedMs)
+      this.openRingOf(index, name)?.check.ownerNotFound(index, slot, waitedMs)
     })
+  }
+
+  /** Returns the generation of a ring that a node has open, if there is one. */
+  private openRingOf(index: number, name: string): MonitoredRing | undefined {
+    const generations = [...this.rings.values()].filter((ring) => ring.name === name)
+    return generations.find(({ actors }) => actors.get(index)?.hasClosed === false)
   }
 
   private createDriver(
@@ -96,6 +100,7 @@ export class OwnershipMonitor {
           isFaultFree: false,
           ownedMs: ownedMs(settings.takeAfterMs) + settings.batchMs + surroundings.foundingWaitMs,
           members: () => [...actors.values()].filter(({ hasClosed }) => !hasClosed),
+          hasRing: (node) => this.openRingOf(node, of.name) !== undefined,
         },
         this.report,
       ),

@@ -53,6 +53,8 @@ export interface CheckedRing {
   readonly ownedMs: number
   /** Returns the running members of the ring. */
   members(): Iterable<CheckedMember>
+  /** Returns true if a node has the ring open in any generation. By default, every node has. */
+  readonly hasRing?: (index: number) => boolean
 }
 
 /**
@@ -422,13 +424,20 @@ export class SlotOwnershipCheck {
       !(Math.min(connectivity.stableMs, votersMs) > checkedRing.ownedMs)
     )
       return
+    // A voter that has closed the ring grants no leases. One that is merely using another generation
+    // still counts, because a change of generation must not stall.
+    const { world, hasRing = () => true } = checkedRing
+    const inRing = {
+      id: (index: number) => world.id(index),
+      running: () => world.running().filter(hasRing),
+    }
     for (let slot = 0; slot < checkedRing.slots; slot++) {
       const owners = [...this.holders[slot].keys()]
       const since = owners.length === 0 ? this.unownedSince[slot] : this.dualSince[slot]
       // Tolerate a short gap or overlap, because the slot may be in the middle of a handoff.
       if (owners.length === 1 || !(this.now - since > MAX_OVERLAP_MS)) continue
       const isWanted = members.some(({ ring }) => ring.ownerOfSlot(slot) !== undefined)
-      if (!isWanted || !canOwn(checkedRing.world, members, slot)) continue
+      if (!isWanted || !canOwn(inRing, members, slot)) continue
       const [one = -1, other = -1] = owners
       const what = `slot ${slot} has ${owners.length} owners, although all members can reach each other`
       this.report('R18', one, other, `${what} and have been stable for ${connectivity.stableMs} ms`)

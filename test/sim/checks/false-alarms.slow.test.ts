@@ -6,6 +6,7 @@ import {
   readScenario,
   run,
   shippedScenarios,
+  simulate,
   World,
   type Scenario,
 } from '../../../sim/index.js'
@@ -42,3 +43,22 @@ t.test('a member that has left neither counts as a voter nor expires its suspici
   checks.second()
   t.same(checks.violations, [])
 })
+
+t.test(
+  'slots need no owner while a new generation has closed the ring on its voters',
+  async (t) => {
+    const options = { mode: 'majority', slots: 16, voters: ['node-0', 'node-1'] } as const
+    await simulate({ nodes: 2 }, async (world) => {
+      const old = (await world.join(0)).ring('jobs', options)
+      const heal = world.partition([[0], [1]])
+      const updated = { ...options, slots: 32, generation: 1 }
+      const ring = (await world.join(1)).ring('jobs', updated)
+      heal()
+      await world.sleep(40_000)
+      t.same([old.closed, ring.owned], [true, []])
+      world.kill(0)
+      const restarted = (await world.join(0)).ring('jobs', updated)
+      await world.until(() => ring.owned.length + restarted.owned.length === 32, 10_000)
+    })
+  },
+)
