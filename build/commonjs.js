@@ -7,10 +7,7 @@ const FOLDER = 'dist/commonjs'
 const inCopy = (path) => path.replace(/^(\.\/)?dist/, FOLDER)
 
 async function convert({ path, text }) {
-  // The ES modules already contain the comments. esbuild drops them only with the whitespace, which
-  // the second pass restores.
-  const bare = await transform(placeIn(inCopy(path), text), { minifyWhitespace: true })
-  const { code } = await transform(bare.code, {
+  const { code } = await transform(placeIn(inCopy(path), text), {
     format: 'cjs',
     target: 'node20.19',
     supported: { 'dynamic-import': false },
