@@ -57,8 +57,8 @@ function problemOfOutput(shown: EntityDetails, stored: EntityDetails): string | 
   if (has(shown, 'state') === has(shown, 'encodedState')) {
     return 'expected the file to contain exactly one of "state" and "encodedState"'
   }
-  if (Number.isInteger(shown.version)) return undefined
-  return 'expected "version" to be an integer, which is the version of the state in the file'
+  if (Number.isInteger(shown.version) && shown.version! >= 1) return undefined
+  return 'expected "version" to be an integer of at least 1, which is the version of the state in the file'
 }
 
 /** Returns why a bare state may not mean what it seems to. `value` is undefined unless the file is JSON. */
@@ -78,7 +78,8 @@ function ambiguityOf(
     return `the file does not give the version of its state, and the stored state has version ${version} while the code has version ${ownerVersion}`
   }
   const field = encodedState === undefined ? 'state' : 'encodedState'
-  if (has(value, field) && has(value, 'version') && !has(current, field)) {
+  const isExcerpt = has(value, field) && (has(value, 'version') || Object.keys(value!).length === 1)
+  if (isExcerpt && !has(current, field)) {
     return `the file seems to contain only some fields of the output of 'show'`
   }
   if (encodedState === undefined) return undefined

@@ -53,6 +53,8 @@ t.test('the file of replace is read exactly, or is rejected with the cause', asy
     [/only null/, 'null\n', PLAIN, true],
     [/has version 1 while/, 'text', { ...ENCODED, version: 1 }, true],
     [/has version 3 while/, '{}', { ...PLAIN, version: 3 }],
+    [/only some fields/, json({ state: PLAIN.state })],
+    [/at least 1/, json({ ...PLAIN, version: 0 })],
     [/only some fields/, json({ ...PLAIN, lastErrors: undefined })],
     [/text in quotes/, json(ENCODED.encodedState), ENCODED],
     [/text in quotes/, json(ENCODED.encodedState), ENCODED, true],
