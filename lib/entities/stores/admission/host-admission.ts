@@ -26,12 +26,19 @@ const EXEMPT = 'none'
 const REPORT_AFTER_MS = 2_000
 /** The interval of the reviews during that time. Later reviews follow the type's ticks. */
 const REVIEW_MS = 50
+/**
+ * How long the memory store waits for a host of a database that has crashed. The data has survived,
+ * and a supervisor is probably restarting the host.
+ */
+const RESTART_WAIT_MS = 30_000
 const ADVICE =
   'restart this member with the options of the other hosts, or export the entities, stop all hosts, and import them with the new options'
 
 interface Host extends HostOptions {
   readonly member: Member
   readonly standby: boolean
+  /** When this member learned that the host had crashed. */
+  crashedAt?: number
 }
 
 /** Why this member is withheld. Unless there is a conflict, the wait is normally brief. */
@@ -89,7 +96,9 @@ export class HostAdmission {
       else {
         // If compatible hosts serve, one more of them does no further harm to an unreachable rival.
         const missing = isServed ? [] : this.rivals.filter((one) => this.isMissing(one, others))
+        const crashed = this.rivals.find(({ crashedAt }) => crashedAt !== undefined)
         this.rivals = [...conflicting.filter(({ standby }) => !standby), ...missing]
+        if (crashed && this.rivals.length === 0) this.reportTakeover(crashed)
         const ahead = hosts.filter((host) => !isServed && host.standby && precedes(host, own))
         const waitsFor = this.state === 'admitted' ? awaited : [...awaited, ...ahead]
         const obstacle = this.findObstacle(own, ahead, allies.length > 0 ? [] : waitsFor)
@@ -174,11 +183,23 @@ export class HostAdmission {
   }
 
   /** Returns whether a rival has disappeared from the ring, but may still have the entities. */
-  private isMissing({ id, member }: Host, others: readonly RingCandidate[]): boolean {
+  private isMissing(rival: Host, others: readonly RingCandidate[]): boolean {
+    const { id, member } = rival
     if (others.some((other) => other.member.id === id)) return false
     const state = member.instance && this.cluster.processState(id, member.instance)
     // A member with many rings announces none of them while its event loop is blocked.
-    return state === 'live' ? this.survey.find(member) !== 'absent' : state === 'unknown'
+    if (state === 'live') return this.survey.find(member) !== 'absent'
+    if (state === 'unknown') return true
+    const { peers } = this.ring
+    if (this.kind !== 'memory' || rival.kind === 'memory' || peers.hasLeft(id)) return false
+    rival.crashedAt ??= peers.clock.now()
+    return peers.clock.now() - rival.crashedAt < RESTART_WAIT_MS
+  }
+
+  private reportTakeover({ id }: Host): void {
+    const { name, peers } = this.ring
+    const message = `this member starts to host the entities "${name}" in an empty memory store, because member "${id}", which used a database, has crashed and has not returned; stop this member if the database is still in use`
+    peers.clock.soon(() => peers.fault(new GyreError('RING_MISMATCH', message)))
   }
 
   private findObstacle(

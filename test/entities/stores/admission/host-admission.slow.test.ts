@@ -130,7 +130,7 @@ for (const start of ['start', 'startUnlabelled'] as const) {
         t.match(fleet.faults[2][0], why)
         if (start === 'start') world.kill(1)
         else await fleet.types[1].close()
-        await world.until(() => fleet.owns(2) && fleet.owns(3), 15_000)
+        await world.until(() => fleet.owns(2) && fleet.owns(3), 45_000)
         await world.until(() => fleet.clusters[2].readiness().ready, 5_000)
         const [count] = await fleet.add(2)
         t.same(await fleet.add(3), [count + 1])
@@ -162,6 +162,31 @@ t.test('a rollout that ignores readiness reports the entities that it discards',
     t.same(codes, ['STATE_LOST'])
   }),
 )
+
+for (const end of ['restart', 'crash', 'leave']) {
+  t.test(`the memory store waits for crashed hosts of a database to restart (${end})`, (t) =>
+    withFleet(async (fleet, world) => {
+      await fleet.start([0, 1], 'redis')
+      await fleet.add(0)
+      await fleet.start([2, 3], 'memory')
+      if (end === 'leave') await fleet.stop(0, 1)
+      else for (const index of [0, 1]) world.kill(index)
+      await world.sleep(10_000)
+      t.same(
+        [fleet.hasOwned[2], fleet.clusters[2].readiness().ready],
+        Array(2).fill(end === 'leave'),
+      )
+      if (end === 'restart') {
+        for (const index of [0, 1]) world.start(index)
+        await Promise.all([0, 1].map((index) => fleet.join(index)))
+        await fleet.start([0, 1], 'redis')
+      }
+      await world.sleep(30_000)
+      t.same(await fleet.add(2), [end === 'restart' ? 2 : 1])
+      t.equal(fleet.faults[2].join().includes('in an empty memory store'), end === 'crash')
+    }),
+  )
+}
 
 t.test('a refused change of slots is rolled back without a new generation', (t) =>
   withFleet(async (fleet) => {
