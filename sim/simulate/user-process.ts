@@ -131,9 +131,11 @@ export class UserProcess implements Transport, Runtime, SocketHost, ProcessConte
     const { clock } = machine
     const deadline = this.now() + Math.max(0, ms)
     const due = clock.timeOf(deadline) + machine.lateUs(fabric.seed, this.index, deadline)
-    const fire = clock.timer(fabric, ms, callback, (leftMs) => {
-      cancel = this.after(leftMs, callback)
-    })
+    const again = (leftMs: number): void => void (cancel = this.after(leftMs, callback))
+    // If the clock has slowed down since the timer was set, the deadline is still in the future.
+    const expire = (): void =>
+      clock.timeOf(deadline) > fabric.time ? again(deadline - this.now()) : callback()
+    const fire = clock.timer(fabric, ms, expire, again)
     let cancel = fabric.after(Math.max(0, due - fabric.time), () => this.when(fire))
     return () => cancel()
   }

@@ -431,3 +431,11 @@ t.test('timers set by the test use virtual time and keep their async context', a
     t.same(seen, [1_000, 'mine', 'here', 500])
   })
 })
+
+t.test('a timer does not fire early if its clock slows down', async (t) => {
+  const faults = [{ kind: 'drift', atMs: 500, nodes: [0], with: { ppm: -100_000 } }] as const
+  await simulate({ nodes: 1, faults }, async (world) => {
+    await world.node(0).sleep(1_000)
+    t.equal(world.clockOf(0), 1_000)
+  })
+})
