@@ -1,10 +1,13 @@
 import t from 'tap'
+import { SUSPECT } from '../../../lib/membership/core/index.js'
+import { SafetyCheckRunner } from '../../../sim/checks/index.js'
 import {
   planOf,
   readScenario,
   run,
   shippedScenarios,
   simulate,
+  World,
   type Scenario,
 } from '../../../sim/index.js'
 
@@ -31,10 +34,31 @@ t.test('a member that has left neither counts as a voter nor expires its suspici
   const text =
     'nodes: 2\nfor: 12s\nring: { mode: majority, slots: 16 }\ntimeline: [{ at: 6889ms, leave: 1 }]'
   t.same(run(planOf(readScenario(text, 'x.yaml'), 1), 1).violations, [])
-  await simulate({ nodes: 2 }, async (world) => {
-    const [first] = await world.joinAll()
-    world.partition([[0], [1]])
-    await world.until(() => first.member('node-1')?.state === 'suspect', 5_000)
-    await first.leave()
-  })
+  const world = new World({ nodes: 2 })
+  const checks = new SafetyCheckRunner(world, false)
+  world.crash(1)
+  while (world.standing(0, 1) !== SUSPECT) world.run(100)
+  world.leave(0)
+  world.run(20_000)
+  checks.second()
+  t.same(checks.violations, [])
 })
+
+t.test(
+  'slots need no owner while a new generation has closed the ring on its voters',
+  async (t) => {
+    const options = { mode: 'majority', slots: 16, voters: ['node-0', 'node-1'] } as const
+    await simulate({ nodes: 2 }, async (world) => {
+      const old = (await world.join(0)).ring('jobs', options)
+      const heal = world.partition([[0], [1]])
+      const updated = { ...options, slots: 32, generation: 1 }
+      const ring = (await world.join(1)).ring('jobs', updated)
+      heal()
+      await world.sleep(40_000)
+      t.same([old.closed, ring.owned], [true, []])
+      world.kill(0)
+      const restarted = (await world.join(0)).ring('jobs', updated)
+      await world.until(() => ring.owned.length + restarted.owned.length === 32, 10_000)
+    })
+  },
+)
