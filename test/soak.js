@@ -115,6 +115,13 @@ const CHECKS = {
     'entities',
     '--set=parts=sqliteKills',
   ],
+  'waiting-tasks': [
+    '--import=./test/typescript.mjs',
+    'bench/main.js',
+    'entities',
+    '--set=parts=waiting',
+    '--set=stores=memory,sqlite,redis,postgres',
+  ],
   'entity-listing': [
     '--import=./test/typescript.mjs',
     'bench/main.js',
