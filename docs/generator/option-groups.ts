@@ -140,6 +140,11 @@ export const OPTION_GROUPS: readonly OptionGroup[] = [
     'Pass these options to `Entities.keys`.',
   ),
   group(
+    'Entity tasks',
+    ['gyre/entities', 'EntityTaskOptions'],
+    'Pass these options as the fifth argument of `new EntityTask`.',
+  ),
+  group(
     'Entity logs',
     ['gyre/entities', 'EntityLogReadOptions'],
     'Pass these options to `EntityLog.read`.',
