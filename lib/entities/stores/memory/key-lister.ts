@@ -1,6 +1,7 @@
 import { GyreError, badOption } from '../../../base/error.js'
 import type { CallOptions, RingPeers } from '../../../index.js'
 import type { KeyPage, KeyPageRequest } from '../entity-store.js'
+import type { View } from '../replication/index.js'
 import { finite, type FrameReader, FrameWriter, integer, list, optional, text } from './frame.js'
 import type { ReplicaDriver } from './replica-driver.js'
 import { parseName } from './replica-name.js'
@@ -34,6 +35,10 @@ interface Listing {
 export class KeyLister {
   private readonly peers: TablePeers
   private readonly driver: ReplicaDriver
+  /** The view of the latest finished listing of due keys. A skipped slot clears it. */
+  private listedView: View | undefined
+  /** The view in which the current listing of due keys has started. A skipped slot clears it. */
+  private listingView: View | undefined
 
   constructor(peers: TablePeers, driver: ReplicaDriver) {
     this.peers = peers
@@ -43,7 +48,9 @@ export class KeyLister {
 
   /**
    * Returns one page of the keys in `slots`. With `dueAt`, the slots that cannot be listed are
-   * skipped, so that they do not delay the alarms of other slots.
+   * skipped, so that they do not delay the alarms of other slots. The caller then lacks keys that it
+   * will not request again soon, as it may after a change of the view. `from` is therefore ignored
+   * until one listing has been complete.
    * @throws GyreError `BAD_OPTION`, or `UNOWNED` if a slot cannot be listed
    */
   async page(slots: readonly number[], request: KeyPageRequest, dueAt?: number): Promise<KeyPage> {
@@ -51,7 +58,8 @@ export class KeyLister {
     const limit = Math.min(MAX_PAGE_KEYS, Math.max(1, Math.floor(request.limit) || 1))
     const slotsByPrimary = new Map<string | undefined, number[]>()
     const { view, name, rows } = this.driver.replica
-    const { from } = request
+    const from = view === this.listedView ? request.from : undefined
+    if (dueAt !== undefined && after === undefined) this.listingView = view
     const firstSlot = after?.[0] ?? 0
     // Every type is polled once per second, so an idle slot must cost next to nothing.
     const isWanted = (slot: number): boolean => {
@@ -68,13 +76,14 @@ export class KeyLister {
       slotsByPrimary.set(primary, group)
       group.push(slot)
     }
-    if (slotsByPrimary.size === 0) return { keys: [] }
     const listings = await Promise.all(
       [...slotsByPrimary].map(([primary, group]) => {
         return this.listAt(primary, { slots: group, dueAt, from, after, limit })
       }),
     )
-    if (dueAt === undefined && listings.some(({ keys }) => keys === undefined)) {
+    const hasSkipped = listings.some(({ keys }) => keys === undefined)
+    if (hasSkipped) this.listedView = this.listingView = undefined
+    if (hasSkipped && dueAt === undefined) {
       throw new GyreError(
         'UNOWNED',
         'a slot moved while its keys were listed; request the page again',
@@ -87,7 +96,9 @@ export class KeyLister {
       .slice(0, limit)
       .map(([, key]) => key)
       .filter(isEntityKey)
-    return merged.length < limit ? { keys } : { keys, cursor: merged[limit - 1].join(':') }
+    if (merged.length >= limit) return { keys, cursor: merged[limit - 1].join(':') }
+    if (dueAt !== undefined) this.listedView = this.listingView
+    return { keys }
   }
 
   private async listAt(primary: string | undefined, query: Query): Promise<Listing> {

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { firstKeys } from '../../../../lib/entities/stores/memory/key-lister.js'
+import { KeyLister, firstKeys } from '../../../../lib/entities/stores/memory/key-lister.js'
 
 t.test('the keys of a page are the same as after sorting all keys', async (t) => {
   const shuffled = Array.from({ length: 101 }, (_, index) => `${(index * 37) % 101}`)
@@ -14,4 +14,20 @@ t.test('the keys of a page are the same as after sorting all keys', async (t) =>
       )
     }
   }
+})
+
+t.test('the lower bound is ignored until a listing has missed no slot', async (t) => {
+  const due = (_now: number, from = 0) => (from > 0 ? [] : ['waiting'])
+  const view = { slots: [{ holders: ['self'] }] }
+  const replica = { name: 'self', view, rows: [{ size: 1, mayBeDue: () => true, due }] }
+  const membership = { live: ['self'] }
+  const lister = new KeyLister({ handle() {} } as never, { replica, membership } as never)
+  const poll = async () => (await lister.page([0], { limit: 10, from: 1 }, 99)).keys.join()
+  t.same([await poll(), await poll()], ['waiting', ''])
+  membership.live = []
+  t.equal(await poll(), '', 'the slot is skipped')
+  membership.live = ['self']
+  t.same([await poll(), await poll()], ['waiting', ''])
+  replica.view = { ...view }
+  t.same([await poll(), await poll()], ['waiting', ''], 'a new view can bring other rows')
 })
