@@ -94,7 +94,7 @@ const FINDINGS: Readonly<Record<string, readonly [sweep: string, seed: number, R
   'renumbers-nested-calls': ['database', 18, /relay-\d+ was applied twice/],
   'reuses-etags': ['database', 5, /not linearizable/],
   'never-polls': ['database', 39, /has not run|has received/],
-  'commits-alone': ['restarts', 1, /history of "dee" is not linearizable/],
+  'commits-alone': ['restarts', 19, /history of "dee" is not linearizable/],
   'either-half-decides': ['faults', 1, /were both decided/],
   'empties-unreachable-slots': ['faults', 16, /although a holder was running/],
   'hides-losses': ['faults', 66, /not linearizable/],
