@@ -91,7 +91,7 @@ const REPORTS: Readonly<Record<Exclude<FailureKind, 'call'>, Report>> = {
     alert: 'GyreTasksFailing',
     describe: (entities) => `the tasks of some ${entities} keep failing`,
     effect: 'their work is not being done, and each task ends as failed after its last retry',
-    help: 'fix the cause, then start the tasks again',
+    help: 'fix the cause, then start the tasks that have no retry left',
   },
   log: {
     gauge: 'stuckLogs',

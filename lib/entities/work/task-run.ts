@@ -139,7 +139,7 @@ export class TaskRun implements TurnScope {
   }
 
   private giveUp(): void {
-    const problem = `${this.subject.title} is still running, although it was aborted timeoutMs ago`
+    const problem = `${this.subject.title} is still running, although it was aborted ${this.host.definition.timeoutMs} ms ago`
     this.report(new GyreError('DEADLINE', `${problem}; make the function observe its signal`))
     this.finish()
   }
