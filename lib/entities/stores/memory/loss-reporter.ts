@@ -58,9 +58,16 @@ export class LossReporter {
     ring.peers.clock.soon(() => reports.delete(report))
   }
 
-  /** Reports the slots whose last copy this leaving member could not hand over, if there are any. */
-  reportDiscarded(slots: readonly number[]): void {
+  /**
+   * Reports the slots that this leaving member could not hand over. Another leaving member has a copy
+   * of the `shared` slots, and may still pass that copy on.
+   */
+  reportDiscarded(slots: readonly number[], shared: readonly number[]): void {
+    const { ring, type } = this.settings
     if (slots.length > 0) this.reportLoss(slots, REASONS.discarded)
+    if (shared.length === 0) return
+    const message = `the memory store of "${type}" may lose data in ${shared.length} of ${ring.slots} slots: all members with a copy are leaving, and the remaining hosts have not taken it over`
+    ring.peers.fault(new GyreError('POSSIBLE_LOSS', message, { ring: ring.name, slots: shared }))
   }
 
   status(): AdapterStatus {

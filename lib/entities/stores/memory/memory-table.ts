@@ -1,5 +1,5 @@
 import { GyreError, badOption } from '../../../base/error.js'
-import { newOperation, type Operation } from '../replication/index.js'
+import { newOperation, type Operation, type View } from '../replication/index.js'
 import type { EntityRow, EntityTable, KeyPage, KeyPageRequest } from '../entity-store.js'
 import { MAX_DATA_BYTES, MAX_ETAG_LENGTH, MAX_KEY_LENGTH } from './frame.js'
 import { routingKeyOf } from '../page-rows.js'
@@ -27,6 +27,8 @@ export class MemoryTable implements EntityTable {
   private allowLeave: (() => void) | undefined
   /** The time before which no owned key is due. Undefined after any event that may have changed it. */
   private quietUntil: number | undefined
+  /** Whether this leaving member has stopped waiting, although it has last copies. */
+  private isDiscarding = false
   private isClosed = false
 
   constructor(settings: TableSettings) {
@@ -107,6 +109,7 @@ export class MemoryTable implements EntityTable {
     if (this.isClosed) return
     this.isClosed = true
     for (const remove of this.removers) remove()
+    if (this.isDiscarding) this.reportDiscarded()
     this.losses.reportIfSuperseded(this.driver.replica)
     this.closeReplica()
     this.allowLeave?.()
@@ -208,7 +211,21 @@ export class MemoryTable implements EntityTable {
       this.checkLeave()
     })
     this.health.logLastCopies()
-    this.losses.reportDiscarded(this.health.discardedSlots(this.hasWithheldHosts))
+    // The copies can still be taken over until the table closes, so the report waits until then.
+    this.isDiscarding = this.health.discardedSlots(this.hasWithheldHosts).length > 0
+  }
+
+  private reportDiscarded(): void {
+    const { replica, membership } = this.driver
+    const isOther = (name: string): boolean =>
+      name !== replica.name && membership.live.includes(name)
+    const isShared = (slot: number): boolean =>
+      (replica.view as View).slots[slot].holders.some(isOther)
+    const slots = this.health.discardedSlots(true)
+    this.losses.reportDiscarded(
+      slots.filter((slot) => !isShared(slot)),
+      slots.filter(isShared),
+    )
   }
 
   private checkLeave(): void {

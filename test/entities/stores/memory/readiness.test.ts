@@ -180,7 +180,10 @@ t.test('the last holders report their slots if a new host is out of reach', asyn
       if (!isTogether) await left
       t.same(tables.losses, [])
       await Promise.all([left, second.cluster.leave()])
-      t.match(tables.losses, [{ slots: [first.ring.slotOf('k0')], message: /the last copy/ }])
+      // A member cannot know whether another leaving holder will still reach the new host.
+      const code = isTogether ? 'POSSIBLE_LOSS' : 'STATE_LOST'
+      const reports = tables.faults.filter((fault) => fault.code === code)
+      t.match(reports, [{ slots: [first.ring.slotOf('k0')], message: /leaving/ }])
     })
   }
 })
