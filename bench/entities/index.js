@@ -251,7 +251,7 @@ const PARTS = {
   messages: [measureMessages, describeMessages],
   tasks: [measureTasks, describeTasks],
   waiting: [measureWaiting, describeWaiting],
-heap: [measureHeap, describeHeap],
+  heap: [measureHeap, describeHeap],
   scale: [measureScale, describeScale],
   logs: [measureLogs, describeLogs],
   listing: [measureListing, describeListing],
@@ -262,7 +262,7 @@ export const ENTITY_PARTS = Object.keys(PARTS)
 
 const DEFAULTS = {
   // These comparisons run only on request, because they have to build an earlier release.
-parts: ENTITY_PARTS.filter((part) => part !== 'release' && part !== 'waiting'),
+  parts: ENTITY_PARTS.filter((part) => part !== 'release' && part !== 'waiting'),
   stores: ['memory', 'redis', 'postgres'],
   peers: ['redlock', 'redlock-tuned', 'workerd'],
   kills: 100,
@@ -292,7 +292,7 @@ parts: ENTITY_PARTS.filter((part) => part !== 'release' && part !== 'waiting'),
   // The part `listing` fails if a member computes for longer without a break.
   maxBlockMs: 100,
   taskRounds: 1_000,
-waitingTasks: 20_000,
+  waitingTasks: 20_000,
   logBytes: 100_000_000,
   logAppends: 1_000,
   logRounds: 7,

@@ -15,7 +15,9 @@ const STORES = {
   sqlite: () => gyre.sqliteStore(address),
   redis() {
     const client = new (require('ioredis').Redis)({ path: address })
-    return gyre.redisStore({ evaluate: (script, keys, args) => client.eval(script, keys.length, ...keys, ...args) })
+    return gyre.redisStore({
+      evaluate: (script, keys, args) => client.eval(script, keys.length, ...keys, ...args),
+    })
   },
   postgres() {
     const pool = new (require('pg').Pool)({ connectionString: address, max: 5 })
@@ -56,9 +58,11 @@ store.open = (context) => {
 const cluster = await gyre.joinCluster({ bind: '127.0.0.1:0' })
 const jobs = gyre.entities(cluster, 'jobs', Job, { store, maxTasks: 1 })
 let started = 0
-await Promise.all(Array.from({ length: CALLERS }, async () => {
-  while (started <= tasks) await jobs.get(`job-${started++}`).start()
-}))
+await Promise.all(
+  Array.from({ length: CALLERS }, async () => {
+    while (started <= tasks) await jobs.get(`job-${started++}`).start()
+  }),
+)
 await sleep(SETTLE_MS)
 Object.assign(counts, { listed: 0, loaded: 0, compared: 0 })
 await sleep(60_000)

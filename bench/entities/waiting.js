@@ -33,14 +33,24 @@ export async function measureWaiting({ stores, waitingTasks: tasks }) {
     const [current, earlier] = await Promise.all(folders.map((one) => countRows(one, store, tasks)))
     results[store] = { current, earlier }
   }
-  if (Object.values(results).every((one) => ratioOf(one) <= MAX_RATIO)) return { tasks, stores: results }
+  if (Object.values(results).every((one) => ratioOf(one) <= MAX_RATIO))
+    return { tasks, stores: results }
   throw new Error(`waiting tasks cost too many rows: ${JSON.stringify(results)}`)
 }
 
 export function describeWaiting({ tasks, stores }) {
-  const counts = ({ listed, loaded, compared }) => [listed, loaded, compared].map((one) => formatNumber(one)).join(' / ')
-  return table(`Rows listed / loaded / compared in a minute, with ${formatNumber(tasks)} waiting tasks`, [
-    ['Store', 'This build', RELEASE, 'Ratio'],
-    ...Object.entries(stores).map(([store, one]) => [store, counts(one.current), counts(one.earlier), formatNumber(ratioOf(one), 3)]),
-  ])
+  const counts = ({ listed, loaded, compared }) =>
+    [listed, loaded, compared].map((one) => formatNumber(one)).join(' / ')
+  return table(
+    `Rows listed / loaded / compared in a minute, with ${formatNumber(tasks)} waiting tasks`,
+    [
+      ['Store', 'This build', RELEASE, 'Ratio'],
+      ...Object.entries(stores).map(([store, one]) => [
+        store,
+        counts(one.current),
+        counts(one.earlier),
+        formatNumber(ratioOf(one), 3),
+      ]),
+    ],
+  )
 }

@@ -30,9 +30,9 @@ export function simulatedEntityStore(
           })
         },
         due: (now, page) => {
-const { from = -Infinity } = page
-return call(() => list(page, ({ wakeAt = Infinity }) => wakeAt >= from && wakeAt <= now))
-},
+          const { from = -Infinity } = page
+          return call(() => list(page, ({ wakeAt = Infinity }) => wakeAt >= from && wakeAt <= now))
+        },
         keys: (page) => call(() => list(page, () => true)),
       }
     },

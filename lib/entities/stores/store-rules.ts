@@ -183,7 +183,7 @@ export const STORE_RULES: Readonly<Record<string, StoreRule>> = {
     }
   },
 
-'paging skips no key while listed rows are deleted': async ({ table }) => {
+  'paging skips no key while listed rows are deleted': async ({ table }) => {
     const listings = {
       'keys()': (page: KeyPageRequest) => table.keys(page),
       'due()': (page: KeyPageRequest) => table.due(NOW, page),

@@ -129,17 +129,24 @@ const BUGS: Readonly<Record<string, readonly [test: string, store: EntityStore]>
   ],
   'types share their rows': ['entity types', mapStore(undefined, () => '')],
   'due() excludes the current time': [
-    'due() lists', mapStore((table) => ({ due: (now, request) => table.due(now - 1, request) })),
+    'due() lists',
+    mapStore((table) => ({ due: (now, request) => table.due(now - 1, request) })),
   ],
   'due() includes the future': [
-    'due() lists', mapStore((table) => ({ due: (now, request) => table.due(now + 1, request) })),
+    'due() lists',
+    mapStore((table) => ({ due: (now, request) => table.due(now + 1, request) })),
   ],
   'due() excludes its lower bound': [
-'due() with a lower bound',
-mapStore((_, rows) => ({
-due: async (now, at) => page(dueKeys(rows, now).filter((key) => rows.get(key)?.wakeAt !== at.from), at)})),
-],
-'due() pages by offset': [
+    'due() with a lower bound',
+    mapStore((_, rows) => ({
+      due: async (now, at) =>
+        page(
+          dueKeys(rows, now).filter((key) => rows.get(key)?.wakeAt !== at.from),
+          at,
+        ),
+    })),
+  ],
+  'due() pages by offset': [
     'paging',
     mapStore((_, rows) => ({ due: async (now, at) => pageByOffset(dueKeys(rows, now), at) })),
   ],

@@ -66,7 +66,10 @@ export class RedisRows implements RowServer {
 
   async due(now: number, { cursor, limit, from = -Infinity }: KeyPageRequest): Promise<KeyPage> {
     // The range ends before the next higher time, so that it includes all keys that wake at `now`.
-    const range = [cursor === undefined ? `[${encodeTime(from)}` : `(${cursor}`, `(${encodeTime(now, 1n)}`]
+    const range = [
+      cursor === undefined ? `[${encodeTime(from)}` : `(${cursor}`,
+      `(${encodeTime(now, 1n)}`,
+    ]
     const members = await this.run(DUE, [...range, String(limit)])
     const keys = members.map((member) => member.slice(TIME_LENGTH))
     return keys.length < limit ? { keys } : { keys, cursor: members[members.length - 1] }
