@@ -218,7 +218,7 @@ t.test('a member recovers from PostgreSQL outages', { skip: noPostgres }, async 
     t.teardown(() => bouncer.stop())
     const pooled = { ...env, PGPORT: String(bouncer.port), PGDATABASE: 'pooled' }
     members.push(new Member(t, 'pg', pooled, 'PgBouncer'))
-  } else t.skip(`behind PgBouncer: ${noBouncer}`)
+  } else t.skip(`behind PgBouncer: ${noBouncer}`, () => {})
   await outlast(t, members, 'its start', () => {
     return until(() => members.every((member) => member.wroteAfter(0)))
   })

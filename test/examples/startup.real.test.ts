@@ -53,7 +53,7 @@ t.test('every example starts', async (t) => {
     const database = args.findIndex((arg) => arg.startsWith('postgres:'))
     if (database >= 0) {
       if (noPostgres !== undefined) {
-        t.skip(`${file}: ${noPostgres}`)
+        t.skip(`${file}: ${noPostgres}`, () => {})
         continue
       }
       const server = await startPostgres()
