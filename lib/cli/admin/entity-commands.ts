@@ -43,7 +43,7 @@ ${CONNECTION_HELP}
 
 The files are on the machine that runs this command. An incomplete export writes no file. If a key
 starts with a dash, put the flags first, followed by -- and the arguments. 'show' exits with 1 if the
-entity does not exist.`
+entity does not exist and has no dropped messages. 'resend' and 'discard' exit with 1 for an unknown id.`
 
 /** The flags that only some subcommands accept. */
 const OWN_FLAGS = {
@@ -146,26 +146,35 @@ function inspect(admin: AdminClient, type: string, key: string): Promise<EntityD
 async function show({ admin, print }: Context, [type, key]: readonly string[]): Promise<number> {
   const details = await inspect(admin, type, key)
   print(details, entityLines(details, Date.now()))
-  return details.exists ? 0 : 1
+  return details.exists || details.dropped ? 0 : 1
 }
 
-function retry(context: Context, args: readonly string[]): Promise<void> {
+async function retry(context: Context, args: readonly string[]): Promise<void> {
   const unchanged = 'has no failed alarm, no delayed tasks and no undelivered messages'
-  return repair(context, args, { action: 'retry' }, 'retrying the background work of', unchanged)
+  await repair(context, args, { action: 'retry' }, 'retrying the background work of', unchanged)
 }
 
-function cancel(context: Context, args: readonly string[]): Promise<void> {
+async function cancel(context: Context, args: readonly string[]): Promise<void> {
   const target = args[2]
   const what = ['alarm', 'tasks', 'messages'].includes(target) ? target : `message ${target}`
   const done = `cancelled the ${what} of`
-  return repair(context, args, { action: 'cancel', target }, done, `has no ${what}`)
+  await repair(context, args, { action: 'cancel', target }, done, `has no ${what}`)
 }
 
 function repairDropped(action: 'resend' | 'discard', done: string): Subcommand['run'] {
-  return (context, args) => {
+  return async (context, args) => {
     const target = args[2]
     const what = target === 'all' ? 'dropped messages' : `dropped message ${target}`
-    return repair(context, args, { action, target }, `${done} the ${what} of`, `has no ${what}`)
+    const hint =
+      target === 'all' ? '' : "; a message gets a new id if it is dropped again, so run 'show'"
+    const changed = await repair(
+      context,
+      args,
+      { action, target },
+      `${done} the ${what} of`,
+      `has no ${what}${hint}`,
+    )
+    return changed || target === 'all' ? 0 : 1
   }
 }
 
@@ -179,9 +188,9 @@ async function replace(context: Context, args: readonly string[]): Promise<void>
     return print({ type, key, action: 'replace', changed: false }, [line])
   }
   const { version = stored.ownerVersion } = replacement
-  const send = (fields: object): Promise<void> => {
+  const send = async (fields: object): Promise<void> => {
     const change = { action: 'replace', ...replacement, ...fields } as EntityRepair
-    return repair(context, args, change, 'replaced the state of')
+    await repair(context, args, change, 'replaced the state of')
   }
   await send({ version }).catch(async (error: GyreError) => {
     if (error.code !== 'BAD_OPTION') throw error
@@ -197,8 +206,8 @@ async function replace(context: Context, args: readonly string[]): Promise<void>
   )
 }
 
-function remove(context: Context, args: readonly string[]): Promise<void> {
-  return repair(context, args, { action: 'delete' }, 'deleted', 'does not exist')
+async function remove(context: Context, args: readonly string[]): Promise<void> {
+  await repair(context, args, { action: 'delete' }, 'deleted', 'does not exist')
 }
 
 /** `done` precedes the entity's name in the output, and `unchanged` follows it. */
@@ -208,12 +217,13 @@ async function repair(
   change: EntityRepair,
   done: string,
   unchanged?: string,
-): Promise<void> {
+): Promise<boolean> {
   const body = JSON.stringify({ type, key, ...change })
   const { changed } = (await admin.post('entities/repair', body)) as EntityRepairResult
   const name = entityName({ type, key })
   const line = changed ? `${done} ${name}` : `nothing changed, because ${name} ${unchanged}`
   print({ type, key, action: change.action, changed }, [line])
+  return changed
 }
 
 async function exportType(

@@ -35,7 +35,7 @@ async function start(t: Test, options: EntityOptions<Types> = {}) {
 }
 
 t.test('dropped messages are found, shown, discarded and resent', async (t) => {
-  const { carts, gyre, file } = await start(t)
+  const { carts, rows, gyre, file } = await start(t)
   await gyre(['replace', 'carts', 'bob', file('broken', '{}')])
   for (const item of ['tea', 'milk']) await carts.get('ann').give('carts', 'bob', item)
   const show = (): Promise<string> => gyre(['show', 'carts', 'bob'])
@@ -43,6 +43,8 @@ t.test('dropped messages are found, shown, discarded and resent', async (t) => {
   t.equal(await gyre(['list', 'carts', '--failing']), '0 bob')
   const [, id] =
     /(\w{12}) {2}add\("tea"\) from carts\("ann"\) threw .*push/.exec(await show()) ?? []
+  rows.set('stateless', { etag: 'e', data: rows.get('bob')!.data.replace(',"state":{}', '') })
+  t.match(await gyre(['show', 'carts', 'stateless']), /^0 .*does not exist.*\n {2}dropped 2/)
   await gyre(['replace', 'carts', 'bob', file('fixed', '{"items":[]}')])
   t.equal(
     await gyre(['discard', 'carts', 'bob', id]),
@@ -56,6 +58,7 @@ t.test('dropped messages are found, shown, discarded and resent', async (t) => {
     await gyre(['resend', 'carts', 'bob', 'all']),
     /^0 nothing changed.* has no dropped messages/,
   )
+  t.match(await gyre(['discard', 'carts', 'bob', id]), /^1 nothing changed.* gets a new id/)
   t.match(await gyre(['resend', 'carts', 'bob', 'alarm']), /^64 .*expected "all" or the id/)
   await until(async () => `${await carts.get('bob').list()}` === 'milk')
 })
