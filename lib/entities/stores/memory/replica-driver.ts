@@ -96,7 +96,8 @@ export class ReplicaDriver {
   /** The codecs of the members with which messages were exchanged since the latest change, by id. */
   private readonly codecs = new Map<string, LinkCodec>()
   private view: View | undefined
-  private placementHash: string
+  /** The ring's `viewHash` when `membership` was last refreshed. */
+  placementHash: string
   private ballot: Ballot | undefined
   private phaseStartedAt = 0
   private ballotTimeoutMs = MIN_BALLOT_TIMEOUT_MS

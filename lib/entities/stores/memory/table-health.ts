@@ -264,8 +264,8 @@ export class TableHealth {
   private foundingObstacle(): string | undefined {
     const { minMembers, ring } = this.settings
     const { directory, membership } = this.driver
-    // With many types, the ring can take a while to read its members for the first time.
-    if (ring.viewHash === '') return undefined
+    // With many types, or after a stall, the ring and the replica can take a while to read the members.
+    if (ring.viewHash === '' || ring.viewHash !== this.driver.placementHash) return undefined
     const found = membership.hosts.length
     if (found >= minMembers || directory.strangers.length > 0) return undefined
     return `a new store needs ${minMembers} members (minMembers), but found ${found}; start more members, check the seeds, or lower minMembers`

@@ -15,3 +15,20 @@ t.test('a member without seeds on loopback serves alone and reports no problem',
   t.ok(await table.commit('ann', undefined, { etag: '1', data: '' }))
   t.same(cluster.status().adapters?.[0].problems, [])
 })
+
+t.test('a stall while a table opens does not fail its first operation', async (t) => {
+  const cluster = await joinCluster({})
+  t.teardown(() => cluster.close())
+  const ring = cluster.ring('carts', { slots: 16 })
+  const table = memoryStore().open({ type: 'carts', cluster, ring })
+  const stall = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 600)
+  const loaded = new Promise((resolve) => {
+    // The ring has read its members by then, but the table has not.
+    ring.once('change', () => {
+      stall()
+      resolve(table.load('ann'))
+    })
+  })
+  stall()
+  await t.resolves(loaded)
+})
