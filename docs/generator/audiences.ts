@@ -12,7 +12,7 @@ export const COMMON_NAMES: readonly string[] = words(`
   Topic ClusterState SharedStateEntry StateChange
   newKey GyreError
   entities memoryStore outsideTurn Entities Entity EntitySender EntitySocket EntityStub entitySockets
-  RegisteredEntities EntityTask EntityTaskOptions TaskContext TaskOutcome
+  RegisteredEntities EntityTask TaskContext TaskOutcome
   EntityLog EntityLogEntry
   testEntity SentMessage TestEntity TestSocket
   objectsOnRing CloseReason ObjectContext RingObjects
