@@ -63,12 +63,10 @@ const CHECKS = {
   'poisoned-cluster': [
     '--import=./test/typescript.mjs',
     'test/entities/host/poisoned-cluster.real.test.ts',
-    'all',
   ],
   'stray-errors': [
     '--import=./test/typescript.mjs',
     'test/entities/turns/stray-program.real.test.ts',
-    'all',
   ],
   replication: ['dist/lib/cli/main.js', 'sim', 'explore', 'replication', '--depth', '3'],
   'slow-acquire': [
@@ -76,30 +74,21 @@ const CHECKS = {
     'test/cluster/rings/slow-acquire.real.test.ts',
     '1024',
   ],
-  bundlers: ['--import=./test/typescript.mjs', 'test/package/bundlers.real.test.ts', 'all'],
-  install: ['--import=./test/typescript.mjs', 'test/package/install.real.test.ts', 'all'],
-  'new-service': ['--import=./test/typescript.mjs', 'test/package/new-service.real.test.ts', 'all'],
-  runtimes: ['--import=./test/typescript.mjs', 'test/package/runtimes.real.test.ts', 'all'],
-  consumers: ['--import=./test/typescript.mjs', 'test/package/consumers.slow.test.ts', 'all'],
-  site: ['--import=./test/typescript.mjs', 'test/site/site.slow.test.ts', 'all'],
-  benchmarks: ['--import=./test/typescript.mjs', 'test/bench/benchmarks.real.test.ts', 'all'],
+  bundlers: ['--import=./test/typescript.mjs', 'test/package/bundlers.real.test.ts'],
+  install: ['--import=./test/typescript.mjs', 'test/package/install.real.test.ts'],
+  'new-service': ['--import=./test/typescript.mjs', 'test/package/new-service.real.test.ts'],
+  runtimes: ['--import=./test/typescript.mjs', 'test/package/runtimes.real.test.ts'],
+  consumers: ['--import=./test/typescript.mjs', 'test/package/consumers.slow.test.ts'],
+  site: ['--import=./test/typescript.mjs', 'test/site/site.slow.test.ts'],
+  benchmarks: ['--import=./test/typescript.mjs', 'test/bench/benchmarks.real.test.ts'],
   // The checks whose names start with "released" need these builds.
-  'build-releases': ['--import=./test/typescript.mjs', 'test/released/build.ts', 'all'],
-  'released-programs': ['--import=./test/typescript.mjs', 'test/released/programs.test.ts', 'all'],
-  'released-types': ['--import=./test/typescript.mjs', 'test/released/types.test.ts', 'all'],
-  'released-rings': [
-    '--import=./test/typescript.mjs',
-    'test/released/rolling.alone.test.ts',
-    'all',
-  ],
-  'released-entities': [
-    '--import=./test/typescript.mjs',
-    'test/released/rolling-entities.alone.test.ts',
-    'all',
-  ],
+  'build-releases': ['--import=./test/typescript.mjs', 'test/released/build.ts'],
+  'released-programs': ['--import=./test/typescript.mjs', 'test/released/programs.test.ts'],
+  'released-types': ['--import=./test/typescript.mjs', 'test/released/types.test.ts'],
+  'released-rings': ['--import=./test/typescript.mjs', 'test/released/rolling.alone.test.ts'],
   kubernetes: ['--import=./test/typescript.mjs', 'test/deploy/platforms/kubernetes.ts'],
   compose: ['--import=./test/typescript.mjs', 'test/deploy/platforms/compose.ts'],
-  platforms: ['--import=./test/typescript.mjs', 'test/deploy/platforms.real.test.ts', 'all'],
+  platforms: ['--import=./test/typescript.mjs', 'test/deploy/platforms.real.test.ts'],
   editor: ['--import=./test/typescript.mjs', 'test/examples/editor.real.test.ts', '5'],
   'websocket-memory': ['--expose-gc', 'test/adapters/http/websocket-memory.js', '5000'],
   'entity-kills': [
@@ -146,9 +135,14 @@ if (name !== undefined && !(name in CHECKS)) {
   console.error(`expected one of ${Object.keys(CHECKS).join(', ')}, got "${name}"`)
   process.exit(64)
 }
+// A check fails if it has to skip a test, for example because a database is missing.
+const env = { ...process.env, TEST_ROUNDS: 'all', TAP_FAIL_SKIP: '1', TAP_TIMEOUT: '3600' }
 for (const check of name === undefined ? Object.keys(CHECKS) : [name]) {
   const from = performance.now()
-  const { status } = spawnSync(process.execPath, [...CHECKS[check], ...args], { stdio: 'inherit' })
+  const { status } = spawnSync(process.execPath, [...CHECKS[check], ...args], {
+    stdio: 'inherit',
+    env,
+  })
   const minutes = ((performance.now() - from) / 60_000).toFixed(1)
   console.log(`${check}: ${status === 0 ? 'passed' : 'FAILED'} after ${minutes} minutes`)
   if (status !== 0) process.exitCode = 1

@@ -33,8 +33,11 @@ export function processOf(file) {
   return file.split('/', depth).join('/')
 }
 
-/** Whether a test file runs more seeds or rounds if TEST_ROUNDS is "all". */
-const hasRounds = (file) => /\/support\/(rounds|fast-check)\.js'/.test(readFileSync(file, 'utf8'))
+/** Whether a test file has a long form, which runs if TEST_ROUNDS is "all". */
+const hasRounds = (file) =>
+  /\/support\/(rounds|soak|fast-check)\.js'/.test(readFileSync(file, 'utf8'))
+
+const hasOwnCheck = (file) => readFileSync('test/soak.js', 'utf8').includes(`'${file}'`)
 
 /** Whether a file tests the product, and needs neither the extras nor a particular system. */
 function isPortable(file) {
@@ -98,13 +101,13 @@ export const SUITES = {
   },
   systems: { files: testFiles.filter(isPortable), timeoutSeconds: 1_200 },
   rounds: {
-    files: testFiles.filter(hasRounds),
+    files: testFiles.filter((file) => hasRounds(file) && !hasOwnCheck(file)),
     timeoutSeconds: 3_600,
     env: { TEST_ROUNDS: 'all' },
   },
   networks: {
     files: testFiles.filter((file) => file.startsWith('test/system/namespaces.')),
     timeoutSeconds: 1_800,
-    env: { NETWORKS: 'slow' },
+    env: { TEST_ROUNDS: 'all' },
   },
 }

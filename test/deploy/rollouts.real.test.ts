@@ -5,7 +5,8 @@ import t, { type Test } from 'tap'
 import { newKey } from '../../lib/index.js'
 import { type HostProcess, NamedHosts } from '../support/named-hosts.js'
 import { type NetworkNamespace, withoutNamespaces } from '../support/namespace.js'
-import { isWhole, rounds } from '../support/rounds.js'
+import { rounds } from '../support/rounds.js'
+import { isSoak } from '../support/soak.js'
 import { until } from '../support/until.js'
 import { compileService } from './platforms/new-service.js'
 
@@ -134,7 +135,7 @@ t.test(
   },
 )
 
-for (const seconds of isWhole ? [2, 12, 60] : []) {
+for (const seconds of isSoak ? [2, 12, 60] : []) {
   t.test(
     `new hosts that are cut off for ${seconds} s lose nothing`,
     { skip, timeout },

@@ -5,7 +5,7 @@ import { buffer } from 'node:stream/consumers'
 import { gunzipSync } from 'node:zlib'
 import t, { type Test } from 'tap'
 import { project, run } from '../package/consumers/project.js'
-import { isWhole } from '../support/rounds.js'
+import { isSoak } from '../support/soak.js'
 import { BLOCKS } from './blocks.js'
 
 // Runs the recipes of docs/guides/entity-faults.md with the real packages. Sentry sends its events to
@@ -79,7 +79,7 @@ t.test('close-with-grace ignores contained errors, and leaves on a signal', asyn
   t.same([code, ...lines], [0, 'rejection rolled back', 'exception rolled back', 'leaving'])
 })
 
-if (isWhole) {
+if (isSoak) {
   t.test('with both recipes, a crash is reported once and is not a graceful exit', async (t) => {
     const result = await runMember(t, recipe('@sentry/node'), recipe('close-with-grace'), CRASH)
     t.same(result, { code: 1, lines: [''], printed: ['fatal'], reported: ['fatal'] })

@@ -1,5 +1,2 @@
-/**
- * Whether the test runs in its long form. test/soak.js selects the long form by passing the argument
- * "all" to the test file, and CI runs the short form.
- */
-export const isSoak: boolean = process.argv.includes('all')
+/** Whether tests run in their long form, as they do in `npm run test:soak`. CI runs the short form. */
+export const isSoak: boolean = process.env.TEST_ROUNDS === 'all'

@@ -4,17 +4,17 @@ import { checkUnpluggedHost } from '../support/unplugged-host.js'
 import { checkPartitionHeals } from '../support/network-partition.js'
 import { checkPacketLoss } from '../support/packet-loss.js'
 import { withoutNamespaces } from '../support/namespace.js'
+import { isSoak } from '../support/soak.js'
 
 // Runs real processes behind a real firewall. `npm run test:networks` uses more members, and makes each
 // fault last longer, up to two minutes.
 
 const skip = withoutNamespaces()
-const isLong = process.env.NETWORKS === 'slow'
-const [cutMs, lossyMs, pulledMs] = isLong ? [60_000, 120_000, 40_000] : [15_000, 20_000, 15_000]
-const [splitMembers, lossyMembers] = isLong ? [16, 32] : [6, 10]
+const [cutMs, lossyMs, pulledMs] = isSoak ? [60_000, 120_000, 40_000] : [15_000, 20_000, 15_000]
+const [splitMembers, lossyMembers] = isSoak ? [16, 32] : [6, 10]
 
 // The short tests mostly wait, so they run at the same time.
-t.jobs = isLong ? 1 : 3
+t.jobs = isSoak ? 1 : 3
 
 t.test(
   `a cluster that is split in half for ${cutMs / 1_000} s heals automatically`,

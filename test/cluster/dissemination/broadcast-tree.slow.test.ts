@@ -6,7 +6,7 @@ import { BroadcastTree } from '../../../lib/cluster/dissemination/broadcast-tree
 import { BroadcastBuffer } from '../../../lib/cluster/dissemination/broadcast-buffer.js'
 import type { Runtime } from '../../../lib/runtime/index.js'
 import { decodeBranch, encodeBranch, encodeBroadcasts } from '../../../lib/network/wire/index.js'
-import { isWhole } from '../../support/rounds.js'
+import { isSoak } from '../../support/soak.js'
 
 // These tests cover the broadcast tree, which carries broadcasts that are too numerous or too large
 // for gossip.
@@ -33,7 +33,7 @@ const numbers = (count: number): string[] => Array.from({ length: count }, (_, i
 t.test(
   'a burst of broadcasts reaches every member exactly once, with few duplicates sent',
   async (t) => {
-    const nodes = isWhole ? 60 : 20
+    const nodes = isSoak ? 60 : 20
     await simulate(
       { nodes, seed: 1, profile: 'lan', network: { latency: { kind: 'constant', ms: 5 } } },
       async (world) => {
@@ -97,8 +97,8 @@ t.test(
 )
 
 t.test('no broadcast is lost if members in the middle of the tree crash', async (t) => {
-  for (const seed of isWhole ? [1, 2, 3, 4, 5] : [1]) {
-    const nodes = isWhole ? 24 : 18
+  for (const seed of isSoak ? [1, 2, 3, 4, 5] : [1]) {
+    const nodes = isSoak ? 24 : 18
     await simulate({ nodes, seed, profile: 'lan', network: { loss: 0.1 } }, async (world) => {
       const { clusters, got } = await audience(world, nodes)
       const texts = numbers(150)

@@ -14,7 +14,7 @@ import { simulate, type SimulatedWorld } from '../../../sim/index.js'
 import t from 'tap'
 import { fc } from '../../support/fast-check.js'
 import { componentsOf } from '../../support/components.js'
-import { isWhole } from '../../support/rounds.js'
+import { isSoak } from '../../support/soak.js'
 
 const bytes = (text: string): Uint8Array => Buffer.from(text)
 
@@ -242,8 +242,8 @@ t.test('shared state', async (t) => {
   )
 
   t.test('converges quickly if many members start and write at the same time', async () => {
-    const nodes = isWhole ? 24 : 12
-    for (const seed of isWhole ? [1, 2, 3] : [1]) {
+    const nodes = isSoak ? 24 : 12
+    for (const seed of isSoak ? [1, 2, 3] : [1]) {
       await simulate({ nodes, seed }, async (world) => {
         const start = async (index: number): Promise<Cluster> => {
           await world.sleep(40 * index)

@@ -9,11 +9,11 @@ import type { Runtime } from '../../../lib/runtime/index.js'
 import type { Cluster, ClusterRing } from '../../../lib/index.js'
 import { simulate } from '../../../sim/index.js'
 import { componentsOf } from '../../support/components.js'
-import { isWhole } from '../../support/rounds.js'
+import { isSoak } from '../../support/soak.js'
 
 // Tests members that have more rings than fit into their metadata.
 
-const COUNT = isWhole ? 300 : 40
+const COUNT = isSoak ? 300 : 40
 
 function openAll(cluster: Cluster): ClusterRing[] {
   return Array.from({ length: COUNT }, (_, i) => cluster.ring(`ring-${i}`, { slots: 8 }))

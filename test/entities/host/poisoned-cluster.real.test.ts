@@ -8,12 +8,12 @@ import { Entity, entities, memoryStore } from '../../../lib/entities/index.js'
 import { joinCluster } from '../../../lib/index.js'
 import '../../support/children.js'
 import { until } from '../../support/until.js'
+import { isSoak } from '../../support/soak.js'
 
 // Five real processes host the entities, and this process only calls them. Each further crash needs a
 // new cluster, so exhausted memory and the endless loop run only in
 // `npm run test:soak -- poisoned-cluster`.
 
-const isSoak = process.argv[2] === 'all'
 const MEMBER = fileURLToPath(new URL('./poisoned-member.js', import.meta.url))
 const PROCESSES = 5
 const KEYS = Array.from({ length: 200 }, (_, index) => `bystander-${index}`)

@@ -2,7 +2,8 @@ import t from 'tap'
 import { Entity, EntityTask, type TaskContext, entities } from '../../../lib/entities/index.js'
 import type { Cluster } from '../../../lib/index.js'
 import type { SimulatedNode } from '../../../sim/index.js'
-import { isWhole, rounds } from '../../support/rounds.js'
+import { rounds } from '../../support/rounds.js'
+import { isSoak } from '../../support/soak.js'
 import { sleep } from '../members.js'
 import { Hosts, withHosts, within } from './hosts.js'
 
@@ -27,7 +28,7 @@ async function work({ key, env, signal }: TaskContext<Job>, ms: number): Promise
   if (key === CULPRIT && !signal.aborted) await env.exit()
 }
 
-for (const seconds of isWhole ? [5, 30, 90, 300] : [5]) {
+for (const seconds of isSoak ? [5, 30, 90, 300] : [5]) {
   for (let seed = 1; seed <= rounds(10, 1); seed++) {
     const title = `a task that ends its process after ${seconds} s is contained (seed ${seed})`
     t.test(title, async (t) => {
@@ -63,7 +64,7 @@ for (const seconds of isWhole ? [5, 30, 90, 300] : [5]) {
         const states = (await Promise.all(HEALTHY.map(inspect))).map(({ state }) => String(state))
         t.same([...new Set(states)], ['completed'])
 
-        if (isWhole) await sleep(startMs + 60 * MINUTE_MS - world.now)
+        if (isSoak) await sleep(startMs + 60 * MINUTE_MS - world.now)
         t.ok(exits.length <= 8, `at most eight processes exit (${exits.length})`)
       })
     })

@@ -4,12 +4,12 @@ import { postgresStore } from '../../../lib/adapters/postgres/index.js'
 import { Entity, EntityTask, type TaskContext, entities } from '../../../lib/entities/index.js'
 import { noPostgres, startPostgres } from '../../support/postgres.js'
 import { cluster } from '../../support/real-cluster.js'
-import { isWhole } from '../../support/rounds.js'
+import { isSoak } from '../../support/soak.js'
 import { until } from '../../support/until.js'
 import { sleep } from '../members.js'
 
 // In both forms, the outage lasts longer than a call may take. The long form has the default timeout.
-const [OUTAGE_MS, timeoutMs] = isWhole ? [120_000, undefined] : [6_000, 5_000]
+const [OUTAGE_MS, timeoutMs] = isSoak ? [120_000, undefined] : [6_000, 5_000]
 const KEYS = Array.from({ length: 50 }, (_, at) => `k${at}`)
 const PAGES = 10
 

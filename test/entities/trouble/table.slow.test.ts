@@ -1,6 +1,7 @@
 import { join } from 'node:path'
 import t from 'tap'
-import { isWhole, rounds } from '../../support/rounds.js'
+import { rounds } from '../../support/rounds.js'
+import { isSoak } from '../../support/soak.js'
 import { Cell } from './cell.js'
 import { KINDS } from './kinds.js'
 import { TROUBLES } from './troubles.js'
@@ -8,7 +9,7 @@ import { TROUBLES } from './troubles.js'
 // Every kind of durable work meets every kind of trouble. Healthy work must succeed once, run no more
 // often than the faults and the backoff explain, and appear in the status while it makes no progress.
 
-const STORES = isWhole ? (['database', 'memory'] as const) : (['database'] as const)
+const STORES = isSoak ? (['database', 'memory'] as const) : (['database'] as const)
 const SEEDS = Array.from({ length: rounds(5, 1) }, (_, at) => at + 1)
 const VARIANTS = STORES.flatMap((store) => SEEDS.map((seed) => ({ store, seed })))
 /** The short form runs these variations of a kind only through the troubles in which they differ. */
@@ -23,7 +24,7 @@ for (const [name, trouble] of Object.entries(TROUBLES)) {
   t.test(`work keeps its guarantees through ${name}`, async (t) => {
     const file = join(t.testdir(), 'backup.jsonl')
     for (const kind of Object.keys(KINDS)) {
-      if (!isWhole && SHORT_FORM[kind]?.test(name) === false) continue
+      if (!isSoak && SHORT_FORM[kind]?.test(name) === false) continue
       for (const { store, seed } of VARIANTS) {
         const violation = await new Cell({ kind, store, seed, file }).check(trouble).catch(String)
         t.equal(violation, undefined, `${kind} (${store}, seed ${seed})`)

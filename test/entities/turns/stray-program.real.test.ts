@@ -2,10 +2,10 @@ import { execFile } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import '../../support/children.js'
+import { isSoak } from '../../support/soak.js'
 
 // Each case is a process of its own. `npm run test:soak -- stray-errors` runs every combination.
 
-const isSoak = process.argv[2] === 'all'
 const PROGRAM = fileURLToPath(new URL('./stray-program.js', import.meta.url))
 const KINDS = ['rejection', 'exception']
 const HANDLERS =

@@ -1,7 +1,8 @@
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import t from 'tap'
-import { isWhole, rounds } from '../../support/rounds.js'
+import { rounds } from '../../support/rounds.js'
+import { isSoak } from '../../support/soak.js'
 
 // Runs each ring scenario with several seeds, using the built package. `npm run test:soak` runs each
 // scenario with 1,000 seeds.
@@ -33,7 +34,7 @@ for (const name of RINGS) {
 }
 
 // CI runs the first part of this search, in exhaustive.slow.test.ts.
-if (isWhole) {
+if (isSoak) {
   t.test('exhaustive exploration finds no order of events that violates safety', async (t) => {
     const args = ['dist/lib/cli/main.js', 'sim', 'explore', '--depth', '1', '--json']
     const { stdout } = await run(process.execPath, args)

@@ -9,7 +9,8 @@ import {
 } from '../../../sim/index.js'
 import t from 'tap'
 import { readFileSync } from 'node:fs'
-import { isWhole, rounds } from '../../support/rounds.js'
+import { rounds } from '../../support/rounds.js'
+import { isSoak } from '../../support/soak.js'
 
 t.test('the cluster survives every kind of fault', async (t) => {
   for (const kind of Object.keys(FAULTS) as FaultKind[]) {
@@ -66,7 +67,7 @@ t.test('the example scenario in docs/reference/simulator.md passes', async (t) =
   for (let seed = 1; seed <= rounds(3); seed++) {
     const plan = planOf(example, seed)
     // To save time, CI stops the fault phase once the partition has healed.
-    const durationMs = isWhole ? plan.durationMs : 26_000
+    const durationMs = isSoak ? plan.durationMs : 26_000
     const { violations } = run({ ...plan, durationMs }, seed, { expect: example.expect })
     t.same(violations, [], `seed ${seed}`)
   }

@@ -1,7 +1,7 @@
 import t from 'tap'
 import type { ClusterRing, RouteOptions } from '../../../../lib/index.js'
 import { type SimulatedWorld, simulate } from '../../../../sim/index.js'
-import { isWhole } from '../../../support/rounds.js'
+import { isSoak } from '../../../support/soak.js'
 
 const NOTHING = new Uint8Array(0)
 const NODES = 5
@@ -57,7 +57,7 @@ const FAULTS: Record<string, (world: SimulatedWorld, index: number) => void> = {
 }
 
 for (const [name, fault] of Object.entries(FAULTS)) {
-  for (const hedge of isWhole || name === 'freezes' ? [false, true] : [false]) {
+  for (const hedge of isSoak || name === 'freezes' ? [false, true] : [false]) {
     t.test(
       `a request whose receiver ${name} reaches two processes (hedge: ${hedge})`,
       async (t) => {
@@ -150,7 +150,7 @@ t.test('single crashes and a rolling restart fail no request', async (t) => {
       while (!state.isOver) state.errors.push(...[(await send(`key-${state.sent++}`)) ?? []].flat())
     })
     for (const stop of ['kill', 'crash', 'leave'] as const) {
-      for (let index = 1; index < (isWhole || stop === 'leave' ? NODES : 3); index++) {
+      for (let index = 1; index < (isSoak || stop === 'leave' ? NODES : 3); index++) {
         if (stop === 'leave') await world.node(index).cluster!.leave()
         world[stop === 'leave' ? 'kill' : stop](index)
         await world.sleep(index % 2 === 0 ? 20 : 5_000)
@@ -163,6 +163,6 @@ t.test('single crashes and a rolling restart fail no request', async (t) => {
     t.same(state.errors, [])
     t.ok(state.sent > 100)
   }
-  for (const seed of isWhole ? [1, 2] : [1])
+  for (const seed of isSoak ? [1, 2] : [1])
     await withService((world) => world.sleep(700), test, { seed, hedge: seed === 2 })
 })

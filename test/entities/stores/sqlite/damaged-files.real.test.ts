@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import t from 'tap'
 import '../../../support/children.js'
-import { isWhole } from '../../../support/rounds.js'
+import { isSoak } from '../../../support/soak.js'
 import { BETTER_SQLITE, BUN, NODE_WITH_SQLITE, noSqlite } from '../../../support/runtimes.js'
 import { TestDisk, withoutDisks } from '../../../support/test-disk.js'
 
@@ -42,7 +42,7 @@ t.test(
   },
 )
 
-for (const driver of isWhole ? DRIVERS : DRIVERS.slice(0, 1)) {
+for (const driver of isSoak ? DRIVERS : DRIVERS.slice(0, 1)) {
   const [name, runtime] = driver
   const skip = noSqlite ?? (runtime === undefined ? 'needs Bun' : noDisks)
 

@@ -5,7 +5,7 @@ import {
   type Term,
 } from '../../../../lib/rings/ownership/index.js'
 import { simulate } from '../../../../sim/index.js'
-import { isWhole } from '../../../support/rounds.js'
+import { isSoak } from '../../../support/soak.js'
 import { deaf, enrolled, ONE_VOTER, rollOf, type Host } from '../helpers.js'
 
 // These tests cover what an owner does when a partition heals and a member from the other side
@@ -162,8 +162,8 @@ t.test(
     // The shortest outage ends before the isolated member declares any peer faulty. The longest
     // lasts until that member knows that it is in the minority.
     let [lost, runs] = [0, 0]
-    for (const seed of isWhole ? [1, 2, 3, 4, 5] : [2]) {
-      for (let cutMs = 3_600; cutMs <= 6_000; cutMs += isWhole ? 300 : 800) {
+    for (const seed of isSoak ? [1, 2, 3, 4, 5] : [2]) {
+      for (let cutMs = 3_600; cutMs <= 6_000; cutMs += isSoak ? 300 : 800) {
         runs++
         await simulate({ nodes: 5, seed, profile: 'local' }, async (world) => {
           const clusters = await world.joinAll()
