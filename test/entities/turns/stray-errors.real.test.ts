@@ -29,6 +29,10 @@ t.test('gyre listens to the process only as far as that changes no other error',
   const cluster = await joinCluster({ bind: '127.0.0.1:0', logger })
   t.teardown(() => cluster.leave())
   cluster.on('fault', () => {})
+  // While another listener exists, tap ignores the emitted errors.
+  const ignore = (): void => {}
+  process.on('uncaughtException', ignore)
+  t.teardown(() => process.off('uncaughtException', ignore))
   const before = [count('uncaughtException'), count('uncaughtExceptionMonitor')]
   const own = (): void => {}
   process.on('unhandledRejection', own)
