@@ -52,9 +52,12 @@ function isPortable(file) {
  */
 const RELEASE_ONLY = [
   /^test\/(bench|deploy|examples)\//,
-  /^test\/package\/(?!install\.|projects\.|systems\.)/,
+  /^test\/package\/(?!install\.|systems\.)/,
   /^test\/docs\/(error-listeners|signals|snippets)\.real\./,
   /^test\/site\/site\./,
+  /^test\/cli\/demo\/demo\.real\./,
+  /^test\/adapters\/http\/frameworks\./,
+  /^test\/sim\/report\/browser\./,
   /^test\/observe\/page-(entities|network)\./,
   /^test\/adapters\/sidecar\/(fleet|services)\./,
   /^test\/network\/wire\/dissector\./,
@@ -92,10 +95,12 @@ export const SUITES = {
     // The CPU-bound files can wait for most of the run, because they have the lowest priority.
     slowTimeoutSeconds: 2_400,
     isCovered: true,
+    env: { ONE_INSTALLATION: '1' },
   },
   released: { files: filesOf('released'), timeoutSeconds: 900 },
   'release-check': {
-    files: filesOf('release-check'),
+    // CI runs only the first installation of install.real.test.ts.
+    files: [...filesOf('release-check'), 'test/package/install.real.test.ts'],
     timeoutSeconds: 1_200,
     env: { TAP_FAIL_SKIP: '1' },
   },

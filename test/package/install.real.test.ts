@@ -14,7 +14,8 @@ import { freePort } from '../support/free-port.js'
 import { isSoak } from '../support/soak.js'
 
 // Installs gyre outside its repository, and runs the first program of the README. CI installs a tarball
-// with npm. `npm run test:soak -- install` also installs from a Git URL, a folder and a registry, each
+// with npm, and the release check also installs the service of `gyre init`.
+// `npm run test:soak -- install` also installs from a Git URL, a folder and a registry, each
 // of which builds gyre again, uses pnpm and yarn, and runs the demo after each installation.
 
 /** Maximum number of packages that installing gyre may add, including gyre itself. */
@@ -146,32 +147,34 @@ t.test('npm installs the tarball without running a script', async (t) => {
   await works(t, cwd)
 })
 
-t.test(
-  'the service that `gyre init` creates installs, passes its test and builds as an image',
-  async (t) => {
-    const cwd = join(dir, 'npm')
-    t.match(await run(cwd, 'npx', 'gyre', 'init', 'shop'), /created shop/)
-    const shop = join(cwd, 'shop')
-    // Copy the project, because it must also work when it is moved to another machine.
-    const elsewhere = join(dir, 'elsewhere')
-    cpSync(shop, elsewhere, { recursive: true })
-    t.notMatch(await run(elsewhere, 'npm', 'install'), /warn/)
-    t.match(await run(elsewhere, 'npm', 'test'), /# pass 2\n# fail 0/)
-    const image = await build(elsewhere)
-    const port = await freePort()
-    const [, STORE] = /^ENV STORE=(.*)$/m.exec(readFileSync(join(shop, 'Dockerfile'), 'utf8'))!
-    const child = spawn(process.execPath, ['dist/src/main.js'], {
-      cwd: image,
-      env: { ...env, STORE, PORT: `${port}`, KEY_FILE: join(shop, 'cluster.key') },
-    })
-    t.teardown(() => child.kill('SIGKILL'))
-    let said = ''
-    while (!said.includes('the cluster endpoint is'))
-      said += String(await once(child.stdout, 'data'))
-    child.kill('SIGTERM')
-    t.same(await once(child, 'exit'), [0, null])
-  },
-)
+if (process.env.ONE_INSTALLATION === undefined) {
+  t.test(
+    'the service that `gyre init` creates installs, passes its test and builds as an image',
+    async (t) => {
+      const cwd = join(dir, 'npm')
+      t.match(await run(cwd, 'npx', 'gyre', 'init', 'shop'), /created shop/)
+      const shop = join(cwd, 'shop')
+      // Copy the project, because it must also work when it is moved to another machine.
+      const elsewhere = join(dir, 'elsewhere')
+      cpSync(shop, elsewhere, { recursive: true })
+      t.notMatch(await run(elsewhere, 'npm', 'install'), /warn/)
+      t.match(await run(elsewhere, 'npm', 'test'), /# pass 2\n# fail 0/)
+      const image = await build(elsewhere)
+      const port = await freePort()
+      const [, STORE] = /^ENV STORE=(.*)$/m.exec(readFileSync(join(shop, 'Dockerfile'), 'utf8'))!
+      const child = spawn(process.execPath, ['dist/src/main.js'], {
+        cwd: image,
+        env: { ...env, STORE, PORT: `${port}`, KEY_FILE: join(shop, 'cluster.key') },
+      })
+      t.teardown(() => child.kill('SIGKILL'))
+      let said = ''
+      while (!said.includes('the cluster endpoint is'))
+        said += String(await once(child.stdout, 'data'))
+      child.kill('SIGTERM')
+      t.same(await once(child, 'exit'), [0, null])
+    },
+  )
+}
 
 /**
  * Performs the first stage of the service's Dockerfile in a folder, without Docker, and returns the
