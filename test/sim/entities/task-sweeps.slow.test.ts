@@ -13,7 +13,7 @@ import { perform } from '../../../sim/runs/perform.js'
 
 /** For each bug, the first seed to try, and the violation that its sweep must report. */
 const FINDINGS: Readonly<Record<string, readonly [seed: number, RegExp]>> = {
-  'runs-tasks-before-commit': [8, /has had effects, but its start is not stored/],
+  'runs-tasks-before-commit': [10, /has had effects, but its start is not stored/],
   'drops-replaced-tasks': [1, /have started, but .* have ended/],
   'never-restarts-tasks': [15, /has not ended/],
   'repeats-attempts': [11, /did not have a higher attempt/],
