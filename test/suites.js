@@ -26,13 +26,15 @@ export const isDeterministic = (kind) => kind === 'quick' || kind === 'slow'
 
 /**
  * Returns the name of the process that runs a file. Loading and optimising the code takes seconds,
- * so quick files share three processes, and slow files share one for each top-level folder. The
+ * so quick files share four processes, and slow files share one for each top-level folder. The
  * simulator has so many slow files that each of its folders gets a process.
  */
 export function processOf(file) {
   const kind = kindOf(file)
   if (kind === 'slow') return file.split('/', isIn(file, 'sim') ? 3 : 2).join('/')
   if (kind !== 'quick') return file
+  // Loading gyre/entities replaces defaults of these layers.
+  if (isIn(file, 'base', 'runtime')) return 'quick/base'
   if (isIn(file, 'entities', 'adapters', 'cli', 'observe', 'terminal')) return 'quick/entities'
   return isIn(file, 'cluster', 'sim', 'transcripts') ? 'quick/cluster' : 'quick/other'
 }
