@@ -78,12 +78,16 @@ export class ClusterJoiner {
   /** The outcome of the latest finished sync with each current seed. */
   private readonly contacts = new Map<Endpoint, 'accepted' | 'closed' | 'failed'>()
   private areSeedsClosed = false
+  private lookupsInFlight = 0
+  /** Whether the seeds have changed during a lookup, whose result may therefore be outdated. */
+  private isLookupStale = false
   private quickRetries = 0
   private nextContactAt = -Infinity
   private trying = false
   private stopped = false
   private cancelRetry: () => void = () => {}
   private cancelWatch: () => void = () => {}
+  private cancelRefresh: () => void = () => {}
   private stopDiscovery: () => void = () => {}
   private withdraw: (() => void) | undefined
 
@@ -236,6 +240,9 @@ export class ClusterJoiner {
 
   /** Contacts the seeds again after the discovery source has reported a change. */
   private async onSeedsChanged(): Promise<void> {
+    if (this.stopped) return
+    // A new lookup would only share the result of the lookup that is in flight.
+    this.isLookupStale ||= this.lookupsInFlight > 0
     if (this.isAlone)
       await this.attempt().catch((error: GyreError) => this.deps.notifier.fault(error))
     else await this.tryMissing()
@@ -246,6 +253,7 @@ export class ClusterJoiner {
     this.deps.mergeDetector.stop()
     this.cancelRetry()
     this.cancelWatch()
+    this.cancelRefresh()
     for (const runCleanup of [this.stopDiscovery, this.withdraw]) this.runCleanup(runCleanup)
     this.stopDiscovery = this.withdraw = () => {}
   }
@@ -307,7 +315,13 @@ export class ClusterJoiner {
   }
 
   private async findSeeds(): Promise<Found> {
+    this.lookupsInFlight++
     const found = await this.deps.discovery.find()
+    if (--this.lookupsInFlight === 0 && this.isLookupStale && !this.stopped) {
+      this.isLookupStale = false
+      this.cancelRefresh()
+      this.cancelRefresh = this.deps.runtime.after(RETRY_DELAY_MS, () => this.onSeedsChanged())
+    }
     const current = new Set(found.endpoints)
     for (const seed of this.contacts.keys()) if (!current.has(seed)) this.contacts.delete(seed)
     return found

@@ -421,3 +421,21 @@ t.test('a seed is an IP address or a host name, with a port', async (t) => {
     t.throws(() => seedsOf([seed]), { code: 'BAD_ENDPOINT' }, seed)
   }
 })
+
+t.test('a seed that is added during a lookup is contacted', async (t) => {
+  const [first, island] = [await join(t), await join(t)]
+  let endpoints = [first.self.endpoint]
+  let changed!: () => void
+  const source: Discovery = {
+    find: () => sleep(1, { endpoints, failures: [] }),
+    watch(listener) {
+      changed = listener
+      return () => {}
+    },
+  }
+  await join(t, { seeds: [source], protocol: { reconnectMs: 600_000 } })
+  changed()
+  endpoints = [...endpoints, island.self.endpoint]
+  changed()
+  await t.resolves(until(() => island.members.length === 3))
+})
