@@ -258,9 +258,11 @@ t.test('An upgrade request', async (t) => {
         refused: [['HTTP/1.1 403 Forbidden\r\ncontent-length: 9\r\n\r\nno'], ''],
       }
       const dropped: unknown[] = []
+      let arrived = 0
       const all = await pair({
         keyOf: ({ url }) => String(url).split('?')[0],
         upgrade: async ({ url }, socket, _head, own) => {
+          arrived++
           for (const part of cases[String(url).split('?')[1]][0]) socket.write(part, 'latin1')
           socket.resume().on('end', () => socket.end())
           if (String(url).endsWith('?over')) {
@@ -282,7 +284,8 @@ t.test('An upgrade request', async (t) => {
         const text = `${get}connection: upgrade\r\nupgrade: websocket\r\n\r\n`
         return Promise.all(all.map(({ port }) => raw(port, text)))
       })
-      await sleep(300)
+      // A request that arrived after the handoff would stay open on the next owner.
+      await until(() => arrived >= asked.length * all.length)
       all[1].cluster.setTraits({ weight: 0 })
       for (const [i, [name, [parts, end]]] of Object.entries(cases).entries()) {
         const [other, owner] = await asked[i]
