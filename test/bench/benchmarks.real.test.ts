@@ -7,7 +7,7 @@ import '../support/children.js'
 import { withoutNamespaces } from '../support/namespace.js'
 import { isSoak } from '../support/soak.js'
 
-// Checks that the benchmarks still run. CI runs the cheap ones. `npm run test:soak -- benchmarks` also
+// Checks that the benchmarks still run. The short form runs the cheap ones. `npm run test:soak -- benchmarks` also
 // runs those that start many processes, some of which need an idle machine.
 
 const run = promisify(execFile)

@@ -16,7 +16,7 @@ import { until } from '../support/until.js'
 import { run, TSC } from './consumers/project.js'
 
 // Creates a service with `gyre init`, and follows its README with other ports. The tests build on each
-// other's data. CI uses its own Node.js, which is the oldest, and the newest.
+// other's data. The short form uses its own Node.js, which is the oldest, and the newest.
 // `npm run test:soak -- new-service` also uses the versions in between.
 
 const dir = mkdtempSync(join(tmpdir(), 'gyre-service-'))

@@ -9,7 +9,7 @@ import { BUN, NEWEST_NODE } from '../support/runtimes.js'
 import { isSoak } from '../support/soak.js'
 
 // Runs the built package in the runtimes that docs/installation.md lists. Installing a runtime takes
-// longer than testing it, so CI uses only the Node.js and the Bun of extras/long-tests.
+// longer than testing it, so the short form uses only the Node.js and the Bun of extras/long-tests.
 // `npm run test:soak -- runtimes` installs and uses the latest versions of all of them.
 
 const run = promisify(execFile)

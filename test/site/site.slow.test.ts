@@ -11,7 +11,7 @@ import '../support/children.js'
 import { isSoak } from '../support/soak.js'
 
 // Opens the output of `npm run site` in a browser, in both colour schemes and at narrow and wide
-// viewports. CI generates the whole API reference, but renders only the pages that it opens.
+// viewports. The short form generates the whole API reference, but renders only the pages that it opens.
 // `npm run test:soak -- site` renders every page, which also checks the links, and opens more of them.
 
 const CHROMIUM = '/usr/bin/chromium'

@@ -113,7 +113,7 @@ async function yarn(project: string) {
   ]
 }
 
-/** The builds that CI checks. */
+/** The builds that the short form checks. */
 export const COMMON_BUILDS = {
   'esbuild (ES module)': esbuild('esm', 'main.mjs'),
   'esbuild (CommonJS)': esbuild('cjs', 'main.cjs'),
