@@ -27,11 +27,16 @@ t.test(
       return { code, out: terminal.lines.join('\n'), err: terminal.errors.join('\n') }
     }
     const member = ['--member', all[0].self.endpoint]
-    const calm = await ask(...member, '--all')
+    // If this process stalls, the members correctly report that they are slow until they recover.
+    let calm
+    await until(async () => {
+      calm = await ask(...member, '--all')
+      return calm.out.includes('no problems')
+    })
     t.equal(calm.code, 0)
     t.match(calm.out, /^gyre, as seen by m0 \(active\)\n3 alive, no problems\n/)
     t.match(calm.out, /ring jobs: available, 16 slots, settled\n {2}member +state +since +jobs/)
-    t.match(calm.out, /\n {2}m2 +alive +\d s +\d+ /)
+    t.match(calm.out, /\n {2}m2 +alive +\d+ s +\d+ /)
     const json = (await ask(...member, '--all', '--json')).out
       .split('\n')
       .map((line) => JSON.parse(line))

@@ -66,20 +66,21 @@ cluster.on('fault', ({ code }) => faults.push(code))
 // Wait until the connections of the reachability checks have closed, or they would free descriptors later.
 await new Promise((wait) => setTimeout(wait, 4_000))
 const files = []
-try {
-  for (;;) files.push(openSync('/dev/null'))
-} catch {}
-// Close the open connection, because requests over it would need no new descriptor.
-cluster.components.messenger.disconnect('well', false)
-for (;;) {
-  await new Promise((wait) => setTimeout(wait, 50))
+const takeDescriptors = () => {
   try {
-    files.push(openSync('/dev/null'))
-  } catch {
-    break
-  }
+    for (;;) files.push(openSync('/dev/null'))
+  } catch {}
 }
-const calls = await Promise.allSettled([1, 2, 3].map(() => cluster.request('well', 'hi', Buffer.of(1))))
+// Requests over an open connection need no new descriptor. Closing that connection frees one, with
+// which the member can reconnect before this program takes the descriptor.
+let calls
+do {
+  cluster.components.messenger.disconnect('well', false)
+  takeDescriptors()
+  await new Promise((wait) => setTimeout(wait, 50))
+  takeDescriptors()
+  calls = await Promise.allSettled([1, 2, 3].map(() => cluster.request('well', 'hi', Buffer.of(1))))
+} while (calls.every((call) => String(call.value) === 'there'))
 await new Promise((wait) => setTimeout(wait, 3_000))
 for (const file of files) closeSync(file)
 const answer = await cluster.request('well', 'hi', Buffer.of(1))

@@ -134,16 +134,16 @@ t.test(
       /gyre_ring_slots_acquired_total\{cluster="gyre",ring="jobs",reason="join"\} 16\n/,
     )
     t.match(metrics.text, /gyre_round_trip_seconds_bucket\{cluster="gyre",le="\+Inf"\} \d+\n/)
-    const series = async (): Promise<number> => {
+    const series = async (): Promise<string[]> => {
       const { text } = await get('metrics')
-      // Series with a reason label appear only after a matching event, so they are not counted.
-      return text.split('\n').filter((line) => line.startsWith('gyre') && !line.includes('reason='))
-        .length
+      // These series appear only after a matching event or problem, such as a stall of this process.
+      const occasional = /reason=|^gyre_trouble\{/
+      return text.match(/^gyre\S+/gm)!.filter((name) => !occasional.test(name))
     }
     const alone = await series()
     for (const id of ['b', 'c']) await join(t, { id, seeds: [one.self.endpoint] })
     await until(() => one.members.length === 3)
-    t.equal(await series(), alone, 'the number of series does not grow with the number of members')
+    t.same(await series(), alone, 'the number of series does not grow with the number of members')
     // The metrics can also be exported through the application's own registry.
     const registry = exportMetrics(one, new Registry())
     // The counters are stored in the member, so resetting the registry does not affect them.

@@ -1,9 +1,25 @@
 import { mkdirSync, rmSync } from 'node:fs'
 import { join as pathTo } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import t from 'tap'
-import { directory, MAJORITY_OPTIONS, votingNode } from './voting-nodes.js'
+import t, { type Test } from 'tap'
+import { directory, isLapse, MAJORITY_OPTIONS, votingNode } from './voting-nodes.js'
 import { until } from '../../support/until.js'
+
+/** Returns a function that says whether this process has just stalled for a third of a lease. */
+function watchStalls(t: Test): () => boolean {
+  const { stopAfterMs } = MAJORITY_OPTIONS
+  let checkedAt = performance.now()
+  let stalledAt = -Infinity
+  const hasJustStalled = (): boolean => {
+    const now = performance.now()
+    if (now - checkedAt > stopAfterMs / 3) stalledAt = now
+    checkedAt = now
+    return now - stalledAt < stopAfterMs
+  }
+  const timer = setInterval(hasJustStalled, 20)
+  t.teardown(() => clearInterval(timer))
+  return hasJustStalled
+}
 
 t.test('a rolling restart of the voters causes only planned moves on other members', async (t) => {
   const dir = directory(t)
@@ -18,7 +34,10 @@ t.test('a rolling restart of the voters causes only planned moves on other membe
   )
   await worker.ring.settled()
   const lost: string[] = []
-  worker.ring.on('release', ({ reason }) => void lost.push(reason))
+  const hasJustStalled = watchStalls(t)
+  worker.ring.on('release', ({ reason }) => {
+    if (!isLapse(reason) || !hasJustStalled()) lost.push(reason)
+  })
   for (const id of voters) {
     await running.get(id)?.cluster.leave()
     const again = await votingNode(t, id, voters, { dir, seed: worker })
@@ -37,9 +56,11 @@ t.test(
     const voters = ['a', 'b', 'c']
     const folders = voters.map((id) => pathTo(dir, id))
     for (const folder of folders) mkdirSync(folder)
-    const a = await votingNode(t, 'a', voters, { dir: folders[0] })
+    // These voters cannot grant an expired lease again, so the lease must outlast a stall.
+    const lease = { stopAfterMs: 6_000, takeAfterMs: 7_000 }
+    const a = await votingNode(t, 'a', voters, { dir: folders[0], lease })
     const [b, c] = await Promise.all(
-      [1, 2].map((i) => votingNode(t, voters[i], voters, { dir: folders[i], seed: a })),
+      [1, 2].map((i) => votingNode(t, voters[i], voters, { dir: folders[i], seed: a, lease })),
     )
     await Promise.all([a, b, c].map(({ ring }) => ring.settled()))
     const lost: string[] = []
@@ -52,7 +73,7 @@ t.test(
     const before = owned()
     for (const folder of folders.slice(0, 2)) rmSync(folder, { recursive: true })
     await c.cluster.close()
-    await sleep(3 * MAJORITY_OPTIONS.takeAfterMs)
+    await sleep(3 * lease.takeAfterMs)
     t.equal(owned(), before, 'no member takes over the slots of c')
     t.same([...codes], ['SNAPSHOT_UNWRITABLE'])
     for (const folder of folders.slice(0, 2)) mkdirSync(folder)

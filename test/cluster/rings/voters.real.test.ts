@@ -1,6 +1,6 @@
 import t from 'tap'
 import type { ClusterRing } from '../../../lib/index.js'
-import { directory, votingNode as node } from './voting-nodes.js'
+import { directory, isLapse, votingNode as node } from './voting-nodes.js'
 import { until } from '../../support/until.js'
 
 // Tests replacing the voters of a running ring.
@@ -13,7 +13,7 @@ import { until } from '../../support/until.js'
 function lostBy(members: readonly { readonly ring: ClusterRing }[]): string[] {
   const lost: string[] = []
   for (const { ring } of members) {
-    ring.on('release', ({ reason }) => void (reason === 'minority' || lost.push(reason)))
+    ring.on('release', ({ reason }) => void (isLapse(reason) || lost.push(reason)))
   }
   return lost
 }

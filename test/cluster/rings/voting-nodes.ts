@@ -12,13 +12,16 @@ export interface VotingNode {
   readonly ring: ClusterRing
 }
 
-/** Ring options whose lease times are longer than any delay expected on a busy machine. */
+/** Ring options whose lease times are longer than the usual delays on a busy machine. */
 export const MAJORITY_OPTIONS = {
   mode: 'majority',
   slots: 16,
   stopAfterMs: 1_200,
   takeAfterMs: 1_600,
 } as const
+
+/** Whether a slot was released because its lease had expired. */
+export const isLapse = (reason: string): boolean => reason === 'minority' || reason === 'stalled'
 
 /**
  * Creates a folder for snapshots, and removes it after the members that use it have stopped. The
@@ -40,11 +43,15 @@ export async function votingNode(
   t: Test,
   id: string,
   voters: readonly string[],
-  { dir, seed }: { readonly dir?: string; readonly seed?: VotingNode } = {},
+  {
+    dir,
+    seed,
+    lease,
+  }: { readonly dir?: string; readonly seed?: VotingNode; readonly lease?: object } = {},
 ): Promise<VotingNode> {
   const seeds = seed === undefined ? [] : [seed.cluster.self.endpoint]
   const snapshot = dir === undefined ? undefined : pathTo(dir, `${id}.json`)
   const cluster = await joinCluster({ id, seeds, snapshot, profile: 'local' })
   t.teardown(() => cluster.close())
-  return { cluster, ring: cluster.ring('jobs', { ...MAJORITY_OPTIONS, voters }) }
+  return { cluster, ring: cluster.ring('jobs', { ...MAJORITY_OPTIONS, ...lease, voters }) }
 }

@@ -1,6 +1,7 @@
 import { spawn, type ChildProcess } from 'node:child_process'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
 import { connect, type AddressInfo } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Worker } from 'node:worker_threads'
@@ -18,23 +19,32 @@ import { until } from '../../support/until.js'
 // Tests the `thread` option, which keeps a process in the cluster while its event loop is blocked
 // for several seconds.
 
+/** Blocks for the time that it reads from stdin, or until a file with its id appears in `folder`. */
 const HANGS = `
+import { existsSync } from 'node:fs'
 import { joinCluster } from './dist/lib/index.js'
-const [id, seed, keys, thread] = process.argv.slice(1)
+const [id, seed, keys, thread, folder] = process.argv.slice(1)
 await joinCluster({ id, seeds: [seed], keys, profile: 'local', thread: thread === 'true', hangMs: 6_000 })
 process.stdout.write('.')
-process.stdin.on('data', (ms) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, Number(ms)))
+process.stdin.on('data', (ms) => {
+  const endsAt = performance.now() + Number(ms)
+  while (performance.now() < endsAt && !existsSync(folder + '/' + id)) {
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50)
+  }
+  process.stdout.write('.')
+})
 `
 
 t.test(
   'a member with a heartbeat thread survives a blocked event loop for up to hangMs',
   async (t) => {
     const keys = newKey()
+    const folder = t.testdir()
     const cluster = await joinCluster({ id: 'a', profile: 'local', keys })
     t.teardown(() => cluster.close())
     const start = async (id: string, thread: boolean): Promise<ChildProcess> => {
       const { endpoint } = cluster.self
-      const args = ['--input-type=module', '-e', HANGS, id, endpoint, keys, String(thread)]
+      const args = ['--input-type=module', '-e', HANGS, id, endpoint, keys, String(thread), folder]
       const child = spawn(process.execPath, args, { stdio: ['pipe', 'pipe', 'inherit'] })
       t.teardown(() => child.kill('SIGKILL'))
       await once(child.stdout!, 'data')
@@ -45,14 +55,17 @@ t.test(
     await cluster.keys!.rotate(newKey())
     const seen: string[] = []
     cluster.on('member', ({ id, state }) => void seen.push(`${id} ${state}`))
-    for (const child of [calm, nervous]) child.stdin!.write('4000')
-    await until(() => seen.includes('without faulty'))
+    calm.stdin!.write('4000')
+    // A slow observer needs longer for its verdict, so this block lasts until the verdict.
+    nervous.stdin!.write('120000')
+    await Promise.all([once(calm.stdout!, 'data'), until(() => seen.includes('without faulty'))])
+    writeFileSync(`${folder}/without`, '')
     await until(() => seen.includes('without alive'))
     t.notOk(
       seen.some((one) => one.startsWith('with ')),
       seen.join(),
     )
-    calm.stdin!.write('20000')
+    calm.stdin!.write('120000')
     await until(() => seen.includes('with faulty'))
   },
 )
