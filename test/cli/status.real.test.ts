@@ -28,7 +28,7 @@ t.test(
     }
     const member = ['--member', all[0].self.endpoint]
     // If this process stalls, the members correctly report that they are slow until they recover.
-    let calm
+    let calm = { code: -1, out: '' }
     await until(async () => {
       calm = await ask(...member, '--all')
       return calm.out.includes('no problems')
