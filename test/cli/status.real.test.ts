@@ -74,14 +74,31 @@ t.test(
     const sealed = await join(t, { id: 'sealed', keys: key })
     const file = pathTo(t.testdir({ key }), 'key')
     t.match(await ask('--member', sealed.self.endpoint, '--key-file', file), { code: 0 })
-    // This member joins successfully but advertises an unreachable address.
-    await join(t, { id: 'far', seeds: [all[0].self.endpoint], advertise: '127.0.0.1:1' })
-    t.match(await ask(...member, '--all'), {
-      code: 1,
-      out: /no response from far: .*127\.0\.0\.1:1/,
-    })
   },
 )
+
+t.test('gyre status reports a member that advertises an unreachable address', async (t) => {
+  const [first] = await cluster(t, 2)
+  const far = await join(t, { id: 'far', seeds: [first.self.endpoint], advertise: '127.0.0.1:1' })
+  // The report changes while the member is suspected and opens a standby connection.
+  const reportWith = async (line: string): Promise<{ code: number; out: string }> => {
+    let report = { code: -1, out: '' }
+    await until(async () => {
+      const terminal = new FakeTerminal()
+      const code = await run(['status', '--all', '--member', first.self.endpoint], terminal)
+      report = { code, out: terminal.lines.join('\n') }
+      return report.out.includes(line)
+    })
+    return report
+  }
+  t.match(await reportWith('no member can reach far'), { code: 1, out: /far at 127\.0\.0\.1:1;/ })
+  componentsOf(far).inbound.statusAsJson = async () => Buffer.from('')
+  t.match(
+    await reportWith('no response from far'),
+    { code: 1, out: /no response from far: .*127\.0\.0\.1:1/ },
+    'if the relayed request also fails, the report gives the error of the direct request',
+  )
+})
 
 t.test('gyre status and gyre links report network faults and slots with two owners', async (t) => {
   const all = await cluster(t, 5)

@@ -74,13 +74,14 @@ const takeDescriptors = () => {
 // Requests over an open connection need no new descriptor. Closing that connection frees one, with
 // which the member can reconnect before this program takes the descriptor.
 let calls
+let rounds = 0
 do {
   cluster.components.messenger.disconnect('well', false)
   takeDescriptors()
   await new Promise((wait) => setTimeout(wait, 50))
   takeDescriptors()
   calls = await Promise.allSettled([1, 2, 3].map(() => cluster.request('well', 'hi', Buffer.of(1))))
-} while (calls.every((call) => String(call.value) === 'there'))
+} while (++rounds < 100 && calls.every((call) => String(call.value) === 'there'))
 await new Promise((wait) => setTimeout(wait, 3_000))
 for (const file of files) closeSync(file)
 const answer = await cluster.request('well', 'hi', Buffer.of(1))
