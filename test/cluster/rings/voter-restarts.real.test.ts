@@ -1,25 +1,9 @@
 import { mkdirSync, rmSync } from 'node:fs'
 import { join as pathTo } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import t, { type Test } from 'tap'
-import { directory, isLapse, MAJORITY_OPTIONS, votingNode } from './voting-nodes.js'
+import t from 'tap'
+import { directory, MAJORITY_OPTIONS, recordReleases, votingNode } from './voting-nodes.js'
 import { until } from '../../support/until.js'
-
-/** Returns a function that says whether this process has just stalled for a third of a lease. */
-function watchStalls(t: Test): () => boolean {
-  const { stopAfterMs } = MAJORITY_OPTIONS
-  let checkedAt = performance.now()
-  let stalledAt = -Infinity
-  const hasJustStalled = (): boolean => {
-    const now = performance.now()
-    if (now - checkedAt > stopAfterMs / 3) stalledAt = now
-    checkedAt = now
-    return now - stalledAt < stopAfterMs
-  }
-  const timer = setInterval(hasJustStalled, 20)
-  t.teardown(() => clearInterval(timer))
-  return hasJustStalled
-}
 
 t.test('a rolling restart of the voters causes only planned moves on other members', async (t) => {
   const dir = directory(t)
@@ -33,11 +17,7 @@ t.test('a rolling restart of the voters causes only planned moves on other membe
     ),
   )
   await worker.ring.settled()
-  const lost: string[] = []
-  const hasJustStalled = watchStalls(t)
-  worker.ring.on('release', ({ reason }) => {
-    if (!isLapse(reason) || !hasJustStalled()) lost.push(reason)
-  })
+  const lost = recordReleases(t, [worker])
   for (const id of voters) {
     await running.get(id)?.cluster.leave()
     const again = await votingNode(t, id, voters, { dir, seed: worker })

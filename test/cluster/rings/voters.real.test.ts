@@ -1,33 +1,22 @@
 import t from 'tap'
-import type { ClusterRing } from '../../../lib/index.js'
-import { directory, isLapse, votingNode as node } from './voting-nodes.js'
+import { directory, recordReleases, votingNode as node } from './voting-nodes.js'
 import { until } from '../../support/until.js'
 
 // Tests replacing the voters of a running ring.
 
-/**
- * Records the reason for every slot release from now on. Expired leases are ignored, because they
- * also occur when the machine stalls briefly. The `calm-voters` scenario checks that no lease
- * expires for any other reason.
- */
-function lostBy(members: readonly { readonly ring: ClusterRing }[]): string[] {
-  const lost: string[] = []
-  for (const { ring } of members) {
-    ring.on('release', ({ reason }) => void (isLapse(reason) || lost.push(reason)))
-  }
-  return lost
-}
+/** The first grant by new voters takes several round trips and writes, which a lease must outlast. */
+const lease = { stopAfterMs: 5_000, takeAfterMs: 5_500 }
 
 t.test('no slot loses its owner while voters are replaced', async (t) => {
   const dir = directory(t)
   const first = ['a', 'b', 'c']
-  const a = await node(t, 'a', first, { dir })
+  const a = await node(t, 'a', first, { dir, lease })
   const others = await Promise.all(
-    ['b', 'c', 'd'].map((id) => node(t, id, first, { dir, seed: a })),
+    ['b', 'c', 'd'].map((id) => node(t, id, first, { dir, seed: a, lease })),
   )
   const all = [a, ...others]
   await Promise.all(all.map(({ ring }) => ring.settled()))
-  const lost = lostBy(all)
+  const lost = recordReleases(t, all)
   await a.ring.changeVoters(['a', 'b', 'd'])
   const next = ['a', 'b', 'd']
   await until(() => all.every(({ ring }) => String(ring.voters) === String(next)))
@@ -39,10 +28,12 @@ t.test('no slot loses its owner while voters are replaced', async (t) => {
   await until(() => a.ring.owned.length + d.ring.owned.length === 16)
   // A member that restarts with the old voter list and a new member with the current list must both
   // end up with the current list.
-  const again = await node(t, 'c', first, { dir, seed: a })
-  const fresh = await node(t, 'e', next, { dir, seed: a })
+  const again = await node(t, 'c', first, { dir, seed: a, lease })
+  const fresh = await node(t, 'e', next, { dir, seed: a, lease })
   await until(() => [again, fresh].every(({ ring }) => String(ring.voters) === String(next)))
   await Promise.all([a, d, again, fresh].map(({ ring }) => ring.settled()))
+  // The new member's list is correct from the start, even before the member learns of the change.
+  await until(() => fresh.ring.electorate!.epoch > 0)
   t.equal(
     fresh.cluster.ring('jobs', { voters: first }),
     fresh.ring,
@@ -61,12 +52,12 @@ t.test('no slot loses its owner while voters are replaced', async (t) => {
 t.test('no slot loses its owner when all voters are replaced at once', async (t) => {
   const dir = directory(t)
   const first = ['a', 'b', 'c']
-  const a = await node(t, 'a', first, { dir })
+  const a = await node(t, 'a', first, { dir, lease })
   const ids = ['b', 'c', 'd', 'e', 'f']
-  const others = await Promise.all(ids.map((id) => node(t, id, first, { dir, seed: a })))
+  const others = await Promise.all(ids.map((id) => node(t, id, first, { dir, seed: a, lease })))
   const all = [a, ...others]
   await Promise.all(all.map(({ ring }) => ring.settled()))
-  const lost = lostBy(all)
+  const lost = recordReleases(t, all)
   await a.ring.changeVoters(['d', 'e', 'f'])
   // Concurrent calls on the same member are applied in order.
   const seen = new Set<string>()
@@ -87,10 +78,10 @@ t.test('an invalid or impossible voter change fails with the reason', async (t) 
   await t.rejects(a.ring.changeVoters(['x'.repeat(401)]), {
     message: /at most 400 bytes in total, got 401/,
   })
-  await t.rejects(a.ring.changeVoters(['b'], { timeoutMs: 300 }), {
+  await t.rejects(a.ring.changeVoters(['b'], { timeoutMs: 3_000 }), {
     code: 'DEADLINE',
     message:
-      /after 300 ms waiting for the voters to agree on the new list; set the snapshot option on these voters: a$/,
+      /after 3000 ms waiting for the voters to agree on the new list; set the snapshot option on these voters: a$/,
   })
   t.same(a.ring.voters, ['a'])
   const kept = await node(t, 'k', ['k'], { dir: directory(t) })

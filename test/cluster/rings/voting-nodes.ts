@@ -20,8 +20,34 @@ export const MAJORITY_OPTIONS = {
   takeAfterMs: 1_600,
 } as const
 
-/** Whether a slot was released because its lease had expired. */
-export const isLapse = (reason: string): boolean => reason === 'minority' || reason === 'stalled'
+/** Returns a function that says whether this process has just stalled for a third of a short lease. */
+function watchStalls(t: Test): () => boolean {
+  const { stopAfterMs } = MAJORITY_OPTIONS
+  let checkedAt = performance.now()
+  let stalledAt = -Infinity
+  const hasJustStalled = (): boolean => {
+    const now = performance.now()
+    if (now - checkedAt > stopAfterMs / 3) stalledAt = now
+    checkedAt = now
+    return now - stalledAt < stopAfterMs
+  }
+  const timer = setInterval(hasJustStalled, 20)
+  t.teardown(() => clearInterval(timer))
+  return hasJustStalled
+}
+
+/** Records the reason for every slot release from now on, except for leases that expire in a stall. */
+export function recordReleases(t: Test, members: readonly VotingNode[]): string[] {
+  const reasons: string[] = []
+  const hasJustStalled = watchStalls(t)
+  for (const { ring } of members) {
+    ring.on('release', ({ reason }) => {
+      const hasExpired = reason === 'minority' || reason === 'stalled'
+      if (!hasExpired || !hasJustStalled()) reasons.push(reason)
+    })
+  }
+  return reasons
+}
 
 /**
  * Creates a folder for snapshots, and removes it after the members that use it have stopped. The
