@@ -3,7 +3,7 @@
 //
 //     npm run bench:gate -- [--skip=core,types,steady,leases] [--build=FOLDER]
 //
-// `--skip` leaves out groups of checks. The group `steady` takes about 45 s, and `leases` a minute.
+// `--skip` leaves out groups of checks. The groups `steady` and `leases` take about a minute each.
 // With `--build`, the group `steady` measures another built checkout.
 import { execFileSync } from 'node:child_process'
 import { parseArgs } from 'node:util'
@@ -55,6 +55,11 @@ const LEASE_RATIOS = {
 const MAX_LEASE_RECOVERY_MS = 5_000
 const ROUNDS = 4
 const MANY_TYPES = 25
+/**
+ * The cost of a write falls until the keys exist and V8 has optimised the code. A warm-up of fixed
+ * duration would end before that point on a slow machine.
+ */
+const WARM_UP_WRITES = 60_000
 
 /** Parameters that limit the `forward` benchmark to its throughput test, to save time. */
 const SHORT = {
@@ -107,7 +112,7 @@ function lookupRatio() {
 
 async function ratioToRedlock(workload, field) {
   const settings = { runs: 7, timeScale: 0.5, workloads: [workload], build: values.build }
-  const { current, redlock } = await measureSteady(settings)
+  const { current, redlock } = await measureSteady({ ...settings, minWarmUpWrites: WARM_UP_WRITES })
   if (redlock === undefined)
     throw new Error('redis-server is missing; install it, or use --skip=steady')
   return median(current[workload].map((run, at) => run[field] / redlock[workload][at][field]))

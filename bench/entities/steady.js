@@ -51,7 +51,8 @@ async function runWorkload(service, { perSecond, callers, ms }, timeScale) {
   return { ...result, cpuMicros: (1_000 * ((await cpuMsOf(service)) - before)) / result.calls }
 }
 
-async function alternate(services, { runs, timeScale, workloads = Object.keys(WORKLOADS) }) {
+async function alternate(services, settings) {
+  const { runs, timeScale, minWarmUpWrites = 0, workloads = Object.keys(WORKLOADS) } = settings
   const systems = Object.entries(services).map(([name, service]) => {
     const results = Object.fromEntries(workloads.map((workload) => [workload, []]))
     return { name, service, results, calls: 0 }
@@ -61,7 +62,10 @@ async function alternate(services, { runs, timeScale, workloads = Object.keys(WO
     system.calls += result.calls
     return result
   }
-  for (const system of systems) for (const workload of WARM_UP) await measure(system, workload)
+  for (const system of systems) {
+    while (system.calls < minWarmUpWrites) await measure(system, WORKLOADS.manyCallers)
+    for (const workload of WARM_UP) await measure(system, workload)
+  }
   for (let run = 0; run < runs; run++) {
     for (const system of inTurn(systems, run)) {
       for (const name of workloads)
