@@ -43,11 +43,12 @@ export class TableRoom implements Room, Space {
   }
 
   /** Until the leaving members have handed over their last copies, no backup may take their room. */
-  roomOf(name: string, isLastCopy: boolean): number {
+  roomOf(name: string, isLastCopy: boolean, hasStarted: boolean = false): number {
     const { board } = this
     const note = board.noteOf(name)
     if (note === undefined) return Infinity
     if (isLastCopy) return note.limitBytes + note.reserveBytes - note.storedBytes
+    if (hasStarted) return note.limitBytes - note.storedBytes
     let bytes = BACKUP_SHARE * note.limitBytes - note.storedBytes
     for (const other of this.source.membership.leaving)
       bytes -= board.noteOf(other)?.lastCopyBytes ?? 0

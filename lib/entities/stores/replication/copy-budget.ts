@@ -5,8 +5,11 @@ import type { View } from './view.js'
 export interface Space {
   /** The account to which the local rows are charged. */
   readonly account: { storedBytes: number }
-  /** Returns the bytes that a replica can take on. A slot's last copy may use more than a backup. */
-  roomOf(name: string, isLastCopy: boolean): number
+  /**
+   * Returns the bytes that a replica can take on. A backup whose copy has started may use more than a
+   * new backup, and a slot's last copy may use the most.
+   */
+  roomOf(name: string, isLastCopy: boolean, hasStarted?: boolean): number
 }
 
 /** What the coordinator knows about the copies that a view could start. */

@@ -7,9 +7,9 @@ import type { SlotRows } from './slot-rows.js'
 const ENTRY_OVERHEAD = 64
 /** The maximum size of a batch in characters, unless it consists of a single larger entry. */
 const MAX_BATCH_SIZE = 512 * 1_024
-/** The size of a chunk of a copy. A write waits behind at most two chunks. */
+/** The maximum size of a chunk of a copy. A write waits behind at most two chunks. */
 const CHUNK_SIZE = 128 * 1_024
-/** The share of a follower's room that one chunk may start to fill. Other primaries see the same room. */
+/** The share of a follower's room that one chunk may fill or claim. Other primaries see the same room. */
 const MAX_ROOM_SHARE = 1 / 16
 /** The size of the queue beyond which the primary accepts no more operations for this follower. */
 const MAX_QUEUE_SIZE = 32 * 1_024 * 1_024
@@ -91,7 +91,8 @@ export class FollowerLink {
       this.blockedSlots.add(this.copy.slot)
       this.copy = undefined
     }
-    for (const limit = this.queueSize + CHUNK_SIZE; this.isCopying && this.queueSize < limit;) {
+    const queuedBefore = this.queueSize
+    for (let size = CHUNK_SIZE; this.isCopying && this.queueSize - queuedBefore < size;) {
       let entry: Entry
       if (this.copy === undefined) {
         const slot = this.slotsToCopy.pop()
@@ -113,6 +114,8 @@ export class FollowerLink {
         const key = keys.pop() as string
         entry = { kind: 'put', slot, key, row: rows[slot].get(key) }
       }
+      if (this.queueSize === queuedBefore)
+        size = Math.min(CHUNK_SIZE, MAX_ROOM_SHARE * roomFor(entry.slot, true))
       const isEndOfCopy = this.copy.keys.length === 0
       if (isEndOfCopy) this.copy = undefined
       this.push({ entry, isEndOfCopy })

@@ -157,7 +157,7 @@ export class Replica {
     return (slot, hasStarted) => {
       const { holders, learners } = (this.view as View).slots[slot]
       const isLastCopy = learner === learners[0] && needsLastCopy(holders, this.membership.leaving)
-      return this.space?.roomOf(learner, isLastCopy || hasStarted) ?? Infinity
+      return this.space?.roomOf(learner, isLastCopy, hasStarted) ?? Infinity
     }
   }
 

@@ -107,6 +107,22 @@ t.test('a long copy stops when its learner is about to run out of memory', async
   t.same([holders(), group.at('c').rows[0].size], ['ac', 7])
 })
 
+t.test("a chunk of a copy fills only a small share of its learner's room", async (t) => {
+  const { group, sync, holders } = filled('abc', 1, { c: 100_000 })
+  for (let key = 0; key < 60; key++)
+    group.commit('a', undefined, { etag: '1', data: DATA }, `${key}`)
+  group.run().isHeld = ({ from, message }) => from === 'c' && message.body.type === 'confirm'
+  group
+    .kill('b')
+    .see('ac', { ended: ['b'] })
+    .run()
+  const { bytes } = group.at('c').rows[0]
+  t.ok(bytes > 0 && bytes < 10_000, `the first chunk has ${bytes} bytes`)
+  group.isHeld = () => false
+  sync()
+  t.same([holders(), group.at('c').rows[0].size], ['ac', 61])
+})
+
 t.test('a report that lacks the size of a slot treats the slot as empty', async (t) => {
   const { group, holders } = filled('abcd', 8)
   const [before, { view }] = [holders(), group.at('a')]
