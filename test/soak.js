@@ -40,6 +40,10 @@ const CHECKS = {
   'balance-lease': sweep('balance-lease', 300),
   'balance-heal': sweep('balance-heal', 300),
   'entities-balance': sweep('entities-balance', 300),
+  'slow-member': [
+    '--import=./test/typescript.mjs',
+    'test/cluster/connectivity/overload.slow.test.ts',
+  ],
   'broken-networks': ['test/system/broken-networks.js'],
   'false-deaths': ['test/system/false-deaths.js'],
   'shapes-available': sweep('shapes-available', 2_000),

@@ -313,10 +313,13 @@ export class ChannelPool {
     const [from, target] = [Buffer.from(this.deps.id), Buffer.from(id)]
     const channelOpen = { label: label >>> 0, from, target, instance: this.deps.instance() }
     const responses = new Map<object, ChannelOpened>()
+    let handshakeMs = 0
     const stream = await dialer.connect(id, async (opened) => {
       opened.send(encodeStream({ channelOpen }))
       this.handshakes.set(opened, id)
+      const sentAt = runtime.now()
       const bytes = await opened.receive(OPEN_TIMEOUT_MS)
+      if (bytes !== undefined) handshakeMs = runtime.now() - sentAt
       this.handshakes.delete(opened)
       const message = bytes && decodeStream(bytes)
       const isOpened = message && 'channelOpened' in message
@@ -331,6 +334,7 @@ export class ChannelPool {
     const { instance, hasLinks } = responses.get(stream) ?? SILENCE
     const linkPeer = hasLinks ? { services, peer: id, instance: instance || undefined } : undefined
     const channel = new RpcChannel(stream, runtime, id, stranded, linkPeer)
+    channel.firstReplyDueAt = runtime.now() + 2 * handshakeMs
     this.instances.set(channel, instance)
     return channel
   }

@@ -105,6 +105,11 @@ export class RpcChannel {
    * connection is probably dead.
    */
   isSilent = false
+  /**
+   * Until this time, a new channel that has received nothing is not silent. A peer that was slow to
+   * accept the channel is also slow to reply, and further handshakes would keep it overloaded.
+   */
+  firstReplyDueAt = 0
   private lastReceivedAt: number
   private isRetired = false
   private readonly livenessTimer: CoalescingTimer
@@ -148,7 +153,7 @@ export class RpcChannel {
     this.lastReceivedAt = this.usedAt
     this.livenessTimer = new CoalescingTimer(runtime, () => this.checkLiveness())
     const late = (id: number, { topic, timeoutMs, endsAt, isSent }: PendingCall): void => {
-      this.isSilent ||= this.lastReceivedAt <= endsAt - timeoutMs
+      this.isSilent ||= this.lastReceivedAt <= endsAt - timeoutMs && endsAt >= this.firstReplyDueAt
       const message = `member "${peer}" did not respond to "${topic}" within ${timeoutMs} ms`
       this.cancel(id, isSent ? new GyreError('DEADLINE', message) : this.busyError())
     }
@@ -344,6 +349,7 @@ export class RpcChannel {
     // Replies that arrived together share one reading of the clock.
     if (!isBuffered) this.lastReceivedAt = this.runtime.now()
     this.isSilent = false
+    this.firstReplyDueAt = 0
     this.links?.noteReceived()
     if ('reply' in message) {
       this.answer(message.reply)
@@ -380,7 +386,7 @@ export class RpcChannel {
     this.links?.noteCheck()
     if (this.idle) return this.closeIfRetired()
     const now = this.runtime.now()
-    const isQuiet = this.lastReceivedAt <= now - QUIET_MS
+    const isQuiet = this.lastReceivedAt <= now - QUIET_MS && now >= this.firstReplyDueAt
     if (isQuiet && this.pingedAt > this.lastReceivedAt) {
       this.isSilent = true
       this.links?.noteSilence()

@@ -6,6 +6,7 @@ import type { Fault } from '../../../sim/plans/plan.js'
 import { World } from '../../../sim/world/world.js'
 import { componentsOf } from '../../support/components.js'
 import { HandStream } from '../../support/hand-stream.js'
+import { isSoak } from '../../support/soak.js'
 import t from 'tap'
 
 function cpu(nodes: number[], share: number, atMs: number, forMs: number): Fault {
@@ -21,7 +22,7 @@ t.test('an overloaded cluster recovers within ten seconds after the cause has go
     cpu([0], 0.003, 10_000, 3_000),
     cpu([0], 0.05, 13_001, 45_000),
   ]
-  for (let seed = 1; seed <= 4; seed++) {
+  for (let seed = 1; seed <= (isSoak ? 40 : 3); seed++) {
     await simulate({ seed, nodes, faults, checks: false }, async (world) => {
       const [target, ...others] = await world.joinAll()
       target.handle('echo', ({ body }) => body)
@@ -40,6 +41,31 @@ t.test('an overloaded cluster recovers within ten seconds after the cause has go
       t.ok(others.every(({ members }) => members.length === nodes))
     })
   }
+})
+
+t.test('a member that was slow to accept a channel gets time for its first reply', async (t) => {
+  await simulate({ nodes: 3, checks: false }, async (world) => {
+    const [caller, target] = await world.joinAll()
+    target.handle('echo', ({ body }) => body)
+    await world.sleep(10_000)
+    const { messenger } = componentsOf(caller)
+    messenger.disconnect(target.id, false)
+    const connect = messenger.dialer.connect.bind(messenger.dialer)
+    let connections = 0
+    messenger.dialer.connect = (id, greet) => (connections++, connect(id, greet))
+    const requestDuringStall = async (code: string): Promise<void> => {
+      world.stall(1, 600)
+      await t.rejects(caller.request(target.id, 'echo', Buffer.of(), { timeoutMs: 100 }), { code })
+    }
+    await requestDuringStall('UNREACHABLE')
+    await world.sleep(600)
+    await requestDuringStall('DEADLINE')
+    await caller.request(target.id, 'echo', Buffer.of())
+    t.equal(connections, 1, 'the new channel is kept')
+    await requestDuringStall('DEADLINE')
+    await caller.request(target.id, 'echo', Buffer.of())
+    t.equal(connections, 2, 'after its first reply, a silent channel is replaced')
+  })
 })
 
 t.test(
