@@ -120,7 +120,7 @@ export class HttpRequestRouter {
       const owner = search.next()
       if (owner !== undefined && (await this.tryOwner(owner, key, search))) return
       if (owner === undefined && deps.ring.closed) break
-      await search.pause()
+      if (!(await search.pause())) break
       if (await this.tryLocally(key)) return
     }
     if (search.isLost) return this.failLost(search)

@@ -110,11 +110,11 @@ export class UpgradeRouter {
     while (search.leftMs > 0 && !socket.destroyed && !deps.ring.closed) {
       const owner = search.next()
       if (owner !== undefined && (await this.tryOwner(owner, key, search))) return
-      if (search.isExhausted && !socket.destroyed) {
+      if (search.isExhausted || !(await search.pause())) {
+        if (socket.destroyed) break
         const headers = { 'retry-after': '1', 'content-type': 'text/plain' }
         return this.answer(502, headers, `${search.explainLoss(deps.unowned)}\n`)
       }
-      await search.pause()
       if (await this.tryLocally(key)) return
     }
     if (!socket.destroyed && search.leftMs === 0) deps.unowned.report(search.failure)

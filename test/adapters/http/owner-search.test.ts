@@ -1,0 +1,46 @@
+import t from 'tap'
+import { OWNER_LOST, OWNERS_LOST, OwnerSearch } from '../../../lib/adapters/http/owner-search.js'
+
+const [a, b] = ['a', 'b'].map((id) => ({ id, instance: id }) as never)
+
+/** Starts a search that has lost an attempt on each of the owners. */
+function afterLosses(owners: never[], isIsolated: boolean, timeoutMs = 5_000) {
+  const network = { survival: 'unknown' }
+  const peers = {
+    hasLeft: () => false,
+    isIsolated: () => isIsolated,
+    watchSurvival: () => () => network.survival,
+  }
+  const search = new OwnerSearch({ name: 'r', peers, slotOf: () => 1 } as never, 'k', timeoutMs)
+  for (const owner of owners) search.lost(owner)
+  return { search, network }
+}
+
+t.test('two lost attempts end the search of a member that is not isolated', async (t) => {
+  t.notOk(afterLosses([a], false).search.isExhausted)
+  t.ok(afterLosses([a, b], false).search.isExhausted)
+  t.ok(afterLosses([a, a], false).search.isExhausted)
+})
+
+t.test('an isolated member continues once the owners have responded again', async (t) => {
+  t.notOk(afterLosses([a, a], true).search.isExhausted)
+  const { search, network } = afterLosses([a, b], true)
+  t.notOk(search.isExhausted)
+  setTimeout(() => (network.survival = 'survived'), 50)
+  t.same([await search.pause(), network.survival], [true, 'survived'])
+})
+
+t.test('an isolated member stops once the owners are known to have ended', async (t) => {
+  const { search, network } = afterLosses([a, b], true)
+  setTimeout(() => (network.survival = 'ended'), 50)
+  t.equal(await search.pause(), false)
+  t.equal(search.explainLoss({ report() {} }), OWNERS_LOST)
+})
+
+t.test('a member that stays isolated reports its own network at the timeout', async (t) => {
+  const { search } = afterLosses([a, b], true, 50)
+  const faults: string[] = []
+  t.equal(await search.pause(), false)
+  t.equal(search.explainLoss({ report: ({ message }) => faults.push(message) }), OWNER_LOST)
+  t.match(faults, [/check this member's network/])
+})
