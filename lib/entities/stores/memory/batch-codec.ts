@@ -2,12 +2,13 @@ import { appended } from '../../../base/appended.js'
 import { FieldReader, FieldWriter } from '../../../internal.js'
 import type { Body, Entry } from '../replication/index.js'
 import { MAX_DATA_BYTES, MAX_ETAG_LENGTH, expect, finite, integer, text } from './frame.js'
-import type { Envelope } from './message-codec.js'
+import type { MemoryNote } from './memory-board.js'
+import { type Envelope, decodeNote, encodeNote } from './message-codec.js'
 import { isName } from './replica-name.js'
 
 // proto/entity-replication.proto defines the encoding.
 const [TYPE, FROM, TO, VIEW_ID, VIEW_NUMBER, SEQUENCE, IDLE] = [1, 2, 3, 4, 5, 6, 7]
-const [ENTRY, OPERAND, MISMATCH] = [8, 9, 10]
+const [ENTRY, OPERAND, MISMATCH, NOTE] = [8, 9, 10, 11]
 const [IGNORED, BATCH, CONFIRMATION, OUTDATED] = [0, 1, 2, 3]
 const [PUT, PUT_WITH_WAKE, DELETE, CHECK, CHECK_ABSENT, CLEAR] = [1, 2, 3, 4, 5, 6]
 const FORMS = 8
@@ -29,15 +30,18 @@ export class BatchCodec {
   private readonly slots: number
   private readonly sent = new Heading()
   private readonly received = new Heading()
+  private sentNote: MemoryNote | undefined
 
   constructor(slots: number) {
     this.slots = slots
   }
 
-  encode({ from, to, message, isIdle }: Envelope): Uint8Array {
+  encode({ from, to, message, isIdle, note }: Envelope): Uint8Array {
     const { sent } = this
     if (from !== sent.from) writer.text(FROM, (sent.from = from))
     if (to !== sent.to) writer.text(TO, (sent.to = to))
+    if (note !== undefined && note !== this.sentNote)
+      writer.text(NOTE, JSON.stringify(encodeNote((this.sentNote = note))))
     if (message === undefined) return writer.finish()
     const { viewId, viewNumber, body } = message
     if (viewId !== sent.viewId || viewNumber !== sent.viewNumber) {
@@ -74,6 +78,7 @@ export class BatchCodec {
     let isIdle = false
     let newViewId: string | undefined
     let newViewNumber = 0
+    let note: MemoryNote | undefined
     for (let field = reader.next(), count = 0; field !== 0; field = reader.next()) {
       expect(++count <= MAX_FIELDS)
       if (field === OPERAND) operands.push(reader.text())
@@ -87,6 +92,7 @@ export class BatchCodec {
       else if (field === TO) received.to = text(reader.text())
       else if (field === VIEW_ID) newViewId = text(reader.text())
       else if (field === VIEW_NUMBER) newViewNumber = reader.number()
+      else if (field === NOTE) note = decodeNote(JSON.parse(text(reader.text())))
       else reader.skip()
     }
     if (newViewId !== undefined) {
@@ -100,7 +106,7 @@ export class BatchCodec {
       body = { type: 'batch', sequence, entries: entriesOf(heads ?? [], operands) }
     else if (type === CONFIRMATION) body = { type: 'confirm', sequence, mismatches }
     else if (type === OUTDATED) body = { type: 'outdated' }
-    return { from, to, message: body && { viewId, viewNumber, body }, isIdle }
+    return { from, to, message: body && { viewId, viewNumber, body }, isIdle, note }
   }
 }
 

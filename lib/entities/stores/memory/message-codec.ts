@@ -41,13 +41,7 @@ export function encodeEnvelope(envelope: Envelope): Uint8Array {
   const { from, to, message, isIdle, note } = envelope
   const wasHost = envelope.wasHost || undefined
   const writer = new FrameWriter()
-  const memory = note && [
-    note.number,
-    note.storedBytes,
-    note.limitBytes,
-    note.reserveBytes,
-    note.lastCopyBytes,
-  ]
+  const memory = note && encodeNote(note)
   if (message === undefined) return writer.finish({ from, memory, wasHost })
   const { viewId, viewNumber, body } = message
   const idle = isIdle || undefined
@@ -79,8 +73,12 @@ export function decodeEnvelope(reader: FrameReader): Envelope {
   return { ...sender, to: text(to), message, ...(idle === true && { isIdle: true }) }
 }
 
+export function encodeNote(note: MemoryNote): number[] {
+  return [note.number, note.storedBytes, note.limitBytes, note.reserveBytes, note.lastCopyBytes]
+}
+
 /** JSON represents an infinite limit as null. */
-function decodeNote(value: unknown): MemoryNote {
+export function decodeNote(value: unknown): MemoryNote {
   const [number, stored, limit, reserve, lastCopies] = list(value)
   return {
     number: integer(number),

@@ -391,7 +391,9 @@ export class ReplicaDriver implements BoardReader {
     if (request.message !== undefined && !request.isIdle) this.background.noteUse()
     this.background.run(() => {
       const message = this.isClosed ? undefined : this.accept(request, id)
-      reply({ from: this.replica.name, to: request.from, message, isIdle: false })
+      // The note must not rely on another connection, which may be stalled while the rows arrive.
+      const note = this.board.own
+      reply({ from: this.replica.name, to: request.from, message, isIdle: false, note })
     })
   }
 

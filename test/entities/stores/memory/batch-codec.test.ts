@@ -31,11 +31,19 @@ const body = fc.oneof(
   record({ type: fc.constant('confirm'), sequence, mismatches: fc.array(fc.nat(8_191)) }),
   record({ type: fc.constant('outdated') }),
 )
+const note = record({
+  number: fc.nat(),
+  storedBytes: fc.nat(),
+  limitBytes: fc.oneof(fc.nat(), fc.constant(Infinity)),
+  reserveBytes: fc.nat(),
+  lastCopyBytes: fc.nat(),
+})
 const envelopes = record({
   from: fc.constantFrom(A, B),
   to: fc.constantFrom(A, B),
   message: optional(record({ viewId: fc.constantFrom('', 'v'), viewNumber: fc.nat(1), body })),
   isIdle: fc.boolean(),
+  note: optional(note),
 }).map((one) => Object.assign(one, { isIdle: one.isIdle && one.message !== undefined }) as Envelope)
 
 t.test('a stream of frames survives encoding, also after protobufjs has rewritten it', async () => {
@@ -67,6 +75,13 @@ t.test(
     t.equal(verdicts.size, 2)
   },
 )
+
+t.test('a note travels once on each link', async (t) => {
+  const [sender, receiver] = [new BatchCodec(SLOTS), new BatchCodec(SLOTS)]
+  const [sent] = fc.sample(note, 1)
+  const transmit = () => receiver.decode(sender.encode({ from: A, note: sent }))?.note
+  t.strictSame([transmit(), transmit()], [sent, undefined])
+})
 
 t.test('a frame that exceeds a limit or contradicts itself is rejected', async (t) => {
   const valid = { type: 1, from: A, entries: [2], operands: ['key', 'etag', 'data', '5'] }
