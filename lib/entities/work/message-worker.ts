@@ -60,6 +60,8 @@ export class MessageWorker extends Worker<Messages> {
     const { host } = this
     const before = this.nextBatch()
     const isCounted = this.isSuspect(before[0], 0)
+    // A member that is leaving may have no time to remove the count, so it leaves this to the next owner.
+    if (isCounted && host.isLeaving()) return this.backOff()
     const batch = isCounted ? before.map(this.withCrash) : before
     if (isCounted) await this.replace(before, batch)
     this.throwIfDismissed()

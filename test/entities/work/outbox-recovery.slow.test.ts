@@ -55,6 +55,22 @@ t.test('a message is not delivered before its attempt has been counted', async (
   })
 })
 
+t.test('a member that is leaving does not count an attempt of an inherited message', async (t) => {
+  await withMembers(1, async (members, world) => {
+    const [feeds] = await members.open('feeds', Feed)
+    const rows: string[] = []
+    members.intercept.load = (real) => sleep(100).then(real)
+    members.intercept.commit = (real, _key, _etag, row) => (rows.push(row?.data ?? ''), real())
+    await inherit(members)
+    onTake = () => sleep(500)
+    const calls = [feeds.get('source').touch(), feeds.get('source').take(2)]
+    await world.sleep(50)
+    await Promise.all([...calls, members.clusters[0].leave()])
+    t.match(rows.join(), /"outbox"/, 'the member has loaded the message')
+    t.notMatch(rows.join(), /"attempts"/)
+  })
+})
+
 t.test('a message whose removal fails takes effect once', async (t) => {
   await withMembers(1, async (members, world) => {
     const [feeds] = await members.open('feeds', Feed)
