@@ -1,5 +1,5 @@
 import type { Process } from '../../base/crash-limit.js'
-import { GyreError, type GyreErrorCode } from '../../base/error.js'
+import { GyreError, type GyreErrorCode, errorMessage } from '../../base/error.js'
 import { textBytes } from '../../base/memory-account.js'
 import { formatValue } from '../../base/option-validation.js'
 import type { Failure } from './failure.js'
@@ -200,6 +200,13 @@ export function asErrorOfMethod(error: unknown): unknown {
 /** Returns whether a call has failed because it may be ending the processes that run it. */
 export function isCrashError(error: unknown): boolean {
   return isUnfinishedCallError(error) && error.code === 'CALL_LOST'
+}
+
+/** Explains why a ring has refused a turn. The ring's own advice would not apply to entities. */
+export function ringRefusal(error: unknown): string {
+  const message = errorMessage(error)
+  const isMisrouted = (error as GyreError).code === 'NOT_OWNER'
+  return isMisrouted ? message.replace(/; [^;"]*$/, '') : message
 }
 
 export function isTime(value: unknown): boolean {

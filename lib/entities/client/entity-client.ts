@@ -387,6 +387,8 @@ export class EntityClient {
     const isBarred = target !== undefined && crashes?.allows(target, ring.peers) === false
     call.isHeld = isBarred && crashes.isUndecided(ring.peers)
     if (target === undefined) {
+      // Hosts that have all restarted do not know this member, and may be its seeds.
+      ring.peers.contactSeeds()
       this.retry(call, { retry: `no member hosts the type "${ring.name}"` })
     } else if (isBarred && call.isHeld) this.retry(call, { retry: crashes.doubt })
     else if (isBarred) {

@@ -1,6 +1,6 @@
 import type { SlotContext } from '../../index.js'
 import type { LeafRun } from '../../internal.js'
-import { type Call, DONE, FLAG, type Outcome, isRetry } from '../calls/call.js'
+import { type Call, DONE, FLAG, type Outcome, isRetry, ringRefusal } from '../calls/call.js'
 import type { Deadlines, Expiring } from '../calls/deadlines.js'
 import type { TurnTrace } from '../turns/turn-tracing.js'
 import { type Job, type JobRequest, hasCaller } from './lane-host.js'
@@ -81,8 +81,8 @@ export class HostJob implements Job, LeafRun {
     this.host.enqueue(this)
   }
 
-  fail({ message }: Error): void {
-    this.resolve({ retry: message, owner: this.host.ownerOf(this.call.key) })
+  fail(error: Error): void {
+    this.resolve({ retry: ringRefusal(error), owner: this.host.ownerOf(this.call.key) })
   }
 
   resolve(outcome: Outcome): void {

@@ -1,6 +1,5 @@
-import { errorMessage } from '../../base/error.js'
 import type { ClusterRing, LinkListener, PeerLink } from '../../index.js'
-import { type Outcome, isKey } from '../calls/call.js'
+import { type Outcome, isKey, ringRefusal } from '../calls/call.js'
 import { encodeOutcome } from '../calls/call-codec.js'
 import { failureOf } from '../calls/failure.js'
 import type { ValueCodec } from '../records/value-codec.js'
@@ -128,7 +127,7 @@ export class WatcherSession implements LinkListener, WatcherLink {
     try {
       return await ring.peers.runLeaf(key, (own) => connection.run(turns, own))
     } catch (error) {
-      return { retry: errorMessage(error), owner: ring.owner(key)?.member.id }
+      return { retry: ringRefusal(error), owner: ring.owner(key)?.member.id }
     }
   }
 }

@@ -83,7 +83,10 @@ export class Watcher {
       const isBarred = owner !== undefined && !crashes.allows(owner, peers)
       isHeld = isBarred && crashes.isUndecided(peers)
       redirect = undefined
-      if (owner === undefined) return { retry: `no member hosts the type "${ring.name}"` }
+      if (owner === undefined) {
+        peers.contactSeeds()
+        return { retry: `no member hosts the type "${ring.name}"` }
+      }
       if (isHeld) return { retry: crashes.doubt }
       if (isBarred) {
         const cause = `two owners died or hung during onConnect (${crashes.names})`
