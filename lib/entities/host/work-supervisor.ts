@@ -56,9 +56,11 @@ export class WorkSupervisor implements WorkerContext {
     this.tasks = new TaskDispatcher(ring, this)
     this.strays = new StrayBlame(host)
     this.alarmPools = alarmPools(host.definition.maxAlarms)
-    ring.on('release', ({ slots, reason, to }) =>
-      this.releaseTasks(slots, reason, to !== undefined),
-    )
+    ring.on('release', ({ slots, reason, to }) => {
+      const isPlanned = reason === 'moved' || reason === 'leave'
+      this.releaseTasks(slots, isPlanned, to !== undefined)
+      if (isPlanned) this.withdrawCounts(slots)
+    })
     ring.on('acquire', ({ slots }) => this.refresh(slots))
     ring.on('invalidate', ({ slots }) => this.refresh(slots))
     ring.on('change', ({ lost }) => lost.length > 0 && this.stop(this.keysIn(lost)))
@@ -112,6 +114,10 @@ export class WorkSupervisor implements WorkerContext {
   /** Returns whether an entity has work other than waiting tasks. */
   isWorking(key: string): boolean {
     return this.has(key) && !this.workersOf(key).every((one) => one instanceof WaitingTask)
+  }
+
+  isMoving(key: string): boolean {
+    return this.tasks.isMoving(key)
   }
 
   promote(handle: WorkHandle, worker: WorkHandle): void {
@@ -214,11 +220,10 @@ export class WorkSupervisor implements WorkerContext {
   }
 
   /** A handoff aborts the tasks that belong to the owner. All other work continues until the slot has moved. */
-  private releaseTasks(slots: readonly number[], reason: string, hasReceiver: boolean): void {
+  private releaseTasks(slots: readonly number[], isPlanned: boolean, hasReceiver: boolean): void {
     const isTask = ({ kind }: WorkHandle): boolean => kind === 'task'
     const claiming = Array.from(this.tasks.uncommitted.values(), ({ key }) => key)
     const working = this.keysIn(slots).filter((key) => this.workersOf(key).some(isTask))
-    const isPlanned = reason === 'moved' || reason === 'leave'
     const hasWorker = (key: string): boolean =>
       this.workersOf(key).some((one) => one instanceof TaskWorker)
     const claimed = [...working.filter(hasWorker), ...this.keysIn(slots, claiming)]
@@ -231,6 +236,19 @@ export class WorkSupervisor implements WorkerContext {
     if (!isPlanned || !this.host.isLeaving()) return
     this.strays.blame((key) => slots.includes(this.ring.slotOf(key)))
     this.stop(this.strays.blamed)
+  }
+
+  /** The handoff waits for these edits, but not for the deliveries, whose receivers may be full or absent. */
+  private withdrawCounts(slots: readonly number[]): void {
+    const { host } = this
+    for (const key of this.keysIn(slots)) {
+      for (const worker of this.workersOf(key)) {
+        const edit = worker instanceof MessageWorker ? worker.withdrawal : undefined
+        if (edit === undefined) continue
+        void host.request(key, { kind: 'edit', edit }).then(() => host.laneOf(key)?.resume())
+        this.dismiss(key, (one) => one === worker)
+      }
+    }
   }
 
   private dismiss(key: string, isAffected: (worker: WorkHandle) => boolean): void {

@@ -6,6 +6,7 @@ import type { OutboxMessage } from '../records/entity-record.js'
 import type { Attempts } from './attempts.js'
 import { crashesOf, limitAfterCrash, messageAfterCrash } from './crashes.js'
 import { type Pending, Worker, type WorkerContext } from './worker.js'
+import type { WorkEdit } from './work-host.js'
 
 /** The most messages that travel to one receiver together. */
 const MAX_BATCH = 512
@@ -13,7 +14,11 @@ const MAX_BATCH = 512
 type Messages = readonly OutboxMessage[]
 /** The tickets of the messages that each entity has numbered on this member. Loaded messages have none. */
 export type MessageTickets = Map<string, Map<OutboxMessage, Ticket>>
-type MessageContext = WorkerContext & { readonly tickets: MessageTickets }
+
+interface MessageContext extends WorkerContext {
+  readonly tickets: MessageTickets
+  isMoving(key: string): boolean
+}
 
 /** Each receiver has its own worker, so an unavailable receiver delays no other. */
 export function pendingMessages(context: MessageContext, key: string, outbox: Messages): Pending[] {
@@ -46,6 +51,15 @@ export class MessageWorker extends Worker<Messages> {
   private suspects = 0
   /** Whether a counted delivery of the first message has ended without a crash. */
   private isFirstCleared = false
+  /** Maps each message that is stored as crashed during its delivery to its uncounted form. */
+  private counted: Map<OutboxMessage, OutboxMessage> | undefined
+
+  /** The edit that removes the count of the current delivery, because a handoff is not a crash. */
+  get withdrawal(): WorkEdit | undefined {
+    const { counted } = this
+    if (counted === undefined) return undefined
+    return ({ outbox }) => outbox && { outbox: outbox.map((one) => counted.get(one) ?? one) }
+  }
 
   protected get title(): string {
     const [{ type, key, method }] = this.item
@@ -60,10 +74,13 @@ export class MessageWorker extends Worker<Messages> {
     const { host } = this
     const before = this.nextBatch()
     const isCounted = this.isSuspect(before[0], 0)
-    // A member that is leaving may have no time to remove the count, so it leaves this to the next owner.
-    if (isCounted && host.isLeaving()) return this.backOff()
+    // This member would have no time to remove the count.
+    if (isCounted && (this.context as MessageContext).isMoving(this.key)) return this.backOff()
     const batch = isCounted ? before.map(this.withCrash) : before
-    if (isCounted) await this.replace(before, batch)
+    if (isCounted) {
+      this.counted = new Map(batch.map((one, at) => [one, withoutDelay(before[at])]))
+      await this.replace(before, batch)
+    }
     this.throwIfDismissed()
     const limit = isCounted ? limitAfterCrash() : (this.lost?.limit ?? new CrashLimit())
     const results = await Promise.allSettled(
@@ -91,6 +108,7 @@ export class MessageWorker extends Worker<Messages> {
       batch,
       left.map((one, at) => (isDelivered[at] ? undefined : one)),
     )
+    this.counted = undefined
     if (errors[0] !== undefined && isOrdinary) await this.fail(errors[0])
   }
 

@@ -71,6 +71,24 @@ t.test('a member that is leaving does not count an attempt of an inherited messa
   })
 })
 
+t.test('handoffs during a counted delivery are not counted as crashes', async (t) => {
+  await withMembers(4, async (members, world) => {
+    const all = await members.open('feeds', Feed)
+    // No member hosts the receiver, so each delivery waits.
+    for (const index of all.keys()) members.openOn(index, 'absent', Feed, { host: false })
+    await inherit(members, '1', { type: 'absent' })
+    const stored = async () => (await members.row('feeds', 'source'))?.data
+    for (let handoffs = 0; handoffs < 3; handoffs++) {
+      const owner = all.findIndex(({ ring }) => !ring.closed && ring.owns('source'))
+      await all[owner].get('source').touch()
+      await world.sleep(500)
+      t.match(await stored(), /"attempts":1/, 'the attempt is counted in advance')
+      await members.clusters[owner].leave()
+    }
+    t.notMatch(members.faults.map(({ message }) => message).join(), /crashes/)
+  })
+})
+
 t.test('a message whose removal fails takes effect once', async (t) => {
   await withMembers(1, async (members, world) => {
     const [feeds] = await members.open('feeds', Feed)
