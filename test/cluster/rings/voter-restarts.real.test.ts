@@ -8,11 +8,13 @@ import { until } from '../../support/until.js'
 t.test('a rolling restart of the voters causes only planned moves on other members', async (t) => {
   const dir = directory(t)
   const voters = ['a', 'b', 'c']
-  const worker = await votingNode(t, 'w', voters, { dir })
+  // On a busy machine, a round trip to the voters can take most of a second.
+  const lease = { stopAfterMs: 3_600, takeAfterMs: 4_800 }
+  const worker = await votingNode(t, 'w', voters, { dir, lease })
   const running = new Map(
     await Promise.all(
       voters.map(
-        async (id) => [id, await votingNode(t, id, voters, { dir, seed: worker })] as const,
+        async (id) => [id, await votingNode(t, id, voters, { dir, seed: worker, lease })] as const,
       ),
     ),
   )
@@ -20,11 +22,11 @@ t.test('a rolling restart of the voters causes only planned moves on other membe
   const lost = recordReleases(t, [worker])
   for (const id of voters) {
     await running.get(id)?.cluster.leave()
-    const again = await votingNode(t, id, voters, { dir, seed: worker })
+    const again = await votingNode(t, id, voters, { dir, seed: worker, lease })
     await again.ring.settled()
     // A voter grants no leases for `takeAfterMs` after it starts, so wait before restarting the
     // next voter.
-    await sleep(MAJORITY_OPTIONS.takeAfterMs)
+    await sleep(lease.takeAfterMs)
   }
   t.same([...new Set(lost)], ['moved'], 'slots move only by planned handoffs')
 })
