@@ -56,6 +56,8 @@ export interface CallOrigin extends Pick<
   readonly reportsCrash?: boolean | undefined
   /** Returns false once a message need not be retried any longer. */
   readonly isWanted?: (() => boolean) | undefined
+  /** Receives true when an attempt has ended with a retry, and false when the next attempt starts. */
+  readonly onWait?: ((isWaiting: boolean) => void) | undefined
 }
 
 interface EntityClientDeps {
@@ -95,6 +97,7 @@ class OutgoingCall implements SentAttempt {
   crashes: CrashLimit | undefined = undefined
   reportsCrash: boolean | undefined = undefined
   isWanted: (() => boolean) | undefined = undefined
+  onWait: CallOrigin['onWait'] = undefined
   endsAt = 0
   position = 0
   /** The memory that is charged for the arguments. */
@@ -338,6 +341,7 @@ export class EntityClient {
     if (!this.hasReachedOwner && !outcome.isLasting)
       call.waitStartsAt = this.clock.now() + MAX_OWNER_RETRY_DELAY_MS
     call.target = undefined
+    call.onWait?.(true)
     call.retries ??= this.retryLoopOf(call)
     call.retries.retry(outcome, redirect, this.waitEndsAt(call))
   }
@@ -418,7 +422,7 @@ export class EntityClient {
     if (call.crashes?.count) call.flags |= FLAG.crashed
     // A restarted owner can respond before gossip reports it, and would be taken for a survivor.
     if (call.flags & FLAG.crashed) call.instance = (call.target as Process).instance
-    if (!call.isRoot) return
+    if (!call.isRoot) return call.onWait?.(false)
     const waitMs = this.waitEndsAt(call) - now
     call.maxWaitMs = waitMs < Infinity ? waitMs : undefined
     const ticket = (call.ticket ??= this.sequence.take(call.key))

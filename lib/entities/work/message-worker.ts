@@ -53,11 +53,13 @@ export class MessageWorker extends Worker<Messages> {
   private isFirstCleared = false
   /** Maps each message that is stored as crashed during its delivery to its uncounted form. */
   private counted: Map<OutboxMessage, OutboxMessage> | undefined
+  /** Whether an attempt may be running, and could still end a process. */
+  private isInFlight = false
 
-  /** The edit that removes the count of the current delivery, because a handoff is not a crash. */
+  /** The edit that removes the count of a delivery that is only waiting, because a handoff is no crash. */
   get withdrawal(): WorkEdit | undefined {
     const { counted } = this
-    if (counted === undefined) return undefined
+    if (counted === undefined || this.isInFlight) return undefined
     return ({ outbox }) => outbox && { outbox: outbox.map((one) => counted.get(one) ?? one) }
   }
 
@@ -86,6 +88,7 @@ export class MessageWorker extends Worker<Messages> {
     const results = await Promise.allSettled(
       batch.map((message, at) => this.deliver(message, batch[at - 1], limit, isCounted)),
     )
+    this.isInFlight = false
     const isDelivered = results.map((one) => one.status === 'fulfilled' && one.value !== false)
     const delivered = isDelivered.filter(Boolean).length
     const isPartial = delivered < batch.length
@@ -155,6 +158,8 @@ export class MessageWorker extends Worker<Messages> {
       crashes,
       reportsCrash: !isCounted,
       isWanted: () => !this.isDismissed && this.host.owns(this.key),
+      // The further messages of a batch run only after the first.
+      onWait: predecessor ? undefined : (isWaiting) => void (this.isInFlight = !isWaiting),
     })
   }
 
