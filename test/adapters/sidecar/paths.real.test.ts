@@ -141,8 +141,8 @@ t.test(
       'http2-settings: AAM',
     ]
     const long = 'x'.repeat(300_000)
+    guarded.asked.length = 0
     t.match(await ask(guarded.port, '/users', close), /^HTTP\/1.1 200 [^]*state$/)
-    guarded.asked.splice(0, guarded.asked.length - 1)
     for (const [name, { port }] of Object.entries({ directly: guarded, 'over a member': open })) {
       const refusal =
         /^HTTP\/1.1 403 Forbidden\r\n[^]*\r\n\r\nthis path and its subpaths are reserved for the gyre agent/
