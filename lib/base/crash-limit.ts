@@ -16,7 +16,7 @@ interface Peers {
 
 /** Distinguishes the failure of an owner from the isolation of this member. */
 export interface IsolationCheck {
-  isIsolated(ignored: readonly string[]): boolean
+  isIsolated(ignored?: readonly string[]): boolean
   /** Returns a function that reports whether a process has outlived the present moment. */
   watchSurvival(owner: Process): () => Survival
 }

@@ -82,20 +82,27 @@ t.test('extensions without access to the internals use only the published types'
     .map(({ path }) => path)
   // Extensions may also use the utilities in lib/base, most of which the package does not publish.
   for (const path of [...include, 'lib/base']) cpSync(path, join(dir, path), { recursive: true })
-  // The sidecar is built on the HTTP adapter, which may itself use the cluster's internal members.
-  for (const name of readdirSync('lib/adapters/http')) {
-    const file = join('lib/adapters/http', name)
-    writeFileSync(join(dir, file), `// @ts-nocheck\n${readFileSync(file, 'utf8')}`)
-  }
   cpSync('tsconfig.json', join(dir, 'base.json'))
   symlinkSync(join(process.cwd(), 'node_modules'), join(dir, 'node_modules'))
   const own = { extends: './base.json', include, exclude: ['**/*.d.ts'] }
   writeFileSync(join(dir, 'tsconfig.json'), JSON.stringify(own))
   writeFileSync(join(dir, 'package.json'), '{"type":"module"}')
   const compile = (): Promise<string> => diagnosticsOf(TSC, ['-p', dir])
-  t.equal(await compile(), '')
+  // The only exception is the HTTP adapter's use of a ring's peers as an `IsolationCheck`.
+  const exception = join(dir, 'lib/adapters/http/exception.ts')
   writeFileSync(
-    join(dir, 'lib/adapters/sidecar/bad.ts'),
+    exception,
+    `import type { IsolationCheck } from '../../base/crash-limit.js'
+declare module '../../cluster/rings/ring-peers.js' {
+  interface RingPeers extends IsolationCheck {}
+}`,
+  )
+  t.equal(await compile(), '')
+  rmSync(exception)
+  const users = new Set((await compile()).match(/lib\/\S+\.ts(?=\(\d+,\d+\): error)/g))
+  t.same([...users], ['lib/adapters/http/owner-search.ts'], 'only one file needs the exception')
+  writeFileSync(
+    join(dir, 'lib/adapters/http/bad.ts'),
     "import type { ClusterRing } from '../../index.js'\nexport const bad = (ring: ClusterRing): void => ring.end(true)\n",
   )
   t.match(await compile(), /'end' does not exist/, 'the use of an internal method is detected')
