@@ -4,10 +4,10 @@ import t from 'tap'
 import { FrameReader } from '../../lib/entities/stores/memory/frame.js'
 import { decodeEnvelope } from '../../lib/entities/stores/memory/message-codec.js'
 import { callRemotely, SLOTS } from './entity-programs.js'
-import { fixturesOf, nameOf, PREVIOUS_RELEASE } from './releases.js'
+import { fixturesOf, nameOf, UPDATED_RELEASE } from './releases.js'
 
 // Checks that the current build understands the requests of the memory store that record.ts has
-// recorded from the previous release. The rolling updates test the frames of links.
+// recorded from a release. The rolling updates test the frames of links.
 
 const today = process.cwd()
 const bytesOf = (text: string): Buffer => Buffer.from(text, 'latin1')
@@ -19,7 +19,7 @@ function parseMessage(bytes: Uint8Array): unknown {
   return { header: new FrameReader(message, SLOTS).header, rows }
 }
 
-const name = nameOf(PREVIOUS_RELEASE)
+const name = nameOf(UPDATED_RELEASE)
 const read = (file: string): string => readFileSync(join(fixturesOf(name), file), 'utf8')
 
 t.test(`the replication messages of ${name} keep their meaning`, async (t) => {

@@ -2,9 +2,9 @@ import t, { type Test } from 'tap'
 // @ts-expect-error -- The benchmarks have no type declarations.
 import { loadBuild } from '../../bench/entities/build.js'
 import { until } from '../support/until.js'
-import { built, nameOf, PREVIOUS_RELEASE, RELEASES_WITH_ENTITIES } from './releases.js'
+import { built, nameOf, OLDEST_COMPATIBLE_RELEASE, RELEASES_WITH_ENTITIES } from './releases.js'
 
-// Members that are older than the previous release share rings with the current build, but no entities.
+// Members that are older than 3b821f5b share rings with the current build, but no entities.
 
 const CURRENT = process.cwd()
 const KEYS = Array.from({ length: 30 }, (_, index) => `k${index}`)
@@ -50,7 +50,10 @@ function clusterFor(t: Test) {
 }
 
 t.jobs = 2
-for (const commit of RELEASES_WITH_ENTITIES.filter((one) => one !== PREVIOUS_RELEASE)) {
+for (const commit of RELEASES_WITH_ENTITIES.slice(
+  0,
+  RELEASES_WITH_ENTITIES.indexOf(OLDEST_COMPATIBLE_RELEASE),
+)) {
   const name = nameOf(commit)
 
   t.test(`a new host is withheld beside hosts of ${name}, and shares other rings`, async (t) => {
@@ -72,7 +75,10 @@ for (const commit of RELEASES_WITH_ENTITIES.filter((one) => one !== PREVIOUS_REL
       t.same([faults, cluster.stats.messagesMalformed], [[], 0])
 
     // Following the advice preserves the entities, and admits the new host.
-    const between = [await start(built(PREVIOUS_RELEASE)), await start(built(PREVIOUS_RELEASE))]
+    const between = [
+      await start(built(OLDEST_COMPATIBLE_RELEASE)),
+      await start(built(OLDEST_COMPATIBLE_RELEASE)),
+    ]
     await until(() => between.every(({ ring }) => ring.owned.length > 0))
     t.equal(hasOwned, false)
     for (const { cluster } of old) await cluster.leave()
