@@ -14,7 +14,8 @@ const CORES = availableParallelism()
 const isMostlyIdle = ({ expected }) =>
   expected !== undefined && expected.cpuSeconds <= expected.seconds / 4
 
-const secondsOf = ({ expected }) => expected?.seconds ?? 0
+/** A job without a record may be the longest of all. */
+const secondsOf = ({ expected }) => expected?.seconds ?? Number.MAX_SAFE_INTEGER
 
 async function runInPool(jobs, size, run) {
   const queue = jobs.values()

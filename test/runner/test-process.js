@@ -1,9 +1,10 @@
 // Runs the files of one job in a process, and reads the results from the TAP output.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { closeSync, existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs'
+import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs'
 import { constants, setPriority } from 'node:os'
 import { dirname } from 'node:path'
+import { readCpuSeconds } from './cpu-time.js'
 
 /** A process that ignores tap's own timeout, as an endless loop does, is killed this much later. */
 const KILL_DELAY_SECONDS = 10
@@ -34,11 +35,10 @@ let reportedCpuSeconds = 0
 
 /** Returns the CPU time of the children that have exited since the last call. Needs Linux. */
 function takeCpuSeconds() {
-  if (!existsSync('/proc/self/stat')) return undefined
-  // Fields 13 and 14 after the program name are cutime and cstime, in hundredths of a second.
-  const fields = readFileSync('/proc/self/stat', 'utf8').split(') ').at(-1).split(' ')
+  const cpu = readCpuSeconds()
+  if (cpu === undefined) return undefined
   const before = reportedCpuSeconds
-  reportedCpuSeconds = (Number(fields[13]) + Number(fields[14])) / 100
+  reportedCpuSeconds = cpu.children
   return reportedCpuSeconds - before
 }
 
@@ -66,13 +66,11 @@ function environmentOf({ name, env, timeoutSeconds }) {
   return all
 }
 
-/** Returns the seconds that the tests after each marker took, by file. */
-function secondsByFile(output) {
-  const sections = output.split(/^# file: /m).slice(1)
-  return sections.map((section) => {
-    const times = [...section.matchAll(/^(?:not )?ok .* # time=([\d.]+)ms$/gm)]
-    const seconds = times.reduce((sum, [, ms]) => sum + ms / 1_000, 0)
-    return { file: section.slice(0, section.indexOf('\n')), seconds }
+/** Divides the time of a process between its files. The time is CPU time where the OS reveals it. */
+function secondsByFile(output, totalSeconds) {
+  const starts = [...output.matchAll(/^# started (\S+) after ([\d.]+) s$/gm)]
+  return starts.map(([, file, start], index) => {
+    return { file, seconds: Number(starts[index + 1]?.[2] ?? totalSeconds) - Number(start) }
   })
 }
 
@@ -103,12 +101,13 @@ export async function runTestProcess(job, isBackground) {
   const [code, signal] = await once(child, 'exit')
   children.delete(child)
   const output = readFileSync(log, 'utf8')
+  const [seconds, cpuSeconds] = [(performance.now() - startMs) / 1_000, takeCpuSeconds()]
   return {
     ...countsOf(output, code),
     status: signal ?? code,
-    seconds: (performance.now() - startMs) / 1_000,
-    cpuSeconds: takeCpuSeconds(),
-    parts: secondsByFile(output),
+    seconds,
+    cpuSeconds,
+    parts: secondsByFile(output, cpuSeconds ?? seconds),
     output,
     log,
   }
