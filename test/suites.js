@@ -27,11 +27,12 @@ export const isDeterministic = (kind) => kind === 'quick' || kind === 'slow'
 /**
  * Returns the name of the process that runs a file. Loading and optimising the code takes seconds,
  * so quick files share four processes, and slow files share one for each top-level folder. The
- * simulator has so many slow files that each of its folders gets a process.
+ * simulator and the entities have so many slow files that each of their folders gets a process.
  */
 export function processOf(file) {
   const kind = kindOf(file)
-  if (kind === 'slow') return file.split('/', isIn(file, 'sim') ? 3 : 2).join('/')
+  if (LONGEST_SWEEPS.includes(file)) return file
+  if (kind === 'slow') return file.split('/', isIn(file, 'sim', 'entities') ? 3 : 2).join('/')
   if (kind !== 'quick') return file
   // Loading gyre/entities replaces defaults of these layers.
   if (isIn(file, 'base', 'runtime')) return 'quick/base'
@@ -43,7 +44,7 @@ export function processOf(file) {
 const hasRounds = (file) =>
   /\/(support\/(rounds|soak|fast-check)|bug-search)\.js'/.test(readFileSync(file, 'utf8'))
 
-const hasOwnCheck = (file) => readFileSync('test/soak.js', 'utf8').includes(`'${file}'`)
+const hasOwnCheck = (file) => readFileSync('test/soak/checks.js', 'utf8').includes(`'${file}'`)
 
 /** Whether a file tests the product, and needs neither the extras nor a particular system. */
 function isPortable(file) {
@@ -58,8 +59,9 @@ function isPortable(file) {
  * benchmarks. They also run the releases before the previous one.
  */
 const RELEASE_ONLY = [
+  /\.release\.\w+\.test\.ts$/,
   /^test\/(bench|deploy|examples)\//,
-  /^test\/package\/(?!install\.|systems\.)/,
+  /^test\/package\/(?!consumers\.|install\.|systems\.)/,
   /^test\/docs\/(error-listeners|event-streams|job-recipes|signals|snippets|web)\.real\./,
   /^test\/site\//,
   /^test\/sim\/experiments\/published\./,
@@ -73,18 +75,28 @@ const RELEASE_ONLY = [
 ]
 
 /** The tests that CI runs with the previous release, and the release check with the older releases. */
-const FOR_EACH_RELEASE = ['entities', 'programs', 'rolling.alone', 'stored', 'types'].map(
-  (name) => `test/released/${name}.test.ts`,
-)
+const FOR_EACH_RELEASE = `
+  entities entity-messages programs rolling.alone rolling-balance rolling-entities.alone stored types`
+  .trim()
+  .split(' ')
+  .map((name) => `test/released/${name}.test.ts`)
+
+/** The slow tests that `.ci/run quick` leaves to `.ci/run`, because they contain the longest sweeps. */
+const LONGEST_SWEEPS = []
 
 /** Returns the name of the one suite in which CI or the release check runs a file. */
 function suiteOf(file) {
   if (kindOf(file) === 'quick') return 'quick'
   if (RELEASE_ONLY.some((pattern) => pattern.test(file))) return 'release-check'
+  if (file.startsWith('test/package/consumers.')) return 'consumers'
+  if (kindOf(file) === 'slow' && !LONGEST_SWEEPS.includes(file)) return 'slow'
   return isIn(file, 'released') ? 'released' : 'long'
 }
 
 const filesOf = (suite) => testFiles.filter((file) => suiteOf(file) === suite)
+
+/** The CPU-bound files can wait for most of a run, because they have the lowest priority. */
+const SLOW_TIMEOUT_SECONDS = 2_400
 
 /**
  * @typedef Suite
@@ -102,11 +114,12 @@ export const SUITES = {
     timeoutSeconds: 240,
     isCovered: true,
   },
+  consumers: { files: filesOf('consumers'), timeoutSeconds: 600 },
+  slow: { files: filesOf('slow'), timeoutSeconds: SLOW_TIMEOUT_SECONDS, isCovered: true },
   long: {
     files: filesOf('long'),
     timeoutSeconds: 600,
-    // The CPU-bound files can wait for most of the run, because they have the lowest priority.
-    slowTimeoutSeconds: 2_400,
+    slowTimeoutSeconds: SLOW_TIMEOUT_SECONDS,
     isCovered: true,
     env: { ONE_INSTALLATION: '1' },
   },

@@ -1,7 +1,7 @@
 // Runs every scenario and experiment of `gyre sim list` with its defaults, and fails if any of them
 // fails. Names on the command line restrict the run to those scenarios and experiments.
 //
-//     npm run test:soak -- built-ins [NAME...]
+//     npm run test:soak -- built-ins -- [NAME...]
 import { execFileSync, spawnSync } from 'node:child_process'
 
 const SIM = ['dist/lib/cli/main.js', 'sim']

@@ -12,7 +12,7 @@ import { Fleet } from './overlapping-faults/fleet.js'
 // Runs a service with entities in network namespaces, injects pairs of overlapping faults, and checks
 // the history that its callers saw. CI injects each kind of fault once, and the soak check 100 faults:
 //
-//     npm run test:soak -- overlapping-faults [memory|postgres] [SEED]
+//     npm run test:soak -- overlapping-faults -- [memory|postgres] [SEED]
 //
 // A seed repeats the schedule of the faults, but not the timing of the processes.
 

@@ -1,19 +1,8 @@
-// Runs the checks that take too long for CI, which runs a short form of each.
-//
-//     npm run test:soak                        runs all checks
-//     npm run test:soak -- histories           runs one check
-//     npm run test:soak -- memory --hours 8    passes the remaining arguments to the check
-import { spawnSync } from 'node:child_process'
+// The checks of the soak. Each is a sweep of the simulator, or the arguments of a Node.js process.
 
-const sweep = (name, seeds) => [
-  'dist/lib/cli/main.js',
-  'sim',
-  'sweep',
-  name,
-  '--seeds',
-  `1..${seeds}`,
-]
-const CHECKS = {
+const sweep = (name, seeds, ...flags) => ({ name, seeds, flags })
+
+export const CHECKS = {
   // Every randomised test, with all of its seeds and rounds.
   rounds: ['test/run.js', 'rounds'],
   histories: [
@@ -50,8 +39,8 @@ const CHECKS = {
   'shapes-majority': sweep('shapes-majority', 2_000),
   'shapes-lease': sweep('shapes-lease', 2_000),
   'shape-regressions': ['--import=./test/typescript.mjs', 'test/system/shape-regressions.js'],
-  'aged-membership': [...sweep('swarm', 200), '--prelude', 'long'],
-  'aged-rings': [...sweep('ring-swarm', 20), '--prelude', 'long'],
+  'aged-membership': sweep('swarm', 200, '--prelude', 'long'),
+  'aged-rings': sweep('ring-swarm', 20, '--prelude', 'long'),
   'short-memory': sweep('short-memory', 4_000),
   liars: sweep('liars', 1_000),
   'mass-start': ['bench/mass-start.js'],
@@ -169,25 +158,4 @@ const CHECKS = {
   pm2: ['--import=./test/typescript.mjs', 'test/deploy/platforms/pm2.ts'],
   memory: ['bench/soak.js'],
   services: ['--import=./test/typescript.mjs', 'test/adapters/sidecar/services/compare.js'],
-}
-
-const [given, ...rest] = process.argv.slice(2)
-// Flags without the name of a check apply to the memory check.
-const name = given?.startsWith('--') ? 'memory' : given
-const args = name === given ? rest : [given, ...rest]
-if (name !== undefined && !(name in CHECKS)) {
-  console.error(`expected one of ${Object.keys(CHECKS).join(', ')}, got "${name}"`)
-  process.exit(64)
-}
-// A check fails if it has to skip a test, for example because a database is missing.
-const env = { ...process.env, TEST_ROUNDS: 'all', TAP_FAIL_SKIP: '1', TAP_TIMEOUT: '3600' }
-for (const check of name === undefined ? Object.keys(CHECKS) : [name]) {
-  const from = performance.now()
-  const { status } = spawnSync(process.execPath, [...CHECKS[check], ...args], {
-    stdio: 'inherit',
-    env,
-  })
-  const minutes = ((performance.now() - from) / 60_000).toFixed(1)
-  console.log(`${check}: ${status === 0 ? 'passed' : 'FAILED'} after ${minutes} minutes`)
-  if (status !== 0) process.exitCode = 1
 }

@@ -1,0 +1,69 @@
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+// @ts-expect-error -- The runner has no type declarations.
+import { expectedDurationOf } from '../runner/durations.js'
+// @ts-expect-error -- The runner has no type declarations.
+import { schedule } from '../runner/scheduler.js'
+// @ts-expect-error -- The soak has no type declarations.
+import { parseSelection } from './selection.js'
+// @ts-expect-error -- The soak has no type declarations.
+import { runSoak } from './soak.js'
+
+async function soak(folder: string, checks: object, ...words: string[]) {
+  const lines: string[] = []
+  const print = (line: string): number => lines.push(line)
+  const selection = parseSelection(words, Object.keys(checks))
+  const isPassed = await runSoak(checks, selection, { folder, print })
+  return { isPassed, summary: lines.filter((line) => line.startsWith('==')) }
+}
+
+t.test('the command line selects checks by name or prefix, and rejects mistakes', async (t) => {
+  const known = ['a-1', 'a-2', 'b', 'memory']
+  const parse = (text: string): object => parseSelection(text.split(' '), known)
+  t.has(parse('b a-* --budget 2'), { names: ['a-1', 'a-2', 'b'], budgetMs: 120_000 })
+  t.has(parse('b -- memory 7'), { names: ['b'], args: ['memory', '7'] })
+  t.has(parse('--hours 8'), { names: ['memory'], args: ['--hours', '8'] })
+  t.has(parse('--resume'), { names: known, isResumed: true })
+  for (const text of ['c', 'a-* c', 'b --budget soon']) t.match(parse(text), { error: /expected/ })
+})
+
+t.test('a resumed soak repeats only the checks that have not passed', async (t) => {
+  const folder = t.testdir()
+  const [runs, fix] = [join(folder, 'runs'), join(folder, 'fix')]
+  const checks = {
+    good: ['-e', `fs.appendFileSync(${JSON.stringify(runs)}, 'x')`],
+    bad: ['-e', `process.exitCode = fs.existsSync(${JSON.stringify(fix)}) ? 0 : 1`],
+  }
+  const first = { isPassed: false, summary: ['== passed: good', '== FAILED: bad'] }
+  t.same(await soak(folder, checks), first)
+  writeFileSync(fix, '')
+  const second = { isPassed: true, summary: ['== passed earlier: good', '== passed: bad'] }
+  t.same(await soak(folder, checks, '--resume'), second)
+  t.equal(readFileSync(runs, 'utf8'), 'x')
+  await soak(folder, checks, 'good')
+  t.equal(readFileSync(runs, 'utf8'), 'xx', 'without --resume, a check starts again')
+})
+
+t.test('a check that exceeds its share is stopped, and does not count as passed', async (t) => {
+  const checks = { endless: ['-e', 'setInterval(Date, 99)'] }
+  const { summary } = await soak(t.testdir(), checks, '--budget', '0.02')
+  t.same(summary, ['== left out: endless'])
+})
+
+t.test('a sweep runs in shards, whose results are merged', async (t) => {
+  const folder = t.testdir()
+  const sweep = { name: 'partition', seeds: 11, flags: ['--quiet', '--jobs', '1'] }
+  t.same(await soak(folder, { sweep }), { isPassed: true, summary: ['== passed: sweep'] })
+  t.ok(existsSync(join(folder, 'sweep/2.json')))
+})
+
+t.test('a test file without a recorded duration starts first', async (t) => {
+  const durations = { short: [1, 1], long: [90, 90] }
+  const jobs = [['short'], ['long'], ['short', 'new']].map((files) => {
+    return { files, kind: 'alone', expected: expectedDurationOf(files, durations) }
+  })
+  const started: string[] = []
+  await schedule(jobs, async ({ files }: any) => started.push(files.join()))
+  t.same(started, ['short,new', 'long', 'short'])
+})
