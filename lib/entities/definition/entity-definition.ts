@@ -32,8 +32,16 @@ export interface EntityOptions<Env = unknown> {
   /** A value that methods read as `this.env`, such as database clients or other entity types. */
   readonly env?: Env
   /**
+   * Whether a stored state receives the top-level fields of the initial state that it lacks, so that
+   * a new field needs no `version`. It applies after `migrate`, and only to plain objects. The fields
+   * are stored with the next change. A field that is deleted or set to undefined is filled again.
+   * @default false
+   */
+  readonly fillMissingFields?: boolean | undefined
+  /**
    * The version of the state's structure. Increase it when stored state needs `migrate`. A member
-   * never runs an entity whose state has a higher version. Range 1…1,000,000.
+   * never runs an entity whose state has a higher version, so an increase cannot be rolled back.
+   * Range 1…1,000,000.
    * @default 1
    */
   readonly version?: number | undefined
@@ -142,6 +150,7 @@ const OPTION_NAMES: NamesOf<EntityOptions> = {
   host: true,
   store: true,
   env: true,
+  fillMissingFields: true,
   migrate: true,
   taskGroup: true,
   codec: true,
@@ -168,6 +177,7 @@ export interface EntityDefinition extends Readonly<Record<Limit, number>> {
   readonly isHost: boolean
   readonly store: EntityStore
   readonly env: unknown
+  readonly fillMissingFields: boolean
   readonly migrate: EntityOptions['migrate']
   readonly codec: ValueCodec
   readonly containErrors: boolean
@@ -198,7 +208,9 @@ export function define(
   checkOptionNames(OPTION_NAMES, options, context, MISPLACED_OPTIONS)
   const limits = resolveOptions(LIMIT_SPECS, options, context) as Record<Limit, number>
   const { host: isHost = true, env, migrate, codec, taskGroup, containErrors = true } = options
+  const { fillMissingFields = false } = options
   expect(typeof isHost === 'boolean', 'host to be a boolean')
+  expect(typeof fillMissingFields === 'boolean', 'fillMissingFields to be a boolean')
   const { store = memoryStore() } = isHost ? options : { store: NO_STORE }
   expect(isFunction(store?.open), 'store to be an entity store, such as postgresStore({ query })')
   expect(
@@ -231,6 +243,7 @@ export function define(
     methods,
     store,
     env,
+    fillMissingFields,
     migrate,
     codec: new ValueCodec(name, codec),
   }

@@ -1,23 +1,30 @@
 import type { Failure } from '../calls/failure.js'
+import { withMissingFields } from './missing-fields.js'
 
 /** The errors that a missing field causes. The message of any other error belongs to the application. */
 const ACCIDENTS = ['TypeError', 'RangeError', 'BAD_VALUE']
 const MAX_DEPTH = 8
+const MIGRATION = 'increase the option "version" and add the field in "migrate"'
 
-/** Points to `migrate` if the stored state lacks a field of the initial state. Never throws. */
+/** Names the remedies if the stored state lacks a field of the initial state. Never throws. */
 export function withMigrationHint(
   failure: Failure,
   initial: unknown,
   stored: () => unknown,
 ): Failure {
   let path: string | undefined
+  let isFillable = false
   try {
-    path = missingField(initial, stored(), 'state', MAX_DEPTH)
+    const state = stored()
+    path = missingField(initial, state, 'state', MAX_DEPTH)
+    isFillable =
+      path !== missingField(initial, withMissingFields(state, initial), 'state', MAX_DEPTH)
   } catch {
     // The initial state can have getters, and a codec can fail.
   }
   if (path === undefined) return failure
-  const hint = `the stored entity lacks ${path}; if that field is new, increase the option "version" and add the field in "migrate"`
+  const remedy = isFillable ? 'set the option "fillMissingFields"' : 'give it a default with ??='
+  const hint = `the stored entity lacks ${path}; if that field is new, ${remedy}, or ${MIGRATION}, which cannot be rolled back`
   const { name, code, message, stack = `${name}: ${message}` } = failure
   if (!ACCIDENTS.includes(name === 'GyreError' ? String(code) : name)) {
     return { ...failure, stack: `${stack}\n(${hint})` }

@@ -43,6 +43,7 @@ import {
 import type { TurnReporter } from '../reports/turn-reporter.js'
 import type { TurnTracing } from './turn-tracing.js'
 import { withMigrationHint } from './migration-hint.js'
+import { withMissingFields } from './missing-fields.js'
 
 const MAX_CALL_DEPTH = 32
 /** What `send` returns to code that has outlived its turn. Its methods do nothing. */
@@ -396,10 +397,15 @@ export class Turn implements TurnContext, TurnScope {
     try {
       const values = event ? this.openOutput().begin(event) : args.map((text) => codec.decode(text))
       const entity = (this.entity = construct(definition.Class, this))
-      const isCurrent = state !== '' && version === definition.version
+      let isCurrent = state !== '' && version === definition.version
       if (state !== '') this.initial = entity.state
       if (isCurrent) entity.state = codec.decode(state)
       else if (state !== '') entity.state = definition.migrate?.(codec.decode(state), version)
+      if (definition.fillMissingFields && state !== '') {
+        const filled = withMissingFields(entity.state, this.initial)
+        isCurrent &&= filled === entity.state
+        entity.state = filled
+      }
       this.before = isCurrent ? state : this.encodeState()
       // The copy keeps the method from changing an initial state that instances share.
       if (!isCurrent) entity.state = codec.decode(this.before)

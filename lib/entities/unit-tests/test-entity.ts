@@ -17,15 +17,16 @@ import {
 import { logNamed } from '../logs/log-changes.js'
 import { type EntityRecord, emptyRecord, rowOf } from '../records/entity-record.js'
 import { messageOf } from '../sockets/message.js'
+import { withMissingFields } from '../turns/missing-fields.js'
 import { IsolatedType } from './isolated-type.js'
 import { ignore } from './solitary-ring.js'
 import { TaskControl } from './task-control.js'
 import { LocalSocket, type TestSocket } from './test-socket.js'
 
-/** Options of `testEntity()`. `env`, `version`, `migrate` and `codec` are the same as for `entities()`. */
+/** Options of `testEntity()`. Those that `entities()` has too mean the same. */
 export interface TestEntityOptions<Env = unknown, State = unknown> extends Pick<
   EntityOptions<Env>,
-  'env' | 'version' | 'migrate' | 'codec'
+  'env' | 'fillMissingFields' | 'version' | 'migrate' | 'codec'
 > {
   /**
    * The name of the entity type, which appears in errors and in the messages that are sent to it.
@@ -62,6 +63,7 @@ export interface SentMessage {
 
 const OPTION_NAMES: NamesOf<TestEntityOptions> = {
   env: true,
+  fillMissingFields: true,
   version: true,
   migrate: true,
   codec: true,
@@ -152,13 +154,12 @@ export class TestEntity<E extends Entity> {
   /** A copy of the state that the next call will receive. It is the initial state if none is stored. */
   get state(): E['state'] {
     const { key } = this
-    const { Class, env, codec, migrate, version } = this.type.definition
+    const { Class, env, codec, fillMissingFields, migrate, version } = this.type.definition
     const { record } = this
-    if (record.state !== '' && record.version === version) return codec.decode(record.state)
-    const state =
-      record.state === ''
-        ? construct(Class, { key, env } as TurnContext).state
-        : migrate?.(codec.decode(record.state), record.version)
+    const initial = (): unknown => construct(Class, { key, env } as TurnContext).state
+    let state = record.state === '' ? initial() : codec.decode(record.state)
+    if (record.state !== '' && record.version !== version) state = migrate?.(state, record.version)
+    if (fillMissingFields) state = withMissingFields(state, initial())
     return codec.decode(codec.encode(state, 'testEntity', 'state'))
   }
 
