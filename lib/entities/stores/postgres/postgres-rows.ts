@@ -10,6 +10,7 @@ import {
   type RowServer,
 } from '../batching/index.js'
 import type { EntityRow, KeyPage, KeyPageRequest } from '../entity-store.js'
+import type { RowChange } from './commit-statements.js'
 import { LAYOUT, type EntityStatements } from './entity-statements.js'
 import { errorCode, queryCreatingTable, type Query } from './query.js'
 
@@ -58,24 +59,41 @@ export class PostgresRows implements RowServer {
   }
 
   commit(changes: readonly Change[]): Promise<Outcome<boolean>[]> {
-    return catchRowErrors(changes, async () => {
-      const { loads } = this
-      // Unlike an etag, the absence of a row can recur through a deletion that is not durable.
-      const needsBarrier =
-        loads > this.durableLoads || changes.some(({ expected }) => expected === '')
-      const { commit, commitWithBarrier } = this.statements
-      const rows = await this.run(needsBarrier ? commitWithBarrier : commit, [
-        changes.map(({ action }) => action),
-        changes.map(({ key }) => indexed(key)),
-        changes.map(({ key }) => (key.length > MAX_INDEXED_LENGTH ? key : null)),
-        changes.map(({ expected }) => expected),
-        changes.map(({ row }) => row.etag),
-        changes.map(({ row }) => row.data),
-        changes.map(({ row }) => row.wakeAt ?? null),
-      ])
-      const outcomes = rows.map(({ outcome }) => (outcome === 'retry' ? RETRY : outcome === 'done'))
-      if (!outcomes.includes(RETRY)) this.durableLoads = Math.max(this.durableLoads, loads)
-      return outcomes
+    const rows = changes.map(toRowChange)
+    const isReadOnly = rows.every(({ kind }) => kind === 'compare')
+    return catchRowErrors(rows, () => (isReadOnly ? this.compare(rows) : this.write(rows)))
+  }
+
+  /** Sends a batch with a write. Only if a change fails, a second statement determines the reason. */
+  private async write(changes: readonly RowChange[]): Promise<Outcome<boolean>[]> {
+    const { loads } = this
+    const { text, values } = this.statements.commits.write(changes)
+    const done = new Set((await this.send(text, values)).map(({ key }) => key))
+    // Without a write, the statement has neither confirmed the layout nor waited for the standby.
+    const hasWritten = changes.some(({ kind, key }) => kind !== 'compare' && done.has(key))
+    if (!hasWritten) return this.compare(changes)
+    this.durableLoads = Math.max(this.durableLoads, loads)
+    const failed = changes.filter(({ key }) => !done.has(key))
+    if (failed.length === 0) return changes.map(() => true)
+    // An error must not fail or repeat the changes that are committed. The retry reports the error.
+    const outcomes = await this.compare(failed).catch(() => failed.map((): typeof RETRY => RETRY))
+    let next = 0
+    return changes.map(({ key }) => done.has(key) || outcomes[next++])
+  }
+
+  /** Compares the etags. A write whose etag matches has found its row locked, and must be sent again. */
+  private async compare(changes: readonly RowChange[]): Promise<Outcome<boolean>[]> {
+    const { loads, statements } = this
+    // Unlike an etag, the absence of a row can recur through a deletion that is not durable.
+    const needsBarrier =
+      loads > this.durableLoads || changes.some(({ expected }) => expected === '')
+    const { text, values } = statements.commits.compare(changes, needsBarrier)
+    const rows = await this.run(text, values)
+    if (rows[0].outcome === 'retry') await this.query(statements.restoreLayout, [])
+    else this.durableLoads = Math.max(this.durableLoads, loads)
+    return rows.map(({ outcome }, at) => {
+      if (outcome === 'conflict') return false
+      return outcome === 'done' && changes[at].kind === 'compare' ? true : RETRY
     })
   }
 
@@ -91,12 +109,17 @@ export class PostgresRows implements RowServer {
     return toPage(rows, limit, (last) => last.key as string)
   }
 
+  /** Runs a statement that returns the layout, and checks the layout. */
   private async run(text: string, values: readonly unknown[]): Promise<ResultRows> {
+    const rows = await this.send(text, values)
+    this.checkLayout(rows)
+    return rows
+  }
+
+  private async send(text: string, values: readonly unknown[]): Promise<ResultRows> {
     const { query, statements, type } = this
     try {
-      const { rows } = await queryCreatingTable(query, statements.schema, text, [type, ...values])
-      this.checkLayout(rows)
-      return rows
+      return (await queryCreatingTable(query, statements.schema, text, [type, ...values])).rows
     } catch (error) {
       // A later layout may have other columns, in which case the statement cannot run at all.
       if (errorCode(error) === UNDEFINED_COLUMN) {
@@ -119,6 +142,19 @@ export class PostgresRows implements RowServer {
 function indexed(text: string): string {
   if (text.length <= MAX_INDEXED_LENGTH) return text
   return `"sha256:${createHash('sha256').update(text).digest('hex')}`
+}
+
+function toRowChange({ action, key, expected, row }: Change): RowChange {
+  const isNew = expected === ''
+  return {
+    kind: action === 'write' ? (isNew ? 'insert' : 'update') : isNew ? 'compare' : action,
+    key: indexed(key),
+    long_key: key.length > MAX_INDEXED_LENGTH ? key : null,
+    expected,
+    etag: row.etag,
+    data: row.data,
+    wake_at: row.wakeAt ?? null,
+  }
 }
 
 function toPage(
