@@ -1,4 +1,4 @@
-import { formatMs, type AdapterStatus, type Status } from './data.ts'
+import { formatMs, type LabelledFigures, type Status } from './data.ts'
 import { FAILURE_GAUGES } from './entity-figures.ts'
 import { Id } from './id.tsx'
 
@@ -44,7 +44,7 @@ export function Figures({ figures }: { readonly figures: readonly Figure[] }) {
   )
 }
 
-function figuresOf({ gauges, counters, histograms }: AdapterStatus): Figure[] {
+function figuresOf({ gauges, counters, histograms }: Omit<LabelledFigures, 'labels'>): Figure[] {
   const counts = Object.entries({ ...gauges, ...counters }).map(([name, value]) => {
     return { name, text: value.toLocaleString(), isBad: value > 0 && WARNINGS.includes(name) }
   })
@@ -77,6 +77,18 @@ export function Adapters({ status: { id, adapters = [] }, types }: AdaptersProps
             On <Id id={id} /> only. Totals and means are since the member started.
           </p>
           <Figures figures={figuresOf(report)} />
+          {report.labelled?.map((figures) => (
+            <>
+              <h3>
+                <bdi>
+                  {Object.entries(figures.labels)
+                    .map(([label, value]) => `${labelOf(label)} ${value}`)
+                    .join(', ')}
+                </bdi>
+              </h3>
+              <Figures figures={figuresOf(figures)} />
+            </>
+          ))}
         </section>
       ))}
     </>

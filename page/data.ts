@@ -64,6 +64,11 @@ export interface AdapterStatus {
   readonly gauges?: Readonly<Record<string, number>>
   readonly counters?: Readonly<Record<string, number>>
   readonly histograms?: Readonly<Record<string, HistogramView>>
+  readonly labelled?: readonly LabelledFigures[]
+}
+
+export interface LabelledFigures extends Pick<AdapterStatus, 'gauges' | 'counters' | 'histograms'> {
+  readonly labels: Readonly<Record<string, string>>
 }
 
 export interface Status {

@@ -2,7 +2,6 @@ import type { Overload } from './overload-detector.js'
 import { jsonLine } from './printable.js'
 
 const MAX_SHOWN_KEY_LENGTH = 100
-const KEY_CLAUSE = '; the busiest key is '
 
 /** What the requests of an overloaded type or route wait for, and what helps. */
 export type OverloadAdvice = readonly [waitsFor: string, help: string]
@@ -11,6 +10,7 @@ export interface OverloadProblem {
   readonly code: 'OVERLOADED'
   readonly alert: string
   readonly message: string
+  readonly keys: string | undefined
   readonly effect: string
   readonly help: string
   readonly urgent: false
@@ -24,20 +24,15 @@ export function overloadProblem(
   [waitsFor, help]: OverloadAdvice,
   now: number,
 ): OverloadProblem {
-  const shown = key === undefined ? '' : KEY_CLAUSE + jsonLine(key.slice(0, MAX_SHOWN_KEY_LENGTH))
+  const shown = key === undefined ? undefined : jsonLine(key.slice(0, MAX_SHOWN_KEY_LENGTH))
   return {
     code: 'OVERLOADED',
     alert: 'GyreOverloaded',
-    message: `${subject} is overloaded, and its calls wait for ${waitsFor}${shown}`,
+    message: `${subject} is overloaded, and its calls wait for ${waitsFor}`,
+    keys: shown && `the busiest key is ${shown}`,
     effect: 'calls are slow, and some may fail with BUSY or DEADLINE',
     help,
     urgent: false,
     sinceMs: Math.max(0, now - since),
   }
-}
-
-/** A replacer for `JSON.stringify` that removes keys from problems, for readers without the admin token. */
-export function withoutKeys(name: string, value: unknown): unknown {
-  const isMessage = (name === 'message' || name === 'sentence') && typeof value === 'string'
-  return isMessage ? value.split(KEY_CLAUSE, 1)[0] : value
 }

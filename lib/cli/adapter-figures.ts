@@ -22,12 +22,28 @@ const PHRASES: Readonly<Record<string, string>> = {
  * Formats one line for each adapter in the reports of one or more members. Counts are added up, an
  * age is shown as its maximum, and a histogram is shown as its mean and its maximum.
  */
-export function adapterLines(reports: readonly AdapterStatus[], where: string): string[] {
+export function adapterLines(all: readonly AdapterStatus[], where: string): string[] {
+  const reports = all.flatMap((report) => [report, ...labelledReports(report)])
   const titleOf = ({ adapter, name }: AdapterStatus): string => `${adapter} ${name}`
   return [...new Set(reports.map(titleOf))].map((title) => {
     const own = reports.filter((report) => titleOf(report) === title)
     const figures = [...countFigures(own), ...durationFigures(own), ...memoryFigure(own)]
     return `${title} ${where}: ${figures.join(', ') || 'no measurements'}`
+  })
+}
+
+/** Gives each set of labels a line of its own. `gyre entities` shows those of an entity type instead. */
+function labelledReports({ adapter, name, labelled = [] }: AdapterStatus): AdapterStatus[] {
+  if (adapter === 'entities') return []
+  return labelled.map(({ labels, gauges, counters, histograms }) => {
+    const parts = Object.entries(labels).map(([label, value]) => `${label} ${value}`)
+    return {
+      adapter,
+      name: `${name} (${parts.toSorted().join(', ')})`,
+      gauges,
+      counters,
+      histograms,
+    }
   })
 }
 

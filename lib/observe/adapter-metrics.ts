@@ -236,6 +236,12 @@ const PROCESS: readonly Definition[] = [
   ],
 ]
 
+/** Returns a report's own measurements, followed by a report for each set of labels. */
+function byLabels(report: AdapterStatus): (AdapterStatus & Partial<Pick<Measurement, 'labels'>>)[] {
+  const { adapter, name, labelled = [] } = report
+  return [report, ...labelled.map((figures) => Object.assign({ adapter, name }, figures))]
+}
+
 function processMetric([type, key, name, help]: Definition): AdapterMetric {
   const { measure } = entityMetric([type, key, name, help])
   const measureOnce: AdapterMetric['measure'] = (reports) => {
@@ -248,9 +254,9 @@ function processMetric([type, key, name, help]: Definition): AdapterMetric {
 
 function entityMetric([type, key, name, help]: Definition): AdapterMetric {
   const measure: AdapterMetric['measure'] = (reports) => {
-    return reports.flatMap((report) => {
-      const value = report.adapter === 'entities' ? report[FIELDS[type]]?.[key] : undefined
-      return value === undefined ? [] : [{ value, labels: { type: report.name } }]
+    return reports.flatMap(byLabels).flatMap(({ adapter, labels, ...figures }) => {
+      const value = adapter === 'entities' ? figures[FIELDS[type]]?.[key] : undefined
+      return value === undefined ? [] : [{ value, labels: { type: figures.name, ...labels } }]
     })
   }
   return { name: `gyre_entities_${name}`, type, help, measure }
@@ -261,11 +267,16 @@ const NAMED_KEYS = new Set([...ENTITIES, ...PROCESS].map(([, key]) => key))
 /** Defines the metric that exports all remaining measurements of one type. */
 function genericMetric(type: AdapterMetric['type'], metric: string, help: string): AdapterMetric {
   const measure: AdapterMetric['measure'] = (reports) => {
-    return reports.flatMap(({ adapter, name, [FIELDS[type]]: values }) => {
-      return Object.entries<Measurement['value']>({ ...values })
-        .filter(([key]) => adapter !== 'entities' || !NAMED_KEYS.has(key))
-        .map(([measurement, value]) => ({ value, labels: { adapter, name, measurement } }))
-    })
+    return reports
+      .flatMap(byLabels)
+      .flatMap(({ adapter, name, labels, [FIELDS[type]]: values }) => {
+        return Object.entries<Measurement['value']>({ ...values })
+          .filter(([key]) => adapter !== 'entities' || !NAMED_KEYS.has(key))
+          .map(([measurement, value]) => ({
+            value,
+            labels: { adapter, name, measurement, ...labels },
+          }))
+      })
   }
   return { name: metric, type, help, measure }
 }

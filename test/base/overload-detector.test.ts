@@ -1,6 +1,6 @@
 import t from 'tap'
 import { OverloadDetector } from '../../lib/base/overload-detector.js'
-import { overloadProblem, withoutKeys } from '../../lib/base/overload-problem.js'
+import { overloadProblem } from '../../lib/base/overload-problem.js'
 
 const PERIOD_MS = 5_000
 
@@ -78,11 +78,10 @@ t.test('many concurrent runs that time out reveal a queue', async (t) => {
   t.same(verdictsOf(few, few, many, many), ['', '', '', 'dependency'])
 })
 
-t.test('a key is escaped and shortened in the problem, and can be removed from it', async (t) => {
+t.test('a key is escaped and shortened in the problem, and stays out of its message', async (t) => {
   const describe = (key?: string) =>
     overloadProblem('it', { bottleneck: 'key', key, since: 1 }, ['one key', 'split it'], 5)
   const problem = describe(`\u001b${'x'.repeat(200)}`)
-  t.match(problem, { message: /; the busiest key is "\\u001bx{99}"$/, sinceMs: 4 })
-  const shown = JSON.parse(JSON.stringify({ ...problem, sentence: problem.message }, withoutKeys))
-  t.same(shown, { ...describe(), sentence: describe().message })
+  t.match(problem, { keys: /^the busiest key is "\\u001bx{99}"$/, sinceMs: 4 })
+  t.same({ ...problem, keys: undefined }, describe())
 })

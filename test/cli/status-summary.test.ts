@@ -11,6 +11,18 @@ t.test('a loss that every member reports is counted once', async (t) => {
   ])
 })
 
+t.test('labelled figures are added up for each set of labels', async (t) => {
+  const labelled = [{ labels: { topic: 'a_b', area: 'x' }, counters: { sent: 2 } }]
+  const reports = ['queue', 'queue', 'entities'].map((adapter) => {
+    return { adapter, name: 'mail', labelled }
+  })
+  t.same(adapterLines(reports, 'here'), [
+    'queue mail here: no measurements',
+    'queue mail (area x, topic a_b) here: 4 sent',
+    'entities mail here: no measurements',
+  ])
+})
+
 t.test('the figures of entities that are 0 are omitted', async (t) => {
   const reports = ['entities', 'queue'].map((adapter) => {
     return { adapter, name: 'carts', gauges: { active: 0, failingAlarms: 0 } }

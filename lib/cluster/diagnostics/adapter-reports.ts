@@ -26,6 +26,13 @@ export interface AdapterProblem {
   readonly sinceMs?: number | undefined
   /** @internal The ids of the members that the problem concerns. */
   readonly members?: readonly string[] | undefined
+  /**
+   * @internal A clause that names users' keys, which no other field may contain. A status appends it
+   * to `message`, and the admin server shows it only to readers with the admin token.
+   */
+  readonly keys?: string | undefined
+  /** @internal The message as it was before `keys` was appended. */
+  readonly publicMessage?: string | undefined
 }
 
 /**
@@ -43,9 +50,22 @@ export interface AdapterStatus {
   readonly counters?: Readonly<Record<string, number>> | undefined
   /** Distributions since the process started. `Histogram` from `gyre/core` collects them. */
   readonly histograms?: Readonly<Record<string, HistogramView>> | undefined
+  /**
+   * Measurements of parts of this instance, such as its methods. Each entry becomes a time series of
+   * its own, so use only labels that have few values. The names of labels are in camel case, and must
+   * not be `adapter`, `cluster`, `id`, `le`, `measurement` or `name`.
+   */
+  readonly labelled?:
+    | readonly (Pick<AdapterStatus, 'gauges' | 'counters' | 'histograms'> & {
+        readonly labels: Readonly<Record<string, string>>
+      })[]
+    | undefined
   /** The current problems. */
   readonly problems?: readonly AdapterProblem[] | undefined
 }
+
+/** The measurements of an adapter that have the same labels. */
+type LabelledFigures = NonNullable<AdapterStatus['labelled']>[number]
 
 /** The result of `Cluster.readiness`. */
 export interface Readiness {
@@ -59,6 +79,8 @@ export interface Readiness {
 export type ReadinessCheck = () => string | undefined
 
 const IDENTIFIER = /^[a-z][a-zA-Z0-9]{0,63}$/
+/** The labels that the metrics add to every measurement. */
+const RESERVED_LABELS = new Set(['adapter', 'cluster', 'id', 'le', 'measurement', 'name'])
 
 /** Collects the status reports and the readiness checks that adapters have added. */
 export class AdapterReports {
@@ -94,13 +116,13 @@ export class AdapterReports {
     for (const status of [...this.reports].flatMap((report) => this.call(report))) {
       const { adapter, name } = status
       const before = merged.get(`${adapter} ${name}`)
+      const labelled = mergeLabelled([...(before?.labelled ?? []), ...(status.labelled ?? [])])
       merged.set(`${adapter} ${name}`, {
         adapter,
         name,
-        gauges: { ...before?.gauges, ...status.gauges },
-        counters: { ...before?.counters, ...status.counters },
-        histograms: { ...before?.histograms, ...status.histograms },
-        problems: [...(before?.problems ?? []), ...(status.problems ?? [])],
+        ...mergeFigures(before, status),
+        ...(labelled.length > 0 && { labelled }),
+        problems: [...(before?.problems ?? []), ...(status.problems ?? []).map(appendKeys)],
       })
     }
     return [...merged.values()]
@@ -112,7 +134,7 @@ export class AdapterReports {
       const status: unknown = JSON.parse(JSON.stringify(callSafely(report) ?? null))
       if (!isAdapterStatus(status)) {
         throw badOption(
-          'addStatus: expected the report to return an AdapterStatus with camel-case names and finite numbers',
+          'addStatus: expected the report to return an AdapterStatus with camel-case names, finite numbers and no reserved labels',
         )
       }
       this.failing.delete(report)
@@ -124,6 +146,36 @@ export class AdapterReports {
       return []
     }
   }
+}
+
+/**
+ * Gives a problem the form in which a status lists it. The keys leave their field, because an older
+ * admin server would publish a field that it does not know.
+ */
+export function appendKeys({ keys, ...problem }: AdapterProblem): AdapterProblem {
+  if (keys === undefined) return problem
+  return { ...problem, message: `${problem.message}; ${keys}`, publicMessage: problem.message }
+}
+
+type Figures = Omit<LabelledFigures, 'labels'>
+
+function mergeFigures(before: Figures | undefined, after: Figures): Figures {
+  return {
+    gauges: { ...before?.gauges, ...after.gauges },
+    counters: { ...before?.counters, ...after.counters },
+    histograms: { ...before?.histograms, ...after.histograms },
+  }
+}
+
+/** Merges the entries that have the same labels, because Prometheus rejects a duplicate series. */
+function mergeLabelled(all: readonly LabelledFigures[]): LabelledFigures[] {
+  const merged = new Map<string, LabelledFigures>()
+  for (const figures of all) {
+    const { labels } = figures
+    const key = JSON.stringify(labels, Object.keys(labels).toSorted())
+    merged.set(key, { labels, ...mergeFigures(merged.get(key), figures) })
+  }
+  return [...merged.values()]
 }
 
 function register<T>(all: Set<() => T>, method: string, callback: () => T): () => void {
@@ -155,16 +207,34 @@ function reasonsOf(check: ReadinessCheck): string[] {
 
 /** Validates a status that an adapter has returned or that another member has sent. */
 export function isAdapterStatus(value: unknown): value is AdapterStatus {
-  const { adapter, name, gauges, counters, histograms, problems = [] } = Object(value)
+  const { adapter, name, labelled = [], problems = [] } = Object(value)
   return (
     typeof adapter === 'string' &&
     IDENTIFIER.test(adapter) &&
     typeof name === 'string' &&
-    areMeasurements(gauges, Number.isFinite) &&
-    areMeasurements(counters, Number.isFinite) &&
-    areMeasurements(histograms, isHistogram) &&
+    areFigures(value) &&
+    Array.isArray(labelled) &&
+    labelled.every((figures) => areLabels(Object(figures).labels) && areFigures(figures)) &&
     Array.isArray(problems) &&
     problems.every(isProblem)
+  )
+}
+
+function areFigures(value: unknown): boolean {
+  const { gauges, counters, histograms } = Object(value)
+  return (
+    areMeasurements(gauges, Number.isFinite) &&
+    areMeasurements(counters, Number.isFinite) &&
+    areMeasurements(histograms, isHistogram)
+  )
+}
+
+function areLabels(labels: unknown): boolean {
+  const names = Object.keys(Object(labels))
+  return (
+    names.length > 0 &&
+    !names.some((name) => RESERVED_LABELS.has(name)) &&
+    areMeasurements(labels, (value) => typeof value === 'string')
   )
 }
 
@@ -193,8 +263,10 @@ function isProblem(value: unknown): boolean {
     alert = '',
     sinceMs = 0,
     members = [],
+    keys = '',
+    publicMessage = '',
   } = Object(value)
-  const texts = [code, message, effect, help, alert]
+  const texts = [code, message, effect, help, alert, keys, publicMessage]
   return (
     typeof urgent === 'boolean' &&
     Number.isFinite(sinceMs) &&

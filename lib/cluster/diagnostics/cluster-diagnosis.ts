@@ -66,6 +66,8 @@ export interface Trouble {
   readonly message: string
   /** @deprecated Use `message`, which has the same text. */
   readonly sentence: string
+  /** @internal The message without users' keys. It is present only if `message` contains keys. */
+  readonly publicMessage?: string
   /** How long ago this member first noticed the problem, in milliseconds. */
   readonly sinceMs: number
   /** The impact of the problem on the cluster's work. */
@@ -428,12 +430,28 @@ function adapterProblems(
 }
 
 function adapterProblem(
-  { code, message, effect, help, urgent, alert, sinceMs = 0, members = [] }: AdapterProblem,
+  {
+    code,
+    message,
+    publicMessage,
+    effect,
+    help,
+    urgent,
+    alert,
+    sinceMs = 0,
+    members = [],
+  }: AdapterProblem,
   ring: string | undefined,
 ): Problem {
   // The type lists only gyre's own codes, because widening it to `string` would break programs.
   const fields = { code: code as Trouble['code'], message, effect, help, urgent, alert, ring }
-  return { ...PROBLEM_DEFAULTS, ...fields, members, sinceMs: Math.max(0, sinceMs) }
+  return {
+    ...PROBLEM_DEFAULTS,
+    ...fields,
+    ...(publicMessage !== undefined && { publicMessage }),
+    members,
+    sinceMs: Math.max(0, sinceMs),
+  }
 }
 
 function urgentFirst(problems: readonly Problem[]): Trouble[] {

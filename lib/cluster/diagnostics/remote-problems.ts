@@ -2,7 +2,7 @@ import { PROBLEMS_REPEAT_MS, PROBLEMS_TOPIC } from '../../base/problems-topic.js
 import type { Runtime } from '../../runtime/index.js'
 import type { MemberRoster } from '../members/member-roster.js'
 import type { Messenger } from '../messages/messenger.js'
-import { type AdapterProblem, isAdapterStatus } from './adapter-reports.js'
+import { type AdapterProblem, appendKeys, isAdapterStatus } from './adapter-reports.js'
 
 /** A broadcast expires, because the one that withdraws its problems may be lost. */
 const RETENTION_MS = 3 * PROBLEMS_REPEAT_MS
@@ -70,7 +70,7 @@ function parse(body: Uint8Array): Pick<Entry, 'name' | 'problems' | 'at'> | unde
   try {
     const { at, ...status } = JSON.parse(String(Buffer.from(body)))
     if (!isAdapterStatus(status) || !Number.isFinite(at)) return undefined
-    return { name: status.name, problems: status.problems ?? [], at }
+    return { name: status.name, problems: (status.problems ?? []).map(appendKeys), at }
   } catch {
     return undefined
   }

@@ -60,6 +60,12 @@ t.test('a report that fails is omitted, and is a fault once per series of failur
       () => ({ ...good, histograms: { ms: histogram } }),
       () => ({ ...good, histograms: { ms: { ...histogram, atMost: [[1]] } } }),
       () => ({ ...good, problems: [{ ...PROBLEM, help: 1 }] }),
+      () => ({ ...good, problems: [{ ...PROBLEM, keys: 1 }] }),
+      () => ({ ...good, labelled: {} }),
+      ...[undefined, {}, { le: '1' }, { 'a b': 'c' }, { topic: 1 }].map((labels) => {
+        return () => ({ ...good, labelled: [{ labels }] })
+      }),
+      () => ({ ...good, labelled: [{ labels: { topic: 'a' }, gauges: { depth: NaN } }] }),
     ]
     for (const bad of reports) {
       report = bad
