@@ -57,9 +57,12 @@ export interface PostgresServer {
 
 /**
  * Starts a PostgreSQL server. If `primary` is given, the new server is a standby with a copy of the
- * primary's data.
+ * primary's data. For speed, `fsync` is off unless `settings` enables it.
  */
-export async function startPostgres(primary?: PostgresServer): Promise<PostgresServer> {
+export async function startPostgres(
+  primary?: PostgresServer,
+  settings: Readonly<Record<string, string | number>> = {},
+): Promise<PostgresServer> {
   const bin = binaries() as string
   const dir = mkdtempSync(join(tmpdir(), 'gyre-postgres-'))
   const as = asPostgres()
@@ -73,8 +76,9 @@ export async function startPostgres(primary?: PostgresServer): Promise<PostgresS
     await run(`${bin}/pg_basebackup`, copy, options)
   }
   const port = await freePort()
-  const fast = ['-c', 'fsync=off', '-c', 'listen_addresses=127.0.0.1']
-  const args = ['-D', data, '-p', String(port), '-k', dir, ...fast]
+  const all = { fsync: 'off', listen_addresses: '127.0.0.1', ...settings }
+  const flags = Object.entries(all).flatMap(([name, value]) => ['-c', `${name}=${value}`])
+  const args = ['-D', data, '-p', String(port), '-k', dir, ...flags]
   let server: ChildProcess
   const up = async (): Promise<void> => {
     server = spawn(`${bin}/postgres`, args, options)
