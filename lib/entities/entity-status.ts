@@ -1,6 +1,7 @@
 import { shellQuote } from '../base/printable.js'
 import { PROBLEMS_REPEAT_MS, PROBLEMS_TOPIC } from '../base/problems-topic.js'
 import type { AdapterProblem, AdapterStatus, Cluster, ClusterRing } from '../index.js'
+import { NEWER_STATE_ADVICE, UNKNOWN_NAME_ADVICE } from './calls/deploy-advice.js'
 import type { EntityClient } from './client/entity-client.js'
 import type { EntityHost } from './host/entity-host.js'
 import type { EntityFailure, FailureKind } from './reports/failure-log.js'
@@ -54,7 +55,7 @@ const REPORTS: Readonly<Record<Exclude<FailureKind, 'call'>, Report>> = {
     alert: 'GyreStateTooNew',
     describe: (entities) => `the state of some ${entities} is newer than the running code`,
     effect: 'their calls fail, and their alarms and messages wait',
-    help: 'deploy the newer version on every member, or replace their state',
+    help: `${NEWER_STATE_ADVICE}, or replace their state`,
   },
   alarm: {
     gauge: 'failingAlarms',
@@ -70,7 +71,7 @@ const REPORTS: Readonly<Record<Exclude<FailureKind, 'call'>, Report>> = {
     alert: 'GyreMessagesStuck',
     describe: (entities) => `some ${entities} cannot deliver their messages`,
     effect: 'the messages are retried, and later messages to the same receivers wait',
-    help: 'fix the receiver, then retry or cancel the messages',
+    help: `fix the receiver, then retry or cancel the messages; if its method is unknown, ${UNKNOWN_NAME_ADVICE}`,
   },
   dropped: {
     gauge: 'droppingReceivers',
@@ -87,7 +88,7 @@ const REPORTS: Readonly<Record<Exclude<FailureKind, 'call'>, Report>> = {
     alert: 'GyreTasksStuck',
     describe: (entities) => `the tasks of some ${entities} cannot start or cannot finish`,
     effect: 'the tasks and their callbacks are retried, but their work is not being done',
-    help: 'fix the cause, then retry or cancel the tasks',
+    help: `fix the cause, then retry or cancel the tasks; if a task is unknown, ${UNKNOWN_NAME_ADVICE}`,
   },
   run: {
     gauge: 'failingTasks',
@@ -219,6 +220,7 @@ export class EntityStatus {
     const { code, alert, describe, effect, help } = report
     const message = describe(`entities of type "${ring.name}"`)
     const problem = { code, alert, message, effect, help: `${help}; ${this.findKeys}`, sinceMs }
+    if (report === REPORTS.version) problem.message += `, and ${host.newerStates.reason}`
     if (report !== REPORTS.run) return { ...problem, urgent: true }
     const members = runners.slice(0, MAX_NAMED_RUNNERS).sort()
     const names = members.map((id) => `"${id}"`).join(', ')

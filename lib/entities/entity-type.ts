@@ -77,7 +77,7 @@ export class EntityType implements Receiver {
     this.createStub = stubFactory(definition.methods)
     const { store, isHost } = definition
     const storeCheck = isHost ? new StoreCheck(ring, store) : undefined
-    const admission = (this.admission = new HostAdmission(cluster, ring, store))
+    const admission = (this.admission = new HostAdmission(cluster, ring, definition))
     this.tokenCheck =
       store.shared === true ? new TokenCheck({ cluster, ring, store: this.store }) : undefined
     const isMonitored = isHost && memoryTable === undefined
@@ -89,6 +89,10 @@ export class EntityType implements Receiver {
       pageTable: () => this.openPageTable(),
       deadlines,
       deliver: this.deliver,
+      locate: ({ type, key }) => {
+        const owner = openTypes(cluster).get(type)?.ring.owner(key)?.member
+        return owner && `${owner.id} ${owner.instance}`
+      },
       memory,
       memoryTable,
       storeResponded: this.monitor.responded,

@@ -422,8 +422,10 @@ export class RingRegistry {
     } catch (error) {
       this.deps.notifier.fault(error, `the gate of ring "${name}"`)
     }
-    const { standby, label } = opened.standing
-    if (standby === before.standby && label === before.label && !opened.isUnannounced) return false
+    const { standby, label, version } = opened.standing
+    const isUnchanged =
+      standby === before.standby && label === before.label && version === before.version
+    if (isUnchanged && !opened.isUnannounced) return false
     opened.isUnannounced = false
     if (!this.announce([name], [])) opened.isUnannounced = true
     return true
@@ -617,6 +619,7 @@ function partOf(name: string, opened: OpenRing, isYielded: boolean): RingPart {
     nextData: next?.rulesData,
     hanging: isYielded || opened.isWithdrawn || undefined,
     label: opened.standing.label,
+    version: opened.standing.version,
     balanceId: opened.balanceId,
     standby: opened.standing.standby || undefined,
   }

@@ -6,6 +6,7 @@ import type { Cluster, ClusterRing, PeerClock, SlotContext } from '../../index.j
 import { type Attempt, type Call, FLAG, type Outcome, argumentBytes } from '../calls/call.js'
 import { DurableSequence, randomId } from '../calls/call-sequence.js'
 import type { Deadlines } from '../calls/deadlines.js'
+import { UNKNOWN_NAME_ADVICE } from '../calls/deploy-advice.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
 import { ActiveEntities, ActiveEntity } from './active-entities.js'
 import { HostJob, type JobHost } from './host-job.js'
@@ -13,6 +14,7 @@ import { LaneScheduler } from './lane-scheduler.js'
 import { EntityLane } from './entity-lane.js'
 import { EntityStatistics } from '../reports/entity-statistics.js'
 import { HandoffGuard } from './handoff-guard.js'
+import { NewerStates } from './newer-states.js'
 import {
   type CachedEntity,
   type Job,
@@ -35,7 +37,7 @@ import { TaskOutputs } from '../tasks/output/task-outputs.js'
 import type { SocketEvent } from '../sockets/connection.js'
 import { SocketRegistry } from '../sockets/socket-registry.js'
 import { SocketVerifier } from '../sockets/socket-verifier.js'
-import type { Deliver } from '../work/work-host.js'
+import type { Deliver, Locate } from '../work/work-host.js'
 import type { WorkSupervisor } from './work-supervisor.js'
 import { WakeScheduler } from '../work/wake-scheduler.js'
 
@@ -68,6 +70,7 @@ interface EntityHostDeps {
   readonly pageTable: () => PageTable
   readonly deadlines: Deadlines
   readonly deliver: Deliver
+  readonly locate?: Locate
   readonly memory: MemoryAccount
   /** The table of the memory store that holds the rows, even if a custom store wraps that table. */
   readonly memoryTable?: MemoryTable | undefined
@@ -90,6 +93,7 @@ export class EntityHost implements LaneHost, JobHost {
   readonly scheduler: LaneScheduler
   readonly pages: PageStore
   readonly deliver: Deliver
+  readonly locate: Locate | undefined
   readonly storeResponded: () => void
   readonly sequence: DurableSequence = new DurableSequence()
   readonly sockets: SocketRegistry
@@ -116,6 +120,7 @@ export class EntityHost implements LaneHost, JobHost {
   readonly reporter: TurnReporter
   readonly wakes: WakeScheduler
   readonly handoffs: HandoffGuard
+  readonly newerStates: NewerStates
   readonly work: WorkSupervisor
   readonly tracing: TurnTracing | undefined
   arrivals = 0
@@ -158,6 +163,7 @@ export class EntityHost implements LaneHost, JobHost {
       newEtag: () => this.newEtag(),
     })
     this.deliver = deps.deliver
+    this.locate = deps.locate
     this.storeResponded = storeResponded
     this.ring = ring
     this.clock = clock
@@ -175,6 +181,7 @@ export class EntityHost implements LaneHost, JobHost {
     const { tracing, self } = ring.peers
     this.tracing = tracing && new TurnTracing(tracing, definition.name, self.id)
     this.handoffs = new HandoffGuard(ring, definition.drainMs)
+    this.newerStates = new NewerStates(ring, this)
     this.sockets = new SocketRegistry(clock)
     const verify = (key: string): void => this.wakes.delay(key, 0)
     const verifier = new SocketVerifier({ peers: ring.peers, sockets: this.sockets, verify })
@@ -242,7 +249,7 @@ export class EntityHost implements LaneHost, JobHost {
       })
     }
     const problem = `the class of "${name}" on the key's owner has no method "${call.method}"`
-    attempt.settle({ retry: `${problem}; finish the deployment`, isLasting: true })
+    attempt.settle({ retry: `${problem}; ${UNKNOWN_NAME_ADVICE}`, isLasting: true })
   }
 
   /** Runs the handler of a socket's event. The socket's own run keeps the slot on this member. */

@@ -328,12 +328,8 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
   /** Returns why a record does not permit a call yet. */
   private objectionOf(record: EntityRecord, call: Call, waitedMs: number): Retry | undefined {
     const { state, version } = record
-    if (state !== '' && version > this.host.definition.version) {
-      const versions = `version ${version}, but its owner runs version ${this.host.definition.version}`
-      const retry = `the entity's state has ${versions}; finish the deployment`
-      this.host.reporter.unusable(call.key, 'version', retry)
-      return { retry, isLasting: true }
-    }
+    if (state !== '' && version > this.host.definition.version)
+      return this.host.newerStates.refuse(call.key, version)
     if (call.after !== undefined && (waitedMs > MAX_BATCH_WAIT_MS || isOutOfOrder(record, call))) {
       return { retry: 'an earlier message has not been handled' }
     }

@@ -13,6 +13,7 @@ import type { WakeScheduler } from '../work/wake-scheduler.js'
 import type { WorkHost, WorkRequest } from '../work/work-host.js'
 import type { WorkSupervisor } from './work-supervisor.js'
 import type { HandoffGuard } from './handoff-guard.js'
+import type { NewerStates } from './newer-states.js'
 import type { LaneScheduler } from './lane-scheduler.js'
 
 /** Waits until the changes of all earlier turns are committed. */
@@ -102,6 +103,7 @@ export interface LaneHost extends WorkHost {
   readonly wakes: WakeScheduler
   readonly outputs: TaskOutputs
   readonly handoffs: HandoffGuard
+  readonly newerStates: NewerStates
   readonly statistics: EntityStatistics
   readonly overload: OverloadMonitor
   /** The durations of the commits that have changed a row. */

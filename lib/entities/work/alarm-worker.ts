@@ -1,4 +1,5 @@
 import { type Retry, isRetry } from '../calls/call.js'
+import { UNKNOWN_NAME_ADVICE } from '../calls/deploy-advice.js'
 import type { Failure } from '../calls/failure.js'
 import type { Alarm } from '../records/entity-record.js'
 import type { Turn } from '../turns/turn.js'
@@ -121,6 +122,8 @@ export class AlarmWorker extends Worker<Alarm> implements TurnSubject {
 
   protected async attempt(): Promise<void> {
     const { host } = this
+    if (typeof host.definition.Class.prototype.alarm !== 'function')
+      return this.awaitDeployment(`the class has no method "alarm"; ${UNKNOWN_NAME_ADVICE}`)
     const pools = (this.context as AlarmContext).alarmPools
     const exits = this.context.strays.exitsBefore(this.key, this.item)
     const delayed = delayAfterExits(this.item, exits, host.wallMs(), (time) => {

@@ -85,6 +85,7 @@ export class MessageWorker extends Worker<Messages> {
     }
     this.throwIfDismissed()
     const limit = isCounted ? limitAfterCrash() : (this.lost?.limit ?? new CrashLimit())
+    const receiver = host.locate?.(batch[0])
     const results = await Promise.allSettled(
       batch.map((message, at) => this.deliver(message, batch[at - 1], limit, isCounted)),
     )
@@ -112,7 +113,7 @@ export class MessageWorker extends Worker<Messages> {
       left.map((one, at) => (isDelivered[at] ? undefined : one)),
     )
     this.counted = undefined
-    if (errors[0] !== undefined && isOrdinary) await this.fail(errors[0])
+    if (errors[0] !== undefined && isOrdinary) await this.fail(errors[0], receiver)
   }
 
   private get tickets(): Map<OutboxMessage, Ticket> | undefined {
@@ -187,8 +188,11 @@ export class MessageWorker extends Worker<Messages> {
     }
   }
 
-  /** Leaves the receiver time for other calls, because the method may time out every time. */
-  private fail(error: GyreError): Promise<void> {
+  /**
+   * Leaves the receiver time for other calls, because the method may time out every time. Another
+   * process may run other code, so the delay ends when the receiver has a new owner.
+   */
+  private fail(error: GyreError, receiver: string | undefined): Promise<void> {
     const { host, item } = this
     const ticket = this.tickets?.get(item[0])
     if (ticket !== undefined) host.sequence.abandon(ticket)
@@ -196,7 +200,7 @@ export class MessageWorker extends Worker<Messages> {
     const problem = `${this.title} could not be delivered, and will be retried: ${errorMessage(error)}`
     host.counters.messagesRetried++
     this.report(new GyreError(error.code, problem), host.definition.timeoutMs)
-    return this.backOff()
+    return this.backOff(() => (host.locate?.(item[0]) ?? receiver) !== receiver)
   }
 }
 

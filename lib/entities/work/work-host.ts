@@ -50,10 +50,14 @@ export type Deliver = (
   origin: Omit<CallOrigin, 'endsAt'>,
 ) => Promise<unknown>
 
+/** Identifies the process that would receive a message now, if there is one. */
+export type Locate = (message: OutboxMessage) => string | undefined
+
 /** The host of a type's entities, as their work sees it. */
 export interface WorkHost extends TurnServices {
   readonly sequence: DurableSequence
   readonly deliver: Deliver
+  readonly locate?: Locate | undefined
   readonly counters: HostCounters
   readonly failures: FailureLog
   /** How long after their time the alarms have started. */

@@ -12,6 +12,8 @@ import type { Work, WorkEdit, WorkHost } from './work-host.js'
 const MAX_NAP_MS = 30_000
 /** The delay after a request that could not start, for example because its entity is moving. */
 const REFUSAL_DELAY_MS = 250
+/** How often a backoff checks whether the cause of its failure has passed. */
+const RECHECK_MS = 1_000
 const DISMISSAL = new Error('the worker has been dismissed')
 
 /** The dependencies that the workers of one type share. */
@@ -193,9 +195,16 @@ export abstract class Worker<Item = unknown> implements WorkHandle<Item> {
   }
 
   /** Waits after a failure that is not stored. Another owner may change the record meanwhile. */
-  protected async backOff(): Promise<void> {
-    await this.sleep(backgroundDelayMs(++this.failures))
+  protected async backOff(isOver?: () => boolean): Promise<void> {
+    await this.sleep(backgroundDelayMs(++this.failures), isOver, isOver && RECHECK_MS)
     await this.edit(() => undefined)
+  }
+
+  /** Waits for other code. The delay is not stored, so an owner with that code starts immediately. */
+  protected awaitDeployment(problem: string): Promise<void> {
+    const message = `${this.title} cannot start, and will be retried: ${problem}`
+    this.report(new GyreError('HANDLER_FAILED', message), backgroundDelayMs(this.failures + 1))
+    return this.backOff()
   }
 
   /** Waits until a place is granted, and keeps it for the rest of the attempt. */
@@ -236,11 +245,15 @@ export abstract class Worker<Item = unknown> implements WorkHandle<Item> {
     await this.sleep(backgroundDelayMs(this.setbacks))
   }
 
-  protected async sleep(ms: number, isOver: () => boolean = () => false): Promise<void> {
+  protected async sleep(
+    ms: number,
+    isOver: () => boolean = () => false,
+    checkMs: number = Infinity,
+  ): Promise<void> {
     const { host, hurries } = this
     const endsAt = host.now() + ms
     while (host.now() < endsAt && hurries === this.hurries && !isOver()) {
-      await this.nap(endsAt - host.now())
+      await this.nap(Math.min(checkMs, endsAt - host.now()))
     }
   }
 

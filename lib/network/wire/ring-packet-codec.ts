@@ -2,6 +2,7 @@ import {
   isValidMessage,
   NO_TERM,
   type Claim,
+  type MarkMessage,
   type RingMessage,
   type Term,
 } from '../../rings/ownership/index.js'
@@ -15,7 +16,7 @@ import { type WireBalance, fromWireBalance, toWireBalance } from './balance-code
  */
 export interface RingPacket {
   readonly name: string
-  readonly message: RingMessage | BalanceMessage
+  readonly message: RingMessage | BalanceMessage | MarkMessage
 }
 
 /**
@@ -37,6 +38,8 @@ interface WireTerm {
 /** A ring packet as the generated decoder returns it, with default values for omitted fields. */
 interface WireRingPacket extends WireBalance {
   readonly name: string
+  readonly markPoll?: boolean
+  readonly marks?: { readonly version: number; readonly page: number; readonly bits: Uint8Array }
   readonly claims?: { readonly claims: (WireTerm & { holder: Uint8Array; slots: number[] })[] }
   readonly digest?: {
     readonly informed: boolean
@@ -102,6 +105,10 @@ interface WireBallot {
 export function toWireRing({ name, message }: RingPacket): object {
   if (isBalanceMessage(message)) return { name, ...toWireBalance(message) }
   switch (message.kind) {
+    case 'markPoll':
+      return { name, markPoll: true }
+    case 'marks':
+      return { name, marks: { version: message.version, page: message.page, bits: message.bits } }
     case 'claims':
       return { name, claims: { claims: message.claims.map(toWireClaim) } }
     case 'digest': {
@@ -167,11 +174,16 @@ export function fromWireRing(wire: object): RingPacket | undefined {
   const packet = wire as WireRingPacket
   const message = messageOf(packet)
   if (message === undefined) {
-    // The balancer validates its messages, because it knows the number of slots.
-    const balancing = fromWireBalance(packet)
-    return balancing && { name: packet.name, message: balancing }
+    // The receivers of these messages validate them, because they know the number of slots.
+    const other = fromWireBalance(packet) ?? markMessageOf(packet)
+    return other && { name: packet.name, message: other }
   }
   return isValidMessage(message, MAX_SLOTS) ? { name: packet.name, message } : undefined
+}
+
+function markMessageOf({ markPoll, marks }: WireRingPacket): MarkMessage | undefined {
+  if (marks) return { kind: 'marks', version: marks.version, page: marks.page, bits: marks.bits }
+  return markPoll ? { kind: 'markPoll' } : undefined
 }
 
 function messageOf(packet: WireRingPacket): RingMessage | undefined {

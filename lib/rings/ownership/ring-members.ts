@@ -18,6 +18,8 @@ export interface Participant extends RingMember {
    * the member's pins end with that period. Undefined if the member lacks the option.
    */
   readonly balanceId?: number | undefined
+  /** The highest version of the ring's data that the member can run, if it announces one. */
+  readonly version?: number | undefined
 }
 
 export interface RingMembersOptions {
@@ -118,16 +120,17 @@ export class RingMembers implements RingView {
   }
 
   /**
-   * Replaces the members and the pins incrementally, like `Ring.updating`. The view changes only when
-   * the generator finishes.
+   * Replaces the members, the pins and the restrictions incrementally, like `Ring.updating`. The view
+   * changes only when the generator finishes.
    */
   *change(
     members: readonly Participant[],
     pins?: ReadonlyMap<number, string>,
+    restrictions?: ReadonlyMap<number, ReadonlySet<string>>,
   ): Generator<void, void> {
     const eligible = members.filter((member) => this.isEligible(member))
     this.changing = true
-    this.ring.setPins(pins)
+    this.ring.setPins(pins, restrictions)
     yield* this.ring.updating(eligible)
     this.changing = false
     this.known = new Map(members.map((member) => [member.id, member]))
@@ -140,8 +143,9 @@ export class RingMembers implements RingView {
     const isLeaving = ({ part, state }: Participant): boolean => part === 'leaving' && isLive(state)
     this.leaving = members.filter(isLeaving).map(({ id }) => id)
     this.alone = members.filter(({ state }) => isLive(state)).length <= 1
-    this.hash = hashOf(eligible, pins)
+    this.hash = hashOf(eligible, pins, restrictions)
     this.mayHavePins = members.some(({ balanceId }) => balanceId !== undefined)
+    this.mayHavePins ||= new Set(eligible.map(({ version }) => version)).size > 1
     const live = members.filter(({ part, state }) => part === 'in' && isLive(state))
     this.baselineMembers.update(
       live.map(({ id }) => id),
@@ -274,11 +278,16 @@ function isLive(state: Participant['state']): boolean {
  * Computes a 64-bit hash of the members and the pins that does not depend on their order. Each is
  * hashed to two 32-bit values, which are summed separately.
  */
-function hashOf(members: readonly RingMember[], pins?: ReadonlyMap<number, string>): string {
+function hashOf(
+  members: readonly RingMember[],
+  pins?: ReadonlyMap<number, string>,
+  restrictions?: ReadonlyMap<number, ReadonlySet<string>>,
+): string {
   const texts = members.map(({ id, weight = 1, zone = '', host = '' }) => {
     return `${id}\0${weight}\0${zone}\0${host}`
   })
   for (const [slot, id] of pins ?? []) texts.push(`${id}\0${slot}`)
+  for (const [slot, { size }] of restrictions ?? []) texts.push(`\0${slot}\0${size}`)
   let [low, high] = [0, 0]
   for (const text of texts) {
     low = (low + hash32String(text, 1)) | 0

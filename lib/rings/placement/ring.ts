@@ -82,7 +82,10 @@ export class Ring {
   private changing = false
   private readonly stride: number
   private pins: ReadonlyMap<number, string> | undefined
+  private restrictions: ReadonlyMap<number, ReadonlySet<string>> | undefined
   private hasNewPins = false
+  /** The best permitted member of each restricted slot. */
+  private homes: ReadonlyMap<number, string> | undefined
   /** The handle of each slot's primary owner without the pins. Undefined if there are no pins. */
   private unpinned: Uint16Array | undefined
 
@@ -166,14 +169,24 @@ export class Ring {
 
   /**
    * @internal Sets the slots whose primary owner the next update overrides. A pin of an absent member
-   * is ignored. The map must not be modified afterwards.
+   * is ignored. `restrictions` lists the only members that may own certain slots, and overrides the
+   * pins. Each list must contain a member of the ring. The maps must not be modified afterwards.
    */
-  setPins(pins: ReadonlyMap<number, string> | undefined): void {
-    this.hasNewPins ||= pins !== this.pins
+  setPins(
+    pins: ReadonlyMap<number, string> | undefined,
+    restrictions?: ReadonlyMap<number, ReadonlySet<string>>,
+  ): void {
+    this.hasNewPins ||= pins !== this.pins || restrictions !== this.restrictions
     this.pins = pins
+    this.restrictions = restrictions
   }
 
   /** @internal Like `ownerOfSlot`, but ignores the pins. */
+  homeOfSlot(slot: number): string | undefined {
+    return this.homes?.get(slot) ?? this.unpinnedOwnerOfSlot(slot)
+  }
+
+  /** @internal Like `ownerOfSlot`, but ignores the pins and the restrictions. */
   unpinnedOwnerOfSlot(slot: number): string | undefined {
     return this.unpinned ? this.names[this.unpinned[slot]] : this.ownerOfSlot(slot)
   }
@@ -301,6 +314,7 @@ export class Ring {
     copy.held = this.held
     copy.names = this.names
     copy.pins = this.pins
+    copy.restrictions = this.restrictions
     return copy
   }
 
@@ -315,8 +329,11 @@ export class Ring {
       this.present.size === 0 || firsts.every((handle) => names[handle] !== undefined),
       'every slot to have an owner',
     )
-    const unpinned = this.pins?.size ? firsts.slice() : undefined
-    for (const [slot, id] of this.pins ?? []) {
+    const { pins, restrictions } = this
+    const unpinned = pins?.size || restrictions ? firsts.slice() : undefined
+    const homes = restrictions && (yield* this.restrict(restrictions, firsts, names as string[]))
+    for (const [slot, id] of pins ?? []) {
+      if (restrictions?.get(slot)?.has(id) === false) continue
       firsts[slot] = this.present.get(id)?.handle ?? firsts[slot]
     }
     let held = firsts
@@ -333,8 +350,25 @@ export class Ring {
     }
     this.held = held
     this.unpinned = unpinned
+    this.homes = homes
     this.hasNewPins = false
     this.names = names
+  }
+
+  /** Gives each restricted slot to its best permitted member, and returns those members. */
+  private *restrict(
+    restrictions: ReadonlyMap<number, ReadonlySet<string>>,
+    firsts: Uint16Array,
+    names: readonly string[],
+  ): Generator<void, Map<number, string>> {
+    const homes = new Map<number, string>()
+    for (const [slot, permitted] of restrictions) {
+      for (let rank = 0; rank < this.size && !permitted.has(names[firsts[slot]]); rank++)
+        firsts[slot] = this.ranking.at(slot, rank)
+      homes.set(slot, names[firsts[slot]])
+      if (homes.size % SLICE_SLOTS === 0) yield
+    }
+    return homes
   }
 
   private *slices(work: (from: number, to: number) => void): Generator<void, void> {

@@ -5,7 +5,9 @@ import {
   OwnershipProtocol,
   RingMembers,
   STORE,
+  isMarkMessage,
   type Ask,
+  type MarkMessage,
   type Participant,
   type Grant,
   type OwnershipHost,
@@ -22,6 +24,7 @@ import { encodeUserPacket } from '../../../network/wire/index.js'
 import type { RingSettings } from '../options/ring-settings.js'
 import { BalanceRunner } from './balance-runner.js'
 import { PlacementUpdater } from './placement-updater.js'
+import { VersionRunner } from './version-runner.js'
 import { RingPathSelector, type MessageRole } from '../../connectivity/ring-path-selector.js'
 
 /** The number of gossip intervals that an announcement needs to reach all members and come back. */
@@ -32,7 +35,7 @@ const FIRST_WAIT_INTERVALS = 5
  */
 const GRACE_INTERVALS = 20
 
-type Message = RingMessage | BalanceMessage
+type Message = RingMessage | BalanceMessage | MarkMessage
 
 type RoleTable = {
   readonly [Kind in Message['kind']]:
@@ -65,6 +68,8 @@ const ROLES: RoleTable = {
   polled: 'response',
   pins: 'notification',
   offer: 'notification',
+  markPoll: 'request',
+  marks: 'notification',
 }
 
 /**
@@ -165,6 +170,8 @@ export class OwnershipProtocolRunner implements OwnershipHost {
   readonly meter: LoadMeter | undefined
   /** Undefined until some member of the ring announces the `balance` option. */
   balancing: BalanceRunner | undefined
+  /** Undefined until some member of the ring announces a version. */
+  versions: VersionRunner | undefined
   private readonly host: OwnershipDriverHost
   /** The name that identifies the ring in datagrams. */
   private readonly wireName: string
@@ -221,6 +228,7 @@ export class OwnershipProtocolRunner implements OwnershipHost {
       runtime,
       batchMs,
       pinsFor: (members) => this.pinsFor(members),
+      restrictionsFor: (members) => this.restrictionsFor(members),
       followed: (moves, hasNewMembers) => this.onPlacementUpdated(moves, hasNewMembers),
       failed: (error) => this.fail(error),
     })
@@ -238,7 +246,9 @@ export class OwnershipProtocolRunner implements OwnershipHost {
   receive(from: string, message: Message, viaFallback: boolean = false): void {
     this.detours.recordReceived(this.now, from, roleOf(message), viaFallback)
     this.ringMembers.recordMessage(this.now, from)
-    if (!isBalanceMessage(message)) this.input((now) => this.ownership.receive(now, from, message))
+    if (isMarkMessage(message)) this.receiveMarks(from, message)
+    else if (!isBalanceMessage(message))
+      this.input((now) => this.ownership.receive(now, from, message))
     else if (!this.closed && this.balancing?.receive(from, message) === false)
       this.host.work.refused()
   }
@@ -293,6 +303,7 @@ export class OwnershipProtocolRunner implements OwnershipHost {
     this.stopPulse?.()
     this.follower.stop()
     this.balancing?.stop()
+    this.versions = void this.versions?.stop()
   }
 
   // The following methods implement `OwnershipHost`.
@@ -355,6 +366,32 @@ export class OwnershipProtocolRunner implements OwnershipHost {
     return this.host.runtime.now()
   }
 
+  private receiveMarks(from: string, message: MarkMessage): void {
+    if (this.versions?.receive(from, message) === false) this.host.work.refused()
+    // A request without a response would make its sender suspect the path.
+    if (message.kind === 'markPoll') this.send(from, { kind: 'polled' })
+  }
+
+  private restrictionsFor(
+    members: readonly Participant[] | undefined,
+  ): ReadonlyMap<number, ReadonlySet<string>> | undefined {
+    if (members?.some(({ version }) => version)) this.versions ??= this.startVersions()
+    return this.versions?.restrictionsFor(members)
+  }
+
+  private startVersions(): VersionRunner {
+    const { host, ring, ringMembers, follower } = this
+    return new VersionRunner({
+      id: host.id,
+      slots: ring.slots,
+      runtime: host.runtime,
+      send: (to, message) => this.send(to, message),
+      random: () => this.random(),
+      isEligible: (member) => ringMembers.isEligible(member),
+      marksChanged: () => follower.followPins(),
+    })
+  }
+
   private pinsFor(
     members: readonly Participant[] | undefined,
   ): ReadonlyMap<number, string> | undefined {
@@ -374,7 +411,7 @@ export class OwnershipProtocolRunner implements OwnershipHost {
       random: () => this.random(),
       holds: (slot) => ownership.heldSlots.has(slot),
       countKeys: (slot) => host.countKeys(slot),
-      unpinnedOwner: (slot) => ring.unpinnedOwnerOfSlot(slot),
+      unpinnedOwner: (slot) => ring.homeOfSlot(slot),
       isEligible: (member) => ringMembers.isEligible(member),
       refusesSlots: () => host.refusesSlots(),
       pinsChanged: () => follower.followPins(),

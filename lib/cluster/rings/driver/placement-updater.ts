@@ -10,6 +10,10 @@ interface PlacementUpdaterDeps {
   readonly pinsFor: (
     members: readonly Participant[] | undefined,
   ) => ReadonlyMap<number, string> | undefined
+  /** Like `pinsFor`, but returns the members that may own each restricted slot. */
+  readonly restrictionsFor: (
+    members: readonly Participant[] | undefined,
+  ) => ReadonlyMap<number, ReadonlySet<string>> | undefined
   /** Called after each update of the placement, with the slots that were reassigned. */
   readonly followed: (moves: readonly Move[], hasNewMembers: boolean) => void
   /** Called if computing the placement throws, which indicates a bug. */
@@ -54,7 +58,7 @@ export class PlacementUpdater {
     this.followPins()
   }
 
-  /** Schedules an update for new pins. */
+  /** Schedules an update for new pins or restrictions. */
   followPins(): void {
     const waits = this.isScheduled || this.change !== undefined
     this.isScheduled = true
@@ -79,8 +83,9 @@ export class PlacementUpdater {
   private scheduleUpdate(): void {
     this.cancel = soonOrAfter(this.deps.runtime, this.batchMs, () => {
       const { members, hasNewMembers, deps } = this
-      const pins = deps.pinsFor(hasNewMembers ? members : undefined)
-      this.change = deps.ringMembers.change(members, pins)
+      const changed = hasNewMembers ? members : undefined
+      const restrictions = deps.restrictionsFor(changed)
+      this.change = deps.ringMembers.change(members, deps.pinsFor(changed), restrictions)
       this.isScheduled = false
       this.hasNewMembers = false
       this.step(hasNewMembers)

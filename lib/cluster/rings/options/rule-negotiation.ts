@@ -21,7 +21,7 @@ import { hash32String } from '../../../base/hash.js'
  */
 interface ReadPart extends Pick<
   RingPart,
-  'rules' | 'voters' | 'since' | 'leaving' | 'hanging' | 'balanceId'
+  'rules' | 'voters' | 'since' | 'leaving' | 'hanging' | 'balanceId' | 'version'
 > {
   readonly sent: SentRules
   /**
@@ -68,7 +68,7 @@ function readPart(part: RingPart): ReadPart {
   const { rules, rulesData, next, nextData, voters, since, leaving, hanging, balanceId } = part
   const nextKey = next === '' ? undefined : readRules(next, nextData).key
   const sent = readRules(rules, rulesData)
-  return { rules, voters, since, leaving, hanging, balanceId, sent, nextKey }
+  return { rules, voters, since, leaving, hanging, balanceId, version: part.version, sent, nextKey }
 }
 
 /** Returns the ring metadata of every other live member that has opened the ring. */
@@ -161,8 +161,8 @@ export function toParticipant(
   const part = partOf(member, name)
   const isIn = part !== undefined && !part.hanging && holds(part)
   const role = part?.leaving ? 'leaving' : 'in'
-  const { since, balanceId } = part ?? {}
-  return { id, state, weight, zone, host, since, balanceId, part: isIn ? role : 'out' }
+  const { since, balanceId, version } = part ?? {}
+  return { id, state, weight, zone, host, since, balanceId, version, part: isIn ? role : 'out' }
 }
 
 export function mismatchError(

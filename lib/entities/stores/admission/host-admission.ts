@@ -64,6 +64,7 @@ export class HostAdmission {
   private readonly cluster: Cluster
   private readonly ring: ClusterRing
   private readonly kind: StoreKind
+  private readonly version: number
   private readonly survey: StoreSurvey
   private state: 'new' | 'exempt' | 'withheld' | 'admitted' | 'serving' = 'new'
   /** The incompatible hosts that took part in the ring, and are not known to have stopped. */
@@ -74,7 +75,12 @@ export class HostAdmission {
   private cancelReview: (() => void) | undefined
 
   /** The store must already have opened its table. */
-  constructor(cluster: Cluster, ring: ClusterRing, store: EntityStore) {
+  constructor(
+    cluster: Cluster,
+    ring: ClusterRing,
+    { store, version }: { store: EntityStore; version: number },
+  ) {
+    this.version = version
     this.cluster = cluster
     this.ring = ring
     this.kind = memoryTableOf(ring) ? 'memory' : kindOfDatabase(store.description)
@@ -88,7 +94,7 @@ export class HostAdmission {
     if (table !== undefined) table.hasWithheldHosts = others.some(({ standby }) => standby)
     if (this.isExempt) {
       this.enter('exempt')
-      return { standby: false, label: EXEMPT }
+      return { standby: false, label: EXEMPT, version: this.version }
     }
     const { hosts, awaited } = this.identify(others, own)
     const conflicting = hosts.filter((host) => host.isOlder || areIncompatible(own, host))
@@ -111,7 +117,7 @@ export class HostAdmission {
     // A ring closes if other options override its own, which would discard the copies in memory.
     const hasCopies = this.state === 'serving' && this.kind === 'memory'
     const ignored = (hasCopies ? others : conflicting).map(({ member }) => member.id)
-    return { standby: this.state === 'withheld', label: this.kind, ignored }
+    return { standby: this.state === 'withheld', label: this.kind, ignored, version: this.version }
   }
 
   /** Must be called about once per second. */

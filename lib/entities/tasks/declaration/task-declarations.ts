@@ -1,5 +1,6 @@
 import { badOption } from '../../../base/error.js'
 import type { Call } from '../../calls/call.js'
+import { UNKNOWN_NAME_ADVICE } from '../../calls/deploy-advice.js'
 import { type Entity, construct, declarationsOf } from '../../definition/entity.js'
 import { Turn, type TurnOwner, type TurnServices } from '../../turns/turn.js'
 import { turns } from '../../turns/turn-context.js'
@@ -30,7 +31,7 @@ export function declare(entity: Entity, name: string, declaration: Declaration):
 export function declarationOf(entity: Entity, name: string): Declaration {
   const declaration = declarationsOf(entity).get(name) as Declaration | undefined
   if (declaration !== undefined) return declaration
-  throw badOption(`the class declares no task "${name}"; finish the deployment, or cancel the task`)
+  throw badOption(`the class declares no task "${name}"; ${UNKNOWN_NAME_ADVICE}`)
 }
 
 /** Like `functionOf`, but returns undefined instead of throwing. */

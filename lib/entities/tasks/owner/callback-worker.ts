@@ -7,7 +7,7 @@ import type { Attempts } from '../../work/attempts.js'
 import { hasCrashed, runsAlone, withFirstCrash } from '../../work/crashes.js'
 import { TurnAttempt, type TurnSubject } from '../../work/turn-attempt.js'
 import type { Work } from '../../work/work-host.js'
-import { declarationOf } from '../declaration/task-declarations.js'
+import { declarationOf, functionOf } from '../declaration/task-declarations.js'
 import { TurnTasks } from '../declaration/turn-tasks.js'
 import { TaskWorker } from './task-worker.js'
 
@@ -62,6 +62,12 @@ export class CallbackWorker extends TaskWorker implements TurnSubject {
   }
 
   private async propose(): Promise<void> {
+    try {
+      // The check constructs an instance, so only a callback that has failed pays for it.
+      if (this.item.failures) functionOf(this.host, this.key, this.name)
+    } catch (error) {
+      return this.awaitDeployment(errorMessage(error))
+    }
     if (runsAlone(this.item)) await this.occupy(this.shared.suspects.callbacks.request())
     const run = this.shared.newRun(this.key)
     if (run === undefined) await this.nap(Infinity)

@@ -27,6 +27,7 @@ import {
 import type { Work } from '../../work/work-host.js'
 import type { Finding, Follower, RunEnd, SelfCall } from '../protocol/run-messages.js'
 import { type ExecutionServices, TaskExecution } from '../runner/task-execution.js'
+import { UNKNOWN_NAME_ADVICE } from '../../calls/deploy-advice.js'
 import { findFunction } from '../declaration/task-declarations.js'
 import type { FailureStreaks } from './failure-streaks.js'
 import type { Room, Sharing } from './sharing.js'
@@ -136,7 +137,7 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
     const outcome: Outcome = host.definition.methods.has(call.method)
       ? await host.request(key, { kind: 'self', turn }, call)
       : {
-          retry: `the class on the key's owner has no method "${call.method}"; finish the deployment`,
+          retry: `the class on the key's owner has no method "${call.method}"; ${UNKNOWN_NAME_ADVICE}`,
           isLasting: true,
         }
     if (call.isOverdue && !isRetry(outcome)) this.recovered()

@@ -231,6 +231,7 @@ t.test('the placement of a large ring is computed in several steps', async (t) =
       runtime,
       failed: () => {},
       pinsFor: () => undefined,
+      restrictionsFor: () => undefined,
       followed: () => void followed++,
       batchMs: 0,
     })
