@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { GyreError, errorMessage } from '../../base/error.js'
+import { isBare, withPrototypes } from './bare-objects.js'
 
 /**
  * Converts the state, arguments and results of an entity to and from text. The packages `devalue`
@@ -65,13 +66,17 @@ export class ValueCodec {
 
   /**
    * Encodes a value that belongs to a call of `method`. `name` is the root of the path in errors.
+   * The value named `state` may contain no bare object, because a later turn would find a prototype on it.
    * @throws GyreError `BAD_VALUE`, `MESSAGE_TOO_LARGE`
    */
   encode(value: unknown, method: string, name: string): string {
     if (value === undefined) return ''
     let text: string
     try {
-      text = this.custom === undefined ? encodeJson(value) : encodeWith(this.custom, value)
+      const { custom } = this
+      const isState = name === 'state'
+      if (custom === undefined) text = encodeJson(value, isState)
+      else text = isState ? encodeWith(custom, value) : encodeLeniently(custom, value)
     } catch (error) {
       const problem =
         error instanceof Unrepresentable
@@ -132,17 +137,17 @@ function formatPath(path: Path): string {
 }
 
 /** @throws Error if JSON cannot represent the value */
-export function encodeJson(value: unknown): string {
+export function encodeJson(value: unknown, isState: boolean = false): string {
   // Many results are counts, for which `JSON.stringify` is slow.
   if (Number.isInteger(value) && value !== 0) return String(value)
-  return inspect(value, []) ? stringifySigned(value) : JSON.stringify(value)
+  return inspect(value, [], isState) ? stringifySigned(value) : JSON.stringify(value)
 }
 
 /**
  * Throws unless JSON can represent the value. Returns whether the value contains a negative zero.
  * A property that is undefined is allowed, because it reads the same once it has been omitted.
  */
-function inspect(value: unknown, parents: object[]): boolean {
+function inspect(value: unknown, parents: object[], isState: boolean): boolean {
   if (typeof value === 'string' || typeof value === 'boolean' || value === null) return false
   if (typeof value === 'number') {
     if (Number.isFinite(value)) return Object.is(value, -0)
@@ -153,55 +158,72 @@ function inspect(value: unknown, parents: object[]): boolean {
   }
   if (parents.includes(value)) throw notJson('a circular reference')
   if (parents.push(value) > MAX_DEPTH) throw notJson(`nested more than ${MAX_DEPTH} levels deep`)
-  checkPlain(value)
+  checkPlain(value, isState)
   const isSigned = Array.isArray(value)
-    ? inspectItems(value, parents)
-    : inspectProperties(value, parents)
+    ? inspectItems(value, parents, isState)
+    : inspectProperties(value, parents, isState)
   parents.pop()
   return isSigned
 }
 
-function inspectItems(items: unknown[], parents: object[]): boolean {
+function inspectItems(items: unknown[], parents: object[], isState: boolean): boolean {
   let isSigned = false
-  for (let at = 0; at < items.length; at++) if (inspectAt(at, items[at], parents)) isSigned = true
+  for (let at = 0; at < items.length; at++)
+    if (inspectAt(at, items[at], parents, isState)) isSigned = true
   if (Object.values(items).length > items.length) throw notJson('an array with named properties')
   return isSigned
 }
 
-function inspectProperties(value: object, parents: object[]): boolean {
+function inspectProperties(value: object, parents: object[], isState: boolean): boolean {
   let isSigned = false
   // V8 reads the properties in this form of loop without looking up their names.
   for (const name in value) {
     const isOwn = Object.prototype.hasOwnProperty.call(value, name)
     const child = isOwn && (value as Record<string, unknown>)[name]
-    if (child !== undefined && inspectAt(name, child, parents)) isSigned = true
+    if (child !== undefined && inspectAt(name, child, parents, isState)) isSigned = true
   }
   return isSigned
 }
 
-function inspectAt(step: string | number, child: unknown, parents: object[]): boolean {
+function inspectAt(
+  step: string | number,
+  child: unknown,
+  parents: object[],
+  isState: boolean,
+): boolean {
   try {
-    return inspect(child, parents)
+    return inspect(child, parents, isState)
   } catch (error) {
     if (error instanceof Unrepresentable) error.path.unshift(step)
     throw error
   }
 }
 
-function checkPlain(value: object): void {
+function checkPlain(value: object, isState: boolean): void {
   const prototype = Object.getPrototypeOf(value) as object | null
   if (prototype !== (Array.isArray(value) ? Array.prototype : Object.prototype)) {
-    if (prototype === null) throw notJson('an object without a prototype')
-    // Plain data from another realm, such as a test runner's sandbox, has different prototypes.
-    const name = Object.hasOwn(prototype, 'constructor') ? prototype.constructor.name : ''
-    if (name !== (Array.isArray(value) ? 'Array' : 'Object')) {
-      throw notJson(`an instance of ${name || 'a class'}`)
-    }
+    checkPrototype(value, prototype, isState)
   }
   if (typeof (value as { toJSON?: unknown }).toJSON === 'function') {
     throw notJson('an object with a toJSON method')
   }
   if (Object.getOwnPropertySymbols(value).length > 0) throw notJson('an object with symbol keys')
+}
+
+function checkPrototype(value: object, prototype: object | null, isState: boolean): void {
+  if (isBare(value)) {
+    if (!isState) return
+    throw new Unrepresentable(
+      'is an object without the usual prototype, which it would gain when the state is loaded; copy it with { ...value }',
+    )
+  }
+  if (prototype === null) throw notJson('an array without a prototype')
+  const Class: unknown = Object.hasOwn(prototype, 'constructor') && prototype.constructor
+  if (typeof Class !== 'function') throw notJson('an object that inherits from another object')
+  // Plain data from another realm, such as a test runner's sandbox, has different prototypes.
+  if (Class.name !== (Array.isArray(value) ? 'Array' : 'Object')) {
+    throw notJson(`an instance of ${Class.name || 'a class'}`)
+  }
 }
 
 /** Like `JSON.stringify`, but writes a negative zero as `-0`, which `JSON.parse` restores. */
@@ -213,6 +235,15 @@ function stringifySigned(value: unknown): string {
     .filter(([, child]) => child !== undefined)
     .map(([name, child]) => `${JSON.stringify(name)}:${stringifySigned(child)}`)
   return `{${members.join(',')}}`
+}
+
+/** Most codecs give a bare object the usual prototype, or reject it. */
+function encodeLeniently(codec: EntityCodec, value: unknown): string {
+  try {
+    return encodeWith(codec, value)
+  } catch {
+    return encodeWith(codec, withPrototypes(value))
+  }
 }
 
 function encodeWith(codec: EntityCodec, value: unknown): string {

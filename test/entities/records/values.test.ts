@@ -22,8 +22,17 @@ t.test('a value that JSON would change is rejected with its path', async (t) => 
       'state is an instance of Cart',
     ],
     [new (class List extends Array {})(), 'state is an instance of List'],
-    [Object.create({}), 'state is an instance of a class'],
-    [Object.create(null), 'state is an object without a prototype'],
+    [
+      new (class {
+        items = []
+      })(),
+      'state is an instance of a class',
+    ],
+    [Object.create({}), 'state is an object that inherits from another object'],
+    [Object.create({ constructor: null }), 'state is an object that inherits from another object'],
+    [Object.setPrototypeOf([], null), 'state is an array without a prototype'],
+    [Object.create(null), 'state is an object without the usual prototype'],
+    [[Object.create(Object.create(null))], 'state[0] is an object without the usual prototype'],
     [[Buffer.of()], 'state[0] is an instance of Buffer'],
     [[NaN], 'state[0] is NaN'],
     [{ a: -Infinity }, 'state.a is -Infinity'],
@@ -89,6 +98,23 @@ t.test('a value that a custom codec would change is rejected with its path', asy
   })
   t.throws(() => encode({ a: NaN }, lossy), { message: 'state.a is changed by the codec' })
   t.throws(() => encode(() => {}, lossy), { message: 'did not return a string' })
+})
+
+t.test('objects that inherit nothing arrive as plain objects, except in the state', async (t) => {
+  const lossy = new ValueCodec('carts', JSON)
+  const text = '{"__proto__":{"a":1},"constructor":"c","toJSON":"t","list":[null]}'
+  for (const prototype of [null, Object.create(null)]) {
+    const query = Object.setPrototypeOf(JSON.parse(text), prototype)
+    for (const codec of [json, lossy]) {
+      const [argument] = codec.encodeArguments([[{ query, again: query }]], 'add')
+      const expected = [{ query: JSON.parse(text), again: JSON.parse(text) }]
+      t.ok(isDeepStrictEqual(codec.decode(argument), expected))
+      t.equal(JSON.stringify(codec.decode(codec.encode(query, 'add', 'result'))), text)
+      t.throws(() => encode(query, codec), { code: 'BAD_VALUE' })
+      const dated = Object.assign(Object.create(prototype), { at: new Date() })
+      t.throws(() => codec.encode(dated, 'add', 'result'), { message: 'result.at is' })
+    }
+  }
 })
 
 t.test('the size limit applies to all arguments together', async (t) => {

@@ -1,0 +1,24 @@
+/**
+ * Returns whether an object inherits nothing. Express creates such dictionaries without a prototype, and
+ * Fastify with an empty prototype that has none.
+ */
+export function isBare(value: object): boolean {
+  if (Array.isArray(value)) return false
+  const prototype = Object.getPrototypeOf(value) as object | null
+  return prototype === null || (Reflect.ownKeys(prototype).length === 0 && isBare(prototype))
+}
+
+/** Returns a copy of arrays and plain objects, in which every bare object has the usual prototype. */
+export function withPrototypes(value: unknown, copies: Map<unknown, object> = new Map()): unknown {
+  if (typeof value !== 'object' || value === null) return value
+  const prototype = Object.getPrototypeOf(value)
+  if (prototype !== Array.prototype && prototype !== Object.prototype && !isBare(value))
+    return value
+  if (copies.has(value)) return copies.get(value)
+  const copy = Array.isArray(value) ? value.slice() : { ...value }
+  copies.set(value, copy)
+  for (const [name, child] of Object.entries(copy)) {
+    Reflect.set(copy, name, withPrototypes(child, copies))
+  }
+  return copy
+}
