@@ -86,13 +86,15 @@ export function traceMessages(): Tracing {
   ): Promise<T> => {
     const attributes = { 'rpc.system.name': 'gyre', 'rpc.method': topic, 'gyre.member': peer }
     const span = tracer.startSpan(`${what} ${topic}`, { kind, attributes }, parent)
-    const working = context.with(trace.setSpan(parent, span), work)
-    void working
-      .catch((error: unknown) => recordFailure(span, error))
-      .finally(() => span.end())
-      // An error in the trace exporter must not affect the delivery of the message.
-      .catch(() => {})
-    return working
+    // A second reaction to the promise would keep V8 from finding the callers for an error's stack.
+    try {
+      return await context.with(trace.setSpan(parent, span), work)
+    } catch (error) {
+      ignoringErrors(() => recordFailure(span, error))
+      throw error
+    } finally {
+      ignoringErrors(() => span.end())
+    }
   }
   return {
     outgoing(about, call) {
@@ -111,6 +113,15 @@ export function traceMessages(): Tracing {
         text.length > MAX_CONTEXT_LENGTH ? {} : Object.fromEntries(new URLSearchParams(text))
       return inSpan(SpanKind.SERVER, about, propagation.extract(ROOT_CONTEXT, carrier), handle)
     },
+  }
+}
+
+/** An error in the trace exporter must not affect the delivery of the message. */
+function ignoringErrors(record: () => void): void {
+  try {
+    record()
+  } catch {
+    // The span is lost.
   }
 }
 

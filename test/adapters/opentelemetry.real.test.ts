@@ -17,6 +17,7 @@ import {
   SimpleSpanProcessor,
 } from '@opentelemetry/sdk-trace-base'
 import t from 'tap'
+import { Entity, entities } from '../../lib/entities/index.js'
 import { observe } from '../../lib/observe/index.js'
 import { meterCluster, traceMessages } from '../../lib/adapters/opentelemetry.js'
 import { cluster } from '../support/real-cluster.js'
@@ -100,6 +101,22 @@ t.test('a request produces a single trace across all members that it passes thro
   t.match(spans.getFinishedSpans(), [
     { status: { message: 'unknown error (the thrown value cannot be converted to a string)' } },
   ])
+})
+
+t.test('the stack of an error names the callers of a traced call', async (t) => {
+  class Stock extends Entity {
+    state = {}
+    reserve() {
+      throw new Error('sold out')
+    }
+  }
+  const [member] = await cluster(t, 1, { keys: undefined, tracing: traceMessages() })
+  const stock = entities(member, 'stock', Stock)
+  async function checkoutHandler() {
+    await stock.get('tea').reserve()
+  }
+  const error = await checkoutHandler().catch((thrown) => thrown)
+  t.match(error.stack, /Stock\.reserve[^]*at async checkoutHandler/)
 })
 
 t.test('baggage is propagated with the trace unless it is too large', async (t) => {
