@@ -184,7 +184,9 @@ export class TaskSharing implements Sharing {
         if (searches.get(name)?.offered(link.peer, run)) this.taken++
         else link.send({ type: 'stop', run })
       },
-      busy: ({ name, refusal }, link) => searches.get(name)?.responded(link.peer, refusal),
+      busy: ({ name, refusal, stalled }, link) => {
+        searches.get(name)?.responded(link.peer, refusal ?? (stalled && 'stalled'))
+      },
       status: (status, link) => {
         this.monitor.heard(status, link)
         this.monitor.responded(status, link)

@@ -69,6 +69,19 @@ t.test('a failing runner pauses only while another member can take its tasks', a
   })
 })
 
+t.test('a failing runner does not wait for the long task of another member', async (t) => {
+  for (const owner of [0, 1]) {
+    await withRunners(3, async ({ world, clusters, script, runs, fill, startOn }) => {
+      await fill(2)
+      await fill(0)
+      script.onRun = (run) => run.reject(new Error('the link is dead'))
+      for (let at = 0; at < 40; at++) await startOn(owner, `task ${at} `)
+      await world.sleep(3_000)
+      t.equal(runs.filter(({ key }) => key.startsWith('task')).length, 40, clusters[owner].id)
+    })
+  }
+})
+
 t.test('failed tasks are urgent once ten of one name have failed in a row', async (t) => {
   await withRunners(2, async ({ world, clusters, script, startOn }) => {
     script.runOn = () => 'owner'

@@ -2,7 +2,7 @@ import type { Member, PeerClock } from '../../../index.js'
 import type { LinkClient } from '../../calls/link-client.js'
 import { type Message, RENEWAL_MS, type Refusal } from '../protocol/run-messages.js'
 import type { TypeHosts } from '../protocol/type-hosts.js'
-import type { RunnerHealth } from '../runner/runner-health.js'
+import { MIN_STALL_MS, type RunnerHealth } from '../runner/runner-health.js'
 import type { Demand, Search } from './sharing.js'
 
 /** How many members receive a request for a new task in the first round. Each round doubles it. */
@@ -46,7 +46,9 @@ export class RunnerSearch implements Search {
   /** The members whose requests are out of date, because they have made an offer. */
   private readonly offering = new Set<string>()
   /** The members whose latest response was a refusal. */
-  private readonly refusals = new Map<string, Refusal>()
+  private readonly refusals = new Map<string, Refusal | 'stalled'>()
+  /** Since when tasks have been waiting without a break. */
+  private waitingSince: number | undefined
   private breadth = FIRST_BREADTH
   /** The number of requests that may still be sent in this round. */
   private budget = 0
@@ -61,6 +63,7 @@ export class RunnerSearch implements Search {
   }
 
   added(): void {
+    this.waitingSince ??= this.deps.clock.now()
     this.budget += FIRST_BREADTH
     this.deps.schedule()
   }
@@ -71,6 +74,7 @@ export class RunnerSearch implements Search {
 
   emptied(): void {
     this.refusals.clear()
+    this.waitingSince = undefined
     this.cancelRound = void this.cancelRound?.()
     this.awaited.clear()
     this.breadth = FIRST_BREADTH
@@ -88,7 +92,7 @@ export class RunnerSearch implements Search {
     return this.deps.demand.offer(id, run, isProbe)
   }
 
-  responded(id: string, refusal?: Refusal): void {
+  responded(id: string, refusal?: Refusal | 'stalled'): void {
     if (refusal === undefined || this.deps.demand.size === 0) this.refusals.delete(id)
     else this.refusals.set(id, refusal)
     this.awaited.delete(id)
@@ -131,12 +135,17 @@ export class RunnerSearch implements Search {
     if (untried.length > 0) this.cancelRound ??= clock.after(ROUND_MS, this.widen)
   }
 
-  /** If no member does better, the inputs are at fault, and pauses would only delay the healthy tasks. */
+  /** A pause leaves the tasks to other members. If no member takes them, it only delays the healthy tasks. */
   private insistIfAllFail(): void {
     const { refusals } = this
-    const { hosts, health, demand } = this.deps
-    if (hosts.takesTasks && health.standingOf(demand.name) === 'healthy') return
-    if (!hosts.takers.every(({ id }) => refusals.has(id))) return
+    const { hosts, health, demand, clock } = this.deps
+    // A member that has started no such task lately may have had none to start.
+    const hasWaited = clock.now() - (this.waitingSince as number) >= MIN_STALL_MS
+    const isHealthy = hosts.takesTasks && health.standingOf(demand.name) === 'healthy'
+    if (isHealthy && !(hasWaited && health.hasStalled(demand.name))) return
+    const takesTasks = ({ id }: Member): boolean =>
+      !refusals.has(id) || (refusals.get(id) === 'stalled' && !hasWaited)
+    if (hosts.takers.some(takesTasks)) return
     health.forgive(demand.name)
     for (const member of hosts.takers.filter(({ id }) => refusals.get(id) === 'failing')) {
       refusals.delete(member.id)

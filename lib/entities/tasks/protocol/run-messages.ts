@@ -86,7 +86,8 @@ interface Bodies {
   }
   /** `hangMs` is how long the runner's heartbeat thread keeps the runner alive while it is blocked. */
   offer: { name: string; run: string; hangMs?: number | undefined }
-  busy: { name: string; refusal?: Refusal | undefined }
+  /** A member that has `stalled` is healthy, but is full and has not started such a task for a while. */
+  busy: { name: string; refusal?: Refusal | undefined; stalled?: true | undefined }
   start: RunOrder
   stop: { run: string; code?: 'ABORTED' | 'NOT_OWNER'; reason?: string }
   check: { runs: readonly string[] }
@@ -144,7 +145,11 @@ const SHAPES: Readonly<Record<keyof Bodies, Shape>> = {
     insists: oneOf(undefined, true),
   },
   offer: { name: isName, run: isRun, hangMs: isHang },
-  busy: { name: isName, refusal: oneOf(undefined, 'failing', 'unable') },
+  busy: {
+    name: isName,
+    refusal: oneOf(undefined, 'failing', 'unable'),
+    stalled: oneOf(undefined, true),
+  },
   start: {
     key: isKey,
     name: isName,

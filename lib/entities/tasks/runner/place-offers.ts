@@ -39,6 +39,8 @@ interface Demand {
   readonly places: Set<Place>
   /** The standing of this runner for which the places have been requested, unless they were released. */
   standing: Standing | undefined
+  /** Whether the owner has last been told that this runner has stalled. */
+  isStalled?: boolean
   readonly oldest: number
   readonly endsAt: number
 }
@@ -152,6 +154,8 @@ export class PlaceOffers {
   review(): void {
     for (const demand of this.demands.values()) {
       if (demand.standing !== this.deps.health.standingOf(demand.name)) this.requestPlaces(demand)
+      else if (demand.standing === 'healthy' && demand.places.size > 0)
+        this.reportBusy(demand, false)
     }
   }
 
@@ -193,7 +197,14 @@ export class PlaceOffers {
       place.notify = () => this.offer(demand, place)
       if (place.isGranted) place.notify()
     }
-    if (standing === 'healthy' && ranks.length === wanted) link.send({ type: 'busy', name })
+    if (standing === 'healthy' && ranks.length === wanted) this.reportBusy(demand, true)
+  }
+
+  private reportBusy(demand: Demand, isNew: boolean): void {
+    const { name, link, isStalled = false } = demand
+    demand.isStalled = this.deps.health.hasStalled(name)
+    if (isNew || demand.isStalled !== isStalled)
+      link.send({ type: 'busy', name, stalled: demand.isStalled || undefined })
   }
 
   private offer(demand: Demand, place: Place): void {

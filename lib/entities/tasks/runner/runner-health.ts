@@ -12,6 +12,9 @@ const MAX_OUTCOMES = 200
 const PAUSES_MS = [250, 1_000, 4_000, 16_000, 60_000]
 /** How long a runner counts as failing without a further failure, because some tasks never end. */
 const FAILING_MS = 120_000
+/** The range of the time without a new task after which a full runner has stalled. */
+export const MIN_STALL_MS = 5_000
+const MAX_STALL_MS = 60_000
 
 /** A `probing` runner takes one task, and is then `paused` again. */
 export type Standing = 'healthy' | 'probing' | 'paused'
@@ -22,6 +25,9 @@ interface History {
   /** The number of failures since the latest success. */
   streak: number
   failedAt: number
+  takenAt: number
+  /** A moving average of the durations of the successful attempts. */
+  usualMs: number | undefined
   /** The number of tasks that have been taken after a pause, during the streak. */
   probes: number
   pausedUntil: number
@@ -33,7 +39,7 @@ interface History {
 /**
  * Makes a runner take fewer tasks while its attempts keep failing. A broken runner fails quickly, so it
  * would otherwise always be the member with room. The runner cannot see whether other members succeed.
- * Instead, an owner that finds no healthy member makes it `forgive` the streak.
+ * Instead, an owner that finds no other member that takes the tasks makes it `forgive` the streak.
  *
  *     healthy ── an improbable streak ─► paused ◄── one task ── probing
  *        ▲                                  └── a growing pause ──►┘
@@ -62,6 +68,12 @@ export class RunnerHealth {
     return this.clock.now() < history.pausedUntil ? 'paused' : 'probing'
   }
 
+  /** Returns whether this runner has started no task of this name for twice as long as such a task usually takes. */
+  hasStalled(name: string): boolean {
+    const { takenAt = -Infinity, usualMs = 0 } = this.byName.get(name) ?? {}
+    return this.clock.now() - takenAt >= Math.min(Math.max(MIN_STALL_MS, 2 * usualMs), MAX_STALL_MS)
+  }
+
   /** Reports that a place has been reserved for a task. */
   reserved(name: string): void {
     if (this.standingOf(name) !== 'probing') return
@@ -75,12 +87,16 @@ export class RunnerHealth {
     const history = this.byName.get(name) ?? this.create(name)
     // If the first probe succeeds, the streak was caused by its inputs.
     const isUsual = history.probes <= 1
+    const takenAt = (history.takenAt = this.clock.now())
     history.running++
     return (status) => {
       const wasFailing = this.isFailing(history)
       history.running--
-      if (status === 'completed') this.endStreak(history, isUsual)
-      else if (status === 'failed') {
+      if (status === 'completed') {
+        const ms = this.clock.now() - takenAt
+        history.usualMs = (ms + 3 * (history.usualMs ?? ms)) / 4
+        this.endStreak(history, isUsual)
+      } else if (status === 'failed') {
         history.streak++
         history.failedAt = this.clock.now()
       }
@@ -124,7 +140,7 @@ export class RunnerHealth {
   }
 
   private create(name: string): History {
-    const times = { failedAt: 0, pausedUntil: 0 }
+    const times = { failedAt: 0, takenAt: 0, usualMs: undefined, pausedUntil: 0 }
     const history = { running: 0, streak: 0, probes: 0, outcomes: 0, failures: 0, ...times }
     this.byName.set(name, history)
     return history

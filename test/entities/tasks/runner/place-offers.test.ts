@@ -23,7 +23,7 @@ function messagesAfterPause(standingAtReview: string): string[] {
     host: { now: () => 0, definition: { Class: Job, version: 0, timeoutMs: 1_000 } },
     peers: { self: { id: 'runner', instance: 'a' } },
     hosts: { takesTasks: true },
-    health: { standingOf: () => standing, reserved: () => {} },
+    health: { standingOf: () => standing, reserved: () => {}, hasStalled: () => false },
     cluster: {},
   } as never)
   const link = { peer: 'owner', send: ({ type, refusal }: any) => sent.push(refusal ?? type) }

@@ -45,3 +45,23 @@ t.test('a streak ends if it is forgiven, and stops counting after two quiet minu
   health.forgive('job')
   t.same([run('x'.repeat(31)), run('x')], ['healthy', 'paused'])
 })
+
+t.test('a runner stalls after twice its usual duration, within 5 and 60 s', async (t) => {
+  const stallsAfter = (...durations: number[]) => {
+    const { time, health } = setUp()
+    for (const ms of durations) {
+      const end = health.started('job')
+      time.now += ms
+      end('completed')
+    }
+    health.started('job')
+    const from = time.now
+    while (!health.hasStalled('job')) time.now += 1_000
+    return time.now - from
+  }
+  t.same(
+    [stallsAfter(), stallsAfter(50), stallsAfter(8_000, 16_000), stallsAfter(300_000)],
+    [5_000, 5_000, 20_000, 60_000],
+  )
+  t.ok(setUp().health.hasStalled('job'), 'it has never started such a task')
+})
