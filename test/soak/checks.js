@@ -5,6 +5,7 @@ const sweep = (name, seeds, ...flags) => ({ name, seeds, flags })
 export const CHECKS = {
   // Every randomised test, with all of its seeds and rounds.
   rounds: ['test/run.js', 'rounds'],
+  'planted-bugs': ['test/mutate/planted-bugs.js'],
   histories: [
     '--import=./test/typescript.mjs',
     'test/system/histories/history.js',

@@ -72,6 +72,14 @@ t.test('reading fails if slots move between two pages or during a page', async (
   })
 })
 
+t.test('an import leaves no entity in the cache, and no charge for one', async (t) => {
+  await withService(async (service, _store, world) => {
+    const entities = KEYS.map((key) => ({ key, data: record('saved') }))
+    await service.write({ entities, mode: 'create' })
+    for (const index of [0, 1, 2]) t.equal(world.node(index).cluster?.memory.cacheBytes, 0)
+  })
+})
+
 t.test('an import keeps existing entities, and repeating it has no effect', async (t) => {
   await withService(async (service, store) => {
     const rows = store.rows('carts')

@@ -218,7 +218,7 @@ t.test(
   },
 )
 
-t.test('maxWaitMs fails no nested call, no message and no call in doubt', async (t) => {
+t.test('maxWaitMs fails no nested call and no message', async (t) => {
   await withMembers(1, async (members, world) => {
     const { probe, desks } = await open(members, { maxWaitMs: 100 })
     await desks.get('sender').startBackground('busy')
@@ -226,12 +226,24 @@ t.test('maxWaitMs fails no nested call, no message and no call in doubt', async 
     const nested = desks.get('outer').ask('desks', 'busy', 'work', 'nested', 1)
     await Promise.all([slow, nested, world.sleep(5_000)])
     t.ok(probe.started.includes('message'))
+  })
+})
 
-    members.intercept.commit = async () => {
-      members.intercept = { load: (real) => sleep(1_000).then(real) }
+t.test('maxWaitMs fails no call in doubt, whose method has started', async (t) => {
+  await withMembers(1, async (members, world) => {
+    const { probe, desks } = await open(members, { maxWaitMs: 100 })
+    await desks.get('doubtful').work('earlier', 1)
+    // The commit succeeds, but its response is lost after the limit has passed.
+    members.intercept.commit = async (real) => {
+      members.intercept = { load: (load) => sleep(1_000).then(load) }
+      await real()
+      await sleep(500)
       throw new Error('the connection broke')
     }
-    t.equal(await desks.get('doubtful').work('', 1), 1)
+    const startedAt = world.now
+    t.equal(await desks.get('doubtful').work('in doubt', 1), 2)
+    t.ok(world.now - startedAt >= 1_500, 'the retry has waited for the load')
+    t.same(probe.started, ['earlier', 'in doubt'])
   })
 })
 

@@ -1,0 +1,84 @@
+import { readFileSync } from 'node:fs'
+
+/** Each bug replaces `before` with `after` in `file`, and the quick test `test` notices it. */
+export const BUGS = {
+  // A call that may have run fails with BUSY, which states that it has had no effect.
+  'busy-in-doubt': {
+    file: 'lib/entities/client/entity-client.ts',
+    before: ' || call.flags & FLAG.repeated) return Infinity',
+    after: ') return Infinity',
+    test: 'test/entities/host/admission.test.ts',
+  },
+  // The cache keeps the charge of an entity that was evicted by name.
+  'evict-keeps-charge': {
+    file: 'lib/entities/host/active-entities.ts',
+    before: 'this.cache.delete(entity)\n    this.chargeCache(-entity.bytes)',
+    after: 'this.cache.delete(entity)',
+    test: 'test/entities/backups/backup-service.test.ts',
+  },
+  // A member that is short of memory accepts offered slots.
+  'full-member-accepts': {
+    file: 'lib/rings/balance/balancer.ts',
+    before: ' || host.refusesSlots()) return\n',
+    after: ') return\n',
+    test: 'test/rings/balance/balancer.test.ts',
+  },
+  // A dismissed task still counts as running in its group.
+  'group-keeps-count': {
+    file: 'lib/entities/tasks/owner/function-worker.ts',
+    before: '    this.uncount = void this.uncount?.()\n    this.freeRoom()',
+    after: '    this.freeRoom()',
+    test: 'test/entities/tasks/owner/task-groups.test.ts',
+  },
+  // The last frame that a lost link has sent is reported as certainly not delivered.
+  'last-frame-unsent': {
+    file: 'lib/entities/calls/link-client.ts',
+    before: 'id < this.written - end.unsent',
+    after: 'id + 1 < this.written - end.unsent',
+    test: 'test/entities/calls/call-link.test.ts',
+  },
+  // An update about an earlier run changes the claim of the current run.
+  'stale-finding': {
+    file: 'lib/entities/tasks/owner/claim.ts',
+    before: "run !== this.run || this.state === 'ended'",
+    after: "this.state === 'ended'",
+    test: 'test/entities/tasks/owner/claim.test.ts',
+  },
+  // The pins of a restarted member's earlier process stay in force.
+  'pins-outlive-process': {
+    file: 'lib/rings/balance/pin-table.ts',
+    before: '!== this.balanceIds.get(member)) this.pages',
+    after: '=== undefined) this.pages',
+    test: 'test/rings/balance/balancer.test.ts',
+  },
+  // A turn that awaits a nested call never takes back the place that it has lent.
+  'lender-stays': {
+    file: 'lib/entities/host/entity-lane.ts',
+    before: 'isWaiting ? 1 : -1',
+    after: 'isWaiting ? 1 : 0',
+    test: 'test/entities/host/admission.test.ts',
+  },
+  // The room that a commit was granted in the memory store is never returned.
+  'room-not-released': {
+    file: 'lib/entities/stores/memory/table-room.ts',
+    before: 'this.board.grantedBytes -= bytes',
+    after: 'void bytes',
+    test: 'test/entities/stores/memory/full-store.test.ts',
+  },
+  // A call that a lost link was holding back is never interrupted.
+  'backlog-forgotten': {
+    file: 'lib/entities/calls/link-client.ts',
+    before: 'protocol.interrupt?.(item, end, false)',
+    after: 'void item',
+    test: 'test/entities/calls/call-link.test.ts',
+  },
+}
+
+/** Returns the bug in the form that test/typescript-hooks.mjs expects in the variable MUTANT. */
+export function mutantOf(name) {
+  const { file, before, after } = BUGS[name]
+  const start = readFileSync(file, 'utf8').indexOf(before)
+  if (start < 0)
+    throw new Error(`the code of "${name}" has changed; update test/mutate/bug-list.js`)
+  return { file, start, length: before.length, text: after }
+}

@@ -1,0 +1,26 @@
+// test/typescript-hooks.mjs substitutes this module for the simulator's own, so that every simulation
+// in every test ends with a check for leaks.
+import { simulate as simulateUnchecked } from '../../sim/simulate/simulate.js'
+import type { SimulatedWorld } from '../../sim/simulate/simulated-world.js'
+import { leaksOf } from './entity-leaks.js'
+
+/** The census cannot see a call that a handoff or a link holds, so such a call gets time to end. */
+const [PATIENCE_MS, POLL_MS] = [120_000, 250]
+
+export const simulate: typeof simulateUnchecked = (options, main) => {
+  return simulateUnchecked(options, async (world) => {
+    const result = await main(world)
+    const endsAt = world.now + PATIENCE_MS
+    while (leaksIn(world).length > 0) {
+      if (world.now >= endsAt) throw new Error(`the test has leaked: ${leaksIn(world).join('; ')}`)
+      await world.sleep(POLL_MS)
+    }
+    return result
+  })
+}
+
+function leaksIn(world: SimulatedWorld): string[] {
+  return world['instances'].flatMap(({ alive, cluster }) =>
+    alive && cluster ? leaksOf(cluster) : [],
+  )
+}
