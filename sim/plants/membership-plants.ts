@@ -164,8 +164,9 @@ export const MEMBERSHIP_PLANTS: readonly Plant[] = [
     where: MANY_SUSPECTS,
     plant: () => {
       return replace(DeadlineHeap, 'siftUp', () => {
-        return function (entry, from) {
-          this['put'](entry, from)
+        return function (position) {
+          this['placed'](this.entryAt(position), position)
+          return position
         }
       })
     },

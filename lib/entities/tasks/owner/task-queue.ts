@@ -69,14 +69,13 @@ export class TaskQueue implements Demand {
   }
 
   get first(): Queued | undefined {
-    return this.lines.first?.tasks.first
+    return this.lines.size > 0 ? this.lines.first.tasks.first : undefined
   }
 
   /** The earliest time since which a task has been waiting, in milliseconds since the Unix epoch. */
   get waitingSince(): number {
-    const earlier = (time: number, { tasks }: Line): number =>
-      Math.min(time, (tasks.first as Queued).rank)
-    return this.lines.items.reduce(earlier, Infinity)
+    const earlier = (time: number, { tasks }: Line): number => Math.min(time, tasks.first.rank)
+    return this.lines.values().reduce(earlier, Infinity)
   }
 
   add(task: Queued): void {
@@ -109,7 +108,7 @@ export class TaskQueue implements Demand {
   }
 
   next(member: string): Candidate | undefined {
-    const line = this.lines.first
+    const line = this.lines.first as Line | undefined
     const task = line?.tasks.first
     if (task?.avoided === member) return this.upcoming(member)[0]
     return task && { task, key: task.key, rank: (line as Line).rank }
@@ -140,7 +139,7 @@ export class TaskQueue implements Demand {
    * only a batch of inputs at the front is bad, and a task that has never run has all of its retries left.
    */
   probeBeside(next: Queued): Queued {
-    const { items } = (this.byGroup.get(next.group) as Line).tasks
+    const items = (this.byGroup.get(next.group) as Line).tasks.values()
     const fresh = items.slice(-PROBE_CHOICES).filter(({ attempt }) => attempt === 0)
     return fresh.reduce(
       (one, other) => (one.attempt > 0 || other.rank > one.rank ? other : one),
@@ -162,7 +161,7 @@ export class TaskQueue implements Demand {
   }
 
   private reposition(line: Line): void {
-    const first = line.tasks.first as Queued
+    const { first } = line.tasks
     line.rank = this.rankOf(line, first, 0)
     line.order = first.order
     this.lines.update(line)

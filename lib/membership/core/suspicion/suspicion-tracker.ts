@@ -143,7 +143,7 @@ export class SuspicionTracker {
   /** Starts suspecting a member, replacing any existing suspicion of that member. */
   start(now: number, member: MemberIndex, accuser: number, span: SuspicionSpan): void {
     this.stop(member)
-    const entry = this.deadlines.add(now + suspicionTimeoutMs(span, 0))
+    const entry = this.deadlines.create(now + suspicionTimeoutMs(span, 0))
     const at = this.index.add(member)
     const { cells } = this.index
     cells[at + ENTRY] = entry

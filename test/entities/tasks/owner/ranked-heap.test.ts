@@ -3,7 +3,7 @@ import { RankedHeap } from '../../../../lib/entities/tasks/owner/ranked-heap.js'
 
 t.test('a heap agrees with a sorted list after additions, removals and changes', async (t) => {
   const heap = new RankedHeap<{ rank: number; order: number; position: number }>()
-  const list: (typeof heap.items)[number][] = []
+  const list: (typeof heap.first)[] = []
   let state = 1
   const below = (limit: number): number => (state = (state * 48_271) % 2_147_483_647) % limit
   const differences: number[] = []
