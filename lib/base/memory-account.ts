@@ -33,32 +33,27 @@ export interface HeapGauge {
 }
 
 /**
- * Counts the memory in which one process holds users' data. The holders of the data add their bytes to
- * the totals, and consult the budgets. Only stored data cannot give way, so the other kinds share
+ * Counts the memory in which one process holds users' data. The holders of the data charge their bytes,
+ * refund them with a negative charge, and consult the budgets. Only stored data cannot give way, so the other kinds share
  * what it leaves of the limit.
  *
  *     │ application │ stored │   calls   │ output │ caches │  free  │ reserve │     │
  *                   └─────────────────── limit ─────────────────────┘ 85 %    90 %  heap
  */
 export class MemoryAccount {
-  /** Data that exists nowhere else in this process, such as the rows of the memory store. */
-  storedBytes = 0
-  /** The arguments of the calls that this process serves, and the rows of their entities. */
-  servingBytes = 0
-  /** The arguments of the calls that this process has made. */
-  outgoingBytes = 0
-  outputBytes = 0
-  cacheBytes = 0
-  /** The limit of `usedBytes`. It is infinite if the application has turned it off. */
-  limitBytes = 0
-  /** How far accepted work may take the stored data beyond the limit. */
-  reserveBytes = 0
   readonly caches: Set<Reclaimable> = new Set()
   readonly outputs: Set<Reclaimable> = new Set()
   /** Called after the limit has changed. */
   readonly listeners: Set<() => void> = new Set()
   private readonly gauge: HeapGauge | undefined
   private readonly overrides = new Set<{ readonly bytes: number }>()
+  private stored = 0
+  private serving = 0
+  private outgoing = 0
+  private output = 0
+  private cached = 0
+  private limit = 0
+  private reserve = 0
   private heapBytes = DEFAULT_HEAP_BYTES
   private applicationBytes = 0
   /** The bases of the budgets, which must fit into the heap whatever the option says. */
@@ -68,6 +63,39 @@ export class MemoryAccount {
   constructor(gauge?: HeapGauge) {
     this.gauge = gauge
     this.update()
+  }
+
+  /** Data that exists nowhere else in this process, such as the rows of the memory store. */
+  get storedBytes(): number {
+    return this.stored
+  }
+
+  /** The arguments of the calls that this process serves, and the rows of their entities. */
+  get servingBytes(): number {
+    return this.serving
+  }
+
+  /** The arguments of the calls that this process has made. */
+  get outgoingBytes(): number {
+    return this.outgoing
+  }
+
+  get outputBytes(): number {
+    return this.output
+  }
+
+  get cacheBytes(): number {
+    return this.cached
+  }
+
+  /** The limit of `usedBytes`. It is infinite if the application has turned it off. */
+  get limitBytes(): number {
+    return this.limit
+  }
+
+  /** How far accepted work may take the stored data beyond the limit. */
+  get reserveBytes(): number {
+    return this.reserve
   }
 
   get usedBytes(): number {
@@ -87,6 +115,28 @@ export class MemoryAccount {
   /** A call beyond this budget fails, so the budget ends only where the reserve does. */
   get maxOutgoingBytes(): number {
     return Math.max(0, this.limitBytes - this.storedBytes) + this.reserveBytes
+  }
+
+  chargeStored(bytes: number): void {
+    this.stored += bytes
+  }
+
+  chargeServing(bytes: number): void {
+    this.serving += bytes
+  }
+
+  chargeOutgoing(bytes: number): void {
+    this.outgoing += bytes
+  }
+
+  /** The holder must be in `outputs`, and must call `reclaim` after it has grown. */
+  chargeOutput(bytes: number): void {
+    this.output += bytes
+  }
+
+  /** The holder must be in `caches`, and must call `reclaim` after it has grown. */
+  chargeCache(bytes: number): void {
+    this.cached += bytes
   }
 
   /** Makes the limit follow the heap. A process that holds no data never pays for the measurements. */
@@ -141,10 +191,10 @@ export class MemoryAccount {
     const ownBytes = Math.max(0, Math.floor(usableBytes - this.applicationBytes))
     const lowest = Math.min(...Array.from(this.overrides, ({ bytes }) => bytes))
     const override = lowest > Number.MAX_SAFE_INTEGER ? Infinity : Math.floor(lowest)
-    this.limitBytes = this.overrides.size > 0 ? override : ownBytes
+    this.limit = this.overrides.size > 0 ? override : ownBytes
     this.capacityBytes = Math.min(override, usableBytes)
     this.spaceBytes = Math.min(override, ownBytes)
-    this.reserveBytes = Math.floor(RESERVE_SHARE * this.capacityBytes)
+    this.reserve = Math.floor(RESERVE_SHARE * this.capacityBytes)
     this.reclaim()
     for (const listener of this.listeners) listener()
   }

@@ -315,7 +315,7 @@ class LoadingCache<T extends object> implements Reclaimable {
 
   private charge(bytes: number): void {
     this.bytes += bytes
-    this.memory.cacheBytes += bytes
+    this.memory.chargeCache(bytes)
   }
 
   /**

@@ -43,7 +43,7 @@ t.test("the limit allows for the application's lasting data, but not for a burst
     return account.limitBytes / MIB
   }
   t.equal(account.limitBytes / MIB, 75)
-  account.storedBytes = 40 * MIB
+  account.chargeStored(40 * MIB)
   t.equal(limitAt(6_000, 50), 75, 'charged data is not counted twice')
   t.equal(limitAt(7_000, 80), 75)
   t.equal(limitAt(12_000, 80), 45)
@@ -75,17 +75,19 @@ t.test('the lowest option replaces the limit while its member is open', async (t
 
 t.test('caches give way before the output, and both give way to stored data', async (t) => {
   const account = new MemoryAccount()
-  const holder = (total: 'cacheBytes' | 'outputBytes') => {
-    const one = {
-      bytes: (account[total] = 1_000 * MIB),
-      shrink: () => void (one.bytes = account[total] -= MIB),
+  const holder = (charge: 'chargeCache' | 'chargeOutput') => {
+    const grow = (bytes: number): void => {
+      one.bytes += bytes
+      account[charge](bytes)
     }
+    const one = { bytes: 0, shrink: () => grow(-MIB) }
+    grow(1_000 * MIB)
     return one
   }
-  account.caches.add(holder('cacheBytes'))
-  account.outputs.add(holder('outputBytes'))
+  account.caches.add(holder('chargeCache'))
+  account.outputs.add(holder('chargeOutput'))
   const sizesWith = (mebibytes: number): number[] => {
-    account.storedBytes = mebibytes * MIB
+    account.chargeStored(mebibytes * MIB - account.storedBytes)
     account.reclaim()
     return [account.cacheBytes / MIB, account.outputBytes / MIB]
   }
@@ -122,7 +124,7 @@ t.test('a short account requests a new measurement, and announces each limit', a
     return requests
   }
   t.equal(requestsAt(40_000), 0, 'an account with room needs no collection')
-  account.storedBytes = 84 * MIB
+  account.chargeStored(84 * MIB)
   t.same([40_000, 50_000, 70_000].map(requestsAt), [1, 1, 2], 'at most one request in 30 s')
   account.listeners.add(() => announcements++)
   monitor.measure(account)
@@ -153,7 +155,7 @@ t.test('a full heap in a worker thread changes the flag of V8, even if that fail
     constrainedMemory: () => undefined,
   })
   const account = new MemoryAccount()
-  account.storedBytes = 75 * MIB
+  account.chargeStored(75 * MIB)
   new HeapMonitor(() => 0).measure(account)
   Object.assign(process, { getBuiltinModule, constrainedMemory })
   t.equal(account.limitBytes / MIB, 80)

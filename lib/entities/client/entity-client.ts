@@ -191,7 +191,7 @@ export class EntityClient {
         throw this.notSentError(call)
       }
       if (origin === undefined) {
-        memory.outgoingBytes += call.bytes
+        memory.chargeOutgoing(call.bytes)
         call.endsAt = this.clock.now() + definition.timeoutMs
         call.startedAt = this.clock.wallMs()
         if (definition.maxWaitMs < Infinity) call.waitLimitMs = definition.maxWaitMs
@@ -305,7 +305,7 @@ export class EntityClient {
     call.retries?.stop()
     this.waiters.delete(call)
     this.deps.deadlines.delete(call)
-    this.deps.memory.outgoingBytes -= call.bytes
+    if (call.bytes > 0) this.deps.memory.chargeOutgoing(-call.bytes)
     call.bytes = 0
     this.size--
   }

@@ -97,20 +97,20 @@ export class ActiveEntities implements Reclaimable {
   pin(entity: ActiveEntity): void {
     this.cache.pin(entity)
     this.chargeCache(-entity.bytes)
-    this.memory.servingBytes += entity.bytes
+    this.memory.chargeServing(entity.bytes)
   }
 
   /** Charges the row of a busy entity. */
   weigh(entity: ActiveEntity, { data }: EntityRow): void {
     const bytes = ENTITY_BYTES + textBytes(data)
-    this.memory.servingBytes += bytes - entity.bytes
+    this.memory.chargeServing(bytes - entity.bytes)
     entity.bytes = bytes
   }
 
   /** Caches or forgets an entity that has become idle. */
   release(entity: ActiveEntity, isWorthCaching: boolean): void {
     const { cache, uncached, memory } = this
-    if (entity.bytes > 0) memory.servingBytes -= entity.bytes
+    if (entity.bytes > 0) memory.chargeServing(-entity.bytes)
     if (uncached.delete(entity)) {
       if (!isWorthCaching || this.isClosed) return
       cache.add(entity)
@@ -142,6 +142,6 @@ export class ActiveEntities implements Reclaimable {
 
   private chargeCache(bytes: number): void {
     this.bytes += bytes
-    this.memory.cacheBytes += bytes
+    this.memory.chargeCache(bytes)
   }
 }

@@ -430,7 +430,7 @@ export class EntityHost implements LaneHost, JobHost {
   /** Runs the job as a run of the ring, so that a handoff waits for the job's commit. */
   private admit(request: JobRequest, call: Call, attempt: Attempt, trace?: TurnTrace): void {
     const job = new HostJob(this, request, call, attempt, trace)
-    this.memory.servingBytes += job.bytes = argumentBytes(call.args)
+    this.memory.chargeServing((job.bytes = argumentBytes(call.args)))
     this.ring.peers.enter(call.key, job)
   }
 }

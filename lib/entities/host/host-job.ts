@@ -1,3 +1,4 @@
+import type { MemoryAccount } from '../../base/memory-account.js'
 import type { SlotContext } from '../../index.js'
 import type { LeafRun } from '../../internal.js'
 import { type Call, DONE, FLAG, type Outcome, isRetry, ringRefusal } from '../calls/call.js'
@@ -12,7 +13,7 @@ const LOAD_GRACE_MS = 100
 export interface JobHost {
   readonly definition: { readonly maxWaitMs: number }
   readonly deadlines: Deadlines
-  readonly memory: { servingBytes: number }
+  readonly memory: MemoryAccount
   /** The number of jobs that have arrived. */
   arrivals: number
   now(): number
@@ -88,7 +89,7 @@ export class HostJob implements Job, LeafRun {
   resolve(outcome: Outcome): void {
     if (this.isResolved) return
     this.isResolved = true
-    if (this.bytes > 0) this.host.memory.servingBytes -= this.bytes
+    if (this.bytes > 0) this.host.memory.chargeServing(-this.bytes)
     this.end?.()
     if (this.waitLimit !== undefined) this.host.deadlines.delete(this.waitLimit)
     if (!isRetry(outcome) || outcome.mayHaveRun) this.host.measure(this)

@@ -124,12 +124,12 @@ t.test('a member that is short of memory receives slots only once it has room', 
     const loaded = new LoadedRing(world, clusters, () => ({ slots: 16, balance: true }))
     await loaded.settle()
     const { memory } = clusters[1]
-    memory.storedBytes = 0.8 * memory.limitBytes
+    memory.chargeStored(0.8 * memory.limitBytes)
     loaded.moves.clear()
     loaded.useSlots(loaded.rings[0].slotOwners.map((id) => (id === clusters[0].id ? 4 : 1)))
     await loaded.run(30)
     t.equal(loaded.moves.size, 0)
-    memory.storedBytes = 0
+    memory.chargeStored(-memory.storedBytes)
     await loaded.run(30)
     t.ok(loaded.moves.size > 0)
   })

@@ -1,10 +1,11 @@
+import type { MemoryAccount } from '../../../base/memory-account.js'
 import type { SlotSet } from '../../../base/slot-set.js'
 import type { View } from './view.js'
 
 /** The memory of the replicas' processes. Without it, every replica has room for every copy. */
 export interface Space {
   /** The account to which the local rows are charged. */
-  readonly account: { storedBytes: number }
+  readonly account: Pick<MemoryAccount, 'chargeStored'>
   /**
    * Returns the bytes that a replica can take on. A backup whose copy has started may use more than a
    * new backup, and a slot's last copy may use the most.

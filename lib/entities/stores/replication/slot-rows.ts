@@ -1,5 +1,5 @@
 import type { Row } from './messages.js'
-import { textBytes } from '../../../base/memory-account.js'
+import { type MemoryAccount, textBytes } from '../../../base/memory-account.js'
 import { MinHeap } from '../../../base/min-heap.js'
 
 /** The number of obsolete index entries that a slot may have in addition to one for each row. */
@@ -12,6 +12,8 @@ const MIN_TESTED_LENGTH = 256
 /** V8 keeps objects of up to half this size in pages, whose remainders only small objects can use. */
 const PAGE_BYTES = 250 * 1_024
 
+type Account = Pick<MemoryAccount, 'chargeStored'>
+
 /**
  * One copy of a slot: its rows, with an index on `wakeAt`. Most slots of a small table are empty, so
  * an empty slot allocates neither.
@@ -19,14 +21,14 @@ const PAGE_BYTES = 250 * 1_024
 export class SlotRows {
   /** The memory of the rows. */
   bytes = 0
-  private readonly account: { storedBytes: number } | undefined
+  private readonly account: Account | undefined
   private rows: Map<string, Row> | undefined
   /** Changing a row leaves its old entry, so an entry is valid only if the row still has that time. */
   private wakes: MinHeap<string> | undefined
   /** The keys whose wake time is 0. They are not in the heap, so that a listing can skip them for free. */
   private alwaysDue: Set<string> | undefined
 
-  constructor(account?: { storedBytes: number }) {
+  constructor(account?: Account) {
     this.account = account
   }
 
@@ -94,7 +96,7 @@ export class SlotRows {
 
   private charge(bytes: number): void {
     this.bytes += bytes
-    if (this.account !== undefined) this.account.storedBytes += bytes
+    this.account?.chargeStored(bytes)
   }
 
   private index(key: string, time: number): void {

@@ -41,7 +41,7 @@ export class OutputLog implements Reclaimable {
     const { messages, bytes } = this
     this.messages = messages.slice(0, Math.floor(share * messages.length))
     this.bytes = this.messages.reduce((sum, message) => sum + costOf(message), 0)
-    this.memory.outputBytes -= bytes - this.bytes
+    this.memory.chargeOutput(this.bytes - bytes)
     if (this.bytes === 0) this.memory.outputs.delete(this)
   }
 
@@ -54,7 +54,7 @@ export class OutputLog implements Reclaimable {
     const bytes = costOf(message)
     this.messages.push(message)
     this.bytes += bytes
-    memory.outputBytes += bytes
+    memory.chargeOutput(bytes)
     memory.outputs.add(this)
     if (this.bytes > MAX_ATTEMPT_BYTES) this.shrink()
     memory.reclaim()

@@ -258,7 +258,7 @@ export class TaskBacklog implements EntryServices, Reclaimable {
     const { memory } = this.context.host
     this.usedBytes += added
     const bytes = Math.max(0, this.usedBytes - FREE_BYTES)
-    memory.cacheBytes += bytes - this.bytes
+    memory.chargeCache(bytes - this.bytes)
     if (bytes === 0) memory.caches.delete(this)
     else if (this.bytes === 0) memory.caches.add(this)
     this.bytes = bytes

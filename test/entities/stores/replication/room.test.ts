@@ -11,7 +11,7 @@ function filled(names: string, slots: number, limits: Record<string, number> = {
     const stored = group.at(name)?.rows.reduce((sum, { bytes }) => sum + bytes, 0)
     return (limits[name] ?? Infinity) + (isLastCopy ? 1_000 : 0) - stored
   }
-  const space = { account: { storedBytes: 0 }, roomOf }
+  const space = { account: { chargeStored() {} }, roomOf }
   const group: Group = new Group(names, { slots, space }).see(names).run()
   const { view } = group.at(names[0])
   view?.slots.forEach(({ holders }, slot) => {
