@@ -12,6 +12,7 @@ import { ActiveEntities, ActiveEntity } from './active-entities.js'
 import { HostJob, type JobHost } from './host-job.js'
 import { LaneScheduler } from './lane-scheduler.js'
 import { EntityLane } from './entity-lane.js'
+import { RoomRequests } from './room-requests.js'
 import { EntityStatistics } from '../reports/entity-statistics.js'
 import { HandoffGuard } from './handoff-guard.js'
 import { NewerStates } from './newer-states.js'
@@ -90,6 +91,7 @@ export class EntityHost implements LaneHost, JobHost {
   readonly table: EntityTable
   readonly rows: RowAccess
   readonly memory: MemoryAccount
+  readonly roomRequests: RoomRequests | undefined
   readonly scheduler: LaneScheduler
   readonly pages: PageStore
   readonly deliver: Deliver
@@ -157,6 +159,7 @@ export class EntityHost implements LaneHost, JobHost {
       scope,
     })
     this.overload = new OverloadMonitor(definition, () => this.scheduler.turns)
+    this.roomRequests = this.room && new RoomRequests(this.room, this.overload)
     this.pages = new PageStore({
       table: deps.pageTable,
       run: (operation) => awaitStoreOperation(this, operation),

@@ -1,5 +1,4 @@
 import { GyreError, errorMessage } from '../../base/error.js'
-import type { Bottleneck } from '../../base/overload-detector.js'
 import {
   type Call,
   DONE,
@@ -9,7 +8,7 @@ import {
   entityName,
   isRetry,
 } from '../calls/call.js'
-import { type Failure, failureOf } from '../calls/failure.js'
+import { failureOf } from '../calls/failure.js'
 import { dropped, mapLogs, withRechecks } from '../logs/log-changes.js'
 import { isBacklogged } from '../logs/log-turn.js'
 import { type EntityRecord, emptyRecord, rowOf } from '../records/entity-record.js'
@@ -24,23 +23,13 @@ import {
   removeExpired,
 } from '../records/receipts.js'
 import { parseRecord } from '../records/record-parser.js'
-import { bytesOfTasks } from '../records/stored-tasks.js'
-import { describeWait } from '../reports/overload-monitor.js'
 import type { EntityRow } from '../stores/entity-store.js'
-import { type Room, type Shortage, complete } from '../stores/row-access.js'
+import { complete } from '../stores/row-access.js'
 import { SocketOutput } from '../sockets/socket-output.js'
 import { type Identity, Turn, type TurnOwner } from '../turns/turn.js'
 import { outcomeOf } from '../turns/turn-outcome.js'
 import { POLL_MS } from '../work/wake-scheduler.js'
 import type { StoredTurn, Work, WorkEdit } from '../work/work-host.js'
-import {
-  type Growth,
-  RESERVE_SHARE,
-  growthOf,
-  isSlight,
-  refusalOf,
-  refusalOfTurn,
-} from './growth.js'
 import type { Interruptible } from './handoff-guard.js'
 import { JobQueue, MAX_JOBS } from './job-queue.js'
 import { fittingOf, keepIfDropped, limitKeptMessages } from './kept-messages.js'
@@ -54,7 +43,9 @@ import {
   isRewrite,
 } from './lane-host.js'
 import type { Lane, QueueEntry, WorkKind } from './lane-scheduler.js'
+import { LaneWaits } from './lane-waits.js'
 import { PendingRewrite } from './rewrites.js'
+import type { Requester } from './room-requests.js'
 import { StoreOperation } from './store-operation.js'
 
 const MOVING: Retry = { retry: 'the entity is moving to another member' }
@@ -69,11 +60,12 @@ const MAX_BATCH_WAIT_MS = 500
  * The next turn starts while a commit is in flight, so the next commit covers many turns. No outcome
  * leaves the lane before the store has confirmed the record on which the outcome is based.
  */
-export class EntityLane implements Lane, TurnOwner, Interruptible {
+export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
   entry: QueueEntry | undefined = undefined
   reservedIn: number | undefined = undefined
+  readonly entity: CachedEntity
+  readonly waits: LaneWaits
   private readonly host: LaneHost
-  private readonly entity: CachedEntity
   private readonly queue = new JobQueue()
   /** The working copy, with uncommitted changes. It is discarded if a commit fails. */
   private record: EntityRecord | undefined
@@ -93,12 +85,8 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
   private isUsingStore = false
   /** The alarm at the head of the queue, once its attempt has started. */
   private alarm: { readonly turn: StoredTurn; isHeld: boolean } | undefined
-  /** The latest wait for something other than the entity's own jobs. A load has no end until it returns. */
-  private delay:
-    { bottleneck: Bottleneck; since: number; until: number; isAdmitted?: boolean } | undefined
   /** The rewrite that is being committed, if it shares its commit with no turn. */
   private exclusive: PendingRewrite | undefined
-  private hasStartedJob = false
   /** A task's worker often responds to a commit immediately, which then need not parse the record again. */
   private isLingering = false
   private isOver = false
@@ -106,6 +94,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
   constructor(host: LaneHost, entity: CachedEntity) {
     this.host = host
     this.entity = entity
+    this.waits = new LaneWaits(host, this)
   }
 
   add(job: Job): void {
@@ -124,34 +113,14 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     return this.queue.kind
   }
 
-  waited(bottleneck: Bottleneck, since: number, until: number): void {
-    this.delay = { bottleneck, since, until }
-  }
-
-  bottleneckSince(arrivedAt: number): Bottleneck | undefined {
-    const { host, entry } = this
-    const now = host.now()
-    const delay = entry
-      ? { ...entry, bottleneck: host.scheduler.bottleneck, until: now }
-      : this.delay
-    const overlapMs = delay ? Math.min(now, delay.until) - Math.max(arrivedAt, delay.since) : 0
-    if (delay !== undefined && 2 * overlapMs >= now - arrivedAt) return delay.bottleneck
-    return this.hasStartedJob ? 'key' : undefined
-  }
-
-  /**
-   * Refuses a job that has reached `maxWaitMs`. Under overload, a load that has been sent may finish
-   * first, because the store would otherwise load only for calls that are about to be refused.
-   */
+  /** Refuses a job that has reached `maxWaitMs`. Returns false if the decision must be postponed. */
   refuseIfWaiting(job: Job): boolean {
-    const { host, queue, delay } = this
-    const isLoading = job === queue.first && delay?.until === Infinity
-    if (isLoading && (delay.isAdmitted || host.scheduler.store?.areLoadsQueueing(host.now())))
-      return false
-    const bottleneck = this.bottleneckSince(job.arrivedAt)
-    if (!this.dequeue(job)) return true
-    const refusal = { retry: describeWait(bottleneck), isLasting: true }
-    job.resolve(host.overload.refuse(job.call, host.now(), bottleneck, refusal))
+    const { queue, waits } = this
+    if (job === queue.first && waits.mayFinishLoad) return false
+    if (!queue.has(job)) return true
+    const refusal = waits.refuse(job, this.host.now(), true)
+    this.dequeue(job)
+    job.resolve(refusal)
     this.resume()
     return true
   }
@@ -188,6 +157,10 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     this.isOver = true
     host.work.discarded(this.entity.key)
     host.idle(this.entity)
+  }
+
+  afterCommit(resolve: () => void): void {
+    this.release({ outcome: DONE, resolve }, this.record as EntityRecord)
   }
 
   stopLingering(): void {
@@ -263,19 +236,19 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
       return false
     }
     this.dequeue(job)
-    if (refusal === undefined) this.start(job, record, now)
-    else {
+    if (refusal === undefined) {
+      this.start(job, record, now)
+      this.waits.jobStarted()
+    } else {
       this.withdrawAlarm()
       job.resolve(refusal)
     }
-    this.hasStartedJob ||= refusal === undefined
     return true
   }
 
-  /** Returns false if the job is not in the queue. */
-  private dequeue(job: Job): boolean {
+  private dequeue(job: Job): void {
     if (job === this.queue.first) this.host.scheduler.withdraw(this)
-    return this.queue.delete(job)
+    this.queue.delete(job)
   }
 
   private refuseAll(refusal: Retry, matches?: (job: Job) => boolean): void {
@@ -285,14 +258,13 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
 
   /** Starts the load for a job once the store has room. Returns true if the job was refused instead. */
   private loadFor(job: Job): boolean {
-    const { host, delay } = this
+    const { host } = this
     const now = host.now()
     const refusal = this.refusalOf(job, undefined, now)
     if (refusal !== undefined) {
       this.dequeue(job)
       job.resolve(refusal)
-    } else if (host.scheduler.mayLoad(this, job, now))
-      this.load(now, delay !== undefined && delay.until > job.arrivedAt)
+    } else if (host.scheduler.mayLoad(this, job, now)) this.load(now, job)
     return refusal !== undefined
   }
 
@@ -313,16 +285,10 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     return this.record
   }
 
-  private refusalOf(
-    { call, own, arrivedAt, refuseAt }: Job,
-    record: EntityRecord | undefined,
-    now: number,
-  ): Retry | undefined {
-    if (!own.check()) return MOVING
-    const refusal = record && this.objectionOf(record, call, now - arrivedAt)
-    if (refusal !== undefined || now < refuseAt) return refusal
-    const bottleneck = this.bottleneckSince(arrivedAt)
-    return this.host.overload.refuse(call, now, bottleneck, { retry: describeWait(bottleneck) })
+  private refusalOf(job: Job, record: EntityRecord | undefined, now: number): Retry | undefined {
+    if (!job.own.check()) return MOVING
+    const refusal = record && this.objectionOf(record, job.call, now - job.arrivedAt)
+    return refusal ?? (now < job.refuseAt ? undefined : this.waits.refuse(job, now))
   }
 
   /** Returns why a record does not permit a call yet. */
@@ -387,7 +353,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     const turn = new Turn(host, this, call, endsAt, alarmAt)
     const event = request.kind === 'socket' ? request.event : undefined
     this.running = { turn, job, record, startedAt: now }
-    if (hasCaller(request)) host.overload.started(call, now, now - job.arrivedAt, this)
+    if (hasCaller(request)) host.overload.started(call, now, now - job.arrivedAt, this.waits)
     const trace = job.trace ?? this.host.tracing?.untraced
     const hasEnded =
       trace?.run(() => turn.run(record, event, hooks)) ?? turn.run(record, event, hooks)
@@ -396,34 +362,11 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     host.handoffs.started(this.entity.slot, this)
   }
 
-  /** Of all edits, only the outcome of a task adds more than a few bytes. */
   private applyEdit(job: Job, record: EntityRecord, changes: Work | undefined): void {
-    const isLimited = changes?.tasks !== undefined && this.host.room !== undefined
-    const bytes = isLimited ? bytesOfTasks(changes.tasks) - bytesOfTasks(record.tasks) : 0
-    const shortage = this.requestRoom({ bytes, reserveShare: RESERVE_SHARE.accepted }, record)
-    if (shortage === undefined) this.update(record, changes)
-    else job.outcome = refusalOf(shortage)
+    const refusal = this.host.roomRequests?.forEdit(this, record, changes)
+    if (refusal === undefined) this.update(record, changes)
+    else job.outcome = refusal
     this.release(job, record)
-  }
-
-  /** Returns undefined if the record may grow. The room is held until the commit has finished. */
-  private requestRoom(growth: Growth | undefined, record: EntityRecord): Shortage | undefined {
-    if (growth === undefined || growth.bytes <= 0) return undefined
-    const { bytes, reserveShare } = growth
-    const room = this.host.room as Room
-    const shortage = room.grant(this.entity.slot, bytes, reserveShare)
-    if (shortage === undefined)
-      this.release({ outcome: DONE, resolve: () => room.release(bytes) }, record)
-    else if (shortage.isFull) this.host.overload.refusals++
-    return shortage
-  }
-
-  /** Returns the outcome of a successful turn whose effects do not fit into the store. */
-  private refuseGrowth(job: Job, turn: Turn, record: EntityRecord): Failure | Retry | undefined {
-    const { room } = this.host
-    if (room === undefined || (isSlight(turn) && !room.isTight)) return undefined
-    const shortage = this.requestRoom(growthOf(job, turn, record, this.entity.row !== null), record)
-    return shortage && refusalOfTurn(job, turn, shortage)
   }
 
   /** Deletes what has expired. The commit then starts the entity's work. */
@@ -446,7 +389,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     job.outcome = outcomeOf(turn, record, () => host.isLeaving())
     if (turn.hasTimedOut) host.reporter.abandoned(job.call, isAlarm, turn.abandonment as string)
     const mayCommit = record === this.record && typeof job.outcome === 'string'
-    const refusal = mayCommit ? this.refuseGrowth(job, turn, record) : undefined
+    const refusal = mayCommit ? host.roomRequests?.forTurn(this, job, turn) : undefined
     if (refusal !== undefined) job.outcome = refusal
     // An alarm or a callback that must wait for room has not failed.
     if (refusal && isRetry(refusal)) this.update(record, storedTurnOf(job)?.withdraw(record))
@@ -550,17 +493,17 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     // The cached row may be stale, for example because an operator has edited the database.
     if (entity.row === undefined || entity.isConfirmed || this.record !== undefined) {
       this.discard()
-      this.load(host.now(), false)
+      this.load(host.now())
       return false
     }
     this.dequeue(job)
     const pending = new PendingRewrite(host, entity, rewrite)
     const { record, outcome, isDirty = false } = pending.result
     this.record = record
-    const shortage = record && this.requestRoom(pending.growth, record)
-    if (record === undefined || shortage !== undefined) {
+    const refusal = record && host.roomRequests?.forRewrite(this, pending.growth)
+    if (record === undefined || refusal !== undefined) {
       this.discard()
-      job.resolve(shortage ? refusalOf(shortage, 'the record was not stored') : outcome)
+      job.resolve(refusal ?? outcome)
       return true
     }
     const resolve = (final: Outcome): void => {
@@ -581,22 +524,18 @@ export class EntityLane implements Lane, TurnOwner, Interruptible {
     return isDue
   }
 
-  private load(since: number, isAdmitted: boolean): void {
+  private load(since: number, job?: Job): void {
     const { host, entity } = this
-    // The wait for admission and the load are one delay.
-    const first = (isAdmitted && this.delay?.since) || since
-    const delay = { bottleneck: 'store' as const, since: first, until: Infinity, isAdmitted }
-    this.delay = delay
+    const ended = this.waits.loadStarted(since, job)
     const loaded = (row: EntityRow | undefined): void => {
-      delay.until = host.now()
-      host.scheduler.store?.loaded(since, delay.until)
+      ended(true)
       if (row !== undefined) host.weigh(entity, row)
       entity.row = row ?? null
       entity.isConfirmed = false
       this.storeFinished()
     }
     const failed = (reason: string): void => {
-      delay.until = host.now()
+      ended(false)
       this.reset(reason)
       this.storeFinished()
     }

@@ -49,15 +49,17 @@ export class JobQueue {
     } else jobs.push(job)
   }
 
-  /** Returns false if the job is not in the queue. */
-  delete(job: Job): boolean {
+  has(job: Job): boolean {
+    return this.jobs.includes(job)
+  }
+
+  /** The job must be in the queue. */
+  delete(job: Job): void {
     const { jobs } = this
     const index = jobs.indexOf(job)
-    if (index < 0) return false
     if (index === 0) jobs.shift()
     else jobs.splice(index, 1)
     this.count(job, -1)
-    return true
   }
 
   /** Removes and returns the jobs that match. */

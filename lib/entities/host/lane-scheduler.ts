@@ -30,8 +30,7 @@ export interface Lane extends Reserver {
   /** Only the scheduler changes this property. */
   entry: QueueEntry | undefined
   readonly kind: WorkKind
-  /** Reports that the lane has just spent this time in the queue. */
-  waited(bottleneck: Bottleneck, since: number, until: number): void
+  readonly waits: { queued(bottleneck: Bottleneck, since: number, until: number): void }
   resume(): void
   /** Refuses the waiting jobs if the entity is moving to another member. */
   refuseIfMoving(): void
@@ -225,7 +224,7 @@ export class LaneScheduler {
       const { lane, kind, since } = entry
       this.withdraw(lane)
       this.chosen = this.obstacleOf(kind, now) === undefined ? lane : undefined
-      lane.waited(this.bottleneck, since, now)
+      lane.waits.queued(this.bottleneck, since, now)
       lane.resume()
       this.chosen = undefined
       now = this.clock.now()
