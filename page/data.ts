@@ -31,6 +31,7 @@ interface RingShare {
   /** The member's share of the load, from 0 to 1, if the ring balances its load. */
   readonly load?: number
   readonly hotSlot?: number
+  readonly refusesSlots?: string
 }
 
 /**

@@ -3,6 +3,14 @@ import { messageOf, read, type MemberStatus, type RingStatus, type Status } from
 import { Id, Ids } from './id.tsx'
 import { columnOf, hasLoad } from './members.tsx'
 
+const REFUSALS: Readonly<Record<string, string>> = {
+  memory: 'it is short of memory',
+  keys: 'it has not set its list of keys',
+  overload: 'it is overloaded',
+  trial: 'its latest slots are on trial',
+  failures: 'slots have repeatedly done less work there than elsewhere',
+}
+
 interface PlanSummary {
   readonly moves: number
   readonly loads: Readonly<Record<string, number>>
@@ -70,6 +78,15 @@ export function Rings({ status: { members, rings, troubles } }: { readonly statu
                   <p key={id}>
                     Slot {hotSlot} on <Id id={id} /> is hot: by itself, it exceeds the member's fair
                     share.
+                  </p>
+                ),
+            )}
+            {ring.shares.map(
+              ({ id, refusesSlots }) =>
+                refusesSlots !== undefined && (
+                  <p key={id}>
+                    <Id id={id} /> accepts no slots
+                    {refusesSlots in REFUSALS && `, because ${REFUSALS[refusesSlots]}`}.
                   </p>
                 ),
             )}

@@ -87,6 +87,12 @@ export class OverloadDetector {
     return this.periods >= MIN_PERIODS ? this.latest : undefined
   }
 
+  /** Returns whether the member itself is the bottleneck. No move of slots helps the store or one key. */
+  lacksCapacity(now: number): boolean {
+    const bottleneck = this.overload(now)?.bottleneck
+    return bottleneck !== undefined && bottleneck !== 'store' && bottleneck !== 'key'
+  }
+
   private advance(now: number): void {
     if (now < this.periodEndsAt) return
     const isRecent = now < this.periodEndsAt + PERIOD_MS

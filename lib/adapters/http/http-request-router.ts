@@ -17,6 +17,9 @@ import { type HttpHandler, type ListenerDeps, otherOwner, runIfOwner } from './l
 import { OwnerSearch } from './owner-search.js'
 import { BufferedRequestBody, ParsedRequestBody, hasBody } from './request-body.js'
 
+/** Makes the run of a request fail after its response, so that load balancing sees the failure. */
+const SERVER_ERROR = new Error('the handler responded with a server error')
+
 /**
  * The symbol under which the slot context is stored on a request. A WeakMap would add about a
  * microsecond to each request.
@@ -98,6 +101,7 @@ export class HttpRequestRouter {
       if (key === undefined) await this.handle(undefined)
       else await this.route(key)
     } catch (error) {
+      if (error === SERVER_ERROR) return
       deps.ring.peers.fault(error)
       this.fail(500, 'the request could not be forwarded')
     } finally {
@@ -159,6 +163,7 @@ export class HttpRequestRouter {
     await this.client.end
     cancelProcessing()
     stopWatching?.()
+    if (response.statusCode >= 500) throw SERVER_ERROR
   }
 
   /**

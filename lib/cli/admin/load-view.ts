@@ -1,18 +1,30 @@
 import type { RingStatus } from '../../cluster/index.js'
 
 const MAX_LISTED = 5
+const REFUSALS: Readonly<Record<string, string>> = {
+  memory: 'it is short of memory',
+  keys: 'it has not set its list of keys',
+  overload: 'it is overloaded',
+  trial: 'its latest slots are on trial',
+  failures: 'slots have repeatedly done less work there than elsewhere',
+}
 
 /** Formats a fraction as a percentage. */
 export function formatShare(share: number): string {
   return `${(100 * share).toFixed(1)}%`
 }
 
-/** Describes the hot slots of a ring, and the members that keep it from balancing its load. */
+/** Describes the hot slots of a ring, and the members that accept no slots or keep it from balancing. */
 export function balanceNotes({ shares, withoutBalance }: RingStatus): string[] {
   const hot = shares.flatMap(({ id, hotSlot }) =>
     hotSlot === undefined ? [] : `${hotSlot} on ${id}`,
   )
   const notes = hot.length > 0 ? [`hot ${hot.length === 1 ? 'slot' : 'slots'} ${list(hot)}`] : []
+  for (const reason of new Set(shares.flatMap(({ refusesSlots }) => refusesSlots ?? []))) {
+    const ids = shares.filter(({ refusesSlots }) => refusesSlots === reason).map(({ id }) => id)
+    const why = Object.hasOwn(REFUSALS, reason) ? ` (${REFUSALS[reason]})` : ''
+    notes.push(`no slots move to ${list(ids)}${why}`)
+  }
   if (withoutBalance)
     notes.push(`not balancing, because the option is off on ${list(withoutBalance)}`)
   return notes

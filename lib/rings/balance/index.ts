@@ -5,4 +5,5 @@
  */
 export { Balancer, type BalancerHost, ROUND_MS } from './balancer.js'
 export { LoadMeter } from './load-meter.js'
-export { type BalanceMessage, isBalanceMessage } from './messages.js'
+export type { SlotRuns } from './work-meter.js'
+export { type BalanceMessage, type Refusal, isBalanceMessage } from './messages.js'

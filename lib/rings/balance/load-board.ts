@@ -1,5 +1,5 @@
 import type { LoadFigure } from './messages.js'
-import type { Capacity } from './offer-planner.js'
+import { type Capacity, sumOf } from './offer-planner.js'
 
 /** Limits the datagrams of one round. In a larger ring, a figure needs several rounds to reach everybody. */
 const MAX_RECIPIENTS = 32
@@ -12,6 +12,10 @@ export function isComparable(
   isCost: boolean,
 ): boolean {
   return figure.isCost === isCost || (!figure.isCost && figure.load === 0)
+}
+
+function meanOf(members: readonly Omit<Capacity, 'id'>[]): number {
+  return sumOf(members) / members.reduce((sum, { weight }) => sum + weight, 0)
 }
 
 /** Holds the latest load figure of each member that can own slots, and decides who receives the local one. */
@@ -63,6 +67,18 @@ export class LoadBoard {
       .map(([id, figure]) => Object.assign({ id, weight: this.weightOf(id) }, figure))
   }
 
+  /**
+   * Returns the ring's load per unit of weight, given this member's current load. The room of a member
+   * that accepts no slots is not counted, because it would make all other members seem overloaded.
+   */
+  meanWith(load: number, isCost: boolean): number {
+    const own = { load, weight: this.weightOf(this.id) }
+    const others = this.others(isCost)
+    const mean = meanOf([own, ...others])
+    const usable = others.filter((one) => !one.refusal || one.load >= mean * one.weight)
+    return meanOf([own, ...usable])
+  }
+
   /** Records the local figure, and returns the members to which it should be sent in this round. */
   announce(figure: LoadFigure, peers: readonly string[]): string[] {
     const { announced } = this
@@ -70,7 +86,8 @@ export class LoadBoard {
     const isSame =
       announced !== undefined &&
       Math.abs(figure.load - announced.load) <= NOTABLE_CHANGE * announced.load &&
-      figure.acceptsSlots === announced.acceptsSlots &&
+      figure.refusal === announced.refusal &&
+      figure.damping === announced.damping &&
       figure.hotSlot === announced.hotSlot
     if (!isSame) [this.announced, this.uninformed] = [figure, peers.length]
     const count = Math.min(Math.max(1, this.uninformed), MAX_RECIPIENTS, peers.length)

@@ -15,6 +15,8 @@ export interface OfferInputs {
   readonly sender: Capacity
   /** The sender's slots that have load, heaviest first. */
   readonly slots: readonly SlotLoad[]
+  /** Slots with a higher value move later, because their move costs more. */
+  readonly reluctanceOf: (slot: number) => number
   /** See `Reading.floor`. */
   readonly floor: number
   /** The ring's load per unit of weight. */
@@ -27,7 +29,7 @@ export interface OfferInputs {
   readonly random: number
 }
 
-interface PlannedOffer extends Omit<Offer, 'isCost'> {
+export interface PlannedOffer extends Omit<Offer, 'isCost'> {
   readonly to: string
 }
 
@@ -67,7 +69,7 @@ export function planOffer(inputs: OfferInputs): PlannedOffer | undefined {
  * but stays below the sender, and passes on smaller slots of its own.
  */
 function separate(
-  { sender, minGain }: OfferInputs,
+  { sender, minGain, reluctanceOf }: OfferInputs,
   large: readonly SlotLoad[],
   receiver: Capacity,
 ): PlannedOffer | undefined {
@@ -75,8 +77,11 @@ function separate(
   const peakAfter = ({ load }: SlotLoad): number => {
     return Math.max((receiver.load + load) / receiver.weight, (sender.load - load) / sender.weight)
   }
-  const [best] = large.toSorted((one, other) => peakAfter(one) - peakAfter(other))
-  return peakAfter(best) <= limit ? { to: receiver.id, slots: [best], limit, trade: 0 } : undefined
+  const helpful = large
+    .filter((one) => peakAfter(one) <= limit)
+    .sort((one, other) => peakAfter(one) - peakAfter(other))
+  const [best] = cheapestFirst(helpful, reluctanceOf)
+  return best && { to: receiver.id, slots: [best], limit, trade: 0 }
 }
 
 /** Offers the lightest of the large slots in exchange for smaller slots that make both members equal. */
@@ -96,14 +101,23 @@ function proposeTrade(
 function pack(inputs: OfferInputs, slots: readonly SlotLoad[], room: number): SlotLoad[] {
   const { sender, floor, mean, minGain } = inputs
   const excess = sender.load - GOAL * floor
-  const packed = fill(slots, excess, Math.min(room, excess + OVERSHOOT * mean * sender.weight))
+  const most = Math.min(room, excess + OVERSHOOT * mean * sender.weight)
+  const packed = fill(cheapestFirst(slots, inputs.reluctanceOf), excess, most)
   if (packed.length > 0 || excess < minGain * sender.load) return packed
   return slots.slice(-1).filter(({ load }) => load <= room)
 }
 
+/** Sorts slots by the reluctance to move them, and otherwise keeps their order. */
+export function cheapestFirst(
+  slots: readonly SlotLoad[],
+  reluctanceOf: OfferInputs['reluctanceOf'],
+): SlotLoad[] {
+  return slots.toSorted((one, other) => reluctanceOf(one.slot) - reluctanceOf(other.slot))
+}
+
 /** Chooses slots in the given order until their load reaches `enough`, and skips those that would exceed `most`. */
-export function fill(slots: readonly SlotLoad[], enough: number, most: number): SlotLoad[] {
-  const chosen: SlotLoad[] = []
+export function fill<T extends SlotLoad>(slots: readonly T[], enough: number, most: number): T[] {
+  const chosen: T[] = []
   let total = 0
   for (const one of slots) {
     if (total >= enough || chosen.length === MAX_OFFERED_SLOTS) break

@@ -262,8 +262,12 @@ export class SimulatedRingMember implements OwnershipDriverHost, SlotWork {
     return 0
   }
 
-  refusesSlots(): boolean {
-    return false
+  runsOf(): undefined {
+    return undefined
+  }
+
+  refusesSlots(): undefined {
+    return undefined
   }
 
   refused(): void {}

@@ -4,6 +4,7 @@ import {
   Balancer,
   LoadMeter,
   ROUND_MS,
+  type Refusal,
 } from '../../../lib/rings/balance/index.js'
 import type { Participant } from '../../../lib/rings/ownership/index.js'
 import { Ring } from '../../../lib/rings/placement/index.js'
@@ -12,7 +13,13 @@ export interface RigMember {
   participant: Participant
   readonly balancer: Balancer
   readonly meter: LoadMeter
-  refusesSlots: boolean
+  refusesSlots: Refusal | undefined
+  /** Returns the fraction of a slot's calls that fail on this member, without reporting a cost. */
+  failing: (slot: number) => number
+  /** The fraction of the usual calls that arrive, because the clients wait for this member. */
+  pace: number
+  isOverloaded?: boolean
+  readonly runs: { failures: number; active: number }[]
   /** What one call costs this member, if it reports costs. */
   cost: number | undefined
 }
@@ -52,18 +59,21 @@ export class BalanceRig {
   start(id: string): void {
     const { ring } = this
     const meter = new LoadMeter(ring.slots)
+    const runs = this.rates.map(() => ({ failures: 0, active: 0 }))
     const random = (): number => Math.floor(this.random() * 2 ** 32)
     const balancer = new Balancer(id, ring.slots, meter, {
       send: (to, message) => this.send(id, to, message),
       random,
       holds: (slot) => this.owners[slot] === id,
       countKeys: () => 0,
+      runsOf: (slot) => runs[slot],
       unpinnedOwner: (slot) => ring.ownerOfSlot(slot),
       isEligible: ({ part, state }) => part === 'in' && state === 'alive',
       refusesSlots: () => this.member(id).refusesSlots,
     })
     const participant = { id, state: 'alive', part: 'in', balanceId: random() } as const
-    this.members.set(id, { participant, balancer, meter, refusesSlots: false, cost: undefined })
+    const healthy = { refusesSlots: undefined, failing: () => 0, pace: 1, cost: undefined }
+    this.members.set(id, { participant, balancer, meter, runs, ...healthy })
   }
 
   member(id: string): RigMember {
@@ -96,7 +106,8 @@ export class BalanceRig {
     for (let left = seconds * 1_000; left > 0; left -= ROUND_MS) {
       this.now += ROUND_MS
       this.rates.forEach((rate, slot) => this.call(slot, (rate * ROUND_MS) / 1_000))
-      for (const { balancer } of this.running) {
+      for (const { balancer, meter, isOverloaded } of this.running) {
+        if (isOverloaded) meter.reportOverload()
         balancer.round(this.now)
         this.deliver()
       }
@@ -109,10 +120,11 @@ export class BalanceRig {
   }
 
   private call(slot: number, mean: number): void {
-    const { meter, cost } = this.member(this.owners[slot] as string)
-    for (let time = -Math.log(this.random()); time < mean; time -= Math.log(this.random())) {
-      if (cost === undefined) meter.count(slot)
-      else meter.addCost(slot, cost)
+    const { meter, cost, failing, pace, runs } = this.member(this.owners[slot] as string)
+    for (let time = -Math.log(this.random()); time < pace * mean; time -= Math.log(this.random())) {
+      meter.count(slot)
+      if (failing(slot) > 0 && this.random() < failing(slot)) runs[slot].failures++
+      else if (cost !== undefined) meter.addCost(slot, cost)
     }
   }
 
@@ -137,4 +149,33 @@ export class BalanceRig {
   private deliver(): void {
     while (this.inFlight.length > 0) for (const deliver of this.inFlight.splice(0)) deliver()
   }
+}
+
+/** Returns a rig whose members each receive `load` calls per second, and have measured them. */
+export function evenRig(
+  size: number,
+  slots: number = 128,
+  load: number = 100,
+  seed: number = 1,
+): BalanceRig {
+  const rig = new BalanceRig(size, slots, seed)
+  for (const id of rig.members.keys()) setLoad(rig, id, load)
+  rig.run(10)
+  return rig
+}
+
+export function setLoad(
+  rig: BalanceRig,
+  id: string,
+  load: number,
+  slots: readonly number[] = rig.slotsOf(id),
+): void {
+  for (const slot of slots) rig.rates[slot] = load / slots.length
+}
+
+export function ratioOf(rig: BalanceRig): number {
+  const weights = [...rig.members.values()].map(({ participant }) => participant.weight ?? 1)
+  const loads = [...rig.members.keys()].map((id) => rig.loadOf(id))
+  const mean = loads.reduce((a, b) => a + b) / weights.reduce((a, b) => a + b)
+  return Math.max(...loads.map((load, at) => load / weights[at])) / mean
 }

@@ -1,25 +1,6 @@
 import t from 'tap'
 import type { BalanceMessage } from '../../../lib/rings/balance/index.js'
-import { BalanceRig } from './balance-rig.js'
-
-/** Returns a rig whose members each receive 100 calls per second, and have measured them. */
-function evenRig(size: number, slots: number = 128): BalanceRig {
-  const rig = new BalanceRig(size, slots)
-  for (const id of rig.members.keys()) setLoad(rig, id, 100)
-  rig.run(10)
-  return rig
-}
-
-function setLoad(rig: BalanceRig, id: string, load: number, slots = rig.slotsOf(id)): void {
-  for (const slot of slots) rig.rates[slot] = load / slots.length
-}
-
-function ratioOf(rig: BalanceRig): number {
-  const weights = [...rig.members.values()].map(({ participant }) => participant.weight ?? 1)
-  const loads = [...rig.members.keys()].map((id) => rig.loadOf(id))
-  const mean = loads.reduce((a, b) => a + b) / weights.reduce((a, b) => a + b)
-  return Math.max(...loads.map((load, at) => load / weights[at])) / mean
-}
+import { BalanceRig, evenRig, ratioOf, setLoad } from './balance-rig.js'
 
 /** Returns a rig in which `m0` has given slots to the other members. */
 function pinnedRig(): BalanceRig {
@@ -99,7 +80,7 @@ t.test('two large slots are separated, although no member has room for either', 
 t.test('a member that is short of memory accepts nothing, even if its figure is old', async (t) => {
   const rig = evenRig(3)
   const before = rig.slotsOf('m1')
-  rig.member('m1').refusesSlots = true
+  rig.member('m1').refusesSlots = 'memory'
   rig.isLost = (from, _to, { kind }) => from === 'm1' && kind === 'load'
   setLoad(rig, 'm0', 400)
   rig.run(60)
@@ -201,7 +182,7 @@ t.test('an invalid message, or a repeated offer, changes nothing', async (t) => 
   const before = pinsOf(rig, 'm1')
   const balanceId = rig.member('m2').participant.balanceId as number
   const page = { kind: 'pins', member: 'm2', balanceId, index: 0, version: 99 } as const
-  const load = { kind: 'load', isCost: false, acceptsSlots: true, pinsVersion: 0 } as const
+  const load = { kind: 'load', isCost: false, pinsVersion: 0 } as const
   const offer = { kind: 'offer', limit: 1e9, trade: 0, isCost: false } as const
   const invalid: BalanceMessage[] = [
     { ...page, pins: [{ slot: 128, rank: 1 }] },
@@ -212,6 +193,9 @@ t.test('an invalid message, or a repeated offer, changes nothing', async (t) => 
     { ...load, load: NaN, hotSlot: undefined },
     { ...load, load: 1, hotSlot: 128 },
     { ...offer, slots: [{ slot: 0, load: -1 }] },
+    { ...offer, slots: [], drop: { work: 0, failures: 9, seconds: 4 } },
+    { ...offer, slots: [{ slot: 0, load: 1 }], drop: { work: NaN, failures: 9, seconds: 4 } },
+    { kind: 'verdict', slot: 128, hasRecovered: true },
     { kind: 'poll', hashes: [] },
   ]
   for (const message of invalid) t.notOk(balancer.receive('m2', message))

@@ -1,4 +1,6 @@
 import t from 'tap'
+import { fromWireBalance } from '../../../lib/network/wire/balance-codec.js'
+import type { BalanceMessage } from '../../../lib/rings/balance/index.js'
 import { ImbalanceDetector } from '../../../lib/rings/balance/imbalance-detector.js'
 import { planOffer } from '../../../lib/rings/balance/offer-planner.js'
 import { PinTable } from '../../../lib/rings/balance/pin-table.js'
@@ -12,6 +14,7 @@ function offerOf(loads: number[], receiverLoad: number, floor?: number) {
   return planOffer({
     sender: { id: 'sender', load, weight: 1 },
     slots: loads.map((one, slot) => ({ slot, load: one })),
+    reluctanceOf: () => 0,
     floor: floor ?? mean,
     mean,
     candidates: [{ id: 'receiver', load: receiverLoad, weight: 1 }],
@@ -91,4 +94,31 @@ t.test('a member whose pins are full returns measured cold slots to their own ow
   t.equal(offers[0].slots.length, 16)
   t.notOk(offers[0].slots.some(({ slot }) => slot === unmeasured))
   t.ok(offers[0].limit < 1e9, 'a member that gains nothing takes the slots only if it has room')
+})
+
+t.test('the messages of an earlier or a later release are understood', async (t) => {
+  const load = { load: 1, isCost: false, hotSlots: [], pinsVersion: 0, damping: 0 }
+  for (const refusal of [0, 99]) {
+    t.match(fromWireBalance({ load: { ...load, acceptsSlots: false, refusal } }), {
+      refusal: 'unknown',
+    })
+  }
+  const rig = new BalanceRig(2, 16)
+  rig.run(6)
+  const [slot] = rig.slotsOf('m0')
+  const offer = {
+    slots: [slot],
+    loads: [5],
+    limit: 9,
+    trade: 0,
+    isCost: false,
+    work: [],
+    failureRatios: [],
+  }
+  t.equal(fromWireBalance({ offer: { ...offer, work: [1] } }), undefined)
+  rig.member('m1').balancer.receive('m0', fromWireBalance({ offer }) as BalanceMessage)
+  rig.member('m1').failing = () => 1
+  rig.rates[slot] = 5
+  rig.run(30)
+  t.equal(rig.owners[slot], 'm1', 'a sender without baselines is not asked for a verdict')
 })

@@ -1,5 +1,11 @@
 import { setSharedInterval } from '../../../base/shared-interval.js'
-import { type BalanceMessage, LoadMeter, isBalanceMessage } from '../../../rings/balance/index.js'
+import {
+  type BalanceMessage,
+  LoadMeter,
+  type Refusal,
+  type SlotRuns,
+  isBalanceMessage,
+} from '../../../rings/balance/index.js'
 import {
   NO_TERM,
   OwnershipProtocol,
@@ -68,6 +74,7 @@ const ROLES: RoleTable = {
   polled: 'response',
   pins: 'notification',
   offer: 'notification',
+  verdict: 'notification',
   markPoll: 'request',
   marks: 'notification',
 }
@@ -123,8 +130,9 @@ export interface OwnershipDriverHost {
   readonly work: SlotWork
   /** Returns the number of a slot's keys that have a running worker. */
   countKeys(slot: number): number
-  /** Whether this member must not receive further slots for the sake of load balancing. */
-  refusesSlots(): boolean
+  runsOf(slot: number): SlotRuns | undefined
+  /** Returns a reason if this member must not receive further slots for the sake of load balancing. */
+  refusesSlots(): Refusal | undefined
   /** Reports the slots that a placement change has assigned to different members. */
   placementChanged(moves: readonly Move[]): void
   /** Reports that the voter list has changed, in `majority` mode. */
@@ -413,6 +421,7 @@ export class OwnershipProtocolRunner implements OwnershipHost {
       countKeys: (slot) => host.countKeys(slot),
       unpinnedOwner: (slot) => ring.homeOfSlot(slot),
       isEligible: (member) => ringMembers.isEligible(member),
+      runsOf: (slot) => host.runsOf(slot),
       refusesSlots: () => host.refusesSlots(),
       pinsChanged: () => follower.followPins(),
       failed: (error) => this.fail(error),

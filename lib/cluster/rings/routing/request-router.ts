@@ -115,6 +115,7 @@ export class RequestRouter {
       ring: name,
       runtime: deps.runtime,
       adapters: deps.adapters,
+      overloaded: () => deps.currentGeneration().ownershipDriver.meter?.reportOverload(),
     })
     // The prefix is not `ring:`, because an earlier version used that prefix for an incompatible
     // format. Colons are escaped so that ring `jobs:eu` with route `do` does not collide with ring

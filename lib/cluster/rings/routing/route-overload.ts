@@ -29,6 +29,8 @@ interface Route {
 
 interface RouteOverloadDeps extends Pick<RingDeps, 'adapters' | 'runtime'> {
   readonly ring: string
+  /** Called repeatedly during an overload that further slots would make worse. */
+  readonly overloaded: () => void
 }
 
 /** Reports the overload of a ring's routes. A ring whose requests never wait adds nothing to the status. */
@@ -54,6 +56,7 @@ export class RouteOverload {
     this.refusals++
     this.startReporting()
     this.detectorOf(route).waited(this.now(), route.isFull ? 'limit' : 'key', text, true)
+    this.checkCapacity(route)
   }
 
   /** Records how long one of this member's requests has waited for room. */
@@ -67,8 +70,10 @@ export class RouteOverload {
     const now = this.now()
     // Reading the signal creates it, which only a slow request is worth.
     const isSlow = now - startedAt >= LATE_MS
-    if (isSlow) this.startReporting()
     this.detectorOf(route).ran(now, '', now - startedAt, isSlow && request.signal.aborted)
+    if (!isSlow) return
+    this.startReporting()
+    this.checkCapacity(route)
   }
 
   forget(route: Route): void {
@@ -86,6 +91,10 @@ export class RouteOverload {
       this.detectors.set(route, (detector = new OverloadDetector(() => route.inFlight)))
     }
     return detector
+  }
+
+  private checkCapacity(route: Route): void {
+    if (this.detectorOf(route).lacksCapacity(this.now())) this.deps.overloaded()
   }
 
   private startReporting(): void {

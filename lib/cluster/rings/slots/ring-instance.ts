@@ -137,8 +137,11 @@ export class RingInstance implements SlotWork {
       requestLeases: (ask, answer) => this.leases?.ask(ask, answer),
       work: this,
       countKeys: (slot) => this.ownSlots.workers.countKeys(slot),
-      refusesSlots: () =>
-        runtime.memory?.open().isShort === true || this.ownSlots.workers.lacksList,
+      runsOf: (slot) => this.ownSlots.of([slot])[0]?.runs,
+      refusesSlots: () => {
+        if (runtime.memory?.open().isShort) return 'memory'
+        return this.ownSlots.workers.lacksList ? 'keys' : undefined
+      },
       placementChanged: (moves) => this.emitChange({ moves }),
       bootstrappedWithout: (ids) => {
         const message = `ring "${name}" started without waiting for ${ids.map((one) => `"${one}"`).join(', ')}`

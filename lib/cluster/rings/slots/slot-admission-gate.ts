@@ -15,11 +15,12 @@ const PARK_MS = 20
  * state is being serialised, nested runs are blocked too, because their changes would be lost.
  */
 export class SlotAdmissionGate {
+  /** The number of runs that are in progress, and of those that have failed. Load balancing reads both. */
+  active = 0
+  failures = 0
   private readonly runtime: Runtime
   private readonly activeRuns: InFlightWorkTracker
-  /** The number of runs that have started, and the number of those that are still in progress. */
   private started = 0
-  private active = 0
   /** For each call of `waitForEarlierRuns`, the latest earlier run and the number of unfinished runs. */
   private drains: Set<{ readonly latest: number; left: number }> | undefined
   private parked = false
@@ -70,6 +71,7 @@ export class SlotAdmissionGate {
       return result
     }
     const fail = (error: unknown): Promise<never> => {
+      this.failures++
       this.finish(run, end, ending)
       return Promise.reject(error)
     }
