@@ -31,7 +31,6 @@ export const isDeterministic = (kind) => kind === 'quick' || kind === 'slow'
  */
 export function processOf(file) {
   const kind = kindOf(file)
-  if (LONGEST_SWEEPS.includes(file)) return file
   if (kind === 'slow') return file.split('/', isIn(file, 'sim', 'entities') ? 3 : 2).join('/')
   if (kind !== 'quick') return file
   // Loading gyre/entities replaces defaults of these layers.
@@ -81,28 +80,21 @@ const FOR_EACH_RELEASE = `
   .split(' ')
   .map((name) => `test/released/${name}.test.ts`)
 
-/** The slow tests that `.ci/run quick` leaves to `.ci/run`, because they contain the longest sweeps. */
-const LONGEST_SWEEPS = []
-
 /** Returns the name of the one suite in which CI or the release check runs a file. */
 function suiteOf(file) {
   if (kindOf(file) === 'quick') return 'quick'
   if (RELEASE_ONLY.some((pattern) => pattern.test(file))) return 'release-check'
   if (file.startsWith('test/package/consumers.')) return 'consumers'
-  if (kindOf(file) === 'slow' && !LONGEST_SWEEPS.includes(file)) return 'slow'
+  if (kindOf(file) === 'slow') return 'slow'
   return isIn(file, 'released') ? 'released' : 'long'
 }
 
 const filesOf = (suite) => testFiles.filter((file) => suiteOf(file) === suite)
 
-/** The CPU-bound files can wait for most of a run, because they have the lowest priority. */
-const SLOW_TIMEOUT_SECONDS = 2_400
-
 /**
  * @typedef Suite
  * @property {readonly string[]} files
  * @property {number} timeoutSeconds The time after which a process fails.
- * @property {number} [slowTimeoutSeconds] Replaces `timeoutSeconds` for slow files.
  * @property {boolean} [isCovered] Whether the suite counts towards `npm run coverage`.
  * @property {Record<string, string>} [env]
  */
@@ -115,12 +107,11 @@ export const SUITES = {
     isCovered: true,
   },
   consumers: { files: filesOf('consumers'), timeoutSeconds: 600 },
-  slow: { files: filesOf('slow'), timeoutSeconds: SLOW_TIMEOUT_SECONDS, isCovered: true },
+  // The CPU-bound files can wait for most of a run, because they have the lowest priority.
+  slow: { files: filesOf('slow'), timeoutSeconds: 2_400, isCovered: true },
   long: {
     files: filesOf('long'),
     timeoutSeconds: 600,
-    slowTimeoutSeconds: SLOW_TIMEOUT_SECONDS,
-    isCovered: true,
     env: { ONE_INSTALLATION: '1' },
   },
   released: { files: filesOf('released'), timeoutSeconds: 900 },
