@@ -21,6 +21,13 @@ export interface KeyPageRequest {
    * waiting task each second. All pages of a listing have the same bound.
    */
   readonly from?: number | undefined
+  /**
+   * Lets `keys` omit the keys that do not start with this string. A store may ignore the prefix, but then
+   * lists every key for each search. All pages of a listing have the same prefix.
+   */
+  readonly prefix?: string | undefined
+  /** @internal Lets `keys` omit the keys of other slots. These slots are in ascending order. */
+  readonly slots?: readonly number[] | undefined
 }
 
 /** One page of keys, in any order. A key can appear in more than one page. */
@@ -87,9 +94,12 @@ export interface EntityStore {
   /**
    * Whether all members are meant to use the same rows, as the clients of one database do. If true,
    * the members verify this with temporary rows of the type `gyre:tokens`, and report a difference.
+   * A listing whose slots move then passes the cursor of one member's table to another member's table.
    * @default false
    */
   readonly shared?: boolean | undefined
+  /** @internal Like `shared`, for a store that needs no verification. */
+  readonly isKnownToBeShared?: boolean | undefined
   /**
    * Opens the table of one entity type. `entities()` calls this method once on each member. If the
    * store is `shared`, it also opens the type `gyre:tokens`, with the same ring. If the type uses logs,

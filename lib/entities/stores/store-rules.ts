@@ -126,6 +126,15 @@ export const STORE_RULES: Readonly<Record<string, StoreRule>> = {
     }
     await expectKeys('keys()', (page) => table.keys(page), keys)
     await expectKeys('due()', (page) => table.due(NOW, page), keys)
+    for (const prefix of new Set(keys.flatMap((key) => [[...key][0], key]))) {
+      // A store may ignore the prefix.
+      const matches = (key: string): boolean => key.startsWith(prefix)
+      const list = async (request: KeyPageRequest): Promise<KeyPage> => {
+        const page = await table.keys({ ...request, prefix })
+        return { ...page, keys: page.keys.filter(matches) }
+      }
+      await expectKeys(`keys() with the prefix ${show(prefix)}`, list, keys.filter(matches))
+    }
   },
 
   'a row can contain 4 MiB of data': async ({ table }) => {

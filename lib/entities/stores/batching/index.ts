@@ -7,4 +7,5 @@ export {
   type Change,
   type RowServer,
 } from './batched-table.js'
+export { listFromIndex } from './index-listing.js'
 export { encodeText } from './stored-text.js'

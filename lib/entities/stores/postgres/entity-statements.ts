@@ -21,6 +21,7 @@ export interface EntityStatements {
   readonly due: string
   /** A later page of due rows. */
   readonly moreDue: string
+  /** The rows whose indexed key is at least `$3`. */
   readonly keys: string
 }
 
@@ -43,9 +44,14 @@ export function entityStatements(name: string): EntityStatements {
   // Without statistics, the planner expects `type = $1` to match so few rows that it would read and
   // sort all of them for each page. It expects this comparison to match a third of the table, because
   // the subquery hides the type, and so it follows the index. The last page discards the extra rows.
-  const rowsAfter = (order: string, cursor: string, indexCondition = 'true'): string => `(
+  const following = (
+    order: string,
+    bound: '>' | '>=',
+    cursor: string,
+    indexCondition = 'true',
+  ): string => `(
     select type, key, long_key, wake_at from ${table}
-      where (type, ${order}) > ((select $1::text), ${cursor}) and ${indexCondition}
+      where (type, ${order}) ${bound} ((select $1::text), ${cursor}) and ${indexCondition}
       order by type, ${order} limit $2) as following$`
   const due = (source: string): string => {
     return page(source, 'wake_at <= $3 and (wake_at, key) > ($4, $5)', 'wake_at, key')
@@ -79,7 +85,7 @@ end $$`,
         order by position`,
     commits: new CommitStatements(table, layout, LAYOUT),
     due: due(table),
-    moreDue: due(rowsAfter('wake_at, key', '$4, $5', 'wake_at is not null')),
-    keys: page(rowsAfter('key', '$3'), 'key > $3', 'key'),
+    moreDue: due(following('wake_at, key', '>', '$4, $5', 'wake_at is not null')),
+    keys: page(following('key', '>=', '$3'), 'true', 'key'),
   }
 }

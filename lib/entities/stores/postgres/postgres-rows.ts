@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto'
 import { errorMessage, GyreError } from '../../../base/error.js'
 import {
   encodeText,
+  listFromIndex,
   newerLayoutError,
   RETRY,
   SPLIT,
@@ -16,6 +17,7 @@ import { errorCode, queryCreatingTable, type Query } from './query.js'
 
 /** Keeps the type and the key together below PostgreSQL's limit of 2,704 bytes per index entry. */
 const MAX_INDEXED_LENGTH = 256
+const HASH_MARK = '"sha256:'
 
 /**
  * Matches the SQLSTATEs that a single row can cause: invalid data, a violated constraint, a
@@ -101,12 +103,20 @@ export class PostgresRows implements RowServer {
     const after = cursor === undefined ? [String(from), ''] : (JSON.parse(cursor) as unknown[])
     const { due, moreDue } = this.statements
     const rows = await this.run(cursor === undefined ? due : moreDue, [limit, now, ...after])
-    return toPage(rows, limit, (last) => JSON.stringify([last.wake_at, last.key]))
+    const keys = rows.flatMap((row) => (row.long_key ?? row.key ?? []) as string | [])
+    const last = rows[rows.length - 1]
+    return keys.length < limit
+      ? { keys }
+      : { keys, cursor: JSON.stringify([last.wake_at, last.key]) }
   }
 
-  async keys({ cursor = '', limit }: KeyPageRequest): Promise<KeyPage> {
-    const rows = await this.run(this.statements.keys, [limit, cursor])
-    return toPage(rows, limit, (last) => last.key as string)
+  keys(request: KeyPageRequest): Promise<KeyPage> {
+    return listFromIndex(request, [HASH_MARK], async (first, count) => {
+      const rows = await this.run(this.statements.keys, [count, first])
+      return rows
+        .filter(({ key }) => key !== null)
+        .map((row) => ({ indexed: row.key as string, key: (row.long_key ?? row.key) as string }))
+    })
   }
 
   /** Runs a statement that returns the layout, and checks the layout. */
@@ -141,7 +151,7 @@ export class PostgresRows implements RowServer {
  */
 function indexed(text: string): string {
   if (text.length <= MAX_INDEXED_LENGTH) return text
-  return `"sha256:${createHash('sha256').update(text).digest('hex')}`
+  return HASH_MARK + createHash('sha256').update(text).digest('hex')
 }
 
 function toRowChange({ action, key, expected, row }: Change): RowChange {
@@ -155,15 +165,6 @@ function toRowChange({ action, key, expected, row }: Change): RowChange {
     data: row.data,
     wake_at: row.wakeAt ?? null,
   }
-}
-
-function toPage(
-  rows: ResultRows,
-  limit: number,
-  cursorAfter: (last: ResultRows[number]) => string,
-): KeyPage {
-  const keys = rows.flatMap((row) => (row.long_key ?? row.key ?? []) as string | [])
-  return keys.length < limit ? { keys } : { keys, cursor: cursorAfter(rows[rows.length - 1]) }
 }
 
 /** Sends a batch. If one of its rows makes the statement fail, converts the error to outcomes. */

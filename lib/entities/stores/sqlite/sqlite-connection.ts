@@ -179,7 +179,7 @@ function prepareRowStatements(database: SqliteDatabase, table: string): Omit<Sta
     due: database.prepare(`select wake_at, key from ${table}
       where type = ? and wake_at <= ? and (wake_at, key) > (?, ?) order by wake_at, key limit ?`),
     keys: database.prepare(
-      `select key from ${table} where type = ? and key > ? order by key limit ?`,
+      `select key from ${table} where type = ? and key >= ? order by key limit ?`,
     ),
   }
 }

@@ -1,6 +1,7 @@
 import { errorMessage, GyreError } from '../../../base/error.js'
 import {
   encodeText,
+  listFromIndex,
   MAX_LOAD_BYTES,
   RETRY,
   SPLIT,
@@ -57,9 +58,11 @@ export class SqliteRows implements RowServer {
     return keys.length < limit ? { keys } : { keys, cursor: JSON.stringify(rows.at(-1)) }
   }
 
-  async keys({ cursor = '', limit }: KeyPageRequest): Promise<KeyPage> {
-    const keys = (await this.list<[string]>('keys', cursor, limit)).flat()
-    return keys.length < limit ? { keys } : { keys, cursor: keys[keys.length - 1] }
+  keys(request: KeyPageRequest): Promise<KeyPage> {
+    return listFromIndex(request, [], async (first, count) => {
+      const rows = await this.list<[string]>('keys', first, count)
+      return rows.map(([key]) => ({ indexed: key, key }))
+    })
   }
 
   private apply(statements: Statements, { action, expected, row, ...change }: Change): boolean {
