@@ -2,7 +2,7 @@ import { badOption } from '../base/error.js'
 import { attached, bindToThisCopy, rejectOtherCopy } from '../base/package-copies.js'
 import { userContext } from '../base/user-context.js'
 import type { Cluster, RingGate } from '../index.js'
-import { serveRelayedOperations } from './backups/index.js'
+import { type RowLocation, serveRelayedOperations } from './backups/index.js'
 import { serveBackups } from './entity-backups.js'
 import type { Entity, EntityStub, EnvOf, RegisteredEntities } from './definition/entity.js'
 import { type EntityOptions, define } from './definition/entity-definition.js'
@@ -11,6 +11,7 @@ import { EntityOperations } from './operations/entity-operations.js'
 import { serveOverview } from './operations/type-overview.js'
 import { receivers } from './client/stub-factory.js'
 import { SocketTurns } from './sockets/socket-turns.js'
+import { memoryTableOf } from './stores/memory/memory-store.js'
 import { outsideTurn } from './turns/turn-context.js'
 import { Watchers } from './watchers/watchers.js'
 
@@ -54,8 +55,9 @@ export function entities<E extends Entity>(
   // If another copy of gyre has created the cluster, that copy starts its timers and connections.
   attached(cluster, 'user context', () => userContext).add(outsideTurn)
   serveOverview(cluster, ring, type.host)
-  const operations = new EntityOperations(cluster, ring, type.host)
-  serveBackups(cluster, type, operations)
+  const location = rowLocationOf(type)
+  const operations = new EntityOperations(cluster, ring, type.host, location)
+  serveBackups(cluster, type, operations, location)
   const handle: RegisteredEntities<E> = {
     name,
     ring,
@@ -74,6 +76,11 @@ export function entities<E extends Entity>(
   }
   ring.reviewGate()
   return handle
+}
+
+function rowLocationOf({ ring, definition: { store } }: EntityType): RowLocation {
+  if (memoryTableOf(ring) !== undefined) return 'replicated'
+  return store.shared === true || store.isKnownToBeShared === true ? 'shared' : 'private'
 }
 
 /** @throws GyreError `BAD_OPTION` unless the type can be added to the cluster */

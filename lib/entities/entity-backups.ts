@@ -5,6 +5,7 @@ import {
   type ExportResult,
   type ImportResult,
   RecordParts,
+  type RowLocation,
   backupServiceOf,
   exportToFile,
   importFromFiles,
@@ -67,12 +68,14 @@ export function serveBackups(
   cluster: Cluster,
   type: EntityType,
   operations: EntityOperations,
+  location: RowLocation,
 ): void {
   const { ring, table, definition, host } = type
   const parts = new RecordParts(ring)
   new BackupService(cluster, {
     ring,
     table,
+    location,
     // A member that hosts nothing may run other code than the hosts. Any key leads to a host.
     stateVersion: async () =>
       definition.isHost ? definition.version : (await operations.inspect('version')).ownerVersion,

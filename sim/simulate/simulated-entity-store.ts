@@ -9,13 +9,16 @@ export function simulatedEntityStore(
   call: <T>(operation: () => T) => Promise<T>,
 ): EntityStore {
   return {
+    isKnownToBeShared: true,
     open({ type }) {
       const rows = tables.get(type) ?? new Map<string, EntityRow>()
       tables.set(type, rows)
       const list = (page: KeyPageRequest, matches: (row: EntityRow) => boolean): KeyPage => {
-        const { cursor = '', limit } = page
+        const { cursor = '', limit, prefix = '' } = page
         const later: string[] = []
-        for (const [key, row] of rows) if (key > cursor && matches(row)) later.push(key)
+        for (const [key, row] of rows) {
+          if (key > cursor && key.startsWith(prefix) && matches(row)) later.push(key)
+        }
         const keys = later.sort().slice(0, limit)
         return later.length > limit ? { keys, cursor: keys.at(-1) } : { keys }
       }

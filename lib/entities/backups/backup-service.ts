@@ -2,7 +2,7 @@ import { badOption } from '../../base/error.js'
 import type { Cluster, ClusterRing, Route, RoutedRequest } from '../../index.js'
 import { type SavedEntity, isSavedEntity } from './backup-format.js'
 import { addOperations, operationsOf } from './operation-registry.js'
-import { OwnerScan, type ScanPosition, TIMEOUT_MS } from './owner-scan.js'
+import { OwnerScan, type RowLocation, type ScanScope, TIMEOUT_MS } from './owner-scan.js'
 import type { RecordParts } from './record-parts.js'
 import { type NamedPages, type SavedPage, isExtendedRecord } from './saved-pages.js'
 
@@ -86,6 +86,7 @@ interface Row extends Omit<SavedEntity, 'key'> {
 /** One entity type on one member. `table` is an `EntityTable` from `gyre/entities`. */
 interface BackedUpType {
   readonly ring: ClusterRing
+  readonly location: RowLocation
   readonly stateVersion: () => Promise<number>
   readonly table: {
     load(key: string): Promise<Row | undefined>
@@ -93,6 +94,7 @@ interface BackedUpType {
     keys(page: {
       cursor?: string
       limit: number
+      slots: readonly number[]
     }): Promise<{ keys: readonly string[]; cursor?: string }>
   }
   readonly logs: BackedUpLogs
@@ -100,12 +102,15 @@ interface BackedUpType {
   readonly parts: RecordParts
 }
 
-/** How far the rows of one owner have been read. */
+/** How far the rows of some slots have been read. */
 interface Position {
   /** The keys that have been listed but not loaded. */
   readonly keys: readonly string[]
   /** The store's cursor. It is undefined at the start, and null once all keys have been listed. */
   readonly after?: string | null | undefined
+}
+
+interface ExportRequest {
   readonly format?: 2 | undefined
   readonly acceptsParts?: true | undefined
 }
@@ -136,13 +141,20 @@ export class BackupService implements BackupEndpoint {
   private readonly cluster: Cluster
   private readonly type: BackedUpType
   private readonly pageRequests: Route<PageRequest, PageResponse>
-  private readonly scan: OwnerScan<Position, Page>
+  private readonly scan: OwnerScan<ExportRequest, Position, Page>
 
   constructor(cluster: Cluster, type: BackedUpType) {
     this.cluster = cluster
     this.type = type
     this.pageRequests = type.ring.route(PAGES_ROUTE)
-    this.scan = new OwnerScan(type.ring, EXPORT_TOPIC, this.readPage)
+    this.scan = new OwnerScan<ExportRequest, Position, Page>(type.ring, {
+      topic: EXPORT_TOPIC,
+      location: type.location,
+      readPage: this.readPage,
+      start: { keys: [] },
+      positionAfter: ({ keys, after }) =>
+        keys.length === 0 && after === null ? undefined : { keys, after },
+    })
   }
 
   /** Serves requests until the type's ring closes. */
@@ -158,7 +170,7 @@ export class BackupService implements BackupEndpoint {
   }
 
   async describe(): ReturnType<BackupEndpoint['describe']> {
-    await this.type.ring.settled({ timeoutMs: TIMEOUT_MS })
+    await this.scan.prepare()
     return { cluster: this.cluster.name, stateVersion: await this.type.stateVersion() }
   }
 
@@ -167,18 +179,9 @@ export class BackupService implements BackupEndpoint {
     format,
     acceptsParts,
   }: Parameters<BackupEndpoint['read']>[0]): ReturnType<BackupEndpoint['read']> {
-    const at: ScanPosition & Position =
-      cursor === undefined ? { ...this.scan.start(), keys: [] } : JSON.parse(cursor)
-    const { page, following } = await this.scan.read(at, {
-      keys: at.keys,
-      after: at.after,
-      format,
-      acceptsParts,
-    })
-    const { entities, keys, after } = page
-    const isOwnerDone = keys.length === 0 && after === null
-    const next = isOwnerDone ? following && { ...following, keys } : { ...at, keys, after }
-    return { entities, cursor: next && JSON.stringify(next) }
+    const result = await this.scan.read(cursor, { format, acceptsParts })
+    const entities = result.page.entities.filter(({ key }) => result.isIncluded(key))
+    return { entities, cursor: result.cursor }
   }
 
   async write({
@@ -231,15 +234,16 @@ export class BackupService implements BackupEndpoint {
   }
 
   private readonly readPage = async (
-    { keys, after, format, acceptsParts }: Position,
-    isIncluded: (key: string) => boolean,
+    { keys, after, format, acceptsParts }: ExportRequest & Position,
+    { slots, select }: ScanScope,
   ): Promise<Page> => {
     const { table } = this.type
     if (keys.length === 0) {
-      const listed = await table.keys({ cursor: after ?? undefined, limit: KEYS_PER_PAGE })
-      keys = listed.keys.filter(isIncluded)
+      const listed = await table.keys({ cursor: after ?? undefined, limit: KEYS_PER_PAGE, slots })
+      keys = listed.keys
       after = listed.cursor ?? null
     }
+    keys = select(keys)
     const entities: SavedEntity[] = []
     let [taken, length] = [0, 0]
     while (taken < keys.length && length <= MAX_BATCH_LENGTH) {

@@ -15,6 +15,7 @@ import {
   MAX_BATCH_LENGTH,
   type WriteMode,
 } from './backup-service.js'
+import { requestPatiently } from './owner-scan.js'
 import { type ExportSink, PageImport, exportWithPages } from './page-transfer.js'
 import { withLargeRecords } from './part-transfer.js'
 import { type SavedPage, namedPagesOf } from './saved-pages.js'
@@ -131,7 +132,11 @@ async function writeBackup(
   await append(encoder.header({ type, stateVersion, cluster, exportedAt }))
   let cursor: string | undefined
   do {
-    const page = await source.read({ cursor, format: 2 })
+    const request = { cursor, format: 2 } as const
+    const page = await requestPatiently(() => {
+      signal?.throwIfAborted()
+      return source.read(request)
+    })
     const paged = new Set(page.entities.filter(({ data }) => namedPagesOf(data).length > 0))
     const others = page.entities.filter((entity) => !paged.has(entity))
     await append(others.map((entity) => encoder.entity(entity)).join(''))

@@ -23,9 +23,11 @@ export { maxRecordBytes } from './line-reader.js'
 export { addOperations, runOperation, serveRelayedOperations } from './operation-registry.js'
 export {
   OwnerScan,
-  type ScanPosition,
+  type RowLocation,
+  type ScanScope,
   TIMEOUT_MS,
   limitStoreTime,
+  requestPatiently,
   unsupportedBy,
 } from './owner-scan.js'
 export { RecordParts } from './record-parts.js'

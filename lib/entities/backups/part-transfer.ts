@@ -5,6 +5,8 @@ import { exceeds, split } from './record-parts.js'
 
 /** The largest entity that fits into one request. Earlier releases accept no parts. */
 const MAX_WHOLE_BYTES = 8 * 1_024 * 1_024 - 4_096
+/** How often an export requests a large record again, because its transfer was interrupted. */
+const MAX_RELOADS = 3
 
 /** Returns an endpoint that accepts and returns records of any size. See `RecordParts`. */
 export function withLargeRecords(endpoint: BackupEndpoint): BackupEndpoint {
@@ -12,7 +14,8 @@ export function withLargeRecords(endpoint: BackupEndpoint): BackupEndpoint {
     describe: () => endpoint.describe(),
     async read(request) {
       const { entities, cursor } = await endpoint.read({ ...request, acceptsParts: true })
-      return { entities: await Promise.all(entities.map((one) => download(endpoint, one))), cursor }
+      const whole = await Promise.all(entities.map((one) => downloadOrReload(endpoint, one)))
+      return { entities: whole.filter((one) => one !== undefined), cursor }
     },
     async write({ entities, mode }) {
       return endpoint.write({
@@ -23,8 +26,27 @@ export function withLargeRecords(endpoint: BackupEndpoint): BackupEndpoint {
     async pages(request) {
       const record = request.action === 'reserve' && (await upload(endpoint, request))
       const { pages, entity } = await endpoint.pages({ ...request, ...record, acceptsParts: true })
-      return { pages, entity: entity && (await download(endpoint, entity)) }
+      const fetch = request.action === 'reload' ? downloadOrReload : download
+      return { pages, entity: entity && (await fetch(endpoint, entity)) }
     },
+  }
+}
+
+/**
+ * Parts are downloaded from the key's owner, which lacks them if the slot has moved or if another member
+ * has read the record. Resolves with undefined if the entity has been deleted meanwhile.
+ */
+async function downloadOrReload(
+  source: BackupEndpoint,
+  entity: SavedEntity,
+  reloads: number = 0,
+): Promise<SavedEntity | undefined> {
+  try {
+    return await download(source, entity)
+  } catch (error) {
+    if (reloads === MAX_RELOADS) throw error
+    const reloaded = await source.pages({ action: 'reload', key: entity.key, acceptsParts: true })
+    return reloaded.entity && downloadOrReload(source, reloaded.entity, reloads + 1)
   }
 }
 

@@ -117,7 +117,8 @@ export interface Entities<E> {
    * @example
    * for await (const key of carts.keys({ prefix: 'eu/' })) console.log(key)
    *
-   * @throws GyreError `BAD_OPTION`; `UNOWNED` if the store fails or slots move during the listing
+   * @throws GyreError `BAD_OPTION`; `UNOWNED` if the store keeps failing, or if slots move and a custom
+   * store is not `shared`
    */
   keys(options?: EntityKeysOptions): AsyncIterableIterator<string>
   /**

@@ -1,6 +1,6 @@
 import { GyreError, badOption, errorMessage } from '../../base/error.js'
 import type { Cluster, ClusterRing } from '../../index.js'
-import { addOperations, limitStoreTime } from '../backups/index.js'
+import { type RowLocation, addOperations, limitStoreTime } from '../backups/index.js'
 import { checkKey, entityName } from '../calls/call.js'
 import type {
   EntityDetails,
@@ -41,11 +41,11 @@ export class EntityOperations {
   private readonly droppedRepairs: OwnerRequests<RepairRequest, EntityRepairResult>
 
   /** Serves the requests of other members and of the admin server until the ring closes. */
-  constructor(cluster: Cluster, ring: ClusterRing, host: EntityHost) {
+  constructor(cluster: Cluster, ring: ClusterRing, host: EntityHost, location: RowLocation) {
     this.cluster = cluster
     this.ring = ring
     this.host = host
-    this.listing = new KeyListing(ring, host.table, host.failures)
+    this.listing = new KeyListing(ring, host.table, host.failures, location)
     this.inspections = new OwnerRequests(ring, 'entities.inspect', this.inspectOnOwner)
     this.repairs = new OwnerRequests(ring, 'entities.repair', this.repairOnOwner)
     this.droppedRepairs = new OwnerRequests(ring, 'entities.dropped', this.repairOnOwner)

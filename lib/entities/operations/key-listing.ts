@@ -1,8 +1,8 @@
 import { badOption } from '../../base/error.js'
 import { checkOption, checkOptionNames } from '../../base/option-validation.js'
 import type { ClusterRing } from '../../index.js'
-import { OwnerScan, type ScanPosition, TIMEOUT_MS } from '../backups/index.js'
-import { isCount, isString } from '../calls/call.js'
+import { OwnerScan, type RowLocation, type ScanScope, requestPatiently } from '../backups/index.js'
+import { isString } from '../calls/call.js'
 import type { EntityKeysOptions } from '../definition/operation-types.js'
 import type { FailureLog } from '../reports/failure-log.js'
 import type { EntityTable, KeyPage } from '../stores/entity-store.js'
@@ -29,12 +29,11 @@ interface Selection {
 
 interface OwnerRequest extends Selection {
   readonly limit: number
-  /** The cursor of the owner's store. */
-  readonly after: string | undefined
 }
 
-interface Position extends ScanPosition {
-  readonly after?: string | undefined
+interface Position {
+  /** The cursor of the store. */
+  readonly after?: string
 }
 
 /** Lists the keys of one entity type across all of its owners. */
@@ -42,13 +41,19 @@ export class KeyListing {
   private readonly ring: ClusterRing
   private readonly table: EntityTable
   private readonly failures: FailureLog
-  private readonly scan: OwnerScan<OwnerRequest, KeyPage>
+  private readonly scan: OwnerScan<OwnerRequest, Position, KeyPage>
 
-  constructor(ring: ClusterRing, table: EntityTable, failures: FailureLog) {
+  constructor(ring: ClusterRing, table: EntityTable, failures: FailureLog, location: RowLocation) {
     this.failures = failures
     this.ring = ring
     this.table = table
-    this.scan = new OwnerScan(ring, TOPIC, this.readOnOwner)
+    this.scan = new OwnerScan<OwnerRequest, Position, KeyPage>(ring, {
+      topic: TOPIC,
+      location,
+      readPage: this.readOnOwner,
+      start: {},
+      positionAfter: ({ cursor }) => (cursor === undefined ? undefined : { after: cursor }),
+    })
   }
 
   /** @throws GyreError `BAD_OPTION` */
@@ -65,43 +70,44 @@ export class KeyListing {
     const { clock } = this.ring.peers
     const selection = selectionOf(options)
     checkOption('limit', { range: [1, MAX_LIMIT], whole: true }, limit)
-    if (cursor === undefined) await this.ring.settled({ timeoutMs: TIMEOUT_MS })
-    let at: Position | undefined = cursor === undefined ? this.scan.start() : parseCursor(cursor)
+    if (cursor === undefined) await this.scan.prepare()
     const keys: string[] = []
     const endsAt = clock.now() + MAX_FILL_MS
     do {
       // The local store may respond without yielding to the event loop.
       await new Promise<void>((resolve) => clock.soon(resolve))
-      const request: OwnerRequest = { ...selection, limit: limit - keys.length, after: at.after }
-      const { page, following } = await this.scan.read(at, request)
-      for (const key of page.keys) keys.push(key)
-      at = page.cursor === undefined ? following : { ...at, after: page.cursor }
-      if (at === undefined) return { keys }
+      const result = await this.scan.read(cursor, { ...selection, limit: limit - keys.length })
+      for (const key of result.page.keys) keys.push(key)
+      cursor = result.cursor
+      if (cursor === undefined) return { keys }
     } while (keys.length < limit / 2 && clock.now() < endsAt)
-    return { keys, cursor: Buffer.from(JSON.stringify(at)).toString('base64url') }
+    return { keys, cursor }
   }
 
   private async *allPages(selection: Selection): AsyncGenerator<string> {
     let cursor: string | undefined
     do {
-      const page = await this.page({ ...selection, cursor, limit: MAX_LIMIT })
+      const options = { ...selection, cursor, limit: MAX_LIMIT }
+      const page = await requestPatiently(() => this.page(options))
       yield* page.keys
       cursor = page.cursor
     } while (cursor !== undefined)
   }
 
   private readonly readOnOwner = async (
-    { prefix, failing, limit, after }: OwnerRequest,
-    isIncluded: (key: string) => boolean,
+    { prefix, failing, limit, after }: OwnerRequest & Position,
+    { slots, isOwned, select }: ScanScope,
   ): Promise<KeyPage> => {
-    const isSelected = (key: string): boolean => key.startsWith(prefix) && isIncluded(key)
+    const hasPrefix = (key: string): boolean => key.startsWith(prefix)
     if (failing) {
       const failures = this.failures.list().filter(({ kind }) => kind !== 'call')
-      return { keys: [...new Set(failures.map(({ key }) => key))].filter(isSelected) }
+      return {
+        keys: [...new Set(failures.map(({ key }) => key))].filter(isOwned).filter(hasPrefix),
+      }
     }
     const list = async (count: number): Promise<KeyPage> => {
-      const { keys, cursor } = await this.table.keys({ cursor: after, limit: count })
-      return { keys: keys.filter(isSelected), cursor }
+      const { keys, cursor } = await this.table.keys({ cursor: after, limit: count, prefix, slots })
+      return { keys: select(keys).filter(hasPrefix), cursor }
     }
     // Most of the keys may belong to other owners or lack the prefix, so a large page is tried first.
     let page = await list(MAX_SCANNED_KEYS)
@@ -129,14 +135,4 @@ function selectionOf({ prefix = '', failing = false }: EntityKeysOptions): Selec
   checkOption('failing', { choices: [false, true] }, failing)
   if (isString(prefix)) return { prefix, failing }
   throw badOption(`prefix: expected a string, got ${typeof prefix}`)
-}
-
-function parseCursor(cursor: string): Position {
-  try {
-    const { terms, owner, after } = JSON.parse(String(Buffer.from(cursor, 'base64url')))
-    if (isCount(owner) && [terms, after ?? ''].every(isString)) return { terms, owner, after }
-  } catch {
-    // The error below describes the problem.
-  }
-  throw badOption('cursor: expected the cursor of the previous page')
 }

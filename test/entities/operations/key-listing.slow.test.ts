@@ -72,9 +72,10 @@ t.test('a listing fails instead of omitting keys', async (t) => {
       if (member === 'node-1') throw new Error('the store is down')
     }
     await t.rejects(collect(carts.keys()), { code: 'UNOWNED', message: /"node-1" .*store is down/ })
-    store.before = async (operation) => {
-      if (operation !== 'keys') return
-      store.before = () => {}
+    // The store is not declared as shared, so the cursor of one member is of no use to another.
+    let pages = 0
+    store.before = async (operation, member) => {
+      if (operation !== 'keys' || member !== 'node-1' || ++pages !== 2) return
       clusters[1].setTraits({ weight: 0 })
       await world.sleep(2_000)
     }

@@ -108,7 +108,8 @@ export class MemoryTable implements EntityTable, RowAccess {
   }
 
   async keys(page: KeyPageRequest): Promise<KeyPage> {
-    const slots = this.ownedSlots()
+    this.checkUsable()
+    const { slots = this.settings.ring.owned } = page
     // A confirmed read proves that a slot is being served, and that its primary is current.
     await Promise.all(slots.map((slot) => this.router.run(newOperation('load', slot, ''))))
     return this.lister.page(slots, page)
