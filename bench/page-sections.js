@@ -2,17 +2,13 @@ import { ENTITY_PARTS } from './entities/index.js'
 import { TASK_PARTS } from './tasks/index.js'
 
 /**
- * The sections of the benchmarks page, in display order and keyed by benchmark name. `method`
- * describes the benchmark as it runs with its default parameters, and appears on the page of methods.
- * `note` appears above the results, and contains what a reader needs to compare them fairly. `peers`
- * lists the npm packages whose versions are shown in the section. A section has results only if
- * bench/results contains a run of its benchmark.
+ * The benchmarks, in display order and keyed by name. `method` describes a benchmark as it runs with its
+ * default parameters. `furtherMethod` covers only the tables that the benchmarks page omits. `note` appears
+ * above those tables in bench/RESULTS.md, and `peers` lists the npm packages whose versions are shown.
  */
 export const SECTIONS = {
   agents: {
     heading: 'Crash detection and idle cost',
-    note: `gyre detects a killed process quickly because the operating system closes the process's connections. A lost host provides no such
-evidence and takes longer to detect, as [Failures on separate hosts](#failures-on-separate-hosts) shows.`,
     method: `Each system runs as a cluster of separate processes on loopback, with its default LAN settings and without a ring.
 The systems run at the same time in separate network namespaces. A trial kills a random process with SIGKILL, measures the time
 until the last survivor reports the failure, and then starts a replacement. The first trials after the cluster has formed are reported separately as crashes in a new cluster. Idle cost is measured in a second, undisturbed cluster.
@@ -22,11 +18,8 @@ Serf. A system has a column only if it was measured in the run that is shown.`,
   },
   idle: {
     heading: 'Idle cost in the first minute',
-    note: `Idle CPU time varies between runs by more than the difference between these systems.
-An embedded member is a Node.js program that only calls \`joinCluster\`.
-The [entities benchmark](#entities) has the idle cost of a member with entities.`,
     method: `Embedded members, gyre agents and memberlist run at the same time,
-as in the previous section. The CPU time includes all threads of a process.
+as in the benchmark of crash detection. The CPU time includes all threads of a process.
 
 Within a minute of startup, V8 normally runs two full garbage collections to shrink the heap, which take about 40 ms of CPU time. \`gyre agent\`
 disables them, which adds about 20 ms to its startup. The library does not disable them, so a service that embeds gyre still runs these collections, as it would without gyre.`,
@@ -88,9 +81,9 @@ A failed call fails the benchmark.
   caller, by contrast, waits for each response, so many callers let gyre batch more than most services do. The CPU time includes all processes and the Redis server.
   Redlock runs in processes of its own, because the async context tracking of entities slows down every promise of a process on Node.js 20.
 - **Slowest call.** Every process starts a call every 5 ms, while members are removed and restarted. To imitate a lost host, the benchmark freezes
-  a process with SIGSTOP, so that it stops responding and closes no connection.
-- **Entity types.** Every run starts new clusters, and measures one member from 12 to 20 s later. That member then calls one type every 10 ms, while
-  another member is killed and restarted. The other types stay idle.
+  a process with SIGSTOP, so that it stops responding and closes no connection.`,
+    furtherMethod: `In the trial with entity types, every run starts new clusters, and measures one member from 12 to 20 s later. That member then calls one type every 10 ms, while
+another member is killed and restarted. The other types stay idle.
 
 In the trials with kills and rolling restarts, every process
 appends unique values to random entities and reads them. A checker then compares all responses with the final state. A call is inconsistent
@@ -118,9 +111,6 @@ The trials with logs append 1,000 entries of 200 random bytes, one per call, on 
   },
   overload: {
     heading: 'Overload',
-    note: `![Line charts of the successful calls and their latency against the offered load](../pictures/overload.svg)
-
-The calls that do not succeed fail with \`DEADLINE\` by default, and with \`BUSY\` under [\`maxWaitMs\`](../guides/capacity.md#limit-the-wait).`,
     method: `Two hosts with the memory store run a method that blocks the event loop for 5 ms, so they could serve at most 400 calls per second. A third
 process calls a new key at a fixed rate, whether or not its earlier calls have returned. Each load and setting starts with new processes.
 The figures cover the calls that end within 10 s. That period starts after 5 s of load, or after 35 s in an overload without \`maxWaitMs\`, so that the queues have reached their final length.`,
@@ -128,8 +118,7 @@ The figures cover the calls that end within 10 s. That period starts after 5 s o
   tasks: {
     heading: 'Tasks beside BullMQ',
     parts: TASK_PARTS,
-    note: `BullMQ also has priorities, rate limits and dependencies between jobs, [which gyre lacks](../comparison.md#job-queues). The tuned BullMQ has
-locks of 1 s instead of 30 s. The second table comes from the simulator, with eight members unless stated otherwise.`,
+    note: 'The table comes from the simulator, with eight members unless stated otherwise.',
     method: `Three processes submit and run jobs, with the same concurrency in every system. In gyre, a job is an entity with a task that has
 \`runOn: 'any'\`. Both systems use one Redis server on loopback without persistence or a replica, whereas the memory store has one backup.
 
@@ -137,9 +126,8 @@ locks of 1 s instead of 30 s. The second table comes from the simulator, with ei
 - **Wait.** Each process has 4 places, and 600 jobs of 100 ms arrive at the same random times in every system. The wait lasts from the submission to the start.
 - **Kill.** In each of 3 trials, 20 jobs run on 30 places, and the busiest process is killed a few seconds after its start. The tuned BullMQ has a \`lockDuration\` of 1 s and a \`stalledInterval\` of 500 ms
   instead of 30 s each, so it can also repeat a job whose process blocks for a second.
-- **Rolling restart.** Each process has 25 places, and is replaced gracefully while it runs jobs of 3 s.
-
-The second table comes from the simulator, and shows the median of 3 seeds. Eight members, or 32, have one place each and no weights. The shared queue is a model without latency.
+- **Rolling restart.** Each process has 25 places, and is replaced gracefully while it runs jobs of 3 s.`,
+    furtherMethod: `The table shows the median of 3 seeds. Eight members, or 32, have one place each and no weights. The shared queue is a model without latency.
 The messages are all TCP messages between members, including responses and the setup of connections.`,
   },
   stopped: {
@@ -178,9 +166,6 @@ one of its keys, and subtract \`takeAfterMs\`. The result can be negative, becau
   },
   forward: {
     heading: 'Request throughput and latency',
-    note: `The libraries do different amounts of work. gyre looks up the owner of a key in a ring in \`available\` mode and sends bytes. Moleculer
-picks any node that offers the service and sends JSON. ZeroMQ and gRPC send to a fixed address, and NATS sends everything through a
-server. The plain socket is a baseline with no routing and no timeouts.`,
     peers: ['moleculer', 'zeromq', '@grpc/grpc-js', 'nats'],
     method: `One process sends requests of 100 bytes to another process on loopback, which echoes them. Every system has its own
 pair of processes, and the systems take turns. In each round, a system sends up to 5,000 sequential requests, and then keeps 128 requests
@@ -208,11 +193,9 @@ ring is in \`available\` mode. Each result is the median of 11 trials of one sec
   },
   balance: {
     heading: 'Load balancing',
-    note: `The latency covers only the requests that succeeded. Without balancing, it therefore omits those that timed out on the overloaded member.`,
     method: `Each process handles one request at a time in 10 ms, and the processes together send 80% of that capacity, whatever the responses.
-The 100,000 keys follow Zipf's law with the exponent 0.99. The requests of 20 seconds are measured after 50 seconds of the same load.
-
-For the cost of the option, two members in one process open one ring with \`balance\` and one without. The rings alternate in 40 rounds of 5,000 calls.
+The 100,000 keys follow Zipf's law with the exponent 0.99. The requests of 20 seconds are measured after 50 seconds of the same load.`,
+    furtherMethod: `For the cost of the option, two members in one process open one ring with \`balance\` and one without. The rings alternate in 40 rounds of 5,000 calls.
 The ratio is the median over the pairs of rounds.`,
   },
   broadcast: {
