@@ -97,14 +97,14 @@ function renderAnswer({ heading, benchmark, note, peers, run, table }) {
 
 function renderSection([name, { heading, note, method, furtherMethod, peers, parts }]) {
   const isPublished = (table) => answers.some((answer) => isDeepStrictEqual(answer.table, table))
-  const results = sourcesOf(name, parts).flatMap(([run, results]) => {
+  const figures = sourcesOf(name, parts).flatMap(([run, results]) => {
     const tables = BENCHMARKS[name].describe(results).filter((table) => !isPublished(table))
-    return tables.length === 0 ? [] : [...tables.flatMap(renderTable), describeRun(run, peers)]
+    return tables.length === 0 ? [] : tables.flatMap(renderTable).concat(describeRun(run, peers))
   })
-  if (hasQuestion(name) && results.length === 0) return []
+  if (hasQuestion(name) && figures.length === 0) return []
   const link = `See also the main ${methodLink(name, `../${METHODS_PAGE}`)}.`
   const texts = [hasQuestion(name) ? link : method, furtherMethod, note].filter(Boolean)
-  return [`## ${heading}`, `Command: \`npm run bench ${name}\``, ...texts, ...results]
+  return [`## ${heading}`, `Command: \`npm run bench ${name}\``, ...texts, ...figures]
 }
 
 /** Joins the generated paragraphs of a page with its handwritten end. */

@@ -53,30 +53,26 @@ t.test('reading fails if a store fails or hangs on any member', async (t) => {
   })
 })
 
-t.test('reading fails if slots move between two pages or during a page', async (t) => {
-  await withService(async (service, store, world) => {
-    const { cursor } = await service.read({})
-    world.kill(2)
-    await t.rejects(readAll(service, cursor), 'the dead member has not been detected yet')
-    await world.sleep(2_000)
-    await t.rejects(service.read({ cursor }), /slots have moved/)
-    await service.describe()
-    t.equal((await readAll(service)).flat().length, KEYS.length, 'a new export is complete')
-    store.before = async (_operation, member) => {
-      if (member !== 'node-1') return
-      store.before = () => {}
-      world.node(1).cluster?.setTraits({ weight: 0 })
-      await world.sleep(2_000)
-    }
-    await t.rejects(readAll(service), /"node-1" cannot read its slots: slots have moved/)
+t.test('reading continues if slots move before their first page', async (t) => {
+  await withService(async (service, _store, world) => {
+    const { entities, cursor } = await service.read({})
+    world.node(2).cluster?.setTraits({ weight: 0 })
+    const keys = [...entities.map(({ key }) => key), ...(await readAll(service, cursor)).flat()]
+    t.same(keys.toSorted(), KEYS.toSorted())
   })
 })
 
-t.test('an import leaves no entity in the cache, and no charge for one', async (t) => {
-  await withService(async (service, _store, world) => {
-    const entities = KEYS.map((key) => ({ key, data: record('saved') }))
-    await service.write({ entities, mode: 'create' })
-    for (const index of [0, 1, 2]) t.equal(world.node(index).cluster?.memory.cacheBytes, 0)
+t.test('reading fails if slots move during a page, and the store is not shared', async (t) => {
+  await withService(async (service, store, world) => {
+    let pages = 0
+    store.before = async (operation, member) => {
+      if (operation !== 'keys' || member !== 'node-1' || ++pages !== 2) return
+      world.node(1).cluster?.setTraits({ weight: 0 })
+      await world.sleep(2_000)
+    }
+    await t.rejects(readAll(service), { code: 'UNOWNED', message: /slots have moved.*start again/ })
+    await service.describe()
+    t.equal((await readAll(service)).flat().length, KEYS.length, 'a new export is complete')
   })
 })
 

@@ -382,7 +382,7 @@ t.test('a member of an older release is named, or is skipped as a relay', async 
     const inspect = (): Promise<object> =>
       runOperation(agent, 'logs', 'inspect', { key: keyOn(logs) })
     t.match(await inspect(), { owner: host.id })
-    await t.rejects(runOperation(agent, 'logs', 'read', { cursor: '{' }), {
+    await t.rejects(runOperation(agent, 'logs', 'read', null as never), {
       code: 'HANDLER_FAILED',
     })
     const lastKey = keyOn(logs)

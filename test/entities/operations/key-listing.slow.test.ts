@@ -79,7 +79,8 @@ t.test('a listing fails instead of omitting keys', async (t) => {
       clusters[1].setTraits({ weight: 0 })
       await world.sleep(2_000)
     }
-    await t.rejects(collect(carts.keys()), { code: 'UNOWNED', message: /moved.*start again/ })
+    const listing = runOperation(clusters[0], 'carts', 'keys', {})
+    await t.rejects(listing, { code: 'UNOWNED', message: /moved.*start again/ })
     t.equal((await collect(carts.keys())).length, 31)
 
     for (const bad of [{ prefix: 1 }, { failing: 'yes' }, { limit: 1 }, null]) {
