@@ -16,6 +16,7 @@ import {
   WAITS_HEADER,
   forwardedRequestHeaders,
 } from './headers.js'
+import { CHECK_MS, PathMonitor } from './path-monitor.js'
 import { PeerAddresses, isAddress } from './peer-addresses.js'
 import { hashKey } from '../../rings/placement/index.js'
 
@@ -32,6 +33,8 @@ export interface ForwardedRequest {
 
 /** A response that is still expected from another member. */
 export interface PendingResponse {
+  /** Grows whenever data arrives. It is undefined unless the response is a WebSocket or an event stream. */
+  readonly streamedBytes: number | undefined
   abort(why: string): void
   /**
    * Called repeatedly after this member has left the ring. Closes a long-lived response so that its
@@ -42,6 +45,7 @@ export interface PendingResponse {
 
 /** undici's dispatch options, plus `servername`, which its type declarations omit. */
 export type ForwardingOptions = Dispatcher.DispatchOptions & {
+  readonly origin: string
   readonly headers: string[]
   readonly servername: string
 }
@@ -67,6 +71,9 @@ const LEAVING_MS = 30_000
 /** A member from which a response is expected. */
 interface Awaited {
   readonly id: string
+  readonly origin: string
+  /** The response's `streamedBytes` at the latest check of the paths. */
+  streamedBytes: number | undefined
   /** When the member was first seen to have left the cluster. */
   leftAt: number | undefined
 }
@@ -80,6 +87,9 @@ export class PeerHttpClient {
   private readonly scheme: string
   /** The pending responses, each with the member that is expected to send it. */
   private readonly inFlight = new Map<PendingResponse, Awaited>()
+  /** The monitors of the origins that have streams. */
+  private readonly paths = new Map<string, PathMonitor>()
+  private polls = 0
   private timer: NodeJS.Timeout | undefined
   /** When this member was first seen to have left the ring. */
   private closedAt: number | undefined
@@ -166,7 +176,7 @@ export class PeerHttpClient {
         leftMs,
         expectsAck,
       })
-      this.watch(answer, owner.id)
+      this.watch(answer, owner.id, options.origin)
       const whole = small?.length === 0 ? null : small
       const sent = whole === undefined ? body.stream?.(answer.accepted) : whole
       // Mutate the options instead of copying them, because undici is slower with objects that were
@@ -183,15 +193,16 @@ export class PeerHttpClient {
     return ' (check that it calls httpOnRing, and that no firewall blocks its peerPort)'
   }
 
-  /** Monitors a pending response, and aborts it if the member that should send it dies. */
-  watch(waiting: PendingResponse, id: string): void {
-    this.inFlight.set(waiting, { id, leftAt: undefined })
+  /** Monitors a pending response, and aborts it if the member that should send it dies. A stream is also aborted if its path breaks. */
+  watch(waiting: PendingResponse, id: string, origin: string): void {
+    this.inFlight.set(waiting, { id, origin, streamedBytes: undefined, leftAt: undefined })
     this.timer ??= setInterval(() => {
       for (const [one, awaited] of this.inFlight) {
         if (!this.mayRespond(awaited)) one.abort(`member "${awaited.id}" is no longer alive`)
         else if (this.ring.closed) one.leave(this.isOverdue())
       }
-      if (this.inFlight.size > 0) return
+      if (++this.polls % (CHECK_MS / POLL_MS) === 0) this.checkPaths()
+      if (this.inFlight.size + this.paths.size > 0) return
       clearInterval(this.timer)
       this.timer = undefined
     }, POLL_MS).unref()
@@ -200,6 +211,33 @@ export class PeerHttpClient {
   /** Stops monitoring a response. */
   forget(waiting: PendingResponse): void {
     this.inFlight.delete(waiting)
+  }
+
+  private checkPaths(): void {
+    const { paths } = this
+    const hasReceived = new Map<string, boolean>()
+    for (const [{ streamedBytes }, awaited] of this.inFlight) {
+      if (streamedBytes === undefined) continue
+      const isActive = streamedBytes !== awaited.streamedBytes
+      hasReceived.set(awaited.origin, hasReceived.get(awaited.origin) || isActive)
+      awaited.streamedBytes = streamedBytes
+    }
+    for (const [origin, path] of paths) {
+      if (hasReceived.has(origin)) continue
+      paths.delete(origin)
+      path.close()
+    }
+    for (const [origin, isActive] of hasReceived) {
+      const path = paths.get(origin) ?? new PathMonitor(origin)
+      paths.set(origin, path)
+      if (!path.check(isActive)) this.abortStreams(origin)
+    }
+  }
+
+  private abortStreams(from: string): void {
+    for (const [one, { id, origin, streamedBytes }] of this.inFlight) {
+      if (origin === from && streamedBytes !== undefined) one.abort(`member "${id}" is unreachable`)
+    }
   }
 
   private isOverdue(): boolean {

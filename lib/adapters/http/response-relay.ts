@@ -61,6 +61,8 @@ interface ResponseRelayDeps {
 export class ResponseRelay implements Dispatcher.DispatchHandler {
   /** Resolves once the owner has accepted the request. */
   readonly accepted: Promise<void>
+  /** See `PendingResponse`. */
+  streamedBytes: number | undefined
   private readonly deps: ResponseRelayDeps
 
   private readonly deadline: NodeJS.Timeout | undefined
@@ -142,6 +144,7 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
     // other code can recognise them later, because headers passed only to `writeHead` cannot be
     // read back.
     this.isEventStream = EVENT_STREAM_TYPE.test(String(type))
+    if (this.isEventStream) this.streamedBytes = 0
     if (this.isEventStream) response.setHeader('content-type', type as string)
     response.writeHead(status, relayedResponseHeaders(headers))
     this.length = Number(headers['content-length'])
@@ -162,6 +165,7 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
 
   onResponseData(controller: Dispatcher.DispatchController, chunk: Buffer): void {
     const { response } = this.deps.client
+    if (this.streamedBytes !== undefined) this.streamedBytes += chunk.length
     const isAnswer = this.refusal === undefined
     this.isHeadHeld = false
     // If this chunk is the whole body, hold it back so that `onResponseEnd` can write it together

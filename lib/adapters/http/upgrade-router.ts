@@ -1,6 +1,7 @@
 import { clearTimeout, setTimeout } from 'node:timers'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { STATUS_CODES, type Server } from 'node:http'
+import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Dispatcher } from 'undici'
@@ -192,6 +193,9 @@ export class UpgradeRouter {
       let ownerSocket: Duplex | undefined
       let [isRefused, isAnswered] = [false, false]
       const waiting = {
+        get streamedBytes(): number | undefined {
+          return (ownerSocket as Socket | undefined)?.bytesRead
+        },
         abort: (why: string): void => {
           if (ownerSocket === undefined) return controller?.abort(new Error(why))
           upstream.forget(waiting)
@@ -215,7 +219,7 @@ export class UpgradeRouter {
         if (!isDone) socket.off('close', close)
         resolve(isDone)
       }
-      upstream.watch(waiting, owner.id)
+      upstream.watch(waiting, owner.id, passed.origin)
       socket.once('close', close)
       const handler: Dispatcher.DispatchHandler = {
         onRequestStart: (started) => {
