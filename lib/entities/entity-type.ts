@@ -108,6 +108,7 @@ export class EntityType implements Receiver {
         void this.tokenCheck?.update()
       },
     })
+    if (isHost && 'alarm' in definition.Class.prototype) this.host.work.alarmClock.start()
     this.sharing = new TaskSharing(cluster, ring, this.host.work.tasks)
     const serve = this.host.serve.bind(this.host)
     this.client = new EntityClient({ definition, id: cluster.id, ring, deadlines, memory, serve })

@@ -5,6 +5,7 @@ import { FunctionWorker } from '../tasks/owner/function-worker.js'
 import { TaskDispatcher } from '../tasks/owner/task-dispatcher.js'
 import { TaskWorker } from '../tasks/owner/task-worker.js'
 import { WaitingTask } from '../tasks/owner/waiting-task.js'
+import { AlarmClock } from '../work/alarm-clock.js'
 import { type AlarmPools, alarmPools, pendingAlarm } from '../work/alarm-worker.js'
 import { pendingDropped } from '../work/dropped-worker.js'
 import { type MessageTickets, MessageWorker, pendingMessages } from '../work/message-worker.js'
@@ -43,6 +44,7 @@ export class WorkSupervisor implements WorkerContext {
   readonly tasks: TaskDispatcher
   readonly strays: StrayBlame
   readonly alarmPools: AlarmPools
+  readonly alarmClock: AlarmClock
   readonly tickets: MessageTickets = new Map()
   private readonly ring: ClusterRing
   private readonly entities = new Map<string, Workers>()
@@ -56,6 +58,7 @@ export class WorkSupervisor implements WorkerContext {
     this.tasks = new TaskDispatcher(ring, this)
     this.strays = new StrayBlame(host)
     this.alarmPools = alarmPools(host.definition.maxAlarms)
+    this.alarmClock = new AlarmClock(ring)
     ring.on('release', ({ slots, reason, to }) => {
       const isPlanned = reason === 'moved' || reason === 'leave'
       this.releaseTasks(slots, isPlanned, to !== undefined)
@@ -141,6 +144,7 @@ export class WorkSupervisor implements WorkerContext {
 
   /** Must be called about once per second. */
   tick(): void {
+    this.alarmClock.tick()
     const { backlog, sharing } = this.tasks
     const { pool } = backlog
     const grants = pool.grants + (sharing?.progress ?? 0)
@@ -205,7 +209,10 @@ export class WorkSupervisor implements WorkerContext {
     // The polls announce an alarm in time only if the row has the alarm's time as its wake time.
     const isHidden = pending.length > 0 || (alarm.attempts ?? alarm.failures) !== undefined
     const isNear = alarm.at - this.host.wallMs() <= 2 * POLL_MS
-    if (isNear || (isHidden && this.entities.size - this.tasks.backlog.size < MAX_ENTITIES))
+    // A fast clock can make all alarms look due, so those that must wait are limited like distant alarms.
+    const isHeld = this.alarmClock.delayOf(key, alarm.at) > 2 * POLL_MS
+    const hasRoom = this.entities.size - this.tasks.backlog.size < MAX_ENTITIES
+    if ((isNear && !isHeld) || ((isNear || isHidden) && hasRoom))
       pending.push(pendingAlarm(this, key, alarm))
     return pending
   }

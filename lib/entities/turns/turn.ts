@@ -78,6 +78,7 @@ export interface TurnServices {
   readonly pages: PageStore
   readonly reporter: TurnReporter
   readonly tracing: TurnTracing | undefined
+  readonly work: { readonly alarmClock: { set(key: string, at: number | undefined): void } }
   wallMs(): number
 }
 
@@ -239,7 +240,9 @@ export class Turn implements TurnContext, TurnScope {
     if (time !== undefined && typeof Class.prototype.alarm !== 'function') {
       throw badOption(`${name}: setAlarm requires the class to have a method named "alarm"`)
     }
-    this.alarmAt = time === undefined ? undefined : Math.ceil(time)
+    const alarmAt = time === undefined ? undefined : Math.ceil(time)
+    if (alarmAt !== this.alarmAt) this.host.work.alarmClock.set(this.call.key, alarmAt)
+    this.alarmAt = alarmAt
   }
 
   send(type: object, key: string): object {

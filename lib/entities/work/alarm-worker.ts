@@ -3,6 +3,7 @@ import { UNKNOWN_NAME_ADVICE } from '../calls/deploy-advice.js'
 import type { Failure } from '../calls/failure.js'
 import type { Alarm } from '../records/entity-record.js'
 import type { Turn } from '../turns/turn.js'
+import type { AlarmClock } from './alarm-clock.js'
 import type { Attempts } from './attempts.js'
 import {
   afterFurtherCrash,
@@ -40,7 +41,10 @@ export function alarmPools(max: number): AlarmPools {
   }
 }
 
-type AlarmContext = WorkerContext & { readonly alarmPools: AlarmPools }
+type AlarmContext = WorkerContext & {
+  readonly alarmPools: AlarmPools
+  readonly alarmClock: AlarmClock
+}
 
 export function pendingAlarm(context: AlarmContext, key: string, item: Alarm): Pending {
   const { isCrowded } = context.alarmPools[urgencyOf(item, context.host.wallMs())]
@@ -82,6 +86,7 @@ export class AlarmWorker extends Worker<Alarm> implements TurnSubject {
   change({ alarm }: Work, changes: Attempts): Work {
     const { retryAt, crashes, ...rest } = { ...attemptsOf(alarm as Alarm), ...changes }
     this.writtenAt = retryAt
+    if (retryAt !== (alarm as Alarm).at) this.alarmClock.set(this.key, retryAt)
     return {
       alarm: { ...alarm, at: retryAt as number, attempts: storedAttempts(crashes), ...rest },
     }
@@ -104,6 +109,10 @@ export class AlarmWorker extends Worker<Alarm> implements TurnSubject {
     return this.change(work, next)
   }
 
+  private get alarmClock(): AlarmClock {
+    return (this.context as AlarmContext).alarmClock
+  }
+
   protected get title(): string {
     return `${this.entity}.alarm()`
   }
@@ -118,6 +127,8 @@ export class AlarmWorker extends Worker<Alarm> implements TurnSubject {
     this.isIdle = isEarly && this.maxDelayMs === Infinity
     await (isEarly ? super.waitUntilDue() : this.nap(1))
     this.isIdle = false
+    const delayMs = (): number => this.alarmClock.delayOf(this.key, this.item.at)
+    while (this.due === undefined && delayMs() > 0) await this.nap(delayMs())
   }
 
   protected async attempt(): Promise<void> {

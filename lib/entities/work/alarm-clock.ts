@@ -1,0 +1,102 @@
+import type { ClusterRing, RingPeers } from '../../index.js'
+
+const TOPIC = 'entities.clock'
+/** The largest lead over the other hosts that is tolerated. The fault `CLOCK_SKEW` has the same limit. */
+const MAX_LEAD_MS = 60_000
+/** One other host cannot show whose clock is wrong. */
+const [MIN_PEERS, MAX_PEERS] = [2, 6]
+/** How long after its start a host waits for enough other hosts. A host that they join later inherits little. */
+const START_MS = 10_000
+/** How long inherited alarms wait for the first samples. */
+const TIMEOUT_MS = 3_000
+/** How soon a waiting alarm checks again whether the samples have arrived. */
+const POLL_MS = 50
+/** How often a host that is ahead compares the clocks again, because either side may be corrected. */
+const RESAMPLE_MS = 10_000
+/** The most alarms that are remembered as set here. A forgotten alarm is late, but never early. */
+const MAX_OWN_ALARMS = 100_000
+
+/**
+ * Keeps a host that starts with a fast clock from running the alarms of other hosts early, because an
+ * alarm often deletes data. The alarms that the host sets itself follow its own clock, which has
+ * produced their times.
+ */
+export class AlarmClock {
+  private readonly ring: ClusterRing
+  private phase: 'starting' | 'sampling' | 'ahead' | 'trusted' = 'trusted'
+  /** When the phase `starting` ends, or the next samples of a host that is ahead are due. */
+  private dueAt = 0
+  /** The wall clock of most peers minus the monotonic clock, which a correction of this host leaves true. */
+  private peersOffsetMs = 0
+  private readonly own = new Map<string, number>()
+
+  constructor(ring: ClusterRing) {
+    this.ring = ring
+  }
+
+  /** Starts to compare the clocks, and serves this host's time until the ring closes. */
+  start(): void {
+    const { ring } = this
+    const { clock } = ring.peers
+    const stopServing = ring.peers.handle(TOPIC, () => Buffer.from(String(clock.wallMs())))
+    ring.on('acquire', () => this.tick()).once('closed', stopServing)
+    this.phase = 'starting'
+    this.dueAt = clock.now() + START_MS
+    this.tick()
+  }
+
+  /** Must be called about once per second. */
+  tick(): void {
+    const { peers } = this.ring
+    const now = peers.clock.now()
+    if (this.phase === 'starting' && now >= this.dueAt) return this.trust()
+    if (this.phase !== 'starting' && (this.phase !== 'ahead' || now < this.dueAt)) return
+    const ids = peers.members.slice(0, MAX_PEERS).map(({ id }) => id)
+    if (ids.length < MIN_PEERS) return
+    if (this.phase === 'starting') this.phase = 'sampling'
+    this.dueAt = now + RESAMPLE_MS
+    void this.compare(peers, ids)
+  }
+
+  /** Reports the time that this host has given an entity's alarm. */
+  set(key: string, at: number | undefined): void {
+    const { own } = this
+    if (this.phase === 'trusted') return
+    own.delete(key)
+    if (at !== undefined && own.size < MAX_OWN_ALARMS) own.set(key, at)
+  }
+
+  /** Returns how long an alarm that is due by the local clock must wait before it is judged again. */
+  delayOf(key: string, at: number): number {
+    const { phase } = this
+    if (phase === 'trusted' || phase === 'starting' || this.own.get(key) === at) return 0
+    if (phase === 'sampling') return POLL_MS
+    return Math.max(0, Math.min(at - this.ring.peers.clock.now() - this.peersOffsetMs, RESAMPLE_MS))
+  }
+
+  private async compare(peers: RingPeers, ids: readonly string[]): Promise<void> {
+    const { clock } = peers
+    const ownOffsetMs = clock.wallMs() - clock.now()
+    const sentAt = clock.now()
+    const behind: number[] = []
+    let agreeing = 0
+    const sample = async (id: string): Promise<void> => {
+      const body = await peers.request(id, TOPIC, new Uint8Array(0), { timeoutMs: TIMEOUT_MS })
+      // The round trip counts in favour of this host's clock.
+      const offsetMs = Number(String(Buffer.from(body))) - sentAt
+      if (ownOffsetMs - offsetMs > MAX_LEAD_MS) behind.push(offsetMs)
+      else if (2 * ++agreeing >= ids.length) this.trust()
+    }
+    await Promise.allSettled(ids.map(sample))
+    if (2 * behind.length > ids.length) {
+      this.phase = 'ahead'
+      // The clocks of most peers have reached a time once the median has.
+      this.peersOffsetMs = behind.toSorted((a, b) => a - b)[Math.floor(ids.length / 2)]
+    } else if (this.phase === 'sampling') this.trust()
+  }
+
+  private trust(): void {
+    this.phase = 'trusted'
+    this.own.clear()
+  }
+}

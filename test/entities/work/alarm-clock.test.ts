@@ -1,0 +1,106 @@
+import t from 'tap'
+import { Entity, type RegisteredEntities } from '../../../lib/entities/index.js'
+import { type Members, type World, keyOn, withMembers } from '../members.js'
+
+const HOUR_S = 3_600
+
+class Session extends Entity<{ fired: string[]; failures: number }> {
+  state = {}
+  expireIn(ms: number) {
+    this.setAlarm(Date.now() + ms)
+  }
+  keepAlarm() {
+    this.setAlarm(this.alarmAt)
+  }
+  alarm() {
+    if (this.env.failures-- > 0) throw new Error('not yet')
+    this.env.fired.push(this.key)
+  }
+}
+
+interface Scene {
+  readonly members: Members
+  readonly world: World
+  readonly env: Session['env']
+  readonly newcomer: RegisteredEntities<Session>
+}
+
+/** Sets twelve alarms for 100 s later on the other hosts. Node 0 then starts with this lead. */
+function withNewcomer(
+  hosts: number,
+  leadSeconds: number,
+  body: (scene: Scene) => Promise<void>,
+  prepare: (members: Members) => void = () => {},
+): Promise<void> {
+  return withMembers(hosts, async (members, world) => {
+    const env = { fired: [], failures: 0 }
+    const open = (index: number) => members.openOn(index, 'sessions', Session, { env })
+    const others = Array.from({ length: hosts - 1 }, (_, at) => open(at + 1))
+    await Promise.all(others.map(({ ring }) => ring.settled()))
+    for (let at = 0; at < 12; at++) await others[0].get(`old ${at}`).expireIn(100_000)
+    await world.sleep(11_000)
+    world.stepClock(0, leadSeconds)
+    prepare(members)
+    const newcomer = open(0)
+    await newcomer.ring.settled()
+    await body({ members, world, env, newcomer })
+  })
+}
+
+t.test('a host with a fast clock runs inherited alarms by the clocks of its peers', async (t) => {
+  await withNewcomer(3, 2 * HOUR_S, async ({ world, env, newcomer }) => {
+    const keys = Array.from({ length: 12 }, (_, at) => `old ${at}`)
+    const inherited = keys.filter((key) => newcomer.ring.owns(key))
+    t.ok(inherited.length > 1)
+    await newcomer.get(inherited[0]).keepAlarm()
+    await world.sleep(85_000)
+    t.same(env.fired, [])
+    await world.sleep(6_000)
+    t.equal(env.fired.length, 12)
+  })
+})
+
+t.test('its own alarms and their retries follow its own clock', async (t) => {
+  await withNewcomer(3, 2 * HOUR_S, async ({ world, env, newcomer }) => {
+    const key = keyOn(newcomer, 'new')
+    env.failures = 1
+    await newcomer.get(key).expireIn(3_000)
+    await world.sleep(6_000)
+    t.same(env.fired, [key])
+  })
+})
+
+t.test('the alarms are due once the peers have been corrected', async (t) => {
+  await withNewcomer(3, 2 * HOUR_S, async ({ world, env }) => {
+    for (const node of [1, 2]) world.stepClock(node, 2 * HOUR_S)
+    await world.sleep(22_000)
+    t.equal(env.fired.length, 12)
+  })
+})
+
+t.test('a host that loses its peers keeps following their clocks', async (t) => {
+  await withNewcomer(3, 2 * HOUR_S, async ({ members, world, env }) => {
+    members.clusters[1].ring('sessions').peers.handle('entities.clock', () => new Promise(() => {}))
+    await world.sleep(15_000)
+    await members.clusters[1].leave()
+    await world.sleep(60_000)
+    t.same(env.fired, [])
+  })
+})
+
+t.test('a host trusts its clock without a majority of samples against it', async (t) => {
+  const silence = ({ clusters }: Members): void => {
+    clusters[1].ring('sessions').peers.handle('entities.clock', () => new Promise(() => {}))
+  }
+  for (const [hosts, prepare] of [[2], [3, silence]] as const) {
+    const check = async ({ world, env }: Scene): Promise<void> => {
+      await world.sleep(5_000)
+      t.ok(env.fired.length > 0, `${hosts} hosts`)
+    }
+    await withNewcomer(hosts, 2 * HOUR_S, check, prepare)
+  }
+  await withNewcomer(3, 50, async ({ world, env }) => {
+    await world.sleep(42_000)
+    t.ok(env.fired.length > 0, 'a lead of less than a minute')
+  })
+})
