@@ -159,7 +159,7 @@ if (process.env.ONE_INSTALLATION === undefined) {
       const elsewhere = join(dir, 'elsewhere')
       cpSync(shop, elsewhere, { recursive: true })
       t.notMatch(await run(elsewhere, 'npm', 'install'), /warn/)
-      t.match(await run(elsewhere, 'npm', 'test'), /# pass 2\n# fail 0/)
+      t.match(await run(elsewhere, 'npm', 'test'), /# pass 3\n# fail 0/)
       const image = await build(elsewhere)
       const port = await freePort()
       const [, STORE] = /^ENV STORE=(.*)$/m.exec(readFileSync(join(shop, 'Dockerfile'), 'utf8'))!
