@@ -303,8 +303,8 @@ groups:
         annotations:
           summary: 'Some entities of type "{{ $labels.type }}" have a newer version than the code'
           description: >-
-            Calls to these entities fail, usually because a deployment was rolled back or has not
-            finished. Deploy the newer version on every member.
+            Calls to these entities fail, because no host with their version can take them. Finish
+            the deployment, or restore the higher version if it was rolled back.
           runbook: docs/operations/runbooks.md#gyrestatetoonew
       - alert: GyreAlarmsFailing
         expr: >
