@@ -605,7 +605,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     if (!exclusive?.keepsExpiredReceipts) this.removeExpired(record)
     limitOutcomes(record)
     limitKeptMessages(host, record)
-    const row = rowOf(record, host.newEtag())
+    const row = rowOf(record, host.newEtag(), this.entity.key)
     return row !== null && exclusive !== undefined ? exclusive.adjust(row) : row
   }
 

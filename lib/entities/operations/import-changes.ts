@@ -19,7 +19,8 @@ export function applyImport(
   const { record } = draft
   if (mode === 'wake' || isKept(draft, mode)) {
     if (draft.damage !== undefined || !hasSameContents(record, imported)) return EDITED.skipped
-    if (mode !== 'wake' || draft.wakeAt === rowOf(record, '')?.wakeAt) return EDITED.alreadyDone
+    if (mode !== 'wake' || draft.wakeAt !== undefined) return EDITED.alreadyDone
+    if (rowOf(record, '')?.wakeAt === undefined) return EDITED.alreadyDone
     draft.isHeld = false
     return EDITED.changed
   }

@@ -1,3 +1,4 @@
+import { hash32String } from '../../base/hash.js'
 import type { Failure } from '../calls/failure.js'
 import type { FinishedCalls } from '../calls/finished-calls.js'
 import type { EntityRow } from '../stores/entity-store.js'
@@ -12,8 +13,8 @@ export const FORMAT = 1
 /** The format of a record that has logs or tasks. Earlier releases would drop them, but refuse it. */
 export const EXTENDED_FORMAT = 2
 export const STATE_MEMBER = ',"state":'
-/** The clean-up of results is rounded up to this interval, so that most writes keep their wake time. */
-const CLEANUP_INTERVAL_MS = 600_000
+/** An entity's results are cleaned up at most once in this interval, so that most writes keep their wake time. */
+export const CLEANUP_INTERVAL_MS = 600_000
 
 /**
  * The outcome of one call. A null outcome was discarded because the receipts were too large. A nested
@@ -100,10 +101,10 @@ export function emptyRecord(): EntityRecord {
   return { state: '', version: 1, alarm: undefined, receipts: [], expiredUpTo: 0, outbox: [] }
 }
 
-/** Converts a record to a row, or to null if there is nothing to store. */
-export function rowOf(record: EntityRecord, etag: string): EntityRow | null {
+/** Converts a record to a row, or to null if there is nothing to store. `key` affects only `wakeAt`. */
+export function rowOf(record: EntityRecord, etag: string, key: string = ''): EntityRow | null {
   const { state, version, alarm, receipts, expiredUpTo, outbox, logs, tasks } = record
-  const wakeAt = wakeTimeOf(record)
+  const wakeAt = wakeTimeOf(record, key)
   if (state === '' && wakeAt === undefined) return null
   const format = (logs ?? tasks) === undefined ? FORMAT : EXTENDED_FORMAT
   let list = ''
@@ -142,7 +143,7 @@ function encodeReceipts({ caller, floor, expiresAt, list, finished }: CallerRece
 }
 
 /** Returns when the entity must deliver messages, run its alarm, or clean up its record or logs. */
-function wakeTimeOf(record: EntityRecord): number | undefined {
+function wakeTimeOf(record: EntityRecord, key: string): number | undefined {
   const { state, alarm, receipts, outbox, tasks, logs } = record
   if ((tasks ?? record.dropped) !== undefined) return 0
   // A new owner must report a delayed alarm, and limit a delay that stems from another clock.
@@ -151,13 +152,20 @@ function wakeTimeOf(record: EntityRecord): number | undefined {
   if (state === '' && alarm === undefined && receipts.length > 0) {
     wakeAt = receipts.reduce((latest, { expiresAt }) => Math.max(latest, expiresAt), 0)
   }
+  let expiry = wakeAt
   for (let at = 0; at < receipts.length; at++) {
     const { expiresAt, list } = receipts[at]
-    const cleanupAt = Math.ceil(expiresAt / CLEANUP_INTERVAL_MS) * CLEANUP_INTERVAL_MS
-    if (cleanupAt < wakeAt && list.some(containsText)) wakeAt = cleanupAt
+    if (expiresAt < expiry && list.some(containsText)) expiry = expiresAt
   }
+  if (expiry < wakeAt) wakeAt = Math.min(wakeAt, cleanupTimeOf(key, expiry))
   if (logs !== undefined) wakeAt = Math.min(wakeAt, wakeTimeOfLogs(logs))
   return wakeAt === Infinity ? undefined : wakeAt
+}
+
+/** Each key has its own offset, because all entities of a busy type would otherwise be due together. */
+function cleanupTimeOf(key: string, expiresAt: number): number {
+  const offset = (hash32String(key, 0) >>> 0) % CLEANUP_INTERVAL_MS
+  return Math.ceil((expiresAt - offset) / CLEANUP_INTERVAL_MS) * CLEANUP_INTERVAL_MS + offset
 }
 
 /** Only a result that can be large or confidential is worth a write of its own. */
