@@ -207,6 +207,8 @@ export class EntityHost implements LaneHost, JobHost {
       },
       storeResponded,
       mayBeDue: deps.mayBeDue,
+      memoryTable: deps.memoryTable,
+      queuedLanes: () => this.scheduler.size,
       work: this.work,
       wake: (key) => this.request(key, { kind: 'wake' }),
       storeOperations: () => this.storeOperations,

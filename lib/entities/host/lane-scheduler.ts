@@ -63,7 +63,7 @@ interface LaneSchedulerDeps {
  */
 export class LaneScheduler {
   /** The number of lanes in the queue. */
-  private size = 0
+  size = 0
   /** The number of turns that are awaiting something. */
   turns = 0
   /** The number of those turns that are awaiting a nested call. */

@@ -1,41 +1,193 @@
 import t from 'tap'
+import { emptyRecord, rowOf } from '../../../lib/entities/records/entity-record.js'
+import type { KeyPageRequest } from '../../../lib/entities/index.js'
 import { WakeScheduler } from '../../../lib/entities/work/wake-scheduler.js'
 import { turns } from '../../support/hand-stream.js'
 
+const TEN_MINUTES = 600_000
+/** A multiple of ten minutes. The clock of a `Rig` starts 5 s earlier. */
+const MOMENT = 1_000 * TEN_MINUTES
+
+/** A scheduler whose store finishes 1,000 wakes per second, in the order of their arrival. */
+class Rig {
+  now = 0
+  readonly rows = new Map<string, number>()
+  readonly wokenAt = new Map<string, number>()
+  /** The keys that have workers. */
+  readonly work = new Set<string>()
+  readonly queue: (() => void)[] = []
+  readonly timers = new Set<{ at: number; callback: () => void }>()
+  readonly requests: KeyPageRequest[] = []
+  readonly faults: string[] = []
+  readonly scheduler: WakeScheduler
+  acquire!: () => void
+  fails = (_request: KeyPageRequest): boolean => false
+  spareRequests = Infinity
+
+  constructor() {
+    const after = (ms: number, callback: () => void) => {
+      const timer = { at: this.now + ms, callback }
+      this.timers.add(timer)
+      return () => this.timers.delete(timer)
+    }
+    const clock = { now: () => this.now, wallMs: () => MOMENT - 5_000 + this.now, after }
+    const on = (event: string, listener: (event: object) => void) => {
+      if (event === 'acquire') this.acquire = () => listener({ slots: [0] })
+    }
+    this.scheduler = new WakeScheduler({
+      ring: { name: 'carts', owned: [0], slotOf: () => 0, on, peers: { clock } },
+      table: { due: this.due, spareRequests: () => this.spareRequests },
+      deadlines: new Set(),
+      work: this.work,
+      wake: this.wake,
+      tick() {},
+      storeResponded() {},
+      storeOperations: () => this.queue.length,
+      queuedLanes: () => 0,
+      reporter: { retrying: (_: string, { message }: Error) => this.faults.push(message) },
+    } as never)
+  }
+
+  add(prefix: string, count: number, wakeAt: number): void {
+    for (let i = 0; i < count; i++) this.rows.set(`${prefix}${i}`, wakeAt)
+  }
+
+  async advance(ms: number): Promise<void> {
+    for (const end = this.now + ms; this.now < end; this.now += 20) {
+      for (const timer of this.timers)
+        if (timer.at <= this.now && this.timers.delete(timer)) timer.callback()
+      for (const finish of this.queue.splice(0, 20)) finish()
+      await new Promise(setImmediate)
+    }
+  }
+
+  private readonly wake = (key: string) => {
+    return new Promise((resolve) => {
+      this.queue.push(() => {
+        this.wokenAt.set(key, MOMENT - 5_000 + this.now)
+        if (this.rows.get(key) === 0) this.work.add(key)
+        else this.rows.delete(key)
+        resolve('')
+      })
+    })
+  }
+
+  /** Lists by key, which is the least helpful order. */
+  private readonly due = async (until: number, request: KeyPageRequest) => {
+    const { cursor = '', limit, from = 0 } = request
+    this.requests.push(request)
+    if (this.fails(request)) throw new Error('reset')
+    const keys: string[] = []
+    for (const [key, at] of this.rows) if (key > cursor && at >= from && at <= until) keys.push(key)
+    const page = keys.sort().slice(0, limit)
+    return { keys: page, cursor: keys.length > limit ? page.at(-1) : undefined }
+  }
+}
+
+t.test('the clean-up of different keys is spread over ten minutes, and stays in place', (t) => {
+  const wakeAt = (key: string, expiresAt: number): number => {
+    const receipts = [{ caller: 'c', floor: 0, expiresAt, list: [[1, '', '"text"']] }]
+    return rowOf({ ...emptyRecord(), state: '1', receipts } as never, 'etag', key)!.wakeAt!
+  }
+  const perMinute = Array.from({ length: 10 }, () => 0)
+  for (let i = 0; i < 2_000; i++)
+    perMinute[Math.floor((wakeAt(`k${i}`, MOMENT) - MOMENT) / 60_000)]++
+  t.equal(perMinute.length, 10, 'every clean-up is within ten minutes of the expiry')
+  t.ok(Math.min(...perMinute) > 150, `${perMinute}`)
+  const first = wakeAt('k', MOMENT)
+  t.same([wakeAt('k', first), wakeAt('k', first + 1)], [first, first + TEN_MINUTES])
+  t.end()
+})
+
+for (const [backlog, wakeAt] of [
+  ['the clean-up that an earlier release has scheduled', MOMENT],
+  ['the clean-up after an outage', MOMENT - 60_000],
+] as const) {
+  t.test(`${backlog} delays no alarm, delayed wake or takeover`, async (t) => {
+    const rig = new Rig()
+    t.teardown(() => rig.scheduler.close())
+    rig.spareRequests = 100
+    await rig.advance(3_000)
+    rig.add('cart', 10_000, wakeAt)
+    const alarms = [-700, -1, 1, 300, 2_500, 4_000].map((ms) => MOMENT + ms)
+    for (const at of alarms) rig.rows.set(`reminder${at}`, at)
+    await rig.advance(3_100)
+    t.ok(rig.queue.length <= 100, 'the backlog leaves room in the store')
+    rig.rows.set('task', 0)
+    rig.acquire()
+    rig.scheduler.delay('retry', 0)
+    await rig.advance(200)
+    t.ok(rig.wokenAt.has('task'))
+    await rig.advance(1_000)
+    t.ok(rig.wokenAt.has('retry'))
+    await rig.advance(9_000)
+    t.same(
+      alarms.filter((at) => !(rig.wokenAt.get(`reminder${at}`)! < at + 700)),
+      [],
+    )
+    t.same([...rig.rows.keys()], ['task'], 'the backlog is cleared at the speed of the store')
+    rig.requests.length = 0
+    await rig.advance(3_000)
+    t.equal(rig.requests.length, 3, 'a poll takes one request again')
+  })
+}
+
+t.test('a rebalancing beside a large backlog of tasks does not multiply the sweeps', async (t) => {
+  const rig = new Rig()
+  t.teardown(() => rig.scheduler.close())
+  rig.add('task', 2_000, 0)
+  await rig.advance(4_100)
+  rig.requests.length = 0
+  rig.rows.set('waiting', 0)
+  for (let i = 0; i < 50; i++) {
+    rig.acquire()
+    await rig.advance(100)
+    if (i === 1) t.ok(rig.wokenAt.has('waiting'), 'the first acquisition starts a sweep')
+  }
+  t.equal(rig.requests.filter(({ cursor }) => cursor).length, 6 * 3, 'and then only each poll')
+})
+
+t.test('sweepNow restarts a sweep that has already passed a row', async (t) => {
+  const rig = new Rig()
+  t.teardown(() => rig.scheduler.close())
+  rig.add('task', 5_000, 0)
+  await rig.advance(2_100)
+  rig.rows.set('restored', 0)
+  rig.scheduler.sweepNow()
+  rig.scheduler.sweepNow()
+  await rig.advance(1_600)
+  t.ok(rig.wokenAt.has('restored'))
+  await rig.advance(4_000)
+  t.equal(rig.work.size, 5_001)
+})
+
+t.test(
+  'a sweep that keeps failing is repeated and reported, although the polls succeed',
+  async (t) => {
+    const rig = new Rig()
+    t.teardown(() => rig.scheduler.close())
+    rig.add('task', 600, 0)
+    rig.fails = ({ cursor }) => cursor !== undefined
+    await rig.advance(7_100)
+    t.equal(rig.faults[0], 'the store of the entities "carts" is failing: reset')
+    rig.fails = () => false
+    await rig.advance(2_000)
+    t.equal(rig.work.size, 600)
+  },
+)
+
 t.test('a poll never overlaps another poll, and closing cancels its pause', async (t) => {
-  const timers = new Set<() => void>()
-  const after = (_ms: number, callback: () => void) => {
-    timers.add(callback)
-    return () => timers.delete(callback)
-  }
-  const fire = async (index: number) => {
-    const callback = [...timers][index]
-    timers.delete(callback)
-    callback()
-    await turns()
-  }
-  const cursors: unknown[] = []
-  const due = async (_until: number, { cursor }: { cursor?: string }) => {
-    cursors.push(cursor)
-    return { keys: [], cursor: cursor ? undefined : 'next' }
-  }
-  const scheduler = new WakeScheduler({
-    ring: { owned: [0], on() {}, peers: { clock: { now: () => 0, wallMs: () => 0, after } } },
-    table: { due },
-    deadlines: new Set(),
-    tick() {},
-    storeResponded() {},
-    storeOperations: () => 0,
-  } as never)
-  await fire(0)
-  await fire(0)
-  t.same(cursors, [undefined], 'the second tick finds the poll in its pause')
-  await fire(0)
-  await turns()
-  t.same(cursors, [undefined, 'next', undefined], 'the overdue poll starts immediately')
-  t.equal(timers.size, 2)
-  scheduler.close()
-  t.equal(timers.size, 0)
+  const rig = new Rig()
+  rig.add('alarm', 5_000, MOMENT - 4_000)
+  await rig.advance(3_500)
+  rig.scheduler.sweepNow()
+  await rig.advance(100)
+  const isFirstPage = ({ from = 0, cursor }: KeyPageRequest) => from > 1 && cursor === undefined
+  t.equal(rig.requests.filter(isFirstPage).length, 1)
+  t.equal(rig.timers.size, 2)
+  rig.scheduler.close()
+  rig.scheduler.sweepNow()
+  t.equal(rig.timers.size, 0)
 })
 
 t.test('delayed wakes that hang in the store delay no listed entity', async (t) => {
@@ -56,8 +208,7 @@ t.test('delayed wakes that hang in the store delay no listed entity', async (t) 
   let respond!: (outcome: string) => void
   const response = new Promise((resolve) => (respond = resolve))
   const clock = { now: () => now, wallMs: () => now, after }
-  const due = async (_until: number, { cursor }: { cursor?: string }) =>
-    cursor ? { keys: listed.splice(0) } : { keys: [], cursor: 'next' }
+  const due = async () => ({ keys: listed.splice(0) })
   const scheduler = new WakeScheduler({
     ring: { owned: [0], slotOf: () => 0, on() {}, peers: { clock } },
     table: { due },

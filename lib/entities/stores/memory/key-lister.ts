@@ -34,9 +34,9 @@ interface Listing {
 export class KeyLister {
   private readonly peers: TablePeers
   private readonly driver: ReplicaDriver
-  /** The view of the latest finished listing of due keys. A skipped slot clears it. */
+  /** The view of the latest finished listing of all due keys. A skipped slot clears it. */
   private listedView: View | undefined
-  /** The view in which the current listing of due keys has started. A skipped slot clears it. */
+  /** The view in which the current listing of all due keys has started. A skipped slot clears it. */
   private listingView: View | undefined
 
   constructor(peers: TablePeers, driver: ReplicaDriver) {
@@ -46,10 +46,24 @@ export class KeyLister {
   }
 
   /**
+   * Whether the due keys must be listed without `from`. After a skipped slot or a change of the view, the
+   * caller can lack keys that it would not request again soon.
+   */
+  get needsSweep(): boolean {
+    return this.listedView === undefined || this.listedView !== this.driver.replica.view
+  }
+
+  /** Returns whether `page` would request the keys of all these slots. */
+  canList(slots: readonly number[]): boolean {
+    const { replica, membership } = this.driver
+    return slots.every((slot) =>
+      membership.live.includes(replica.view?.slots[slot]?.holders[0] ?? ''),
+    )
+  }
+
+  /**
    * Returns one page of the keys in `slots`. With `dueAt`, the slots that cannot be listed are
-   * skipped, so that they do not delay the alarms of other slots. The caller then lacks keys that it
-   * will not request again soon, as it may after a change of the view. `from` is therefore ignored
-   * until one listing has been complete.
+   * skipped, so that they do not delay the alarms of other slots.
    * @throws GyreError `BAD_OPTION`, or `UNOWNED` if a slot cannot be listed
    */
   async page(slots: readonly number[], request: KeyPageRequest, dueAt?: number): Promise<KeyPage> {
@@ -57,8 +71,9 @@ export class KeyLister {
     const limit = Math.min(MAX_PAGE_KEYS, Math.max(1, Math.floor(request.limit) || 1))
     const slotsByPrimary = new Map<string | undefined, number[]>()
     const { view, name, rows } = this.driver.replica
-    const from = view === this.listedView ? request.from : undefined
-    if (dueAt !== undefined && after === undefined) this.listingView = view
+    const { from } = request
+    const isSweep = dueAt !== undefined && from === undefined
+    if (isSweep && after === undefined) this.listingView = view
     const firstSlot = after?.[0] ?? 0
     // Every type is polled once per second, so an idle slot must cost next to nothing.
     const isWanted = (slot: number): boolean => {
@@ -92,7 +107,7 @@ export class KeyLister {
     const merged = listings.flatMap(({ keys }) => keys ?? []).sort(([one], [other]) => one - other)
     const keys = merged.slice(0, limit).map(([, key]) => key)
     if (merged.length >= limit) return { keys, cursor: merged[limit - 1].join(':') }
-    if (dueAt !== undefined) this.listedView = this.listingView
+    if (isSweep) this.listedView = this.listingView
     return { keys }
   }
 

@@ -25,6 +25,7 @@ export class MemoryTable implements EntityTable, RowAccess {
   private lister!: KeyLister
   private readonly removers: (() => void)[]
   /** Ends the wait of `leave()`. Undefined unless the member is waiting to leave. */
+  private onListable: (() => void) | undefined
   private allowLeave: (() => void) | undefined
   /** The time before which no owned key is due. Undefined after any event that may have changed it. */
   private quietUntil: number | undefined
@@ -93,6 +94,18 @@ export class MemoryTable implements EntityTable, RowAccess {
 
   async due(now: number, page: KeyPageRequest): Promise<KeyPage> {
     return this.lister.page(this.ownedSlots(), page, Math.min(now, Number.MAX_VALUE))
+  }
+
+  /** See `KeyLister.needsSweep`. */
+  get needsSweep(): boolean {
+    return this.lister.needsSweep
+  }
+
+  /** Calls `listener` once `due` skips no slot of this member. It replaces the previous listener. */
+  whenListable(listener: () => void): void {
+    const isListable = this.lister.canList(this.settings.ring.owned)
+    this.onListable = isListable ? undefined : listener
+    if (isListable) listener()
   }
 
   /** Returns false if `due` would certainly list no key. For an idle table, this check visits no slot. */
@@ -170,6 +183,7 @@ export class MemoryTable implements EntityTable, RowAccess {
         this.quietUntil = undefined
         this.health.update()
         this.router.retry()
+        if (this.onListable !== undefined) this.whenListable(this.onListable)
         this.checkLeave()
       },
       tick: (now) => {
