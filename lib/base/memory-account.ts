@@ -49,6 +49,7 @@ export class MemoryAccount {
   private readonly overrides = new Set<{ readonly bytes: number }>()
   private stored = 0
   private serving = 0
+  private results = 0
   private outgoing = 0
   private output = 0
   private cached = 0
@@ -73,6 +74,11 @@ export class MemoryAccount {
   /** The arguments of the calls that this process serves, and the rows of their entities. */
   get servingBytes(): number {
     return this.serving
+  }
+
+  /** The results that wait for their commit, or for the link to their caller. */
+  get resultBytes(): number {
+    return this.results
   }
 
   /** The arguments of the calls that this process has made. */
@@ -112,6 +118,11 @@ export class MemoryAccount {
     return Math.max((this.spaceBytes - this.storedBytes) / 2, MIN_CALL_SHARE * this.capacityBytes)
   }
 
+  /** Results have a budget of their own, so that a slow caller does not keep out the calls of others. */
+  get maxResultBytes(): number {
+    return this.maxServingBytes / 3
+  }
+
   /** A call beyond this budget fails, so the budget ends only where the reserve does. */
   get maxOutgoingBytes(): number {
     return Math.max(0, this.limitBytes - this.storedBytes) + this.reserveBytes
@@ -123,6 +134,10 @@ export class MemoryAccount {
 
   chargeServing(bytes: number): void {
     this.serving += bytes
+  }
+
+  chargeResults(bytes: number): void {
+    this.results += bytes
   }
 
   chargeOutgoing(bytes: number): void {
@@ -174,7 +189,7 @@ export class MemoryAccount {
   }
 
   private get callBytes(): number {
-    return this.servingBytes + this.outgoingBytes
+    return this.servingBytes + this.resultBytes + this.outgoingBytes
   }
 
   private get maxOutputBytes(): number {

@@ -112,7 +112,7 @@ export class EntityType implements Receiver {
     this.sharing = new TaskSharing(cluster, ring, this.host.work.tasks)
     const serve = this.host.serve.bind(this.host)
     this.client = new EntityClient({ definition, id: cluster.id, ring, deadlines, memory, serve })
-    const stopServing = serveCallLinks(ring.peers, serve)
+    const stopServing = serveCallLinks(ring.peers, serve, this.host.results)
     const stopRefusing = refuseOlderCallers(ring.peers)
     const status = new EntityStatus({
       cluster,

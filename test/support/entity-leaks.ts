@@ -32,6 +32,12 @@ function accountCounts(cluster: Cluster, types: readonly EntityType[]): Count[] 
     .filter((one) => 'isRoot' in one)
   const counts: Count[] = [
     ['serving bytes', memory.servingBytes, sum([...busy, ...busy.flatMap(jobsOf)], bytesOf)],
+    // A link holds results only until it has drained, which the check waits for.
+    [
+      'result bytes',
+      memory.resultBytes,
+      sum(busy.flatMap(jobsOf), (job: any) => job.resultBytes ?? 0),
+    ],
     ['outgoing bytes', memory.outgoingBytes, sum(calls as never[], bytesOf)],
     ['cached bytes', memory.cacheBytes, sum(memory.caches, bytesOf)],
     ['output bytes', memory.outputBytes, sum(memory.outputs, bytesOf)],

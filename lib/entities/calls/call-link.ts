@@ -1,6 +1,7 @@
 import type { RingPeers } from '../../index.js'
 import type { Attempt, Outcome, SentAttempt, Serve } from './call.js'
 import { decodeCall, decodeOutcome, encodeCall, encodeOutcome } from './call-codec.js'
+import type { HeldResults } from './held-results.js'
 import { type BufferedLink, LinkClient, serveLinks } from './link-client.js'
 import { refuseCall } from './older-members.js'
 
@@ -48,10 +49,15 @@ class ServedAttempt implements Attempt {
  * Serves the calls of other members. The calls of a closed link still finish, and their callers retrieve
  * the outcomes by retrying. Returns a function that stops serving.
  */
-export function serveCallLinks(peers: RingPeers, serve: Serve): () => void {
+export function serveCallLinks(peers: RingPeers, serve: Serve, results: HeldResults): () => void {
   const noteUse = peers.flushJob('dispatch', peers.backgroundWork().noteUse)
   return serveLinks<ServedAttempt>(peers, TOPIC, (link) => ({
     encode: ({ id, outcome }) => encodeOutcome(id, outcome),
+    hold(attempt) {
+      attempt.outcome = results.holdUnwritten(link.peer, attempt.outcome)
+      return attempt
+    },
+    release: ({ outcome }) => results.releaseUnwritten(link.peer, outcome),
     receive(frame) {
       const call = decodeCall(frame)
       if (call === undefined) return false

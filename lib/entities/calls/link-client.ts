@@ -12,6 +12,10 @@ export interface LinkProtocol<Item> {
    * pending until `take` removes it.
    */
   interrupt?(request: Item, end: LinkEnd, mayHaveArrived: boolean): void
+  /** Called when an item must wait for room. Returns the item that waits instead. */
+  hold?(item: Item): Item
+  /** Called when an item that `hold` has returned is written or dropped. */
+  release?(item: Item): void
   /** Called when the link has ended, unless `close` has ended it. */
   closed?(end: LinkEnd): void
 }
@@ -68,7 +72,7 @@ export class BufferedLink<Item extends {}> implements LinkListener {
   send(item: Item): void {
     if (!this.isOpen) return
     if (this.hasRoom) this.write(item)
-    else this.backlog.push(item)
+    else this.backlog.push(this.protocol.hold?.(item) ?? item)
   }
 
   /** Removes the request to which a response refers. Returns undefined if that request is not pending. */
@@ -80,7 +84,8 @@ export class BufferedLink<Item extends {}> implements LinkListener {
 
   /** Interrupts the requests. Any other items are still sent. */
   close(): void {
-    if (!this.protocol.interrupt) for (const item of this.backlog.splice(0)) this.write(item)
+    if (!this.protocol.interrupt)
+      for (const item of this.backlog.splice(0)) this.write(this.release(item))
     this.end({ reason: 'closed', message: 'this member has closed the link', unsent: 0 })
   }
 
@@ -95,13 +100,18 @@ export class BufferedLink<Item extends {}> implements LinkListener {
     const { backlog } = this
     let count = 0
     this.hasRoom = true
-    while (this.hasRoom && count < backlog.length) this.write(backlog[count++])
+    while (this.hasRoom && count < backlog.length) this.write(this.release(backlog[count++]))
     backlog.splice(0, count)
   }
 
   closed(end: LinkEnd): void {
     this.end(end)
     this.protocol.closed?.(end)
+  }
+
+  private release(item: Item): Item {
+    this.protocol.release?.(item)
+    return item
   }
 
   private write(item: Item): void {
@@ -124,7 +134,10 @@ export class BufferedLink<Item extends {}> implements LinkListener {
     for (const id of this.pending.keys().sort((a, b) => a - b)) {
       protocol.interrupt?.(this.take(id) as Item, end, id < this.written - end.unsent)
     }
-    for (const item of this.backlog.splice(0)) protocol.interrupt?.(item, end, false)
+    for (const item of this.backlog.splice(0)) {
+      this.release(item)
+      protocol.interrupt?.(item, end, false)
+    }
   }
 }
 

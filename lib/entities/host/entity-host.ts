@@ -7,6 +7,7 @@ import { type Attempt, type Call, FLAG, type Outcome, argumentBytes } from '../c
 import { DurableSequence, randomId } from '../calls/call-sequence.js'
 import type { Deadlines } from '../calls/deadlines.js'
 import { UNKNOWN_NAME_ADVICE } from '../calls/deploy-advice.js'
+import { HeldResults } from '../calls/held-results.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
 import { ActiveEntities, ActiveEntity } from './active-entities.js'
 import { HostJob, type JobHost } from './host-job.js'
@@ -25,7 +26,7 @@ import {
   hasCaller,
   isRewrite,
 } from './lane-host.js'
-import { OverloadMonitor, describeWait } from '../reports/overload-monitor.js'
+import { OverloadMonitor } from '../reports/overload-monitor.js'
 import { type HostCounters, TurnReporter } from '../reports/turn-reporter.js'
 import { PageStore, type PageTable } from '../logs/page-store.js'
 import type { EntityRow, EntityTable } from '../stores/entity-store.js'
@@ -92,6 +93,7 @@ export class EntityHost implements LaneHost, JobHost {
   readonly rows: RowAccess
   readonly memory: MemoryAccount
   readonly roomRequests: RoomRequests | undefined
+  readonly results: HeldResults
   readonly scheduler: LaneScheduler
   readonly pages: PageStore
   readonly deliver: Deliver
@@ -147,6 +149,7 @@ export class EntityHost implements LaneHost, JobHost {
     this.deadlines = deadlines
     this.table = table
     this.memory = deps.memory
+    this.results = HeldResults.of(deps.memory)
     this.memoryTable = deps.memoryTable
     const directTable = deps.memoryTable?.isUsedAs(table) ? deps.memoryTable : undefined
     this.rows = directTable ?? accessTo(table)
@@ -248,9 +251,9 @@ export class EntityHost implements LaneHost, JobHost {
       return attempt.settle({ retry: "the key's owner has restarted", hasRestarted: true })
     }
     if (methods.has(call.method)) {
-      if (this.tracing === undefined) return this.admit(CALL, call, attempt)
+      if (this.tracing === undefined) return this.admit(CALL, call, attempt, from)
       return this.tracing.serve(call, from, attempt, (traced, trace) => {
-        this.admit(CALL, call, traced, trace)
+        this.admit(CALL, call, traced, from, trace)
       })
     }
     const problem = `the class of "${name}" on the key's owner has no method "${call.method}"`
@@ -265,7 +268,8 @@ export class EntityHost implements LaneHost, JobHost {
 
   request(key: string, request: JobRequest, fields?: Partial<Call>): Promise<Outcome> {
     const call = Object.assign(this.ownCall(key, request), fields)
-    return new Promise((settle) => this.admit(request, call, { settle }))
+    const member = request.kind === 'self' ? request.runner : undefined
+    return new Promise((settle) => this.admit(request, call, { settle }, member))
   }
 
   /**
@@ -374,10 +378,8 @@ export class EntityHost implements LaneHost, JobHost {
     const { entities } = this
     const { slot, term } = job.own
     let entity = entities.get(slot, job.call.key)
-    if (this.memory.servingBytes > 0 && this.lacksMemoryFor(job, entity)) {
-      const refusal = { retry: describeWait('memory'), isLasting: true }
-      return job.resolve(this.overload.refuse(job.call, job.arrivedAt, 'memory', refusal))
-    }
+    if (this.memory.servingBytes > 0 && this.lacksMemoryFor(job, entity))
+      return this.refuseForMemory(job)
     if (entity === undefined) {
       entity = new ActiveEntity(job.call.key, slot)
       // The lane of an import ends with its commit, so it can do without a place in a full table.
@@ -398,6 +400,10 @@ export class EntityHost implements LaneHost, JobHost {
       entity.lane = new EntityLane(this, entity)
     }
     entity.lane.add(job)
+  }
+
+  private refuseForMemory(job: Job): void {
+    job.resolve(this.overload.refuseForMemory(job.call, job.arrivedAt))
   }
 
   /** Only a job that brings data must wait. A nested call never does, because a turn waits for it. */
@@ -433,9 +439,18 @@ export class EntityHost implements LaneHost, JobHost {
   }
 
   /** Runs the job as a run of the ring, so that a handoff waits for the job's commit. */
-  private admit(request: JobRequest, call: Call, attempt: Attempt, trace?: TurnTrace): void {
+  private admit(
+    request: JobRequest,
+    call: Call,
+    attempt: Attempt,
+    member?: string,
+    trace?: TurnTrace,
+  ): void {
     const job = new HostJob(this, request, call, attempt, trace)
     this.memory.chargeServing((job.bytes = argumentBytes(call.args)))
+    job.member = member
+    // The ring makes jobs wait during a handoff, before `enqueue` can refuse them.
+    if (job.bytes > 0 && this.lacksMemoryFor(job, undefined)) return this.refuseForMemory(job)
     this.ring.peers.enter(call.key, job)
   }
 }

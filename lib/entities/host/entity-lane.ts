@@ -287,6 +287,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
 
   private refusalOf(job: Job, record: EntityRecord | undefined, now: number): Retry | undefined {
     if (!job.own.check()) return MOVING
+    if (job.lacksMemoryForResult) return this.host.overload.refuseForMemory(job.call, now)
     const refusal = record && this.objectionOf(record, job.call, now - job.arrivedAt)
     return refusal ?? (now < job.refuseAt ? undefined : this.waits.refuse(job, now))
   }
@@ -398,6 +399,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     else turn.output?.discard()
     // The record already determines when an alarm or a callback runs again.
     if (!hasCaller(job.request)) job.outcome = refusal ?? DONE
+    job.chargeResult()
     job.trace?.traceCommit()
     this.release(job, record)
   }

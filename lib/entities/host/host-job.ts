@@ -3,6 +3,7 @@ import type { SlotContext } from '../../index.js'
 import type { LeafRun } from '../../internal.js'
 import { type Call, DONE, FLAG, type Outcome, isRetry, ringRefusal } from '../calls/call.js'
 import type { Deadlines, Expiring } from '../calls/deadlines.js'
+import { type HeldResults, outcomeBytes } from '../calls/held-results.js'
 import type { TurnTrace } from '../turns/turn-tracing.js'
 import { type Job, type JobRequest, hasCaller } from './lane-host.js'
 
@@ -14,6 +15,7 @@ export interface JobHost {
   readonly definition: { readonly maxWaitMs: number }
   readonly deadlines: Deadlines
   readonly memory: MemoryAccount
+  readonly results: HeldResults
   /** The number of jobs that have arrived. */
   arrivals: number
   now(): number
@@ -41,6 +43,9 @@ export class HostJob implements Job, LeafRun {
   outcome: Outcome = DONE
   /** The memory that is charged for the arguments. */
   bytes = 0
+  /** The member that waits for the result of a call. */
+  member: string | undefined = undefined
+  private resultBytes = 0
   private readonly host: JobHost
   private readonly requester: Requester
   private end: (() => void) | undefined
@@ -74,6 +79,19 @@ export class HostJob implements Job, LeafRun {
     return (this.call.flags & FLAG.counted) !== 0
   }
 
+  /** A nested call is never held back, because a turn that other callers need may wait for it. */
+  get lacksMemoryForResult(): boolean {
+    const { member, call } = this
+    if (member === undefined || !this.host.results.isBacklogged(member)) return false
+    return call.chain.length === 0 && !(call.flags & FLAG.message)
+  }
+
+  chargeResult(): void {
+    if (this.member === undefined) return
+    this.resultBytes = outcomeBytes(this.outcome)
+    if (this.resultBytes > 0) this.host.results.chargeUncommitted(this.member, this.resultBytes)
+  }
+
   /** `end` is omitted if the job is part of another run. */
   start(own: SlotContext, end?: () => void): void {
     if (this.isResolved) return end?.()
@@ -90,6 +108,8 @@ export class HostJob implements Job, LeafRun {
     if (this.isResolved) return
     this.isResolved = true
     if (this.bytes > 0) this.host.memory.chargeServing(-this.bytes)
+    if (this.resultBytes > 0)
+      this.host.results.chargeUncommitted(this.member as string, -this.resultBytes)
     this.end?.()
     if (this.waitLimit !== undefined) this.host.deadlines.delete(this.waitLimit)
     if (!isRetry(outcome) || outcome.mayHaveRun) this.host.measure(this)

@@ -65,6 +65,10 @@ export interface Job extends Waiter {
   /** When the job has used half of its time, and is refused. It is Infinity if the job has no caller. */
   readonly refuseAt: number
   readonly trace?: TurnTrace | undefined
+  /** Whether the job must not start, because the earlier results for its caller fill the memory. */
+  readonly lacksMemoryForResult: boolean
+  /** Charges the outcome of the job's turn until the job is resolved. */
+  chargeResult(): void
 }
 
 /** Returns whether somebody waits for the result of a job, which therefore has a deadline and a receipt. */

@@ -18,7 +18,7 @@ const ADVICE: Readonly<Record<Bottleneck, OverloadAdvice>> = {
   ],
   active: ['a place among the active entities (maxActive)', 'raise maxActive, or add members'],
   memory: [
-    'memory for their arguments and states',
+    'memory for their arguments, states and results',
     'make fewer large calls at a time, raise the heap limit, or add members',
   ],
   dependency: [
@@ -62,6 +62,10 @@ export class OverloadMonitor {
       isBusy: true,
       maxWaitMs: maxWaitMs < Infinity ? maxWaitMs : undefined,
     }
+  }
+
+  refuseForMemory(call: Call, now: number): Retry {
+    return this.refuse(call, now, 'memory', { retry: describeWait('memory'), isLasting: true })
   }
 
   problems(now: number): AdapterProblem[] {

@@ -11,7 +11,7 @@ import { RunMonitor } from './owner/run-monitor.js'
 import { RunService } from './owner/run-service.js'
 import type { Demand, Search, Sharing } from './owner/sharing.js'
 import type { TaskDispatcher } from './owner/task-dispatcher.js'
-import { type MessageLink, messageProtocol } from './protocol/message-links.js'
+import { type MessageLink, messageProtocol, responseProtocol } from './protocol/message-links.js'
 import {
   type Follower,
   type Message,
@@ -78,7 +78,7 @@ export class TaskSharing implements Sharing {
     }
     this.closers = [
       this.acceptOwners(),
-      serveLinks(peers, RUNS_TOPIC, messageProtocol({ call: serve, report: serve, blame: serve })),
+      serveLinks(peers, RUNS_TOPIC, responseProtocol(serve, dispatcher.context.host.results)),
     ]
     ring.on(
       'change',

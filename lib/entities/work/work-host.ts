@@ -2,6 +2,7 @@ import type { GyreError } from '../../base/error.js'
 import type { MemoryAccount } from '../../base/memory-account.js'
 import type { Histogram } from '../../membership/core/index.js'
 import type { Call, Outcome } from '../calls/call.js'
+import type { HeldResults } from '../calls/held-results.js'
 import type { DurableSequence } from '../calls/call-sequence.js'
 import type { CallOrigin } from '../client/entity-client.js'
 import type { EntityRecord, OutboxMessage } from '../records/entity-record.js'
@@ -37,7 +38,7 @@ export interface StoredTurn extends WorkTurn {
 /** A request from a worker to a lane. A wake only confirms the record, and removes expired receipts. */
 export type WorkRequest =
   | { readonly kind: 'alarm' | 'callback'; readonly turn: StoredTurn }
-  | { readonly kind: 'self'; readonly turn: WorkTurn }
+  | { readonly kind: 'self'; readonly turn: WorkTurn; readonly runner: string }
   | { readonly kind: 'edit'; readonly edit: WorkEdit }
   | { readonly kind: 'wake' }
 
@@ -63,6 +64,7 @@ export interface WorkHost extends TurnServices {
   /** How long after their time the alarms have started. */
   readonly alarmLateMs: Histogram
   readonly memory: MemoryAccount
+  readonly results: HeldResults
   /** See `WakeScheduler`. */
   readonly wakes: {
     readonly isIncomplete: boolean

@@ -135,7 +135,7 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
       started: (one: Turn) => void (started = one),
     }
     const outcome: Outcome = host.definition.methods.has(call.method)
-      ? await host.request(key, { kind: 'self', turn }, call)
+      ? await host.request(key, { kind: 'self', turn, runner: runnerOf(run)?.id ?? '' }, call)
       : {
           retry: `the class on the key's owner has no method "${call.method}"; ${UNKNOWN_NAME_ADVICE}`,
           isLasting: true,

@@ -1,6 +1,8 @@
 import type { LinkEnd } from '../../../index.js'
+import type { Outcome } from '../../calls/call.js'
+import type { HeldResults } from '../../calls/held-results.js'
 import type { BufferedLink, LinkProtocol } from '../../calls/link-client.js'
-import { type Message, decodeMessage, encodeMessage } from './run-messages.js'
+import { type Message, type RunRequest, decodeMessage, encodeMessage } from './run-messages.js'
 
 export type MessageLink = BufferedLink<Message>
 
@@ -20,5 +22,23 @@ export function messageProtocol(handlers: Handlers): (link: MessageLink) => Link
       return handle !== undefined
     },
     closed: (end) => handlers.closed?.(link, end),
+  })
+}
+
+/** Returns the protocol with which an owner serves the requests of a runner. It sends only outcomes. */
+export function responseProtocol(
+  serve: (request: RunRequest, link: MessageLink) => void,
+  results: HeldResults,
+): (link: MessageLink) => LinkProtocol<Message> {
+  const protocolOf = messageProtocol({ call: serve, report: serve, blame: serve })
+  const outcomeOf = (message: Message): Outcome =>
+    (message as Message<'outcome'>).outcome as Outcome
+  return (link) => ({
+    ...protocolOf(link),
+    hold: (message) => ({
+      ...message,
+      outcome: results.holdUnwritten(link.peer, outcomeOf(message)),
+    }),
+    release: (message) => results.releaseUnwritten(link.peer, outcomeOf(message)),
   })
 }

@@ -1,4 +1,4 @@
-// One process of full-heap.real.test.ts. Its arguments are its id and the seed to join.
+// One process of the tests with small heaps. Its arguments are its id and the seed to join.
 import { joinCluster } from 'gyre'
 import { Entity, EntityLog, entities } from 'gyre/entities'
 
@@ -13,6 +13,9 @@ class Doc extends Entity {
   }
   post(length, character) {
     this.send(docs, `to-${this.key}`).put(length, character)
+  }
+  read() {
+    return this.state
   }
   size() {
     return this.state.length
