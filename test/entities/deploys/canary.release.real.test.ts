@@ -63,7 +63,7 @@ t.test('canaries on PostgreSQL fail no call', { skip: noPostgres }, async (t) =>
   }
   const countStored = async (field: string): Promise<number> => {
     const all = await Promise.all(KEYS.map((key) => devices.inspect(key)))
-    return all.filter(({ state }) => field in state!).length
+    return all.filter(({ state }) => field in Object(state)).length
   }
 
   await callEveryKey()
