@@ -41,6 +41,8 @@ const JUST_MOVED_SECONDS = 60
 export interface BalancerHost extends BalanceNetwork, Omit<MeteredSlots, 'isPlacedHere'> {
   /** Returns the member on which a slot is placed if pins are ignored. */
   unpinnedOwner(slot: number): string | undefined
+  /** Whether a slot has data that this member's version cannot run. */
+  isTooNew(slot: number): boolean
   /** Whether the member can own slots, according to the ring's options. */
   isEligible(member: Participant): boolean
   /** Returns a reason if the member is short of memory, or could not do the work of further slots yet. */
@@ -79,6 +81,8 @@ export class Balancer {
   private readonly detector = new ImbalanceDetector()
   private readonly damper = new MoveDamper()
   private readonly judge: MoveJudge | undefined
+  /** The members that announce another version. They are left out of this member's balancing. */
+  private otherVersions: ReadonlySet<string> = new Set()
   private roundAt: number | undefined
   /** The previous round's offer. Its receiver is skipped once, because it may be unable to accept. */
   private lastOffer: PlannedOffer | undefined
@@ -123,7 +127,11 @@ export class Balancer {
       new Map(announcing.map((member) => [member.id, member.balanceId as number])),
       eligible.map((member) => member.id),
     )
-    const weights = new Map(eligible.map((member) => [member.id, member.weight ?? 1]))
+    const own = members.find((member) => member.id === id)?.version
+    const differing = eligible.filter(({ version }) => own && version && version !== own)
+    this.otherVersions = new Set(differing.map((member) => member.id))
+    const equals = eligible.filter((member) => !this.otherVersions.has(member.id))
+    const weights = new Map(equals.map((member) => [member.id, member.weight ?? 1]))
     if (board.follow(weights)) {
       this.detector.membersChanged()
       this.damper.membersChanged()
@@ -255,6 +263,8 @@ export class Balancer {
     const { id, meter, judge, host, board, roundAt, lastOffer } = this
     const { limit, isCost } = offer
     if (!meter || !judge || roundAt === undefined || host.refusesSlots()) return
+    // A barred member must be able to give back its pins, whatever the version of their unpinned owner.
+    if (this.otherVersions.has(from) && (limit < NO_LIMIT || offer.drop)) return
     if (offer.drop) return this.takeBack(judge, from, offer.slots, offer.drop, roundAt)
     const own = this.survey(meter)
     if (own === undefined || !isComparable({ load: own.load, isCost: meter.isCost }, isCost)) return
@@ -367,7 +377,7 @@ export class Balancer {
   /** Returns whether this member's pin of a slot can be removed without changing the placement. */
   private isObsolete(slot: number): boolean {
     const winner = this.exchange.table.winnerOf(slot)
-    if (winner?.member !== this.id) return true
+    if (winner?.member !== this.id || this.host.isTooNew(slot)) return true
     return !winner.isContested && this.host.unpinnedOwner(slot) === this.id
   }
 

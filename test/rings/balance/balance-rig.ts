@@ -19,6 +19,8 @@ export interface RigMember {
   /** The fraction of the usual calls that arrive, because the clients wait for this member. */
   pace: number
   isOverloaded?: boolean
+  /** A slot whose data this member cannot run. */
+  tooNew?: number
   readonly runs: { failures: number; active: number }[]
   /** What one call costs this member, if it reports costs. */
   cost: number | undefined
@@ -68,6 +70,7 @@ export class BalanceRig {
       countKeys: () => 0,
       runsOf: (slot) => runs[slot],
       unpinnedOwner: (slot) => ring.ownerOfSlot(slot),
+      isTooNew: (slot) => this.member(id).tooNew === slot,
       isEligible: ({ part, state }) => part === 'in' && state === 'alive',
       refusesSlots: () => this.member(id).refusesSlots,
     })

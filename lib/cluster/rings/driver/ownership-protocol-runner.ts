@@ -420,6 +420,7 @@ export class OwnershipProtocolRunner implements OwnershipHost {
       holds: (slot) => ownership.heldSlots.has(slot),
       countKeys: (slot) => host.countKeys(slot),
       unpinnedOwner: (slot) => ring.homeOfSlot(slot),
+      isTooNew: (slot) => this.versions?.marks.restrictions?.get(slot)?.has(host.id) === false,
       isEligible: (member) => ringMembers.isEligible(member),
       runsOf: (slot) => host.runsOf(slot),
       refusesSlots: () => host.refusesSlots(),
