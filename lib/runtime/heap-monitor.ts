@@ -26,6 +26,8 @@ export interface HeapReading {
   readonly flags: string
   /** The limit of the container. It is 0 or huge if there is none. */
   readonly container: number
+  /** The physical memory of the machine. */
+  readonly machine: number
   /** The resident memory of the process that is not part of this heap. */
   readonly outside: number
   /** The objects in the old generation. */
@@ -38,14 +40,20 @@ export function heapCapacity({
   workerLimit,
   flags,
   container,
+  machine,
   outside,
 }: HeapReading): number {
   const flag = (name: string): number => {
-    const pattern = new RegExp(`--max[-_]${name}[-_]space[-_]size[= ]"?(\\d+)`, 'g')
-    return Number([...flags.matchAll(pattern)].at(-1)?.[1] ?? 0) * MIB
+    const pattern = new RegExp(`--${name.replaceAll('-', '[-_]')}[= ]"?([\\d.e+-]+)`, 'gi')
+    return Number.parseFloat([...flags.matchAll(pattern)].at(-1)?.[1] ?? '0')
   }
-  const withoutYoung = flag('semi') ? limit - SEMI_SPACES * flag('semi') : OLD_SHARE * limit
-  const old = Math.min(limit, flag('old') || workerLimit || withoutYoung)
+  const semi = flag('max-semi-space-size') * MIB
+  const withoutYoung = semi ? limit - SEMI_SPACES * semi : OLD_SHARE * limit
+  // Node.js lets the percentage override the size, whatever their order.
+  const share = flag('max-old-space-size-percentage') / 100
+  const flagged =
+    share * Math.min(machine, container || Infinity) || flag('max-old-space-size') * MIB
+  const old = Math.min(limit, flagged || workerLimit || withoutYoung)
   return container > 0 ? Math.max(0, Math.min(old, container - outside)) : old
 }
 
@@ -61,6 +69,7 @@ function readHeap(): HeapReading {
     workerLimit: maxOldGenerationSizeMb && maxOldGenerationSizeMb * MIB,
     flags: [process.env.NODE_OPTIONS, ...process.execArgv].join(' '),
     container: process.constrainedMemory() ?? 0,
+    machine: process.getBuiltinModule('node:os').totalmem(),
     outside: Math.max(0, process.memoryUsage.rss() - statistics.total_physical_size),
     used: young.reduce((rest, space) => rest - space.space_used_size, statistics.used_heap_size),
   }

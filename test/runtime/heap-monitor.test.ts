@@ -8,6 +8,7 @@ const READING: HeapReading = {
   workerLimit: undefined,
   flags: '',
   container: 0,
+  machine: 8_000 * MIB,
   outside: 60 * MIB,
   used: 0,
 }
@@ -18,6 +19,10 @@ t.test('the capacity excludes the young generation, and fits into the container'
     [{ flags: '--max-old-space-size=128' }, 128],
     [{ flags: '--max-old-space-size=128 --expose-gc --max_old_space_size 256' }, 256],
     [{ flags: '--max-semi-space-size=100' }, 700],
+    [{ flags: '--max-old-space-size-percentage=2.5' }, 200],
+    [{ flags: '--max_old_space_size_percentage 5 --max-old-space-size=900' }, 400],
+    [{ flags: '--max-old-space-size-percentage=50', container: 512 * MIB }, 256],
+    [{ flags: '--max-old-space-size-percentage=5', container: 2 ** 64 }, 400],
     [{ workerLimit: 64 * MIB }, 64],
     [{ flags: '--max-old-space-size=4096' }, 1_000],
     [{ container: 512 * MIB }, 452],
@@ -137,6 +142,7 @@ t.test('a full heap in a worker thread changes the flag of V8, even if that fail
   const flags: string[] = []
   const modules: Record<string, object> = {
     'node:worker_threads': { resourceLimits: { maxOldGenerationSizeMb: 100 } },
+    'node:os': { totalmem: () => 8_000 * MIB },
     'node:v8': {
       getHeapStatistics: () => ({
         heap_size_limit: 200 * MIB,
