@@ -48,6 +48,7 @@ const RETRY = {
   lostInstance: 9,
   isBusy: 10,
   maxWaitMs: 11,
+  isQueued: 12,
 } as const
 
 const NONE: string[] = []
@@ -185,6 +186,7 @@ function encodeRetry(retry: Retry): Uint8Array {
     .text(RETRY.lostInstance, retry.lost?.instance)
     .number(RETRY.isBusy, retry.isBusy ? 1 : 0)
     .number(RETRY.maxWaitMs, retry.maxWaitMs ?? 0)
+    .number(RETRY.isQueued, retry.isQueued ? 1 : 0)
     .finish()
 }
 
@@ -195,6 +197,7 @@ function readRetry(reader: FieldReader): Retry | undefined {
     else if (field === RETRY.mayHaveRun) retry.mayHaveRun = reader.number() > 0
     else if (field === RETRY.isLasting) retry.isLasting = reader.number() > 0
     else if (field === RETRY.isBusy) retry.isBusy = reader.number() > 0
+    else if (field === RETRY.isQueued) retry.isQueued = reader.number() > 0
     else if (field === RETRY.maxWaitMs) retry.maxWaitMs = reader.number() || undefined
     else if (field === RETRY.hasCrashed) retry.hasCrashed = reader.number() > 0
     else if (field === RETRY.hasRestarted) retry.hasRestarted = reader.number() > 0

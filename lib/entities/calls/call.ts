@@ -78,6 +78,8 @@ export interface Retry {
   readonly isLasting?: boolean | undefined
   /** Whether the owner had no room for the attempt, but is making progress. */
   readonly isBusy?: boolean | undefined
+  /** Whether the entity was busy with other calls, so that later calls to it would be refused too. */
+  readonly isQueued?: boolean | undefined
   /** The `maxWaitMs` of a busy owner, which then applies to the whole call. */
   readonly maxWaitMs?: number | undefined
   /** Whether a nested call has reached its `CrashLimit`, so that the caller must not retry. */

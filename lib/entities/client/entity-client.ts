@@ -27,11 +27,14 @@ import type { EntityDefinition } from '../definition/entity-definition.js'
 import type { FinishedCalls } from '../calls/finished-calls.js'
 import type { LinkClient } from '../calls/link-client.js'
 import { RetryLoop } from '../calls/retry-loop.js'
+import { KeyLines } from './key-lines.js'
 
 /** The maximum number of unfinished calls that one member can have for one type. */
 const MAX_CALLS = 100_000
 /** The most calls that are sent in one turn of the event loop. */
 const MAX_CALLS_PER_FLUSH = 1_024
+/** The share of its time limit for which a call waits behind the earlier calls to its key. */
+const ORDERED_SHARE = 0.75
 const NO_CHAIN: readonly string[] = []
 
 /** The identity and deadline of a call that a turn or an outbox makes. */
@@ -100,6 +103,8 @@ class OutgoingCall implements SentAttempt {
   onWait: CallOrigin['onWait'] = undefined
   endsAt = 0
   position = 0
+  order = 0
+  isUnordered = false
   /** The memory that is charged for the arguments. */
   bytes = 0
   /** Whether the client numbers the call, which it does unless the call has an origin. */
@@ -152,6 +157,9 @@ export class EntityClient {
   private readonly links: LinkClient<SentAttempt>
   private readonly queue: OutgoingCall[] = []
   private readonly waiters = new RoomWaiters<OutgoingCall>()
+  private readonly lines: KeyLines<OutgoingCall>
+  /** The `maxWaitMs` of the owner that has most recently refused a call. */
+  private ownerWaitMs: number | undefined
   private readonly scheduleDispatch: () => void
   /** Whether an owner has ever served a call of this member, or has been too busy to do so. */
   private hasReachedOwner = false
@@ -163,6 +171,11 @@ export class EntityClient {
     this.background = deps.ring.peers.backgroundWork()
     this.links = callLinks(deps.ring.peers)
     this.scheduleDispatch = deps.ring.peers.flushJob('dispatch', () => this.dispatch())
+    this.lines = new KeyLines({
+      clock: this.clock,
+      patienceOf: (call) => this.patienceOf(call),
+      send: (calls) => this.sendFirst(calls),
+    })
   }
 
   /**
@@ -182,7 +195,7 @@ export class EntityClient {
     return new Promise((resolve) => {
       // The later messages of a batch must leave room for the application's calls.
       if (origin?.after !== undefined && this.size >= MAX_CALLS / 2) return resolve(false)
-      this.counters.calls++
+      call.order = this.counters.calls++
       // The turn or the outbox that makes any other call has been admitted, and must be able to finish.
       if (origin === undefined) call.bytes = argumentBytes(args)
       const isTooLarge = call.bytes > 0 && memory.outgoingBytes > memory.maxOutgoingBytes
@@ -286,8 +299,21 @@ export class EntityClient {
   private hurry(call: OutgoingCall | undefined): void {
     if (call === undefined) return
     call.retries?.stop()
-    this.queue.unshift(call)
+    this.sendFirst([call])
+  }
+
+  private sendFirst(calls: readonly OutgoingCall[]): void {
+    this.queue.unshift(...calls)
     this.scheduleDispatch()
+  }
+
+  /** A call that is held before its first attempt gets the limit that its owner would have given it. */
+  private patienceOf(call: OutgoingCall): number {
+    const beganAt = this.beginningOf(call)
+    call.waitLimitMs ??= this.ownerWaitMs
+    return (
+      beganAt + Math.floor(ORDERED_SHARE * (Math.min(call.endsAt, this.waitEndsAt(call)) - beganAt))
+    )
   }
 
   private deliver(call: OutgoingCall, outcome: string | Failure): void {
@@ -304,6 +330,7 @@ export class EntityClient {
     call.ticket?.finish()
     call.retries?.stop()
     this.waiters.delete(call)
+    if (!this.lines.isEmpty) this.lines.remove(call)
     this.deps.deadlines.delete(call)
     if (call.bytes > 0) this.deps.memory.chargeOutgoing(-call.bytes)
     call.bytes = 0
@@ -331,16 +358,21 @@ export class EntityClient {
       call.ticket = undefined
     }
     const redirect = owner === call.target?.id ? undefined : owner
-    if (outcome.isBusy && outcome.isLasting) {
-      const { id } = call.target as Process
-      this.waiters.add(call, id, this.clock.now(), this.beginningOf(call), call.endsAt)
-    }
+    const { target } = call
     if (outcome.maxWaitMs)
       call.waitLimitMs = Math.min(outcome.maxWaitMs, call.waitLimitMs ?? Infinity)
     // The first calls of a process wait for the cluster to form, which is not an overload.
     if (!this.hasReachedOwner && !outcome.isLasting)
       call.waitStartsAt = this.clock.now() + MAX_OWNER_RETRY_DELAY_MS
     call.target = undefined
+    if (outcome.isQueued && call.isRoot) {
+      this.ownerWaitMs = outcome.maxWaitMs
+      if (this.lines.refused(call)) return
+    } else this.lines.remove(call)
+    if (outcome.isBusy && outcome.isLasting) {
+      const { id } = target as Process
+      this.waiters.add(call, id, this.clock.now(), this.beginningOf(call), call.endsAt)
+    }
     call.onWait?.(true)
     call.retries ??= this.retryLoopOf(call)
     call.retries.retry(outcome, redirect, this.waitEndsAt(call))
@@ -375,7 +407,8 @@ export class EntityClient {
     const now = this.clock.now()
     for (const call of calls) {
       if (!call.isOver && now >= this.waitEndsAt(call)) this.failAsBusy(call)
-      const target = call.isOver ? undefined : this.route(call)
+      if (call.isOver || (!this.lines.isEmpty && call.isRoot && this.lines.holds(call))) continue
+      const target = this.route(call)
       if (target === undefined) continue
       this.prepare(call, now)
       if (target.id === id) serve(call, call, id)

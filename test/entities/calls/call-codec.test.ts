@@ -52,6 +52,7 @@ const OUTCOMES = fc.oneof(
     mayHaveRun: FLAG,
     isLasting: FLAG,
     isBusy: FLAG,
+    isQueued: FLAG,
     maxWaitMs: optional(TIME),
     hasCrashed: FLAG,
     hasRestarted: FLAG,
