@@ -1,7 +1,7 @@
 import { SlotSet } from '../../../base/slot-set.js'
 import type { Batch, Entry } from './messages.js'
 import type { Operation } from './operation.js'
-import type { SlotRows } from './slot-rows.js'
+import type { StoredSlot } from './table-rows.js'
 
 /** The size that is added to each entry for its slot, its etag and its encoding. */
 const ENTRY_OVERHEAD = 64
@@ -82,7 +82,7 @@ export class FollowerLink {
    * Queues the next chunk of the copies if one is due. Returns the slots whose copy started. The view has
    * allowed for the follower's room, but other tables and new writes may have taken that room since.
    */
-  queueChunk(rows: readonly SlotRows[], roomFor: RoomFor): number[] {
+  queueChunk(rows: readonly StoredSlot[], roomFor: RoomFor): number[] {
     const started: number[] = []
     let startedBytes = 0
     if (this.isWaiting) return started

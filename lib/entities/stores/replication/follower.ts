@@ -1,15 +1,15 @@
 import type { Batch, Confirmation } from './messages.js'
-import type { SlotRows } from './slot-rows.js'
+import type { TableRows } from './table-rows.js'
 import { isAssigned, type View } from './view.js'
 
 /** Applies the batches of primaries to the slots of which the local replica is a follower. */
 export class Follower {
   private readonly name: string
-  private readonly rows: readonly SlotRows[]
+  private readonly rows: TableRows
   /** The sequence number of each primary's latest batch in the current view. */
   private readonly sequences = new Map<string, number>()
 
-  constructor(name: string, rows: readonly SlotRows[]) {
+  constructor(name: string, rows: TableRows) {
     this.name = name
     this.rows = rows
   }
@@ -20,12 +20,12 @@ export class Follower {
     if (this.isSuperseded(from, sequence) || !this.isFromPrimary(from, batch, view))
       return undefined
     this.sequences.set(from, sequence)
+    const { rows } = this
     const mismatches: number[] = []
     entries.forEach((entry, index) => {
-      const rows = this.rows[entry.slot]
-      if (entry.kind === 'put') rows.put(entry.key, entry.row)
-      else if (entry.kind === 'clear') rows.clear()
-      else if (rows.get(entry.key)?.etag !== entry.etag) mismatches.push(index)
+      if (entry.kind === 'put') rows.put(entry.slot, entry.key, entry.row)
+      else if (entry.kind === 'clear') rows.clear(entry.slot)
+      else if (rows.slots[entry.slot].get(entry.key)?.etag !== entry.etag) mismatches.push(index)
     })
     return { type: 'confirm', sequence, mismatches }
   }

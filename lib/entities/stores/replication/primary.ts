@@ -3,7 +3,7 @@ import { FollowerLink, type PendingEntry, type RoomFor } from './follower-link.j
 import { memoize } from './memoize.js'
 import type { Addressed, Confirmation, Entry, Row } from './messages.js'
 import type { Operation, Outcome } from './operation.js'
-import type { SlotRows } from './slot-rows.js'
+import type { TableRows } from './table-rows.js'
 import type { Assignment, View } from './view.js'
 
 /**
@@ -13,7 +13,7 @@ import type { Assignment, View } from './view.js'
  */
 export class Primary {
   private readonly name: string
-  private readonly rows: readonly SlotRows[]
+  private readonly rows: TableRows
   private readonly finished: Operation[]
   private readonly links = new Map<string, FollowerLink>()
   /** The same links, in the form that is fastest to scan after each operation. */
@@ -21,11 +21,11 @@ export class Primary {
   /** The links to the followers of each slot that this replica leads. Slots share equal lists. */
   private readonly followers: (readonly FollowerLink[] | undefined)[]
 
-  constructor(name: string, rows: readonly SlotRows[], finished: Operation[]) {
+  constructor(name: string, rows: TableRows, finished: Operation[]) {
     this.name = name
     this.rows = rows
     this.finished = finished
-    this.followers = rows.map(() => undefined)
+    this.followers = rows.slots.map(() => undefined)
   }
 
   /** Whether `takeBatches` would return a batch. */
@@ -49,7 +49,7 @@ export class Primary {
     if (followers === undefined || followers.some(({ isFull }) => isFull)) {
       return this.interrupt(operation)
     }
-    const pending = { entry: this.apply(operation, this.rows[slot].get(key)), operation }
+    const pending = { entry: this.apply(operation, this.rows.slots[slot].get(key)), operation }
     const confirmers = this.confirmersOf(pending.entry, followers)
     operation.unconfirmed = confirmers.length
     for (const link of confirmers) link.push(pending)
@@ -77,7 +77,7 @@ export class Primary {
     operation.outcome = earlier ?? (stored?.etag === etag ? 'done' : 'conflict')
     if (earlier !== undefined || operation.outcome === 'conflict' || row === undefined) return check
     operation.mayHaveWritten = true
-    this.rows[slot].put(key, row ?? undefined)
+    this.rows.put(slot, key, row ?? undefined)
     return { kind: 'put', slot, key, row: row ?? undefined }
   }
 
@@ -97,7 +97,7 @@ export class Primary {
     let batches: Addressed[] | undefined
     for (const link of this.linkList) {
       if (link.isCopying)
-        for (const slot of link.queueChunk(this.rows, copier.roomOn(link.follower)))
+        for (const slot of link.queueChunk(this.rows.slots, copier.roomOn(link.follower)))
           this.follow(slot, link)
       if (link.hasBatch) batches = appended(batches, { to: link.follower, body: link.nextBatch() })
     }
@@ -143,7 +143,7 @@ export class Primary {
    */
   repair(link: FollowerLink, operation: Operation): void {
     const { slot, key } = operation
-    link.push({ entry: { kind: 'put', slot, key, row: this.rows[slot].get(key) }, operation })
+    link.push({ entry: { kind: 'put', slot, key, row: this.rows.slots[slot].get(key) }, operation })
   }
 
   /** Sends the batch in flight to a follower again. */

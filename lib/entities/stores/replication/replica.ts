@@ -6,7 +6,7 @@ import type { Addressed, Ballot, Body, Message, Report } from './messages.js'
 import type { Operation } from './operation.js'
 import { Primary } from './primary.js'
 import { isMajority, QUORUM_RULE } from './quorum-rule.js'
-import { SlotRows } from './slot-rows.js'
+import { type StoredSlot, TableRows } from './table-rows.js'
 import { ViewAgreement } from './view-agreement.js'
 import { type Plan, ViewPlanner } from './view-planner.js'
 import { ViewReports } from './view-reports.js'
@@ -61,7 +61,7 @@ export class Replica {
   readonly name: string
   readonly outbox: Outbox = { messages: [], finished: [], losses: [] }
   /** The local copy of each slot. It is empty unless this replica is a holder or a learner. */
-  readonly rows: readonly SlotRows[]
+  readonly rows: readonly StoredSlot[]
   /** The latest decided view that this replica knows. */
   view: View | undefined
   private membership: Membership
@@ -76,6 +76,7 @@ export class Replica {
   private readonly space: Space | undefined
   /** The bytes of each slot, as its primary has last reported them to this coordinator. */
   private sizes: number[] | undefined
+  private readonly table: TableRows
   private readonly planner: ViewPlanner
   private readonly primary: Primary
   private readonly follower: Follower
@@ -83,15 +84,16 @@ export class Replica {
   constructor({ name, slots, backups, minMembers, space }: ReplicaOptions) {
     this.name = name
     const targets: (readonly string[])[] = Array(slots).fill(NO_MEMBERSHIP.hosts)
-    this.rows = targets.map(() => new SlotRows(space?.account))
+    this.table = new TableRows(slots, space?.account)
+    this.rows = this.table.slots
     this.membership = { ...NO_MEMBERSHIP, live: [name], targets }
     this.reports = new ViewReports(name)
     this.backups = backups
     this.space = space
     this.agreement = new ViewAgreement(name)
     this.planner = new ViewPlanner(backups, minMembers)
-    this.primary = new Primary(name, this.rows, this.outbox.finished)
-    this.follower = new Follower(name, this.rows)
+    this.primary = new Primary(name, this.table, this.outbox.finished)
+    this.follower = new Follower(name, this.table)
   }
 
   /**
@@ -399,7 +401,7 @@ export class Replica {
       if (!hasChanged(slot)) continue
       const before = old.slots[slot]
       const after = view.slots[slot]
-      if (isForeign || this.isObsolete(after, old)) this.rows[slot].clear()
+      if (isForeign || this.isObsolete(after, old)) this.table.clear(slot)
       const isIntact = before.holders.includes(this.name) && before.emptiedIn <= after.emptiedIn
       if (!after.holders.includes(this.name) || emptied.has(slot)) this.dropped.delete(slot)
       else if (hasDiverged && (isForeign || !isIntact)) this.dropped.add(slot)
