@@ -164,12 +164,12 @@ function countWrites(seed: number, pauseMs: number): WriteCounts {
   world.after(0, writeAll)
   world.after(1_000_000, () => {
     const node = owners.node(0) as SimulatedRingMember
-    const checked = [...node.ownership.heldSlots.values()].filter(({ slot }) => node.acts(slot))
+    const checked = [...node.ownership.heldSlots].filter(([slot]) => node.acts(slot))
     world.stall(0, pauseMs)
     // The node was paused between its ownership check and its write, so on resuming it writes
     // without checking again.
     world.after(pauseMs * 1_000, () => {
-      for (const { slot, term } of checked) write(slot, term)
+      for (const [slot, { term }] of checked) write(slot, term)
     })
   })
   world.run(8 * SETTLE_MS)

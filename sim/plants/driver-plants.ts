@@ -115,7 +115,7 @@ export const DRIVER_PLANTS: readonly Plant[] = [
           const { held, outgoing, sender, work } = this['components']
           const { slots } = outgoing.get(move) as { readonly slots: readonly number[] }
           work.released(
-            slots.map((slot) => held.get(slot)!),
+            slots.map((slot) => ({ slot, term: held.get(slot)!.term })),
             'leave',
             undefined,
           )

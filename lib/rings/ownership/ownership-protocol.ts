@@ -2,7 +2,7 @@ import { ClaimTable } from './model/claim-table.js'
 import { VoterConfig } from './voters/voter-config.js'
 import { PendingHandoffSlots } from './handoff/pending-handoff-slots.js'
 import { SlotHolder } from './handoff/slot-holder.js'
-import type { HeldSlot, OwnershipHost, RingView, SlotWork } from './model/host.js'
+import type { Holding, OwnershipHost, RingView, SlotWork } from './model/host.js'
 import { ClaimSync } from './claims/claim-sync.js'
 import { PartitionHealPolicy } from './claims/partition-heal-policy.js'
 import { ClaimConflictTracker } from './claims/claim-conflict-tracker.js'
@@ -60,7 +60,7 @@ export class OwnershipProtocol {
   }
 
   /** The slots that this member owns, with their terms. */
-  get heldSlots(): ReadonlyMap<number, HeldSlot> {
+  get heldSlots(): ReadonlyMap<number, Holding> {
     return this.components.held
   }
 
@@ -241,8 +241,9 @@ export class OwnershipProtocol {
     this.recordInput(now)
     const { claimSync, clock, held, leases, slotHolder } = this.components
     clock.observe(term)
-    const isLow = (own: HeldSlot): boolean => own.term <= term && own.slot === (slot ?? own.slot)
-    const low = [...held.values()].filter(isLow).map((own) => own.slot)
+    const low = [...held].flatMap(([one, own]) =>
+      own.term <= term && one === (slot ?? one) ? one : [],
+    )
     if (leases !== undefined) leases.requestHigherTerm(low, term)
     else if (!claimSync.mayBeStale) slotHolder.outbid(low, clock.mint(), undefined)
     return this.finishInput(now)
@@ -377,7 +378,7 @@ export class OwnershipProtocol {
  */
 function createComponents(config: OwnershipConfig) {
   const { id, incarnation, options, now, host, work, view } = config
-  const held = new Map<number, HeldSlot>()
+  const held = new Map<number, Holding>()
   const claims = new ClaimTable(config.slots)
   const clock = new OwnershipTermGenerator(id, () => host.wallMs(), now, config.latestTermMs)
   const runId: RunId = `${id}/${incarnation}`

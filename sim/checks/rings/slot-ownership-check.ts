@@ -349,7 +349,7 @@ export class SlotOwnershipCheck {
   private checkSingleOwner(): void {
     const acting = new Map<number, CheckedMember>()
     for (const member of this.checkedRing.members()) {
-      for (const { slot, term } of member.ownership.heldSlots.values()) {
+      for (const [slot, { term }] of member.ownership.heldSlots) {
         if (!this.mayAct(member, slot)) continue
         const other = acting.get(slot)
         acting.set(slot, member)

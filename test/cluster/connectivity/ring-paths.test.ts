@@ -28,8 +28,8 @@ function settledPair() {
     for (let elapsed = 0; elapsed < ms; elapsed += 50) {
       world.run(50)
       for (const { ownership, runtime } of members) {
-        const [own] = ownership.heldSlots.values()
-        if (!ownership.check(runtime.now() + marginMs, own.slot, own.term)) return false
+        const [[slot, { term }]] = ownership.heldSlots
+        if (!ownership.check(runtime.now() + marginMs, slot, term)) return false
       }
     }
     return true

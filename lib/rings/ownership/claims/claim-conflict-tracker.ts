@@ -1,4 +1,4 @@
-import type { Conflict, HeldSlot, SlotWork } from '../model/host.js'
+import type { Conflict, Holding, SlotWork } from '../model/host.js'
 
 /** Number of gossip intervals for which a slot is reported as contested after a conflict. */
 const CONTESTED_INTERVALS = 25
@@ -6,11 +6,11 @@ const CONTESTED_INTERVALS = 25
 /** Tracks the slots for which two members have recently made conflicting claims. */
 export class ClaimConflictTracker {
   private readonly until = new Map<number, number>()
-  private readonly held: ReadonlyMap<number, HeldSlot>
+  private readonly held: ReadonlyMap<number, Holding>
   private readonly work: SlotWork
   private readonly intervalMs: number
 
-  constructor(held: ReadonlyMap<number, HeldSlot>, work: SlotWork, intervalMs: number) {
+  constructor(held: ReadonlyMap<number, Holding>, work: SlotWork, intervalMs: number) {
     this.held = held
     this.work = work
     this.intervalMs = intervalMs
@@ -42,7 +42,7 @@ export class ClaimConflictTracker {
     for (const slot of slots) {
       const isNew = !this.has(now, slot)
       this.until.set(slot, now + CONTESTED_INTERVALS * intervalMs)
-      const { term: ours } = held.get(slot) as HeldSlot
+      const { term: ours } = held.get(slot) as Holding
       if (isNew || !met.won) work.conflict({ slot, ours, ...met })
     }
   }

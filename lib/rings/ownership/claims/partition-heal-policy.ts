@@ -1,5 +1,5 @@
 import type { Term } from '../model/term.js'
-import type { HeldSlot } from '../model/host.js'
+import type { Holding } from '../model/host.js'
 
 /**
  * Minimum time before a member may outbid a competing claim on the same slot again. Without this
@@ -45,9 +45,9 @@ export class PartitionHealPolicy {
   private newUntil = Infinity
   private readonly defendedAt = new Map<number, number>()
 
-  private readonly held: ReadonlyMap<number, HeldSlot>
+  private readonly held: ReadonlyMap<number, Holding>
 
-  constructor(held: ReadonlyMap<number, HeldSlot>) {
+  constructor(held: ReadonlyMap<number, Holding>) {
     this.held = held
   }
 
@@ -90,7 +90,7 @@ export class PartitionHealPolicy {
    */
   shouldDefend(now: number, slot: number, term: Term, isOlder: boolean): boolean {
     if (now >= this.minorityUntil) this.minoritySlots.clear()
-    if (this.minoritySlots.has(slot) || term <= (this.held.get(slot) as HeldSlot).term) return false
+    if (this.minoritySlots.has(slot) || term <= (this.held.get(slot) as Holding).term) return false
     if (!isOlder && now - (this.defendedAt.get(slot) ?? -Infinity) < DEFEND_COOLDOWN_MS)
       return false
     this.defendedAt.set(slot, now)

@@ -1,6 +1,6 @@
 import { assert } from '../../../base/error.js'
 import type { PartitionHealPolicy } from '../claims/partition-heal-policy.js'
-import type { HeldSlot, Reason, OwnershipContext } from '../model/host.js'
+import type { HeldSlot, Holding, Reason, OwnershipContext } from '../model/host.js'
 import type { ClaimSync } from '../claims/claim-sync.js'
 import type { LeaseManager } from '../leases/lease-manager.js'
 import { NO_TERM, groupByTerm, type Term } from '../model/term.js'
@@ -8,7 +8,7 @@ import type { PendingHandoffSlots } from './pending-handoff-slots.js'
 
 interface SlotHolderDeps extends Pick<OwnershipContext, 'id' | 'work' | 'view' | 'claims'> {
   /** The slots that this member owns, with their terms. Only `SlotHolder` modifies this map. */
-  readonly held: Map<number, HeldSlot>
+  readonly held: Map<number, Holding>
   readonly awaited: PendingHandoffSlots
   readonly claimSync: ClaimSync
   readonly outgoing: Readonly<Record<'cancelPlan' | 'restart', (slot: number) => void>>
@@ -33,11 +33,12 @@ export class SlotHolder {
   acquire(slots: readonly number[], term: Term, from: string | undefined, reason: Reason): void {
     if (slots.length === 0) return
     if (reason !== 'kept') this.lose(slots, 'superseded')
+    const holding = { term }
     for (const slot of slots) {
       this.lapsed.delete(slot)
       assert(!this.deps.held.has(slot), 'a slot that is not already owned', slot)
       this.deps.awaited.delete(slot)
-      this.deps.held.set(slot, { slot, term })
+      this.deps.held.set(slot, holding)
     }
     if (this.deps.view.cutOff) this.deps.healPolicy.enterMinority(slots)
     const ownedBefore = slots.filter((slot) => this.deps.claims.term(slot) !== NO_TERM)
@@ -65,7 +66,7 @@ export class SlotHolder {
 
   /** Resumes the work for slots whose handoff was cancelled. */
   keep(slots: readonly number[]): void {
-    const termOf = (slot: number): Term => (this.deps.held.get(slot) as HeldSlot).term
+    const termOf = (slot: number): Term => (this.deps.held.get(slot) as Holding).term
     for (const [term, kept] of groupByTerm(slots, termOf)) {
       this.deps.work.acquired(kept, term, this.deps.id, 'kept')
     }
@@ -102,7 +103,9 @@ export class SlotHolder {
   }
 
   private remove(slots: readonly number[]): HeldSlot[] {
-    const ours = slots.map((slot) => this.deps.held.get(slot)).filter((one) => one !== undefined)
+    const ours = slots
+      .filter((slot) => this.deps.held.has(slot))
+      .map((slot) => ({ slot, term: (this.deps.held.get(slot) as Holding).term }))
     for (const { slot } of ours) {
       this.deps.held.delete(slot)
       this.deps.healPolicy.forget(slot)
@@ -112,7 +115,8 @@ export class SlotHolder {
   }
 
   private hold(slots: readonly number[], term: Term): void {
-    for (const slot of slots) this.deps.held.set(slot, { slot, term })
+    const holding = { term }
+    for (const slot of slots) this.deps.held.set(slot, holding)
     this.deps.claimSync.claim(slots, this.deps.id, term)
   }
 }

@@ -1,4 +1,4 @@
-import type { HeldSlot, OwnershipContext } from '../model/host.js'
+import type { Holding, OwnershipContext } from '../model/host.js'
 import type { VoterConfig } from '../voters/voter-config.js'
 import type { Ask, Grant, RunId } from '../model/messages.js'
 import { STORE, type OwnershipOptions } from '../model/voters.js'
@@ -151,7 +151,7 @@ export class LeaseManager {
    */
   reacquire(slot: number): Term {
     const { held, runId } = this.deps
-    const { term } = held.get(slot) as HeldSlot
+    const { term } = held.get(slot) as Holding
     this.pendingRaises.delete(slot)
     const isKnown = this.quorum.term(slot) === term || this.quorum.isGranted(-Infinity, slot)
     if (!isKnown) this.quorum.want(slot, term, runId)
@@ -268,13 +268,13 @@ export class LeaseManager {
     const { held, options } = this.deps
     const halfOver = now + options.stopAfterMs / 2
     if (this.quorum.allValidUntil >= halfOver) return
-    const low = [...held.values()].filter(({ slot, term }) => {
+    const low = [...held].filter(([slot, { term }]) => {
       const asked = this.quorum.term(slot)
       if (asked > this.highestRefusal || (asked !== term && asked !== this.pendingRaises.get(slot)))
         return false
       return this.quorum.isRefused(slot) || this.quorum.until(slot) < halfOver
     })
-    const slots = low.map(({ slot }) => slot)
+    const slots = low.map(([slot]) => slot)
     this.requestHigherTerm(slots, this.highestRefusal)
   }
 

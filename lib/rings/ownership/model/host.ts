@@ -139,10 +139,14 @@ export interface OwnershipHost {
   random(): number
 }
 
-/** A slot that this member owns, and the term under which it owns the slot. */
-export interface HeldSlot {
-  readonly slot: number
+/** The term under which this member owns slots. Slots that were acquired together share one object. */
+export interface Holding {
   readonly term: Term
+}
+
+/** A slot that this member owns, and the term under which it owns the slot. */
+export interface HeldSlot extends Holding {
+  readonly slot: number
 }
 
 /**
@@ -189,7 +193,7 @@ export interface OwnershipContext {
   readonly claims: ClaimTable
   readonly clock: OwnershipTermGenerator
   /** The slots that this member owns, with their terms. Only `SlotHolder` modifies this map. */
-  readonly held: ReadonlyMap<number, HeldSlot>
+  readonly held: ReadonlyMap<number, Holding>
   readonly host: OwnershipHost
   readonly work: SlotWork
   readonly view: RingView
