@@ -3,10 +3,10 @@ import type { HeldSlot, OwnershipProtocol, Reason, Term } from '../../../rings/o
 import { type Emitter, waitAtMost } from '../../../runtime/index.js'
 import { type EachSlot, SlotWorkers } from './slot-workers.js'
 import type { ObservedKeyList, WorkerKey } from './key-workers.js'
-import { OwnedSlot } from './owned-slot.js'
-import { type Invalidation, shareOf } from './ring-events.js'
+import type { OwnedSlot } from './owned-slot.js'
+import { OwnedSlotTable } from './owned-slot-table.js'
+import { type Invalidation, lazyShareOf, shareOf } from './ring-events.js'
 import type { RingDeps } from './ring-deps.js'
-import { SlotAdmissionGate } from './slot-admission-gate.js'
 import { SlotTaskExecutor } from './slot-task-executor.js'
 import type { StateTransferHooks } from './state-hook-runner.js'
 import type { SlotFinalizers } from './slot-finalizers.js'
@@ -30,7 +30,7 @@ interface OwnedSlotsDeps extends Pick<RingDeps, 'id' | 'runtime' | 'notifier' | 
  */
 export class OwnedSlots {
   private readonly deps: OwnedSlotsDeps
-  private readonly owned = new Map<number, OwnedSlot>()
+  private readonly owned: OwnedSlotTable
   /**
    * The slots whose lease has expired. Their finalize hooks do not run yet, because this member may
    * regain the slots with their state intact.
@@ -46,6 +46,7 @@ export class OwnedSlots {
     const { id, name, drainMs, notifier, ownership, runtime, slotOf } = deps
     this.deps = deps
     this.drainMs = drainMs
+    this.owned = new OwnedSlotTable(deps)
     this.workers = new SlotWorkers({ name, drainMs, notifier, runtime, slotOf })
     this.runner = new SlotTaskExecutor({
       id,
@@ -73,7 +74,7 @@ export class OwnedSlots {
 
   /** The numbers of the owned slots, in ascending order. */
   get slots(): number[] {
-    return (this.sorted ??= [...this.owned.keys()].sort((a, b) => a - b)).slice()
+    return (this.sorted ??= this.owned.keys().sort((a, b) => a - b)).slice()
   }
 
   /** Returns whether this member may act for a slot at this moment. */
@@ -84,7 +85,7 @@ export class OwnedSlots {
   each(worker: EachSlot, list?: ObservedKeyList): () => void {
     // For slots that are still being opened or handed off, the worker is started later by `open` or
     // `acquire`.
-    const open = [...this.owned.values()].filter(({ runs }) => runs.isOpen)
+    const open = this.of(this.owned.keys()).filter(({ runs }) => runs.isOpen)
     return this.workers.add(worker, open, list)
   }
 
@@ -98,7 +99,7 @@ export class OwnedSlots {
     const endsAt = runtime.now() + this.drainMs
     // Skip slots that are being handed off. If the handoff is cancelled, the new hooks are applied
     // to the slot after its finalize hooks have run.
-    for (const own of [...this.owned.values()].filter(
+    for (const own of this.of(this.owned.keys()).filter(
       ({ isReleaseAnnounced: isTold }) => !isTold,
     )) {
       const earlierRuns = states.isHeld(own.slot) ? own.runs.waitForEarlierRuns(endsAt) : undefined
@@ -110,27 +111,22 @@ export class OwnedSlots {
 
   /** Adds newly acquired slots, emits `acquire`, and starts their workers. */
   acquire(slots: readonly number[], term: Term, from: string | undefined, reason: Reason): void {
-    const { activeRuns, emitter, notifier, runtime, states, finalizers, ownership } = this.deps
+    const { emitter, notifier, states, finalizers, ownership } = this.deps
     this.sorted = undefined
-    const owns = slots.map((slot) => {
-      const before = this.owned.get(slot)
-      assert(
-        reason === 'kept' || before === undefined,
-        'this member not to own a slot before acquiring it',
-        slot,
-      )
-      const runs = before?.runs ?? new SlotAdmissionGate(runtime, activeRuns)
-      const own = new OwnedSlot({ ownership, runtime, slot, term, runs, before })
-      this.owned.set(slot, own)
+    for (const slot of slots) {
+      const isNew = !this.owned.has(slot)
+      assert(reason === 'kept' || isNew, 'this member not to own a slot before acquiring it', slot)
       this.lapsed.delete(slot)
-      return own
-    })
+    }
+    const records = this.owned.add(slots, term)
     // Restart any handoff that was in progress when the lease expired. Work on the slot now
     // resumes, so the state that was already sent will become outdated.
     if (reason === 'kept') ownership.restartHandoffs(slots)
     // Block runs on the slots before emitting the event, because listeners may start runs.
     const finalizing = (slot: number): Promise<unknown> | undefined => finalizers.pendingFor(slot)
-    const unpacked = states.acquire(owns, from, reason, finalizing)
+    const unpacked = states.acquire(slots, () => this.of(slots), from, reason, finalizing)
+    const hasWork = unpacked !== undefined || this.workers.isUsed || slots.some(finalizing)
+    const owns = hasWork || reason === 'kept' ? this.of(slots) : []
     const ready = owns.filter((own, index) => {
       const opening = unpacked?.[index] ?? finalizing(own.slot)
       own.runs.unpark()
@@ -138,7 +134,7 @@ export class OwnedSlots {
       return opening === undefined
     })
     states.reportTakeovers()
-    notifier.emitOn(emitter, 'acquire', shareOf(owns, reason, from, undefined))
+    notifier.emitOn(emitter, 'acquire', lazyShareOf(slots, records, reason, from, undefined))
     // A listener may have called `carry`, whose `acquire` hook must run before the workers.
     for (const own of ready) if (own.runs.isOpen) this.workers.begin(own)
   }
@@ -175,7 +171,7 @@ export class OwnedSlots {
     // A slot whose lease has expired may be regained with its state intact. See `SlotWork.lost`.
     const mayReturn = reason === 'minority' || reason === 'stalled'
     for (const own of gone) {
-      this.owned.delete(own.slot)
+      this.owned.delete(own)
       this.sorted = undefined
       own.end(reason)
       if (mayReturn) this.lapsed.set(own.slot, own)
@@ -202,9 +198,10 @@ export class OwnedSlots {
    * options, in which case requests are retried. `why` is included in later errors.
    */
   close(why: string | undefined, hasNext: boolean): void {
-    for (const own of this.owned.values()) own.end('closed')
-    this.giveUp([...this.owned.values(), ...this.lapsed.values()], 'leave', undefined)
-    this.owned.clear()
+    const owns = this.of(this.owned.keys())
+    for (const own of owns) own.end('closed')
+    this.giveUp([...owns, ...this.lapsed.values()], 'leave', undefined)
+    for (const own of owns) this.owned.delete(own)
     this.sorted = undefined
     this.lapsed.clear()
     this.runner.close(why, hasNext)

@@ -5,7 +5,8 @@ import { type Abortable, LazyAbortSignal, soonOrAfter } from '../../../runtime/i
 import { abortedError, checkSignal, checkWait } from '../../messages/message.js'
 import type { KeyLocks, LockRequest } from './key-locks.js'
 import type { SlotAdmissionGate } from './slot-admission-gate.js'
-import type { SlotContext, OwnedSlot } from './owned-slot.js'
+import type { SlotContext } from './owned-slot.js'
+import type { OwnedSlotTable } from './owned-slot-table.js'
 import type { RingDeps } from './ring-deps.js'
 import { SlotWaitQueues } from './slot-wait-queues.js'
 
@@ -63,7 +64,7 @@ type Kind = 'run' | 'leaf' | 'request'
 interface SlotTaskExecutorDeps extends Pick<RingDeps, 'id' | 'runtime' | 'notifier'> {
   readonly ownership: OwnershipProtocol
   /** The slots that this member owns, by number. */
-  readonly owned: ReadonlyMap<number, OwnedSlot>
+  readonly owned: Pick<OwnedSlotTable, 'get' | 'has'>
   /** Name of the ring. */
   readonly name: string
 }

@@ -110,6 +110,11 @@ export class SlotWorkers {
     return this.running.has(own)
   }
 
+  /** Whether any worker is registered. */
+  get isUsed(): boolean {
+    return this.registrations.size > 0
+  }
+
   /** Whether a list of keys has never been set. This member then looks idle, but would run no key. */
   get lacksList(): boolean {
     return [...this.registrations].some(({ keys }) => keys?.hasList === false)

@@ -137,23 +137,23 @@ export class StateTransfer {
    * has no state transfer hooks.
    */
   acquire(
-    owns: readonly OwnedSlot[],
+    slots: readonly number[],
+    records: () => readonly OwnedSlot[],
     from: string | undefined,
     reason: Reason,
     after: (slot: number) => Promise<unknown> | undefined,
   ): Promise<void>[] | undefined {
     const { receiver } = this.deps.exchange
     if (reason === 'kept') {
-      const isTracked = this.hasHooks || owns.some(({ slot }) => this.custody.has(slot))
-      return isTracked ? owns.map((own) => this.adopt(own, after(own.slot))) : undefined
+      const isTracked = this.hasHooks || slots.some((slot) => this.custody.has(slot))
+      return isTracked ? records().map((own) => this.adopt(own, after(own.slot))) : undefined
     }
-    const slots = owns.map(({ slot }) => slot)
     if (!this.hasHooks && slots.every((slot) => receiver.senderOf(slot) === undefined)) {
       for (const slot of slots) receiver.drop(slot)
       return undefined
     }
     const received = reason === 'moved' ? receiver.collect(from as string, slots) : undefined
-    return owns.map((own, index) => {
+    return records().map((own, index) => {
       const custody: Custody = {}
       this.custody.set(own.slot, custody)
       const arrival = received?.[index] ?? this.collectUnannounced(own.slot)

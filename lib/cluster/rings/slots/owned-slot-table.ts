@@ -1,0 +1,90 @@
+import type { OwnershipProtocol, Term } from '../../../rings/ownership/index.js'
+import type { Runtime } from '../../../runtime/index.js'
+import type { InFlightWorkTracker } from './in-flight-work-tracker.js'
+import { OwnedSlot } from './owned-slot.js'
+import { SlotAdmissionGate } from './slot-admission-gate.js'
+
+interface OwnedSlotTableDeps {
+  readonly ownership: OwnershipProtocol
+  readonly runtime: Runtime
+  readonly activeRuns: InFlightWorkTracker
+}
+
+/** Slots that were acquired together. */
+interface Acquisition {
+  readonly term: Term
+  /** The records that have been created for the slots, except those of released slots. */
+  readonly records: Set<OwnedSlot>
+  /** Represents all released slots, so that their records can be freed. It has their highest term. */
+  released: OwnedSlot | undefined
+}
+
+/**
+ * The slots that this member owns. Most slots of a ring with few keys are never used, so the record of
+ * a slot is created when it is first requested. Anything that changes a slot must request its record.
+ */
+export class OwnedSlotTable {
+  private readonly deps: OwnedSlotTableDeps
+  private readonly acquisitions = new Map<number, Acquisition>()
+  private readonly records = new Map<number, OwnedSlot>()
+
+  constructor(deps: OwnedSlotTableDeps) {
+    this.deps = deps
+  }
+
+  get size(): number {
+    return this.acquisitions.size
+  }
+
+  has(slot: number): boolean {
+    return this.acquisitions.has(slot)
+  }
+
+  keys(): number[] {
+    return [...this.acquisitions.keys()]
+  }
+
+  get(slot: number): OwnedSlot | undefined {
+    return this.records.get(slot) ?? this.create(slot, undefined)
+  }
+
+  /**
+   * Starts a period of ownership for each slot, which continues the current period if there is one.
+   * Returns a function that returns the records of these periods, even after they have ended.
+   */
+  add(given: readonly number[], term: Term): () => OwnedSlot[] {
+    // Listeners receive the given array, and could change it.
+    const slots = [...given]
+    const acquisition: Acquisition = { term, records: new Set(), released: undefined }
+    for (const slot of slots) {
+      const before = this.get(slot)
+      this.acquisitions.set(slot, acquisition)
+      if (before !== undefined) this.create(slot, before)
+    }
+    return () => {
+      for (const slot of slots) if (this.acquisitions.get(slot) === acquisition) this.get(slot)
+      const { records, released } = acquisition
+      return released === undefined ? [...records] : [released, ...records]
+    }
+  }
+
+  delete(own: OwnedSlot): void {
+    const acquisition = this.acquisitions.get(own.slot)
+    if (acquisition === undefined) return
+    acquisition.records.delete(own)
+    if (own.term >= (acquisition.released?.term ?? own.term)) acquisition.released = own
+    this.acquisitions.delete(own.slot)
+    this.records.delete(own.slot)
+  }
+
+  private create(slot: number, before: OwnedSlot | undefined): OwnedSlot | undefined {
+    const acquisition = this.acquisitions.get(slot)
+    if (acquisition === undefined) return undefined
+    const { ownership, runtime, activeRuns } = this.deps
+    const runs = before?.runs ?? new SlotAdmissionGate(runtime, activeRuns)
+    const own = new OwnedSlot({ ownership, runtime, slot, term: acquisition.term, runs, before })
+    acquisition.records.add(own)
+    this.records.set(slot, own)
+    return own
+  }
+}
