@@ -25,23 +25,32 @@ interface Acquisition {
  */
 export class OwnedSlotTable {
   private readonly deps: OwnedSlotTableDeps
-  private readonly acquisitions = new Map<number, Acquisition>()
+  /** The acquisition of each owned slot. An array takes a quarter of the memory of a map. */
+  private readonly acquisitions: (Acquisition | undefined)[]
+  private count = 0
+  /** Undefined if the owned slots have changed since they were last listed. */
+  private listed: Uint16Array | undefined
   private readonly records = new Map<number, OwnedSlot>()
 
-  constructor(deps: OwnedSlotTableDeps) {
+  constructor(ringSlots: number, deps: OwnedSlotTableDeps) {
     this.deps = deps
+    this.acquisitions = Array(ringSlots).fill(undefined)
   }
 
   get size(): number {
-    return this.acquisitions.size
+    return this.count
   }
 
   has(slot: number): boolean {
-    return this.acquisitions.has(slot)
+    return this.acquisitions[slot] !== undefined
   }
 
+  /** Returns the owned slots in ascending order. */
   keys(): number[] {
-    return [...this.acquisitions.keys()]
+    const listed = (this.listed ??= this.list())
+    const slots: number[] = []
+    for (let at = 0; at < listed.length; at++) slots.push(listed[at])
+    return slots
   }
 
   get(slot: number): OwnedSlot | undefined {
@@ -58,27 +67,37 @@ export class OwnedSlotTable {
     const acquisition: Acquisition = { term, records: new Set(), released: undefined }
     for (const slot of slots) {
       const before = this.get(slot)
-      this.acquisitions.set(slot, acquisition)
-      if (before !== undefined) this.create(slot, before)
+      this.acquisitions[slot] = acquisition
+      if (before === undefined) this.count++
+      else this.create(slot, before)
     }
+    this.listed = undefined
     return () => {
-      for (const slot of slots) if (this.acquisitions.get(slot) === acquisition) this.get(slot)
+      for (const slot of slots) if (this.acquisitions[slot] === acquisition) this.get(slot)
       const { records, released } = acquisition
       return released === undefined ? [...records] : [released, ...records]
     }
   }
 
   delete(own: OwnedSlot): void {
-    const acquisition = this.acquisitions.get(own.slot)
+    const acquisition = this.acquisitions[own.slot]
     if (acquisition === undefined) return
     acquisition.records.delete(own)
     if (own.term >= (acquisition.released?.term ?? own.term)) acquisition.released = own
-    this.acquisitions.delete(own.slot)
+    this.acquisitions[own.slot] = undefined
     this.records.delete(own.slot)
+    this.count--
+    this.listed = undefined
+  }
+
+  private list(): Uint16Array {
+    const listed = new Uint16Array(this.count)
+    for (let slot = 0, at = 0; at < listed.length; slot++) if (this.has(slot)) listed[at++] = slot
+    return listed
   }
 
   private create(slot: number, before: OwnedSlot | undefined): OwnedSlot | undefined {
-    const acquisition = this.acquisitions.get(slot)
+    const acquisition = this.acquisitions[slot]
     if (acquisition === undefined) return undefined
     const { ownership, runtime, activeRuns } = this.deps
     const runs = before?.runs ?? new SlotAdmissionGate(runtime, activeRuns)

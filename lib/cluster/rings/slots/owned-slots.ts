@@ -36,8 +36,6 @@ export class OwnedSlots {
    * regain the slots with their state intact.
    */
   private readonly lapsed = new Map<number, OwnedSlot>()
-  /** Undefined if the owned slots have changed since they were last sorted. */
-  private sorted: number[] | undefined
   private readonly drainMs: number
   readonly workers: SlotWorkers
   readonly runner: SlotTaskExecutor
@@ -46,7 +44,7 @@ export class OwnedSlots {
     const { id, name, drainMs, notifier, ownership, runtime, slotOf } = deps
     this.deps = deps
     this.drainMs = drainMs
-    this.owned = new OwnedSlotTable(deps)
+    this.owned = new OwnedSlotTable(ownership.claims.slots, deps)
     this.workers = new SlotWorkers({ name, drainMs, notifier, runtime, slotOf })
     this.runner = new SlotTaskExecutor({
       id,
@@ -74,7 +72,7 @@ export class OwnedSlots {
 
   /** The numbers of the owned slots, in ascending order. */
   get slots(): number[] {
-    return (this.sorted ??= this.owned.keys().sort((a, b) => a - b)).slice()
+    return this.owned.keys()
   }
 
   /** Returns whether this member may act for a slot at this moment. */
@@ -112,7 +110,6 @@ export class OwnedSlots {
   /** Adds newly acquired slots, emits `acquire`, and starts their workers. */
   acquire(slots: readonly number[], term: Term, from: string | undefined, reason: Reason): void {
     const { emitter, notifier, states, finalizers, ownership } = this.deps
-    this.sorted = undefined
     for (const slot of slots) {
       const isNew = !this.owned.has(slot)
       assert(reason === 'kept' || isNew, 'this member not to own a slot before acquiring it', slot)
@@ -172,7 +169,6 @@ export class OwnedSlots {
     const mayReturn = reason === 'minority' || reason === 'stalled'
     for (const own of gone) {
       this.owned.delete(own)
-      this.sorted = undefined
       own.end(reason)
       if (mayReturn) this.lapsed.set(own.slot, own)
     }
@@ -202,7 +198,6 @@ export class OwnedSlots {
     for (const own of owns) own.end('closed')
     this.giveUp([...owns, ...this.lapsed.values()], 'leave', undefined)
     for (const own of owns) this.owned.delete(own)
-    this.sorted = undefined
     this.lapsed.clear()
     this.runner.close(why, hasNext)
   }

@@ -26,7 +26,7 @@ t.test('a slot gets a record only when it is used, also after a takeover', async
 })
 
 t.test('an acquisition keeps describing its own periods of ownership', async (t) => {
-  const table = new OwnedSlotTable({} as never)
+  const table = new OwnedSlotTable(5, {} as never)
   const describe = (owns: OwnedSlot[]) => owns.map(({ slot, term }) => `${slot}@${term}`).sort()
   const release = (slot: number): void => table.delete(table.get(slot) as OwnedSlot)
   const first = table.add([0, 1, 2, 3], 5n)
@@ -39,5 +39,5 @@ t.test('an acquisition keeps describing its own periods of ownership', async (t)
   t.same(describe(first()), ['0@6', '2@8', '3@5'], 'one record represents the released slots')
   t.same(describe(second()), ['0@7', '1@7'])
   t.equal(kept()[0].runs, first().find(({ slot }) => slot === 2)?.runs)
-  t.same([table.size, table.get(4)], [4, undefined])
+  t.same([table.size, table.keys(), table.get(4)], [4, [0, 1, 2, 3], undefined])
 })
