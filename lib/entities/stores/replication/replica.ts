@@ -74,8 +74,8 @@ export class Replica {
   private readonly dropped = new Set<number>()
   private readonly backups: number
   private readonly space: Space | undefined
-  /** The bytes of each slot, as its primary has last reported them to this coordinator. */
-  private sizes: number[] | undefined
+  /** The bytes of each slot with rows, as its primary has last reported them to this coordinator. */
+  private readonly sizes = new Map<number, number>()
   private readonly table: TableRows
   private readonly planner: ViewPlanner
   private readonly primary: Primary
@@ -299,20 +299,21 @@ export class Replica {
   /** Returns whether a slot has shrunk, so that it may now fit where it did not. */
   private noteSizes(from: string, reported: readonly number[] | undefined): boolean {
     if (reported === undefined) return false
-    const sizes = (this.sizes ??= this.rows.map(() => 0))
+    const { sizes } = this
     let [at, hasShrunk] = [0, false]
     this.view?.slots.forEach(({ holders }, slot) => {
       if (holders[0] !== from) return
       const bytes = reported[at++] ?? 0
-      hasShrunk ||= bytes < sizes[slot]
-      sizes[slot] = bytes
+      hasShrunk ||= bytes < (sizes.get(slot) ?? 0)
+      if (bytes > 0) sizes.set(slot, bytes)
+      else sizes.delete(slot)
     })
     return hasShrunk
   }
 
   private sizeOf(slot: number): number {
     const isHeld = (this.view as View).slots[slot].holders.includes(this.name)
-    return isHeld ? this.rows[slot].bytes : (this.sizes?.[slot] ?? 0)
+    return isHeld ? this.rows[slot].bytes : (this.sizes.get(slot) ?? 0)
   }
 
   /** Starts an attempt if this replica is the coordinator and the view needs to change. */

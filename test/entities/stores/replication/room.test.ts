@@ -130,7 +130,7 @@ t.test('a report that lacks the size of a slot treats the slot as empty', async 
   const message = { viewId: view!.id, viewNumber: view!.number, body }
   const sizesOf = (name: string) =>
     view!.slots.flatMap((one, slot) =>
-      one.holders[0] === name ? group.at('a')['sizes']![slot] : [],
+      one.holders[0] === name ? (group.at('a')['sizes'].get(slot) ?? 0) : [],
     )
   t.same(new Set(sizesOf('b')), new Set([1_000]))
   group.deliver({ from: 'b', to: 'a', message })
