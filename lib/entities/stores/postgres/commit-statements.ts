@@ -1,4 +1,4 @@
-/** One compare-and-set operation, as the columns of a statement's `request$`. */
+/** One compare-and-set operation, as the columns that a statement receives. */
 export interface RowChange {
   readonly kind: ChangeKind
   readonly key: string
@@ -18,6 +18,9 @@ interface Statement {
 }
 
 type Column = Exclude<keyof RowChange, 'kind'>
+
+/** The SQL for the columns of some changes, and its `from` clause, which is empty for a single change. */
+type Request = Readonly<Record<Column | 'from', string>>
 
 /** The columns that each kind of change needs, in the order in which a statement applies the kinds. */
 const COLUMNS: Readonly<Record<ChangeKind, readonly Column[]>> = {
@@ -43,7 +46,7 @@ export class CommitStatements {
   /** `layout` is the query for the table's layout version, which must equal `version`. */
   constructor(table: string, layout: string, version: string) {
     this.table = table
-    this.layout = layout
+    this.layout = layout.replace(/^select | as layout$/g, '')
     this.version = version
   }
 
@@ -69,7 +72,7 @@ export class CommitStatements {
     const text = this.cached(shape, () => {
       const order = parts[0].kind === 'insert' ? ' and (select count(*) from insert$) >= 0' : ''
       const steps = parts.map(({ kind, isSingle, first }) => {
-        return this.step(kind, request(kind, isSingle, first), order)
+        return this.step(kind, requestOf(kind, isSingle, first), order)
       })
       if (steps.length === 1) return steps[0]
       return `with ${parts.map(({ kind }, at) => `${kind}$ as (${steps[at]})`).join(',\n')}
@@ -99,43 +102,53 @@ export class CommitStatements {
         ? `case when current_setting('synchronous_standby_names') <> ''
             then not ${lock(`type = '' and key = 'layout' and data = '${this.version}'`)} end`
         : lock('false')
-      return `select (${this.layout}), case when ${isUnconfirmed} then 'retry'
-          when expected = coalesce(${this.storedEtag}, '') then 'done' else 'conflict' end as outcome
-        from ${request('compare', isSingle, 0)}${isSingle ? '' : ' order by ordinality'}`
+      const request = requestOf('compare', isSingle, 0, ' with ordinality')
+      return `select ${this.layout} as layout, case when ${isUnconfirmed} then 'retry'
+          when ${this.matches(request)} then 'done' else 'conflict' end as outcome
+        ${request.from}${isSingle ? '' : ' order by ordinality'}`
     })
     return { text, values: parameters('compare', changes) }
   }
 
-  private get storedEtag(): string {
-    return `(select etag from ${this.table} where type = $1 and key = request$.key)`
+  private storedEtag(key: string): string {
+    return `(select etag from ${this.table} where type = $1 and key = ${key})`
   }
 
   /** `order` is a condition that delays the locks until the inserts have finished. */
-  private step(kind: ChangeKind, source: string, order: string): string {
-    const { table, storedEtag } = this
-    const isKnownLayout = `(${this.layout}) = '${this.version}'`
-    const locked = `${source}, lateral (
-        select from ${table} where type = $1 and key = request$.key and etag = request$.expected
-        for update skip locked) as locked$
-      where ${isKnownLayout}${order}`
+  private step(kind: ChangeKind, request: Request, order: string): string {
+    const { table } = this
+    const { from, key, long_key: longKey, expected, etag, data, wake_at: wakeAt } = request
+    const isKnownLayout = `${this.layout} = '${this.version}'`
+    // Only `case` guarantees that the lock is taken after the conditions have been evaluated.
+    const isLocked = `case when ${isKnownLayout}${order} then exists (
+      select from ${table} where type = $1 and key = ${key} and etag = ${expected}
+      for update skip locked) end`
     switch (kind) {
       case 'insert':
         return `insert into ${table} (type, key, long_key, etag, data, wake_at)
-          select $1, key, long_key, etag, data, wake_at from ${source}
-            where ${isKnownLayout} and ${storedEtag} is null order by key collate "C"
+          select $1, ${key}, ${longKey}, ${etag}, ${data}, ${wakeAt} ${from}
+            where ${isKnownLayout} and ${this.storedEtag(key)} is null order by ${key} collate "C"
           on conflict do nothing returning key`
       case 'update':
+        if (from === '') {
+          return `update ${table} set etag = ${etag}, data = ${data}, wake_at = ${wakeAt}
+            where type = $1 and key = ${key} and ${isLocked} returning key`
+        }
         // Unlike an `update` with a join, an upsert always finds its rows through the primary key.
         return `insert into ${table} as stored$ (type, key, etag, data, wake_at)
-          select $1, key, etag, data, wake_at from ${locked}
+          select $1, ${key}, ${etag}, ${data}, ${wakeAt} ${from} where ${isLocked}
           on conflict (type, key) do update
             set etag = excluded.etag, data = excluded.data, wake_at = excluded.wake_at returning key`
       case 'delete':
         return `delete from ${table}
-          where type = $1 and key = any (array(select key from ${locked})) returning key`
+          where type = $1 and key = any (array(select ${key} ${from} where ${isLocked})) returning key`
       case 'compare':
-        return `select key from ${source} where expected = coalesce(${storedEtag}, '')`
+        return `select ${key} as key ${from} where ${this.matches(request)}`
     }
+  }
+
+  private matches({ key, expected }: Request): string {
+    return `${expected} = coalesce(${this.storedEtag(key)}, '')`
   }
 
   private cached(shape: string, build: () => string): string {
@@ -147,15 +160,18 @@ export class CommitStatements {
 
 /**
  * Returns the SQL for the rows in the parameters that follow `first` others. A single row is not sent
- * in arrays, because the planner can then treat its columns as constants, which halves the cost.
+ * in arrays, because the planner can then treat its columns as constants.
  */
-function request(kind: ChangeKind, isSingle: boolean, first: number): string {
+function requestOf(kind: ChangeKind, isSingle: boolean, first: number, suffix = ''): Request {
   const columns = COLUMNS[kind]
-  const list = columns.map((column, at) => {
-    return `$${first + at + 2}::${column === 'wake_at' ? 'float8' : 'text'}${isSingle ? '' : '[]'}`
+  const casts = columns.map((column, at) => {
+    return `$${first + at + 2}::${column === 'wake_at' ? 'float8' : 'text'}`
   })
-  const source = isSingle ? `(select ${list.join()})` : `unnest(${list.join()}) with ordinality`
-  return `${source} as request$ (${columns.join()})`
+  const arrays = `unnest(${casts.map((cast) => `${cast}[]`).join()})`
+  return Object.fromEntries([
+    ['from', isSingle ? '' : `from ${arrays}${suffix} as request$ (${columns.join()})`],
+    ...columns.map((column, at) => [column, isSingle ? casts[at] : `request$.${column}`]),
+  ]) as Request
 }
 
 function parameters(kind: ChangeKind, rows: readonly RowChange[]): unknown[] {
