@@ -66,7 +66,7 @@ export class ClientConnection implements Connection, ReplayPacer {
     // `ws` responds to every ping, and its older versions do not limit the unsent responses.
     socket.on('ping', () => this.limitBuffer())
     deps.own.moving.addEventListener('abort', this.startHandoff)
-    socket.on('message', (bytes: Buffer, isBinary) => this.receive(isBinary ? bytes : `${bytes}`))
+    socket.on('message', (bytes: Buffer, isBinary) => this.receive(bytes, isBinary))
     this.finished = new Promise<number>((resolve) => socket.once('close', resolve)).then(
       async (code) => {
         const hasUnreadData = code === ABNORMAL_CLOSURE && socket.isPaused
@@ -123,12 +123,13 @@ export class ClientConnection implements Connection, ReplayPacer {
     if (socket.bufferedAmount - pageBytes > this.maxBufferedBytes) socket.terminate()
   }
 
-  private receive(message: string | Uint8Array): void {
+  /** A text is decoded late, so that the waiting messages of many clients do not fill the heap. */
+  private receive(message: Buffer, isBinary: boolean): void {
     this.waiting++
     this.waitingLength += message.length
     if (!this.mayRead()) this.socket.pause()
     this.lastTurn = this.lastTurn.then(async () => {
-      if (!this.isRejected) await this.runMessage(message)
+      if (!this.isRejected) await this.runMessage(isBinary ? message : `${message}`)
       this.waiting--
       this.waitingLength -= message.length
       return this.resumeIfPossible()

@@ -75,6 +75,15 @@ t.test('reading pauses while many messages wait for their turns', async (t) => {
   t.notOk(socket.isPaused)
 })
 
+t.test('a message stays outside the heap until it is the next to run', async (t) => {
+  const { socket, events } = connect()
+  const toString = (): string => `after ${events.length} turns`
+  for (let count = 0; count < 2; count++)
+    socket.emit('message', Object.assign(Buffer.from('a'), { toString }), false)
+  await settle()
+  t.same(events, ['onConnect', 'onMessage after 1 turns', 'onMessage after 2 turns'])
+})
+
 t.test('a handoff reads ahead only as far as the entity can commit in time', async (t) => {
   const { socket, handoff, fill } = connect(100)
   for (let round = 0; round < 10; round++) {
