@@ -198,13 +198,13 @@ export const OPTION_GROUPS: readonly OptionGroup[] = [
   ),
   group(
     'PostgreSQL entity store',
-    ['gyre/postgres', 'PostgresStoreOptions'],
-    'Pass these options to `postgresStore` from `gyre/postgres`.',
+    ['gyre/postgres', 'PostgresPoolStoreOptions'],
+    'Pass these options to `postgresStore` from `gyre/postgres`. [`query`](database-clients.md#query) can replace `pool`.',
   ),
   group(
     'Redis entity store',
-    ['gyre/redis', 'RedisStoreOptions'],
-    'Pass these options to `redisStore` from `gyre/redis`.',
+    ['gyre/redis', 'RedisClientStoreOptions'],
+    'Pass these options to `redisStore` from `gyre/redis`. [`evaluate`](database-clients.md#evaluate) can replace `client`.',
   ),
   group(
     'Entity store tests',
@@ -213,13 +213,13 @@ export const OPTION_GROUPS: readonly OptionGroup[] = [
   ),
   group(
     'PostgreSQL leases',
-    ['gyre/postgres', 'PostgresLeasesOptions'],
-    'Pass these options to `postgresLeases` from `gyre/postgres`.',
+    ['gyre/postgres', 'PostgresPoolLeasesOptions'],
+    'Pass these options to `postgresLeases` from `gyre/postgres`. [`query`](database-clients.md#query) can replace `pool`.',
   ),
   group(
     'Redis leases',
-    ['gyre/redis', 'RedisLeasesOptions'],
-    'Pass these options to `redisLeases` from `gyre/redis`.',
+    ['gyre/redis', 'RedisClientLeasesOptions'],
+    'Pass these options to `redisLeases` from `gyre/redis`. [`evaluate`](database-clients.md#evaluate) can replace `client`.',
   ),
   group(
     'SQL guard',

@@ -216,11 +216,12 @@ export class EntityStatus {
   }
 
   private problemOf({ report, sinceMs, runners }: Failing): AdapterProblem {
-    const { ring, host } = this.deps
+    const { ring, host, monitor } = this.deps
     const { code, alert, describe, effect, help } = report
     const message = describe(`entities of type "${ring.name}"`)
     const problem = { code, alert, message, effect, help: `${help}; ${this.findKeys}`, sinceMs }
     if (report === REPORTS.version) problem.message += `, and ${host.newerStates.reason}`
+    if (report === REPORTS.commit) return { ...problem, ...monitor.readOnlyCause(), urgent: true }
     if (report !== REPORTS.run) return { ...problem, urgent: true }
     const members = runners.slice(0, MAX_NAMED_RUNNERS).sort()
     const names = members.map((id) => `"${id}"`).join(', ')

@@ -1,6 +1,6 @@
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
-import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
+import { connect } from 'node:net'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import pg from 'pg'
@@ -8,6 +8,7 @@ import t, { type Test } from 'tap'
 import '../support/children.js'
 import { project } from '../package/consumers/project.js'
 import { BLOCKS, type Block } from '../docs/blocks.js'
+import { Endpoint } from '../support/endpoint.js'
 import { freePort } from '../support/free-port.js'
 import { noBouncer, noPostgres, startBouncer, startPostgres } from '../support/postgres.js'
 import { noRedis, startRedis } from '../support/redis.js'
@@ -24,51 +25,6 @@ const LEASE_MS = 2_000
 /** Duration of an outage, which is long enough for all earlier leases to expire. */
 const TROUBLE_MS = 3_000
 
-/**
- * A TCP proxy with a fixed address and a changeable target, like the DNS name of a managed
- * database.
- */
-class Endpoint {
-  readonly port: number
-  private readonly pairs = new Set<readonly [Socket, Socket]>()
-
-  private constructor(port: number) {
-    this.port = port
-  }
-
-  /** Starts the proxy. `to` returns the target port for each new connection. */
-  static async open(t: Test, to: () => number): Promise<Endpoint> {
-    const server = createServer((near) => {
-      const far = connect(to(), '127.0.0.1')
-      const pair = [near, far] as const
-      endpoint.pairs.add(pair)
-      near.pipe(far).pipe(near)
-      for (const side of pair) {
-        side.on('error', () => {})
-        side.on('close', () => {
-          endpoint.pairs.delete(pair)
-          for (const one of pair) one.destroy()
-        })
-      }
-    }).listen(0, '127.0.0.1')
-    await once(server, 'listening')
-    const endpoint = new Endpoint((server.address() as AddressInfo).port)
-    t.teardown(() => {
-      server.close()
-      for (const [near] of endpoint.pairs) near.destroy()
-    })
-    return endpoint
-  }
-
-  /** Silently discards all further data on the existing connections, without closing them. */
-  silence(): void {
-    for (const [near, far] of this.pairs) {
-      near.unpipe(far).resume()
-      far.unpipe(near).resume()
-    }
-  }
-}
-
 /** Returns the code block of `document` that contains `mark`. */
 function recipe(document: string, mark: string): string {
   const found = BLOCKS.find(({ where, code }) => where.startsWith(document) && code.includes(mark))
@@ -81,8 +37,18 @@ function recipe(document: string, mark: string): string {
  */
 const IMPORTS = /^import .*\n/gm
 
-/** The commands of a busy service, which keep a dead Redis connection from becoming idle. */
-const OTHER_TRAFFIC = `setInterval(() => evaluate('return 1', [], []).catch(() => {}), 200)`
+/**
+ * Returns the code that defines the guard's `evaluate` as the reference shows it. It adds the commands
+ * of a busy service, which keep a dead Redis connection from becoming idle.
+ */
+function evaluateOf(driver: string): string {
+  const code = recipe('docs/reference/database-clients.md', `from '${driver}'`)
+  return `const evaluate = await (async () => {
+${code.replaceAll(IMPORTS, '')}
+return evaluate
+})()
+setInterval(() => evaluate('return 1', [], []).catch(() => {}), 200)`
+}
 
 /**
  * A member process that runs the documented code for a database driver, and continuously writes
@@ -109,7 +75,7 @@ cluster.on('fault', (error) => console.log(error.message))
 ${recipe('docs/guides/lease-stores.md', `from '${driver}'`)}
 const told = ({ reason }) => console.log('acquired:', reason)
 ring.settled().then(() => ring.on('acquire', told))
-${driver === 'pg' ? '' : OTHER_TRAFFIC}
+${driver === 'pg' ? '' : evaluateOf(driver)}
 
 const [id, result, text] = [7, 'done', 'done']
 const writer = async () => {

@@ -34,7 +34,7 @@ const NOT_RUN = /<!-- not run: (.+) -->\s*$/
  */
 const SAVED = /[Ss]ave\s+this\s+as\s+`([\w.]+)`(?:(?!```)[^])*$/
 const SOCKETS =
-  /from '(?:node:http|pg|@redis\/client|gyre\/sqlite)'|127\.0\.0\.1:8500|\bclient\b|\bevaluate\b|\bsigning\b/
+  /from '(?:node:http|pg|postgres|@redis\/client|gyre\/sqlite)'|127\.0\.0\.1:8500|\bclient\b|\bevaluate\b|\bsigning\b/
 
 /** All code blocks in the documentation, in the order in which they appear. */
 export const BLOCKS: readonly Block[] = DOCUMENTS.flatMap((name) => {

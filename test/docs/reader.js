@@ -46,11 +46,12 @@ await work.run('user 42', (own) => (names.own = own))
 Object.assign(globalThis, names)
 
 /**
- * Runs after the last line of a code block. It checks that the ring and the HTTP server that the
- * block started are working, and then exits the process.
+ * Runs after the last line of a code block. It checks that the ring, the database store and the HTTP
+ * server of the block are working, and then exits the process.
  */
-globalThis.finish = async (ring) => {
+globalThis.finish = async (ring, store) => {
   await ring?.settled()
+  await store?.open({ type: 'carts', cluster }).load('ann')
   if (port !== undefined) {
     const response = await fetch(`http://127.0.0.1:${port}/ann/cart`)
     if ((await response.text()) !== 'the app answers') throw new Error(`HTTP ${response.status}`)

@@ -52,7 +52,7 @@ const folder = (t: Test, { code }: Block, after = ''): string => {
   return join(project(t, files), 'block.js')
 }
 
-const USES_POSTGRES = /from 'pg'|sqlGuard/
+const USES_POSTGRES = /from '(?:pg|postgres)'|sqlGuard/
 
 /** Returns the reason for skipping a block whose database is not installed. */
 function missingDatabaseOf({ code }: Block): string | undefined {
@@ -91,8 +91,9 @@ for (const block of blocks.filter(({ needsSockets }) => needsSockets)) {
       .replace('listen(8080)', `listen(${port}, '127.0.0.1')`)
       .replace(':8500', `:${consulPort}`)
       .replace('/etc/gyre/seeds', join(t.testdirName, 'seeds'))
-    const opened = /const (\w+) = cluster\.ring/.exec(code)?.[1] ?? ''
-    const file = folder(t, { ...block, code }, `await finish(${opened})`)
+    const opened = /const (\w+) = cluster\.ring/.exec(code)?.[1]
+    const store = /const (\w+) = (?:postgres|redis)Store/.exec(code)?.[1]
+    const file = folder(t, { ...block, code }, `await finish(${opened}, ${store})`)
     const reader = pathToFileURL('test/docs/reader.js').href
     const env = { ...database, ...(listens && { SERVICE_PORT: port }) }
     if (code.includes('better-sqlite3'))

@@ -2,9 +2,11 @@ export {
   postgresLeases,
   type PostgresLeases,
   type PostgresLeasesOptions,
+  type PostgresPoolLeasesOptions,
 } from './postgres-leases.js'
 export {
   postgresStore,
+  type PostgresPoolStoreOptions,
   type PostgresStore,
   type PostgresStoreOptions,
 } from '../../entities/stores/postgres/index.js'

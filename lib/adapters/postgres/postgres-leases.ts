@@ -1,8 +1,11 @@
 import { checkOptionNames } from '../../base/option-validation.js'
+import { resolveTimeout } from '../../entities/stores/batching/index.js'
 import type { LeaseGrant, LeaseRequest, LeaseStore } from '../../index.js'
 import {
+  gateOf,
   queryCreatingTable,
   quoteTableName,
+  type PostgresPoolStoreOptions,
   type Query,
 } from '../../entities/stores/postgres/index.js'
 
@@ -18,6 +21,16 @@ export interface PostgresLeasesOptions {
   readonly table?: string | undefined
 }
 
+/** The options of `postgresLeases` for a pool of `pg` or postgres.js. */
+export interface PostgresPoolLeasesOptions
+  extends Omit<PostgresLeasesOptions, 'query'>, Pick<PostgresPoolStoreOptions, 'pool'> {
+  /**
+   * How long a statement may wait for a response before its connection is replaced, in milliseconds. The range is 1 to 600,000.
+   * @default 2000
+   */
+  readonly timeoutMs?: number | undefined
+}
+
 /** A lease store that is backed by PostgreSQL. */
 export interface PostgresLeases extends LeaseStore {
   /** The statement that creates the table if it does not exist. */
@@ -30,14 +43,19 @@ export interface PostgresLeases extends LeaseStore {
  * clocks do not need to agree. A slot changes its holder atomically, in one statement.
  *
  * @example
- * const store = postgresLeases({ query: (text, values) => pool.query(text, values) })
+ * const store = postgresLeases({ pool: new pg.Pool({ connectionTimeoutMillis: 2_000 }) })
  *
  * @throws GyreError `BAD_OPTION`
  */
-export function postgresLeases(options: PostgresLeasesOptions): PostgresLeases {
-  checkOptionNames({ query: true, table: true }, options)
-  const { query, table: name = 'gyre_leases' } = options
+export function postgresLeases(options: PostgresPoolLeasesOptions): PostgresLeases
+/** Creates the same store from a function that runs statements, for any other client. */
+export function postgresLeases(options: PostgresLeasesOptions): PostgresLeases
+export function postgresLeases(options: Omit<PostgresPoolLeasesOptions, 'pool'>): PostgresLeases {
+  const gate = gateOf(options, 'postgresLeases')
+  checkOptionNames<object>({ pool: true, query: true, table: true, timeoutMs: true }, options)
+  const { table: name = 'gyre_leases', timeoutMs = 2_000 } = options
   const table = quoteTableName(name)
+  const query = gate.queryFor(name, resolveTimeout(timeoutMs))
   const schema = createTable(table)
   return {
     schema,

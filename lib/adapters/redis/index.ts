@@ -1,3 +1,11 @@
 export type { Evaluate } from '../guards.js'
-export { redisLeases, type RedisLeasesOptions } from './redis-leases.js'
-export { redisStore, type RedisStoreOptions } from '../../entities/stores/redis/index.js'
+export {
+  redisLeases,
+  type RedisClientLeasesOptions,
+  type RedisLeasesOptions,
+} from './redis-leases.js'
+export {
+  redisStore,
+  type RedisClientStoreOptions,
+  type RedisStoreOptions,
+} from '../../entities/stores/redis/index.js'

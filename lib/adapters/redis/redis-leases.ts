@@ -1,5 +1,6 @@
-import { GyreError } from '../../base/error.js'
 import { checkOptionNames } from '../../base/option-validation.js'
+import { resolveTimeout } from '../../entities/stores/batching/index.js'
+import { evaluateOf, type RedisClientStoreOptions } from '../../entities/stores/redis/index.js'
 import type { LeaseGrant, LeaseRequest, LeaseStore } from '../../index.js'
 import type { Evaluate } from '../guards.js'
 
@@ -11,6 +12,16 @@ export interface RedisLeasesOptions {
    * @default 'gyre:leases:'
    */
   readonly prefix?: string | undefined
+}
+
+/** The options of `redisLeases` for a client of ioredis or node-redis. */
+export interface RedisClientLeasesOptions
+  extends Omit<RedisLeasesOptions, 'evaluate'>, Pick<RedisClientStoreOptions, 'client'> {
+  /**
+   * How long a script may wait for a response before its connection is replaced, in milliseconds. The range is 1 to 600,000.
+   * @default 2000
+   */
+  readonly timeoutMs?: number | undefined
 }
 
 /**
@@ -64,21 +75,17 @@ return { seen, granted }
  * `stopAfterMs`. Use a fencing guard to protect your data against this.
  *
  * @example
- * const store = redisLeases({
- *   evaluate: (script, keys, args) => client.eval(script, { keys, arguments: args }),
- * })
+ * const store = redisLeases({ client: new Redis(process.env.REDIS_URL) })
  *
  * @throws GyreError `BAD_OPTION`
  */
-export function redisLeases(options: RedisLeasesOptions): LeaseStore {
-  checkOptionNames({ evaluate: true, prefix: true }, options)
-  const { evaluate, prefix = 'gyre:leases:' } = options
-  if (typeof evaluate !== 'function') {
-    throw new GyreError(
-      'BAD_OPTION',
-      'evaluate: expected a function that runs a Lua script on Redis',
-    )
-  }
+export function redisLeases(options: RedisClientLeasesOptions): LeaseStore
+/** Creates the same store from a function that runs scripts, for any other client. */
+export function redisLeases(options: RedisLeasesOptions): LeaseStore
+export function redisLeases(options: Omit<RedisClientLeasesOptions, 'client'>): LeaseStore {
+  const evaluate = evaluateOf(options, 'redisLeases', resolveTimeout(options?.timeoutMs ?? 2_000))
+  checkOptionNames<object>({ client: true, evaluate: true, prefix: true, timeoutMs: true }, options)
+  const { prefix = 'gyre:leases:' } = options
   return {
     async acquire({ ring, holder, giver, token, ttlMs, slots }: LeaseRequest): Promise<LeaseGrant> {
       const digits = token.toString().padStart(TOKEN_DIGITS, '0')

@@ -66,6 +66,8 @@ export interface EntityTable {
   keys(page: KeyPageRequest): Promise<KeyPage>
   /** @internal Returns how many more requests the table could finish without a long delay. */
   spareRequests?(): number
+  /** @internal Returns whether the server has rejected the latest commits because it is read-only. */
+  isReadOnly?(): boolean
   /** Releases the table's resources after the entity type has closed. */
   close?(): void | Promise<void>
 }

@@ -41,6 +41,7 @@ interface StoreMonitorDeps {
 export class StoreMonitor {
   private readonly cluster: Cluster
   private readonly ring: ClusterRing
+  private readonly table: EntityTable
   private readonly probe: StoreProbe
   private silentTicks = 0
   /** The numbers of consecutive successful probes, by this member and by its successors. */
@@ -58,6 +59,7 @@ export class StoreMonitor {
   constructor({ cluster, ring, table, deadlines, isMonitored }: StoreMonitorDeps) {
     this.cluster = cluster
     this.ring = ring
+    this.table = table
     this.probe = new StoreProbe({ ring, table, deadlines, responded: this.responded })
     if (isMonitored) this.cancelTick = ring.peers.clock.after(TICK_MS, this.tick)
   }
@@ -80,8 +82,18 @@ export class StoreMonitor {
         urgent: !this.isWithdrawn,
         alert: 'GyreDatabaseUnreachable',
         sinceMs: this.ring.peers.clock.now() - this.servedAt,
+        ...this.readOnlyCause(),
       },
     ]
+  }
+
+  /** Returns the texts that replace those of a problem with the store, if its server is read-only. */
+  readOnlyCause(): Pick<AdapterProblem, 'message' | 'help'> | undefined {
+    if (!this.table.isReadOnly?.()) return undefined
+    return {
+      message: `${this.database} is a read-only server, such as a standby or a replica`,
+      help: "Point the database's address at the primary, or make the server accept writes.",
+    }
   }
 
   close(): void {

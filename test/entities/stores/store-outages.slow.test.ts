@@ -40,6 +40,7 @@ class Outage {
   readonly events: string[] = []
   /** The number of slots that members have acquired since the ring first settled. */
   moves = 0
+  isReadOnly = false
   world!: World
   members!: Members
 
@@ -95,7 +96,7 @@ class Outage {
           }
         }
         const [load, commit, due, keys] = ['load', 'commit', 'due', 'keys'].map(through)
-        return { load, commit, due, keys }
+        return { load, commit, due, keys, isReadOnly: () => this.isReadOnly }
       },
     }
   }
@@ -366,3 +367,23 @@ t.test('a member never withdraws from the memory store, even if it is wrapped', 
   }
   await withOutage(3, body, () => ({ store: memoryStore() }))
 })
+
+for (const [code, link] of Object.entries<Link>({
+  DATABASE_UNREACHABLE: rejecting,
+  COMMITS_REJECTED: (real, method) => (method === 'commit' ? rejecting(real, method) : real()),
+})) {
+  t.test(`${code} names a read-only server as the cause`, async (t) => {
+    await withOutage(1, async (outage, world) => {
+      outage.links[0] = link
+      outage.isReadOnly = true
+      outage.types[0]
+        .get('ann')
+        .add()
+        .catch(() => {})
+      await world.sleep(15_000)
+      t.match(outage.clusters[0].status().troubles, [
+        { code, message: /is a read-only server/, help: /at the primary/ },
+      ])
+    })
+  })
+}

@@ -37,13 +37,20 @@ export class BatchedTable implements EntityTable {
   // Loads have their own queue, so that they do not wait while commits are flushed to disk.
   private readonly loads: BatchQueue<string, EntityRow | undefined>
   private readonly commits: BatchQueue<Change, boolean>
+  private readonly isReadOnlyError: (error: unknown) => boolean
+  private wasReadOnly = false
 
-  constructor(server: RowServer, timeoutMs: number) {
+  constructor(
+    server: RowServer,
+    timeoutMs: number,
+    isReadOnlyError: (error: unknown) => boolean = () => false,
+  ) {
+    this.isReadOnlyError = isReadOnlyError
     this.server = server
     this.timeoutMs = timeoutMs
     this.loads = new BatchQueue((keys) => server.load(keys), timeoutMs)
     this.commits = new BatchQueue(
-      (changes) => server.commit(changes),
+      (changes) => this.sendCommits(changes),
       timeoutMs,
       ({ action }) => action,
     )
@@ -68,12 +75,27 @@ export class BatchedTable implements EntityTable {
     return Math.min(this.loads.spareRequests, this.commits.spareRequests)
   }
 
+  isReadOnly(): boolean {
+    return this.wasReadOnly
+  }
+
   due(now: number, page: KeyPageRequest): Promise<KeyPage> {
     return this.decodePage(this.server.due(now, page))
   }
 
   keys(page: KeyPageRequest): Promise<KeyPage> {
     return this.decodePage(this.server.keys(page))
+  }
+
+  private async sendCommits(changes: readonly Change[]): Promise<readonly Outcome<boolean>[]> {
+    try {
+      const outcomes = await this.server.commit(changes)
+      this.wasReadOnly = false
+      return outcomes
+    } catch (error) {
+      this.wasReadOnly = this.isReadOnlyError(error)
+      throw error
+    }
   }
 
   private async decodePage(response: Promise<KeyPage>): Promise<KeyPage> {

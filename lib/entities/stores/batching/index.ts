@@ -1,4 +1,4 @@
-export { RETRY, SPLIT, type Outcome } from './batch-queue.js'
+export { RETRY, SPLIT, withTimeout, type Outcome } from './batch-queue.js'
 export {
   BatchedTable,
   MAX_LOAD_BYTES,
@@ -8,4 +8,5 @@ export {
   type RowServer,
 } from './batched-table.js'
 export { listFromIndex } from './index-listing.js'
+export { DurabilityCheck } from './durability-check.js'
 export { encodeText } from './stored-text.js'

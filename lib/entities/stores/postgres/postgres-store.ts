@@ -1,8 +1,9 @@
-import { GyreError } from '../../../base/error.js'
 import { checkOptionNames } from '../../../base/option-validation.js'
-import { BatchedTable, resolveTimeout } from '../batching/index.js'
+import { BatchedTable, DurabilityCheck, resolveTimeout } from '../batching/index.js'
 import type { EntityStore } from '../entity-store.js'
 import { entityStatements } from './entity-statements.js'
+import { gateOf, isReadOnlyError } from './pool-drivers.js'
+import { findRisks } from './postgres-risks.js'
 import { PostgresRows } from './postgres-rows.js'
 import type { Query } from './query.js'
 
@@ -24,6 +25,17 @@ export interface PostgresStoreOptions {
   readonly timeoutMs?: number | undefined
 }
 
+/** The options of `postgresStore` for a pool of `pg` or postgres.js. */
+export interface PostgresPoolStoreOptions extends Omit<PostgresStoreOptions, 'query'> {
+  /**
+   * The result of `new pg.Pool()` or of `postgres()`. gyre limits the duration of its statements, and
+   * discards connections that are silent or read-only. It never closes the pool or changes its options.
+   */
+  readonly pool:
+    | { readonly totalCount: number; connect(): Promise<unknown> }
+    | { readonly options: object; reserve(): Promise<unknown> }
+}
+
 /** An entity store that is backed by PostgreSQL. */
 export interface PostgresStore extends EntityStore {
   /** The statement that creates the table and its index if the table does not exist. */
@@ -36,26 +48,30 @@ export interface PostgresStore extends EntityStore {
  * so it works through PgBouncer in transaction mode.
  *
  * @example
- * const store = postgresStore({ query: (text, values) => pool.query(text, values) })
+ * const store = postgresStore({ pool: new pg.Pool({ connectionTimeoutMillis: 2_000 }) })
  *
  * @throws GyreError `BAD_OPTION`
  */
-export function postgresStore(options: PostgresStoreOptions): PostgresStore {
-  // A pool has a `query` method too, so passing the pool itself is an easy mistake.
-  if (typeof options?.query !== 'function' || 'connect' in options) {
-    throw new GyreError(
-      'BAD_OPTION',
-      'query: expected a function that runs an SQL statement, as in postgresStore({ query: (text, values) => pool.query(text, values) })',
-    )
-  }
-  checkOptionNames({ query: true, table: true, timeoutMs: true }, options)
-  const { query, table = 'gyre_entities' } = options
+export function postgresStore(options: PostgresPoolStoreOptions): PostgresStore
+/** Creates the same store from a function that runs statements, for any other client. */
+export function postgresStore(options: PostgresStoreOptions): PostgresStore
+export function postgresStore(options: Omit<PostgresStoreOptions, 'query'>): PostgresStore {
+  const gate = gateOf(options, 'postgresStore')
+  checkOptionNames<object>({ pool: true, query: true, table: true, timeoutMs: true }, options)
+  const { table = 'gyre_entities' } = options
   const statements = entityStatements(table)
   const timeoutMs = resolveTimeout(options.timeoutMs)
+  const query = gate.queryFor(table, timeoutMs)
+  const description = `the PostgreSQL table ${table}`
+  const durability = new DurabilityCheck(description)
   return {
     schema: statements.schema,
-    description: `the PostgreSQL table ${table}`,
+    description,
     shared: true,
-    open: ({ type }) => new BatchedTable(new PostgresRows(query, statements, type), timeoutMs),
+    open({ type, cluster }) {
+      const checked = durability.after(query, cluster, () => findRisks(query))
+      const rows = new PostgresRows(checked, statements, type)
+      return new BatchedTable(rows, timeoutMs, isReadOnlyError)
+    },
   }
 }

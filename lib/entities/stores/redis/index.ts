@@ -1,1 +1,2 @@
-export { redisStore, type RedisStoreOptions } from './redis-store.js'
+export { redisStore, type RedisClientStoreOptions, type RedisStoreOptions } from './redis-store.js'
+export { evaluateOf } from './script-router.js'

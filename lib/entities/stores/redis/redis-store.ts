@@ -1,9 +1,14 @@
 import { GyreError } from '../../../base/error.js'
 import { checkOptionNames, formatValue } from '../../../base/option-validation.js'
-import { BatchedTable, resolveTimeout } from '../batching/index.js'
+import { BatchedTable, DurabilityCheck, resolveTimeout } from '../batching/index.js'
 import type { EntityStore } from '../entity-store.js'
 import type { Evaluate } from '../../../adapters/guards.js'
+import { findRisks } from './redis-risks.js'
 import { RedisRows } from './redis-rows.js'
+import { evaluateOf, isReadOnlyError } from './script-router.js'
+
+/** The share of `timeoutMs` after which a silent connection is given up, so that a retry still fits. */
+const SILENCE_SHARE = 0.4
 
 export interface RedisStoreOptions {
   /** Runs a Lua script on the Redis server, usually by calling your client's `eval` method. */
@@ -21,6 +26,15 @@ export interface RedisStoreOptions {
   readonly timeoutMs?: number | undefined
 }
 
+/** The options of `redisStore` for a client of ioredis or node-redis. */
+export interface RedisClientStoreOptions extends Omit<RedisStoreOptions, 'evaluate'> {
+  /**
+   * A client of ioredis or node-redis, for one server, for Sentinel or for a cluster. If its connection
+   * is silent or read-only, gyre continues on a duplicate. It never closes the client or changes its options.
+   */
+  readonly client: { eval(...args: never[]): unknown; duplicate(): unknown }
+}
+
 /**
  * Creates an entity store for Redis or Valkey. Concurrent commits are combined into one script
  * call, and so are concurrent loads. In Redis Cluster, each entity type is stored on one shard.
@@ -29,21 +43,18 @@ export interface RedisStoreOptions {
  * configuration, Redis loses recent writes when it crashes or fails over.
  *
  * @example
- * const store = redisStore({
- *   evaluate: (script, keys, args) => client.eval(script, { keys, arguments: args }),
- * })
+ * const store = redisStore({ client: new Redis(process.env.REDIS_URL) })
  *
  * @throws GyreError `BAD_OPTION`
  */
-export function redisStore(options: RedisStoreOptions): EntityStore {
-  if (typeof options?.evaluate !== 'function') {
-    throw new GyreError(
-      'BAD_OPTION',
-      'evaluate: expected a function that runs a Lua script on Redis, as in redisStore({ evaluate: (script, keys, args) => client.eval(script, { keys, arguments: args }) })',
-    )
-  }
-  checkOptionNames({ evaluate: true, prefix: true, timeoutMs: true }, options)
-  const { evaluate, prefix = 'gyre:entities:' } = options
+export function redisStore(options: RedisClientStoreOptions): EntityStore
+/** Creates the same store from a function that runs scripts, for any other client. */
+export function redisStore(options: RedisStoreOptions): EntityStore
+export function redisStore(options: Omit<RedisStoreOptions, 'evaluate'>): EntityStore {
+  const timeoutMs = resolveTimeout(options?.timeoutMs)
+  const evaluate = evaluateOf(options, 'redisStore', SILENCE_SHARE * timeoutMs)
+  checkOptionNames<object>({ client: true, evaluate: true, prefix: true, timeoutMs: true }, options)
+  const { prefix = 'gyre:entities:' } = options
   // After an empty hash tag, Redis Cluster ignores the tag that keeps a type's keys on one shard.
   if (typeof prefix !== 'string' || prefix.includes('{}')) {
     throw new GyreError(
@@ -51,10 +62,14 @@ export function redisStore(options: RedisStoreOptions): EntityStore {
       `prefix: expected a string that does not contain "{}", got ${formatValue(prefix)}`,
     )
   }
-  const timeoutMs = resolveTimeout(options.timeoutMs)
+  const description = `Redis with the prefix ${JSON.stringify(prefix)}`
+  const durability = new DurabilityCheck(description)
   return {
-    description: `Redis with the prefix ${JSON.stringify(prefix)}`,
+    description,
     shared: true,
-    open: ({ type }) => new BatchedTable(new RedisRows(evaluate, prefix, type), timeoutMs),
+    open({ type, cluster }) {
+      const checked = durability.after(evaluate, cluster, (_, keys) => findRisks(evaluate, keys))
+      return new BatchedTable(new RedisRows(checked, prefix, type), timeoutMs, isReadOnlyError)
+    },
   }
 }

@@ -105,12 +105,12 @@ t.test('requests time out in flight, in the queue and between retries', async (t
 t.test('the database stores reject invalid options', async (t) => {
   const query = async (): Promise<never> => undefined as never
   const calls: readonly (readonly [RegExp, () => unknown])[] = [
-    [/^query: .*pool.query/, () => postgresStore(undefined as never)],
-    [/^query: .*pool.query/, () => postgresStore({ query, connect: query } as never)],
+    [/pool }.*pool.query/, () => postgresStore(undefined as never)],
+    [/pool }.*pool.query/, () => postgresStore({ query, connect: query } as never)],
     [/^table: /, () => postgresStore({ query, table: 'x; drop table y' })],
     [/^timeoutMs: /, () => postgresStore({ query, timeoutMs: 0 })],
     [/did you mean table/, () => postgresStore({ query, tabel: 'x' } as never)],
-    [/^evaluate: .*client.eval/, () => redisStore(undefined as never)],
+    [/client }.*client.eval/, () => redisStore(undefined as never)],
     [/^prefix: /, () => redisStore({ evaluate: query, prefix: 'a{}' })],
     [/^prefix: /, () => redisStore({ evaluate: query, prefix: 7 as never })],
     [/did you mean prefix/, () => redisStore({ evaluate: query, prefx: 'x' } as never)],
@@ -122,7 +122,8 @@ t.test('the database stores reject invalid options', async (t) => {
 
 t.test('a commit that PostgreSQL could not serialise is sent again', async (t) => {
   let attempts = 0
-  const query = async (): Promise<{ rows: Record<string, string>[] }> => {
+  const query = async (text: string): Promise<{ rows: Record<string, string>[] }> => {
+    if (text.includes('fsync')) return { rows: [] }
     if (++attempts === 1) throw Object.assign(new Error('could not serialize'), { code: '40001' })
     return { rows: [{ layout: '1', outcome: 'done' }] }
   }

@@ -1,0 +1,16 @@
+import type { Evaluate } from '../../../adapters/guards.js'
+
+/** A script may call `INFO`, but not `CONFIG`. */
+const SETTINGS = `return redis.call('INFO', 'persistence') .. redis.call('INFO', 'memory')`
+
+/** Lists the settings that can lose writes on the server that holds `keys`, each with its remedy. */
+export async function findRisks(evaluate: Evaluate, keys: string[]): Promise<string[]> {
+  const info = String(await evaluate(SETTINGS, keys, []))
+  const risks = /^aof_enabled:0/m.test(info)
+    ? ['the server has appendonly no (set appendonly yes and appendfsync always)']
+    : []
+  // The other policies evict only keys that expire, and gyre's keys do not.
+  const policy = /^maxmemory_policy:(allkeys-[a-z]+)/m.exec(info)?.[1]
+  if (policy === undefined) return risks
+  return [...risks, `the server evicts keys with ${policy} (set maxmemory-policy noeviction)`]
+}

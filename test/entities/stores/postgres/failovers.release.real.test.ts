@@ -1,0 +1,92 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import pg from 'pg'
+import t from 'tap'
+import { postgresLeases, postgresStore } from '../../../../lib/adapters/postgres/index.js'
+import type { ClusterRing } from '../../../../lib/index.js'
+import { Endpoint } from '../../../support/endpoint.js'
+import { guidePool } from '../../../support/guide-clients.js'
+import { noPostgres, startPostgres, type PostgresServer } from '../../../support/postgres.js'
+import { cluster } from '../../../support/real-cluster.js'
+import { until } from '../../../support/until.js'
+import { checkResumed, CounterLoad } from '../counter-load.js'
+
+async function sql({ url }: PostgresServer, text: string): Promise<pg.QueryResult> {
+  const client = new pg.Client(url)
+  await client.connect()
+  return client.query(text).finally(() => client.end())
+}
+
+const options = { skip: noPostgres, timeout: 180_000 }
+t.setTimeout(options.timeout)
+
+t.test(
+  "the guide's pools recover from a dead, a hung and a demoted primary",
+  options,
+  async (t) => {
+    let primary = await startPostgres()
+    const servers = [primary]
+    t.teardown(() => Promise.all(servers.map((server) => server.stop())))
+    const { port } = await Endpoint.open(t, () => Number(new URL(primary.url).port))
+    const members = await cluster(t, 2, { profile: 'lan' })
+    for (const member of members) member.on('fault', () => {})
+    const loads: CounterLoad[] = []
+    const rings: ClusterRing[] = []
+    for (const library of ['pg', 'postgres'] as const) {
+      const url = `postgres://gyre@127.0.0.1:${port}/postgres`
+      const pools = await Promise.all(members.map(() => guidePool(library, url)))
+      t.teardown(() => Promise.all(pools.map(({ close }) => close())))
+      const stores = pools.map(({ pool }) => postgresStore({ pool }))
+      for (const type of ['a', 'b'])
+        loads.push(new CounterLoad(t, `${library}-${type}`, members, stores))
+      const leases = postgresLeases({ pool: pools[0].pool })
+      rings.push(members[0].ring(library, { mode: 'lease', leases }))
+    }
+    await Promise.all(loads.map((load) => load.resumed()))
+
+    /** `fail` takes the primary away, and `meanwhile` runs before the address leads to its successor. */
+    const failOver = async (event: string, fail: () => unknown, meanwhile: () => unknown) => {
+      const standby = await startPostgres(primary)
+      servers.push(standby)
+      await sql(primary, "alter system set synchronous_standby_names = '*'")
+      await sql(primary, 'select pg_reload_conf()')
+      const synchronous = "select from pg_stat_replication where sync_state = 'sync'"
+      await until(async () => (await sql(primary, synchronous)).rowCount === 1)
+      await fail()
+      standby.promote()
+      await meanwhile()
+      primary = standby
+      await checkResumed(t, loads, event)
+      for (const ring of rings) await until(() => ring.run('ann', () => true).catch(() => false))
+    }
+
+    await failOver(
+      'a dead primary',
+      () => primary.down(),
+      () => sleep(1_000),
+    )
+    const hung = primary
+    t.teardown(() => hung.hang(false))
+    await failOver(
+      'a hung primary',
+      () => hung.hang(true),
+      () => sleep(3_000),
+    )
+    await failOver(
+      'a demoted primary',
+      () => primary.down(),
+      async () => {
+        writeFileSync(join(primary.dir, 'data', 'standby.signal'), '')
+        await primary.up()
+        const isNamed = () => /read-only server/.test(JSON.stringify(members[0].status()))
+        await t.resolves(until(isNamed, 30_000), 'the status names the read-only server')
+      },
+    )
+    t.same(
+      loads.flatMap(({ repeated }) => repeated),
+      [],
+      'no acknowledged call is lost',
+    )
+  },
+)
