@@ -13,10 +13,7 @@ if (!/^https?:/.test(receiver) || !URL.canParse(receiver)) {
 
 async function openStore(connectionString) {
   const { default: pg } = await import('pg')
-  const timeouts = { connectionTimeoutMillis: 2_000, query_timeout: 5_000 }
-  const pool = new pg.Pool({ connectionString, ...timeouts })
-  pool.on('error', (error) => console.error(`database connection failed: ${error.message}`))
-  return postgresStore({ query: (text, values) => pool.query(text, values) })
+  return postgresStore({ pool: new pg.Pool({ connectionString, connectionTimeoutMillis: 2_000 }) })
 }
 
 const store = database === undefined ? undefined : await openStore(database)

@@ -25,12 +25,9 @@ async function openSqlite(file: string): Promise<EntityStore> {
 
 async function openPostgres(connectionString: string): Promise<EntityStore> {
   const { Pool } = await load('pg', 8)
-  // Without the timeouts, dead connections could occupy the pool for minutes.
-  const limits = { connectionTimeoutMillis: 2_000, query_timeout: 5_000 }
-  const pool = new Pool({ connectionString, ...limits, allowExitOnIdle: true })
-  // Without this listener, a restart of the database would crash the process.
-  pool.on('error', (error: Error) => console.error(error.message))
-  return postgresStore({ query: (text, values) => pool.query(text, values) })
+  // Without the timeout, attempts to connect to a hung server could occupy the pool for minutes.
+  const pool = new Pool({ connectionString, connectionTimeoutMillis: 2_000, allowExitOnIdle: true })
+  return postgresStore({ pool })
 }
 
 /** Imports a driver that only some stores need, and that bundlers therefore leave out. */
