@@ -60,6 +60,7 @@ export class OverloadMonitor {
       retry,
       isLasting,
       isBusy: true,
+      isQueued: bottleneck === 'key',
       maxWaitMs: maxWaitMs < Infinity ? maxWaitMs : undefined,
     }
   }
