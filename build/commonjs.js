@@ -24,11 +24,12 @@ async function convert({ path, text }) {
   const { code } = await transform(placeIn(inCopy(path), text), {
     format: 'cjs',
     target: 'node20.19',
-    supported: { 'dynamic-import': false },
+    supported: { 'dynamic-import': false, 'template-literal': false },
     define: { 'import.meta.url': '__moduleUrl' },
     banner: `"use strict";const __moduleUrl=require("node:url").pathToFileURL(__filename).href;`,
   })
-  return [inCopy(path), code]
+  // Indentation is a tenth of the copy. Without template literals, no string spans two lines.
+  return [inCopy(path), code.replaceAll(/^ +/gm, '')]
 }
 
 /**
