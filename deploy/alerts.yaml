@@ -361,6 +361,18 @@ groups:
             The functions of the tasks throw or time out, so their work is not being done.
             The status page lists the keys and the errors.
           runbook: docs/operations/runbooks.md#gyretasksfailing
+      - alert: GyreWorkersFailing
+        expr: >
+          sum by (namespace, job, cluster, exported_cluster, name)
+          (gyre_adapter_value{adapter="workers", measurement="failingWorkers"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Workers of ring "{{ $labels.name }}" keep failing'
+          description: >-
+            The workers throw soon after each restart, so their work is not being done.
+            Run gyre status --all to see the keys and the latest error.
+          runbook: docs/operations/runbooks.md#gyreworkersfailing
       - alert: GyreOverloaded
         expr: >
           max by (namespace, job, cluster, exported_cluster) (gyre_trouble{code="OVERLOADED"})

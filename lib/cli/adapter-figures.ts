@@ -2,7 +2,7 @@ import type { AdapterStatus } from '../cluster/index.js'
 import { formatDuration } from '../terminal/index.js'
 
 /** The adapters whose figures are named after plural nouns, so that a count of 1 can be inflected. */
-const BUILT_IN: ReadonlySet<string> = new Set(['entities', 'routes'])
+const BUILT_IN: ReadonlySet<string> = new Set(['entities', 'routes', 'workers'])
 /** Every member counts the same loss, so the maximum is shown instead of the sum. */
 const NOT_ADDITIVE: ReadonlySet<string> = new Set(['slotsLost', 'possibleLosses'])
 

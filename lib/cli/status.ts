@@ -18,8 +18,8 @@ ${ADDRESS_HELP}
   --cluster NAME        Name of the cluster (default: gyre).
   --json                Print one JSON object per queried member (see docs/status.schema.json).
 
-The exit code is 1 if there is a problem. Slow members, overload, low memory, working fallback paths
-and missing members that hosted nothing are reported but do not affect the exit code.`
+The exit code is 1 if there is a problem. Slow members, overload, low memory, failing workers, working
+fallback paths and missing members that hosted nothing are reported but do not affect the exit code.`
 
 const FLAGS = { ...JSON_FLAGS, all: { type: 'boolean' } } as const
 
@@ -66,6 +66,7 @@ const HARMLESS: readonly Trouble['code'][] = [
   'NO_STREAMS',
   'OVERLOADED',
   'SLOW',
+  'WORKERS_FAILING',
 ]
 
 function isFailure({ code, urgent }: Trouble): boolean {

@@ -331,6 +331,8 @@ t.test(
     inbound.status = () => ({ ...status, troubles: [{ ...lost, urgent: false }] })
     const code = await run(['status', '--member', all[1].self.endpoint], new FakeTerminal())
     t.equal(code, 0, 'a missing member that hosted nothing is no failure')
+    inbound.status = () => ({ ...status, troubles: [{ ...slow, code: 'WORKERS_FAILING' }] })
+    t.equal(await run(['status', '--member', all[1].self.endpoint], new FakeTerminal()), 0)
   },
 )
 

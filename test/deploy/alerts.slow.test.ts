@@ -516,6 +516,25 @@ t.test('a lasting overload fires an alert until it ends', { skip }, async (t) =>
   })
 })
 
+t.test('workers that keep failing fire an alert until they recover', { skip }, async (t) => {
+  await tell(t, 3, async (shop) => {
+    await shop.startAll(3)
+    let isBroken = true
+    for (const [index, cluster] of shop.running) {
+      shop.world.node(index).run(() => {
+        cluster.ring('feeds', { slots: 8 }).each(() => {
+          if (isBroken) throw new Error('the password has expired')
+        })
+      })
+    }
+    await shop.run(4 * MINUTE, [])
+    await shop.run(3 * MINUTE, [['GyreWorkersFailing', { name: 'feeds' }]])
+    isBroken = false
+    await shop.run(MINUTE)
+    await shop.run(MINUTE, [])
+  })
+})
+
 t.test('a dropped message fires an alert until it is discarded', { skip }, async (t) => {
   const store = new SharedStore()
   await tell(t, 3, async (shop) => {

@@ -36,6 +36,7 @@ export interface Trouble {
     | 'STORE_DOWN'
     | 'VIEWS_DIFFER'
     | 'VOTERS_FEW'
+    | 'WORKERS_FAILING'
     | 'WORKERS_STUCK'
     | 'ALARMS_FAILING'
     | 'BACKUPS_MISSING'

@@ -12,7 +12,10 @@ import type { StateTransferHooks } from './state-hook-runner.js'
 import type { SlotFinalizers } from './slot-finalizers.js'
 import type { StateTransfer } from './state-transfer.js'
 
-interface OwnedSlotsDeps extends Pick<RingDeps, 'id' | 'runtime' | 'notifier' | 'activeRuns'> {
+interface OwnedSlotsDeps extends Pick<
+  RingDeps,
+  'id' | 'runtime' | 'notifier' | 'adapters' | 'activeRuns'
+> {
   /** The `ClusterRing` on which events are emitted. */
   readonly emitter: Emitter
   readonly ownership: OwnershipProtocol
@@ -45,7 +48,14 @@ export class OwnedSlots {
     this.deps = deps
     this.drainMs = drainMs
     this.owned = new OwnedSlotTable(ownership.claims.slots, deps)
-    this.workers = new SlotWorkers({ name, drainMs, notifier, runtime, slotOf })
+    this.workers = new SlotWorkers({
+      name,
+      drainMs,
+      notifier,
+      adapters: deps.adapters,
+      runtime,
+      slotOf,
+    })
     this.runner = new SlotTaskExecutor({
       id,
       name,
@@ -199,6 +209,7 @@ export class OwnedSlots {
     this.giveUp([...owns, ...this.lapsed.values()], 'leave', undefined)
     for (const own of owns) this.owned.delete(own)
     this.lapsed.clear()
+    this.workers.close()
     this.runner.close(why, hasNext)
   }
 

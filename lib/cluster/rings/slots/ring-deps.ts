@@ -16,9 +16,10 @@ import type { VoterStateStore } from '../../joining/voter-state-store.js'
 export interface RingReport {
   readonly adapter: string
   readonly name: string
+  readonly gauges?: Readonly<Record<string, number>>
   readonly counters: Readonly<Record<string, number>>
-  readonly histograms: Readonly<Record<string, HistogramView>>
-  readonly problems: readonly OverloadProblem[]
+  readonly histograms?: Readonly<Record<string, HistogramView>>
+  readonly problems: readonly (Omit<OverloadProblem, 'code'> & { readonly code: string })[]
 }
 
 /** The services and settings of a cluster that its rings depend on. */

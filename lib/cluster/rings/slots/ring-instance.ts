@@ -177,6 +177,7 @@ export class RingInstance implements SlotWork {
       name,
       drainMs,
       activeRuns,
+      adapters: deps.adapters,
       emitter,
       notifier,
       runtime,

@@ -1,5 +1,4 @@
-import { GyreError, errorMessage } from '../../../base/error.js'
-import { formatValue } from '../../../base/option-validation.js'
+import { GyreError } from '../../../base/error.js'
 import { type RunInContext, captureContext } from '../../../runtime/index.js'
 import type { SlotContext, OwnedSlot, TermScopedSlotContext } from './owned-slot.js'
 import {
@@ -9,6 +8,7 @@ import {
   type WorkerKey,
 } from './key-workers.js'
 import type { RingDeps } from './ring-deps.js'
+import { type Series, WorkerFailures } from './worker-failures.js'
 import { Backoff } from '../../../base/backoff.js'
 
 /**
@@ -20,6 +20,8 @@ export type EachSlot = (own: SlotContext) => unknown
 /** Backoff before a worker that threw is restarted. It doubles each time, up to the maximum. */
 const INITIAL_BACKOFF_MS = 100
 const MAX_BACKOFF_MS = 30_000
+/** Each delay varies by up to this share, so that workers that have failed together do not restart in step. */
+const MAX_JITTER = 0.25
 /**
  * Maximum number of slots that an error message lists. The error's `slots` field always contains
  * the full list.
@@ -48,7 +50,7 @@ interface Registration {
   readonly owns: WeakSet<TermScopedSlotContext>
 }
 
-interface SlotWorkersDeps extends Pick<RingDeps, 'runtime' | 'notifier'> {
+interface SlotWorkersDeps extends Pick<RingDeps, 'runtime' | 'notifier' | 'adapters'> {
   /** The ring's name, for use in error messages. */
   readonly name: string
   /** How long a worker may take to stop after its signal is aborted. */
@@ -72,9 +74,11 @@ export class SlotWorkers {
   /** The slots whose workers are overdue and have not been reported in a fault yet. */
   private readonly unreported = new Set<number>()
   private readonly deps: SlotWorkersDeps
+  private readonly failures: WorkerFailures
 
   constructor(deps: SlotWorkersDeps) {
     this.deps = deps
+    this.failures = new WorkerFailures(deps)
   }
 
   /** Number of workers that are still running more than `drainMs` after their signal was aborted. */
@@ -136,6 +140,11 @@ export class SlotWorkers {
    */
   async ended(own: OwnedSlot): Promise<void> {
     await Promise.all(this.running.get(own) ?? [])
+  }
+
+  /** Must be called after the signals of all workers have been aborted. */
+  close(): void {
+    this.failures.close()
   }
 
   private start(registration: Registration, own: OwnedSlot): void {
@@ -227,35 +236,23 @@ export class SlotWorkers {
   /** Runs a worker until it returns. If it throws, reports the error and restarts it with backoff. */
   private async run(registration: Registration, own: SlotContext): Promise<void> {
     const { worker } = registration
-    let backoff: Backoff | undefined
+    const { runtime } = this.deps
+    let backoff!: Backoff
+    let series: Series | undefined
     while (!own.signal.aborted && this.registrations.has(registration)) {
-      const began = this.deps.runtime.now()
+      if (series !== undefined) series.restartedAt = runtime.now()
       try {
-        return void (await worker(own))
+        await worker(own)
+        break
       } catch (cause) {
-        if (own.signal.aborted) return
-        const ranLong = this.deps.runtime.now() - began > MAX_BACKOFF_MS
-        // Only the first failure in a series is reported. A worker that ran for a long time starts
-        // a new series.
-        if (backoff === undefined || ranLong) {
-          this.deps.notifier.fault(this.failed(own, cause))
-          backoff = new Backoff(INITIAL_BACKOFF_MS, MAX_BACKOFF_MS)
-        }
+        if (own.signal.aborted) break
+        series = this.failures.add(own, cause, series)
       }
-      await this.pause(backoff.next(), own.signal)
+      if (series.count === 1) backoff = new Backoff(INITIAL_BACKOFF_MS, MAX_BACKOFF_MS)
+      const jitter = MAX_JITTER * ((runtime.random() >>> 0) / 2 ** 31 - 1)
+      await this.pause(Math.round(backoff.next() * (1 + jitter)), own.signal)
     }
-  }
-
-  private failed(own: SlotContext, cause: unknown): GyreError {
-    const { slot } = own
-    const subject = own instanceof KeyWorkerContext ? `key ${formatValue(own.key)}` : `slot ${slot}`
-    const where = `${subject} of ring "${this.deps.name}"`
-    const message = `the worker for ${where} threw and will be restarted: ${errorMessage(cause)}`
-    return new GyreError('HANDLER_FAILED', message, {
-      cause,
-      ring: this.deps.name,
-      slots: [slot],
-    })
+    this.failures.end(series)
   }
 
   private pause(ms: number, signal: AbortSignal): Promise<void> {

@@ -41,7 +41,8 @@ t.test('a worker that throws is reported, and its slot does not move', async (t)
       throw new Error('no')
     })
     await world.sleep(2_000)
-    t.same(began, [0, 100, 300, 700, 1_500])
+    const shares = began.slice(1).map((time, at) => (time - began[at]) / (100 * 2 ** at))
+    t.equal(shares.filter((share) => Math.abs(share - 1) <= 0.26).length, 4, `${began}`)
     const message = `the worker for slot ${slot} of ring "jobs" threw and will be restarted: no`
     t.same(faults.splice(0), [message], 'the failure is reported once')
     ring.each(({ signal }) => {
