@@ -49,6 +49,8 @@ const RETRY = {
   isBusy: 10,
   maxWaitMs: 11,
   isQueued: 12,
+  isFull: 13,
+  hasWaited: 14,
 } as const
 
 const NONE: string[] = []
@@ -186,6 +188,8 @@ function encodeRetry(retry: Retry): Uint8Array {
     .text(RETRY.lostInstance, retry.lost?.instance)
     .number(RETRY.isBusy, retry.isBusy ? 1 : 0)
     .number(RETRY.maxWaitMs, retry.maxWaitMs ?? 0)
+    .number(RETRY.isFull, retry.isFull ? 1 : 0)
+    .number(RETRY.hasWaited, retry.hasWaited ? 1 : 0)
     .number(RETRY.isQueued, retry.isQueued ? 1 : 0)
     .finish()
 }
@@ -198,6 +202,8 @@ function readRetry(reader: FieldReader): Retry | undefined {
     else if (field === RETRY.isLasting) retry.isLasting = reader.number() > 0
     else if (field === RETRY.isBusy) retry.isBusy = reader.number() > 0
     else if (field === RETRY.isQueued) retry.isQueued = reader.number() > 0
+    else if (field === RETRY.isFull) retry.isFull = reader.number() > 0
+    else if (field === RETRY.hasWaited) retry.hasWaited = reader.number() > 0
     else if (field === RETRY.maxWaitMs) retry.maxWaitMs = reader.number() || undefined
     else if (field === RETRY.hasCrashed) retry.hasCrashed = reader.number() > 0
     else if (field === RETRY.hasRestarted) retry.hasRestarted = reader.number() > 0

@@ -25,6 +25,8 @@ export const FLAG = {
   crashed: 16,
   /** An owner has received an earlier attempt, so this attempt adds nothing to the slot's load. */
   counted: 32,
+  /** The call is nested in a call whose caller waits, and would rather fail than wait for a full store. */
+  mayFail: 64,
 } as const
 
 /** One attempt to call a method of an entity. `caller`, `seq` and `step` identify the call. */
@@ -80,6 +82,10 @@ export interface Retry {
   readonly isBusy?: boolean | undefined
   /** Whether the entity was busy with other calls, so that later calls to it would be refused too. */
   readonly isQueued?: boolean | undefined
+  /** Whether the memory store is full, so that no turn should keep waiting for the call. */
+  readonly isFull?: boolean | undefined
+  /** Whether a method that was rolled back has awaited something, and so may have changed another system. */
+  readonly hasWaited?: boolean | undefined
   /** The `maxWaitMs` of a busy owner, which then applies to the whole call. */
   readonly maxWaitMs?: number | undefined
   /** Whether a nested call has reached its `CrashLimit`, so that the caller must not retry. */
@@ -168,6 +174,9 @@ export class OwnerLostError extends Error {
     this.lost = { id, instance }
   }
 }
+
+/** Returns a nested call to its turn, which would hold its entity and its place while the store is full. */
+export class NoRoomError extends Error {}
 
 const unfinishedCallErrors = new WeakSet<Error>()
 

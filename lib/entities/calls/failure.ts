@@ -4,7 +4,8 @@ import { GyreError, type GyreErrorCode, errorMessage } from '../../base/error.js
 const MAX_TEXT_LENGTH = 8_192
 /** The most causes that are copied. The limit also ends a circular chain. */
 const MAX_CAUSES = 4
-const STANDARD_NAMES = ['name', 'message', 'code', 'stack']
+/** `hadNoEffect` describes one call, and is wrong for a method that passes the error of that call on. */
+const RESERVED_NAMES = ['name', 'message', 'code', 'stack', 'hadNoEffect']
 
 /** An error that a turn has thrown. */
 export interface Failure {
@@ -16,6 +17,8 @@ export interface Failure {
   readonly cause?: Failure | undefined
   /** The error's other own properties that JSON can represent. */
   readonly properties?: Readonly<Record<string, unknown>> | undefined
+  /** Set only by an owner that has refused an outermost call. Such a failure is never stored. */
+  readonly hadNoEffect?: true | undefined
 }
 
 /** Describes any thrown value. This function never throws. */
@@ -38,7 +41,8 @@ export function failureOf(thrown: unknown, causes: number = MAX_CAUSES): Failure
 }
 
 /** Creates the error that the caller receives, which is the same for local and remote entities. */
-export function errorOf({ name, message, code, stack, cause, properties }: Failure): Error {
+export function errorOf(failure: Failure): Error {
+  const { name, message, code, stack, cause, properties } = failure
   const options = cause && { cause: errorOf(cause) }
   const error =
     name === 'GyreError'
@@ -51,7 +55,13 @@ export function errorOf({ name, message, code, stack, cause, properties }: Failu
   for (const [key, value] of Object.entries(structuredClone(properties ?? {}))) {
     Object.defineProperty(error, key, { ...field, value, enumerable: true })
   }
+  if (failure.hadNoEffect === true) withNoEffect(error)
   return code === undefined ? error : Object.assign(error, { code })
+}
+
+/** Tells the caller of a call that has failed that a retry is safe. */
+export function withNoEffect<T extends object>(error: T): T {
+  return Object.assign(error, { hadNoEffect: true })
 }
 
 /** Validates a failure from the network. */
@@ -101,7 +111,7 @@ function propertiesOf(thrown: unknown, isCausedByError: boolean): Failure['prope
   const entries: [string, unknown][] = []
   let length = 0
   for (const name of namesOf(thrown)) {
-    if (STANDARD_NAMES.includes(name) || (name === 'cause' && isCausedByError)) continue
+    if (RESERVED_NAMES.includes(name) || (name === 'cause' && isCausedByError)) continue
     const json = toJson(read(thrown, name))
     if (json === undefined || length + name.length + json.length > MAX_TEXT_LENGTH) continue
     length += name.length + json.length

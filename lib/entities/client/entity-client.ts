@@ -8,6 +8,7 @@ import {
   type Call,
   EarlyStartError,
   FLAG,
+  NoRoomError,
   type Outcome,
   OwnerLostError,
   type Retry,
@@ -19,7 +20,7 @@ import {
   unfinishedCallError,
   waitError,
 } from '../calls/call.js'
-import { type Failure, errorOf, rejectWithCallers } from '../calls/failure.js'
+import { type Failure, errorOf, rejectWithCallers, withNoEffect } from '../calls/failure.js'
 import { CallSequence, type Ticket } from '../calls/call-sequence.js'
 import { callLinks } from '../calls/call-link.js'
 import type { Deadlines } from '../calls/deadlines.js'
@@ -116,6 +117,8 @@ class OutgoingCall implements SentAttempt {
   retries: RetryLoop | undefined = undefined
   /** Whether the call waits for proof that its earlier owners have survived. */
   isHeld = false
+  /** Whether an attempt was rolled back after its method had awaited something. */
+  hasWaited = false
   isOver = false
   resolve!: (result: unknown) => void
   private readonly client: EntityClient
@@ -125,6 +128,11 @@ class OutgoingCall implements SentAttempt {
     this.key = key
     this.method = method
     this.args = args
+  }
+
+  /** Whether no attempt is in flight, and none has left an effect. Nested calls are always repeated. */
+  get hadNoEffect(): boolean {
+    return !(this.flags & FLAG.repeated) && this.target === undefined && !this.hasWaited
   }
 
   settle(outcome: Outcome): void {
@@ -201,7 +209,8 @@ export class EntityClient {
       const isTooLarge = call.bytes > 0 && memory.outgoingBytes > memory.maxOutgoingBytes
       if (this.isClosed || this.size >= MAX_CALLS || isTooLarge) {
         this.counters.callsFailed++
-        throw this.notSentError(call)
+        const error = this.notSentError(call)
+        throw origin === undefined ? withNoEffect(error) : error
       }
       if (origin === undefined) {
         memory.chargeOutgoing(call.bytes)
@@ -249,10 +258,7 @@ export class EntityClient {
       return this.failAfterCrashes(call, (call.crashes as CrashLimit).doubt)
     this.finish(call)
     this.counters.callsFailed++
-    const effect =
-      call.flags & FLAG.repeated || call.target !== undefined
-        ? 'may or may not have taken effect'
-        : 'has not taken effect'
+    const effect = call.hadNoEffect ? 'has not taken effect' : 'may or may not have taken effect'
     const waiting = `member "${call.target?.id}" has not responded, so a method or the store may be slow`
     const reason = call.retries?.reason ?? waiting
     const [code, problem] =
@@ -260,9 +266,11 @@ export class EntityClient {
         ? (['CLOSED', 'was cancelled because this member has closed'] as const)
         : (['DEADLINE', `timed out (timeoutMs is ${timeoutMs})`] as const)
     const detail = code === 'DEADLINE' ? `: ${reason}` : ''
-    call.reject(
-      unfinishedCallError(code, `${this.nameOf(call)} ${problem}, and ${effect}${detail}`),
+    const error = unfinishedCallError(
+      code,
+      `${this.nameOf(call)} ${problem}, and ${effect}${detail}`,
     )
+    call.reject(call.hadNoEffect ? withNoEffect(error) : error)
   }
 
   private countLoss(call: OutgoingCall, owner: Process): void {
@@ -282,7 +290,8 @@ export class EntityClient {
     const reason = call.retries?.reason ?? 'this member was too busy to send it'
     this.finish(call)
     this.counters.callsFailed++
-    call.reject(waitError(`${problem}, and has not taken effect: ${reason}`))
+    const error = waitError(`${problem}, and has not taken effect: ${reason}`)
+    call.reject(call.hasWaited ? error : withNoEffect(error))
   }
 
   /** Returns when a call fails with `BUSY`. A call that may have run needs its outcome instead. */
@@ -349,6 +358,11 @@ export class EntityClient {
       this.finish(call)
       return call.reject(new EarlyStartError(startedAt))
     }
+    if (outcome.isFull && call.chain.length > 0) {
+      this.finish(call)
+      return call.reject(new NoRoomError(outcome.retry))
+    }
+    call.hasWaited ||= outcome.hasWaited === true
     if (mayHaveRun) call.flags |= FLAG.repeated | FLAG.inDoubt
     if (owner === undefined && call.target !== undefined) call.flags |= FLAG.counted
     call.startedAt = startedAt ?? call.startedAt

@@ -93,6 +93,13 @@ export class ActiveEntities implements Reclaimable {
     return true
   }
 
+  /** Like `add`, but may use as many places again as the limit allows. */
+  addSpare(entity: ActiveEntity): boolean {
+    const hasRoom = this.size < 2 * this.max
+    if (hasRoom) this.uncached.add(entity)
+    return hasRoom
+  }
+
   /** Protects a cached entity from eviction until it is released. */
   pin(entity: ActiveEntity): void {
     this.cache.pin(entity)

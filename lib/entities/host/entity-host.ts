@@ -383,7 +383,7 @@ export class EntityHost implements LaneHost, JobHost {
     if (entity === undefined) {
       entity = new ActiveEntity(job.call.key, slot)
       // The lane of an import ends with its commit, so it can do without a place in a full table.
-      if (!entities.add(entity) && job.request.kind !== 'import') {
+      if (!entities.add(entity) && job.request.kind !== 'import' && !this.addSpare(job, entity)) {
         const retry = `all ${entities.size} active entities are busy (maxActive)`
         const refusal = { retry, isLasting: true }
         return job.resolve(this.overload.refuse(job.call, job.arrivedAt, 'active', refusal))
@@ -404,6 +404,13 @@ export class EntityHost implements LaneHost, JobHost {
 
   private refuseForMemory(job: Job): void {
     job.resolve(this.overload.refuseForMemory(job.call, job.arrivedAt))
+  }
+
+  /** Senders whose messages wait for a full store stay busy, and must not keep reads and deletions out. */
+  private addSpare({ request, call }: Job, entity: ActiveEntity): boolean {
+    const isAwaited =
+      isRewrite(request) || (request.kind === 'call' && !(call.flags & FLAG.durable))
+    return isAwaited && !!this.roomRequests?.isFull(entity.slot) && this.entities.addSpare(entity)
   }
 
   /** Only a job that brings data must wait. A nested call never does, because a turn waits for it. */

@@ -24,7 +24,7 @@ import {
 } from '../records/receipts.js'
 import { parseRecord } from '../records/record-parser.js'
 import type { EntityRow } from '../stores/entity-store.js'
-import { complete } from '../stores/row-access.js'
+import { type Shortage, complete } from '../stores/row-access.js'
 import { SocketOutput } from '../sockets/socket-output.js'
 import { type Identity, Turn, type TurnOwner } from '../turns/turn.js'
 import { outcomeOf } from '../turns/turn-outcome.js'
@@ -45,12 +45,14 @@ import {
 import type { Lane, QueueEntry, WorkKind } from './lane-scheduler.js'
 import { LaneWaits } from './lane-waits.js'
 import { PendingRewrite } from './rewrites.js'
-import type { Requester } from './room-requests.js'
+import type { Requester, RoomRequests } from './room-requests.js'
 import { StoreOperation } from './store-operation.js'
 
 const MOVING: Retry = { retry: 'the entity is moving to another member' }
 /** How long a message waits behind the earlier messages of its batch, and so delays other calls. */
 const MAX_BATCH_WAIT_MS = 500
+
+type Host = LaneHost & { readonly roomRequests: RoomRequests | undefined }
 
 /**
  * Runs the turns of one busy entity, one at a time, and commits their effects.
@@ -65,7 +67,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
   reservedIn: number | undefined = undefined
   readonly entity: CachedEntity
   readonly waits: LaneWaits
-  private readonly host: LaneHost
+  private readonly host: Host
   private readonly queue = new JobQueue()
   /** The working copy, with uncommitted changes. It is discarded if a commit fails. */
   private record: EntityRecord | undefined
@@ -91,7 +93,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
   private isLingering = false
   private isOver = false
 
-  constructor(host: LaneHost, entity: CachedEntity) {
+  constructor(host: Host, entity: CachedEntity) {
     this.host = host
     this.entity = entity
     this.waits = new LaneWaits(host, this)
@@ -175,6 +177,11 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     const outcome = await this.confirm(record)
     if (!isRetry(outcome)) return identity
     throw new GyreError('NOT_OWNER', `this turn is discarded and repeated: ${outcome.retry}`)
+  }
+
+  shortageForNesting(): Shortage | undefined {
+    const { job, turn } = this.running as NonNullable<EntityLane['running']>
+    return this.host.roomRequests?.forNesting(this, job, turn)
   }
 
   nesting(isWaiting: boolean): void {
@@ -389,8 +396,9 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     this.running = undefined
     job.outcome = outcomeOf(turn, record, () => host.isLeaving())
     if (turn.hasTimedOut) host.reporter.abandoned(job.call, isAlarm, turn.abandonment as string)
-    const mayCommit = record === this.record && typeof job.outcome === 'string'
-    const refusal = mayCommit ? host.roomRequests?.forTurn(this, job, turn) : undefined
+    const refusal =
+      (record === this.record ? host.roomRequests?.forTurn(this, job, turn) : undefined) ??
+      (turn.shortage && job.outcome)
     if (refusal !== undefined) job.outcome = refusal
     // An alarm or a callback that must wait for room has not failed.
     if (refusal && isRetry(refusal)) this.update(record, storedTurnOf(job)?.withdraw(record))

@@ -1,22 +1,23 @@
-import { GyreError } from '../../base/error.js'
 import { textBytes } from '../../base/memory-account.js'
-import { FLAG, MIN_CHARGED_LENGTH, type Retry } from '../calls/call.js'
-import { type Failure, failureOf } from '../calls/failure.js'
-import type { EntityRecord } from '../records/entity-record.js'
-import type { Shortage } from '../stores/row-access.js'
+import { FLAG, MIN_CHARGED_LENGTH } from '../calls/call.js'
+import type { Failure } from '../calls/failure.js'
+import { growthOfReceipt } from '../records/receipts.js'
 import type { Turn } from '../turns/turn.js'
-import type { Job } from './lane-host.js'
+import { type Job, hasCaller } from './lane-host.js'
 
 // These functions decide which work may enlarge a record while the memory store is short of room.
 
-/** The memory of a row with one receipt, and of a message beside its key and its arguments. */
+/** The memory of an empty row beside its key, and of a message beside its key and its arguments. */
 const [ROW_BYTES, MESSAGE_BYTES] = [300, 150]
+/** The memory of the error and the sender with which a dropped message is kept. */
+const DROPPED_BYTES = 300
 
 /**
  * The share of the reserve that each kind of work may use. Work that can go on forever must leave
- * room for the work that shrinks a backlog.
+ * room for the work that shrinks a backlog. A call may start to make nested calls within the `ongoing`
+ * share, and then has the `nesting` share for the receipts with which it finishes.
  */
-export const RESERVE_SHARE = { none: 0, ongoing: 0.5, accepted: 1 } as const
+export const RESERVE_SHARE = { none: 0, ongoing: 0.5, nesting: 0.75, accepted: 1 } as const
 
 /** A request for room. */
 export interface Growth {
@@ -29,51 +30,60 @@ export function isSlight({ state, messages, hasParts }: Turn): boolean {
   return state.length < MIN_CHARGED_LENGTH && messages === undefined && !hasParts
 }
 
-/** Returns what a successful turn would add to its record, or undefined if that is only a receipt. */
-export function growthOf(
-  job: Job,
-  turn: Turn,
-  record: EntityRecord,
-  hasRow: boolean,
-): Growth | undefined {
-  const { messages = [] } = turn
-  const { request, call, outcome } = job
+/** Returns what a turn with this outcome would add to its record, including its receipt. */
+export function growthOf(job: Job, turn: Turn, outcome: string | Failure, hasRow: boolean): Growth {
+  const { flags, key } = job.call
+  const effects = typeof outcome === 'string' ? bytesOfEffects(job, turn) : bytesOfFailure(job)
+  const hasReceipt =
+    hasCaller(job.request) &&
+    (effects !== undefined || turn.steps !== undefined || (flags & FLAG.repeated) !== 0)
+  const bytes = (effects ?? 0) + (hasReceipt ? bytesOfReceipt(turn, outcome) : 0)
+  const rowBytes = !hasRow && hasReceipt ? ROW_BYTES + key.length : 0
+  return { bytes: bytes + rowBytes, reserveShare: reserveShareOf(job, turn, effects ?? 0) }
+}
+
+/** Returns undefined if a successful turn has changed nothing. */
+function bytesOfEffects({ request }: Job, turn: Turn): number | undefined {
+  const { state, messages, record } = turn
   const partBytes = turn.growthOfParts()
   const isAlarmChanged = request.kind === 'alarm' || turn.alarmAt !== record.alarm?.at
-  const writesState = turn.isChanged || isAlarmChanged || partBytes !== 0 || messages.length > 0
-  let bytes = writesState ? partBytes + textBytes(turn.state) - textBytes(record.state) : 0
-  for (const { key, args } of messages)
-    bytes += args.reduce((sum, text) => sum + textBytes(text), MESSAGE_BYTES + key.length)
-  const { length } = outcome as string
-  const resultBytes =
-    writesState && request.kind === 'call' && length >= MIN_CHARGED_LENGTH ? length : 0
-  const rowBytes = !hasRow && (bytes > 0 || call.flags & FLAG.durable) ? ROW_BYTES : 0
-  // Receipts stay for minutes or a day, so the large ones must not exceed the reserve.
-  const reserveShare = bytes > 0 ? reserveShareOf(job, turn) : RESERVE_SHARE.accepted
-  bytes += resultBytes + rowBytes
-  return bytes > 0 ? { bytes, reserveShare } : undefined
+  const isStateChanged = turn.isChanged && state !== record.state
+  if (!isStateChanged && !isAlarmChanged && partBytes === 0 && !messages) return undefined
+  const sent = (messages ?? []).reduce((sum, message) => sum + bytesOfMessage(message), 0)
+  return partBytes + sent + textBytes(state) - textBytes(record.state)
 }
 
-function reserveShareOf({ request: { kind }, call }: Job, turn: Turn): number {
-  if (call.flags & FLAG.durable) return RESERVE_SHARE.accepted
+/** A receiver keeps a message whose method has thrown. */
+function bytesOfFailure({ call }: Job): number | undefined {
+  return isMessage(call.flags) ? DROPPED_BYTES + bytesOfMessage(call) : undefined
+}
+
+function bytesOfMessage({ key, args }: { key: string; args: readonly string[] }): number {
+  return args.reduce((sum, text) => sum + textBytes(text), MESSAGE_BYTES + key.length)
+}
+
+function bytesOfReceipt(turn: Turn, outcome: string | Failure): number {
+  const { call, record } = turn
+  // The delivery of a message frees more in its outbox, and a deletion later frees the whole row.
+  const isSmall = typeof outcome === 'string' && outcome.length < MIN_CHARGED_LENGTH
+  const isRepaid = isMessage(call.flags) || (isSmall && isDeletion(turn))
+  return isRepaid ? 0 : growthOfReceipt(record, call, outcome)
+}
+
+export function isDeletion({ isDestroyed, record }: Turn): boolean {
+  return isDestroyed && record.state !== ''
+}
+
+function isMessage(flags: number): boolean {
+  return (flags & FLAG.message) !== 0 && (flags & FLAG.durable) !== 0
+}
+
+function reserveShareOf({ request: { kind }, call }: Job, turn: Turn, effectBytes: number): number {
+  if (call.flags & FLAG.durable || effectBytes < 0) return RESERVE_SHARE.accepted
+  if (effectBytes === 0) {
+    const isNesting = turn.steps !== undefined || call.chain.length > 0
+    return isNesting ? RESERVE_SHARE.nesting : RESERVE_SHARE.accepted
+  }
   const isOngoing = kind === 'alarm' || kind === 'self' || turn.isDestroyed
   return isOngoing ? RESERVE_SHARE.ongoing : RESERVE_SHARE.none
-}
-
-/** Only a caller that waits, and that has no attempt in doubt, can handle a failure. */
-export function refusalOfTurn(
-  { request, call }: Job,
-  turn: Turn,
-  shortage: Shortage,
-): Failure | Retry {
-  // Nested calls and messages are always marked as repeated.
-  const mayFail = request.kind === 'call' && !(call.flags & FLAG.repeated)
-  const refusal = refusalOf(shortage, mayFail ? `${turn.name} was rolled back` : undefined)
-  return 'retry' in refusal && turn.steps !== undefined ? { ...refusal, mayHaveRun: true } : refusal
-}
-
-/** Without a `problem`, the work is retried even if the store is full. */
-export function refusalOf({ reason, isFull }: Shortage, problem?: string): Failure | Retry {
-  if (!isFull || problem === undefined) return { retry: reason, isLasting: isFull }
-  return failureOf(new GyreError('BUSY', `${problem}, because ${reason}`))
 }

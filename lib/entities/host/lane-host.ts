@@ -15,7 +15,6 @@ import type { WorkSupervisor } from './work-supervisor.js'
 import type { HandoffGuard } from './handoff-guard.js'
 import type { NewerStates } from './newer-states.js'
 import type { LaneScheduler } from './lane-scheduler.js'
-import type { RoomRequests } from './room-requests.js'
 
 /** Waits until the changes of all earlier turns are committed. */
 export interface Waiter {
@@ -101,7 +100,6 @@ export interface LaneHost extends WorkHost {
   readonly rows: RowAccess
   /** Undefined unless the rows are in the memory store. */
   readonly room: Room | undefined
-  readonly roomRequests: RoomRequests | undefined
   readonly scheduler: LaneScheduler
   /** Whether the type has closed, so that its table must no longer be used. */
   readonly isClosed: boolean

@@ -1,19 +1,14 @@
-import type { Retry } from '../calls/call.js'
-import type { Failure } from '../calls/failure.js'
+import { GyreError } from '../../base/error.js'
+import { FLAG, type Retry, isRetry } from '../calls/call.js'
+import { type Failure, failureOf } from '../calls/failure.js'
 import type { EntityRecord } from '../records/entity-record.js'
 import { bytesOfTasks } from '../records/stored-tasks.js'
 import type { Room, Shortage } from '../stores/row-access.js'
 import type { Turn } from '../turns/turn.js'
+import { refusalOfTurn, retryOfTurn } from '../turns/turn-outcome.js'
 import type { Work } from '../work/work-host.js'
-import {
-  type Growth,
-  RESERVE_SHARE,
-  growthOf,
-  isSlight,
-  refusalOf,
-  refusalOfTurn,
-} from './growth.js'
-import type { CachedEntity, Job } from './lane-host.js'
+import { type Growth, RESERVE_SHARE, growthOf, isDeletion, isSlight } from './growth.js'
+import { type CachedEntity, type Job, hasCaller } from './lane-host.js'
 
 /** The lane whose record is about to grow. */
 export interface Requester {
@@ -35,37 +30,60 @@ export class RoomRequests {
     this.overload = overload
   }
 
-  /** The turn must have succeeded. */
+  isFull(slot: number): boolean {
+    return this.room.grant(slot, 0, RESERVE_SHARE.none)?.isFull === true
+  }
+
+  /** Returns the outcome that replaces that of a turn. Even a failure can need room, for its receipt. */
   forTurn(lane: Requester, job: Job, turn: Turn): Failure | Retry | undefined {
-    if (isSlight(turn) && !this.room.isTight) return undefined
-    const shortage = this.request(lane, growthOf(job, turn, turn.record, lane.entity.row !== null))
-    return shortage && refusalOfTurn(job, turn, shortage)
+    const { outcome } = job
+    if (isRetry(outcome) || (isSlight(turn) && !this.room.isTight)) return undefined
+    const hasRow = lane.entity.row !== null
+    const shortage = this.counted(this.request(lane, growthOf(job, turn, outcome, hasRow)))
+    if (shortage === undefined) return undefined
+    const refusal = refusalOfTurn(turn, shortage)
+    if (isRetry(refusal)) return refusal
+    // Without its receipt, a refusal would not stop another attempt from taking a different course.
+    const further = this.request(lane, growthOf(job, turn, refusal, hasRow))
+    return further ? retryOfTurn(turn, further) : refusal
+  }
+
+  /**
+   * Decides before a turn's first nested call whether its receipts will fit, because a later refusal
+   * would leave the effects of that call. Work that may already have had effects must be able to finish.
+   */
+  forNesting(lane: Requester, { request, call }: Job, turn: Turn): Shortage | undefined {
+    const isNew = hasCaller(request) && !(call.flags & FLAG.repeated)
+    if (!isNew || !this.room.isTight || isDeletion(turn)) return undefined
+    const shortage = this.room.grant(lane.entity.slot, 0, RESERVE_SHARE.ongoing)
+    return shortage?.isFull ? this.counted(shortage) : undefined
   }
 
   /** Of all edits, only the outcome of a task adds more than a few bytes. */
-  forEdit(
-    lane: Requester,
-    record: EntityRecord,
-    changes: Work | undefined,
-  ): Failure | Retry | undefined {
+  forEdit(lane: Requester, record: EntityRecord, changes: Work | undefined): Retry | undefined {
     if (changes?.tasks === undefined) return undefined
     const bytes = bytesOfTasks(changes.tasks) - bytesOfTasks(record.tasks)
-    const shortage = this.request(lane, { bytes, reserveShare: RESERVE_SHARE.accepted })
-    return shortage && refusalOf(shortage)
+    const growth = { bytes, reserveShare: RESERVE_SHARE.accepted }
+    const shortage = this.counted(this.request(lane, growth))
+    return shortage && { retry: shortage.reason, isLasting: shortage.isFull }
   }
 
   forRewrite(lane: Requester, growth: Growth): Failure | Retry | undefined {
-    const shortage = this.request(lane, growth)
-    return shortage && refusalOf(shortage, 'the record was not stored')
+    const shortage = this.counted(this.request(lane, growth))
+    if (!shortage?.isFull) return shortage && { retry: shortage.reason }
+    return failureOf(new GyreError('BUSY', `the record was not stored, because ${shortage.reason}`))
   }
 
-  private request(lane: Requester, growth: Growth | undefined): Shortage | undefined {
-    if (growth === undefined || growth.bytes <= 0) return undefined
+  private request(lane: Requester, { bytes, reserveShare }: Growth): Shortage | undefined {
+    if (bytes <= 0) return undefined
     const { room } = this
-    const { bytes, reserveShare } = growth
     const shortage = room.grant(lane.entity.slot, bytes, reserveShare)
     if (shortage === undefined) lane.afterCommit(() => room.release(bytes))
-    else if (shortage.isFull) this.overload.refusals++
+    return shortage
+  }
+
+  private counted(shortage: Shortage | undefined): Shortage | undefined {
+    if (shortage?.isFull) this.overload.refusals++
     return shortage
   }
 }

@@ -1,4 +1,5 @@
 import { hash32String } from '../../base/hash.js'
+import { textBytes } from '../../base/memory-account.js'
 import { type Call, FLAG, type Outcome } from '../calls/call.js'
 import { type Failure, withoutStacks } from '../calls/failure.js'
 import { endOf, hasFinished } from '../calls/finished-calls.js'
@@ -15,6 +16,9 @@ const DURABLE_RETENTION_MS = 86_400_000
 const MAX_RECEIPTS_PER_CALLER = 8_192
 /** With fewer receipts, a summary of the finished calls could take more space than it frees. */
 const MIN_RECEIPTS_TO_SUMMARISE = 32
+
+/** The text of a receipt beside its outcome, and the text that the receipts of one caller share. */
+const [RECEIPT_BYTES, CALLER_BYTES] = [40, 50]
 
 const ABANDONED: Failure = {
   name: 'GyreError',
@@ -120,13 +124,34 @@ export function addReceipt(
   }
   const retentionMs = flags & FLAG.durable ? DURABLE_RETENTION_MS : RETENTION_MS
   entry.expiresAt = Math.max(entry.expiresAt, Math.max(wallMs, startedAt) + retentionMs)
-  const kept = typeof outcome === 'string' ? outcome : withoutStacks(outcome)
-  const stored = flags & FLAG.message ? '' : kept
+  const stored = storedOutcome(flags, outcome)
   const receipt: Receipt = step === '' ? [seq, step, stored] : [seq, step, stored, hashOf(args)]
   // `push` would reserve space for 17 receipts, although most callers need only one.
   if (entry.list.length === 0) entry.list = [receipt]
   else entry.list.push(receipt)
   entry.json = undefined
+}
+
+/** Estimates the memory that `addReceipt` would add. A receipt can take the room of those that it replaces. */
+export function growthOfReceipt(
+  { receipts }: EntityRecord,
+  { caller, floor, flags }: Call,
+  outcome: string | Failure,
+): number {
+  const entry = entryOf(receipts, caller)
+  const bytes = bytesOf([0, '', storedOutcome(flags, outcome)])
+  if (entry === undefined) return CALLER_BYTES + bytes
+  const replaced = floor > entry.floor ? entry.list.filter(([seq]) => seq < floor) : []
+  return Math.max(0, bytes - replaced.reduce((sum, one) => sum + bytesOf(one), 0))
+}
+
+function bytesOf(receipt: Receipt): number {
+  return RECEIPT_BYTES + textBytes(textOf(receipt))
+}
+
+function storedOutcome(flags: number, outcome: string | Failure): string | Failure {
+  if (flags & FLAG.message) return ''
+  return typeof outcome === 'string' ? outcome : withoutStacks(outcome)
 }
 
 /** Changes the array in place, because a new array would outlive the young generation. */

@@ -1,8 +1,9 @@
 import { GyreError } from '../../base/error.js'
-import { FLAG, type Outcome } from '../calls/call.js'
-import { type Failure, failureOf } from '../calls/failure.js'
+import { FLAG, type Outcome, type Retry } from '../calls/call.js'
+import { type Failure, failureOf, withNoEffect } from '../calls/failure.js'
 import type { EntityRecord, MessageDraft } from '../records/entity-record.js'
 import { MAX_VALUE_BYTES } from '../records/value-codec.js'
+import type { Shortage } from '../stores/row-access.js'
 import type { Turn } from './turn.js'
 
 const MAX_MESSAGES = 1_024
@@ -12,6 +13,7 @@ export function outcomeOf(turn: Turn, record: EntityRecord, isLeaving: () => boo
   const { call, messages, abandonment } = turn
   const isDurable = (call.flags & FLAG.durable) !== 0
   const isMessage = isDurable && (call.flags & FLAG.message) !== 0
+  if (turn.shortage !== undefined) return refusalOfTurn(turn, turn.shortage)
   if (abandonment !== undefined) return { retry: abandonment, mayHaveRun: true, lost: turn.lost }
   // The next owner can finish the nested call, so even a method that handled the error is repeated.
   if (turn.isInterrupted && isLeaving()) {
@@ -33,6 +35,22 @@ export function outcomeOf(turn: Turn, record: EntityRecord, isLeaving: () => boo
   }
   if (fitsOutbox([...record.outbox, ...messages], isDurable)) return outcome
   return { retry: "the entity's outbox is full of undelivered messages", mayHaveRun: true }
+}
+
+/** Returns the outcome of a turn that is rolled back, because the memory store has no room for it. */
+export function refusalOfTurn(turn: Turn, shortage: Shortage): Failure | Retry {
+  if (!shortage.isFull || !turn.mayFail) return retryOfTurn(turn, shortage)
+  const { call, steps, hasWaited } = turn
+  const detail = steps === undefined ? '' : ' without its nested calls'
+  const problem = `${turn.name} was rolled back${detail}, because ${shortage.reason}`
+  const failure = failureOf(new GyreError('BUSY', problem))
+  // A method that has awaited something may have changed another system, which gyre cannot see.
+  return steps || hasWaited || call.flags & FLAG.repeated ? failure : withNoEffect(failure)
+}
+
+/** Makes the work wait for room outside of its turn. */
+export function retryOfTurn({ steps, hasWaited }: Turn, { reason, isFull }: Shortage): Retry {
+  return { retry: reason, isLasting: isFull, isFull, hasWaited, mayHaveRun: steps !== undefined }
 }
 
 /**

@@ -8,6 +8,7 @@ import {
   EarlyStartError,
   FLAG,
   MAX_TIME_MS,
+  NoRoomError,
   OwnerLostError,
   asErrorOfMethod,
   checkKey,
@@ -31,6 +32,7 @@ import type { EntityRecord, MessageDraft } from '../records/entity-record.js'
 import type { SocketEvent } from '../sockets/connection.js'
 import { SocketOutput } from '../sockets/socket-output.js'
 import type { SocketRegistry } from '../sockets/socket-registry.js'
+import type { Shortage } from '../stores/row-access.js'
 import { receivers } from '../client/stub-factory.js'
 import {
   type JudgedError,
@@ -89,6 +91,8 @@ export interface TurnOwner {
    * `hasCrashed`, an alarm or a callback also commits that it may have caused a crash.
    */
   beforeNestedCall(hasCrashed: boolean): Promise<Identity>
+  /** Returns why the turn must not make its first nested call, if the store is too full for that. */
+  shortageForNesting(): Shortage | undefined
   /** Reports that the turn has started or stopped waiting for nested calls. */
   nesting(isWaiting: boolean): void
   /** Called once when a turn has ended for which `run` returned false. */
@@ -121,6 +125,10 @@ export class Turn implements TurnContext, TurnScope {
   abandonment: string | undefined
   /** The owner whose crash the caller must count, if that is why the turn was given up. */
   lost: Process | undefined
+  /** Why a full store has refused a nested call. The turn is then rolled back, whatever the method does. */
+  shortage: Shortage | undefined
+  /** Whether the method has awaited anything but a first nested call that was refused. */
+  hasWaited = false
   hasTimedOut = false
   /** Whether the method could not be started, or one of its nested calls had no outcome. */
   isHindered = false
@@ -182,6 +190,13 @@ export class Turn implements TurnContext, TurnScope {
     return `${entityName(this.host.definition.name, this.key)}.${this.call.method}()`
   }
 
+  /** Whether the outermost caller waits for an outcome, and no attempt is in doubt. */
+  get mayFail(): boolean {
+    const { flags } = this.call
+    if (this.hooks !== undefined || flags & (FLAG.message | FLAG.inDoubt)) return false
+    return !(flags & FLAG.repeated) || (flags & FLAG.mayFail) !== 0
+  }
+
   /** Starts the method. Returns true if the turn has already ended. */
   run(record: EntityRecord, event?: SocketEvent, hooks?: TurnHooks): boolean {
     hooks?.started?.(this)
@@ -189,6 +204,7 @@ export class Turn implements TurnContext, TurnScope {
     this.record = record
     turns.run(this, Turn.start, this, event)
     if (this.hasReturned && this.nestedCalls === 0) return (this.hasEnded = true)
+    this.hasWaited = this.shortage === undefined
     this.host.deadlines.add(this)
     return false
   }
@@ -316,6 +332,12 @@ export class Turn implements TurnContext, TurnScope {
     const chain = [...this.call.chain, self]
     if (this.cancellation !== undefined) throw this.cancellation
     if (chain.includes(target) || chain.length > MAX_CALL_DEPTH) throw cycleError(chain, target)
+    if (this.steps === undefined) this.shortage ??= this.owner.shortageForNesting()
+    if (this.shortage !== undefined) {
+      // The lane may still be starting this turn.
+      await Promise.resolve()
+      throw this.giveWay(this.shortage)
+    }
     // A repeated turn derives the same step, so its nested calls find their receipts.
     const steps = (this.steps ??= new Map())
     const count = (steps.get(`${target}.${method}`) ?? 0) + 1
@@ -333,6 +355,14 @@ export class Turn implements TurnContext, TurnScope {
       if (hasFailed && this.hasReturned) this.awaitStrayErrors()
       this.nestedCallEnded()
     }
+  }
+
+  /** Ends a turn that would hold its entity and its place until the store has room. */
+  private giveWay(shortage: Shortage): GyreError {
+    const error = new GyreError('BUSY', `${this.name} was rolled back, because ${shortage.reason}`)
+    this.shortage = shortage
+    this.cancel(error)
+    return error
   }
 
   /** Prolongs the turn until Node.js has reported the rejections that nothing handles. */
@@ -365,7 +395,10 @@ export class Turn implements TurnContext, TurnScope {
         finished,
         crashes: flags & FLAG.crashed ? new CrashLimit(1) : undefined,
         reportsCrash: isRepeatable && !(flags & FLAG.crashed),
-        flags: FLAG.repeated | (flags & (FLAG.durable | FLAG.inDoubt)),
+        flags:
+          FLAG.repeated |
+          (flags & (FLAG.durable | FLAG.inDoubt)) |
+          (this.mayFail ? FLAG.mayFail : 0),
         endsAt: this.endsAt,
       })
     } catch (error) {
@@ -373,6 +406,7 @@ export class Turn implements TurnContext, TurnScope {
       if (error instanceof EarlyStartError && !this.hasEnded) {
         return this.sendNested(send, { ...origin, startedAt: error.startedAt })
       }
+      if (error instanceof NoRoomError) throw this.giveWay({ reason: error.message, isFull: true })
       if (error instanceof OwnerLostError) {
         // An alarm or a callback has its identity and its count in the record, and can continue.
         if (identity !== this.call && !this.hasEnded) return this.sendNested(send, origin, true)

@@ -52,6 +52,8 @@ const OUTCOMES = fc.oneof(
     mayHaveRun: FLAG,
     isLasting: FLAG,
     isBusy: FLAG,
+    isFull: FLAG,
+    hasWaited: FLAG,
     isQueued: FLAG,
     maxWaitMs: optional(TIME),
     hasCrashed: FLAG,

@@ -176,7 +176,7 @@ for (const setter of ['caller', 'owner']) {
           message:
             /did not start within 1000 ms \(maxWaitMs\), and has not taken effect: .*earlier calls/,
         })
-        t.match(otherKey, { code: 'BUSY', message: /maxTurns/ })
+        t.match(otherKey, { code: 'BUSY', message: /maxTurns/, hadNoEffect: true })
         t.same(await Promise.all(slow), [1, 1])
         await world.sleep(1_000)
         t.same(probe.started, ['slow', 'slow'])
@@ -253,11 +253,25 @@ t.test(
     await withMembers(1, async (members) => {
       const { desks } = await open(members, { maxWaitMs: 100 })
       const slow = desks.get('busy').work('slow', 1_000)
-      t.match(await errorOf(desks.get('a').askOutside('busy')), {
-        code: 'HANDLER_FAILED',
-        cause: { code: 'BUSY' },
-      })
+      const error = await errorOf(desks.get('a').askOutside('busy'))
+      t.match(error, { code: 'HANDLER_FAILED', cause: { code: 'BUSY' } })
+      t.same([error.hadNoEffect, error.cause.hadNoEffect], [undefined, undefined])
       await slow
+    })
+  },
+)
+
+t.test(
+  'a call that times out is safe to retry only if no attempt has reached an owner',
+  async (t) => {
+    await withMembers(2, async (members) => {
+      const options = { env: { probe: new Probe() }, timeoutMs: 3_000 }
+      const desks = members.openOn(0, 'desks', Desk, { ...options, host: false })
+      t.match(await errorOf(desks.get('a').work('', 1)), { code: 'DEADLINE', hadNoEffect: true })
+      members.openOn(1, 'desks', Desk, options)
+      await desks.get('a').work('', 1)
+      const error = await errorOf(desks.get('a').work('', 5_000))
+      t.same([error.code, 'hadNoEffect' in error], ['DEADLINE', false])
     })
   },
 )

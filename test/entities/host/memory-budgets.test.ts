@@ -80,6 +80,10 @@ t.test('a caller cannot fill its memory with arguments', async (t) => {
     const calls = range(30).map((n) => errorOf(docs.get(keyOn(other, `k${n}-`)).read(9, TEXT)))
     const errors = (await Promise.all(calls)).filter(Boolean)
     t.equal(errors.length, 8)
-    t.match(errors[0], { code: 'BUSY', message: /was not sent.*memory.*await some/ })
+    t.match(errors[0], {
+      code: 'BUSY',
+      message: /was not sent.*memory.*await some/,
+      hadNoEffect: true,
+    })
   })
 })
