@@ -48,7 +48,7 @@ app.onError((error, c) => {
   if (error instanceof HTTPException) return error.getResponse()
   if (error.code === 'STILL_ANSWERING') return c.text('An answer is in progress.', 409)
   if (error.code === 'BAD_KEY') return c.text('Expected the id of a chat.', 400)
-  if (error.code === 'BUSY') return c.text('The service is busy.', 503, { 'retry-after': '1' })
+  if (error.hadNoEffect) return c.text('The service is busy.', 503, { 'retry-after': '1' })
   console.error(error)
   return c.text('The request failed.', 500)
 })

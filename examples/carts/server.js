@@ -39,7 +39,9 @@ server.on('request', async (request, response) => {
     response.end(`${JSON.stringify(Object.fromEntries(lines))}\n`)
   } catch (error) {
     const isBadRequest = error instanceof URIError || error.code === 'BAD_KEY'
-    response.writeHead(isBadRequest ? 400 : 503).end(`${error.message}\n`)
+    // The status 503 invites a retry, which could otherwise add the item twice.
+    const status = error.hadNoEffect ? 503 : 500
+    response.writeHead(isBadRequest ? 400 : status).end(`${error.message}\n`)
   }
 })
 
