@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
-import { createServer } from 'node:http'
+import { type ServerResponse, createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -32,6 +32,33 @@ t.test('an HTTP request to any member reaches the owner, even after a member lea
   }
   await other.cluster.leave()
   t.same(await ask(port, 'GET', paths[1]), { status: 200, body: 'm0' })
+})
+
+t.test('a server error reaches the client, and counts as a failed run of its slot', async (t) => {
+  const statuses = [404, 503]
+  const respond = (answer: ServerResponse): void =>
+    void answer.writeHead(statuses.shift() as number).end('no')
+  const [{ port, ring, cluster }] = await webNodes(
+    t,
+    1,
+    () => (_incoming, answer) => respond(answer),
+    lan,
+  )
+  cluster.on('fault', (error) => t.fail(error.message))
+  const outcomes: Promise<string>[] = []
+  const run = ring.run.bind(ring)
+  ring.run = (...of) => {
+    const result = run(...of)
+    outcomes.push(
+      result.then(
+        () => 'succeeded',
+        () => 'failed',
+      ),
+    )
+    return result
+  }
+  for (const status of [404, 503]) t.same(await ask(port, 'GET', '/a'), { status, body: 'no' })
+  t.same(await Promise.all(outcomes), ['succeeded', 'failed'])
 })
 
 t.test('the admin server reports status, metrics and health', async (t) => {
