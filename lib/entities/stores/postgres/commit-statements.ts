@@ -43,10 +43,10 @@ export class CommitStatements {
   /** The text of each statement by its shape, of which there are fewer than 100. */
   private readonly texts = new Map<string, string>()
 
-  /** `layout` is the query for the table's layout version, which must equal `version`. */
+  /** `layout` is the expression for the table's layout version, which must equal `version`. */
   constructor(table: string, layout: string, version: string) {
     this.table = table
-    this.layout = layout.replace(/^select | as layout$/g, '')
+    this.layout = layout
     this.version = version
   }
 

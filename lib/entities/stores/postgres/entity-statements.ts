@@ -33,8 +33,9 @@ export interface EntityStatements {
  */
 export function entityStatements(name: string): EntityStatements {
   const table = quoteTableName(name)
-  const layout = `select coalesce(
-    (select data from ${table} where type = '' and key = 'layout'), '${LAYOUT}') as layout`
+  const storedLayout = `coalesce(
+    (select data from ${table} where type = '' and key = 'layout'), '${LAYOUT}')`
+  const layout = `select ${storedLayout} as layout`
   const insertLayout = `insert into ${table} (type, key, etag, data) values ('', 'layout', '', '${LAYOUT}')`
   const page = (source: string, condition: string, order: string): string => `
     select layout, page.* from (${layout}) as version$ left join (
@@ -83,7 +84,7 @@ end $$`,
           select etag, data, wake_at from ${table} where type = $1 and key = request$.key limit 1
         ) as stored on true
         order by position`,
-    commits: new CommitStatements(table, layout, LAYOUT),
+    commits: new CommitStatements(table, storedLayout, LAYOUT),
     due: due(table),
     moreDue: due(following('wake_at, key', '>', '$4, $5', 'wake_at is not null')),
     keys: page(following('key', '>=', '$3'), 'true', 'key'),
