@@ -187,9 +187,12 @@ class SequenceTicket implements Ticket {
  * removed from the stored record.
  */
 export class DurableSequence {
+  /** Whether an alarm or a callback has made a nested call, for which it takes a ticket without a target. */
+  hasNumberedTurns = false
   private current = new CallSequence(randomId())
 
   take(target: string): Ticket {
+    this.hasNumberedTurns ||= target === ''
     return this.current.take(target)
   }
 
@@ -197,7 +200,11 @@ export class DurableSequence {
    * Gives up a ticket without finishing it. The floors of its sequence can never pass the ticket,
    * so later calls use a new sequence.
    */
-  abandon(ticket: Ticket): void {
-    if (ticket.caller === this.current.id) this.current = new CallSequence(randomId())
+  abandon({ caller }: Pick<Ticket, 'caller'>): void {
+    if (caller === this.current.id) this.restart()
+  }
+
+  restart(): void {
+    this.current = new CallSequence(randomId())
   }
 }

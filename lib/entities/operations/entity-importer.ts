@@ -97,7 +97,12 @@ export class EntityImporter implements Importer {
     const { key, data } = entity
     const excess = excessOf(data)
     if (excess !== undefined) return failureOf(excess)
-    const change: Edit['change'] = (draft, now) => applyImport(draft, parseRecord(data), mode, now)
+    const change: Edit['change'] = (draft, now) => {
+      const imported = parseRecord(data)
+      // The floors of a sequence that continued would make the receivers reject these messages.
+      for (const message of imported.outbox) this.host.sequence.abandon(message)
+      return applyImport(draft, imported, mode, now)
+    }
     // The route also repeats requests, of which the requester learns only from this response.
     const isRepeated = identity.isRepeated || context.attempt !== 1
     const { id, startedAt } = identity

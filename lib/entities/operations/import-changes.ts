@@ -26,6 +26,7 @@ export function applyImport(
   }
   if (!hasSameContents(record, imported, true)) {
     draft.record = imported
+    imported.outbox = imported.outbox.map((message) => ({ ...message, isImported: true }))
     draft.isHeld = hasWork(imported)
     imported.logs = mergeLogs(record.logs, imported.logs, wallMs)
   }
@@ -47,7 +48,8 @@ function hasSameContents(
   comparesPages: boolean = false,
 ): boolean {
   const contentsOf = ({ version, alarm, outbox, tasks, logs }: EntityRecord): string => {
-    return JSON.stringify([version, alarm, outbox, tasks, comparableLogs(logs, comparesPages)])
+    const messages = outbox.map((message) => ({ ...message, isImported: undefined }))
+    return JSON.stringify([version, alarm, messages, tasks, comparableLogs(logs, comparesPages)])
   }
   return one.state === other.state && contentsOf(one) === contentsOf(other)
 }

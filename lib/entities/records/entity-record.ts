@@ -59,6 +59,8 @@ export interface OutboxMessage {
   /** The number of counted deliveries that have not finished, and the earliest time of the next. */
   readonly attempts?: number | undefined
   readonly retryAt?: number | undefined
+  /** Whether the message stems from an export, in which its receiver may be of a later moment. */
+  readonly isImported?: true | undefined
 }
 
 export type MessageDraft = Omit<OutboxMessage, 'caller' | 'seq'>
