@@ -77,9 +77,8 @@ const REPORTS: Readonly<Record<Exclude<FailureKind, 'call'>, Report>> = {
     gauge: 'droppingReceivers',
     code: 'MESSAGES_DROPPED',
     alert: 'GyreMessagesDropped',
-    describe: (entities) => `some ${entities} have dropped messages by throwing`,
-    effect:
-      'the messages have had no effect and are not retried, but are kept for up to seven days',
+    describe: (entities) => `some ${entities} have dropped messages`,
+    effect: 'the messages are not retried, but are kept for up to seven days',
     help: 'fix the cause, then resend or discard the messages',
   },
   task: {
@@ -149,7 +148,11 @@ export class EntityStatus {
     host.statistics.tick(host.now())
     if (monitor.problems().length > 0) this.outageAt = host.wallMs()
     const failures = this.problemsOf(host.failures.isUsed ? this.failing() : [])
-    this.announce([...failures, ...host.overload.problems(host.now())])
+    this.announce([
+      ...(host.losses?.problems() ?? []),
+      ...failures,
+      ...host.overload.problems(host.now()),
+    ])
   }
 
   close(): void {
@@ -179,6 +182,7 @@ export class EntityStatus {
         ...client.counters,
         ...commits,
         ...host.counters,
+        ...host.losses?.counters,
         callsRefused: host.overload.refusals,
       },
       histograms: {
@@ -190,6 +194,7 @@ export class EntityStatus {
       problems: [
         ...admission.problems(),
         ...monitor.problems(),
+        ...(host.losses?.problems() ?? []),
         ...(tokenCheck?.problems() ?? []),
         ...this.problemsOf(failing),
         ...host.overload.problems(host.now()),

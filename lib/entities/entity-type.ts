@@ -13,6 +13,7 @@ import { TaskSharing } from './tasks/task-sharing.js'
 import { StoreInContext } from './store-in-context.js'
 import { HostAdmission } from './stores/admission/host-admission.js'
 import type { EntityTable } from './stores/entity-store.js'
+import { LossDetector } from './stores/loss-detector.js'
 import { memoryTableOf } from './stores/memory/memory-store.js'
 import { MemoryTable } from './stores/memory/memory-table.js'
 import { PAGES_PREFIX } from './stores/page-rows.js'
@@ -82,6 +83,11 @@ export class EntityType implements Receiver {
       store.shared === true ? new TokenCheck({ cluster, ring, store: this.store }) : undefined
     const isMonitored = isHost && memoryTable === undefined
     this.monitor = new StoreMonitor({ cluster, ring, table, deadlines, isMonitored })
+    const repair = (): void => this.host.recoverFromLoss()
+    const isShared = store.shared === true
+    const losses = isMonitored
+      ? new LossDetector({ cluster, ring, store: this.store, isShared, deadlines, repair })
+      : undefined
     this.host = new EntityHost({
       definition,
       ring,
@@ -95,6 +101,7 @@ export class EntityType implements Receiver {
       },
       memory,
       memoryTable,
+      losses,
       storeResponded: this.monitor.responded,
       log: (...entry) => cluster.log(...entry),
       openWork: (host) => new WorkSupervisor(ring, host),
@@ -104,6 +111,7 @@ export class EntityType implements Receiver {
         memory.tick()
         status.tick()
         admission.tick()
+        losses?.tick()
         void storeCheck?.update()
         void this.tokenCheck?.update()
       },
@@ -194,7 +202,8 @@ export class EntityType implements Receiver {
     this.sharing.close()
     this.deadlines.close()
     this.client.disconnect()
-    await Promise.all([this.tokenCheck?.close(), this.table.close?.(), this.pageTable?.close?.()])
+    const { tokenCheck, host, table, pageTable } = this
+    await Promise.all([tokenCheck, host.losses, table, pageTable].map((one) => one?.close?.()))
   }
 
   private readonly invoke: Invoke = (key, method, values) => {

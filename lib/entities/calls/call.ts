@@ -27,6 +27,8 @@ export const FLAG = {
   counted: 32,
   /** The call is nested in a call whose caller waits, and would rather fail than wait for a full store. */
   mayFail: 64,
+  /** The receiver's floor has rejected this message, although its sender's record still holds it. */
+  restored: 128,
 } as const
 
 /** One attempt to call a method of an entity. `caller`, `seq` and `step` identify the call. */
@@ -105,6 +107,18 @@ export type Outcome = string | Failure | Retry
 
 /** The outcome of a successful request that has no result, such as a worker's edit. */
 export const DONE = ''
+
+/** The outcome of a call that its receiver's floor has passed. */
+export const ABANDONED: Failure = {
+  name: 'GyreError',
+  code: 'DEADLINE',
+  message: 'the caller has stopped waiting for this call',
+}
+
+/** Recognises `ABANDONED` from any member. An error that a method has thrown has a stack. */
+export function isAbandoned(outcome: string | Failure): boolean {
+  return typeof outcome !== 'string' && outcome.code === ABANDONED.code && !outcome.stack
+}
 
 /** Receives the outcome of an attempt. */
 export interface Attempt {

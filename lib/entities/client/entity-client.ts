@@ -5,6 +5,7 @@ import { MAX_OWNER_RETRY_DELAY_MS } from '../../base/owner-retry-policy.js'
 import { RoomWaiters } from '../../base/room-waiters.js'
 import type { BackgroundWork, ClusterRing, PeerClock } from '../../index.js'
 import {
+  ABANDONED,
   type Call,
   EarlyStartError,
   FLAG,
@@ -16,6 +17,7 @@ import {
   type Serve,
   argumentBytes,
   entityName,
+  isAbandoned,
   isRetry,
   unfinishedCallError,
   waitError,
@@ -189,7 +191,8 @@ export class EntityClient {
   /**
    * Resolves with the decoded result of a call. The call of a message resolves even if the method
    * has thrown, because the message has been delivered. It resolves with false if the message was not
-   * handled, and either follows another message or is no longer wanted.
+   * handled, and either follows another message or is no longer wanted, and with `ABANDONED` if the
+   * receiver's floor has passed the message.
    */
   call(
     key: string,
@@ -243,7 +246,7 @@ export class EntityClient {
     if (isRetry(outcome)) return this.retry(call, outcome)
     if (this.waiters.size > 0) this.hurry(this.waiters.take((call.target as Process).id))
     this.finish(call)
-    if (call.flags & FLAG.message) call.resolve(undefined)
+    if (call.flags & FLAG.message) call.resolve(isAbandoned(outcome) ? ABANDONED : undefined)
     else this.deliver(call, outcome)
   }
 
@@ -363,6 +366,11 @@ export class EntityClient {
       return call.reject(new NoRoomError(outcome.retry))
     }
     call.hasWaited ||= outcome.hasWaited === true
+    if (call.flags & FLAG.message && (mayHaveRun || outcome.isLasting) && !outcome.isBusy) {
+      // The cause may be a failover, after which the floors would make the receiver reject restored messages.
+      call.floor = call.rootFloor = 0
+      call.finished = undefined
+    }
     if (mayHaveRun) call.flags |= FLAG.repeated | FLAG.inDoubt
     if (owner === undefined && call.target !== undefined) call.flags |= FLAG.counted
     call.startedAt = startedAt ?? call.startedAt

@@ -30,6 +30,7 @@ import { OverloadMonitor } from '../reports/overload-monitor.js'
 import { type HostCounters, TurnReporter } from '../reports/turn-reporter.js'
 import { PageStore, type PageTable } from '../logs/page-store.js'
 import type { EntityRow, EntityTable } from '../stores/entity-store.js'
+import type { LossDetector } from '../stores/loss-detector.js'
 import type { MemoryTable } from '../stores/memory/memory-table.js'
 import { type Room, type RowAccess, accessTo } from '../stores/row-access.js'
 import { FailureLog } from '../reports/failure-log.js'
@@ -76,6 +77,7 @@ interface EntityHostDeps {
   readonly memory: MemoryAccount
   /** The table of the memory store that holds the rows, even if a custom store wraps that table. */
   readonly memoryTable?: MemoryTable | undefined
+  readonly losses?: LossDetector | undefined
   readonly storeResponded: () => void
   readonly log: Cluster['log']
   readonly openWork: (host: EntityHost) => WorkSupervisor
@@ -100,6 +102,7 @@ export class EntityHost implements LaneHost, JobHost {
   readonly locate: Locate | undefined
   readonly storeResponded: () => void
   readonly sequence: DurableSequence = new DurableSequence()
+  readonly losses: LossDetector | undefined
   readonly sockets: SocketRegistry
   readonly outputs: TaskOutputs
   readonly commitMs: Histogram = new Histogram()
@@ -169,6 +172,7 @@ export class EntityHost implements LaneHost, JobHost {
       newEtag: () => this.newEtag(),
     })
     this.deliver = deps.deliver
+    this.losses = deps.losses
     this.locate = deps.locate
     this.storeResponded = storeResponded
     this.ring = ring
@@ -292,6 +296,16 @@ export class EntityHost implements LaneHost, JobHost {
   evict(key: string): void {
     const entity = this.entities.get(this.ring.slotOf(key), key)
     if (entity !== undefined && entity.lane === undefined) this.entities.evict(entity)
+  }
+
+  /** Forgets whatever this host remembers about the rows, because the store has gone back in time. */
+  recoverFromLoss(): void {
+    const { entities, sockets } = this
+    this.work.recoverFromLoss()
+    // A busy entity notices the loss when it commits.
+    for (let left = entities.size; left > 0; left--) entities.shrink()
+    for (const key of sockets.keys()) sockets.disconnect(key)
+    this.wakes.sweepNow()
   }
 
   close(): void {

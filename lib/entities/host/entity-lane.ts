@@ -32,7 +32,7 @@ import { POLL_MS } from '../work/wake-scheduler.js'
 import type { StoredTurn, Work, WorkEdit } from '../work/work-host.js'
 import type { Interruptible } from './handoff-guard.js'
 import { JobQueue, MAX_JOBS } from './job-queue.js'
-import { fittingOf, keepIfDropped, limitKeptMessages } from './kept-messages.js'
+import { fittingOf, keepIfDropped, keepIfRestored, limitKeptMessages } from './kept-messages.js'
 import {
   type CachedEntity,
   type Job,
@@ -342,6 +342,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     if (known !== undefined) {
       job.outcome = known
       if (hasOtherArguments(record, call)) this.host.reporter.otherArguments(call)
+      if (keepIfRestored(host, record, call, known)) this.isDirty = true
       // The receipt may stem from a commit that failed, and a custom store may confirm only writes.
       this.isDirty ||= !this.entity.isConfirmed
       return this.release(job, record)
@@ -579,6 +580,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
       if (row !== undefined) {
         entity.row = fitting ? fitting.committed(host, record) : row
         host.wakes.written(entity.key)
+        host.losses?.written()
         host.commitMs.add(host.now() - startedAt)
       }
       host.statistics.stored(entity.key, entity.row?.data.length ?? 0)

@@ -1,4 +1,4 @@
-import { type Call, FLAG } from '../calls/call.js'
+import { ABANDONED, type Call, FLAG, type Outcome } from '../calls/call.js'
 import type { Failure } from '../calls/failure.js'
 import {
   type DroppedMessage,
@@ -13,10 +13,13 @@ import { parseRecord } from '../records/record-parser.js'
 import type { EntityRow } from '../stores/entity-store.js'
 import type { LaneHost } from './lane-host.js'
 
-// A receiver keeps the messages whose method has thrown, so that an operator can resend them.
+// A receiver keeps the messages whose method has thrown, and the restored messages that it must not run,
+// so that an operator can resend them.
 
 /** The size of the data that every store must accept. */
 const MAX_ROW_BYTES = 4 * 2 ** 20
+const RESTORED =
+  'the store went back in time, so the message may or may not have been applied; check the state before you resend it'
 
 /** Keeps a call in the working copy if it is a message that has failed. */
 export function keepIfDropped(
@@ -33,6 +36,21 @@ export function keepIfDropped(
   if (typeof outcome === 'string') return
   const contents = { ...call, error: outcome.message }
   record.dropped = withMessage(record.dropped, id, contents, host.wallMs())
+}
+
+/** Keeps a restored message that the floor rejects. Returns whether the working copy has changed. */
+export function keepIfRestored(
+  host: LaneHost,
+  record: EntityRecord,
+  call: Call,
+  outcome: Outcome,
+): boolean {
+  if (!(call.flags & FLAG.restored) || outcome !== ABANDONED) return false
+  const id = messageId(host.definition.name, call)
+  if (record.dropped?.list.some((one) => one[1] === id)) return false
+  record.dropped = withMessage(record.dropped, id, { ...call, error: RESTORED }, host.wallMs())
+  host.reporter.restored(call, RESTORED)
+  return true
 }
 
 /** Removes the messages that have expired or exceed a limit from a record that is about to be written. */

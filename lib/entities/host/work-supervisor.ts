@@ -110,6 +110,13 @@ export class WorkSupervisor implements WorkerContext {
     return message
   }
 
+  /** The floors of all tickets stem from a lost history, so their messages continue like loaded ones. */
+  recoverFromLoss(): void {
+    this.host.sequence.restart()
+    this.tickets.clear()
+    this.refresh(this.ring.owned)
+  }
+
   has(key: string): boolean {
     return this.entities.size > 0 && this.entities.has(key)
   }

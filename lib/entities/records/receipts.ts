@@ -1,6 +1,6 @@
 import { hash32String } from '../../base/hash.js'
 import { textBytes } from '../../base/memory-account.js'
-import { type Call, FLAG, type Outcome } from '../calls/call.js'
+import { ABANDONED, type Call, FLAG, type Outcome } from '../calls/call.js'
 import { type Failure, withoutStacks } from '../calls/failure.js'
 import { endOf, hasFinished } from '../calls/finished-calls.js'
 import type { CallerReceipts, EntityRecord, Receipt } from './entity-record.js'
@@ -20,11 +20,6 @@ const MIN_RECEIPTS_TO_SUMMARISE = 32
 /** The text of a receipt beside its outcome, and the text that the receipts of one caller share. */
 const [RECEIPT_BYTES, CALLER_BYTES] = [40, 50]
 
-const ABANDONED: Failure = {
-  name: 'GyreError',
-  code: 'DEADLINE',
-  message: 'the caller has stopped waiting for this call',
-}
 const RESULT_DISCARDED: Failure = {
   name: 'GyreError',
   code: 'CALL_LOST',

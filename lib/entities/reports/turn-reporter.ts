@@ -64,8 +64,8 @@ export class TurnReporter {
 
   /** Reports a method that has thrown. A fault is emitted only if no caller receives the error. */
   threw(call: Call, isAlarm: boolean, failure: Failure, hasWatcher: boolean): void {
-    const { definition, failures, counters, fault } = this.deps
-    const { key, method, args, flags, from } = call
+    const { failures, fault } = this.deps
+    const { key, method, flags, from } = call
     failures.add(key, isAlarm ? 'alarm' : 'call', {
       message: `${method}(): ${failure.message}`,
       cause: failure,
@@ -76,17 +76,14 @@ export class TurnReporter {
     const next = isAlarm ? '; it will be retried' : isDropped ? '; its message is dropped' : ''
     const problem = `${this.nameOf(call)} threw an error and was rolled back${next}: ${failure.message}${sender}`
     const error = new GyreError('HANDLER_FAILED', problem, { cause: errorOf(failure) })
-    if (!isDropped) return fault(error)
-    counters.messagesDropped++
-    const decode = (text: string): unknown => {
-      try {
-        return definition.codec.decode(text)
-      } catch {
-        return text
-      }
-    }
-    const message = { from, type: definition.name, key, method, args: args.map(decode) }
-    fault(Object.assign(error, { dropped: message }))
+    if (isDropped) this.dropped(call, error)
+    else fault(error)
+  }
+
+  /** Reports a message that is dropped because the store has brought it back. */
+  restored(call: Call, reason: string): void {
+    const problem = `the message from ${call.from} to ${this.nameOf(call)} is dropped: ${reason}`
+    this.dropped(call, new GyreError('CALL_LOST', problem))
   }
 
   /** Reports a turn that gyre has given up. */
@@ -167,6 +164,20 @@ export class TurnReporter {
     if (!this.deps.failures.isUsed) return
     if (isWrite && this.failedCommits.delete(entity)) this.rejected.delete(entity)
     if (isWrite || !this.rejected.has(entity)) this.deps.failures.clear(entity.key, 'commit')
+  }
+
+  private dropped({ from, key, method, args }: Call, error: GyreError): void {
+    const { definition, counters, fault } = this.deps
+    counters.messagesDropped++
+    const decode = (text: string): unknown => {
+      try {
+        return definition.codec.decode(text)
+      } catch {
+        return text
+      }
+    }
+    const message = { from, type: definition.name, key, method, args: args.map(decode) }
+    fault(Object.assign(error, { dropped: message }))
   }
 
   private nameOf({ key, method }: Pick<Call, 'key' | 'method'>): string {

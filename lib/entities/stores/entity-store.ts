@@ -79,6 +79,8 @@ export interface EntityStoreContext {
    * the type's logs. Different types must not share rows.
    */
   readonly type: string
+  /** @internal The type with whose rows these rows must share a shard, so that both fail over together. */
+  readonly beside?: string
   /** The local member. */
   readonly cluster: Cluster
   /** The ring that assigns the keys of this type to members. */
@@ -95,7 +97,7 @@ export interface EntityStore {
   readonly description?: string | undefined
   /**
    * Whether all members are meant to use the same rows, as the clients of one database do. If true,
-   * the members verify this with temporary rows of the type `gyre:tokens`, and report a difference.
+   * the members use rows of the type `gyre:tokens` to verify this, and to detect lost writes.
    * A listing whose slots move then passes the cursor of one member's table to another member's table.
    * @default false
    */

@@ -5,7 +5,7 @@ import type { EntityStore, EntityTable } from './entity-store.js'
 
 const TOPIC = 'entity-store-token'
 /** Tokens have an entity type of their own, so that no release lists, exports or wakes them. */
-const TOKEN_TYPE = 'gyre:tokens'
+export const TOKEN_TYPE = 'gyre:tokens'
 const CHECK_INTERVAL_MS = 30_000
 /** The interval after a check that has found a difference, or that had no other owner to use. */
 const RECHECK_INTERVAL_MS = 2_000

@@ -1,8 +1,9 @@
 import { CrashLimit, MAX_CRASHES } from '../../base/crash-limit.js'
 import { GyreError, errorMessage } from '../../base/error.js'
-import { FLAG, OwnerLostError, entityName, isCrashError } from '../calls/call.js'
+import { ABANDONED, FLAG, OwnerLostError, entityName, isCrashError } from '../calls/call.js'
 import type { Ticket } from '../calls/call-sequence.js'
 import type { OutboxMessage } from '../records/entity-record.js'
+import type { LossDetector } from '../stores/loss-detector.js'
 import type { Attempts } from './attempts.js'
 import { crashesOf, limitAfterCrash, messageAfterCrash } from './crashes.js'
 import { type Pending, Worker, type WorkerContext } from './worker.js'
@@ -12,6 +13,7 @@ import type { WorkEdit } from './work-host.js'
 const MAX_BATCH = 512
 
 type Messages = readonly OutboxMessage[]
+type Result = PromiseSettledResult<unknown>
 /** The tickets of the messages that each entity has numbered on this member. Loaded messages have none. */
 export type MessageTickets = Map<string, Map<OutboxMessage, Ticket>>
 
@@ -55,6 +57,8 @@ export class MessageWorker extends Worker<Messages> {
   private counted: Map<OutboxMessage, OutboxMessage> | undefined
   /** Whether an attempt may be running, and could still end a process. */
   private isInFlight = false
+  /** Whether the deliveries may carry floors. See `LossDetector.verify`. */
+  private hasFloors = true
 
   /** The edit that removes the count of a delivery that is only waiting, because a handoff is no crash. */
   get withdrawal(): WorkEdit | undefined {
@@ -83,12 +87,14 @@ export class MessageWorker extends Worker<Messages> {
       this.counted = new Map(batch.map((one, at) => [one, withoutDelay(before[at])]))
       await this.replace(before, batch)
     }
+    if (host.losses?.canVerify && this.tickets?.size) await this.verifyFloors()
     this.throwIfDismissed()
     const limit = isCounted ? limitAfterCrash() : (this.lost?.limit ?? new CrashLimit())
     const receiver = host.locate?.(batch[0])
     const results = await Promise.allSettled(
       batch.map((message, at) => this.deliver(message, batch[at - 1], limit, isCounted)),
     )
+    if (results.some(isAbandonment)) await this.keepRestored(batch, results, limit, isCounted)
     this.isInFlight = false
     const isDelivered = results.map((one) => one.status === 'fulfilled' && one.value !== false)
     const delivered = isDelivered.filter(Boolean).length
@@ -120,6 +126,34 @@ export class MessageWorker extends Worker<Messages> {
     return (this.context as MessageContext).tickets.get(this.key)
   }
 
+  /** The record must be confirmed again if the store may have lost it, and the messages with it. */
+  private async verifyFloors(): Promise<void> {
+    this.hasFloors = await (this.host.losses as LossDetector).verify()
+    if (!this.hasFloors) await this.edit(() => undefined)
+  }
+
+  /**
+   * A floor passes a message only after its removal from the outbox has been committed. If the store
+   * confirms this record nevertheless, it has gone back in time, and nobody knows whether the message has
+   * been applied. A second delivery makes the receiver keep the message as dropped, and replaces its result.
+   */
+  private async keepRestored(
+    batch: Messages,
+    results: Result[],
+    limit: CrashLimit,
+    isCounted: boolean,
+  ): Promise<void> {
+    await this.edit(() => undefined)
+    this.throwIfDismissed()
+    const deliveries = batch.map(async (message, at) => {
+      if (!isAbandonment(results[at]) || message.isImported) return
+      const delivery = this.deliver(message, undefined, limit, isCounted, FLAG.restored)
+      ;[results[at]] = await Promise.allSettled([delivery])
+      if (isAbandonment(results[at])) this.host.losses?.restored(message.sentAt ?? 0)
+    })
+    await Promise.all(deliveries)
+  }
+
   /** A batch is counted as a whole, so an uncounted batch must not contain a suspect. */
   private nextBatch(): Messages {
     const batch = this.item.slice(0, this.item[0].attempts ? 1 : this.window)
@@ -142,8 +176,9 @@ export class MessageWorker extends Worker<Messages> {
     predecessor: OutboxMessage | undefined,
     crashes: CrashLimit,
     isCounted: boolean,
+    flags: number = 0,
   ): Promise<unknown> {
-    const ticket = this.tickets?.get(message)
+    const ticket = this.hasFloors ? this.tickets?.get(message) : undefined
     return this.host.deliver(message, {
       caller: message.caller,
       seq: message.seq,
@@ -151,7 +186,7 @@ export class MessageWorker extends Worker<Messages> {
       floor: ticket?.floor ?? 0,
       rootFloor: ticket?.rootFloor ?? 0,
       finished: ticket?.summarise(),
-      flags: FLAG.repeated | FLAG.message | FLAG.durable,
+      flags: flags | FLAG.repeated | FLAG.message | FLAG.durable,
       chain: [],
       startedAt: 0,
       from: message.from ?? this.entity,
@@ -202,6 +237,10 @@ export class MessageWorker extends Worker<Messages> {
     this.report(new GyreError(error.code, problem), host.definition.timeoutMs)
     return this.backOff(() => (host.locate?.(item[0]) ?? receiver) !== receiver)
   }
+}
+
+function isAbandonment(result: Result): boolean {
+  return result.status === 'fulfilled' && result.value === ABANDONED
 }
 
 function withoutDelay(message: OutboxMessage): OutboxMessage {

@@ -33,6 +33,8 @@ export class TurnAttempt implements StoredTurn {
   /** The ticket of the nested calls, if this attempt has numbered them. */
   private ticket: Ticket | undefined
   private keepsIdentity = true
+  /** Whether the nested calls may carry floors. See `LossDetector.verify`. */
+  private hasFloors = true
 
   constructor(host: WorkHost, subject: TurnSubject, before: Attempts, isSuspect: boolean) {
     this.host = host
@@ -43,6 +45,9 @@ export class TurnAttempt implements StoredTurn {
 
   /** Resolves with a string once the success or the failure of the turn has been committed. */
   async run(kind: 'alarm' | 'callback', call?: Partial<Call>): Promise<Outcome> {
+    const { losses, sequence } = this.host
+    // Most types make no nested calls here, and need not wait.
+    if (losses?.canVerify) this.hasFloors = sequence.hasNumberedTurns && (await losses.verify())
     const outcome = await this.host.request(this.subject.key, { kind, turn: this }, call)
     if (typeof outcome === 'string' && !this.keepsIdentity) this.ticket?.finish()
     else if (this.ticket !== undefined) this.host.sequence.abandon(this.ticket)
@@ -67,7 +72,8 @@ export class TurnAttempt implements StoredTurn {
     ) as Ticket
     this.isSuspect ||= hasCrashed
     const flags = FLAG.durable | (this.isSuspect ? FLAG.crashed : 0)
-    const floors = { rootFloor: this.ticket?.rootFloor ?? 0, finished: this.ticket?.summarise() }
+    const ticket = this.hasFloors ? this.ticket : undefined
+    const floors = { rootFloor: ticket?.rootFloor ?? 0, finished: ticket?.summarise() }
     const changes = { caller, seq, ...(hasCrashed && subject.expectCrash()) }
     const edit = isNew || hasCrashed ? subject.change(work, changes) : undefined
     return [{ caller, seq, flags, ...floors }, edit]

@@ -8,6 +8,7 @@ import type { CallOrigin } from '../client/entity-client.js'
 import type { EntityRecord, OutboxMessage } from '../records/entity-record.js'
 import type { FailureLog } from '../reports/failure-log.js'
 import type { HostCounters } from '../reports/turn-reporter.js'
+import type { LossDetector } from '../stores/loss-detector.js'
 import type { Identity, Turn, TurnHooks, TurnServices } from '../turns/turn.js'
 
 /** The members of a record that contain its pending work. */
@@ -44,7 +45,8 @@ export type WorkRequest =
 
 /**
  * Delivers a message with the given identity. Resolves with false if the message was not handled and
- * will not be retried, and rejects if the delivery is not confirmed in time or has lost an owner.
+ * will not be retried, and with `ABANDONED` if the receiver's floor has passed it. Rejects if the
+ * delivery is not confirmed in time or has lost an owner.
  */
 export type Deliver = (
   message: OutboxMessage,
@@ -57,6 +59,8 @@ export type Locate = (message: OutboxMessage) => string | undefined
 /** The host of a type's entities, as their work sees it. */
 export interface WorkHost extends TurnServices {
   readonly sequence: DurableSequence
+  /** Undefined for the memory store, which reports its own losses. */
+  readonly losses: LossDetector | undefined
   readonly deliver: Deliver
   readonly locate?: Locate | undefined
   readonly counters: HostCounters

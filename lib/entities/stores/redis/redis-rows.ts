@@ -23,12 +23,13 @@ import {
 /** The rows of one entity type on a Redis server. */
 export class RedisRows implements RowServer {
   private readonly evaluate: Evaluate
-  /** The common beginning of the type's Redis keys, which ends with their hash tag. */
+  /** The common beginning of the type's Redis keys, which contains their hash tag. */
   private readonly stem: string
 
-  constructor(evaluate: Evaluate, prefix: string, type: string) {
+  constructor(evaluate: Evaluate, prefix: string, type: string, beside?: string) {
+    const tag = encodeText(beside ?? type).replaceAll(/[%{}]/g, encodeURIComponent)
     this.evaluate = evaluate
-    this.stem = `${prefix}{${encodeText(type).replaceAll(/[%{}]/g, encodeURIComponent)}}`
+    this.stem = `${prefix}{${tag}}${beside === undefined ? '' : `:${type}`}`
   }
 
   async load(keys: readonly string[]): Promise<Outcome<EntityRow | undefined>[]> {

@@ -67,9 +67,13 @@ export function redisStore(options: Omit<RedisStoreOptions, 'evaluate'>): Entity
   return {
     description,
     shared: true,
-    open({ type, cluster }) {
+    open({ type, beside, cluster }) {
       const checked = durability.after(evaluate, cluster, (_, keys) => findRisks(evaluate, keys))
-      return new BatchedTable(new RedisRows(checked, prefix, type), timeoutMs, isReadOnlyError)
+      return new BatchedTable(
+        new RedisRows(checked, prefix, type, beside),
+        timeoutMs,
+        isReadOnlyError,
+      )
     },
   }
 }
