@@ -55,7 +55,8 @@ class Fleet {
 
   async keysOf(type: string): Promise<readonly string[]> {
     const table = this.world.node(0).store.entities.open({ type: `a/${type}` } as never)
-    return (await table.keys({ limit: 99 })).keys
+    // The mark of a host is not a token.
+    return (await table.keys({ limit: 99 })).keys.filter((key) => !key.endsWith('/counters'))
   }
 
   private storeOf(index: number): EntityStore {
