@@ -277,18 +277,23 @@ export class WakeScheduler {
     if (sweeps) this.isSweepOutdated = false
     // If this request fails, the sweep must still be repeated.
     this.isSweepRequested ||= sweeps
-    if (
-      hasBacklog ||
-      (await this.wakePage('listed', until, sweeps ? undefined : 1)) !== undefined
-    ) {
+    const from = sweeps ? undefined : 1
+    const cursor = hasBacklog ? undefined : await this.wakePage('listed', until, from)
+    if (hasBacklog || (cursor !== undefined && (await this.respectsRanges()))) {
       if (!hasBacklog) this.recentFrom = Math.max(1, until - OVERDUE_MS)
       if (sweeps) this.startListing('sweep', () => this.wakeSwept())
       await this.wakeInRanges(until)
     } else {
-      if (sweeps) this.swept(startedAt, false)
+      await this.wakeLaterPages('listed', until, from, cursor)
+      if (sweeps) this.swept(startedAt, cursor !== undefined)
       if (running.size === 0) this.failingSince.clear()
     }
     await this.wakeDelayed(this.ownership())
+  }
+
+  /** A custom store may ignore `from`, and would then list all rows for each range. */
+  private async respectsRanges(): Promise<boolean> {
+    return (await this.list(0, { limit: 1, from: 1 })).keys.length === 0
   }
 
   /** Earlier releases schedule the clean-up of all entities for the same multiples of its interval. */
@@ -344,7 +349,15 @@ export class WakeScheduler {
   }
 
   private async wakeRange(source: WakeSource, until: number, from: number): Promise<void> {
-    let cursor = await this.wakePage(source, until, from)
+    await this.wakeLaterPages(source, until, from, await this.wakePage(source, until, from))
+  }
+
+  private async wakeLaterPages(
+    source: WakeSource,
+    until: number,
+    from: number | undefined,
+    cursor: string | undefined,
+  ): Promise<void> {
     while (cursor !== undefined) {
       await this.pause(() => this.isFull(source))
       cursor = await this.wakePage(source, until, from, cursor)

@@ -23,6 +23,7 @@ class Rig {
   acquire!: () => void
   fails = (_request: KeyPageRequest): boolean => false
   spareRequests = Infinity
+  ignoresFrom = false
 
   constructor() {
     const after = (ms: number, callback: () => void) => {
@@ -74,7 +75,8 @@ class Rig {
 
   /** Lists by key, which is the least helpful order. */
   private readonly due = async (until: number, request: KeyPageRequest) => {
-    const { cursor = '', limit, from = 0 } = request
+    const { cursor = '', limit } = request
+    const from = this.ignoresFrom ? 0 : (request.from ?? 0)
     this.requests.push(request)
     if (this.fails(request)) throw new Error('reset')
     const keys: string[] = []
@@ -145,6 +147,15 @@ t.test('a rebalancing beside a large backlog of tasks does not multiply the swee
     if (i === 1) t.ok(rig.wokenAt.has('waiting'), 'the first acquisition starts a sweep')
   }
   t.equal(rig.requests.filter(({ cursor }) => cursor).length, 6 * 3, 'and then only each poll')
+})
+
+t.test('a store that ignores the lower bound lists its rows only once per poll', async (t) => {
+  const rig = new Rig()
+  t.teardown(() => rig.scheduler.close())
+  rig.ignoresFrom = true
+  rig.add('task', 1_000, 0)
+  await rig.advance(10_500)
+  t.same([rig.work.size, rig.requests.filter(({ cursor }) => cursor).length], [1_000, 10])
 })
 
 t.test('sweepNow restarts a sweep that has already passed a row', async (t) => {
