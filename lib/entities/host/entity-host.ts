@@ -393,7 +393,7 @@ export class EntityHost implements LaneHost, JobHost {
     const { slot, term } = job.own
     let entity = entities.get(slot, job.call.key)
     if (this.memory.servingBytes > 0 && this.lacksMemoryFor(job, entity))
-      return this.refuseForMemory(job)
+      return job.resolve(this.overload.refuseForMemory(job.call, job.arrivedAt))
     if (entity === undefined) {
       entity = new ActiveEntity(job.call.key, slot)
       // The lane of an import ends with its commit, so it can do without a place in a full table.
@@ -414,10 +414,6 @@ export class EntityHost implements LaneHost, JobHost {
       entity.lane = new EntityLane(this, entity)
     }
     entity.lane.add(job)
-  }
-
-  private refuseForMemory(job: Job): void {
-    job.resolve(this.overload.refuseForMemory(job.call, job.arrivedAt))
   }
 
   /** Senders whose messages wait for a full store stay busy, and must not keep reads and deletions out. */
@@ -470,8 +466,6 @@ export class EntityHost implements LaneHost, JobHost {
     const job = new HostJob(this, request, call, attempt, trace)
     this.memory.chargeServing((job.bytes = argumentBytes(call.args)))
     job.member = member
-    // The ring makes jobs wait during a handoff, before `enqueue` can refuse them.
-    if (job.bytes > 0 && this.lacksMemoryFor(job, undefined)) return this.refuseForMemory(job)
     this.ring.peers.enter(call.key, job)
   }
 }

@@ -41,9 +41,6 @@ class Doc extends Entity<any> {
   sizes() {
     return this.state.sizes
   }
-  async hold(ms: number, _padding?: string) {
-    await sleep(ms)
-  }
 }
 
 interface Scene {
@@ -53,7 +50,6 @@ interface Scene {
   readonly memory: Members['clusters'][number]['memory']
   /** Returns the most memory that was charged for results on the host. */
   peak(): number
-  endSlowness(): void
 }
 
 async function withSlowCaller(body: (scene: Scene) => Promise<void>): Promise<void> {
@@ -70,7 +66,7 @@ async function withSlowCaller(body: (scene: Scene) => Promise<void>): Promise<vo
       peak = Math.max(peak, memory.resultBytes)
     }
     const endSlowness = readSlowly(members.clusters[1].id, 50)
-    await body({ members, docs, memory, peak: () => peak, endSlowness }).finally(endSlowness)
+    await body({ members, docs, memory, peak: () => peak }).finally(endSlowness)
   })
 }
 
@@ -157,25 +153,5 @@ t.test('the results for a task on a slow member are bounded', async (t) => {
     }
     t.ok(peak > BUDGET && peak <= 2 * (BUDGET + SIZE), `${peak} bytes`)
     t.same([await doc.sizes(), host.memory.resultBytes], [60 * SIZE, 0])
-  })
-})
-
-t.test('the arguments of calls that wait for a handoff are bounded', async (t) => {
-  await withSlowCaller(async ({ members, docs: [own, , fast], memory, endSlowness }) => {
-    endSlowness()
-    const { world, clusters } = members
-    const doc = fast.get(keyOn(own))
-    const calls = [doc.hold(2_000)]
-    await world.sleep(50)
-    world.node(0).run(() => clusters[0].setTraits({ weight: 0 }))
-    await world.sleep(200)
-    calls.push(...range(60).map(() => doc.hold(0, 'y'.repeat(SIZE))))
-    let peak = 0
-    for (let step = 0; step < 100; step++) {
-      await world.sleep(1)
-      peak = Math.max(peak, memory.servingBytes)
-    }
-    t.ok(peak > 0 && peak <= LIMIT / 2 + 2 * SIZE, `${peak} bytes`)
-    await Promise.all(calls)
   })
 })
