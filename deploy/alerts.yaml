@@ -271,8 +271,8 @@ groups:
         annotations:
           summary: 'Some entities of type "{{ $labels.type }}" have been lost'
           description: >-
-            All copies of some slots were lost in the last hour, and their entities have restarted
-            with their initial state. Restore them with gyre entities import.
+            In the last hour, the memory store has lost all copies of some slots, or a database has
+            gone back in time. Import a backup, or repeat the lost calls.
           runbook: docs/operations/runbooks.md#gyreentitieslost
       - alert: GyreRecordsDamaged
         expr: >
@@ -336,7 +336,7 @@ groups:
         annotations:
           summary: 'Entities of type "{{ $labels.type }}" have dropped messages'
           description: >-
-            The receiving methods have thrown, and the messages are kept for up to seven days.
+            The messages are not retried, but are kept for up to seven days.
             The status page lists the keys and the errors.
           runbook: docs/operations/runbooks.md#gyremessagesdropped
       - alert: GyreTasksStuck

@@ -216,7 +216,7 @@ const ENTITIES: readonly Definition[] = [
     'counter',
     'slotsLost',
     'slots_lost_total',
-    'Slots that restarted empty because all their copies were lost (memory store only).',
+    'Slots that have lost acknowledged writes. A loss in a database counts all slots.',
   ],
 ]
 
