@@ -210,6 +210,7 @@ export class EntityHost implements LaneHost, JobHost {
       tick: () => {
         // The memory store accepts no commit from a host that is partitioned from the majority.
         if (this.memoryTable === undefined) verifier.tick()
+        this.informBalancer()
         tick()
       },
       storeResponded,
@@ -381,6 +382,10 @@ export class EntityHost implements LaneHost, JobHost {
     if (hasCaller(request)) this.statistics.served(call.key, this.now() - arrivedAt)
   }
 
+  countFailure(slot: number): void {
+    if (this.ring.peers.meter !== undefined) this.ring.peers.countFailure(slot)
+  }
+
   refuseIfWaiting(job: Job): boolean {
     // A job has no slot context while a handoff blocks its slot.
     if (job.own === undefined) job.resolve({ retry: 'the entity is moving to another member' })
@@ -421,6 +426,17 @@ export class EntityHost implements LaneHost, JobHost {
     const isAwaited =
       isRewrite(request) || (request.kind === 'call' && !(call.flags & FLAG.durable))
     return isAwaited && !!this.roomRequests?.isFull(entity.slot) && this.entities.addSpare(entity)
+  }
+
+  private informBalancer(): void {
+    const { meter } = this.ring.peers
+    if (meter === undefined) return
+    if (this.overload.detector.lacksCapacity(this.now())) meter.reportOverload()
+    // A task that has a runner, and is therefore finishing, survives a move.
+    const local = [...this.work.tasks.workers].filter(
+      ({ isFinishing, isQueued }) => !isFinishing && !isQueued,
+    )
+    meter.slotsWithTasks = new Set(local.map(({ key }) => this.ring.slotOf(key)))
   }
 
   /** Only a job that brings data must wait. A nested call never does, because a turn waits for it. */

@@ -24,6 +24,7 @@ export interface JobHost {
   /** Refuses a job unless it has started. Returns false if the decision must be postponed. */
   refuseIfWaiting(job: Job): boolean
   measure(job: Job): void
+  countFailure(slot: number): void
 }
 
 interface Requester {
@@ -113,6 +114,9 @@ export class HostJob implements Job, LeafRun {
     this.end?.()
     if (this.waitLimit !== undefined) this.host.deadlines.delete(this.waitLimit)
     if (!isRetry(outcome) || outcome.mayHaveRun) this.host.measure(this)
+    // A call counts once towards the load, so its later attempts must not count as further failures.
+    const hasFailed = typeof outcome !== 'string' && !this.isCounted
+    if (hasFailed && this.own !== undefined) this.host.countFailure(this.own.slot)
     this.requester.settle(outcome)
   }
 
