@@ -14,6 +14,8 @@ export interface SlotRuns {
   readonly failures: number
   /** The number of runs that are in progress. */
   readonly active: number
+  /** The number of keys whose worker has thrown and awaits its restart. They are load, but do no work. */
+  readonly failingKeys?: number
 }
 
 interface SlotHistory extends SlotRuns {
@@ -57,14 +59,14 @@ export class WorkMeter {
 
   /** Records a round of an owned slot. `demand` is its calls plus the seconds of its running workers. */
   record(slot: number, demand: number, runs: SlotRuns, seconds: number, decay: number): void {
-    const { failures, active } = runs
+    const { failures, active, failingKeys = 0 } = runs
     const before = this.histories.get(slot)
     if (before === undefined || failures < before.failures) {
       const arrived = { failures, active, heldSeconds: 0, latest: undefined, average: NO_WORK }
       return void this.histories.set(slot, arrived)
     }
     const hanging = before.heldSeconds < MAX_CALL_SECONDS ? 0 : active - before.active
-    const failed = failures - before.failures + hanging
+    const failed = failures - before.failures + hanging + failingKeys * seconds
     const latest = { work: demand - failed, failures: failed, seconds }
     const average = {
       work: decay * before.average.work + latest.work,

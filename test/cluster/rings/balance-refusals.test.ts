@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import t from 'tap'
 import { OverloadDetector } from '../../../lib/base/overload-detector.js'
 import { balanceNotes } from '../../../lib/cli/admin/load-view.js'
@@ -36,6 +37,18 @@ t.test('the status names each member that accepts no slots, and the reason', asy
     )
     const shares = [{ id: 'old', owned: 1, due: 1, refusesSlots: 'unknown' } as const]
     t.same(balanceNotes({ ...status, shares }), ['no slots move to old'])
+  })
+})
+
+t.test('a member whose workers keep throwing is barred, and holds no further keys', async (t) => {
+  await withRings(2, { balance: true, slots: 16 }, async (world, clusters, rings) => {
+    const own = rings[1].owned
+    const keys = [...keysOn(rings[0]), ...keysOn(rings[1]).slice(0, 5)]
+    clusters[1].on('fault', ignore)
+    rings[0].eachKey(({ signal }) => once(signal, 'abort')).set(keys)
+    rings[1].eachKey(() => Promise.reject(new Error('the secret is wrong'))).set(keys)
+    await world.sleep(90_000)
+    t.same([rings[1].owned, rings[0].status.shares[1].refusesSlots], [own, 'failures'])
   })
 })
 

@@ -90,6 +90,11 @@ export class KeyWorkers {
     return count
   }
 
+  countFailing(slot: number): number {
+    const workers = [...(this.open.get(slot)?.workers.values() ?? [])]
+    return workers.filter(({ awaitsRestart }) => awaitsRestart).length
+  }
+
   /** Starts the workers of a slot that this member has acquired, or now owns under a new term. */
   begin(own: OwnedSlot): void {
     const { slot, currentContext: context } = own
@@ -148,6 +153,7 @@ export class KeyWorkerContext implements KeyContext<WorkerKey> {
   readonly slot: number
   /** Whether the worker has returned or is overdue, so that the key's next worker may start. */
   hasFinished = false
+  awaitsRestart = false
   private readonly context: SlotContext
   private readonly control = new LazyAbortSignal()
 

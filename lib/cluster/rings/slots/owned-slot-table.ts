@@ -53,6 +53,11 @@ export class OwnedSlotTable {
     return slots
   }
 
+  /** Returns the record of a slot only if the slot has been used. */
+  peek(slot: number): OwnedSlot | undefined {
+    return this.records.get(slot)
+  }
+
   get(slot: number): OwnedSlot | undefined {
     return this.records.get(slot) ?? this.create(slot, undefined)
   }

@@ -3,6 +3,7 @@ import type { HeldSlot, OwnershipProtocol, Reason, Term } from '../../../rings/o
 import { type Emitter, waitAtMost } from '../../../runtime/index.js'
 import { type EachSlot, SlotWorkers } from './slot-workers.js'
 import type { ObservedKeyList, WorkerKey } from './key-workers.js'
+import type { SlotRuns } from '../../../rings/balance/index.js'
 import type { OwnedSlot } from './owned-slot.js'
 import { OwnedSlotTable } from './owned-slot-table.js'
 import { type Invalidation, lazyShareOf, shareOf } from './ring-events.js'
@@ -78,6 +79,12 @@ export class OwnedSlots {
   /** Returns the records of the given slots, skipping any that this member does not own. */
   of(slots: readonly number[]): OwnedSlot[] {
     return slots.map((slot) => this.owned.get(slot)).filter((own) => own !== undefined)
+  }
+
+  /** Describes the work of a slot for load balancing, without creating the record of an unused slot. */
+  runsOf(slot: number): SlotRuns {
+    const { failures = 0, active = 0 } = this.owned.peek(slot)?.runs ?? {}
+    return { failures, active, failingKeys: this.workers.countFailingKeys(slot) }
   }
 
   /** The numbers of the owned slots, in ascending order. */

@@ -137,7 +137,7 @@ export class RingInstance implements SlotWork {
       requestLeases: (ask, answer) => this.leases?.ask(ask, answer),
       work: this,
       countKeys: (slot) => this.ownSlots.workers.countKeys(slot),
-      runsOf: (slot) => this.ownSlots.of([slot])[0]?.runs,
+      runsOf: (slot) => this.ownSlots.runsOf(slot),
       refusesSlots: () => {
         if (runtime.memory?.open().isShort) return 'memory'
         return this.ownSlots.workers.lacksList ? 'keys' : undefined

@@ -131,6 +131,13 @@ export class SlotWorkers {
     return count
   }
 
+  /** Returns the number of a slot's keys whose worker has thrown and has not been restarted yet. */
+  countFailingKeys(slot: number): number {
+    let count = 0
+    for (const { keys } of this.registrations) count += keys?.countFailing(slot) ?? 0
+    return count
+  }
+
   begin(own: OwnedSlot): void {
     for (const registration of this.registrations) this.start(registration, own)
   }
@@ -250,7 +257,9 @@ export class SlotWorkers {
       }
       if (series.count === 1) backoff = new Backoff(INITIAL_BACKOFF_MS, MAX_BACKOFF_MS)
       const jitter = MAX_JITTER * ((runtime.random() >>> 0) / 2 ** 31 - 1)
+      if (own instanceof KeyWorkerContext) own.awaitsRestart = true
       await this.pause(Math.round(backoff.next() * (1 + jitter)), own.signal)
+      if (own instanceof KeyWorkerContext) own.awaitsRestart = false
     }
     this.failures.end(series)
   }
