@@ -85,14 +85,14 @@ class Item extends Entity<any> {
   }
 }
 
-/** Hosts of a memory store with small limits. The last member only calls. */
+/** Hosts of a memory store with small limits. The last two members only call. */
 export interface Shop {
   readonly world: World
   readonly hosts: Cluster[]
   readonly notices: string[]
   /** The types on each member. */
   readonly envs: { items: any; ledgers: any }[]
-  /** Returns a stub on the member that only calls. */
+  /** Returns a stub on the first member that only calls. */
   readonly item: (key: string) => any
   readonly ledger: (key: string) => any
   /** Returns the highest share of its limit that a host stores. */
@@ -107,7 +107,7 @@ export function withShop<T>(
   { hosts: count = 2, seed = 1, ...options }: EntityOptions & { hosts?: number; seed?: number },
   body: (shop: Shop) => Promise<T>,
 ): Promise<T> {
-  return simulate({ nodes: count + 1, seed, checks: false }, async (world) => {
+  return simulate({ nodes: count + 2, seed, checks: false }, async (world) => {
     const clusters = await world.joinAll({ maxMemoryBytes: LIMIT })
     const notices: string[] = []
     const envs = clusters.map((cluster, index) => {

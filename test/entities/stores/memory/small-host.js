@@ -17,6 +17,11 @@ class Doc extends Entity {
   read() {
     return this.state
   }
+  async after(key, ending) {
+    await docs.get(key).size()
+    if (ending === 'write') this.put(200, '.')
+    if (ending === 'throw') throw new Error('the method has thrown')
+  }
   size() {
     return this.state.length
   }
