@@ -1,5 +1,6 @@
 import {
   type Context,
+  type Link,
   type Meter,
   type Observable,
   ROOT_CONTEXT,
@@ -70,7 +71,7 @@ const MAX_CONTEXT_LENGTH = 32_768
 
 /**
  * Creates an OpenTelemetry span for each request, query and reliable message between members, for
- * each request that a ring forwards, and for each call, commit and message of an entity. The handler's span is a child of the caller's span, even
+ * each request that a ring forwards, and for each call, commit, message, task and alarm of an entity. The handler's span is a child of the caller's span, even
  * on another member. This has no effect unless an OpenTelemetry SDK is installed.
  *
  * @example
@@ -80,12 +81,13 @@ export function traceMessages(): Tracing {
   const tracer = trace.getTracer('gyre')
   const inSpan = async <T>(
     kind: SpanKind,
-    { topic, kind: what, peer }: TracedCall,
+    { topic, kind: what, peer, work: stored }: TracedCall,
     parent: Context,
     work: () => Promise<T>,
+    links: Link[] = [],
   ): Promise<T> => {
     const attributes = { 'rpc.system.name': 'gyre', 'rpc.method': topic, 'gyre.member': peer }
-    const span = tracer.startSpan(`${what} ${topic}`, { kind, attributes }, parent)
+    const span = tracer.startSpan(`${stored ?? what} ${topic}`, { kind, attributes, links }, parent)
     // A second reaction to the promise would keep V8 from finding the callers for an error's stack.
     try {
       return await context.with(trace.setSpan(parent, span), work)
@@ -109,11 +111,20 @@ export function traceMessages(): Tracing {
       })
     },
     incoming(about, text, handle) {
-      const carrier =
-        text.length > MAX_CONTEXT_LENGTH ? {} : Object.fromEntries(new URLSearchParams(text))
-      return inSpan(SpanKind.SERVER, about, propagation.extract(ROOT_CONTEXT, carrier), handle)
+      const kind = about.work ? SpanKind.CONSUMER : SpanKind.SERVER
+      return inSpan(kind, about, parseContext(text), handle)
+    },
+    linked(about, text, handle) {
+      const origin = trace.getSpanContext(parseContext(text))
+      return inSpan(SpanKind.CONSUMER, about, ROOT_CONTEXT, handle, origin && [{ context: origin }])
     },
   }
+}
+
+function parseContext(text: string): Context {
+  const carrier =
+    text.length > MAX_CONTEXT_LENGTH ? {} : Object.fromEntries(new URLSearchParams(text))
+  return propagation.extract(ROOT_CONTEXT, carrier)
 }
 
 /** An error in the trace exporter must not affect the delivery of the message. */

@@ -1,6 +1,6 @@
 import { GyreError } from '../base/error.js'
 import { attached, bindToThisCopy, rejectOtherCopy } from '../base/package-copies.js'
-import type { Cluster, ClusterRing, Member, RingPart, Tracing } from '../index.js'
+import type { Cluster, ClusterRing, Member, RingPart } from '../index.js'
 import { checkKey, entityName } from './calls/call.js'
 import { serveCallLinks } from './calls/call-link.js'
 import { Deadlines } from './calls/deadlines.js'
@@ -208,14 +208,16 @@ export class EntityType implements Receiver {
 
   private readonly invoke: Invoke = (key, method, values) => {
     const { definition, ring } = this
-    const { tracing } = ring.peers
+    const { tracing } = this.host
     let args: string[]
     try {
       args = definition.codec.encodeArguments(values, method)
     } catch (error) {
       return Promise.reject(error)
     }
-    return tracing ? this.traceCall(tracing, key, method, args) : this.call(key, method, args)
+    if (tracing === undefined) return this.call(key, method, args)
+    const peer = ring.owner(key)?.member.id ?? ''
+    return tracing.call(method, peer, (trace) => this.call(key, method, args, trace))
   }
 
   private call(key: string, method: string, args: string[], trace?: string): Promise<unknown> {
@@ -225,17 +227,6 @@ export class EntityType implements Receiver {
       return inCallersContext(client.call(key, method, args, undefined, trace))
     const target = entityName(definition.name, key)
     return turn.nest(target, method, (origin) => client.call(key, method, args, origin, trace))
-  }
-
-  private async traceCall(
-    tracing: Tracing,
-    key: string,
-    method: string,
-    args: string[],
-  ): Promise<unknown> {
-    const peer = this.ring.owner(key)?.member.id ?? ''
-    const about = { topic: `${this.definition.name}.${method}`, kind: 'request', peer } as const
-    return tracing.outgoing(about, (trace) => this.call(key, method, args, trace))
   }
 
   private readonly deliver: Deliver = async ({ type, key, method, args, trace }, origin) => {

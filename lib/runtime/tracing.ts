@@ -4,6 +4,8 @@ export interface TracedCall {
   readonly kind: 'request' | 'send' | 'query'
   /** The id of the other member. */
   readonly peer: string
+  /** Present if an entity's stored work is running. `peer` is then this member. */
+  readonly work?: 'task' | 'callback' | 'alarm' | undefined
 }
 
 /**
@@ -21,4 +23,9 @@ export interface Tracing {
    * an empty string if there is none.
    */
   incoming<T>(about: TracedCall, context: string, handle: () => Promise<T>): Promise<T>
+  /**
+   * Like `incoming`, but starts a new trace with a link to `context`. It wraps alarms, and tasks that
+   * run more than a minute after their start. Without this hook, `incoming` receives an empty context.
+   */
+  linked?<T>(about: TracedCall, context: string, handle: () => Promise<T>): Promise<T>
 }

@@ -17,10 +17,11 @@ import {
   SimpleSpanProcessor,
 } from '@opentelemetry/sdk-trace-base'
 import t from 'tap'
-import { Entity, entities } from '../../lib/entities/index.js'
+import { Entity, EntityTask, entities } from '../../lib/entities/index.js'
 import { observe } from '../../lib/observe/index.js'
 import { meterCluster, traceMessages } from '../../lib/adapters/opentelemetry.js'
 import { cluster } from '../support/real-cluster.js'
+import { until } from '../support/until.js'
 
 const vendor: TextMapPropagator & { baggage: string | undefined } = {
   baggage: undefined,
@@ -117,6 +118,42 @@ t.test('the stack of an error names the callers of a traced call', async (t) => 
   }
   const error = await checkoutHandler().catch((thrown) => thrown)
   t.match(error.stack, /Stock\.reserve[^]*at async checkoutHandler/)
+})
+
+t.test('a task continues the trace of its call, and an alarm links to it', async (t) => {
+  class Device extends Entity {
+    state = {}
+    alert = new EntityTask(
+      this,
+      'alert',
+      ({ self }: any) => self.note(),
+      () => {},
+    )
+    check() {
+      this.alert.start()
+      this.setAlarm(0)
+    }
+    note() {}
+    alarm() {}
+  }
+  const [member] = await cluster(t, 1, { keys: undefined, tracing: traceMessages() })
+  spans.reset()
+  await entities(member, 'devices', Device).get('d1').check()
+  const named = (name: string) => spans.getFinishedSpans().find((span) => span.name === name)
+  const names = [
+    'request devices.check',
+    'task devices.alert',
+    'request devices.note',
+    'callback devices.alert.onEnd',
+    'alarm devices.alarm',
+  ]
+  await until(() => names.every(named))
+  const [root, ...others] = names.map((name) => named(name)!.spanContext().traceId)
+  t.same(
+    others.map((id) => id === root),
+    [true, true, true, false],
+  )
+  t.match(named('alarm devices.alarm')?.links, [{ context: { traceId: root } }])
 })
 
 t.test('baggage is propagated with the trace unless it is too large', async (t) => {

@@ -3,7 +3,14 @@ import type { GyreError } from '../../base/error.js'
 import type { MemoryAccount } from '../../base/memory-account.js'
 import { Histogram } from '../../membership/core/index.js'
 import type { Cluster, ClusterRing, PeerClock, SlotContext } from '../../index.js'
-import { type Attempt, type Call, FLAG, type Outcome, argumentBytes } from '../calls/call.js'
+import {
+  type Attempt,
+  type Call,
+  FLAG,
+  type Outcome,
+  argumentBytes,
+  isRetry,
+} from '../calls/call.js'
 import { DurableSequence, randomId } from '../calls/call-sequence.js'
 import type { Deadlines } from '../calls/deadlines.js'
 import { UNKNOWN_NAME_ADVICE } from '../calls/deploy-advice.js'
@@ -36,6 +43,7 @@ import { type Room, type RowAccess, accessTo } from '../stores/row-access.js'
 import { FailureLog } from '../reports/failure-log.js'
 import { awaitStoreOperation } from './store-operation.js'
 import { type TurnTrace, TurnTracing } from '../turns/turn-tracing.js'
+import { findFunction } from '../tasks/declaration/task-declarations.js'
 import { TaskOutputs } from '../tasks/output/task-outputs.js'
 import type { SocketEvent } from '../sockets/connection.js'
 import { SocketRegistry } from '../sockets/socket-registry.js'
@@ -274,7 +282,17 @@ export class EntityHost implements LaneHost, JobHost {
   request(key: string, request: JobRequest, fields?: Partial<Call>): Promise<Outcome> {
     const call = Object.assign(this.ownCall(key, request), fields)
     const member = request.kind === 'self' ? request.runner : undefined
-    return new Promise((settle) => this.admit(request, call, { settle }, member))
+    const { tracing } = this
+    const { kind } = request
+    return new Promise((settle) => {
+      if (tracing === undefined || !('turn' in request))
+        return this.admit(request, call, { settle }, member)
+      const admit = (attempt: Attempt, trace: TurnTrace): void => {
+        this.admit(request, call, attempt, member, trace)
+      }
+      const work = kind === 'alarm' || kind === 'callback' ? kind : undefined
+      tracing.serve(call, member ?? this.ring.peers.self.id, { settle }, admit, work)
+    })
   }
 
   /**
@@ -379,7 +397,17 @@ export class EntityHost implements LaneHost, JobHost {
   }
 
   measure({ request, call, arrivedAt }: Job): void {
-    if (hasCaller(request)) this.statistics.served(call.key, this.now() - arrivedAt)
+    if (hasCaller(request)) this.statistics.served(call.key, this.now() - arrivedAt, call.method)
+  }
+
+  measureTurn({ request, call, outcome }: Job, startedAt: number, hasTimedOut: boolean): void {
+    const { statistics } = this
+    const { key, method } = call
+    // The name of a callback stems from the record, whereas the class has declared all other names.
+    const isUnknown = request.kind === 'callback' && !statistics.methods.has(method)
+    if (isUnknown && !findFunction(this, key, method.slice(0, method.lastIndexOf('.')))) return
+    const hasFailed = hasTimedOut || (typeof outcome !== 'string' && !isRetry(outcome))
+    statistics.ran(key, this.now() - startedAt, method, hasFailed)
   }
 
   countFailure(slot: number): void {

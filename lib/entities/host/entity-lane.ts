@@ -391,11 +391,12 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
   }
 
   private finish(turn: Turn): void {
-    const { job, record } = this.running as NonNullable<EntityLane['running']>
+    const { job, record, startedAt } = this.running as NonNullable<EntityLane['running']>
     const { host } = this
     const isAlarm = job.request.kind === 'alarm'
     this.running = undefined
     job.outcome = outcomeOf(turn, record, () => host.isLeaving())
+    host.measureTurn(job, startedAt, turn.hasTimedOut)
     if (turn.hasTimedOut) host.reporter.abandoned(job.call, isAlarm, turn.abandonment as string)
     const refusal =
       (record === this.record ? host.roomRequests?.forTurn(this, job, turn) : undefined) ??
@@ -406,10 +407,10 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     else if (record === this.record) this.apply(job, turn, record)
     if (turn.output && typeof job.outcome === 'string') this.release(turn.output, record)
     else turn.output?.discard()
+    job.trace?.traceCommit(job.outcome)
     // The record already determines when an alarm or a callback runs again.
     if (!hasCaller(job.request)) job.outcome = refusal ?? DONE
     job.chargeResult()
-    job.trace?.traceCommit()
     this.release(job, record)
   }
 
@@ -443,7 +444,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
   }
 
   private change(
-    { state, alarmAt, messages }: Turn,
+    { state, alarmAt, alarmTrace, messages }: Turn,
     record: EntityRecord,
     isAlarm: boolean,
   ): boolean {
@@ -456,7 +457,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     if (state === '') record.tasks &&= undefined
     record.version = this.host.definition.version
     if (isAlarmChanged) {
-      record.alarm = alarmAt === undefined ? undefined : { at: alarmAt }
+      record.alarm = alarmAt === undefined ? undefined : { at: alarmAt, trace: alarmTrace }
       host.failures.clear(entity.key, 'alarm')
       host.wakes.forget(entity.key)
     }

@@ -117,6 +117,8 @@ export interface LaneHost extends WorkHost {
   /** The number of loads and commits that are in flight. */
   storeOperations: number
   newEtag(): string
+  /** Records the duration and the outcome of a job's turn, which has just ended. */
+  measureTurn(job: Job, startedAt: number, hasTimedOut: boolean): void
   /** Returns the time until the expiry times of the slot's receipts can be trusted. */
   receiptGraceMs(slot: number): number
   /** Reports that an operation of the store has succeeded, even if it was too late. */

@@ -74,6 +74,8 @@ export interface Alarm {
   readonly attempts?: number | undefined
   /** The number of owners that may have exited after a stray error of the alarm. See `StrayBlame`. */
   readonly exits?: number | undefined
+  /** The trace context of the turn that has set the alarm. */
+  readonly trace?: string | undefined
   /** The identity from which the nested calls of the current attempt derive their identities. */
   readonly caller?: string
   readonly seq?: number

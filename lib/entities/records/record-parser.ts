@@ -183,9 +183,14 @@ function isOptionalCount(value: unknown): boolean {
 }
 
 function isAlarm(alarm: unknown): alarm is Alarm {
-  const { at, failures, attempts, exits, caller, seq }: Members = Object(alarm)
+  const { at, failures, attempts, exits, caller, seq, trace = '' }: Members = Object(alarm)
   const isIdentityValid = caller === undefined || (isString(caller) && isCount(seq))
-  return isCount(at) && isIdentityValid && [failures, attempts, exits].every(isOptionalCount)
+  return (
+    isCount(at) &&
+    isIdentityValid &&
+    isString(trace) &&
+    [failures, attempts, exits].every(isOptionalCount)
+  )
 }
 
 function isStoredReceipts(entry: unknown): entry is StoredReceipts {

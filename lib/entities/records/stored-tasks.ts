@@ -15,6 +15,8 @@ export interface StoredTask {
   readonly startedAt: number
   /** The number of the latest attempt of the function, or 0 if there has been none. */
   readonly attempt: number
+  /** The trace context of the turn that has started the task, and later of the run that has ended it. */
+  readonly trace?: string | undefined
   /** Present once the task has ended. The following fields then describe its callback. */
   readonly outcome?: StoredOutcome | undefined
   /** The id of the run that has claimed the task. A claim that outlives its process reveals a crash. */
@@ -54,6 +56,7 @@ const FIELDS: Readonly<Record<keyof StoredTask, Field>> = {
   args: { scope: 'task', isValid: isStrings },
   startedAt: { scope: 'task', isValid: isCount },
   attempt: { scope: 'task', isValid: isCount },
+  trace: { scope: 'task', isValid: optional(isString) },
   outcome: { scope: 'stage', isValid: optional(isStoredOutcome) },
   run: { scope: 'stage', isValid: optional(isString) },
   crashes: { scope: 'stage', isValid: optional(isCount) },
@@ -84,10 +87,10 @@ const TASK_BYTES = 300
 export function bytesOfTasks(tasks: StoredTasks | undefined): number {
   let bytes = 0
   for (const name in tasks) {
-    for (const { args, outcome } of tasks[name]) {
+    for (const { args, outcome, trace = '' } of tasks[name]) {
       const end = outcome?.status === 'failed' ? JSON.stringify(outcome.error) : ''
       const text = outcome?.status === 'completed' ? outcome.result : end
-      bytes += TASK_BYTES
+      bytes += TASK_BYTES + trace.length
       for (const one of args) bytes += textBytes(one)
       if (text.length >= MIN_CHARGED_LENGTH) bytes += textBytes(text)
     }

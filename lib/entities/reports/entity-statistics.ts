@@ -1,4 +1,5 @@
 import { Histogram } from '../../membership/core/index.js'
+import { CodeFigures } from './code-figures.js'
 
 /** The length of each ranking. */
 const RANKED_KEYS = 10
@@ -20,22 +21,35 @@ export interface Rankings {
   readonly busiest: readonly RankedKey[]
   /** The duration of the longest call, in milliseconds. */
   readonly slowest: readonly RankedKey[]
+  /** The method that has run the longest on each of those keys. Older releases omit it. */
+  readonly slowestMethods?: readonly (readonly [key: string, method: string])[]
   /** The length of the stored record, in characters. */
   readonly largest: readonly RankedKey[]
 }
 
 /** Combines the rankings of several periods or members, in which a key can appear more than once. */
 export function mergeRankings(all: readonly Rankings[]): Rankings {
-  const rank = (name: keyof Rankings, combine: (a: number, b: number) => number): RankedKey[] => {
+  const rank = (
+    name: 'busiest' | 'slowest' | 'largest',
+    combine: (a: number, b: number) => number,
+  ): RankedKey[] => {
     const values = new Map<string, number>()
     for (const [key, value] of all.flatMap((rankings) => rankings[name])) {
       values.set(key, combine(values.get(key) ?? 0, value))
     }
     return [...values].toSorted((a, b) => b[1] - a[1]).slice(0, RANKED_KEYS)
   }
+  const slowest = rank('slowest', Math.max)
+  const slowestMethods = slowest.flatMap(([key, ms]) => {
+    const source = all.find((one) =>
+      one.slowest.some((entry) => entry[0] === key && entry[1] === ms),
+    )
+    return (source as Rankings).slowestMethods?.filter(([other]) => other === key) ?? []
+  })
   return {
     busiest: rank('busiest', (a, b) => a + b),
-    slowest: rank('slowest', Math.max),
+    slowest,
+    slowestMethods,
     largest: rank('largest', Math.max),
   }
 }
@@ -61,11 +75,27 @@ class TopValues {
   }
 }
 
+/** Retains the keys with the longest durations, and the methods that have taken that long. */
+class TopDurations extends TopValues {
+  readonly methods = new Map<string, string>()
+
+  add(key: string, ms: number, method: string): void {
+    const { values, methods } = this
+    if (ms <= this.floor || ms <= (values.get(key) ?? 0)) return
+    this.set(key, ms)
+    methods.set(key, method)
+    if (methods.size === values.size) return
+    for (const other of methods.keys()) if (!values.has(other)) methods.delete(other)
+  }
+}
+
 /** The calls of one period. */
 class Period {
   readonly startedAt: number
   readonly counts = new Map<string, number>()
-  readonly durations = new TopValues(RANKED_KEYS)
+  readonly durations = new TopDurations(RANKED_KEYS)
+  /** The longest call to a key has often only waited for the turn of another method. */
+  readonly turns = new TopDurations(RANKED_KEYS)
 
   constructor(startedAt: number) {
     this.startedAt = startedAt
@@ -90,6 +120,8 @@ class Period {
 export class EntityStatistics {
   /** The time from the arrival of a call until its response. */
   readonly callMs: Histogram = new Histogram()
+  readonly methods: CodeFigures = new CodeFigures('method')
+  readonly tasks: CodeFigures = new CodeFigures('task')
   private readonly sizes = new TopValues(SIZED_KEYS)
   private current: Period
   private previous: Period
@@ -104,17 +136,20 @@ export class EntityStatistics {
   }
 
   /** Records a call that has an outcome. */
-  served(key: string, durationMs: number): void {
-    const { durations } = this.current
+  served(key: string, durationMs: number, method: string): void {
     this.callMs.add(durationMs)
-    if (durationMs > durations.floor && durationMs > (durations.values.get(key) ?? 0)) {
-      durations.set(key, durationMs)
-    }
+    this.current.durations.add(key, durationMs, method)
     // Counting every nth call could always miss a key whose calls are periodic.
     this.random = (Math.imul(this.random, 1_664_525) + 1_013_904_223) | 0
     if (((this.random >>> 12) & (this.stride - 1)) !== 0) return
     this.current.count(key, this.stride)
     if (++this.samples % SAMPLES_PER_RATE === 0) this.stride *= 2
+  }
+
+  /** Records a turn, without its waits for the queue and the commit. */
+  ran(key: string, durationMs: number, method: string, hasFailed: boolean): void {
+    this.methods.add(method, durationMs, hasFailed)
+    this.current.turns.add(key, durationMs, method)
   }
 
   /** Records the length of an entity's stored record, which is 0 if there is no record. */
@@ -146,9 +181,10 @@ export class EntityStatistics {
     const seconds = Math.max(1, (now - this.previous.startedAt) / 1_000)
     const largest = [...this.sizes.values]
     return mergeRankings(
-      [this.previous, this.current].map(({ counts, durations }) => {
+      [this.previous, this.current].map(({ counts, durations, turns }) => {
         const busiest = [...counts].map(([key, calls]): RankedKey => [key, calls / seconds])
-        return { busiest, slowest: [...durations.values], largest }
+        const slowestMethods = [...new Map([...durations.methods, ...turns.methods])]
+        return { busiest, slowest: [...durations.values], slowestMethods, largest }
       }),
     )
   }

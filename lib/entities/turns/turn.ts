@@ -116,6 +116,8 @@ export class Turn implements TurnContext, TurnScope {
   /** Whether the method has changed the state. */
   isChanged = false
   alarmAt: number | undefined
+  /** The trace context in which the turn has set the alarm. */
+  alarmTrace: string | undefined = undefined
   messages: MessageDraft[] | undefined
   /** What the method has sent to WebSockets. */
   output: SocketOutput | undefined
@@ -257,7 +259,9 @@ export class Turn implements TurnContext, TurnScope {
       throw badOption(`${name}: setAlarm requires the class to have a method named "alarm"`)
     }
     const alarmAt = time === undefined ? undefined : Math.ceil(time)
-    if (alarmAt !== this.alarmAt) this.host.work.alarmClock.set(this.call.key, alarmAt)
+    if (alarmAt === this.alarmAt) return
+    this.host.work.alarmClock.set(this.call.key, alarmAt)
+    if (alarmAt !== undefined) this.alarmTrace = this.host.tracing?.contextOf(name, 'alarm')
     this.alarmAt = alarmAt
   }
 
@@ -273,7 +277,7 @@ export class Turn implements TurnContext, TurnScope {
     return receiver.createStub(key, (_, method, args) => {
       if (!this.allows('send')) return
       const encoded = this.limited(() => codec.encodeArguments(args, method))
-      const trace = this.host.tracing?.contextOfMessage(name, method)
+      const trace = this.host.tracing?.contextOf(name, method)
       const message = { type: name, key, method, args: encoded, trace }
       ;(this.messages ??= []).push(message)
     })

@@ -154,7 +154,7 @@ export class AlarmWorker extends Worker<Alarm> implements TurnSubject {
       if ((failures ?? attempts) !== undefined) host.counters.alarmsRetried++
       host.alarmLateMs.add(Math.max(0, host.wallMs() - at))
     }
-    const outcome = await attempt.run('alarm')
+    const outcome = await attempt.run('alarm', { trace: this.due.trace })
     if (typeof outcome === 'string') this.due = undefined
     this.vacate()
     await this.pauseAfter(outcome)

@@ -6,6 +6,7 @@ import type { HeldResults } from '../calls/held-results.js'
 import type { DurableSequence } from '../calls/call-sequence.js'
 import type { CallOrigin } from '../client/entity-client.js'
 import type { EntityRecord, OutboxMessage } from '../records/entity-record.js'
+import type { EntityStatistics } from '../reports/entity-statistics.js'
 import type { FailureLog } from '../reports/failure-log.js'
 import type { HostCounters } from '../reports/turn-reporter.js'
 import type { LossDetector } from '../stores/loss-detector.js'
@@ -65,6 +66,7 @@ export interface WorkHost extends TurnServices {
   readonly locate?: Locate | undefined
   readonly counters: HostCounters
   readonly failures: FailureLog
+  readonly statistics: Pick<EntityStatistics, 'tasks'>
   /** How long after their time the alarms have started. */
   readonly alarmLateMs: Histogram
   readonly memory: MemoryAccount

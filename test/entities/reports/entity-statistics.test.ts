@@ -9,7 +9,7 @@ t.test('the busiest keys are found among a million calls to distinct keys', asyn
   const statistics = new EntityStatistics(0)
   for (let i = 0; i < 1_000_000; i++) {
     // The periods are powers of two, so sampling at fixed intervals would see one kind of key only.
-    statistics.served(i % 4 === 1 ? 'hot' : i % 16 === 2 ? 'warm' : `k${i}`, 1)
+    statistics.served(i % 4 === 1 ? 'hot' : i % 16 === 2 ? 'warm' : `k${i}`, 1, 'add')
     if (i % 50_000 === 0) statistics.tick(i / 50)
   }
   const { busiest } = statistics.rankings(20_000)
@@ -22,7 +22,7 @@ t.test('the busiest keys are found among a million calls to distinct keys', asyn
 
 t.test('a quiet member counts every call', async (t) => {
   const statistics = new EntityStatistics(0)
-  for (const key of 'abacab') statistics.served(key, 0)
+  for (const key of 'abacab') statistics.served(key, 0, 'add')
   t.same(statistics.rankings(2_000).busiest, [
     ['a', 1.5],
     ['b', 1],
@@ -32,16 +32,22 @@ t.test('a quiet member counts every call', async (t) => {
 
 t.test('a single slow call is ranked, until two periods have ended', async (t) => {
   const statistics = new EntityStatistics(0)
-  for (let i = 0; i < 100_000; i++) statistics.served(`k${i % 500}`, i === 54_321 ? 900 : i % 50)
+  for (let i = 0; i < 100_000; i++)
+    statistics.served(`k${i % 500}`, i === 54_321 ? 900 : i % 50, 'add')
   const { slowest } = statistics.rankings(0)
   t.same([slowest[0], slowest.length, slowest[9][1]], [['k321', 900], 10, 49])
   statistics.tick(30_000)
-  statistics.served('k321', 5)
+  statistics.served('k321', 5, 'add')
   t.same(statistics.rankings(30_000).slowest[0], ['k321', 900])
   statistics.tick(60_000)
   t.same(statistics.rankings(60_000).slowest, [['k321', 5]])
   statistics.tick(90_000)
-  t.strictSame(statistics.rankings(90_000), { busiest: [], slowest: [], largest: [] })
+  t.strictSame(statistics.rankings(90_000), {
+    busiest: [],
+    slowest: [],
+    slowestMethods: [],
+    largest: [],
+  })
 })
 
 t.test('the largest keys follow growth, deletion and moves', async (t) => {
@@ -72,5 +78,9 @@ t.test('merged rankings add up the rates of a key, and keep its other maxima', a
     const ranking = [['a', value] as const]
     return { busiest: ranking, slowest: ranking, largest: ranking }
   }
-  t.same(mergeRankings([rankings(3), rankings(2)]), { ...rankings(3), busiest: [['a', 5]] })
+  t.same(mergeRankings([rankings(3), rankings(2)]), {
+    ...rankings(3),
+    busiest: [['a', 5]],
+    slowestMethods: [],
+  })
 })

@@ -71,7 +71,7 @@ t.test('one trace follows a call into its commit, its nested calls and its messa
       ...[...below, ...below].map((end) => `b > place > owner > add${end}`),
     ]
     t.same(spans.filter((one) => one.startsWith('b')).sort(), expected.sort())
-    t.same(new Set(alarms), new Set([undefined]), 'an alarm does not join the trace of a call')
+    t.same(new Set(alarms), new Set([' > owner']), 'an alarm does not join the trace of a call')
 
     spans.length = 0
     await t.rejects(orders.get('order').refuse(), { message: 'refused' })

@@ -54,6 +54,7 @@ export class TurnTasks implements TurnPart {
       args,
       startedAt: turn.host.wallMs(),
       attempt: 0,
+      trace: turn.host.tracing?.contextOf(definition.name, name),
       ...this.delayOf(name),
     }
     this.tasks = withTasks(this.tasks, name, [...this.ended(name, 'replaced'), task])

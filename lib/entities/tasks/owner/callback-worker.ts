@@ -86,7 +86,7 @@ export class CallbackWorker extends TaskWorker implements TurnSubject {
       const outcome = turnOf(this).part(TurnTasks).takeOutcome(name)
       await declarationOf(this, name).onEnd.call(this, outcome as never)
     }
-    const call = { method: `${name}.onEnd`, flags: FLAG.durable }
+    const call = { method: `${name}.onEnd`, flags: FLAG.durable, trace: this.item.trace }
     const outcome = await attempt.run('callback', call)
     this.vacate()
     await this.pauseAfter(outcome)

@@ -38,6 +38,8 @@ import { WaitingTask } from './waiting-task.js'
 
 /** How often a claim may be denied before the next claim waits. */
 const PROMPT_DENIALS = 2
+/** A run that starts later than this after its task has a trace of its own. */
+const MAX_TRACED_DELAY_MS = 60_000
 
 /** The dependencies that the functions of one type share. */
 export interface FunctionServices extends TaskServices, ExecutionServices {
@@ -270,9 +272,11 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
 
   private connect(run: string): (() => void) | undefined {
     const { shared, key, name, room } = this
-    const { args, attempt, crashes = 0, exceptions = 0 } = this.item
+    const { args, attempt, crashes = 0, exceptions = 0, trace, startedAt } = this.item
     if (room === undefined) return shared.sharing?.adopt(run, this)
-    const order = { key, name, run, args, attempt, crashes, exceptions }
+    const isLate = trace !== undefined && this.host.wallMs() - startedAt > MAX_TRACED_DELAY_MS
+    const isLinked = isLate || undefined
+    const order = { key, name, run, args, attempt, crashes, exceptions, trace, isLinked }
     this.room = undefined
     this.claim.started()
     if (room.run !== undefined) return shared.sharing?.start(order, this)
@@ -286,19 +290,19 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
     return !isOver && this.holds(run) && this.find(work, run) !== undefined
   }
 
-  private conclude({ outcome, ranMs, retries, cause }: RunEnd): Promise<void> {
+  private conclude({ outcome, ranMs, retries, cause, trace }: RunEnd): Promise<void> {
     const { host } = this
     const { failures = 0, restarts } = this.item
     if (outcome.status === 'completed') {
       this.shared.streaks.completed(this.name)
       host.failures.clear(this.key, 'run')
-      return this.store(outcome)
+      return this.store(outcome, trace)
     }
     if (outcome.status !== 'failed') return this.restart(cause ? { exceptions: 1 } : {})
     const isRetried = failures < retries
     this.reportFailure(outcome.error, isRetried)
     if (isRetried) return this.restart(afterFailure(this.item, host.wallMs()))
-    return this.store(outcome, ranMs < LONG_RUN_MS ? restarts : undefined)
+    return this.store(outcome, trace, ranMs < LONG_RUN_MS ? restarts : undefined)
   }
 
   private stopRun(reason: () => GyreError): void {
@@ -345,7 +349,7 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
     return this.edit((work) => this.release(work, run, (task) => withChanges(task, changes)))
   }
 
-  private store(first: StoredOutcome, restarts?: number): Promise<void> {
+  private store(first: StoredOutcome, trace: string | undefined, restarts?: number): Promise<void> {
     const { shared, key, name } = this
     const { run: claimed } = this.claim
     let outcome = first
@@ -354,7 +358,7 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
       // The callback is claimed in the same commit, unless earlier callbacks are waiting.
       const run = tasksNamed(work.tasks, name).length === 1 ? shared.newRun(key) : undefined
       return this.replace(work, claimed, (task) =>
-        withChanges(withOutcome(task, outcome), { run, restarts }),
+        withChanges(withOutcome(task, outcome), { run, restarts, trace: trace ?? task.trace }),
       )
     }, rejected)
   }

@@ -38,6 +38,9 @@ export interface RunOrder {
   readonly attempt: number
   readonly crashes: number
   readonly exceptions: number
+  /** The stored trace context, and whether the run starts a trace that is only linked to it. */
+  readonly trace?: string | undefined
+  readonly isLinked?: true | undefined
 }
 
 /** How a run has ended. The status `stopped` means that the task must start again. */
@@ -48,6 +51,8 @@ export interface RunEnd {
   readonly retries: number
   /** The event that has ended the run before its function did, if the record must reflect that. */
   readonly cause?: 'exception' | 'timeout' | undefined
+  /** The trace context of the run, in which the callback continues. */
+  readonly trace?: string | undefined
 }
 
 /** One attempt of a call through `self`. */
@@ -158,6 +163,8 @@ const SHAPES: Readonly<Record<keyof Bodies, Shape>> = {
     attempt: isCount,
     crashes: isCount,
     exceptions: isCount,
+    trace: optional(isString),
+    isLinked: oneOf(undefined, true),
   },
   stop: { run: isRun, code: oneOf(undefined, 'ABORTED', 'NOT_OWNER'), reason: optional(isString) },
   check: { runs: isStrings },
@@ -175,6 +182,7 @@ const SHAPES: Readonly<Record<keyof Bodies, Shape>> = {
     finished: optional(isCounts),
     after: optional((value) => Array.isArray(value) && isString(value[0]) && isCount(value[1])),
     isOverdue: oneOf(true, false),
+    trace: optional(isString),
   },
   report: {
     ...FROM_RUN,
@@ -185,6 +193,7 @@ const SHAPES: Readonly<Record<keyof Bodies, Shape>> = {
         ranMs: isCount,
         retries: isCount,
         cause: oneOf(undefined, 'exception', 'timeout'),
+        trace: optional(isString),
       }),
     ),
   },

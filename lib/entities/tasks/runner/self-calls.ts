@@ -18,7 +18,7 @@ const ABORTED: Outcome = { retry: 'the run has been aborted' }
 /** Passes an attempt to the entity's owner. The promise never rejects. */
 export type SendCall = (call: SelfCall) => Promise<Outcome>
 
-interface OpenCall extends Pick<SelfCall, 'method' | 'args' | 'broadcasts'> {
+interface OpenCall extends Pick<SelfCall, 'method' | 'args' | 'broadcasts' | 'trace'> {
   readonly ticket: Ticket
   readonly overdueAt: number
   /** Receives a `Retry` only if the run has been aborted. */
@@ -55,7 +55,7 @@ export class SelfCalls {
     this.deps = deps
   }
 
-  async call(method: string, values: unknown[]): Promise<unknown> {
+  async call(method: string, values: unknown[], trace?: string): Promise<unknown> {
     const { context, key, sequence } = this.deps
     const { codec, name } = context.host.definition
     const args = codec.encodeArguments(values, method)
@@ -64,7 +64,7 @@ export class SelfCalls {
       throw new GyreError('BUSY', `${problem}; await some of them first`)
     }
     const ticket = sequence.take(key)
-    const result = this.submit(method, args, ticket)
+    const result = this.submit(method, args, ticket, trace)
     this.open.add(result)
     try {
       return codec.decode(await result)
@@ -81,13 +81,27 @@ export class SelfCalls {
     await new Promise<void>((resolve) => void this.deps.context.after(1, resolve))
   }
 
-  private async submit(method: string, args: string[], ticket: Ticket): Promise<string> {
+  private async submit(
+    method: string,
+    args: string[],
+    ticket: Ticket,
+    trace: string | undefined,
+  ): Promise<string> {
     const { context, clock, run, isOrdered, broadcasts } = this.deps
     run.signal.throwIfAborted()
     const outcome = await new Promise<Outcome>((resolve) => {
       const overdueAt = clock.now() + context.host.definition.timeoutMs
       const times = { overdueAt, startedAt: clock.wallMs() }
-      const call = { method, args, ticket, resolve, flags: 0, broadcasts: broadcasts(), ...times }
+      const call = {
+        method,
+        args,
+        trace,
+        ticket,
+        resolve,
+        flags: 0,
+        broadcasts: broadcasts(),
+        ...times,
+      }
       if (!isOrdered) void this.repeat(call)
       else if (this.queue.push(call) === 1) void this.sendInOrder()
     })
@@ -134,12 +148,21 @@ export class SelfCalls {
 
   private async attempt(call: OpenCall, predecessor?: OpenCall): Promise<Outcome> {
     const { clock, send } = this.deps
-    const { method, args, flags, startedAt, broadcasts, ticket } = call
+    const { method, args, flags, startedAt, broadcasts, ticket, trace } = call
     const { caller, seq, floor, rootFloor } = ticket
     const isOverdue = predecessor === undefined && clock.now() >= call.overdueAt
     const identity = { caller, seq, floor, rootFloor, startedAt, finished: ticket.summarise() }
     const after = predecessor && ([caller, predecessor.ticket.seq] as const)
-    const outcome = await send({ ...identity, method, args, flags, after, broadcasts, isOverdue })
+    const outcome = await send({
+      ...identity,
+      method,
+      args,
+      flags,
+      after,
+      broadcasts,
+      isOverdue,
+      trace,
+    })
     if (!isRetry(outcome)) {
       call.resolve(outcome)
       return outcome

@@ -1,3 +1,4 @@
+import { AsyncResource } from 'node:async_hooks'
 import type { GyreError } from '../../../base/error.js'
 import type { PeerClock } from '../../../index.js'
 import { entityName } from '../../calls/call.js'
@@ -5,6 +6,7 @@ import type { CallSequence } from '../../calls/call-sequence.js'
 import type { Receiver } from '../../client/stub-factory.js'
 import { namesRunner } from '../../records/stored-tasks.js'
 import { inCallersContext, outsideTurn } from '../../turns/turn-context.js'
+import type { TurnTracing } from '../../turns/turn-tracing.js'
 import type { Place } from '../../work/pool.js'
 import type { WorkerContext } from '../../work/worker.js'
 import type { Declaration } from '../declaration/task-declarations.js'
@@ -36,6 +38,8 @@ export class TaskExecution {
   private readonly order: RunOrder
   private readonly send: SendCall
   private calls: SelfCalls | undefined
+  /** The async context of the function's span, if there is one. */
+  private span: AsyncResource | undefined
 
   /** An aborted run keeps its place until its function has returned. */
   constructor(shared: ExecutionServices, order: RunOrder, place: Place, send: SendCall) {
@@ -70,9 +74,14 @@ export class TaskExecution {
         if (this.calls !== undefined && run.isActive) await this.calls.finish()
       }
     }
-    void run.start(call).then((outcome) => {
-      return ended({ outcome, retries, ranMs: host.now() - startedAt, cause: run.cause })
-    })
+    void run
+      .start(() => this.trace(call))
+      .then((outcome) => {
+        const ranMs = host.now() - startedAt
+        host.statistics.tasks.add(order.name, ranMs, outcome.status === 'failed')
+        const trace = outcome.status === 'stopped' ? undefined : this.contextOfCallback()
+        return ended({ outcome, retries, ranMs, cause: run.cause, trace })
+      })
   }
 
   /** Aborts the run, whose outcome has been committed or is no longer wanted. */
@@ -81,12 +90,32 @@ export class TaskExecution {
     this.output.close()
   }
 
+  private trace(call: () => Promise<unknown>): Promise<unknown> {
+    const { tracing } = this.shared.context.host
+    if (tracing === undefined) return call()
+    const { name, trace: context, isLinked = false } = this.order
+    return tracing.resume({ work: 'task', name, context, isLinked }, () => {
+      this.span = new AsyncResource('gyre')
+      return call()
+    })
+  }
+
+  private contextOfCallback(): string | undefined {
+    const { tracing, definition } = this.shared.context.host
+    return this.span?.runInAsyncScope(() => {
+      return (tracing as TurnTracing).contextOf(definition.name, `${this.order.name}.onEnd`)
+    })
+  }
+
   private createContext(): object {
     const { run, output, shared } = this
     const { key, attempt } = this.order
     return {
       self: shared.createStub(key, (_, method, values) => {
-        return inCallersContext(outsideTurn(() => this.openCalls().call(method, values)))
+        const send = (trace?: string): Promise<unknown> => {
+          return inCallersContext(outsideTurn(() => this.openCalls().call(method, values, trace)))
+        }
+        return shared.context.host.tracing?.call(method, '', send) ?? send()
       }),
       key,
       env: shared.context.host.definition.env,
