@@ -63,7 +63,7 @@ const REPORTS: Readonly<Record<Exclude<FailureKind, 'call'>, Report>> = {
     alert: 'GyreAlarmsFailing',
     describe: (entities) => `the alarms of some ${entities} keep failing`,
     effect: 'the alarms are retried, but their work is not being done',
-    help: 'fix the cause, then retry or cancel the alarms',
+    help: `fix the cause, then retry or cancel the alarms; if the method is missing, ${UNKNOWN_NAME_ADVICE}`,
   },
   message: {
     gauge: 'stuckOutboxes',

@@ -87,7 +87,7 @@ for (const [kind, work] of Object.entries(STORED)) {
       await members.open('receivers', Bare)
       await world.sleep(STUCK_MS)
       t.match(members.faults.at(-1)?.message, BOTH)
-      if (kind !== 'alarm') t.match(problemOf(members, 'TASKS_STUCK'), BOTH)
+      t.match(problemOf(members, kind === 'alarm' ? 'ALARMS_FAILING' : 'TASKS_STUCK'), BOTH)
       await restart(members, 0, Full)
       const limitMs = RESUME_MS + (kind === 'task' ? 60_000 : 0)
       await t.resolves(world.until(async () => (await countOf(members)) === 1, limitMs))
