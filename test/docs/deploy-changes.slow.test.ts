@@ -3,7 +3,7 @@ import t from 'tap'
 import type { Cluster } from 'gyre'
 import { Entity, EntityLog, entities } from 'gyre/entities'
 import { type SimulatedWorld, simulate } from 'gyre/sim'
-import * as deployed from '../../examples/new-service/test/deployed/visits.js'
+import * as deployed from '../../examples/new-service/deployed/visits.js'
 import { type Release, blockWith, evaluate, releaseOf, testDeploy } from './deploy-changes.js'
 
 const template = (file: string): string => readFileSync(`examples/new-service/${file}`, 'utf8')
@@ -19,7 +19,7 @@ async function restart(world: SimulatedWorld, old: Cluster | undefined, release:
 
 t.test('gyre init creates the test of the guide, with a copy of the current code', async (t) => {
   t.equal(blockWith('rollTo'), template('test/deploy.test.ts'))
-  t.equal(template('test/deployed/visits.ts'), template('src/visits.ts'))
+  t.equal(template('deployed/visits.ts'), template('src/visits.ts'))
 })
 
 t.test('the changes of the guide pass its test', async (t) => {

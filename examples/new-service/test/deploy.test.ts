@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { simulate } from 'gyre/sim'
 import * as next from '../src/visits.js'
-import * as deployed from './deployed/visits.js'
+import * as deployed from '../deployed/visits.js'
 
 type Release = typeof deployed | typeof next
 

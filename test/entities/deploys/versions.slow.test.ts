@@ -1,5 +1,6 @@
 import t from 'tap'
 import { rounds } from '../../support/rounds.js'
+import { isSoak } from '../../support/soak.js'
 import { type Plan, STYLES, runDeployment } from './version-run.js'
 
 /** Every twelve consecutive seeds cover all combinations. */
@@ -22,8 +23,10 @@ t.test('a new version is deployed without a failed call, and without lost work',
   t.ok(total.misplacedSlots > 0, 'old hosts have received newer records')
 })
 
-t.test('the sweep notices if slots stay on hosts that cannot run them', async (t) => {
-  const plan = { seed: 1, style: 'canary', store: 'database', balance: false } as const
-  const { violations } = await runDeployment({ ...plan, ignoresVersions: true })
-  t.match(violations.join('\n'), /its owner runs version 1/)
-})
+if (isSoak) {
+  t.test('the sweep notices if slots stay on hosts that cannot run them', async (t) => {
+    const plan = { seed: 1, style: 'canary', store: 'database', balance: false } as const
+    const { violations } = await runDeployment({ ...plan, ignoresVersions: true })
+    t.match(violations.join('\n'), /its owner runs version 1/)
+  })
+}
