@@ -32,7 +32,7 @@ export class MoveDamper {
   level = 0
   private ringLevel = 0
   private quietAt = 0
-  private excessSince: number | undefined
+  private excessSince = Infinity
   private isHoldingBack = false
   private correction: Correction | undefined
 
@@ -47,11 +47,12 @@ export class MoveDamper {
     if (now >= this.quietAt) this.level = 0
     this.judgeCorrection(now, reading)
     this.ringLevel = Math.min(Math.max(this.level, levelOfOthers), PATIENCE_MS.length - 1)
-    if (reading.load > GOAL * reading.floor) return void (this.excessSince ??= now)
+    this.excessSince = Math.min(this.excessSince, now)
+    if (reading.load > GOAL * reading.floor) return
     // An excess that has passed without a move shows that the bursts continue.
     if (this.isHoldingBack) this.raise(now, this.ringLevel)
     this.isHoldingBack = false
-    this.excessSince = undefined
+    this.excessSince = Infinity
   }
 
   /** Returns whether the excess has lasted long enough. Call it only if the member wants to offer slots. */
@@ -70,7 +71,7 @@ export class MoveDamper {
   }
 
   private spareMs(now: number): number {
-    return now - (this.excessSince ?? now) - PATIENCE_MS[this.ringLevel]
+    return now - this.excessSince - PATIENCE_MS[this.ringLevel]
   }
 
   private judgeCorrection(now: number, { load, fairShare, floor }: Reading): void {

@@ -27,6 +27,8 @@ t.test('a member offers nothing if no move or trade would help', async (t) => {
   t.match(offerOf([100, 30], 10, 100), { slots: [{ slot: 1 }] })
   t.equal(offerOf([100, 1], 10, 100), undefined, 'the slots beside a hot slot are too small')
   t.equal(offerOf([100], 10), undefined, 'a single slot cannot be traded')
+  t.equal(offerOf([100, 12], 10, 105), undefined, 'the excess is too small for a move')
+  t.match(offerOf([100, 40], 10, 120), { slots: [{ slot: 1 }] }, 'the lightest slot may overshoot')
 })
 
 t.test('a steady member needs a larger gain to start than to continue', async (t) => {
@@ -121,4 +123,16 @@ t.test('the messages of an earlier or a later release are understood', async (t)
   rig.rates[slot] = 5
   rig.run(30)
   t.equal(rig.owners[slot], 'm1', 'a sender without baselines is not asked for a verdict')
+})
+
+t.test('an early verdict, or an offer in another unit, changes nothing', async (t) => {
+  const rig = new BalanceRig(2, 16)
+  const { balancer } = rig.member('m1')
+  t.ok(balancer.receive('m0', { kind: 'verdict', slot: 0, hasRecovered: true }))
+  t.equal(balancer.figures().size, 0)
+  rig.rates.fill(5)
+  rig.run(6)
+  const slots = [{ slot: rig.slotsOf('m0')[0], load: 1 }]
+  balancer.receive('m0', { kind: 'offer', slots, limit: 1e9, trade: 0, isCost: true })
+  t.equal(balancer.pins.size, 0)
 })

@@ -90,13 +90,16 @@ t.test('a member that breaks later, or whose calls hang, gives back its pins', a
   }
 })
 
-t.test('a barred member also gives back the pins whose work has not dropped', async (t) => {
+t.test('a barred member also gives back the pins that are idle or unmeasured', async (t) => {
   const rig = pinnedRig()
   const { balancer } = rig.member('m1')
   const pinned = [...balancer.pins.keys()]
   setLoad(rig, 'm0', 0, pinned)
   setLoad(rig, 'm0', 200)
   rig.member('m1').failing = (slot) => Number(rig.ring.ownerOfSlot(slot) === 'm0')
+  const { meter } = rig.member('m1')
+  const loadOf = meter.loadOf.bind(meter)
+  meter.loadOf = (slot) => (slot === pinned[0] ? undefined : loadOf(slot))
   t.ok(refusalsOf(rig, 'm1', 160).includes('failures'))
   t.notOk(pinned.some((slot) => rig.owners[slot] === 'm1'))
 })
