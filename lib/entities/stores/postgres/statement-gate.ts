@@ -6,7 +6,9 @@ import { errorCode, type Query } from './query.js'
 
 /** The limit for a `query` function, whose pool is unknown. Both clients have this default size. */
 const DEFAULT_POOL_SIZE = 10
-/** The share of the pool's size that is added for tables that are not stalled, and again for probes. */
+/** The sessions that may exist beyond the pool's size, as a share of that size. */
+const EXCESS_SHARE = 0.5
+/** The part of them for tables that are not stalled. Probes use the remainder. */
 const RESERVE_SHARE = 0.25
 /** A statement is overdue after this time, or after twice the latest response time if that is longer. */
 const MIN_OVERDUE_MS = 500
@@ -167,9 +169,9 @@ export class StatementGate {
   private advance(): void {
     this.sendHeld()
     const [first] = this.held
-    const isDue = performance.now() - this.probedAt >= PROBE_INTERVAL_MS
-    // Probes overlap, so that one that is connecting to a hung server does not delay a recovery.
-    const hasRoom = this.probes < Math.max(1, this.reserve)
+    // Probes overlap at even intervals, so that those to a hung server do not delay a recovery.
+    const isDue = performance.now() - this.probedAt >= PROBE_INTERVAL_MS * (1 + this.probes)
+    const hasRoom = this.probes < Math.max(1, Math.floor(this.limit * EXCESS_SHARE) - this.reserve)
     if (first !== undefined && isDue && hasRoom) void this.probe(first.timeoutMs)
   }
 

@@ -7,6 +7,7 @@ import { guidePool } from '../../../support/guide-clients.js'
 import { noPostgres, startPostgres } from '../../../support/postgres.js'
 import { cluster } from '../../../support/real-cluster.js'
 import { isSoak } from '../../../support/soak.js'
+import { until } from '../../../support/until.js'
 import { checkResumed, CounterLoad } from '../counter-load.js'
 
 // Three hosts have three entity types and a pool of ten connections for each way of connecting.
@@ -93,3 +94,22 @@ t.test('an absent synchronous standby does not exhaust the connections', { ...op
     ['alter system reset synchronous_standby_names', reload],
   )
 })
+
+t.test(
+  'a commit that an operator cancels does not count as committed',
+  { ...options },
+  async (t) => {
+    const server = await startPostgres(undefined, { synchronous_standby_names: 'absent' })
+    const pool = new pg.Pool({ connectionString: server.url })
+    t.teardown(() => pool.end().then(() => server.stop()))
+    const store = postgresStore({ pool, timeoutMs: 60_000 })
+    await pool.query(`set local synchronous_commit = local; ${store.schema}`)
+    const table = store.open({ type: 'carts' } as never)
+    const commit = table.commit('ann', undefined, { etag: '1', data: '{}' })
+    const rejected = t.rejects(commit, { code: 'BAD_STORE', message: /was cancelled/ })
+    const cancel =
+      "select pg_cancel_backend(pid) from pg_stat_activity where wait_event = 'SyncRep'"
+    await until(async () => (await pool.query(cancel)).rowCount === 1)
+    await rejected
+  },
+)
