@@ -10,11 +10,14 @@ const FOLDER = 'bench/results'
 const PEER_PACKAGES = {
   node_modules: [
     'consistent-hash',
+    'graphile-worker',
     'hashring',
     'http-proxy-3',
     'socket.io',
     '@socket.io/redis-adapter',
     'moleculer',
+    'pg',
+    'pg-boss',
     'redlock',
   ],
   'bench/peers/node_modules': ['@effect/cluster', '@grpc/grpc-js', 'nats', 'workerd', 'zeromq'],

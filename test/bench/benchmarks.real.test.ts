@@ -91,6 +91,10 @@ t.test('the benchmark of logs runs, and an append writes no more to a long log',
 })
 
 if (isSoak) {
+  t.test('the benchmark of PostgreSQL runs with --tiny', { timeout: 300_000 }, async (t) => {
+    t.match(await runTiny('postgres'), /63 readers[^]*pg-boss[^]*idle type \(kB\) +\d+ +\d+/)
+  })
+
   t.test('the benchmark of tasks runs with --tiny', { timeout: 300_000 }, async (t) => {
     t.match(await runTiny('tasks'), /rolling restart( +0 of 200){3}[^]*32 members/)
   })

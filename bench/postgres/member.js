@@ -1,0 +1,227 @@
+// One application process of the PostgreSQL benchmark. Its argument is the folder of a gyre build.
+import pg from 'pg'
+import { loadBuild } from '../entities/build.js'
+
+const KEYS = 1_000
+const PLACES = 50
+const SUBMITTERS = 20
+const DAY_MS = 86_400_000
+
+let pool
+let cluster
+let system
+let [writes, submitted, completed, clockOffsetMs] = [0, 0, 0, 0]
+
+const valueOf = async (text) => Number(Object.values((await pool.query(text)).rows[0])[0])
+const inParallel = (count, work) => Promise.all(Array.from({ length: count }, work))
+
+function createStore({ postgresStore }) {
+  try {
+    return postgresStore({ pool })
+  } catch {
+    // An earlier release accepts only a function.
+    return postgresStore({ query: (text, values) => pool.query(text, values) })
+  }
+}
+
+async function openType(name, createClass, { index, seeds }, options) {
+  const gyre = await loadBuild(process.argv[2], ['.', './entities', './postgres'])
+  cluster = await gyre.joinCluster({ id: `m${index}`, bind: '127.0.0.1:0', seeds })
+  const store = createStore(gyre)
+  return gyre.entities(cluster, name, createClass(gyre), { store, ...options })
+}
+
+/** The same operations in plain SQL. With `isPrepared`, each connection plans a statement only once. */
+function sqlOperations(isPrepared) {
+  const statement = (name, text) => {
+    return (client, ...values) =>
+      client.query({ name: isPrepared ? name : undefined, text, values })
+  }
+  const select = statement('select', 'select state from counters where key = $1')
+  const lock = statement('lock', 'select state from counters where key = $1 for update')
+  const save = statement('save', 'update counters set state = $2 where key = $1')
+  const update = statement(
+    'update',
+    `update counters set state = jsonb_set(state, '{count}', to_jsonb((state->>'count')::int + 1))
+      where key = $1 returning state`,
+  )
+  return {
+    select: (key) => select(pool, key),
+    update: (key) => (writes++, update(pool, key)),
+    async transaction(key) {
+      writes++
+      const client = await pool.connect()
+      await client.query('begin')
+      const [{ state }] = (await lock(client, key)).rows
+      await save(client, key, { count: state.count + 1 })
+      await client.query('commit')
+      client.release()
+    },
+  }
+}
+
+const SYSTEMS = {
+  async sql({ index }) {
+    if (index === 0) {
+      await pool.query(`create table counters (key text primary key, state jsonb);
+        insert into counters select 'k' || n, '{"count":0}' from generate_series(0, ${KEYS - 1}) n`)
+    }
+    const prepared = Object.entries(sqlOperations(true)).map(([name, run]) => [
+      `${name}Prepared`,
+      run,
+    ])
+    return {
+      ...sqlOperations(false),
+      ...Object.fromEntries(prepared),
+      countStored: () => valueOf("select sum((state->>'count')::int) from counters"),
+    }
+  },
+
+  async counters(member) {
+    const createClass = ({ Entity }) => {
+      return class Counter extends Entity {
+        state = { count: 0 }
+        add() {
+          return ++this.state.count
+        }
+        read() {
+          return this.state.count
+        }
+      }
+    }
+    const counters = await openType('counters', createClass, member)
+    return {
+      write: (key) => (writes++, counters.get(key).add()),
+      read: (key) => counters.get(key).read(),
+      countStored: () => {
+        return valueOf(`select sum((data::json->'state'->>'count')::int)
+          from gyre_entities where type = 'counters'`)
+      },
+    }
+  },
+
+  async tasks(member) {
+    // gyre deletes a finished job when its receipt expires, so `ageJobs` must advance gyre's clock.
+    const { now } = Date
+    Date.now = () => now() + clockOffsetMs
+    const createClass = ({ Entity, EntityTask }) => {
+      return class Job extends Entity {
+        state = {}
+        work = new EntityTask(this, 'work', runJob, () => (completed++, this.destroy()), {
+          runOn: 'any',
+        })
+        start(input) {
+          this.work.start(input)
+        }
+      }
+    }
+    const runJob = async (_context, { n }) => n
+    const jobs = await openType('jobs', createClass, member, { maxTasks: PLACES })
+    const count = (condition) => {
+      return valueOf(`select count(*) from gyre_entities where type = 'jobs' and ${condition}`)
+    }
+    return {
+      submit: (n) => jobs.get(`${member.index}-${n}`).start({ n }),
+      countUnfinished: () => count('wake_at = 0'),
+      countKept: () => count('true'),
+      ageJobs: () => (clockOffsetMs += DAY_MS / 24),
+      cleanUp() {},
+    }
+  },
+
+  async 'graphile-worker'() {
+    const { run, Logger } = await import('graphile-worker')
+    const runner = await run({
+      pgPool: pool,
+      concurrency: PLACES,
+      noHandleSignals: true,
+      logger: new Logger(() => () => {}),
+      parsedCronItems: [],
+      taskList: { job: async () => void completed++ },
+      preset: {
+        worker: { localQueue: { size: 500 }, completeJobBatchDelay: 0, failJobBatchDelay: 0 },
+      },
+    })
+    return {
+      submit: (n) => runner.addJob('job', { n }),
+      countUnfinished: () => valueOf('select count(*) from graphile_worker._private_jobs'),
+    }
+  },
+
+  async 'pg-boss'({ index }) {
+    const { default: PgBoss } = await import('pg-boss')
+    const db = { executeSql: (text, values) => pool.query(text, values) }
+    const boss = await new PgBoss({ db, supervise: false, schedule: false }).start()
+    await boss.createQueue('jobs')
+    const options = { batchSize: 500, pollingIntervalSeconds: 0.5 }
+    await boss.work('jobs', options, async (jobs) => void (completed += jobs.length))
+    return {
+      submit: (n) => boss.send('jobs', { n }),
+      countUnfinished: () => valueOf("select count(*) from pgboss.job where state < 'completed'"),
+      countKept: () => {
+        return valueOf('select (select count(*) from pgboss.job) + count(*) from pgboss.archive')
+      },
+      // pg-boss moves a job to its archive after 12 hours, and deletes it 7 days later.
+      async ageJobs() {
+        if (index > 0) return
+        await pool.query(`update pgboss.job set completed_on = now() - interval '1 day';
+          alter table pgboss.archive alter archived_on set default now() - interval '8 days'`)
+      },
+      cleanUp: () => index === 0 && boss.maintain(),
+    }
+  },
+}
+
+const COMMANDS = {
+  async open(member) {
+    pool = new pg.Pool({ connectionString: member.url, idleTimeoutMillis: 0 })
+    // graphile-worker expects both listeners.
+    pool.on('error', console.error).on('connect', (client) => client.on('error', console.error))
+    system = await SYSTEMS[member.system](member)
+    return cluster?.self.endpoint
+  },
+
+  isStable(size) {
+    if (cluster === undefined) return true
+    const [{ settled, unowned, moving, shares }] = cluster.status().rings
+    return settled && unowned + moving === 0 && shares.filter(({ owned }) => owned).length === size
+  },
+
+  /** Calls random keys until `ms` have passed or `limit` calls have started, and returns their number. */
+  async call({ operation, callers, ms = Infinity, limit = Infinity }) {
+    const end = performance.now() + ms
+    let calls = 0
+    await inParallel(callers, async () => {
+      while (calls < limit && performance.now() < end) {
+        calls++
+        await system[operation](`k${Math.floor(Math.random() * KEYS)}`)
+      }
+    })
+    return calls
+  },
+
+  async submit(count) {
+    const end = submitted + count
+    await inParallel(SUBMITTERS, async () => {
+      while (submitted < end) await system.submit(submitted++)
+    })
+    return count
+  },
+
+  async vacuum() {
+    const { rows } = await pool.query('select relid::regclass as name from pg_stat_user_tables')
+    await pool.query(`vacuum (analyze, truncate off) ${rows.map(({ name }) => name).join()}`)
+  },
+
+  writes: () => writes,
+  completed: () => completed,
+}
+
+process.on('message', async ({ id, command, args }) => {
+  try {
+    process.send({ id, result: await (COMMANDS[command] ?? system[command])(args) })
+  } catch (error) {
+    process.send({ id, error: error.stack })
+  }
+})
+process.on('disconnect', () => process.exit())
