@@ -5,6 +5,7 @@ import { FAILURE_GAUGES, type Sample, TypeSummary, WINDOW_MS } from './entity-fi
 import { EntityKeys } from './entity-keys.tsx'
 import { Ids } from './id.tsx'
 import type { Selection } from './selection.ts'
+import { TypeCode } from './type-code.tsx'
 import { TypeMembers } from './type-members.tsx'
 
 interface EntitiesProps {
@@ -85,6 +86,7 @@ export function Entities({ status, samples, request, show }: EntitiesProps) {
         </p>
       )}
       <Figures figures={figuresOf(selected)} />
+      <TypeCode summary={selected} />
       <TypeMembers summary={selected} status={status} />
       <EntityKeys
         key={type}

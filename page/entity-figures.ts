@@ -59,6 +59,7 @@ export class TypeSummary {
   readonly figures: TypeFigures
   /** The earliest and the latest figures of each process within the window. */
   private readonly spans: (readonly [first: MemberFigures, last: MemberFigures])[]
+  private readonly samples: readonly Sample[]
 
   constructor(figures: TypeFigures, samples: readonly Sample[]) {
     const history = Map.groupBy(
@@ -68,11 +69,31 @@ export class TypeSummary {
       ({ member }) => member,
     )
     this.figures = figures
+    this.samples = samples
     this.spans = figures.members.flatMap((last) => {
       const own = history.get(last.member) ?? []
       const restart = own.findLastIndex((one, at) => at > 0 && hasRestarted(own[at - 1], one))
       const first = own[Math.max(0, restart)]
       return first.at < last.at ? [[first, last] as const] : []
+    })
+  }
+
+  /** Returns a summary of the labelled figures for each value of a label. */
+  byLabel(label: string): (readonly [value: string, summary: TypeSummary])[] {
+    const { figures, samples } = this
+    const all = figures.members.flatMap(({ labelled = [] }) => labelled)
+    return [...new Set(all.flatMap(({ labels }) => labels[label] ?? []))].map((value) => {
+      const narrow = (of: TypeFigures): TypeFigures => ({
+        ...of,
+        members: of.members.map(({ member, at, labelled }) => {
+          const own = labelled?.find(({ labels }) => labels[label] === value)
+          return Object.assign({ member, at, troubles: [] }, own)
+        }),
+      })
+      const history = samples.map(({ at, types }) => {
+        return { at, types: types.filter(({ type }) => type === figures.type).map(narrow) }
+      })
+      return [value, new TypeSummary(narrow(figures), history)]
     })
   }
 

@@ -15,6 +15,7 @@ type Ranking = readonly (readonly [key: string, value: number])[]
 interface NotableKeys {
   readonly busiest: Ranking
   readonly slowest: Ranking
+  readonly slowestMethods?: readonly (readonly [key: string, method: string])[]
   readonly largest: Ranking
   readonly failing: readonly (EntityError & { readonly key: string })[]
 }
@@ -78,14 +79,18 @@ function Keys({ type, members, request, show }: EntityKeysProps) {
       <bdi>{key}</bdi>
     </button>
   )
-  const ranking = (title: string, rows: Ranking, format: (value: number) => string) => (
+  const ranking = (
+    title: string,
+    rows: Ranking,
+    format: (value: number, key: string) => string,
+  ) => (
     <table>
       <caption>{title}</caption>
       <tbody>
         {rows.map(([key, value]) => (
           <tr key={key}>
             <th scope="row">{link(key)}</th>
-            <td class="number">{format(value)}</td>
+            <td class="number">{format(value, key)}</td>
           </tr>
         ))}
         {rows.length === 0 && (
@@ -116,7 +121,10 @@ function Keys({ type, members, request, show }: EntityKeysProps) {
             data.busiest,
             (rate) => `${formatRate(rate)} calls/s`,
           )}
-          {ranking('Slowest keys, last minute', data.slowest, formatMs)}
+          {ranking('Slowest keys, last minute', data.slowest, (ms, key) => {
+            const method = new Map(data.slowestMethods).get(key)
+            return method === undefined ? formatMs(ms) : `${method}() ${formatMs(ms)}`
+          })}
           {ranking('Largest keys', data.largest, formatSize)}
         </div>
       )}

@@ -30,6 +30,11 @@ const SAMPLE_CLUSTER = {
       gauges: everyName(0),
       counters: everyName(0),
       histograms: everyName(HISTOGRAM),
+      labelled: ['method', 'task'].map((label) => ({
+        labels: { [label]: 'add' },
+        counters: everyName(0),
+        histograms: everyName(HISTOGRAM),
+      })),
     })),
     members: [{ id: 'b', state: 'faulty' }],
     troubles: [{ code: 'ALONE' }],

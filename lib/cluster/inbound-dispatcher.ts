@@ -31,7 +31,13 @@ import {
   type ClusterDiagnosis,
   VIEW_TOPIC,
 } from './diagnostics/cluster-diagnosis.js'
-import { type ClusterStatus, STATUS_TOPIC, statsOf, statusOf } from './diagnostics/status.js'
+import {
+  type ClusterStatus,
+  STATUS_TOPIC,
+  statsOf,
+  encodeStatus,
+  statusOf,
+} from './diagnostics/status.js'
 import type { AdapterReports } from './diagnostics/adapter-reports.js'
 import type { ProcessTracker } from './members/process-tracker.js'
 import type { RelayServer } from './connectivity/relay-server.js'
@@ -274,7 +280,7 @@ export class InboundDispatcher implements DriverListener {
    */
   async statusAsJson(of: string = ''): Promise<Uint8Array> {
     const { id, messenger } = this.deps
-    if (of === '' || of === id) return Buffer.from(JSON.stringify(this.status()))
+    if (of === '' || of === id) return encodeStatus(this.status())
     return messenger.callInternal(of, STATUS_TOPIC, NO_BYTES).catch(() => NO_BYTES)
   }
 

@@ -191,6 +191,7 @@ export class EntityStatus {
         commitMs,
         alarmLateMs: host.alarmLateMs.view,
       },
+      labelled: [...host.statistics.methods.report(), ...host.statistics.tasks.report()],
       problems: [
         ...admission.problems(),
         ...monitor.problems(),

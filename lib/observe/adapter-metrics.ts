@@ -17,7 +17,13 @@ interface AdapterMetric {
 /** The field of a report that contains the measurements of each metric type. */
 const FIELDS = { gauge: 'gauges', counter: 'counters', histogram: 'histograms' } as const
 
-type Definition = readonly [type: AdapterMetric['type'], key: string, name: string, help: string]
+type Definition = readonly [
+  type: AdapterMetric['type'],
+  key: string,
+  name: string,
+  help: string,
+  label?: string,
+]
 
 /** The measurements of `gyre/entities` that have metrics of their own. */
 const ENTITIES: readonly Definition[] = [
@@ -47,6 +53,42 @@ const ENTITIES: readonly Definition[] = [
     'running_turns',
     'Number of turns on this member that are awaiting something. The option maxTurns limits it.',
   ],
+  [
+    'counter',
+    'methodCalls',
+    'method_calls_total',
+    'Turns that this member has run, including those of alarms, callbacks and sockets.',
+    'method',
+  ],
+  [
+    'counter',
+    'methodFailures',
+    'method_failures_total',
+    'Turns that threw an error or timed out.',
+    'method',
+  ],
+  [
+    'histogram',
+    'methodMs',
+    'method_seconds',
+    'Duration of a turn, without its time in the queue and its commit, in seconds.',
+    'method',
+  ],
+  [
+    'counter',
+    'taskRuns',
+    'task_runs_total',
+    'Attempts of a task that have ended on this member.',
+    'task',
+  ],
+  [
+    'counter',
+    'taskFailures',
+    'task_failures_total',
+    'Attempts of a task that threw an error or timed out.',
+    'task',
+  ],
+  ['histogram', 'taskMs', 'task_seconds', 'Duration of an attempt of a task, in seconds.', 'task'],
   ['counter', 'commits', 'commits_total', 'Commits that changed the record of an entity.'],
   [
     'counter',
@@ -252,10 +294,12 @@ function processMetric([type, key, name, help]: Definition): AdapterMetric {
   return { name, type, help, measure: measureOnce }
 }
 
-function entityMetric([type, key, name, help]: Definition): AdapterMetric {
+function entityMetric([type, key, name, help, label]: Definition): AdapterMetric {
   const measure: AdapterMetric['measure'] = (reports) => {
     return reports.flatMap(byLabels).flatMap(({ adapter, labels, ...figures }) => {
-      const value = adapter === 'entities' ? figures[FIELDS[type]]?.[key] : undefined
+      const isMeant =
+        adapter === 'entities' && (label === undefined || labels?.[label] !== undefined)
+      const value = isMeant ? figures[FIELDS[type]]?.[key] : undefined
       return value === undefined ? [] : [{ value, labels: { type: figures.name, ...labels } }]
     })
   }

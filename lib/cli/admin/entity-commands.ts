@@ -16,6 +16,7 @@ import {
   CONNECTION_HELP,
   connectToAdmin,
 } from './admin-client.js'
+import { type SlowKeys, type TypeFigures, statsLines, statsOf } from './entity-stats.js'
 import { entityLines, entityName } from './entity-view.js'
 import { isUnedited, readReplacement } from './state-file.js'
 
@@ -23,6 +24,7 @@ export const ENTITIES_HELP: string = `gyre entities — list, inspect, repair, e
 
   gyre entities list TYPE                Print the keys of a type, one per line.
   gyre entities show TYPE KEY            Show the errors, alarm, tasks, outbox and state of an entity.
+  gyre entities stats TYPE               Show the calls, failures and durations of each method and task.
   gyre entities retry TYPE KEY           Retry a failed alarm, delayed tasks and undelivered messages now.
   gyre entities cancel TYPE KEY TARGET   Cancel the "alarm", all "tasks", all "messages", or one message by id.
   gyre entities resend TYPE KEY TARGET   Deliver "all" messages that the entity has dropped again, or one by id.
@@ -74,6 +76,7 @@ interface Subcommand {
 const SUBCOMMANDS: Readonly<Record<string, Subcommand>> = {
   list: { usage: 'TYPE', flags: ['prefix', 'failing'], run: list },
   show: { usage: 'TYPE KEY', run: show },
+  stats: { usage: 'TYPE', run: stats },
   retry: { usage: 'TYPE KEY', run: retry },
   cancel: { usage: 'TYPE KEY TARGET', run: cancel },
   resend: { usage: 'TYPE KEY TARGET', run: repairDropped('resend', 'resent') },
@@ -147,6 +150,16 @@ async function show({ admin, print }: Context, [type, key]: readonly string[]): 
   const details = await inspect(admin, type, key)
   print(details, entityLines(details, Date.now()))
   return details.exists || details.dropped ? 0 : 1
+}
+
+async function stats({ admin, print }: Context, [type]: readonly string[]): Promise<void> {
+  // This request fails with a clear message if the type is unknown.
+  const keys = (await admin.get(`entities/notable?${new URLSearchParams({ type })}`)) as SlowKeys
+  const figures = ((await admin.get('entities')) as TypeFigures[]).find((one) => one.type === type)
+  if (figures === undefined || 'error' in figures)
+    throw new GyreError('UNREACHABLE', `the figures of "${type}" cannot be read; retry shortly`)
+  const result = statsOf(figures, keys)
+  print(result, statsLines(result))
 }
 
 async function retry(context: Context, args: readonly string[]): Promise<void> {

@@ -268,6 +268,15 @@ export function readStatus(json: Uint8Array, from: string): ClusterStatus {
   throw new GyreError('CALL_LOST', `${from} sent an unreadable status (expected version 1)`)
 }
 
+/** Encodes a status for another member. The labelled figures are omitted if they would make it unreadable. */
+export function encodeStatus(status: ClusterStatus): Uint8Array {
+  const whole = Buffer.from(JSON.stringify(status))
+  if (whole.length <= MAX_STATUS_BYTES) return whole
+  return Buffer.from(
+    JSON.stringify(status, (name, value) => (name === 'labelled' ? undefined : value)),
+  )
+}
+
 function faultsIn({ faults }: Partial<ClusterStatus>): readonly NetworkFault[] {
   return matchesTemplate({ faults }, { faults: [{ code: '', member: '', sentence: '' }] })
     ? (faults as readonly NetworkFault[])

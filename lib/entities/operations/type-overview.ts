@@ -22,7 +22,7 @@ const CALLER_TIMEOUT_MS = 1_000
 const RECHECK_MS = 30_000
 
 /** The measurements and problems of an entity type on one member. They contain no keys. */
-interface Figures extends Pick<AdapterStatus, 'gauges' | 'counters' | 'histograms'> {
+interface Figures extends Pick<AdapterStatus, 'gauges' | 'counters' | 'histograms' | 'labelled'> {
   /** The time of the measurements on the member's monotonic clock, in milliseconds. */
   readonly at: number
   readonly troubles: readonly Trouble[]
@@ -135,11 +135,11 @@ function figuresOf(cluster: Cluster, { name, peers }: ClusterRing): Figures {
   const { adapters, troubles } = latest.status
   const reports = adapters as readonly AdapterStatus[]
   const report = reports.find((one) => one.adapter === 'entities' && one.name === name)
-  const { gauges, counters, histograms, problems = [] } = report ?? {}
+  const { gauges, counters, histograms, labelled, problems = [] } = report ?? {}
   const isOwn = ({ code, ring }: Trouble): boolean => {
     return ring === name && problems.some((problem) => problem.code === code)
   }
-  return { at: latest.at, gauges, counters, histograms, troubles: troubles.filter(isOwn) }
+  return { at: latest.at, gauges, counters, histograms, labelled, troubles: troubles.filter(isOwn) }
 }
 
 /** Keeps the most frequent failures, and lists the failures of calls last. */

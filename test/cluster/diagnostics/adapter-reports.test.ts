@@ -1,4 +1,5 @@
 import t from 'tap'
+import { encodeStatus } from '../../../lib/cluster/diagnostics/status.js'
 import { readStatus } from '../../../lib/cluster/index.js'
 import { Histogram } from '../../../lib/membership/core/index.js'
 import { type AdapterStatus, joinCluster } from '../../../lib/index.js'
@@ -38,6 +39,18 @@ t.test("an adapter's reports are merged into the status that peers read", async 
       readStatus(Buffer.from(JSON.stringify({ ...b.status(), adapters })), b.id).adapters
     t.same(read([7, queue]), [queue], 'a malformed report of a peer is dropped')
     t.equal(read(undefined), undefined, 'an older release sends no reports')
+  })
+})
+
+t.test('a status omits its labelled figures if peers could not read it otherwise', async (t) => {
+  await simulate({ nodes: 1, seed: 1 }, async (world) => {
+    const cluster = await world.join(0)
+    let topic = 'short'
+    cluster.addStatus(() => ({ adapter: 'queue', name: 'mail', labelled: [{ labels: { topic } }] }))
+    const read = () => readStatus(encodeStatus(cluster.status()), 'a').adapters as AdapterStatus[]
+    t.equal(read()[0].labelled?.length, 1)
+    topic = 'x'.repeat(5_000_000)
+    t.equal(read()[0].labelled, undefined)
   })
 })
 
