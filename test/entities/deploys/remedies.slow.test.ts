@@ -47,6 +47,13 @@ async function restart(
   return members.openOn(node, 'receivers', Class, options)
 }
 
+/** Resolves at the start of a backoff that has reached its maximum. */
+async function awaitLongBackoff({ world, faults }: Members): Promise<void> {
+  await world.sleep(STUCK_MS)
+  const { length } = faults
+  await world.until(() => faults.length > length, STUCK_MS)
+}
+
 async function countOf(members: Members, key = 'a'): Promise<number | undefined> {
   const row = await members.row('receivers', key)
   return row && JSON.parse(row.data).state?.count
@@ -62,10 +69,7 @@ t.test('a message to an unknown method names both remedies, and resumes with the
     members.openOn(1, 'receivers', Bare)
     const receivers = members.openOn(0, 'receivers', Full, { host: false })
     await members.openOn(0, 'senders', Bare, { env: { receivers } }).get('a').tell()
-    // The sender is not restarted, and is at the start of a backoff.
-    await world.sleep(STUCK_MS)
-    const { length } = members.faults
-    await world.until(() => members.faults.length > length, 200_000)
+    await awaitLongBackoff(members)
     t.match(members.faults.at(-1)?.message, BOTH)
     t.match(problemOf(members, 'MESSAGES_STUCK'), BOTH)
     await restart(members, 1, Full)
@@ -85,7 +89,7 @@ for (const [kind, work] of Object.entries(STORED)) {
       const record = { format: 1, version: 1, receipts: [], state: { count: 0 }, ...work }
       await members.put('receivers', 'a', JSON.stringify(record), 0)
       await members.open('receivers', Bare)
-      await world.sleep(STUCK_MS)
+      await awaitLongBackoff(members)
       t.match(members.faults.at(-1)?.message, BOTH)
       t.match(problemOf(members, kind === 'alarm' ? 'ALARMS_FAILING' : 'TASKS_STUCK'), BOTH)
       await restart(members, 0, Full)
