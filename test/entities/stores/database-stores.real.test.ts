@@ -138,6 +138,9 @@ function testDatabase(t: Test, database: Database): void {
     // The first batches of a table have at most 64 rows.
     let requests = 0
     const table = open(database.store((send) => (requests++, send())))
+    // The first response starts the check of the server's durability.
+    await table.load('first')
+    requests = 0
     await Promise.all(numbered(64).map((key) => table.commit(key, undefined, row())))
     await Promise.all(numbered(64).map((key) => table.load(key)))
     t.equal(requests, 2)

@@ -1,5 +1,4 @@
 import { randomUUID } from 'node:crypto'
-import { readFileSync } from 'node:fs'
 import { Redis } from 'ioredis'
 import pg from 'pg'
 import t from 'tap'
@@ -55,14 +54,11 @@ t.test('PostgreSQL', { skip: noPostgres }, async (t) => {
     await t.rejects(table.load('€'), error)
   })
 
-  t.test('the documented query function keeps its connections after rejections', async (t) => {
-    const page = readFileSync('docs/reference/entity-stores.md', 'utf8')
-    const [source] = /^async function query.*?^}$/ms.exec(page)!
+  t.test('a pool keeps its connections after rejections', async (t) => {
     const own = connect(server.url)
     let connections = 0
     own.on('connect', () => connections++)
-    const keeping: Query = new Function('pool', `return ${source}`)(own)
-    const table = open(postgresStore({ query: keeping, table: 'checked', timeoutMs }))
+    const table = open(postgresStore({ pool: own, table: 'checked', timeoutMs }))
     for (let index = 0; index < 5; index++) {
       await t.rejects(table.commit(`k${index}`, undefined, row('trigger')), { code: 'BAD_STORE' })
     }
