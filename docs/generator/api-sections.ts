@@ -13,7 +13,7 @@ export interface ApiSection {
  * combine.
  */
 const DOCUMENTED_ELSEWHERE = new Set([
-  ...OPTION_GROUPS.map(({ type }) => type),
+  ...OPTION_GROUPS.flatMap(({ type, otherType }) => [type, otherType ?? []].flat()),
   'ProtocolOptions',
   'GyreErrorCode',
 ])

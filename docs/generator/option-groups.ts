@@ -24,6 +24,8 @@ export interface OptionGroup {
   readonly introduction: string
   /** The name of the exported type that declares the options. */
   readonly type: string
+  /** The name of the type that an overload of the same function accepts. */
+  readonly otherType?: string
   readonly options: readonly ApiItem[]
   readonly specs: Readonly<Record<string, OptionSpec | undefined>>
 }
@@ -36,6 +38,19 @@ function group(
 ): OptionGroup {
   const options = membersOf(exportNamed(entryPoint, type)).filter((one) => !isDeprecated(one))
   return { title, introduction, type, options, specs }
+}
+
+/** Creates one group for both overloads of a store, which accept a client or a function. */
+function storeGroup(
+  title: string,
+  [entryPoint, type, otherType]: readonly [string, string, string],
+  introduction: string,
+): OptionGroup {
+  const main = group(title, [entryPoint, type], introduction)
+  const others = group(title, [entryPoint, otherType], introduction).options.filter(({ name }) => {
+    return !main.options.some((option) => option.name === name)
+  })
+  return { ...main, otherType, options: [...main.options, ...others] }
 }
 
 /** Narrows a group to the options that its type declares itself, without the inherited options. */
@@ -196,30 +211,30 @@ export const OPTION_GROUPS: readonly OptionGroup[] = [
     ['gyre/sqlite', 'SqliteStoreOptions'],
     'Pass these options as the second argument of `sqliteStore` from `gyre/sqlite`.',
   ),
-  group(
+  storeGroup(
     'PostgreSQL entity store',
-    ['gyre/postgres', 'PostgresPoolStoreOptions'],
-    'Pass these options to `postgresStore` from `gyre/postgres`. [`query`](database-clients.md#query) can replace `pool`.',
+    ['gyre/postgres', 'PostgresPoolStoreOptions', 'PostgresStoreOptions'],
+    'Pass these options to `postgresStore` from `gyre/postgres`, with either `pool` or [`query`](database-clients.md#query).',
   ),
-  group(
+  storeGroup(
     'Redis entity store',
-    ['gyre/redis', 'RedisClientStoreOptions'],
-    'Pass these options to `redisStore` from `gyre/redis`. [`evaluate`](database-clients.md#evaluate) can replace `client`.',
+    ['gyre/redis', 'RedisClientStoreOptions', 'RedisStoreOptions'],
+    'Pass these options to `redisStore` from `gyre/redis`, with either `client` or [`evaluate`](database-clients.md#evaluate).',
   ),
   group(
     'Entity store tests',
     ['gyre/entities', 'EntityStoreTestOptions'],
     'Pass these options to `entityStoreTests` from `gyre/entities`.',
   ),
-  group(
+  storeGroup(
     'PostgreSQL leases',
-    ['gyre/postgres', 'PostgresPoolLeasesOptions'],
-    'Pass these options to `postgresLeases` from `gyre/postgres`. [`query`](database-clients.md#query) can replace `pool`.',
+    ['gyre/postgres', 'PostgresPoolLeasesOptions', 'PostgresLeasesOptions'],
+    'Pass these options to `postgresLeases` from `gyre/postgres`, with either `pool` or [`query`](database-clients.md#query).',
   ),
-  group(
+  storeGroup(
     'Redis leases',
-    ['gyre/redis', 'RedisClientLeasesOptions'],
-    'Pass these options to `redisLeases` from `gyre/redis`. [`evaluate`](database-clients.md#evaluate) can replace `client`.',
+    ['gyre/redis', 'RedisClientLeasesOptions', 'RedisLeasesOptions'],
+    'Pass these options to `redisLeases` from `gyre/redis`, with either `client` or [`evaluate`](database-clients.md#evaluate).',
   ),
   group(
     'SQL guard',

@@ -87,7 +87,7 @@ t.test(
     const documented = [
       ...findAll(page('api') + page('adapter-api'), /^### (\w+)$/gm),
       ...findAll(section('api', 'Deprecated names'), /^\| `(\w+)`/gm),
-      ...OPTION_GROUPS.map(({ type }) => type),
+      ...OPTION_GROUPS.flatMap(({ type, otherType }) => [type, otherType]),
       // These two types list the protocol options and the error codes, which other tests check.
       'ProtocolOptions',
       'GyreErrorCode',
