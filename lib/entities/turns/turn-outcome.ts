@@ -43,7 +43,8 @@ export function refusalOfTurn(turn: Turn, shortage: Shortage): Failure | Retry {
   const { call, steps, hasWaited } = turn
   const detail = steps === undefined ? '' : ' without its nested calls'
   const problem = `${turn.name} was rolled back${detail}, because ${shortage.reason}`
-  const failure = failureOf(new GyreError('BUSY', problem))
+  // A stack would show only gyre, and the log of failures would retain it while memory is short.
+  const failure: Failure = { name: 'GyreError', code: 'BUSY', message: problem }
   // A method that has awaited something may have changed another system, which gyre cannot see.
   return steps || hasWaited || call.flags & FLAG.repeated ? failure : withNoEffect(failure)
 }
