@@ -88,13 +88,14 @@ t.test('a retry is not called safe after a hidden attempt whose method has await
 t.test('a call in doubt waits for room without its place, and pays once', async (t) => {
   await withShop({ maxTurns: 1, maxWaitMs: 500 }, async ({ world, envs, item, ledger, fill }) => {
     const keys = await fill()
-    const [buyer, neighbour] = ['k1', 'k2'].map((prefix) => keyOn(envs[0].items, prefix))
+    const [buyer, neighbour] = ['buyer', 'k2'].map((prefix) => keyOn(envs[0].items, prefix))
     world.stall(1, 300)
     const purchase = errorOf(item(buyer).buy('order'))
     await world.sleep(100)
     // A repair rolls back the running turn, which leaves its call in doubt.
     await envs[0].items.repair(buyer, { action: 'replace', state: '' })
     await world.sleep(2_000)
+    t.equal(await Promise.race([purchase, 'waiting']), 'waiting')
     await t.resolves(Promise.all([item(buyer).read(), item(neighbour).read()]))
     for (const key of keys.slice(-10)) await item(key).remove()
     t.same([await purchase, await ledger('order').count()], [undefined, 1])
