@@ -79,8 +79,11 @@ export interface EntityStoreContext {
    * the type's logs. Different types must not share rows.
    */
   readonly type: string
-  /** @internal The type with whose rows these rows must share a shard, so that both fail over together. */
-  readonly beside?: string
+  /**
+   * Names the type whose lost writes these rows detect. A store that places types on different shards
+   * must keep these rows on the shard of that type. Other stores can ignore this field.
+   */
+  readonly beside?: string | undefined
   /** The local member. */
   readonly cluster: Cluster
   /** The ring that assigns the keys of this type to members. */

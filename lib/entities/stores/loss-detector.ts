@@ -89,7 +89,7 @@ export class LossDetector {
         code: 'ENTITIES_LOST',
         message: this.describe(),
         effect: 'Entities continue from an earlier state, and their restored work runs again.',
-        help: 'Look for a restore, a failover or a deletion in the database, and repeat the lost calls.',
+        help: 'look for a restore, a failover or a deletion in the database, and repeat the lost calls',
         urgent: true,
         alert: 'GyreEntitiesLost',
         sinceMs,
