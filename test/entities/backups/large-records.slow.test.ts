@@ -1,11 +1,61 @@
 import t from 'tap'
 import { backupServiceOf } from '../../../lib/entities/backups/index.js'
-import { Entity, normalizeRecord } from '../../../lib/entities/index.js'
-import { sleep, withMembers } from '../members.js'
+import { PageImport, exportWithPages } from '../../../lib/entities/backups/page-transfer.js'
+import { withLargeRecords } from '../../../lib/entities/backups/part-transfer.js'
+import { Entity, EntityLog, EntityTask, normalizeRecord } from '../../../lib/entities/index.js'
+import { keyOn, never, sleep, withMembers } from '../members.js'
+
+/** Each quote takes eight bytes in a backup. */
+const TEXT = '""""""""😀'.repeat(45_000)
 
 class Upload extends Entity {
   state = {}
+  lines = new EntityLog<string>(this, 'lines')
+  jobs = ['a', 'b', 'c'].map(
+    (name) => new EntityTask(this, name, (_context: unknown, _text: string) => never()),
+  )
+  start(): void {
+    this.lines.append('x'.repeat(10_000))
+    for (const job of this.jobs) job.start(TEXT)
+  }
+  async logged(): Promise<number> {
+    return (await this.lines.read())[0].value.length
+  }
 }
+
+t.test('a large record and its pages are read and written through another member', async (t) => {
+  await withMembers(2, async (members) => {
+    const [, uploads] = await members.open('uploads', Upload)
+    const key = keyOn(uploads)
+    await uploads.get(key).start()
+    await sleep(2_000)
+    const endpoint = withLargeRecords(backupServiceOf(members.clusters[0], 'uploads'))
+    const saved: any[] = []
+    const keep = async (lines: object): Promise<void> => void saved.push(...[lines].flat())
+    const sink = { write: keep, writePages: keep, mark: () => async () => {} }
+    let cursor: string | undefined
+    do {
+      const page = await endpoint.read({ cursor, format: 2 })
+      for (const entity of page.entities) await exportWithPages(endpoint, entity, sink)
+      cursor = page.cursor
+    } while (cursor !== undefined)
+    const [entity, ...pages] = saved
+    t.ok(JSON.stringify(entity).length > 2 ** 23)
+    t.same((await endpoint.pages({ action: 'reload', key })).entity, entity)
+
+    await uploads.repair(key, { action: 'delete' })
+    const pageImport = new PageImport(endpoint)
+    const reserved = await pageImport.start(entity, 'create')
+    for (const page of pages) await pageImport.add(page)
+    await pageImport.flush()
+    t.same(await endpoint.write({ entities: [reserved], mode: 'create' }), { stored: 1 })
+    const { tasks } = JSON.parse((await members.row('uploads', key))!.data)
+    t.same(
+      [JSON.parse(tasks.c[0].args[0]) === TEXT, await uploads.get(key).logged()],
+      [true, 10_000],
+    )
+  })
+})
 
 t.test(
   'an owner holds few records for a short time, and writes none that lacks a part',
