@@ -170,7 +170,7 @@ export class Ring {
   /**
    * @internal Sets the slots whose primary owner the next update overrides. A pin of an absent member
    * is ignored. `restrictions` lists the only members that may own certain slots, and overrides the
-   * pins. Each list must contain a member of the ring. The maps must not be modified afterwards.
+   * pins. A list of absent members is ignored. The maps must not be modified afterwards.
    */
   setPins(
     pins: ReadonlyMap<number, string> | undefined,
@@ -363,8 +363,10 @@ export class Ring {
   ): Generator<void, Map<number, string>> {
     const homes = new Map<number, string>()
     for (const [slot, permitted] of restrictions) {
-      for (let rank = 0; rank < this.size && !permitted.has(names[firsts[slot]]); rank++)
-        firsts[slot] = this.ranking.at(slot, rank)
+      for (let rank = 0; rank < this.size && !permitted.has(names[firsts[slot]]); rank++) {
+        const handle = this.ranking.at(slot, rank)
+        if (permitted.has(names[handle])) firsts[slot] = handle
+      }
       homes.set(slot, names[firsts[slot]])
       if (homes.size % SLICE_SLOTS === 0) yield
     }

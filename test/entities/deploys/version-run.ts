@@ -24,7 +24,7 @@ export interface Plan {
   readonly ignoresVersions?: boolean
 }
 
-export interface Result {
+interface Result {
   readonly violations: readonly string[]
   readonly calls: number
   /** The number of slots in which an owner has found a record that was too new. */

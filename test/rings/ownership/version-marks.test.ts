@@ -142,6 +142,9 @@ t.test('a restricted slot is placed on its best permitted member, despite a pin'
     hashed,
     'takeovers ignore restrictions',
   )
+  const { loads } = ring.plan({ remove: ['c', 'd'] })
+  const placedOnA = ranked.filter((ids) => ids.indexOf('a') < ids.indexOf('b')).length
+  t.ok(Math.abs(loads.get('a')! - placedOnA) <= 1, 'a plan without permitted members uses hashing')
   change(undefined, new Map([[0, permitted]]))
   t.not(view.hash, hash)
   change()
