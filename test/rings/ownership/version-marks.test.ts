@@ -111,7 +111,7 @@ t.test('a page that does not fit the ring changes nothing', async (t) => {
 
 t.test('a restricted slot is placed on its best permitted member, despite a pin', async (t) => {
   const members = ['a', 'b', 'c', 'd'].map((id) => host(id, id < 'c' ? 1 : 2))
-  const ring = new Ring({ slots: 2_048, loadBound: Infinity })
+  const ring = new Ring({ slots: 16_384, loadBound: Infinity })
   const view = new RingMembers(ring, { suspectOwns: true, graceMs: 1, leaseMs: 0 })
   const change = (...rest: [Map<number, string>?, Map<number, Set<string>>?]): void => {
     Array.from(view.change(members, ...rest))
