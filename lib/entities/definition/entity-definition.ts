@@ -9,6 +9,7 @@ import {
 import { rejectOtherCopy } from '../../base/package-copies.js'
 import type { ClusterRingOptions } from '../../index.js'
 import { Entity, HOOK_NAMES } from './entity.js'
+import { explainMigration } from './migration.js'
 import type { EntityStore } from '../stores/entity-store.js'
 import { memoryStore } from '../stores/memory/memory-store.js'
 import { NO_STORE } from '../stores/no-store.js'
@@ -244,7 +245,7 @@ export function define(
     store,
     env,
     fillMissingFields,
-    migrate,
+    migrate: migrate && explainMigration(name, migrate),
     codec: new ValueCodec(name, codec),
   }
 }
