@@ -41,3 +41,13 @@ t.test('an acquisition keeps describing its own periods of ownership', async (t)
   t.equal(kept()[0].runs, first().find(({ slot }) => slot === 2)?.runs)
   t.same([table.size, table.keys(), table.get(4)], [4, [0, 1, 2, 3], undefined])
 })
+
+t.test('the cache of owners keeps its entries when it grows', async (t) => {
+  await withRings(1, { slots: 2_048 }, async (_world, _clusters, [ring]) => {
+    const slots = [3, 19, 35]
+    const owners = slots.map((slot) => ring.ownerOfSlot(slot))
+    t.ok(slots.every((slot, at) => ring.ownerOfSlot(slot) === owners[at]))
+    t.equal(ring.ownerOfSlot(1_027)?.slot, 1_027)
+    t.equal(ring.ownerOfSlot(19), owners[1])
+  })
+})
