@@ -151,7 +151,7 @@ export class EntityHost implements LaneHost, JobHost {
   private etags = 0
   private readonly openedAt: number
   /** When this member acquired each slot. */
-  private readonly acquiredAt: number[] = []
+  private acquiredAt = new Float64Array(0)
 
   constructor(deps: EntityHostDeps) {
     const { definition, ring, table, deadlines, tick, storeResponded } = deps
@@ -243,7 +243,10 @@ export class EntityHost implements LaneHost, JobHost {
     })
     ring.on('acquire', ({ slots }) => {
       const now = clock.now()
-      while (this.acquiredAt.length < ring.slots) this.acquiredAt.push(this.openedAt)
+      // A ring whose number of slots changes acquires all of its slots again.
+      if (this.acquiredAt.length < ring.slots) {
+        this.acquiredAt = new Float64Array(ring.slots).fill(this.openedAt)
+      }
       for (const slot of slots) this.acquiredAt[slot] = now
     })
   }
