@@ -1,10 +1,10 @@
 // Checks for performance regressions, and exits with code 1 if it finds one. Each check of speed
 // is a ratio of two measurements from the same run, so the machine does not affect the result.
 //
-//     npm run bench:gate -- [--skip=core,types,steady,leases] [--build=FOLDER]
+//     npm run bench:gate -- [--skip=core,types,steady,postgres,leases] [--build=FOLDER]
 //
-// `--skip` leaves out groups of checks. The groups `steady` and `leases` take about a minute each.
-// With `--build`, the group `steady` measures another built checkout.
+// `--skip` leaves out groups of checks. The groups `steady`, `postgres` and `leases` take about a
+// minute each. With `--build`, the groups `steady` and `postgres` measure another built checkout.
 import { execFileSync } from 'node:child_process'
 import { parseArgs } from 'node:util'
 import { Ring } from 'gyre/ring'
@@ -13,6 +13,9 @@ import { withServices } from './entities/service.js'
 import { measureSteady } from './entities/steady.js'
 import { measureIdle } from './entities/types.js'
 import { benchForward } from './forward.js'
+import { ratiosOf } from './postgres/costs.js'
+import { benchPostgres } from './postgres/index.js'
+import { QUEUES } from './postgres/jobs.js'
 import { cpuSeconds, median, printTables, table } from './report.js'
 import { benchRing } from './ring.js'
 import { benchStart } from './start.js'
@@ -42,6 +45,24 @@ const STEADY_RATIOS = {
   'Writes per second with 63 callers: entities / Redis with redlock': {
     minimum: 1.4,
     measure: () => ratioToRedlock('manyCallers', 'perSecond'),
+  },
+}
+/** Each ratio is the median of interleaved rounds, and all of them come from one run. */
+const POSTGRES_RATIOS = {
+  'CPU per write with 3 callers: transaction / entities on PostgreSQL': {
+    minimum: 1 / 1.85,
+    measure: () => ratioToSql('fewWriters', 'transaction'),
+    rounds: 1,
+  },
+  'CPU per write with 63 callers: one UPDATE / entities on PostgreSQL': {
+    minimum: 1 / 0.97,
+    measure: () => ratioToSql('manyWriters', 'update'),
+    rounds: 1,
+  },
+  'Jobs per CPU second: tasks on PostgreSQL / the faster of pg-boss and graphile-worker': {
+    minimum: 0.92,
+    measure: ratioToQueues,
+    rounds: 1,
   },
 }
 const LEASE_RATIOS = {
@@ -118,6 +139,24 @@ async function ratioToRedlock(workload, field) {
   return median(current[workload].map((run, at) => run[field] / redlock[workload][at][field]))
 }
 
+let postgresRun
+
+function measurePostgres() {
+  const selection = { loads: 'fewWriters,manyWriters', only: 'update,transaction', cleanUp: false }
+  return (postgresRun ??= benchPostgres({ parts: 'calls,jobs', ...selection, build: values.build }))
+}
+
+async function ratioToSql(load, operation) {
+  const systems = (await measurePostgres()).calls.figures[load]
+  return median(ratiosOf(systems[operation], systems.current))
+}
+
+async function ratioToQueues() {
+  const systems = (await measurePostgres()).jobs.figures
+  const ratioTo = (queue) => median(ratiosOf(systems[queue].runs, systems.current.runs))
+  return Math.min(...QUEUES.map(ratioTo))
+}
+
 function leaseRecoveryRatio() {
   const args = ['--import=./test/typescript.mjs', 'test/adapters/lease-stores.real.test.ts']
   const env = { ...process.env, TAP_FAIL_SKIP: '1', TAP_TIMEOUT: '600' }
@@ -165,13 +204,16 @@ const { values } = parseArgs({
   options: { skip: { type: 'string', default: '' }, build: { type: 'string' } },
 })
 const skipped = values.skip.split(',').filter(Boolean)
-const unknown = skipped.find((group) => !['core', 'types', 'steady', 'leases'].includes(group))
+const unknown = skipped.find(
+  (group) => !['core', 'types', 'steady', 'postgres', 'leases'].includes(group),
+)
 if (unknown !== undefined) {
-  console.error(`expected the groups core, types, steady or leases, got "${unknown}"`)
+  console.error(`expected the groups core, types, steady, postgres or leases, got "${unknown}"`)
   process.exit(64)
 }
 const core = skipped.includes('core') ? {} : RATIOS
 await (skipped.includes('types') ? check(core) : checkWithIdleTypes(core))
 if (!skipped.includes('steady')) await check(STEADY_RATIOS)
+if (!skipped.includes('postgres')) await check(POSTGRES_RATIOS)
 if (!skipped.includes('leases')) await check(LEASE_RATIOS)
 printTables(table('Performance regression checks', rows))

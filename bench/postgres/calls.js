@@ -29,7 +29,7 @@ const LABELS = {
  */
 const WARM_UP_ROUNDS = 4
 const WARM_UP = [
-  { callers: 63, gyre: 3_000, sql: 1_000 },
+  { callers: 63, gyre: 4_500, sql: 1_200 },
   { callers: 3, gyre: 500, sql: 250 },
 ]
 
