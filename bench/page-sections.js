@@ -1,4 +1,5 @@
 import { ENTITY_PARTS } from './entities/index.js'
+import { POSTGRES_PARTS } from './postgres/index.js'
 import { TASK_PARTS } from './tasks/index.js'
 
 /**
@@ -108,6 +109,14 @@ The trial with a million entities kills and replaces one member, and then also r
 In the listing trial, one member reads all keys with \`keys()\`. The blocks and the heap growth are the largest on any member. The heap is measured after a garbage collection at each quarter of the listing.
 
 The trials with logs append 1,000 entries of 200 random bytes, one per call, on the owner. Both members share one process, and the CPU time includes the database. The written bytes are those of the records and pages that the store receives. Each result is the median of 7 trials, in which the two logs take turns. To include SQLite, add it to \`stores\` and use a Node.js that has \`node:sqlite\`.`,
+  },
+  postgres: {
+    heading: 'PostgreSQL',
+    parts: POSTGRES_PARTS,
+    peers: ['pg', 'pg-boss', 'graphile-worker'],
+    method: `Three processes use one PostgreSQL server on loopback with \`fsync\`, and the systems take turns after a warm-up. The CPU time includes the database, but not vacuum.
+Calls go to 1,000 keys in 9 rounds. Jobs are submitted singly in 5 rounds of 3,000. pg-boss fetches batches of 500. graphile-worker has a local queue of 500 and batched
+completions, which delete its jobs. The other systems delete finished jobs later, which is measured separately.`,
   },
   overload: {
     heading: 'Overload',

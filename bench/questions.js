@@ -42,12 +42,14 @@ ZeroMQ and gRPC send to a fixed address, and NATS sends everything through a ser
     heading: 'How do entities on PostgreSQL compare with plain SQL?',
     benchmark: 'postgres',
     part: 'calls',
+    peers: ['pg'],
     note: `The server flushes every commit, and the CPU time includes the server. A lone call costs more than one plain statement, because the call usually crosses to another process first.`,
   },
   {
     heading: 'How do tasks compare with job queues on PostgreSQL?',
     benchmark: 'postgres',
     part: 'jobs',
+    peers: ['pg-boss', 'graphile-worker'],
   },
   {
     heading: 'How do tasks compare with BullMQ?',

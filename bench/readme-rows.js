@@ -60,6 +60,24 @@ function writeRows(runs) {
   ]
 }
 
+function postgresRows(runs) {
+  const [calls, jobs] = ['calls', 'jobs'].map((part) => latestPart(runs, 'postgres', part).figures)
+  const cpuOf = (rounds) => formatNumber(medianOf(rounds, 'cpuMicros'))
+  const writeCosts = (name) => [calls.fewWriters, calls.manyWriters].map((load) => cpuOf(load[name]))
+  const sql = { 'One `UPDATE`': 'update', 'A transaction': 'transaction' }
+  return [
+    row('CPU time per write on PostgreSQL, 3 / 63 callers', 'current', sql, (name) => `${writeCosts(name).join(' / ')} µs`),
+    row('CPU time per job on PostgreSQL', jobs.current, { 'pg-boss': jobs['pg-boss'], 'graphile-worker': jobs['graphile-worker'] }, (one) => `${cpuOf(one.runs)} µs`),
+  ]
+}
+
+function bullMqRow(runs) {
+  const { memory, bullmq } = latestPart(runs, 'tasks', 'bullmq').systems
+  return row('Empty jobs per CPU second', memory, { BullMQ: bullmq }, ({ empty }) => {
+    return formatNumber(medianOf(empty, 'perCpuSecond'))
+  })
+}
+
 function memoryRow(runs) {
   const { gyre, memberlist } = runs.findLast((run) => run.idle).idle
   return row(
@@ -77,6 +95,8 @@ export function readmeRows(runs) {
     failoverRow(runs),
     requestRow(runs),
     ...writeRows(runs),
+    ...postgresRows(runs),
+    bullMqRow(runs),
     memoryRow(runs),
   ]
 }
