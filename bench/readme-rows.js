@@ -63,11 +63,22 @@ function writeRows(runs) {
 function postgresRows(runs) {
   const [calls, jobs] = ['calls', 'jobs'].map((part) => latestPart(runs, 'postgres', part).figures)
   const cpuOf = (rounds) => formatNumber(medianOf(rounds, 'cpuMicros'))
-  const writeCosts = (name) => [calls.fewWriters, calls.manyWriters].map((load) => cpuOf(load[name]))
+  const writeCosts = (name) =>
+    [calls.fewWriters, calls.manyWriters].map((load) => cpuOf(load[name]))
   const sql = { 'One `UPDATE`': 'update', 'A transaction': 'transaction' }
   return [
-    row('CPU time per write on PostgreSQL, 3 / 63 callers', 'current', sql, (name) => `${writeCosts(name).join(' / ')} µs`),
-    row('CPU time per job on PostgreSQL', jobs.current, { 'pg-boss': jobs['pg-boss'], 'graphile-worker': jobs['graphile-worker'] }, (one) => `${cpuOf(one.runs)} µs`),
+    row(
+      'CPU time per write on PostgreSQL, 3 / 63 callers',
+      'current',
+      sql,
+      (name) => `${writeCosts(name).join(' / ')} µs`,
+    ),
+    row(
+      'CPU time per job on PostgreSQL',
+      jobs.current,
+      { 'pg-boss': jobs['pg-boss'], 'graphile-worker': jobs['graphile-worker'] },
+      (one) => `${cpuOf(one.runs)} µs`,
+    ),
   ]
 }
 
