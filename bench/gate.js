@@ -50,12 +50,12 @@ const STEADY_RATIOS = {
 /** Each ratio is the median of interleaved rounds, and all of them come from one run. */
 const POSTGRES_RATIOS = {
   'CPU per write with 3 callers: transaction / entities on PostgreSQL': {
-    minimum: 1 / 1.85,
+    minimum: 1 / 1.7,
     measure: () => ratioToSql('fewWriters', 'transaction'),
     rounds: 1,
   },
   'CPU per write with 63 callers: one UPDATE / entities on PostgreSQL': {
-    minimum: 1 / 0.97,
+    minimum: 1 / 0.95,
     measure: () => ratioToSql('manyWriters', 'update'),
     rounds: 1,
   },
