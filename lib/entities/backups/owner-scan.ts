@@ -8,7 +8,7 @@ export const TIMEOUT_MS = 10_000
 const RETRY_DELAY_MS = 200
 /** A page is not attempted again with less time than this, because a timeout would hide the reason. */
 const MIN_ATTEMPT_MS = 1_000
-/** How often a complete listing or export requests one page. A failover can outlast one request. */
+/** How often a complete listing or export requests one page. A failover can take longer than one request. */
 const MAX_PAGE_REQUESTS = 3
 
 /**
