@@ -28,8 +28,9 @@ async function convert({ path, text }) {
     define: { 'import.meta.url': '__moduleUrl' },
     banner: `"use strict";const __moduleUrl=require("node:url").pathToFileURL(__filename).href;`,
   })
-  // Indentation is a tenth of the copy. Without template literals, no string spans two lines.
-  return [inCopy(path), code.replaceAll(/^ +/gm, '')]
+  // Full indentation is a tenth of the copy, and a stack trace shows only one line. Without template
+  // literals, no string spans two lines. Only bundlers read the annotations.
+  return [inCopy(path), code.replaceAll(/^ +/gm, ' ').replaceAll('/* @__PURE__ */ ', '')]
 }
 
 /**
