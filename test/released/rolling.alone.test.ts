@@ -35,7 +35,8 @@ interface Report {
   }[]
 }
 
-const IDS = ['a', 'b', 'c', 'd', 'e']
+/** The release check gives each older release a member. */
+const IDS = [...'abcdefgh'].slice(0, isSoak ? 5 : Math.max(5, RELEASES.length))
 /**
  * The timeouts allow for a busy machine, because an owner that cannot reach a quorum for
  * `stopAfterMs` gives up its slots.
