@@ -1,10 +1,9 @@
 // Runs the files of one job in a process, and reads the results from the TAP output.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs'
+import { closeSync, existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs'
 import { constants, setPriority } from 'node:os'
 import { dirname } from 'node:path'
-import { readCpuSeconds } from './cpu-time.js'
 
 /** A process that ignores tap's own timeout, as an endless loop does, is killed this much later. */
 const KILL_DELAY_SECONDS = 10
@@ -35,10 +34,11 @@ let reportedCpuSeconds = 0
 
 /** Returns the CPU time of the children that have exited since the last call. Needs Linux. */
 function takeCpuSeconds() {
-  const cpu = readCpuSeconds()
-  if (cpu === undefined) return undefined
+  if (!existsSync('/proc/self/stat')) return undefined
+  // Fields 13 and 14 after the program name are cutime and cstime, in hundredths of a second.
+  const fields = readFileSync('/proc/self/stat', 'utf8').split(') ').at(-1).split(' ')
   const before = reportedCpuSeconds
-  reportedCpuSeconds = cpu.children
+  reportedCpuSeconds = (Number(fields[13]) + Number(fields[14])) / 100
   return reportedCpuSeconds - before
 }
 
@@ -66,11 +66,17 @@ function environmentOf({ name, env, timeoutSeconds }) {
   return all
 }
 
-/** Divides the time of a process between its files. The time is CPU time where the OS reveals it. */
+/** Divides the time of a process between its files, in proportion to the real time of their tests. */
 function secondsByFile(output, totalSeconds) {
-  const starts = [...output.matchAll(/^# started (\S+) after ([\d.]+) s$/gm)]
-  return starts.map(([, file, start], index) => {
-    return { file, seconds: Number(starts[index + 1]?.[2] ?? totalSeconds) - Number(start) }
+  const sections = output.split(/^# file: /m).slice(1)
+  const testMs = sections.map((section) => {
+    const times = [...section.matchAll(/^(?:not )?ok .* # time=([\d.]+)ms$/gm)]
+    return times.reduce((sum, [, ms]) => sum + Number(ms), 1)
+  })
+  const totalMs = testMs.reduce((sum, ms) => sum + ms, 0)
+  return sections.map((section, at) => {
+    const file = section.slice(0, section.indexOf('\n'))
+    return { file, seconds: (totalSeconds * testMs[at]) / totalMs }
   })
 }
 
