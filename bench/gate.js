@@ -60,7 +60,7 @@ const POSTGRES_RATIOS = {
     rounds: 1,
   },
   'Jobs per CPU second: tasks on PostgreSQL / the faster of pg-boss and graphile-worker': {
-    minimum: 0.92,
+    minimum: 0.97,
     measure: ratioToQueues,
     rounds: 1,
   },
