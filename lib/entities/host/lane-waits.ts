@@ -48,7 +48,7 @@ export class LaneWaits {
   }
 
   /**
-   * Whether the first job may outlast `maxWaitMs`. Under overload, a load that has been sent may finish
+   * Whether the first job may exceed `maxWaitMs`. Under overload, a load that has been sent may finish
    * first, because the store would otherwise load only for calls that are about to be refused.
    */
   get mayFinishLoad(): boolean {
