@@ -6,7 +6,6 @@ import type { Outcome } from '../calls/call.js'
 import { backgroundDelayMs } from '../calls/retry-delays.js'
 import type { Deadlines, Expiring } from '../calls/deadlines.js'
 import type { EntityTable, KeyPage, KeyPageRequest } from '../stores/entity-store.js'
-import { CLEANUP_INTERVAL_MS } from '../records/entity-record.js'
 import type { TurnReporter } from '../reports/turn-reporter.js'
 import { isRefusal } from './worker.js'
 
@@ -34,7 +33,7 @@ const PAUSE_MS = 5
 const MAX_DELAYS = 100_000
 
 /** The listings that continue beside the polls, because they can take minutes. */
-type LongListing = 'sweep' | 'overdue' | 'cleanup'
+type LongListing = 'sweep' | 'overdue'
 type WakeSource = LongListing | 'listed' | 'delayed'
 
 /** A table that omits the slots that it cannot list yet. */
@@ -76,8 +75,8 @@ interface WakeSchedulerDeps {
  * A poll usually needs one page. If more rows are due, it lists only the recent rows itself, so that no
  * backlog delays them or the next poll. The other ranges of wake times have listings of their own:
  *
- *     0 │ 1 … 10 s ago │ recent │ a multiple of ten minutes │ recent … in 1 s
- *   sweep   overdue       poll            cleanup                 poll
+ *     0 │ 1 … 10 s ago │ 10 s ago … in 1 s
+ *   sweep   overdue           poll
  */
 export class WakeScheduler {
   private readonly deps: WakeSchedulerDeps
@@ -89,7 +88,6 @@ export class WakeScheduler {
     delayed: 0,
     sweep: 0,
     overdue: 0,
-    cleanup: 0,
   }
   /** The entities that are woken at a certain time, and that the polls skip until then. */
   private readonly delays = new Map<string, { until: number; readonly failures: number }>()
@@ -273,7 +271,7 @@ export class WakeScheduler {
     const startedAt = this.clock.now()
     if (startedAt >= this.doubtedUntil) this.doubts.clear()
     const sweeps = !running.has('sweep') && this.isSweepDue(startedAt)
-    const hasBacklog = running.has('overdue') || running.has('cleanup')
+    const hasBacklog = running.has('overdue')
     if (sweeps) this.isSweepOutdated = false
     // If this request fails, the sweep must still be repeated.
     this.isSweepRequested ||= sweeps
@@ -282,7 +280,8 @@ export class WakeScheduler {
     if (hasBacklog || (cursor !== undefined && (await this.respectsRanges()))) {
       if (!hasBacklog) this.recentFrom = Math.max(1, until - OVERDUE_MS)
       if (sweeps) this.startListing('sweep', () => this.wakeSwept())
-      await this.wakeInRanges(until)
+      await this.wakeRange('listed', until, this.recentFrom)
+      this.startListing('overdue', () => this.wakeRange('overdue', this.recentFrom, 1))
     } else {
       await this.wakeLaterPages('listed', until, from, cursor)
       if (sweeps) this.swept(startedAt, cursor !== undefined)
@@ -294,21 +293,6 @@ export class WakeScheduler {
   /** A custom store may ignore `from`, and would then list all rows for each range. */
   private async respectsRanges(): Promise<boolean> {
     return (await this.list(0, { limit: 1, from: 1 })).keys.length === 0
-  }
-
-  /** Earlier releases schedule the clean-up of all entities for the same multiples of its interval. */
-  private async wakeInRanges(until: number): Promise<void> {
-    let from = this.recentFrom
-    const overdueUntil = from
-    const cleanupAt = until - (until % CLEANUP_INTERVAL_MS)
-    if (cleanupAt > from) {
-      await this.wakeRange('listed', cleanupAt - 1, from)
-      from = cleanupAt + 1
-    }
-    await this.wakeRange('listed', until, from)
-    this.startListing('overdue', () => this.wakeRange('overdue', overdueUntil, 1))
-    if (from > overdueUntil)
-      this.startListing('cleanup', () => this.wakeRange('cleanup', cleanupAt, cleanupAt))
   }
 
   private startListing(source: LongListing, listing: () => Promise<void>): void {
@@ -373,7 +357,7 @@ export class WakeScheduler {
   ): Promise<string | undefined> {
     const { deps } = this
     const page = await this.list(until, { cursor, limit: PAGE_SIZE, from })
-    const isBacklog = source === 'overdue' || source === 'cleanup'
+    const isBacklog = source === 'overdue'
     const mustYield = (): boolean => isBacklog && this.mustYield(source)
     const isOwned = this.ownership()
     deps.storeResponded()

@@ -101,38 +101,44 @@ t.test('the clean-up of different keys is spread over ten minutes, and stays in 
   t.end()
 })
 
-for (const [backlog, wakeAt] of [
-  ['the clean-up that an earlier release has scheduled', MOMENT],
-  ['the clean-up after an outage', MOMENT - 60_000],
-] as const) {
-  t.test(`${backlog} delays no alarm, delayed wake or takeover`, async (t) => {
+t.test('the clean-up after an outage delays no alarm, delayed wake or takeover', async (t) => {
+  const rig = new Rig()
+  t.teardown(() => rig.scheduler.close())
+  rig.spareRequests = 100
+  await rig.advance(3_000)
+  rig.add('cart', 10_000, MOMENT - 60_000)
+  const alarms = [-700, -1, 0, 1, 300, 2_500, 4_000].map((ms) => MOMENT + ms)
+  for (const at of alarms) rig.rows.set(`reminder${at}`, at)
+  await rig.advance(3_100)
+  t.ok(rig.queue.length <= 100, 'the backlog leaves room in the store')
+  rig.rows.set('task', 0)
+  rig.acquire()
+  rig.scheduler.delay('retry', 0)
+  await rig.advance(200)
+  t.ok(rig.wokenAt.has('task'))
+  await rig.advance(1_000)
+  t.ok(rig.wokenAt.has('retry'))
+  await rig.advance(9_000)
+  t.same(
+    alarms.filter((at) => !(rig.wokenAt.get(`reminder${at}`)! < at + 700)),
+    [],
+  )
+  t.same([...rig.rows.keys()], ['task'], 'the backlog is cleared at the speed of the store')
+  rig.requests.length = 0
+  await rig.advance(3_000)
+  t.equal(rig.requests.length, 3, 'a poll takes one request again')
+})
+
+t.test('alarms at a round time do not yield to callers, as a backlog does', async (t) => {
+  for (const wakeAt of [MOMENT - 1, MOMENT]) {
     const rig = new Rig()
     t.teardown(() => rig.scheduler.close())
-    rig.spareRequests = 100
-    await rig.advance(3_000)
-    rig.add('cart', 10_000, wakeAt)
-    const alarms = [-700, -1, 1, 300, 2_500, 4_000].map((ms) => MOMENT + ms)
-    for (const at of alarms) rig.rows.set(`reminder${at}`, at)
-    await rig.advance(3_100)
-    t.ok(rig.queue.length <= 100, 'the backlog leaves room in the store')
-    rig.rows.set('task', 0)
-    rig.acquire()
-    rig.scheduler.delay('retry', 0)
-    await rig.advance(200)
-    t.ok(rig.wokenAt.has('task'))
-    await rig.advance(1_000)
-    t.ok(rig.wokenAt.has('retry'))
-    await rig.advance(9_000)
-    t.same(
-      alarms.filter((at) => !(rig.wokenAt.get(`reminder${at}`)! < at + 700)),
-      [],
-    )
-    t.same([...rig.rows.keys()], ['task'], 'the backlog is cleared at the speed of the store')
-    rig.requests.length = 0
-    await rig.advance(3_000)
-    t.equal(rig.requests.length, 3, 'a poll takes one request again')
-  })
-}
+    rig.spareRequests = 0
+    rig.add('reminder', 1_000, wakeAt)
+    await rig.advance(4_100)
+    t.equal(rig.wokenAt.size + rig.queue.length, 1_000, `all wakes for ${wakeAt} have started`)
+  }
+})
 
 t.test('a rebalancing beside a large backlog of tasks does not multiply the sweeps', async (t) => {
   const rig = new Rig()
