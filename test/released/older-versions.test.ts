@@ -2,13 +2,13 @@ import t from 'tap'
 // @ts-expect-error -- The benchmarks have no type declarations.
 import { loadBuild } from '../../bench/entities/build.js'
 import { until } from '../support/until.js'
-import { built, nameOf, UPDATED_RELEASE } from './releases.js'
+import { built } from './releases.js'
 
 const KEYS = Array.from({ length: 64 }, (_, index) => `key-${index}`)
 
-t.test(
-  `slots move by version only once the hosts of ${nameOf(UPDATED_RELEASE)} have left`,
-  async (t) => {
+// The hosts of these releases do not announce the versions of their entity types.
+for (const commit of ['3b821f5', '752816d']) {
+  t.test(`slots move by version only once the hosts of ${commit} have left`, async (t) => {
     const seeds: string[] = []
     const join = async (folder: string, options: object) => {
       const gyre = await loadBuild(folder)
@@ -27,7 +27,7 @@ t.test(
       await until(() => cluster.readiness().ready)
       return { cluster, counters, ring: counters.ring }
     }
-    const [earlier, now] = [built(UPDATED_RELEASE), process.cwd()]
+    const [earlier, now] = [built(commit), process.cwd()]
     const canary = await join(now, { version: 2 })
     await Promise.all(KEYS.map((key) => canary.counters.get(key).add()))
     const caller = await join(earlier, { host: false })
@@ -44,5 +44,5 @@ t.test(
     await silent.cluster.leave()
     const counts = await Promise.all(KEYS.map((one) => caller.counters.get(one).add()))
     t.same(new Set(counts), new Set([2]), 'a caller of that release follows the slots')
-  },
-)
+  })
+}
