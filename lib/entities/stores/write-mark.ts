@@ -37,7 +37,7 @@ interface WriteMarkDeps {
  */
 export class WriteMark {
   private readonly deps: WriteMarkDeps
-  private readonly key: string
+  private key: string
   private table: EntityTable | undefined
   /** The etag that the row is believed to have. An etag is a value of the counter. */
   private etag: string | undefined
@@ -57,7 +57,7 @@ export class WriteMark {
 
   constructor(deps: WriteMarkDeps) {
     this.deps = deps
-    this.key = `${deps.ring.peers.self.instance}/${randomId()}/${deps.ring.name}`
+    this.key = this.newKey()
   }
 
   /** Whether the store has confirmed a value, so that `check` could find a loss. */
@@ -150,6 +150,8 @@ export class WriteMark {
     return () => {
       const isLost = Number(etag ?? 0) < this.confirmed
       this.etag = etag
+      // A restore may still be filling the table, and would fail if its copy of the row met a second one.
+      if (etag === undefined) this.key = this.newKey()
       if (isLost) this.confirmed = Number(etag ?? 0)
       this.written()
       return isLost ? 'lost' : 'intact'
@@ -175,6 +177,11 @@ export class WriteMark {
       await Promise.all(page.keys.map(deleteIfOrphaned))
       cursor = page.cursor
     } while (cursor !== undefined)
+  }
+
+  private newKey(): string {
+    const { peers, name } = this.deps.ring
+    return `${peers.self.instance}/${randomId()}/${name}`
   }
 
   private open(): EntityTable {

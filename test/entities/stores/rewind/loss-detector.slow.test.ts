@@ -149,6 +149,18 @@ t.test('an idle host reports a wiped database for an hour, and calls continue', 
   })
 })
 
+t.test('a host does not recreate a row that a restore may be about to insert', (t) => {
+  return withService(1, async (service, world) => {
+    await service.hosts[0].get('a').add()
+    await world.sleep(1_000)
+    const [dumped] = service.marks
+    service.database.rewind(0)
+    await world.sleep(4_000)
+    t.equal(service.marks.length, 1)
+    t.not(service.marks[0], dumped)
+  })
+})
+
 t.test('reads and idle hosts write nothing, and writes share four marks per second', (t) => {
   return withService(1, async (service, world) => {
     const counter = service.hosts[0].get('a')
