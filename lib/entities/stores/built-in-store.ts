@@ -1,0 +1,39 @@
+import type { EntityStore, EntityStoreContext, EntityTable } from './entity-store.js'
+
+/** What a table of a built-in store may rely on if gyre uses it directly. */
+export interface DirectUse {
+  /**
+   * Returns whether all hosts of the type understand wake times that reveal the slot. Only the table of
+   * the entities themselves has this function, because the ring places only their keys.
+   */
+  readonly mayCodeWakeTimes?: (() => boolean) | undefined
+}
+
+/** A store for PostgreSQL or Redis. There is one such object for each call of the store's function. */
+export interface BuiltInStore {
+  /**
+   * Whether the store has a pool of PostgreSQL connections. All its types then reach the same database
+   * in any async context, so they can share statements.
+   */
+  readonly isPooled: boolean
+  /** Without `use`, the table assumes nothing about its keys or its async context. */
+  open(context: EntityStoreContext, use?: DirectUse): EntityTable
+}
+
+const stores = new WeakMap<EntityStore['open'], BuiltInStore>()
+
+/** Returns the public `open` method of a built-in store. */
+export function publicOpen(store: BuiltInStore): EntityStore['open'] {
+  const open = (context: EntityStoreContext): EntityTable => store.open(context)
+  stores.set(open, store)
+  return open
+}
+
+/**
+ * Returns undefined for a custom store, even if it wraps a built-in store, because a wrapper can change
+ * keys, types and the async context. A wrapper can reach the tables only by replacing `open`, so the
+ * identity of that function decides. A flag would survive a spread, a proxy or inheritance.
+ */
+export function builtInOf({ open }: EntityStore): BuiltInStore | undefined {
+  return stores.get(open)
+}
