@@ -155,6 +155,11 @@ export const OPTION_GROUPS: readonly OptionGroup[] = [
     'Pass these options to `Entities.keys`.',
   ),
   group(
+    'Task listings',
+    ['gyre/entities', 'TaskListOptions'],
+    'Pass these options to `EntityTasks.list`.',
+  ),
+  group(
     'Entity watchers',
     ['gyre/entities', 'EntityWatchOptions'],
     'Pass these options to `RegisteredEntities.watch`.',

@@ -43,6 +43,7 @@ These commands accept the same addresses, but the member must run an admin serve
 
   gyre monitor${' '.repeat(18)}print cluster events as they occur
   gyre entities${' '.repeat(17)}list, inspect, repair, export or import entities
+  gyre tasks${' '.repeat(20)}list, pause, limit, retry or cancel the tasks of entities
 ${Object.entries(ADMIN_COMMANDS)
   .map(
     ([name, { usage: takes, summary: says }]) => `  gyre ${`${name} ${takes}`.padEnd(24)} ${says}`,
@@ -80,6 +81,10 @@ export const COMMANDS: Commands = {
   entities: async (args, terminal) => {
     const { entitiesCommand, ENTITIES_HELP } = await import('./admin/entity-commands.js')
     return withHelp(ENTITIES_HELP, entitiesCommand)(args, terminal)
+  },
+  tasks: async (args, terminal) => {
+    const { tasksCommand, TASKS_HELP } = await import('./admin/task-commands.js')
+    return withHelp(TASKS_HELP, tasksCommand)(args, terminal)
   },
   ...Object.fromEntries(verbs),
   completion: withHelp(COMPLETION_HELP, (args, terminal) => completion(COMMANDS, args, terminal)),

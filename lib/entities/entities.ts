@@ -8,6 +8,7 @@ import type { Entity, EntityStub, EnvOf, RegisteredEntities } from './definition
 import { type EntityOptions, define } from './definition/entity-definition.js'
 import { EntityType, openTypes } from './entity-type.js'
 import { EntityOperations } from './operations/entity-operations.js'
+import { serveTaskOperations } from './operations/task-operations.js'
 import { serveOverview } from './operations/type-overview.js'
 import { receivers } from './client/stub-factory.js'
 import { SocketTurns } from './sockets/socket-turns.js'
@@ -66,6 +67,7 @@ export function entities<E extends Entity>(
     keys: (selection = {}) => operations.listing.stream(selection),
     inspect: (key) => operations.inspect(key),
     repair: (key, repair) => operations.repair(key, repair),
+    tasks: { ...serveTaskOperations(cluster, ring, type.host, location) },
     close: () => ring.leave(),
   }
   receivers.set(bindToThisCopy(handle), type)

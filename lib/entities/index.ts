@@ -25,6 +25,12 @@ export type {
   EntityRepairResult,
   EntityTaskDetails,
 } from './definition/operation-types.js'
+export type {
+  EntityTasks,
+  ListedTask,
+  TaskListOptions,
+  TaskSelector,
+} from './definition/task-operation-types.js'
 export { EntityLog, type EntityLogEntry, type EntityLogReadOptions } from './logs/entity-log.js'
 export { memoryStore, type MemoryStoreOptions } from './stores/memory/memory-store.js'
 export {
@@ -61,6 +67,9 @@ export { containStrayError } from './turns/stray-errors.js'
 // The simulator runs the events of its sockets as turns.
 /** @internal */
 export { SocketTurns } from './sockets/socket-turns.js'
+// The `gyre` command works on many tasks through an admin server.
+/** @internal */
+export { type TaskEndpoint, listTasks } from './operations/task-selection.js'
 // The `gyre` command validates the records that it imports.
 /** @internal */
 export { normalizeRecord } from './records/record-normalizer.js'

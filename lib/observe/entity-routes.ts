@@ -7,6 +7,7 @@ export const ENTITY_READ_PATHS: readonly string[] = [
   '/entities/keys',
   '/entities/inspect',
   '/entities/notable',
+  '/tasks/list',
 ]
 
 /**
@@ -24,6 +25,11 @@ export async function readEntities(cluster: Cluster, url: URL): Promise<AdminRes
   }
   if (url.pathname === '/entities/notable') {
     return [200, await runOperation(cluster, type, 'notable', {})]
+  }
+  if (url.pathname === '/tasks/list') {
+    // An empty name or group must not select all tasks, and the operation rejects unknown parameters.
+    const { type: _type, ...options } = Object.fromEntries(url.searchParams)
+    return [200, await runOperation(cluster, type, 'tasks.list', { ...options, cursor })]
   }
   const request = { prefix, cursor, limit: typed(limit), failing: typed(failing) }
   return [200, await runOperation(cluster, type, 'keys', request)]

@@ -6,7 +6,7 @@ import { GyreError, OptionError, describeSystemError } from '../base/error.js'
 import { parseStrictJson } from '../base/strict-json.js'
 import { decodeTextFile, permissiveMode } from '../base/text-file.js'
 import type { Cluster, OwnTraitsChange } from '../index.js'
-import { runOperation } from '../entities/backups/index.js'
+import { TASK_VERBS, runOperation } from '../entities/backups/index.js'
 import { type AdminResponse, bytesToJson } from './status-endpoints.js'
 
 /** Maximum size of a request body. It equals the maximum size of a message between members. */
@@ -83,10 +83,14 @@ export const ACTIONS: Readonly<Record<string, Action>> = {
   'entities-pages': (cluster, { of, body }) => runOperation(cluster, of, 'pages', jsonOf(body)),
 }
 
-/** The action behind `POST /entities/repair`. */
-export const repairEntity: Action = (cluster, { body }) => {
-  const { type = '', ...request } = jsonOf<{ readonly type?: string }>(body)
-  return runOperation(cluster, type, 'repair', request)
+/** Returns the action behind `POST /entities/repair` or `POST /tasks/VERB`, or undefined for another path. */
+export function entityActionAt(path: string): Action | undefined {
+  const verb = TASK_VERBS.find((one) => one !== 'list' && path === `/tasks/${one}`)
+  if (verb === undefined && path !== '/entities/repair') return undefined
+  return (cluster, { body }) => {
+    const { type = '', ...request } = jsonOf<{ readonly type?: string }>(body)
+    return runOperation(cluster, type, verb ? `tasks.${verb}` : 'repair', request)
+  }
 }
 
 /** Returns the action behind `POST /actions/NAME`, or undefined if there is none. */

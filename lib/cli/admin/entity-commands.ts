@@ -1,6 +1,4 @@
 import { GyreError } from '../../base/error.js'
-import { didYouMean } from '../../base/option-validation.js'
-import { jsonLine, printable } from '../../base/printable.js'
 import { type BackupEndpoint, exportToFile, importFromFiles } from '../../entities/backups/index.js'
 import {
   type EntityDetails,
@@ -9,16 +7,16 @@ import {
   type KeyPage,
   normalizeRecord,
 } from '../../entities/index.js'
-import { type Terminal, UsageError, parse } from '../../terminal/index.js'
-import {
-  type AdminClient,
-  CONNECTION_FLAGS,
-  CONNECTION_HELP,
-  connectToAdmin,
-} from './admin-client.js'
+import type { Terminal } from '../../terminal/index.js'
+import { type AdminClient, CONNECTION_HELP } from './admin-client.js'
 import { type SlowKeys, type TypeFigures, statsLines, statsOf } from './entity-stats.js'
 import { entityLines, entityName } from './entity-view.js'
 import { isUnedited, readReplacement } from './state-file.js'
+import {
+  type Subcommand as AnySubcommand,
+  type SubcommandContext,
+  runSubcommand,
+} from './subcommands.js'
 
 export const ENTITIES_HELP: string = `gyre entities — list, inspect, repair, export or import the entities of a running cluster
 
@@ -54,24 +52,10 @@ const OWN_FLAGS = {
   encoded: { type: 'boolean' },
   overwrite: { type: 'boolean' },
 } as const
-const FLAGS = { ...CONNECTION_FLAGS, ...OWN_FLAGS, json: { type: 'boolean' } } as const
 const KEYS_PER_REQUEST = 1_000
 
-interface Context {
-  readonly admin: AdminClient
-  readonly flags: ReturnType<typeof parse<typeof FLAGS>>['values']
-  readonly terminal: Terminal
-  /** Prints the result with `--json`, and the lines otherwise. */
-  readonly print: (result: object, lines: readonly string[]) => void
-}
-
-interface Subcommand {
-  /** The names of the arguments. A name that ends with dots can be repeated. */
-  readonly usage: string
-  readonly flags?: readonly string[]
-  /** Resolves with the exit code, or with undefined for 0. */
-  run(context: Context, args: readonly string[]): Promise<number | void>
-}
+type Context = SubcommandContext<typeof OWN_FLAGS>
+type Subcommand = AnySubcommand<typeof OWN_FLAGS>
 
 const SUBCOMMANDS: Readonly<Record<string, Subcommand>> = {
   list: { usage: 'TYPE', flags: ['prefix', 'failing'], run: list },
@@ -88,39 +72,9 @@ const SUBCOMMANDS: Readonly<Record<string, Subcommand>> = {
 }
 
 /** Runs `gyre entities` and resolves with the exit code. */
-export async function entitiesCommand(
-  args: readonly string[],
-  terminal: Terminal,
-): Promise<number> {
-  const { values: flags, positionals } = parse(args, FLAGS)
-  const [name = '', ...rest] = positionals
-  const subcommand = findSubcommand(name, rest, Object.keys(flags))
-  const print: Context['print'] = (result, lines) => {
-    for (const line of flags.json ? [jsonLine(result)] : lines) terminal.out(printable(line))
-  }
-  const admin = connectToAdmin(flags, terminal)
-  return (await subcommand.run({ admin, flags, terminal, print }, rest)) ?? 0
-}
-
-/** @throws UsageError unless the arguments and flags suit the subcommand */
-function findSubcommand(
-  name: string,
-  args: readonly string[],
-  flags: readonly string[],
-): Subcommand {
-  const names = Object.keys(SUBCOMMANDS)
-  if (!names.includes(name)) {
-    const hint = didYouMean(name, names)
-    throw new UsageError(`entities: expected one of ${names.join(', ')}, got "${name}"${hint}`)
-  }
-  const subcommand = SUBCOMMANDS[name]
-  const { usage } = subcommand
-  if (usage.endsWith('...') ? args.length === 0 : args.length !== usage.split(' ').length) {
-    throw new UsageError(`entities: expected ${name} ${usage}, got "${[name, ...args].join(' ')}"`)
-  }
-  const stray = flags.find((flag) => flag in OWN_FLAGS && !subcommand.flags?.includes(flag))
-  if (stray === undefined) return subcommand
-  throw new UsageError(`entities: ${name} does not accept --${stray}`)
+export function entitiesCommand(args: readonly string[], terminal: Terminal): Promise<number> {
+  const group = { name: 'entities', flags: OWN_FLAGS, subcommands: SUBCOMMANDS }
+  return runSubcommand(group, args, terminal)
 }
 
 async function list(

@@ -20,7 +20,12 @@ export {
   importFromFiles,
 } from './backup-transfer.js'
 export { maxRecordBytes } from './line-reader.js'
-export { addOperations, runOperation, serveRelayedOperations } from './operation-registry.js'
+export {
+  TASK_VERBS,
+  addOperations,
+  runOperation,
+  serveRelayedOperations,
+} from './operation-registry.js'
 export {
   OwnerScan,
   type RowLocation,

@@ -1,15 +1,29 @@
 import { GyreError, badOption, errorMessage } from '../../base/error.js'
 import { attached } from '../../base/package-copies.js'
 import type { Cluster, ClusterRing, Member } from '../../index.js'
+import { unsupportedBy } from './owner-scan.js'
 
 // The admin server finds the operations of an entity type here, so it does not have to load
 // `gyre/entities`. Requests and results are JSON objects, and each operation validates its request.
 
+export const TASK_VERBS = ['list', 'pause', 'resume', 'limit', 'retry', 'cancel'] as const
+
 type OperationName =
-  'describe' | 'read' | 'write' | 'pages' | 'keys' | 'inspect' | 'repair' | 'figures' | 'notable'
+  | 'describe'
+  | 'read'
+  | 'write'
+  | 'pages'
+  | 'keys'
+  | 'inspect'
+  | 'repair'
+  | 'figures'
+  | 'notable'
+  | `tasks.${(typeof TASK_VERBS)[number]}`
 type Operations = Partial<Record<OperationName, (request: never) => Promise<object>>>
 
 const RELAY_TOPIC = 'gyre:entities'
+/** The operations on tasks have their own topic, so that a member of an earlier release is skipped. */
+const TASKS_RELAY_TOPIC = 'gyre:entities.tasks'
 /** It is longer than the time limit of an operation, and shorter than that of the admin client. */
 const RELAY_TIMEOUT_MS = 12_000
 /** The number of members that are tried, because some of them may run an older release. */
@@ -32,11 +46,13 @@ function registryOf(cluster: Cluster): Registry {
 export function serveRelayedOperations(cluster: Cluster): () => void {
   const registry = registryOf(cluster)
   if (registry.isServing) return () => {}
-  const stop = cluster.handle(RELAY_TOPIC, ({ body }) => serve(cluster, body))
+  const stops = [RELAY_TOPIC, TASKS_RELAY_TOPIC].map((topic) =>
+    cluster.handle(topic, ({ body }) => serve(cluster, body)),
+  )
   registry.isServing = true
   return () => {
     registry.isServing = false
-    stop()
+    for (const stop of stops) stop()
   }
 }
 
@@ -74,10 +90,13 @@ export async function runOperation(
   }
   const { types, isServing } = registryOf(cluster)
   const relays = types.has(type) ? [] : cluster.members.filter(usesRing)
+  const topic = name.startsWith('tasks.') ? TASKS_RELAY_TOPIC : RELAY_TOPIC
   for (const { id } of relays.slice(0, MAX_RELAY_ATTEMPTS)) {
-    const result = await relay(cluster, id, Buffer.from(JSON.stringify({ type, name, request })))
+    const body = Buffer.from(JSON.stringify({ type, name, request }))
+    const result = await relay(cluster, id, topic, body)
     if (result !== undefined) return result
   }
+  if (relays.length > 0 && topic === TASKS_RELAY_TOPIC) throw unsupportedBy(relays[0].id)
   if (!isServing && relays.length === 0) {
     const problem = `member "${cluster.id}" has not registered the entity type "${type}"`
     throw badOption(`${problem}, and neither has any other running member; check the name`)
@@ -95,9 +114,14 @@ function runLocally(
 }
 
 /** Resolves with undefined if the member does not accept relayed operations. */
-async function relay(cluster: Cluster, id: string, body: Uint8Array): Promise<object | undefined> {
+async function relay(
+  cluster: Cluster,
+  id: string,
+  topic: string,
+  body: Uint8Array,
+): Promise<object | undefined> {
   const response = await cluster
-    .request(id, RELAY_TOPIC, body, { timeoutMs: RELAY_TIMEOUT_MS })
+    .request(id, topic, body, { timeoutMs: RELAY_TIMEOUT_MS })
     .catch((error: GyreError) => {
       if (error.code !== 'NO_HANDLER') throw error
     })

@@ -7,6 +7,7 @@ import type {
   EntityRepair,
   EntityRepairResult,
 } from './operation-types.js'
+import type { EntityTasks } from './task-operation-types.js'
 import type { TurnPart, TurnPartClass } from './turn-part.js'
 
 /** A WebSocket or a watcher of an entity. Its methods take effect once the current call is committed. */
@@ -77,6 +78,8 @@ export interface EntityWatchOptions {
  * parameters and test doubles.
  */
 export interface RegisteredEntities<E> extends Entities<E> {
+  /** The operations on the tasks of all entities of this type. */
+  readonly tasks: EntityTasks
   /**
    * Connects to an entity as a socket, from any member, and resolves with the socket's messages once
    * `onConnect` is committed. After a move or a crash, the watcher reconnects, and `onConnect` runs

@@ -1,6 +1,7 @@
 import { type GyreError, badOption } from '../../base/error.js'
 import { MemoryAccount } from '../../base/memory-account.js'
 import type { ClusterRing } from '../../index.js'
+import { TASK_VERBS } from '../backups/index.js'
 import {
   type Call,
   FLAG,
@@ -115,6 +116,7 @@ export class IsolatedType implements Receiver {
       keys: unsupported,
       inspect: unsupported,
       repair: unsupported,
+      tasks: Object.fromEntries(TASK_VERBS.map((verb) => [verb, unsupported])),
       close: unsupported,
     }
     receivers.set(this.handle, this)

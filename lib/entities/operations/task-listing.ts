@@ -1,0 +1,128 @@
+import { checkOption } from '../../base/option-validation.js'
+import type { ClusterRing } from '../../index.js'
+import { OwnerScan, type RowLocation, type ScanScope } from '../backups/index.js'
+import type { ListedTask, TaskListOptions } from '../definition/task-operation-types.js'
+import type { EntityHost } from '../host/entity-host.js'
+import type { EntityRecord } from '../records/entity-record.js'
+import { keptTasksOf } from '../records/kept-tasks.js'
+import { parseRecord } from '../records/record-parser.js'
+import type { KeyPage } from '../stores/entity-store.js'
+import type { TaskPage } from './task-selection.js'
+import { checkSelector, checkText } from './task-selector.js'
+
+const TOPIC = 'entities.tasks'
+/** The most keys that an owner requests from its store at a time. */
+const MAX_SCANNED_KEYS = 512
+const CONCURRENT_LOADS = 64
+/** How long a page waits for its first task, so that a rare task does not need many requests. */
+const MAX_FILL_MS = 1_000
+const STATUSES = ['waiting', 'running', 'ending', 'failed']
+
+interface Position {
+  /** The cursor of the store. */
+  readonly after?: string
+}
+
+/** Lists the tasks of one entity type from the stored records, so that no restart or move hides a task. */
+export class TaskListing {
+  private readonly ring: ClusterRing
+  private readonly host: EntityHost
+  private readonly location: RowLocation
+  private readonly scan: OwnerScan<TaskListOptions, Position, TaskPage>
+
+  /** Serves the requests of other members until the ring closes. */
+  constructor(ring: ClusterRing, host: EntityHost, location: RowLocation) {
+    this.ring = ring
+    this.host = host
+    this.location = location
+    this.scan = new OwnerScan<TaskListOptions, Position, TaskPage>(ring, {
+      topic: TOPIC,
+      location,
+      readPage: this.readOnOwner,
+      start: {},
+      positionAfter: ({ cursor }) => (cursor === undefined ? undefined : { after: cursor }),
+    })
+  }
+
+  /** @throws GyreError `BAD_OPTION` */
+  check(options: TaskListOptions, verb: string = 'list'): void {
+    const context = `${this.ring.name}.tasks.${verb}`
+    checkSelector(context, options, { prefix: true, status: true })
+    checkText(context, 'prefix', options.prefix)
+    if (options.status !== undefined)
+      checkOption(`${context}: status`, { choices: STATUSES }, options.status)
+  }
+
+  /**
+   * Returns one page, which can be empty although more tasks follow.
+   * @throws GyreError `BAD_OPTION`, or the errors of `OwnerScan.read`
+   */
+  async page(options: TaskListOptions, cursor?: string): Promise<TaskPage> {
+    const { clock } = this.ring.peers
+    this.check(options)
+    if (cursor === undefined) await this.scan.prepare()
+    for (const endsAt = clock.now() + MAX_FILL_MS; ;) {
+      // The local store may respond without yielding to the event loop.
+      await new Promise<void>((resolve) => clock.soon(resolve))
+      const result = await this.scan.read(cursor, options)
+      const { tasks, unreadable } = result.page
+      cursor = result.cursor
+      if (cursor === undefined || tasks.length + unreadable.length > 0 || clock.now() >= endsAt)
+        return { tasks, unreadable, cursor }
+    }
+  }
+
+  private readonly readOnOwner = async (
+    request: TaskListOptions & Position,
+    { slots, select }: ScanScope,
+  ): Promise<TaskPage> => {
+    const { name, group, status, prefix = '' } = request
+    const { keys, cursor } = await this.candidates(request, slots)
+    const selected = select(keys).filter((key) => key.startsWith(prefix))
+    const isSelected = (task: ListedTask): boolean =>
+      (name ?? task.name) === task.name &&
+      (status ?? task.status) === task.status &&
+      (group === undefined || group === (task.group ?? ''))
+    const [tasks, unreadable]: [ListedTask[], string[]] = [[], []]
+    const read = async (key: string): Promise<void> => {
+      const row = await this.host.table.load(key)
+      try {
+        if (row) tasks.push(...this.tasksIn(key, parseRecord(row.data)).filter(isSelected))
+      } catch {
+        unreadable.push(key)
+      }
+    }
+    for (let start = 0; start < selected.length; start += CONCURRENT_LOADS)
+      await Promise.all(selected.slice(start, start + CONCURRENT_LOADS).map(read))
+    return { tasks, unreadable, cursor }
+  }
+
+  private candidates(
+    { after: cursor, prefix, status }: TaskListOptions & Position,
+    slots: readonly number[],
+  ): Promise<KeyPage> {
+    const { table } = this.host
+    const page = { cursor, limit: MAX_SCANNED_KEYS }
+    // `due` of the memory store skips the slots that it cannot list.
+    if (this.location === 'replicated') return table.keys({ ...page, prefix, slots })
+    return table.due((status ?? 'failed') === 'failed' ? Number.MAX_SAFE_INTEGER : 0, page)
+  }
+
+  private tasksIn(key: string, record: EntityRecord): ListedTask[] {
+    const { host } = this
+    const tasks: ListedTask[] = []
+    const add = (name: string, task: Omit<ListedTask, 'key' | 'name'>): void => {
+      const group = host.work.tasks.backlog.groups.groupOf(key, name)
+      tasks.push({ key, name, ...(group && { group }), ...task })
+    }
+    for (const [name, list] of Object.entries(record.tasks ?? {})) {
+      for (const { id, outcome, run, startedAt: since, attempt } of list) {
+        const status = outcome ? 'ending' : run === undefined ? 'waiting' : 'running'
+        add(name, { id, status, since, attempt })
+      }
+    }
+    for (const { name, id, failedAt: since, attempt, error } of keptTasksOf(record, host.wallMs()))
+      add(name, { id, status: 'failed', since, attempt, error })
+    return tasks
+  }
+}
