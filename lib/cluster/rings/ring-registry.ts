@@ -422,9 +422,8 @@ export class RingRegistry {
     } catch (error) {
       this.deps.notifier.fault(error, `the gate of ring "${name}"`)
     }
-    const { standby, label, version } = opened.standing
-    const isUnchanged =
-      standby === before.standby && label === before.label && version === before.version
+    const announced = ['standby', 'label', 'version', 'revision'] as const
+    const isUnchanged = announced.every((field) => opened.standing[field] === before[field])
     if (isUnchanged && !opened.isUnannounced) return false
     opened.isUnannounced = false
     if (!this.announce([name], [])) opened.isUnannounced = true
@@ -620,6 +619,7 @@ function partOf(name: string, opened: OpenRing, isYielded: boolean): RingPart {
     hanging: isYielded || opened.isWithdrawn || undefined,
     label: opened.standing.label,
     version: opened.standing.version,
+    revision: opened.standing.revision,
     balanceId: opened.balanceId,
     standby: opened.standing.standby || undefined,
   }

@@ -33,6 +33,8 @@ export interface RingStanding {
   readonly ignored?: readonly string[] | undefined
   /** @internal See `Participant.version`. */
   readonly version?: number | undefined
+  /** @internal Tells the gates of the others which of an extension's features this member supports. */
+  readonly revision?: number | undefined
 }
 
 /** Another member that has opened a ring, as a `RingGate` sees it. */
@@ -46,6 +48,8 @@ export interface RingCandidate {
   readonly slots: number | undefined
   /** The number of slots of the member's next `generation`, if a change is pending. */
   readonly nextSlots: number | undefined
+  /** @internal See `RingStanding.revision`. */
+  readonly revision?: number | undefined
 }
 
 /** A member can have thousands of rings, whose gates all look up their entry after each change. */
@@ -66,20 +70,20 @@ export function candidatesOf(roster: Pick<MemberRoster, 'all'>, name: string): R
     if (member.isSelf || !isLiveMember(member)) continue
     const part = find(member.rings, name) ?? find(member.standbyRings, name)
     if (part === undefined) continue
-    const { standby = false, label, rules, rulesData, next, nextData } = part
+    const { standby = false, label, revision, rules, rulesData, next, nextData } = part
     const slots = readRules(rules, rulesData).rules?.slots
     const nextSlots = next === '' ? undefined : readRules(next, nextData).rules?.slots
-    candidates.push({ member, standby, label, slots, nextSlots })
+    candidates.push({ member, standby, label, slots, nextSlots, revision })
   }
   return candidates
 }
 
 /** Validates and copies the result of a gate. @throws GyreError `BAD_OPTION` */
 export function checkStanding(name: string, standing: RingStanding): RingStanding {
-  const { standby, label, ignored = [], version } = Object(standing) as RingStanding
+  const { standby, label, ignored = [], version, revision } = Object(standing) as RingStanding
   const isLabel = label === undefined || (typeof label === 'string' && LABEL_PATTERN.test(label))
   if (typeof standby === 'boolean' && isLabel && Array.isArray(ignored)) {
-    return { standby, label, ignored: [...ignored], version }
+    return { standby, label, ignored: [...ignored], version, revision }
   }
   throw badOption(`ring "${name}": expected the gate to return a valid RingStanding`)
 }

@@ -23,6 +23,8 @@ import { StoreSurvey } from './store-survey.js'
 
 /** The label of a member that cannot own slots, and whose store therefore does not matter. */
 const EXEMPT = 'none'
+/** See `RingPart.revision` in proto/gyre.proto. */
+const REVISION = 1
 /** The winner of a simultaneous start is withheld for a moment too, which is not worth a report. */
 const REPORT_AFTER_MS = 2_000
 /** The interval of the reviews during that time. Later reviews follow the type's ticks. */
@@ -61,6 +63,8 @@ interface Obstacle {
  * a simultaneous start, both sides go on standby, and the host that precedes the others returns.
  */
 export class HostAdmission {
+  /** Whether all live hosts of the type run this revision of the entities, or a later one. */
+  areAllCurrent = false
   private readonly cluster: Cluster
   private readonly ring: ClusterRing
   private readonly kind: StoreKind
@@ -90,11 +94,14 @@ export class HostAdmission {
   /** Implements `RingGate`. */
   decide(others: readonly RingCandidate[], slots: number): RingStanding {
     const own = { id: this.cluster.id, kind: this.kind, slots }
+    const versions = { version: this.version, revision: REVISION }
     const table = memoryTableOf(this.ring)
+    // A member without a label has opened the ring without the type.
+    this.areAllCurrent = others.every(({ label, revision = 0 }) => !label || revision >= REVISION)
     if (table !== undefined) table.hasWithheldHosts = others.some(({ standby }) => standby)
     if (this.isExempt) {
       this.enter('exempt')
-      return { standby: false, label: EXEMPT, version: this.version }
+      return { standby: false, label: EXEMPT, ...versions }
     }
     const { hosts, awaited } = this.identify(others, own)
     const conflicting = hosts.filter((host) => host.isOlder || areIncompatible(own, host))
@@ -117,7 +124,7 @@ export class HostAdmission {
     // A ring closes if other options override its own, which would discard the copies in memory.
     const hasCopies = this.state === 'serving' && this.kind === 'memory'
     const ignored = (hasCopies ? others : conflicting).map(({ member }) => member.id)
-    return { standby: this.state === 'withheld', label: this.kind, ignored, version: this.version }
+    return { standby: this.state === 'withheld', label: this.kind, ignored, ...versions }
   }
 
   /** Must be called about once per second. */
