@@ -2,9 +2,10 @@ import { EntityLane, LogTurn, MemoryTable, PageStore } from '../../lib/entities/
 import { overwrite, type Plant, replace } from './plant.js'
 
 /** Lets an operation on a page report success, and runs it half a second later. */
-function postpone<Args extends unknown[]>(operation: (...args: Args) => Promise<void>) {
-  return async function (this: PageStore, ...args: Args): Promise<void> {
+function postpone<Args extends unknown[], Result>(operation: (...args: Args) => Promise<Result>) {
+  return async function (this: PageStore, ...args: Args): Promise<Result> {
     setTimeout(() => operation.apply(this, args).catch(Boolean), 500)
+    return undefined as Result
   }
 }
 

@@ -50,8 +50,8 @@ export class LogBackups implements BackedUpLogs {
     if (shortage?.isFull)
       throw new GyreError('BUSY', `the pages were not stored, because ${shortage.reason}`)
     const { id, from } = range
-    await forEachPage(from, from + pages.length, (number) => {
-      return this.pages.write(key, id, number, pages[number - from], async () => false)
+    await forEachPage(from, from + pages.length, async (number) => {
+      await this.pages.write(key, id, number, pages[number - from], async () => false)
     })
   }
 }

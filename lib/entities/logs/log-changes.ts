@@ -2,6 +2,7 @@ import { randomId } from '../calls/call-sequence.js'
 import {
   type Deletion,
   type Page,
+  type PageRange,
   type StoredLog,
   type StoredLogs,
   endOf,
@@ -72,9 +73,17 @@ export function dropped(log: StoredLog): StoredLog {
  */
 export function withRechecks(log: StoredLog, wallMs: number): StoredLog {
   const unsealed = { id: log.id, from: log.to, to: log.to + fullPagesOf(log).length }
-  return [unsealed, ...log.deletions.filter(({ at }) => at === undefined)]
-    .map(({ id, from, to }) => ({ id, from, to, at: wallMs + RECHECK_DELAY_MS }))
-    .reduce(withDeletion, log)
+  const ranges = [unsealed, ...log.deletions.filter(({ at }) => at === undefined)]
+  return ranges.reduce<StoredLog>((result, range) => withRecheck(result, range, wallMs), log)
+}
+
+/** Schedules a second look at pages whose write can arrive after their deletion. */
+export function withRecheck(
+  log: StoredLog,
+  { id, from, to }: PageRange,
+  wallMs: number,
+): StoredLog {
+  return withDeletion(log, { id, from, to, at: wallMs + RECHECK_DELAY_MS })
 }
 
 /** Ranges of one log are merged if they touch, so that repeated trims and retries add no entries. */

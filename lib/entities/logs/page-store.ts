@@ -25,14 +25,21 @@ interface PageStoreDeps {
   readonly newEtag: () => string
 }
 
-/** Reports a page that the store lacks. Unlike a failure of the store, it will not pass. */
+/** The positions from `start` to `end - 1`, which are in the page `number` or in a gap that starts there. */
+interface Location {
+  readonly number: number
+  readonly start: number
+  readonly end: number
+  /** Undefined for a gap, which is a run of pages that are missing or damaged. */
+  readonly page?: Page
+}
+
+/** Reports pages that the store lacks. Unlike a failure of the store, this condition will not pass. */
 export class MissingPageError extends GyreError {
-  constructor(position: number) {
-    const problem = `the page that contains the entry at position ${position} is missing or damaged`
-    super(
-      'BAD_STORE',
-      `${problem}; restore the entity from a backup, or trim the log beyond that page`,
-    )
+  constructor({ start, end }: Pick<Location, 'start' | 'end'>) {
+    const problem = `the part from position ${start} to position ${end - 1} is missing or damaged`
+    const advice = `read the other positions, trim the log with { before: ${end} }, or restore the entity from a backup`
+    super('BAD_STORE', `${problem}; ${advice}`)
   }
 }
 
@@ -56,26 +63,26 @@ export class PageStore {
   }
 
   /**
-   * Finds the page that contains a position. The first and the last page take one load. Missing pages
-   * are skipped, because trimmed pages can be deleted during the search.
-   * @throws MissingPageError
+   * Finds the page or the gap that contains a position. The first and the last page take one load. Missing
+   * pages are skipped, because trimmed pages can be deleted during the search.
    */
-  async find(key: string, log: StoredLog, position: number): Promise<[number: number, Page]> {
+  async locate(key: string, log: StoredLog, position: number): Promise<Location> {
     const isInFirst = position < log.firstPageEnd
-    let [low, lowPosition] = isInFirst ? [log.from, position] : [log.from + 1, log.firstPageEnd]
-    let [high, highPosition] = [isInFirst ? log.from + 1 : log.to, log.tailStart]
+    let [low, start] = isInFirst ? [log.from, position] : [log.from + 1, log.firstPageEnd]
+    let [high, end] = [log.to, log.tailStart]
     for (let guesses = 0; low < high; guesses++) {
-      const share = (position - lowPosition) / (highPosition - lowPosition)
+      const share = (position - start) / (end - start)
       const guess = low + Math.floor((high - low) * (guesses < MAX_INTERPOLATIONS ? share : 0.5))
       let number = guess - 1
       let page: Page | undefined
       while (page === undefined && ++number < high) page = await this.load(key, log.id, number)
-      if (page === undefined || page.first > position) {
-        ;[high, highPosition] = [guess, page?.first ?? highPosition]
-      } else if (endOfPage(page) <= position) [low, lowPosition] = [number + 1, endOfPage(page)]
-      else return [number, page]
+      if (page === undefined || page.first > position) [high, end] = [guess, page?.first ?? end]
+      else if (endOfPage(page) <= position) [low, start] = [number + 1, endOfPage(page)]
+      else return { number, start: page.first, end: endOfPage(page), page }
     }
-    throw new MissingPageError(position)
+    const includesFirst =
+      low === log.from || (low === log.from + 1 && !(await this.load(key, log.id, log.from)))
+    return { number: low, start: includesFirst ? log.start : start, end }
   }
 
   /**
@@ -94,7 +101,9 @@ export class PageStore {
     const { isBackwards = end === log.tailStart, maxBytes = Infinity } = budget ?? {}
     const wanted = ({ first, entries }: Page): string[] =>
       entries.slice(Math.max(0, start - first), end - first)
-    const [found, anchor] = await this.find(key, log, isBackwards ? end - 1 : start)
+    const location = await this.locate(key, log, isBackwards ? end - 1 : start)
+    const { number: found, page: anchor } = location
+    if (anchor === undefined) throw new MissingPageError(location)
     const pages = [anchor]
     let bytes = 0
     for (let last = anchor; isBackwards ? last.first > start : endOfPage(last) < end;) {
@@ -102,7 +111,7 @@ export class PageStore {
       const page = await this.load(key, log.id, found + (isBackwards ? -1 : 1) * pages.length)
       const position = isBackwards ? last.first - 1 : endOfPage(last)
       if (page === undefined || (isBackwards ? endOfPage(page) - 1 : page.first) !== position) {
-        throw new MissingPageError(position)
+        throw new MissingPageError(await this.locate(key, log, position))
       }
       pages.push((last = page))
     }
@@ -113,7 +122,7 @@ export class PageStore {
   /**
    * Stores a page, unless an earlier attempt has stored it. A row with other content stems from commits
    * that the store has lost, for example in a failover. It is replaced if `isCurrent` then confirms the
-   * record from which this page was derived.
+   * record from which this page was derived. Resolves with the etag of the page's row.
    */
   async write(
     key: string,
@@ -121,15 +130,20 @@ export class PageStore {
     number: number,
     { first, entries }: Page,
     isCurrent: () => Promise<boolean>,
-  ): Promise<void> {
+  ): Promise<string> {
     const rowKey = pageKey(key, id, number)
     const row = { etag: this.deps.newEtag(), data: JSON.stringify({ first, entries }) }
-    if (await this.commit(rowKey, undefined, row)) return
+    if (await this.commit(rowKey, undefined, row)) return row.etag
     const found = await this.loadRow(rowKey)
-    const isStored = await (found?.data === row.data
-      ? this.commit(rowKey, found.etag)
-      : (await isCurrent()) && this.commit(rowKey, found?.etag, row))
-    if (!isStored) throw new Error('another member has changed the page')
+    if (found?.data === row.data) {
+      if (await this.commit(rowKey, found.etag)) return found.etag
+    } else if ((await isCurrent()) && (await this.commit(rowKey, found?.etag, row))) return row.etag
+    throw new Error('another member has changed the page')
+  }
+
+  /** Returns whether the store still holds the row that `write` has stored. */
+  holds(key: string, id: string, number: number, etag: string): Promise<boolean> {
+    return this.commit(pageKey(key, id, number), etag)
   }
 
   async delete(key: string, id: string, number: number): Promise<void> {

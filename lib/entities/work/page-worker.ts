@@ -8,7 +8,6 @@ import {
 } from '../records/stored-logs.js'
 import {
   edited,
-  endOfPage,
   mapLogs,
   sealed,
   withRechecks,
@@ -16,6 +15,7 @@ import {
   withoutPagesBefore,
 } from '../logs/log-changes.js'
 import { allFinished, forEachPage } from '../logs/page-store.js'
+import { type SealedPage, verifySealedPage } from './sealed-pages.js'
 import { type Pending, Worker, type WorkerContext } from './worker.js'
 
 /** The most pages of one log that are deleted between two commits of the record. */
@@ -33,7 +33,7 @@ export function pendingPages(context: WorkerContext, key: string, item: StoredLo
  * Writes and deletes the pages of one entity's logs in the background, in rounds. A round acts only on
  * what has been committed, and then commits its progress, which starts the next round.
  *
- *     append ─► commit the tail ─► write its full pages ─► commit the shorter tail
+ *     append ─► commit the tail ─► write its full pages ─► commit the shorter tail ─► verify the pages
  *     trim   ─► commit a pending deletion ─► delete the pages ─► commit the rest of the deletion
  *
  * A record therefore never names a page that does not exist, and never forgets a page that does.
@@ -43,6 +43,8 @@ class PageWorker extends Worker<StoredLogs> {
   override readonly holdsLane = true
   /** The steps of the current round that have finished. */
   private readonly progress: [name: string, Change][] = []
+  /** The pages that the current round has written. */
+  private readonly written: SealedPage[] = []
 
   protected get title(): string {
     return `the log pages of ${this.entity}`
@@ -61,7 +63,12 @@ class PageWorker extends Worker<StoredLogs> {
       // A failover causes a single failure.
       this.report(new GyreError('BAD_STORE', problem), 0, this.failures > 0 ? undefined : 'quiet')
     }
-    await this.edit(({ logs }) => ({ logs: this.progress.splice(0).reduce(applyStep, logs) }))
+    try {
+      await this.edit(({ logs }) => ({ logs: this.progress.splice(0).reduce(applyStep, logs) }))
+    } finally {
+      // A commit that has failed may still have been stored.
+      for (const page of this.written.splice(0)) void verifySealedPage(this.host, this.key, page)
+    }
     if (this.isFailing) await this.backOff()
   }
 
@@ -71,8 +78,11 @@ class PageWorker extends Worker<StoredLogs> {
     const pages = fullPagesOf(log)
     if (pages.length === 0) return
     try {
-      await forEachPage(to, to + pages.length, (number) => {
-        return host.pages.write(key, id, number, pages[number - to], this.isCurrent)
+      await forEachPage(to, to + pages.length, async (number) => {
+        const page = pages[number - to]
+        const etag = await host.pages.write(key, id, number, page, this.isCurrent)
+        // The memory store loses a page only together with its record.
+        if (host.losses !== undefined) this.written.push({ name, id, number, page, etag })
       })
     } catch (error) {
       this.progress.push([name, (current) => withRechecks(current, host.wallMs())])
@@ -81,14 +91,17 @@ class PageWorker extends Worker<StoredLogs> {
     this.progress.push([name, (current) => (current.id === id ? sealed(current, pages) : current)])
   }
 
-  /** The record does not list the positions of the pages, so the new first page must be searched. */
+  /**
+   * The record does not list the positions of the pages, so the new first page must be searched. A gap
+   * takes the place of that page, because a trim must be able to pass through it.
+   */
   private async releaseTrimmed(name: string, log: StoredLog): Promise<void> {
     if (!hasTrimmedPage(log)) return
     if (log.start >= log.tailStart) {
       return void this.progress.push([name, (current) => edited(current, [], current.start)])
     }
-    const [number, page] = await this.host.pages.find(this.key, log, log.start)
-    const release: Change = (current) => withoutPagesBefore(current, number, endOfPage(page))
+    const { number, end } = await this.host.pages.locate(this.key, log, log.start)
+    const release: Change = (current) => withoutPagesBefore(current, number, end)
     this.progress.push([name, (current) => (current.id === log.id ? release(current) : current)])
   }
 

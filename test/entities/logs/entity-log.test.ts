@@ -142,7 +142,7 @@ t.test('a missing or damaged page is an error, and trimming past it repairs the 
       if (row === undefined) store.pages.delete(key)
       else store.pages.set(key, row)
       for (const options of [{ limit: 30 }, { from: 0, limit: 20 }, { from: 13, limit: 1 }]) {
-        const message = /cannot read the log "lines": the page .* position 1[234] is missing/
+        const message = /read the log "lines": .* position 12 to position 14 is missing.*before: 15/
         await t.rejects(notebook.labels(options), { code: 'BAD_STORE', message })
       }
     }
@@ -151,6 +151,77 @@ t.test('a missing or damaged page is an error, and trimming past it repairs the 
     t.same(await notebook.labels(), numbers(15, 30))
     await world.sleep(10)
     t.same(store.pageNumbers, numbers(5, 10))
+  })
+})
+
+t.test('the error names the whole gap, and all other positions are readable', async (t) => {
+  for (const lost of [[0], [0, 1, 2], [1, 2], [3, 4, 5], [8, 9], numbers(0, 10)]) {
+    await withNotes(1, async ({ notes, store, world }) => {
+      await notes.get('a').fill(0, 31)
+      await world.sleep(10)
+      for (const number of lost) store.pages.delete(store.keyOfPage(number))
+      const [start, end] = [3 * lost[0], 3 * (lost[0] + lost.length)]
+      const read = (options: object): Promise<unknown> => {
+        const labels = notes.get('a').labels(options)
+        return labels.catch(({ message }) => /position \d+ to position \d+/.exec(message)?.[0])
+      }
+      const gap = `position ${start} to position ${end - 1}`
+      t.same(
+        await Promise.all(numbers(0, 31).map((from) => read({ from, limit: 1 }))),
+        numbers(0, 31).map((from) => (from >= start && from < end ? gap : [from])),
+      )
+      t.same([await read({ from: 0, before: 30, maxBytes: 1e6 }), await read({})], [gap, gap])
+    })
+  }
+})
+
+t.test('a capped log keeps accepting entries while its start passes through a gap', async (t) => {
+  await withNotes(1, async ({ notes, store, world, faults }) => {
+    const notebook = notes.get('a')
+    await notebook.fill(0, 30)
+    await world.sleep(10)
+    const lost = [3, 4, 5].map(store.keyOfPage, store).map((key) => [key, store.pages.get(key)!])
+    for (const [key] of lost) store.pages.delete(key as string)
+    await notebook.trim(10)
+    // These entries exceed what the tail can hold while its pages wait.
+    for (let from = 30; from < 630; from += 30) await notebook.fill(from, from + 30)
+    await world.sleep(10)
+    t.same([store.log('a').tail, store.pageNumbers[0], faults], [[], 6, []])
+    await t.rejects(notebook.labels(), { message: /position 10 to position 17/ })
+    for (const [key, row] of lost) store.pages.set(key as string, row as never)
+    t.same(await notebook.labels({ from: 16, limit: 3 }), [16, 17, 18], 'the pages can return')
+    store.pages.delete(store.keyOfPage(5))
+    await notebook.trim(18)
+    await world.sleep(10)
+    t.same([await notebook.labels(), store.pageNumbers], [numbers(18, 630), numbers(6, 210)])
+  })
+})
+
+t.test('a page that is lost before the commit that seals it is written again', async (t) => {
+  for (const failures of [0, 3]) {
+    await withNotes(1, async ({ notes, store, world }) => {
+      let [operations, left] = [0, failures]
+      store.beforePage = () => {
+        if (++operations === 2) store.pages.clear()
+        return operations > 1 && left-- > 0 && Promise.reject(new Error('failing over'))
+      }
+      await notes.get('a').fill(0, 3)
+      await world.sleep(20_000)
+      t.ok(operations > 2, 'the page has been lost')
+      t.same(await notes.get('a').labels(), [0, 1, 2])
+    })
+  }
+})
+
+t.test('a page that a trim has deleted is not written again', async (t) => {
+  await withNotes(1, async ({ notes, store, world }) => {
+    let operations = 0
+    store.beforePage = () => ++operations === 2 && world.sleep(1_000)
+    await notes.get('a').fill(0, 3)
+    await world.sleep(10)
+    await notes.get('a').trim(3)
+    await world.sleep(5_000)
+    t.same(store.pageNumbers, [])
   })
 })
 
