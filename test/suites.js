@@ -48,7 +48,7 @@ const hasOwnCheck = (file) => readFileSync('test/soak/checks.js', 'utf8').includ
 /** Whether a file tests the product, and needs neither the extras nor a particular system. */
 function isPortable(file) {
   if (isIn(file, 'sim') || file.startsWith('test/site/playground.')) return true
-  if (isIn(file, 'architecture', 'docs', 'package', 'site')) return false
+  if (isIn(file, 'architecture', 'docs', 'package', 'site', 'twins')) return false
   return isDeterministic(kindOf(file))
 }
 
@@ -85,7 +85,7 @@ function suiteOf(file) {
   if (kindOf(file) === 'quick') return 'quick'
   if (RELEASE_ONLY.some((pattern) => pattern.test(file))) return 'release-check'
   if (file.startsWith('test/package/consumers.')) return 'consumers'
-  if (kindOf(file) === 'slow') return 'slow'
+  if (kindOf(file) === 'slow') return isIn(file, 'twins') ? 'twins' : 'slow'
   return isIn(file, 'released') ? 'released' : 'long'
 }
 
@@ -115,6 +115,7 @@ export const SUITES = {
     env: { ONE_INSTALLATION: '1' },
   },
   released: { files: filesOf('released'), timeoutSeconds: 900 },
+  twins: { files: filesOf('twins'), timeoutSeconds: 2_400 },
   'release-check': {
     // CI runs only the first installation of install.real.test.ts.
     files: [...filesOf('release-check'), 'test/package/install.real.test.ts', ...FOR_EACH_RELEASE],

@@ -1,0 +1,74 @@
+import { simplify } from './programs/generator.js'
+
+const SEEDS = [1, 2, 3, 4]
+
+/**
+ * For each kind of figure, the ratio and the difference that a change must both exceed. Never widen
+ * a tolerance. List an intended difference in intended.js instead.
+ */
+const TOLERANCES = {
+  done: { ratio: 1.1, difference: 3, isMoreBetter: true },
+  listed: { ratio: 1.1, difference: 1, isMoreBetter: true },
+  store: { ratio: 1.2, difference: 20 },
+  bytes: { ratio: 1.2, difference: 10_000 },
+  failed: { ratio: 1.25, difference: 5 },
+  starts: { ratio: 1.25, difference: 5 },
+  faults: { ratio: 1.5, difference: 5 },
+  repeats: { ratio: 1.5, difference: 5 },
+  mostRuns: { ratio: 1.5, difference: 2 },
+  median: { ratio: 1.25, difference: 1, isLatency: true },
+  longest: { ratio: 1.5, difference: 250, isLatency: true },
+  problem: { ratio: 1, difference: 0 },
+  crash: { ratio: 1, difference: 0 },
+}
+
+const valuesOf = (figure, runs) => runs.map((figures) => figures[figure] ?? 0)
+
+/** Returns whether the best run of the new build is worse than the worst run of the old build. */
+export function isWorse(figure, oldRuns, newRuns) {
+  const { ratio, difference, isMoreBetter, isLatency } = TOLERANCES[figure.split(' ')[0]]
+  // Work that never finishes has no latency. The figure `done` reports such work.
+  if (isLatency && ![...oldRuns, ...newRuns].every((figures) => figure in figures)) return false
+  const [lower, higher] = isMoreBetter ? [newRuns, oldRuns] : [oldRuns, newRuns]
+  const low = Math.max(...valuesOf(figure, lower))
+  const high = Math.min(...valuesOf(figure, higher))
+  return high > ratio * low && high - low > difference
+}
+
+/**
+ * Returns a finding for each selected figure that is worse on all seeds. Most programs need only the
+ * first seed, because a further seed can only clear a figure.
+ */
+export async function compare(builds, program, isSelected) {
+  const oldRuns = []
+  const newRuns = []
+  let suspects
+  for (const seed of SEEDS) {
+    oldRuns.push(await builds.old.measure(program, seed))
+    newRuns.push(await builds.new.measure(program, seed))
+    // Two runs that crash alike would otherwise pass without having tested anything.
+    const crash = Object.keys(oldRuns.at(-1)).find((figure) => figure.startsWith('crash'))
+    if (crash !== undefined) return [{ figure: `${crash} (in the old build)`, old: [1], new: [] }]
+    suspects ??= Object.keys({ ...oldRuns[0], ...newRuns[0] }).filter(isSelected)
+    suspects = suspects.filter((figure) => isWorse(figure, oldRuns, newRuns))
+    if (suspects.length === 0) break
+  }
+  return suspects.map((figure) => {
+    return { figure, old: valuesOf(figure, oldRuns), new: valuesOf(figure, newRuns) }
+  })
+}
+
+/** Returns a simpler program in which the figure is still worse, and which `isAllowed` accepts. */
+export async function reduce(builds, program, figure, isAllowed) {
+  // A removal that has failed once is not tried again, because each attempt takes up to eight runs.
+  const needed = new Set()
+  let smallest = program
+  for (;;) {
+    const [removed, candidate] = [...simplify(smallest)].find(([name]) => !needed.has(name)) ?? []
+    if (candidate === undefined) return smallest
+    const isSelected = (other) => other === figure && isAllowed(candidate)
+    const findings = await compare(builds, candidate, isSelected)
+    if (findings.some((finding) => finding.figure === figure)) smallest = candidate
+    else needed.add(removed)
+  }
+}

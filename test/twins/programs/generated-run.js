@@ -1,0 +1,130 @@
+import { entityService } from './entity-service.js'
+import { HOUR_MS, join, range } from './helpers.js'
+import { ringService } from './ring-service.js'
+
+const SERVICES = { entities: entityService, ring: ringService }
+
+// The following times count from the start of the load, except for the first two.
+const PREPARE_AT_MS = 8_000
+const LOAD_AT_MS = 15_000
+const EVENT_AT_MS = 5_000
+const HOUR_AT_MS = 10_000
+const AUDIT_AT_MS = 70_000
+const PARTITION_MS = 8_000
+
+/** No load waits for its results, so a slower build receives the same requests. */
+const LOADS = {
+  sparse: { rounds: 60, calls: 1, pauseMs: 500 },
+  steady: { rounds: 300, calls: 1, pauseMs: 50 },
+  burst: { rounds: 2, calls: 300, pauseMs: 9_000 },
+  overload: { rounds: 140, calls: 15, pauseMs: 25, delayMs: 6_500 },
+}
+
+/** Runs a generated program. The event hits the last host, so that host sends no requests. */
+class GeneratedRun {
+  #members = []
+
+  constructor(gyre, program, world, recorder) {
+    Object.assign(this, { gyre, program, world, recorder })
+    this.service = SERVICES[program.family](gyre, program, world, recorder)
+    this.hosts = hostsOf(program)
+    const stableHosts = range(program.event === 'none' ? this.hosts : this.hosts - 1)
+    this.callers = program.hasWebMember ? [this.hosts] : stableHosts
+  }
+
+  async run() {
+    const { gyre, world, recorder, service } = this
+    await this.#startMembers()
+    await world.sleep(PREPARE_AT_MS)
+    await this.#on(this.callers[0], (member) => service.prepare?.(member, this.hosts))
+    await world.sleep(Math.max(0, LOAD_AT_MS - world.now))
+
+    const startedAt = world.now
+    function judge(packet) {
+      recorder.add('bytes sent', packet.length)
+      return gyre.PASS
+    }
+    world.rule({ judge, cuts: () => false })
+    world.at(startedAt + EVENT_AT_MS, () => void this.#track('event', '', () => this.#runEvent()))
+    await this.#offerLoad()
+    await world.sleep(startedAt + AUDIT_AT_MS - world.now)
+
+    await this.#on(0, async (member) => {
+      await service.audit?.(member).catch((error) => recorder.fail('listing', error))
+      const { troubles } = world.node(0).cluster.status()
+      for (const { code } of troubles) recorder.add(`problem ${code}`)
+    })
+  }
+
+  #on(index, action) {
+    return this.world.node(index).run(() => action(this.#members[index]))
+  }
+
+  async #startMembers() {
+    const { world, program } = this
+    const all = range(nodesOf(program))
+    for (const index of all) {
+      const untilHourMs = HOUR_MS - (world.node(index).now() % HOUR_MS)
+      world.stepClock(index, Math.round((untilHourMs - LOAD_AT_MS - HOUR_AT_MS) / 1_000))
+    }
+    const founders = all.filter((index) => program.event !== 'join' || index !== this.hosts - 1)
+    await Promise.all(founders.map((index) => this.#start(index)))
+  }
+
+  async #start(index) {
+    const { world, service, hosts } = this
+    const { slots, balance, mode } = this.program
+    const voters = mode && range(hosts < 3 ? 1 : 3).map((voter) => `node-${voter}`)
+    const ring = { slots, balance, mode, voters }
+    const cluster = await join(world, index, this.recorder, service.clusterOptions)
+    const node = world.node(index)
+    this.#members[index] = node.run(() => service.start(cluster, node, ring, index < hosts))
+  }
+
+  async #runEvent() {
+    const { world } = this
+    const last = this.hosts - 1
+    const others = range(nodesOf(this.program)).filter((index) => index !== last)
+    const events = {
+      none() {},
+      join: () => this.#start(last),
+      leave: () => this.#on(last, () => world.node(last).cluster.leave()),
+      kill: () => world.kill(last),
+      partition: () => world.at(world.now + PARTITION_MS, world.partition([others, [last]])),
+    }
+    await events[this.program.event]()
+  }
+
+  async #offerLoad() {
+    const { rounds, calls, pauseMs, delayMs = 0 } = LOADS[this.program.load]
+    await this.world.sleep(delayMs)
+    for (const index of range(rounds * calls)) {
+      this.#on(this.callers[index % this.callers.length], (member) => {
+        const [work, result] = this.service.request(member, index)
+        void this.#track(work, index, () => result)
+      })
+      if ((index + 1) % calls === 0) await this.world.sleep(pauseMs)
+    }
+  }
+
+  async #track(work, id, action) {
+    const startedAt = this.world.now
+    try {
+      await action()
+      this.recorder.finish(work, id, this.world.now - startedAt)
+    } catch (error) {
+      this.recorder.fail(work, error)
+    }
+  }
+}
+
+/** An event needs a majority that it does not hit. */
+const hostsOf = ({ event, nodes }) => (event === 'none' ? nodes : Math.max(3, nodes + 1))
+const nodesOf = (program) => hostsOf(program) + Number(program.hasWebMember ?? false)
+
+export function scriptOf(program) {
+  return {
+    nodes: nodesOf(program),
+    run: (gyre, world, recorder) => new GeneratedRun(gyre, program, world, recorder).run(),
+  }
+}

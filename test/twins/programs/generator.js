@@ -1,0 +1,116 @@
+// A program is plain data, with one value for each ingredient. Each value is drawn by the program's
+// number and the ingredient's name, so a new ingredient leaves the other choices unchanged.
+import { draw, pick } from './draw.js'
+import { range } from './helpers.js'
+
+/** Returns choices in which the usual value has a probability of 80 %. */
+const rarely = (usual, ...others) => [...Array(4 * others.length).fill(usual), ...others]
+
+/** The first value of an ingredient is the simplest, and a repeated value is more likely. */
+const COMMON = {
+  load: ['sparse', 'steady', 'steady', 'burst', 'overload'],
+  event: ['none', 'none', 'none', 'none', 'join', 'leave', 'kill', 'partition'],
+  nodes: [1, 2, 3],
+  keys: [100, 100, 4, 1_500],
+  slots: [8, 32],
+  balance: rarely(undefined, true),
+  mode: rarely(undefined, 'majority'),
+}
+
+export const INGREDIENTS = {
+  entities: {
+    ...COMMON,
+    // The store "full" is a memory store that is filled before the load begins.
+    store: ['database', 'slow', 'slow', 'custom', 'wrapped', 'memory', 'full', 'full', 'full'],
+    isShared: rarely(true, false),
+    hasWebMember: rarely(false, true),
+    growBytes: [200, 2_000],
+    waitMs: [5, 200],
+    alarmAt: ['random', 'round'],
+    maxTurns: rarely(undefined, 2, 50),
+    maxWaitMs: rarely(undefined, 1_000),
+    timeoutMs: rarely(undefined, 5_000),
+    idleMs: rarely(undefined, 1_000),
+    maxActive: rarely(undefined, 50),
+    maxAlarms: rarely(undefined, 20),
+    maxTasks: rarely(undefined, 4),
+    hasTaskGroups: rarely(false, true),
+    runOn: rarely(undefined, 'any'),
+    retries: rarely(undefined, 2),
+    taskTimeoutMs: rarely(undefined, 1_000),
+  },
+  ring: {
+    ...COMMON,
+    workMs: [0, 5, 200],
+    bytes: [10, 2_000],
+    failureRate: [0, 0, 0.1],
+    usesEach: [false, true],
+    usesEachKey: [false, true],
+    usesCarry: [false, true],
+    usesBroadcasts: [false, true],
+    usesState: [false, true],
+    usesCache: [false, true],
+  },
+}
+
+/** What an entity's methods can do. entity-service.js implements each step. */
+export const STEPS = 'grow throw nested destroy send alarm task log effect wait broadcast'.split(
+  ' ',
+)
+/** A full store treats these steps specially, and uniform draws would rarely combine them. */
+const FULL_STORE_STEPS = ['grow', 'nested', 'nested', 'destroy']
+
+/**
+ * The methods of an entity, and the steps that each must not take. Only alarms start themselves
+ * again, and nested calls go to another type, so every program ends.
+ */
+const BARRED_STEPS = {
+  first: [],
+  second: [],
+  nested: ['nested', 'send', 'task', 'alarm'],
+  message: ['send'],
+  alarm: ['task'],
+  callback: ['task', 'alarm'],
+}
+
+function generateMethods(number, store) {
+  // A program uses only some of the steps, so that no step hides the others.
+  const steps = ['write', ...STEPS.filter((step) => draw(`${number} ${step}`) < 0.5)]
+  const choices = ['read', ...steps, ...steps]
+  const favoured = store === 'full' ? FULL_STORE_STEPS : choices
+  const methods = {}
+  for (const [name, barred] of Object.entries(BARRED_STEPS)) {
+    methods[name] = range(pick(`${number} ${name} length`, [1, 2, 3, 4]))
+      .map((at) => `${number} ${name} ${at}`)
+      .map((place) => pick(place, pick(`${place} choices`, [choices, favoured])))
+      .filter((step) => !barred.includes(step))
+  }
+  // Tasks and messages would otherwise start each other for ever.
+  if (methods.message.includes('task')) {
+    methods.callback = methods.callback.filter((step) => step !== 'send')
+  }
+  return methods
+}
+
+export function generate(number) {
+  const program = { family: pick(`${number} family`, rarely('entities', 'ring')) }
+  for (const [name, values] of Object.entries(INGREDIENTS[program.family])) {
+    program[name] = pick(`${number} ${name} value`, values)
+  }
+  if (program.family === 'entities') program.methods = generateMethods(number, program.store)
+  return program
+}
+
+/** Returns the programs that are slightly simpler, each with a name for what has been removed. */
+export function* simplify(program) {
+  for (const [name, [simplest]] of Object.entries(INGREDIENTS[program.family] ?? {})) {
+    if (program[name] !== simplest) yield [name, { ...program, [name]: simplest }]
+  }
+  for (const [name, steps] of Object.entries(program.methods ?? {})) {
+    const withSteps = (fewer) => ({ ...program, methods: { ...program.methods, [name]: fewer } })
+    if (steps.length > 1) yield [`${name} steps`, withSteps([])]
+    for (const [at, step] of steps.entries()) {
+      yield [`${name} ${step}`, withSteps(steps.toSpliced(at, 1))]
+    }
+  }
+}

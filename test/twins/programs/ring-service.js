@@ -1,0 +1,78 @@
+import { draw } from './draw.js'
+import { range, sleep } from './helpers.js'
+
+const encode = (value) => Buffer.from(JSON.stringify(value))
+const decode = (bytes) => JSON.parse(Buffer.from(bytes))
+
+/** A service without entities, which uses a plain ring, broadcasts, shared state and a cache. */
+export function ringService({ cacheOnRing }, program, world, recorder) {
+  const padding = 'x'.repeat(program.bytes)
+
+  function workerFor(work) {
+    return async ({ slot, key = slot, signal }) => {
+      recorder.add(`starts ${work}`)
+      while (!signal.aborted) {
+        await sleep(2_000)
+        recorder.add(`done ${work}`)
+        if (draw(String(key)) < program.failureRate) throw new Error('planned')
+      }
+    }
+  }
+
+  function openRing(cluster, options) {
+    const ring = cluster.ring('plain', options)
+    const counts = new Map()
+    ring.handle('work', async ({ key, body }) => {
+      const [id] = decode(body)
+      const slot = ring.slotOf(key)
+      recorder.effect('forward', id)
+      if (program.workMs > 0) await sleep(program.workMs)
+      counts.set(slot, (counts.get(slot) ?? 0) + 1)
+      if (draw(id) < program.failureRate) throw new Error('planned')
+    })
+    if (program.usesEach) ring.each(workerFor('each'))
+    if (program.usesEachKey) ring.eachKey(workerFor('eachKey')).set(range(20).map(String))
+    if (program.usesCarry) {
+      ring.carry({
+        release: ({ slot }) => encode(counts.get(slot) ?? 0),
+        acquire({ slot }, state) {
+          recorder.add('starts acquire')
+          counts.set(slot, state ? decode(state) : 0)
+        },
+      })
+    }
+    return ring
+  }
+
+  async function load() {
+    recorder.add('starts load')
+    await sleep(program.workMs)
+    return encode(padding)
+  }
+
+  return {
+    start(cluster, node, options) {
+      function receive(work, bytes) {
+        const [id, sentAt] = decode(bytes)
+        recorder.finish(work, `${id}@${node.index}`, world.now - sentAt)
+      }
+      cluster.handle('news', ({ body }) => receive('broadcast', body))
+      cluster.on('state', ({ key, value }) => key === 'news' && value && receive('state', value))
+      const cache = program.usesCache && cacheOnRing(cluster.ring('cache', options), { load })
+      return { cluster, cache, ring: openRing(cluster, options) }
+    },
+
+    request({ cluster, ring, cache }, index) {
+      const key = `k${Math.floor(draw(`key ${index}`) ** 3 * program.keys)}`
+      const body = encode([`c${index}`, world.now, padding])
+      if (program.usesState && index % 20 === 0) {
+        cluster.state.set('news', encode([`c${index}`, world.now]))
+      }
+      if (program.usesBroadcasts && index % 5 === 1) {
+        return ['publish', cluster.broadcast('news', body)]
+      }
+      if (cache && index % 5 === 2) return ['cache', cache.get(key)]
+      return ['forward', ring.forward('work', key, body)]
+    },
+  }
+}

@@ -1,0 +1,62 @@
+import { Build } from './build.js'
+import { compare, reduce } from './comparison.js'
+import { INTENDED_DIFFERENCES } from './intended.js'
+
+/** CI runs the programs from 1 to this number, which take about three minutes. */
+export const FIXED_PROGRAMS = 140
+
+/** The seeds of a control differ from those of the old build by this number. */
+const CONTROL_SEED_OFFSET = 100
+
+/** Compares programs between two built checkouts. */
+export class TwinRuns {
+  #all
+  #builds
+  #intended
+
+  /**
+   * @param {object} options
+   * @param {string} options.oldFolder
+   * @param {string} [options.newFolder] If omitted, the old build is compared with itself on other seeds.
+   * @param {string} [options.release] The name of the old build, which selects the intended differences.
+   * @param {string} [options.cache] See `Build`.
+   */
+  constructor({ oldFolder, newFolder, release, cache }) {
+    const folders = [oldFolder, newFolder].filter(Boolean)
+    this.#all = folders.map((folder) => new Build(folder, cache))
+    const [old, current] = this.#all
+    const control = { measure: (program, seed) => old.measure(program, seed + CONTROL_SEED_OFFSET) }
+    this.#builds = { old, new: current ?? control }
+    this.#intended = INTENDED_DIFFERENCES.filter((entry) => current && entry.release === release)
+  }
+
+  /** Returns the findings of a program, except for the intended differences. */
+  compare(program, isSelected = () => true) {
+    return compare(this.#builds, program, (figure) => {
+      return isSelected(figure) && !this.#isIntended(program, figure)
+    })
+  }
+
+  reduce(program, figure) {
+    return reduce(this.#builds, program, figure, (other) => !this.#isIntended(other, figure))
+  }
+
+  /** Returns the figures of the first seed, for the old and the new build. */
+  async measure(program) {
+    return [await this.#builds.old.measure(program, 1), await this.#builds.new.measure(program, 1)]
+  }
+
+  async close() {
+    await Promise.all(this.#all.map((build) => build.close()))
+  }
+
+  #isIntended(program, figure) {
+    return this.#intended.some((entry) => entry.figures.test(figure) && entry.appliesTo(program))
+  }
+}
+
+const formatValues = (values) => values.map((value) => Number(value.toFixed(1))).join('/')
+
+export function formatFinding({ figure, old, new: current }) {
+  return `${figure}: ${formatValues(old)} -> ${formatValues(current)}`
+}
