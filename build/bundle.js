@@ -93,6 +93,8 @@ export async function bundle(entryPoints) {
     target: TARGET,
     packages: 'external',
     legalComments: 'none',
+    // See lib/base/invariant.ts.
+    dropLabels: ['DEV'],
     plugins: [embedFiles(embedded), markRelativeUrls, inlinePackages],
     metafile: true,
     write: false,

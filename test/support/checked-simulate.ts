@@ -1,5 +1,6 @@
 // test/typescript-hooks.mjs substitutes this module for the simulator's own, so that every simulation
-// in every test ends with a check for leaks.
+// in every test ends with a check for leaks and for violated invariants.
+import { violations } from '../../lib/base/invariant.js'
 import { simulate as simulateUnchecked } from '../../sim/simulate/simulate.js'
 import type { SimulatedWorld } from '../../sim/simulate/simulated-world.js'
 import { leaksOf } from './entity-leaks.js'
@@ -16,7 +17,13 @@ export const simulate: typeof simulateUnchecked = (options, main) => {
       await world.sleep(POLL_MS)
     }
     return result
-  })
+  }).finally(throwFirstViolation)
+}
+
+/** A violation is the likely cause of any other error of its simulation, and so replaces that error. */
+function throwFirstViolation(): void {
+  const [first] = violations.splice(0)
+  if (first !== undefined) throw first
 }
 
 function leaksIn(world: SimulatedWorld): string[] {

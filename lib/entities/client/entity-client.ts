@@ -1,5 +1,6 @@
 import { CrashLimit, type Process } from '../../base/crash-limit.js'
 import type { GyreError } from '../../base/error.js'
+import { invariant } from '../../base/invariant.js'
 import type { MemoryAccount } from '../../base/memory-account.js'
 import { MAX_OWNER_RETRY_DELAY_MS } from '../../base/owner-retry-policy.js'
 import { RoomWaiters } from '../../base/room-waiters.js'
@@ -241,24 +242,29 @@ export class EntityClient {
   }
 
   settle(call: OutgoingCall, outcome: Outcome): void {
-    if (!(outcome as Retry).hasRestarted) call.crashes?.responded(call.target as Process)
+    const { target } = call
+    DEV: invariant(target !== undefined, 'only an attempt in flight to have an outcome')
+    if (!(outcome as Retry).hasRestarted) call.crashes?.responded(target)
     this.hasReachedOwner ||= !isRetry(outcome) || outcome.isBusy === true
     if (isRetry(outcome)) return this.retry(call, outcome)
-    if (this.waiters.size > 0) this.hurry(this.waiters.take((call.target as Process).id))
+    if (this.waiters.size > 0) this.hurry(this.waiters.take(target.id))
     this.finish(call)
     if (call.flags & FLAG.message) call.resolve(isAbandoned(outcome) ? ABANDONED : undefined)
     else this.deliver(call, outcome)
   }
 
   interrupt(call: OutgoingCall, retry: Retry, isLost: boolean): void {
-    if (isLost) this.countLoss(call, call.target as Process)
+    DEV: invariant(call.target !== undefined, 'only an attempt in flight to be interrupted')
+    if (isLost) this.countLoss(call, call.target)
     this.retry(call, { ...retry, isInterrupted: true })
   }
 
   expire(call: OutgoingCall): void {
     const { timeoutMs } = this.deps.definition
-    if (call.isHeld && this.clock.now() >= call.endsAt)
-      return this.failAfterCrashes(call, (call.crashes as CrashLimit).doubt)
+    if (call.isHeld && this.clock.now() >= call.endsAt) {
+      DEV: invariant(call.crashes !== undefined, 'only a call that has lost an owner to be held')
+      return this.failAfterCrashes(call, call.crashes.doubt)
+    }
     this.finish(call)
     this.counters.callsFailed++
     const effect = call.hadNoEffect ? 'has not taken effect' : 'may or may not have taken effect'
@@ -338,6 +344,7 @@ export class EntityClient {
   }
 
   private finish(call: OutgoingCall): void {
+    DEV: invariant(!call.isOver && this.size > 0, 'a call to finish once')
     call.isOver = true
     call.ticket?.finish()
     call.retries?.stop()
@@ -392,8 +399,8 @@ export class EntityClient {
       if (this.lines.refused(call)) return
     } else this.lines.remove(call)
     if (outcome.isBusy && outcome.isLasting) {
-      const { id } = target as Process
-      this.waiters.add(call, id, this.clock.now(), this.beginningOf(call), call.endsAt)
+      DEV: invariant(target !== undefined, 'only an owner to be busy')
+      this.waiters.add(call, target.id, this.clock.now(), this.beginningOf(call), call.endsAt)
     }
     call.onWait?.(true)
     call.retries ??= this.retryLoopOf(call)
@@ -432,7 +439,7 @@ export class EntityClient {
       if (call.isOver || (!this.lines.isEmpty && call.isRoot && this.lines.holds(call))) continue
       const target = this.route(call)
       if (target === undefined) continue
-      this.prepare(call, now)
+      this.prepare(call, target, now)
       if (target.id === id) serve(call, call, id)
       else this.links.to(target.id).send(call)
     }
@@ -472,11 +479,11 @@ export class EntityClient {
     return true
   }
 
-  private prepare(call: OutgoingCall, now: number): void {
+  private prepare(call: OutgoingCall, target: Process, now: number): void {
     call.leftMs = Math.max(0, call.endsAt - now)
     if (call.crashes?.count) call.flags |= FLAG.crashed
     // A restarted owner can respond before gossip reports it, and would be taken for a survivor.
-    if (call.flags & FLAG.crashed) call.instance = (call.target as Process).instance
+    if (call.flags & FLAG.crashed) call.instance = target.instance
     if (!call.isRoot) return call.onWait?.(false)
     const waitMs = this.waitEndsAt(call) - now
     call.maxWaitMs = waitMs < Infinity ? waitMs : undefined
@@ -486,6 +493,10 @@ export class EntityClient {
     call.floor = ticket.floor
     call.rootFloor = ticket.rootFloor
     call.finished = ticket.summarise()
+    DEV: invariant(
+      call.rootFloor <= call.floor && call.floor <= call.seq,
+      'no floor to pass an unfinished call',
+    )
   }
 
   private notSentError(call: OutgoingCall): GyreError {

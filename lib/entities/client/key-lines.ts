@@ -1,3 +1,4 @@
+import { invariant } from '../../base/invariant.js'
 import type { PeerClock } from '../../index.js'
 
 /** The range of the number of calls that a line releases together. A lane has room for the upper limit. */
@@ -122,6 +123,7 @@ export class KeyLines<T extends OrderedCall> {
       const call = stack.pop() as T
       if (this.unhold(line, call)) ahead.add(call)
     }
+    DEV: invariant(ahead.size > 0, 'each held call to be on the stack')
     this.deps.send([...ahead])
   }
 }

@@ -1,4 +1,5 @@
 import { GyreError, errorMessage } from '../../base/error.js'
+import { invariant } from '../../base/invariant.js'
 import {
   type Call,
   DONE,
@@ -100,6 +101,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
   }
 
   add(job: Job): void {
+    DEV: invariant(!this.isOver, 'a lane that has ended to receive no job')
     if (isRewrite(job.request)) return this.addRewrite(job)
     const { host, queue, entry } = this
     if (!queue.hasRoomFor(job, this.waiting.length + this.committing.length)) {
@@ -131,14 +133,15 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
   refuseIfMoving(): void {
     const own = this.entry && this.queue.first.own
     if (own === undefined || (own.check() && !own.moving.aborted)) return
-    if (this.alarm !== undefined) this.withdrawAlarm()
+    this.withdrawAlarm()
     this.refuseAll(MOVING, ({ request }) => request.kind !== 'socket')
     this.resume()
   }
 
   /** Applies the edit of a worker that holds this lane, even while a turn is running. */
   async edit(edit: WorkEdit): Promise<Outcome> {
-    const record = this.record as EntityRecord
+    const { record } = this
+    DEV: invariant(record !== undefined, 'a worker to hold only a lane with a working copy')
     // A commit by a former owner would only make the new owner repeat a turn.
     if (!this.host.owns(this.entity.key)) return { retry: 'the entity is moving' }
     this.update(record, edit(record))
@@ -148,6 +151,23 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
   /** Does whatever can be done next. */
   resume(): void {
     while (this.queue.length > 0 && this.running === undefined && this.startNext(this.queue.first));
+    DEV: invariant(
+      this.record !== undefined || (!this.isDirty && this.waiting.length === 0),
+      'changes and their waiters to be discarded with the working copy',
+    )
+    DEV: invariant(
+      this.isUsingStore || this.committing.length === 0,
+      'the waiters of a commit to be resolved when it ends',
+    )
+    DEV: invariant(
+      this.exclusive === undefined || this.running === undefined,
+      'an import to share its commit with no turn',
+    )
+    DEV: invariant(
+      this.alarm === undefined ||
+        (this.queue.length > 0 && storedTurnOf(this.queue.first) === this.alarm.turn),
+      'an alarm whose attempt has started to be at the head of the queue',
+    )
     if (this.isUsingStore || this.isOver) return
     const { queue, host } = this
     if (this.waiting.length > 0 || this.isDirty) {
@@ -162,7 +182,8 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
   }
 
   afterCommit(resolve: () => void): void {
-    this.release({ outcome: DONE, resolve }, this.record as EntityRecord)
+    DEV: invariant(this.record !== undefined, 'room to be granted only for a working copy')
+    this.release({ outcome: DONE, resolve }, this.record)
   }
 
   stopLingering(): void {
@@ -171,7 +192,8 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
   }
 
   async beforeNestedCall(hasCrashed: boolean): Promise<Identity> {
-    const { job, record } = this.running as NonNullable<EntityLane['running']>
+    DEV: invariant(this.running !== undefined, 'only a running turn to send a nested call')
+    const { job, record } = this.running
     const [identity, changes] = storedTurnOf(job)?.identify(record, hasCrashed) ?? [job.call]
     this.update(record, changes)
     const outcome = await this.confirm(record)
@@ -180,19 +202,23 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
   }
 
   shortageForNesting(): Shortage | undefined {
-    const { job, turn } = this.running as NonNullable<EntityLane['running']>
+    DEV: invariant(this.running !== undefined, 'only a running turn to make a nested call')
+    const { job, turn } = this.running
     return this.host.roomRequests?.forNesting(this, job, turn)
   }
 
   nesting(isWaiting: boolean): void {
     const { scheduler } = this.host
     scheduler.lenders += isWaiting ? 1 : -1
+    DEV: invariant(scheduler.lenders >= 0, 'a turn to reclaim only a place that it has lent')
     scheduler.roomFreed()
   }
 
   turnEnded(turn: Turn): void {
     const { host } = this
-    const { startedAt } = this.running as NonNullable<EntityLane['running']>
+    DEV: invariant(this.running?.turn === turn, 'only the running turn to end')
+    DEV: invariant(host.scheduler.turns > 0, 'a turn that has awaited something to be counted')
+    const { startedAt } = this.running
     const now = host.now()
     host.handoffs.ended(this)
     host.scheduler.turns--
@@ -230,7 +256,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     const { row } = this.entity
     if (this.record === undefined && row === undefined)
       return !this.isUsingStore && this.loadFor(job)
-    const record = this.record ?? this.open(row as EntityRow | null)
+    const record = this.record ?? this.open(row)
     if (record === undefined || (this.entity.soloTurns && !this.isSettled)) return false
     if (record.logs !== undefined && this.isWritingPages && isBacklogged(record.logs)) return false
     const { host } = this
@@ -276,7 +302,8 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
   }
 
   /** Returns the record of a loaded row, or undefined if it cannot be read. */
-  private open(row: EntityRow | null): EntityRecord | undefined {
+  private open(row: CachedEntity['row']): EntityRecord | undefined {
+    DEV: invariant(row !== undefined, 'a row to be loaded before it is opened')
     const { key } = this.entity
     try {
       this.record = row === null ? emptyRecord() : parseRecord(row.data)
@@ -327,14 +354,19 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
 
   /** Ends an attempt of the alarm that has started, but will not run. */
   private withdrawAlarm(): void {
-    const record = this.record as EntityRecord
-    this.update(record, this.alarm?.turn.withdraw(record))
+    const { alarm, record } = this
+    if (alarm === undefined) return
+    DEV: invariant(record !== undefined, 'an attempt to be discarded with its working copy')
+    this.update(record, alarm.turn.withdraw(record))
     this.alarm = undefined
   }
 
   private start(job: Job, record: EntityRecord, now: number): void {
     const { host } = this
     const { call, request } = job
+    DEV: invariant(this.running === undefined, 'an entity to run one turn at a time')
+    DEV: invariant(record === this.record, 'a job to start on the current working copy')
+    DEV: invariant(!this.alarm?.isHeld, 'an alarm to start only on a confirmed record')
     this.alarm = undefined
     if (request.kind === 'wake') return this.wake(job, record)
     if (request.kind === 'edit') return this.applyEdit(job, record, request.edit(record))
@@ -391,13 +423,17 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
   }
 
   private finish(turn: Turn): void {
-    const { job, record, startedAt } = this.running as NonNullable<EntityLane['running']>
+    DEV: invariant(this.running?.turn === turn, 'only the running turn to be applied')
+    const { job, record, startedAt } = this.running
     const { host } = this
     const isAlarm = job.request.kind === 'alarm'
     this.running = undefined
     job.outcome = outcomeOf(turn, record, () => host.isLeaving())
     host.measureTurn(job, startedAt, turn.hasTimedOut)
-    if (turn.hasTimedOut) host.reporter.abandoned(job.call, isAlarm, turn.abandonment as string)
+    if (turn.hasTimedOut) {
+      DEV: invariant(turn.abandonment !== undefined, 'a turn that has timed out to be abandoned')
+      host.reporter.abandoned(job.call, isAlarm, turn.abandonment)
+    }
     const refusal =
       (record === this.record ? host.roomRequests?.forTurn(this, job, turn) : undefined) ??
       (turn.shortage && job.outcome)
@@ -538,6 +574,8 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
 
   private load(since: number, job?: Job): void {
     const { host, entity } = this
+    DEV: invariant(!this.isUsingStore, 'a lane to use the store for one operation at a time')
+    DEV: invariant(this.record === undefined, 'a load not to replace the row of a working copy')
     const ended = this.waits.loadStarted(since, job)
     const loaded = (row: EntityRow | undefined): void => {
       ended(true)
@@ -562,7 +600,11 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
       this.reset("the entity's owner has closed")
       return this.storeFinished()
     }
-    const record = this.record as EntityRecord
+    const { record } = this
+    DEV: invariant(record !== undefined, 'a commit to have a working copy')
+    DEV: invariant(this.isUsingStore, 'a commit to be scheduled by its lane')
+    DEV: invariant(this.committing.length === 0, 'one commit to be in flight at a time')
+    DEV: invariant(entity.row !== undefined, 'a commit to compare the etag of a loaded row')
     const { outbox, alarm, tasks, logs, dropped: kept } = record
     const row = this.isDirty ? this.encode(record) : undefined
     const fitting = row && fittingOf(record, row)
@@ -638,6 +680,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
 
   private respond(): void {
     const { committing } = this
+    DEV: invariant(this.entity.isConfirmed, 'an outcome to wait until its record is confirmed')
     this.committing = []
     for (const waiter of committing) waiter.resolve(waiter.outcome)
   }

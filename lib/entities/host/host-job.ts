@@ -1,3 +1,4 @@
+import { invariant } from '../../base/invariant.js'
 import type { MemoryAccount } from '../../base/memory-account.js'
 import type { SlotContext } from '../../index.js'
 import type { LeafRun } from '../../internal.js'
@@ -89,6 +90,7 @@ export class HostJob implements Job, LeafRun {
 
   chargeResult(): void {
     if (this.member === undefined) return
+    DEV: invariant(this.resultBytes === 0 && !this.isResolved, 'a result to be charged once')
     this.resultBytes = outcomeBytes(this.outcome)
     if (this.resultBytes > 0) this.host.results.chargeUncommitted(this.member, this.resultBytes)
   }
@@ -109,8 +111,10 @@ export class HostJob implements Job, LeafRun {
     if (this.isResolved) return
     this.isResolved = true
     if (this.bytes > 0) this.host.memory.chargeServing(-this.bytes)
-    if (this.resultBytes > 0)
-      this.host.results.chargeUncommitted(this.member as string, -this.resultBytes)
+    if (this.resultBytes > 0) {
+      DEV: invariant(this.member !== undefined, 'a result to be charged to its caller')
+      this.host.results.chargeUncommitted(this.member, -this.resultBytes)
+    }
     this.end?.()
     if (this.waitLimit !== undefined) this.host.deadlines.delete(this.waitLimit)
     if (!isRetry(outcome) || outcome.mayHaveRun) this.host.measure(this)

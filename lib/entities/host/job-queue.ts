@@ -1,3 +1,4 @@
+import { invariant } from '../../base/invariant.js'
 import { LATE_MS } from '../../base/overload-detector.js'
 import { FLAG } from '../calls/call.js'
 import { type Job, hasCaller, isRewrite } from './lane-host.js'
@@ -53,10 +54,10 @@ export class JobQueue {
     return this.jobs.includes(job)
   }
 
-  /** The job must be in the queue. */
   delete(job: Job): void {
     const { jobs } = this
     const index = jobs.indexOf(job)
+    DEV: invariant(index >= 0, 'only a queued job to be deleted')
     if (index === 0) jobs.shift()
     else jobs.splice(index, 1)
     this.count(job, -1)
@@ -74,6 +75,7 @@ export class JobQueue {
     const kind = kindOf(job)
     if (kind === WORK_KIND.nested) this.nested += change
     else if (kind === WORK_KIND.background) this.background += change
+    DEV: invariant(this.nested >= 0 && this.background >= 0, 'a job to be uncounted once')
     return kind
   }
 }

@@ -1,3 +1,4 @@
+import { invariant } from '../../base/invariant.js'
 import type { ClusterRing } from '../../index.js'
 import { entityName } from '../calls/call.js'
 import type { MessageDraft, OutboxMessage } from '../records/entity-record.js'
@@ -131,15 +132,18 @@ export class WorkSupervisor implements WorkerContext {
   }
 
   promote(handle: WorkHandle, worker: WorkHandle): void {
-    const workers = this.entities.get(handle.key) as Workers
+    const workers = this.entities.get(handle.key)
+    DEV: invariant(workers !== undefined, 'a dismissed handle not to be promoted')
     for (const [id, one] of workers) if (one === handle) workers.set(id, worker)
     void worker.start()
   }
 
   evict(handle: WorkHandle): void {
     const { key } = handle
+    const workers = this.entities.get(key)
+    DEV: invariant(workers !== undefined, 'a dismissed handle not to be evicted')
     // The polls skip an entity that has other work, so its record must be verified instead.
-    ;(this.entities.get(key) as Workers).trustedUntil = 0
+    workers.trustedUntil = 0
     this.dismiss(key, (one) => one === handle)
     this.host.wakes.omitted()
   }

@@ -1,4 +1,5 @@
 import { GyreError } from '../../base/error.js'
+import { invariant } from '../../base/invariant.js'
 import { FLAG, type Outcome, type Retry } from '../calls/call.js'
 import { type Failure, failureOf, withNoEffect } from '../calls/failure.js'
 import type { EntityRecord, MessageDraft } from '../records/entity-record.js'
@@ -21,7 +22,8 @@ export function outcomeOf(turn: Turn, record: EntityRecord, isLeaving: () => boo
   }
   const obstacle = turn.obstacle()
   if (obstacle !== undefined) return { retry: obstacle, mayHaveRun: true }
-  const outcome = turn.outcome as string | Failure
+  const { outcome } = turn
+  DEV: invariant(outcome !== undefined, 'a turn that was not given up to have an outcome')
   if (typeof outcome !== 'string') {
     // Only the method itself may drop a message, and not a shutdown, a limit or a faulty `migrate`.
     const isRetried = (isDurable && turn.isHindered) || (isMessage && turn.hasExceededLimit)

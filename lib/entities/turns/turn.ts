@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
 import { CrashLimit, type Process } from '../../base/crash-limit.js'
 import { GyreError, badOption } from '../../base/error.js'
+import { invariant } from '../../base/invariant.js'
 import { formatValue } from '../../base/option-validation.js'
 import { rejectOtherCopy } from '../../base/package-copies.js'
 import {
@@ -201,6 +202,7 @@ export class Turn implements TurnContext, TurnScope {
 
   /** Starts the method. Returns true if the turn has already ended. */
   run(record: EntityRecord, event?: SocketEvent, hooks?: TurnHooks): boolean {
+    DEV: invariant(!this.hasReturned && !this.hasEnded, 'a turn to run once')
     hooks?.started?.(this)
     this.hooks = hooks
     this.record = record
@@ -335,6 +337,7 @@ export class Turn implements TurnContext, TurnScope {
     const self = entityName(this.host.definition.name, this.key)
     const chain = [...this.call.chain, self]
     if (this.cancellation !== undefined) throw this.cancellation
+    DEV: invariant(!this.hasEnded, 'a turn that has ended to make no nested call')
     if (chain.includes(target) || chain.length > MAX_CALL_DEPTH) throw cycleError(chain, target)
     if (this.steps === undefined) this.shortage ??= this.owner.shortageForNesting()
     if (this.shortage !== undefined) {
@@ -376,6 +379,7 @@ export class Turn implements TurnContext, TurnScope {
   }
 
   private nestedCallEnded(): void {
+    DEV: invariant(this.nestedCalls > 0, 'a nested call to end once')
     if (--this.nestedCalls === 0 && !this.hasEnded) this.owner.nesting(false)
     this.endIfDone()
   }
@@ -534,6 +538,10 @@ export class Turn implements TurnContext, TurnScope {
 
   private end(): void {
     if (this.hasEnded) return
+    DEV: invariant(
+      this.cancellation !== undefined || (this.hasReturned && this.nestedCalls === 0),
+      'a turn to outlast its method and its nested calls, unless it is cancelled',
+    )
     this.hasEnded = true
     this.host.deadlines.delete(this)
     if (this.nestedCalls > 0) this.owner.nesting(false)

@@ -1,3 +1,4 @@
+import { invariant } from '../../base/invariant.js'
 import { type Retry, isRetry } from '../calls/call.js'
 import { UNKNOWN_NAME_ADVICE } from '../calls/deploy-advice.js'
 import type { Failure } from '../calls/failure.js'
@@ -84,11 +85,13 @@ export class AlarmWorker extends Worker<Alarm> implements TurnSubject {
   }
 
   change({ alarm }: Work, changes: Attempts): Work {
-    const { retryAt, crashes, ...rest } = { ...attemptsOf(alarm as Alarm), ...changes }
+    DEV: invariant(alarm !== undefined, 'only an alarm that is set to be attempted')
+    const { retryAt, crashes, ...rest } = { ...attemptsOf(alarm), ...changes }
+    DEV: invariant(retryAt !== undefined, 'an alarm to keep a time')
     this.writtenAt = retryAt
-    if (retryAt !== (alarm as Alarm).at) this.alarmClock.set(this.key, retryAt)
+    if (retryAt !== alarm.at) this.alarmClock.set(this.key, retryAt)
     return {
-      alarm: { ...alarm, at: retryAt as number, attempts: storedAttempts(crashes), ...rest },
+      alarm: { ...alarm, at: retryAt, attempts: storedAttempts(crashes), ...rest },
     }
   }
 

@@ -1,5 +1,6 @@
 import { CrashLimit, MAX_CRASHES } from '../../base/crash-limit.js'
 import { GyreError, errorMessage } from '../../base/error.js'
+import { invariant } from '../../base/invariant.js'
 import { ABANDONED, FLAG, OwnerLostError, entityName, isCrashError } from '../calls/call.js'
 import type { Ticket } from '../calls/call-sequence.js'
 import type { OutboxMessage } from '../records/entity-record.js'
@@ -79,6 +80,7 @@ export class MessageWorker extends Worker<Messages> {
   protected async attempt(): Promise<void> {
     const { host } = this
     const before = this.nextBatch()
+    DEV: invariant(before.length > 0, 'a worker without messages to be dismissed')
     const isCounted = this.isSuspect(before[0], 0)
     // This member would have no time to remove the count.
     if (isCounted && (this.context as MessageContext).isMoving(this.key)) return this.backOff()
@@ -207,15 +209,17 @@ export class MessageWorker extends Worker<Messages> {
     const { tickets } = this
     const changes = new Map(old.map((one, at) => [one, next[at] ?? []] as const))
     const removed = old.flatMap((message, at) => {
-      const ticket = tickets?.get(message) as Ticket
-      if (!tickets?.delete(message)) return []
+      const ticket = tickets?.get(message)
+      if (tickets === undefined || ticket === undefined) return []
+      tickets.delete(message)
       if (next[at] !== undefined) tickets.set(next[at], ticket)
       return next[at] === undefined ? ticket : []
     })
     try {
       await this.edit(({ outbox }) => {
         if (old.every((one, at) => one === next[at])) return undefined
-        return { outbox: (outbox as Messages).flatMap((one) => changes.get(one) ?? one) }
+        DEV: invariant(outbox !== undefined, 'a working copy to have an outbox')
+        return { outbox: outbox.flatMap((one) => changes.get(one) ?? one) }
       })
       for (const ticket of removed.splice(0)) ticket.finish()
     } finally {

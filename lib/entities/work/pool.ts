@@ -1,3 +1,5 @@
+import { invariant } from '../../base/invariant.js'
+
 /** The most places that wait in one pool. The polls of the store find further work again. */
 const MAX_WAITING = 100_000
 
@@ -39,6 +41,10 @@ export class Pool {
   }
 
   private release(place: Place): void {
+    DEV: invariant(
+      place.isGranted ? this.running > 0 : this.queue.includes(place),
+      'a place to be released once',
+    )
     if (place.isGranted) this.running--
     else this.queue.splice(this.queue.indexOf(place, this.indexAfter(place.rank - 1)), 1)
     this.grant()

@@ -1,3 +1,4 @@
+import { invariant } from '../../base/invariant.js'
 import { type Call, FLAG, type Outcome, type Retry, isRetry } from '../calls/call.js'
 import type { Ticket } from '../calls/call-sequence.js'
 import type { Failure } from '../calls/failure.js'
@@ -67,9 +68,8 @@ export class TurnAttempt implements StoredTurn {
     const { subject } = this
     const stored = subject.findIn(work)
     const isNew = stored?.caller === undefined
-    const { caller, seq } = (
-      isNew ? (this.ticket ??= this.host.sequence.take('')) : stored
-    ) as Ticket
+    const { caller, seq } = isNew ? (this.ticket ??= this.host.sequence.take('')) : stored
+    DEV: invariant(caller !== undefined && seq !== undefined, 'a stored identity to be complete')
     this.isSuspect ||= hasCrashed
     const flags = FLAG.durable | (this.isSuspect ? FLAG.crashed : 0)
     const ticket = this.hasFloors ? this.ticket : undefined

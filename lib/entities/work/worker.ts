@@ -1,4 +1,5 @@
 import { GyreError, assert } from '../../base/error.js'
+import { invariant } from '../../base/invariant.js'
 import { type Outcome, entityName, isRetry } from '../calls/call.js'
 import type { Failure } from '../calls/failure.js'
 import { backgroundDelayMs } from '../calls/retry-delays.js'
@@ -110,6 +111,7 @@ export abstract class Worker<Item = unknown> implements WorkHandle<Item> {
   async start(): Promise<void> {
     while (!this.isDismissed) {
       try {
+        DEV: invariant(this.places.length === 0, 'a worker to hold no place between attempts')
         await this.waitUntilDue()
         this.throwIfDismissed()
         await this.attempt()
@@ -228,6 +230,7 @@ export abstract class Worker<Item = unknown> implements WorkHandle<Item> {
     for (let isFirst = true; ; isFirst = false) {
       this.throwIfDismissed()
       const lane = this.holdsLane ? host.laneOf(key) : undefined
+      DEV: invariant(!this.holdsLane || lane !== undefined, 'a lane to outlast its holders')
       const outcome = await (lane?.edit(edit) ?? host.request(key, { kind: 'edit', edit }))
       if (typeof outcome === 'string') return void (this.setbacks = 0)
       if (!isRetry(outcome)) rejected?.(outcome)

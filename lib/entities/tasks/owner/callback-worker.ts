@@ -1,4 +1,5 @@
 import { errorMessage } from '../../../base/error.js'
+import { invariant } from '../../../base/invariant.js'
 import { FLAG, type Retry, isRetry } from '../../calls/call.js'
 import { type Failure, errorOf } from '../../calls/failure.js'
 import { turnOf } from '../../definition/entity.js'
@@ -32,9 +33,11 @@ export class CallbackWorker extends TaskWorker implements TurnSubject {
 
   postpone(work: Work, next: Attempts, outcome: Failure | Retry): Work | undefined {
     const cause = isRetry(outcome) ? outcome.retry : errorOf(outcome)
-    const delayMs = (next.retryAt as number) - this.host.wallMs()
+    const { retryAt, failures } = next
+    DEV: invariant(retryAt !== undefined && failures !== undefined, 'a failure to be counted')
+    const delayMs = retryAt - this.host.wallMs()
     // A failover can leave two attempts without an outcome.
-    const level = isRetry(outcome) && (next.failures as number) < 3 ? 'quiet' : undefined
+    const level = isRetry(outcome) && failures < 3 ? 'quiet' : undefined
     this.report(this.retryError(`failed: ${errorMessage(cause)}`, delayMs, cause), delayMs, level)
     return this.release(work, this.claim.run, (task) => ({ ...task, ...next }))
   }

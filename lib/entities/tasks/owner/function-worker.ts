@@ -1,4 +1,5 @@
 import { GyreError } from '../../../base/error.js'
+import { invariant } from '../../../base/invariant.js'
 import { type Outcome, isRetry } from '../../calls/call.js'
 import { type Failure, errorOf, failureOf } from '../../calls/failure.js'
 import { backgroundDelayMs } from '../../calls/retry-delays.js'
@@ -185,7 +186,10 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
     }
     this.freeRoom()
     if (claim.isFollowed) return this.follow()
-    if (claim.state === 'ended') return this.conclude(claim.end as RunEnd)
+    if (claim.state === 'ended') {
+      DEV: invariant(claim.end !== undefined, 'a run that has ended to have an outcome')
+      return this.conclude(claim.end)
+    }
     if (claim.state === 'denied') return this.retract()
     return claim.state === 'abandoned' ? this.takeOver() : this.yieldToRival()
   }
@@ -255,7 +259,8 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
   /** Starts or adopts the run of the current claim, and waits until it is over. */
   private async follow(): Promise<void> {
     const { claim } = this
-    const run = claim.run as string
+    const { run } = claim
+    DEV: invariant(run !== undefined, 'only a claimed run to be followed')
     const cancel = this.watchCrashes(run)
     const unfollow = this.connect(run)
     this.count()
