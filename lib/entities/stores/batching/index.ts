@@ -7,6 +7,7 @@ export {
   type Change,
   type RowServer,
 } from './batched-table.js'
+export { logClientWarnings, warnAboutClient } from './client-warnings.js'
 export { listFromIndex } from './index-listing.js'
 export { DurabilityCheck } from './durability-check.js'
 export { encodeText } from './stored-text.js'

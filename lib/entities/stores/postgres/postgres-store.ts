@@ -1,11 +1,16 @@
 import { checkOptionNames } from '../../../base/option-validation.js'
-import { BatchedTable, DurabilityCheck, resolveTimeout } from '../batching/index.js'
+import {
+  BatchedTable,
+  DurabilityCheck,
+  logClientWarnings,
+  resolveTimeout,
+} from '../batching/index.js'
 import type { EntityStore } from '../entity-store.js'
 import { entityStatements } from './entity-statements.js'
-import { gateOf, isReadOnlyError } from './pool-drivers.js'
+import { gateOf } from './pool-drivers.js'
 import { findRisks } from './postgres-risks.js'
 import { PostgresRows } from './postgres-rows.js'
-import type { Query } from './query.js'
+import { isReadOnlyError, type Query } from './query.js'
 
 export interface PostgresStoreOptions {
   /** Runs one parameterised SQL statement, like the `query` method of a `pg` pool. */
@@ -55,7 +60,7 @@ export interface PostgresStore extends EntityStore {
 export function postgresStore(options: PostgresPoolStoreOptions): PostgresStore
 /** Creates the same store from a function that runs statements, for any other client. */
 export function postgresStore(options: PostgresStoreOptions): PostgresStore
-export function postgresStore(options: Omit<PostgresStoreOptions, 'query'>): PostgresStore {
+export function postgresStore(options: Partial<PostgresPoolStoreOptions>): PostgresStore {
   const gate = gateOf(options, 'postgresStore')
   checkOptionNames<object>({ pool: true, query: true, table: true, timeoutMs: true }, options)
   const { table = 'gyre_entities' } = options
@@ -69,6 +74,7 @@ export function postgresStore(options: Omit<PostgresStoreOptions, 'query'>): Pos
     description,
     shared: true,
     open({ type, cluster }) {
+      logClientWarnings(options.pool, cluster)
       const checked = durability.after(query, cluster, () => findRisks(query))
       const rows = new PostgresRows(checked, statements, type)
       return new BatchedTable(rows, timeoutMs, isReadOnlyError)

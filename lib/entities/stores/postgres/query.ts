@@ -8,6 +8,8 @@ export type Query = (
 
 /** PostgreSQL's error code for a table that does not exist. */
 const UNDEFINED_TABLE = '42P01'
+/** The SQLSTATE with which a standby or another read-only server rejects a write. */
+const READ_ONLY = '25006'
 
 /**
  * Validates a table name, and quotes it so that it may be a reserved word. The name is converted to
@@ -26,6 +28,10 @@ export function quoteTableName(table: string): string {
 /** Returns the code of an error, which is the SQLSTATE if the server reported the error. */
 export function errorCode(error: unknown): string {
   return String((Object(error) as { readonly code?: unknown }).code)
+}
+
+export function isReadOnlyError(error: unknown): boolean {
+  return errorCode(error) === READ_ONLY
 }
 
 /** Runs a statement, and checks that the user's function has returned a result like that of `pg`. */

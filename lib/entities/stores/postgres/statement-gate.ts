@@ -2,6 +2,7 @@ import { AsyncResource } from 'node:async_hooks'
 import { clearInterval, clearTimeout, setInterval, setTimeout } from 'node:timers'
 import { GyreError } from '../../../base/error.js'
 import { withTimeout } from '../batching/index.js'
+import type { Driver } from './driver.js'
 import { errorCode, type Query } from './query.js'
 
 /** The limit for a `query` function, whose pool is unknown. Both clients have this default size. */
@@ -21,19 +22,24 @@ const MAX_UNKNOWN_MS = 30_000
 
 /** Matches the SQLSTATEs that prove that a statement has finished. A proxy reports a timeout as class 08. */
 const FINISHED = /^(?!08)(\d\w|P0|XX)\w{3}$/
-/** Matches the SQLSTATEs of a server that does not reveal its activity. */
-const NOT_REVEALED = /^(42|0A)...$/
 
 /** The server truncates the text of a running statement, so only its beginning is compared. */
 const COMPARED_LENGTH = 256
-/** Counts the running statements that contain one of `$1` and are over `$2` ms old. It reads no table. */
-const PROBE = `select count(*)::int as waiting from pg_stat_activity
-  where datname = current_database() and state = 'active'
-    and exists (select from unnest($1::text[]) as known where strpos(query, known) > 0)
-    and query_start <= statement_timestamp() - $2::float8 * interval '1 millisecond'`
-
-/** Runs a statement. It may reject after `timeoutMs`, without proof that the statement has finished. */
-export type Driver = (text: string, values: unknown[], timeoutMs: number) => ReturnType<Query>
+/**
+ * Counts the running statements that contain one of `$1` and are over `$2` ms old. It reads none of gyre's tables.
+ *
+ * After `SET ROLE`, the server hides the statements of the login role, so the probe resets the role for its own
+ * transaction. If it still cannot see itself, it counts the sessions that hold or await a lock on the tables `$3`.
+ */
+const PROBE = `with activity as (
+    select * from pg_stat_activity
+      where datname = current_database() and (select set_config('role', 'none', true)) is not null)
+  select count(*)::int as waiting from activity where case
+    when (select state from activity where pid = pg_backend_pid()) = 'active' then state = 'active'
+      and exists (select from unnest($1::text[]) as known where strpos(query, known) > 0)
+      and query_start <= statement_timestamp() - $2::float8 * interval '1 millisecond'
+    else pid in (select pid from pg_locks join pg_class on pg_class.oid = relation
+      where relname::text = any($3::text[])) end`
 
 /** A statement that the server may be running. */
 interface Outstanding {
@@ -196,22 +202,23 @@ export class StatementGate {
     this.probedAt = now
     this.probes++
     const texts = new Set(abandoned.map(({ text }) => text.slice(0, COMPARED_LENGTH)))
-    const waiting = await this.countWaiting([...texts], ageMs, timeoutMs)
+    const tables = new Set(abandoned.map(({ table }) => table.toLowerCase().split('.').at(-1)))
+    const waiting = await this.countWaiting([[...texts], ageMs, [...tables]], ageMs, timeoutMs)
     this.probes--
     for (const statement of abandoned.toReversed().slice(waiting))
       this.outstanding.delete(statement)
     this.sendHeld()
   }
 
-  /** Resolves with infinity if the server does not respond, because nothing is known then. */
-  private async countWaiting(texts: string[], ageMs: number, timeoutMs: number): Promise<number> {
+  /** Resolves with infinity if the probe fails, because nothing is known then. */
+  private async countWaiting(values: unknown[], ageMs: number, timeoutMs: number): Promise<number> {
     try {
-      const { rows } = await withTimeout(this.driver(PROBE, [texts, ageMs], timeoutMs), timeoutMs)
+      const { rows } = await withTimeout(this.driver(PROBE, values, timeoutMs), timeoutMs)
       this.countedAt = performance.now()
       return Number(rows[0].waiting)
-    } catch (error) {
+    } catch {
       const unknownMs = Math.min(ageMs, performance.now() - this.countedAt)
-      return NOT_REVEALED.test(errorCode(error)) || unknownMs > MAX_UNKNOWN_MS ? 0 : Infinity
+      return unknownMs > MAX_UNKNOWN_MS ? 0 : Infinity
     }
   }
 }

@@ -1,5 +1,5 @@
 import { EventEmitter } from 'node:events'
-import t from 'tap'
+import t, { type Test } from 'tap'
 import { postgresLeases, postgresStore } from '../../../../lib/adapters/postgres/index.js'
 import { gateOf } from '../../../../lib/entities/stores/postgres/index.js'
 import { useVirtualTimers } from '../../../support/virtual-timers.js'
@@ -75,6 +75,17 @@ t.test('pg: a connection is discarded only if it is silent, read-only or broken'
   t.doesNotThrow(() => pool.emit('error', new Error('restart')))
 })
 
+t.test('pg: a connection may fail before the pool has handed it over', async (t) => {
+  const { pool, client } = fakePg()
+  pool.connect = async () => {
+    pool.emit('acquire', client)
+    client.emit('error', new Error('terminating connection'))
+    return client
+  }
+  for (let round = 0; round < 3; round++) t.same(await run(pool, 'select'), ROWS)
+  t.equal(client.listenerCount('error'), 1)
+})
+
 t.test('pg: a commit whose wait for the standby was cancelled fails', async (t) => {
   t.equal(await run(fakePg().pool, 'SyncRepWaitForLSN'), 'BAD_STORE')
 })
@@ -114,8 +125,6 @@ t.test('postgres.js: a cancelled statement fails, even if it reports success', a
   const cases = [
     [{}, 5_000, ['silent', 'cancel', 'release']],
     [{ query_timeout: 2 }, 2_000, ['silent', 'cancel', 'release']],
-    // Version 3 cannot close a silent connection, so the connection stays reserved.
-    [{ cancel_timeout: undefined }, 5_000, ['silent']],
   ] as const
   for (const [options, timeoutMs, expected] of cases) {
     const { pool, events } = fakePostgresJs(options)
@@ -124,6 +133,71 @@ t.test('postgres.js: a cancelled statement fails, even if it reports success', a
     t.same(events, expected)
     t.equal(await result, 'DEADLINE')
   }
+})
+
+/** The statement that ends a read-only connection succeeds on the first `healthy` connections. */
+function fakeVersion3(t: Test, healthy = 0) {
+  const monitors = process.listeners('uncaughtExceptionMonitor')
+  t.teardown(() => {
+    for (const one of process.listeners('uncaughtExceptionMonitor'))
+      if (!monitors.includes(one)) process.off('uncaughtExceptionMonitor', one)
+  })
+  const [sent, warnings] = [[] as string[], [] as string[]]
+  const unsafe = (text: string, values: unknown[]) => {
+    const isEnding = text.includes('pg_terminate_backend')
+    sent.push(isEnding ? 'end' : [text, ...values].join(' '))
+    return respond(isEnding && healthy-- <= 0 ? '57P01' : text)
+  }
+  const pool = { ...fakePostgresJs({ cancel_timeout: undefined }).pool, unsafe }
+  pool.reserve = () => Promise.reject(new Error('version 3 must not reserve'))
+  const cluster = { log: (_: string, __: object, text: string) => warnings.push(text) }
+  postgresStore({ pool }).open({ type: 'carts', cluster } as never)
+  return { pool, sent, warnings }
+}
+
+t.test(
+  'postgres.js 3: a read-only connection is found, and a silent one is not cancelled',
+  async (t) => {
+    const advance = useVirtualTimers(t)
+    const { pool, sent, warnings } = fakeVersion3(t, 2)
+    t.same(await run(pool, 'select'), ROWS)
+    for (const code of ['23505', '25006']) t.equal(await run(pool, code), code)
+    await advance(0)
+    const silent = run(pool, 'silent')
+    await advance(5_000)
+    t.equal(await silent, 'DEADLINE')
+    t.same(sent, ['select', '23505', '25006', 'end', 'end', 'end', 'silent'])
+    t.match(warnings, { length: 1, 0: /upgrade to postgres\.js 4/ })
+  },
+)
+
+t.test('postgres.js 3: an array converts to its literal', async (t) => {
+  const { pool, sent } = fakeVersion3(t)
+  await gateOf({ pool }, 'test').queryFor('carts', 5_000)('select', [
+    ['a,"b\\', null, 'null', 1.5],
+    2,
+  ])
+  t.same(sent, ['select {"a,\\"b\\\\",null,"null","1.5"} 2'])
+})
+
+t.test('postgres.js 3: only the rejection of its own type query is contained', async (t) => {
+  const before = process.listeners('uncaughtExceptionMonitor')
+  fakeVersion3(t)
+  const monitor = process
+    .listeners('uncaughtExceptionMonitor')
+    .find((one) => !before.includes(one))!
+  t.capture(process, 'hasUncaughtExceptionCaptureCallback', () => false)
+  const isContained = (query: string, origin: NodeJS.UncaughtExceptionOrigin): boolean => {
+    const listeners = process.listeners('uncaughtException')
+    monitor(Object.assign(new Error('closed'), { query }), origin)
+    const added = process.listeners('uncaughtException').filter((one) => !listeners.includes(one))
+    for (const one of added) process.off('uncaughtException', one)
+    return added.length > 0
+  }
+  const types = '\n select b.oid, b.typarray\n from pg_catalog.pg_type a'
+  t.ok(isContained(types, 'unhandledRejection'))
+  t.notOk(isContained(types, 'uncaughtException'))
+  t.notOk(isContained('select 1', 'unhandledRejection'))
 })
 
 t.test('the stores of one pool share a limit', async (t) => {

@@ -145,11 +145,11 @@ t.test('failing probes hold statements back for a while, but not for ever', asyn
   t.equal(server.waiting, 8)
 })
 
-t.test('a server that hides its activity keeps receiving statements', async (t) => {
+t.test('a probe that the server denies does not count as zero sessions', async (t) => {
   const { server, stall } = start(t, 4)
   server.probeError = failure('42501')
-  await stall(8)
-  t.equal(server.waiting, 8)
+  await stall(30)
+  t.equal(server.waiting, 4)
 })
 
 t.test('a held statement is sent in the async context of its caller', async (t) => {
