@@ -1,6 +1,11 @@
 import { GyreError } from '../../../base/error.js'
 import { checkOptionNames, formatValue } from '../../../base/option-validation.js'
-import { BatchedTable, DurabilityCheck, resolveTimeout } from '../batching/index.js'
+import {
+  BatchedTable,
+  DurabilityCheck,
+  logClientWarnings,
+  resolveTimeout,
+} from '../batching/index.js'
 import type { EntityStore } from '../entity-store.js'
 import type { Evaluate } from '../../../adapters/guards.js'
 import { findRisks } from './redis-risks.js'
@@ -30,7 +35,7 @@ export interface RedisStoreOptions {
 export interface RedisClientStoreOptions extends Omit<RedisStoreOptions, 'evaluate'> {
   /**
    * A client of ioredis or node-redis, for one server, for Sentinel or for a cluster. If its connection
-   * is silent or read-only, gyre continues on a duplicate. It never closes the client or changes its options.
+   * is silent or read-only, gyre uses a duplicate until the client works again. It never closes the client or changes its options.
    */
   readonly client: { eval(...args: never[]): unknown; duplicate(): unknown }
 }
@@ -50,7 +55,7 @@ export interface RedisClientStoreOptions extends Omit<RedisStoreOptions, 'evalua
 export function redisStore(options: RedisClientStoreOptions): EntityStore
 /** Creates the same store from a function that runs scripts, for any other client. */
 export function redisStore(options: RedisStoreOptions): EntityStore
-export function redisStore(options: Omit<RedisStoreOptions, 'evaluate'>): EntityStore {
+export function redisStore(options: Partial<RedisClientStoreOptions>): EntityStore {
   const timeoutMs = resolveTimeout(options?.timeoutMs)
   const evaluate = evaluateOf(options, 'redisStore', SILENCE_SHARE * timeoutMs)
   checkOptionNames<object>({ client: true, evaluate: true, prefix: true, timeoutMs: true }, options)
@@ -68,6 +73,7 @@ export function redisStore(options: Omit<RedisStoreOptions, 'evaluate'>): Entity
     description,
     shared: true,
     open({ type, beside, cluster }) {
+      logClientWarnings(options.client, cluster)
       const checked = durability.after(evaluate, cluster, (_, keys) => findRisks(evaluate, keys))
       return new BatchedTable(
         new RedisRows(checked, prefix, type, beside),

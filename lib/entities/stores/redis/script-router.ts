@@ -1,19 +1,43 @@
 import type { EventEmitter } from 'node:events'
-import { clearTimeout, setImmediate, setTimeout } from 'node:timers'
 import type { Evaluate } from '../../../adapters/guards.js'
-import { badOption, errorMessage, GyreError } from '../../../base/error.js'
+import { badOption, errorMessage } from '../../../base/error.js'
 import { formatValue } from '../../../base/option-validation.js'
 import { adaptClient, type Client } from './redis-clients.js'
+import { respondsWithin, Spare } from './spare.js'
 
 /** A replica rejects scripts immediately, so replacements need a minimum interval. */
 const MIN_SPARE_AGE_MS = 250
-/** A spare that is not used closes its connections, so that it cannot keep the process alive. */
-const MAX_IDLE_MS = 5_000
+const PROBE_INTERVAL_MS = 1_000
+/** A silent connection retains each probe, so the next probe waits this long for the previous one. */
+const MAX_PROBE_MS = 30_000
+/** A client that has led to a second primary is not used for this long, even if the spare fails. */
+const DISTRUST_MS = 60_000
 
-/** Matches the replies of a server that is not a working primary. */
-const WRONG_SERVER = /\b(READONLY|LOADING|MASTERDOWN|CLUSTERDOWN)\b/
+/** Matches the replies of a server that is not a working primary, or that rejects the credentials. */
+const BAD_CONNECTION = /\b(READONLY|LOADING|MASTERDOWN|CLUSTERDOWN|NOAUTH|WRONGPASS)\b/
 /** Matches any error that a server has sent, as opposed to an error of the client. */
 const SERVER_REPLY = /^[A-Z]{3,} /
+
+/**
+ * Fails unless the server is a primary, and returns its replication id. If the user may not call `INFO`,
+ * the script deletes a field that cannot exist instead, which a replica rejects, and returns no id.
+ */
+const PROBE = `
+local info = redis.pcall('INFO', 'replication')
+if type(info) == 'string' and string.find(info, 'role:') then
+  if not string.find(info, 'role:master') then return redis.error_reply('READONLY not a primary') end
+  return string.match(info, 'master_replid:(%x+)') or ''
+end
+local reply = redis.pcall('HDEL', KEYS[1], '"')
+if type(reply) == 'table' and not string.find(reply.err, 'WRONGTYPE') then return reply end
+return ''`
+
+/** The path of scripts that have left the user's client. */
+interface Fallback {
+  spare: Spare
+  probeAt: number
+  distrustsUntil: number
+}
 
 /** All stores that use the same client share its spares. */
 const routers = new WeakMap<object, ScriptRouter>()
@@ -58,12 +82,13 @@ function createRouter(client: unknown): ScriptRouter {
  *
  * Only a new connection resolves the primary's address again, but the application may be using the client
  * too, so it must stay open. Scripts therefore move to a spare, which is a duplicate of the client that gyre
- * owns. In a cluster, only the scripts for the affected key move, so that other shards are not disturbed.
+ * owns. They return once the client responds as a primary, because only the client follows what the application
+ * does with it. In a cluster, only the scripts for the affected key move, so that other shards are not disturbed.
  */
 class ScriptRouter {
   private readonly client: Client
-  /** The spare for each key that has failed. A single server has one entry, for the empty string. */
-  private readonly spares = new Map<string, Spare>()
+  /** The fallback for each key that has failed. A single server has one entry, for the empty string. */
+  private readonly fallbacks = new Map<string, Fallback>()
   private newest: Spare | undefined
 
   constructor(client: Client) {
@@ -73,80 +98,84 @@ class ScriptRouter {
   async run(script: string, keys: string[], args: string[], timeoutMs: number): Promise<unknown> {
     const { client } = this
     const route = client.isCluster ? keys[0] : ''
-    const spare = client.isClosed() ? undefined : this.spares.get(route)
+    const fallback = client.isClosed() ? undefined : this.fallbacks.get(route)
+    const spare = fallback?.spare
+    if (fallback !== undefined && performance.now() >= fallback.probeAt) {
+      void this.probe(route, fallback, keys[0], timeoutMs)
+    }
     try {
-      return await respondsWithin((spare ?? client).evaluate(script, keys, args), timeoutMs)
+      return await (spare?.evaluate(script, keys, args, timeoutMs) ??
+        respondsWithin(client.evaluate(script, keys, args), timeoutMs))
     } catch (error) {
       const message = errorMessage(error)
-      const isConnectionBad = WRONG_SERVER.test(message) || !SERVER_REPLY.test(message)
-      if (isConnectionBad && !client.isClosed() && this.spares.get(route) === spare) {
-        this.replace(route, spare)
-      }
+      const isConnectionBad =
+        BAD_CONNECTION.test(message) || !SERVER_REPLY.test(message) || spare?.hasFailed
+      if (isConnectionBad && this.fallbacks.get(route)?.spare === spare) this.replace(route, spare)
       throw error
     }
   }
 
   readonly closeSpares = (): void => {
-    for (const spare of this.spares.values()) spare.close()
-    this.spares.clear()
+    for (const { spare } of this.fallbacks.values()) spare.close()
+    this.fallbacks.clear()
+    this.newest = undefined
   }
 
   private replace(route: string, failed: Spare | undefined): void {
-    if (failed !== undefined && performance.now() - failed.createdAt < MIN_SPARE_AGE_MS) return
+    const now = performance.now()
+    if (this.client.isClosed() || !this.client.canDuplicate()) return
+    if (failed !== undefined && now - failed.createdAt < MIN_SPARE_AGE_MS) return
     if (this.newest === undefined || this.newest === failed) this.newest = new Spare(this.client)
-    this.spares.set(route, this.newest)
-    if (![...this.spares.values()].includes(failed as Spare)) failed?.close()
+    const fallback = this.fallbacks.get(route)
+    if (fallback !== undefined) fallback.spare = this.newest
+    else {
+      const probeAt = now + PROBE_INTERVAL_MS
+      this.fallbacks.set(route, { spare: this.newest, probeAt, distrustsUntil: -Infinity })
+    }
+    if (failed !== undefined && !this.isUsed(failed)) failed.close()
+  }
+
+  /**
+   * Returns to the user's client if it leads to a primary. A server that has hung through a failover still
+   * acts as a primary when it resumes, so the spare, whose connection is newer, must not lead to another one.
+   */
+  private async probe(
+    route: string,
+    fallback: Fallback,
+    key: string,
+    timeoutMs: number,
+  ): Promise<void> {
+    const isCurrent = (): boolean => this.fallbacks.get(route) === fallback
+    fallback.probeAt = performance.now() + MAX_PROBE_MS
+    const clientId = await primaryId(() => this.client.evaluate(PROBE, [key], []))
+    if (clientId !== undefined && isCurrent()) {
+      const spareId = await primaryId(() => fallback.spare.evaluate(PROBE, [key], [], timeoutMs))
+      const now = performance.now()
+      if (spareId !== undefined) {
+        fallback.distrustsUntil = spareId === clientId ? -Infinity : now + DISTRUST_MS
+      }
+      if (now >= fallback.distrustsUntil && isCurrent()) this.returnToClient(route, fallback.spare)
+    }
+    fallback.probeAt = performance.now() + PROBE_INTERVAL_MS
+  }
+
+  private returnToClient(route: string, spare: Spare): void {
+    this.fallbacks.delete(route)
+    if (this.isUsed(spare)) return
+    spare.retire()
+    if (this.newest === spare) this.newest = undefined
+  }
+
+  private isUsed(spare: Spare): boolean {
+    return [...this.fallbacks.values()].some((fallback) => fallback.spare === spare)
   }
 }
 
-/** A duplicate of the user's client, which is connected only while it is being used. */
-class Spare {
-  readonly createdAt = performance.now()
-  private readonly original: Client
-  private open: { client: Client; ready: Promise<unknown>; idle: NodeJS.Timeout } | undefined
-  private running = 0
-
-  constructor(original: Client) {
-    this.original = original
+/** Resolves with the result of a probe, or with undefined if the probe fails. */
+async function primaryId(probe: () => Promise<unknown>): Promise<string | undefined> {
+  try {
+    return String(await probe())
+  } catch {
+    return undefined
   }
-
-  async evaluate(script: string, keys: string[], args: string[]): Promise<unknown> {
-    const open = (this.open ??= this.connect())
-    this.running++
-    try {
-      await open.ready
-      return await open.client.evaluate(script, keys, args)
-    } finally {
-      this.running--
-      if (this.open === open) open.idle.refresh()
-    }
-  }
-
-  close(): void {
-    const { open } = this
-    if (open === undefined) return
-    this.open = undefined
-    clearTimeout(open.idle)
-    const destroy = async (): Promise<unknown> => open.client.destroy()
-    // A client that is destroyed while it is connecting can still open a connection afterwards.
-    void Promise.allSettled([destroy(), open.ready.then(destroy)])
-  }
-
-  private connect(): NonNullable<Spare['open']> {
-    const client = this.original.duplicate()
-    const idle = setTimeout(() => this.running === 0 && this.close(), MAX_IDLE_MS).unref()
-    return { client, ready: client.connect(), idle }
-  }
-}
-
-function respondsWithin(response: Promise<unknown>, timeoutMs: number): Promise<unknown> {
-  return new Promise((resolve, reject) => {
-    const expire = (): void => {
-      const message = `Redis did not respond within ${Math.round(timeoutMs)} ms, so the script may or may not have run; check the server and the connection to it`
-      reject(new GyreError('DEADLINE', message))
-    }
-    // If the event loop was blocked, the response may be waiting in the socket.
-    const timer = setTimeout(() => setImmediate(expire), timeoutMs)
-    void response.then(resolve, reject).finally(() => clearTimeout(timer))
-  })
 }

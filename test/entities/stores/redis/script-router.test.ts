@@ -1,4 +1,5 @@
 import { EventEmitter } from 'node:events'
+import { setTimeout } from 'node:timers'
 import t, { type Test } from 'tap'
 import { redisLeases, redisStore } from '../../../../lib/adapters/redis/index.js'
 import { evaluateOf } from '../../../../lib/entities/stores/redis/index.js'
@@ -6,32 +7,60 @@ import { useVirtualTimers } from '../../../support/virtual-timers.js'
 
 // These tests use fake clients. failovers.release.real.test.ts uses the real ones.
 
-const LIBRARIES = ['ioredis', 'node-redis'] as const
+const LIBRARIES = ['ioredis', 'node-redis', 'node-redis 4'] as const
 
-/** A script is the message of its error, `silent` or `ok`. It returns the number of the client that ran it. */
+/**
+ * A script is the message of its error, `silent`, `slow` or `ok`. It returns the number of the client that ran it.
+ * A probe receives the response in `probes` for the user's client or for a duplicate, in the same notation.
+ */
 function start(t: Test, library: (typeof LIBRARIES)[number], isCluster = false) {
   const advance = useVirtualTimers(t)
-  const clients: (EventEmitter & { close(): void; isUp(): boolean })[] = []
-  const create = (isUp: boolean) => {
+  const clients: (EventEmitter & {
+    close(): void
+    isUp(): boolean
+    condition: { select: number }
+  })[] = []
+  const probes = { client: 'READONLY replica', duplicate: 'primary-a', count: 0 }
+  const server = { connectError: '', infoError: '' }
+  const create = (isUp: boolean, select = 0) => {
     const number = clients.length
     const close = (): void => void (isUp = false)
+    const condition = { select }
     const client = Object.assign(new EventEmitter(), {
       async eval(script: string) {
         if (!isUp) throw new Error('The client is closed')
+        if (script.includes('master_replid')) {
+          script = number === 0 ? probes.client : probes.duplicate
+          if (number === 0) probes.count++
+        }
         if (script === 'silent') return new Promise(() => {})
+        if (script === 'slow') return new Promise((resolve) => setTimeout(() => resolve(isUp), 500))
+        if (script.startsWith('primary')) return script
         if (script !== 'ok') throw new Error(script)
         return number
       },
-      duplicate: (): unknown => create(false),
-      connect: async () => void (isUp = true),
+      duplicate: (options?: { db?: number }): unknown => create(false, options?.db),
+      async connect() {
+        if (server.connectError) throw new Error(server.connectError)
+        isUp = true
+      },
       isUp: () => isUp,
       close,
+      condition,
     })
     if (library === 'ioredis') {
       Object.assign(client, { isCluster, disconnect: close })
       Object.defineProperty(client, 'status', { get: () => (isUp ? 'ready' : 'end') })
     } else {
-      Object.assign(client, { destroy: close }, isCluster && { masters: [] })
+      const single = {
+        select: async (database: number) => void (condition.select = database),
+        async sendCommand() {
+          if (server.infoError) throw new Error(server.infoError)
+          return `id=7 db=${condition.select} sub=0`
+        },
+      }
+      const closer = library === 'node-redis' ? { destroy: close } : { disconnect: close }
+      Object.assign(client, closer, isCluster ? { masters: [] } : single)
       Object.defineProperty(client, 'isOpen', { get: () => isUp })
     }
     clients.push(client)
@@ -42,8 +71,17 @@ function start(t: Test, library: (typeof LIBRARIES)[number], isCluster = false) 
     const evaluate = evaluateOf({ client }, 'test', 2_000)
     return evaluate(script, [key], []).catch((error) => error.code ?? error.message)
   }
+  /** Runs a script each second, and resolves with the number of the client that runs one more. */
+  const work = async (seconds: number): Promise<unknown> => {
+    for (let second = 0; second < seconds; second++) {
+      await advance(1_000)
+      await run('ok')
+    }
+    await advance(0)
+    return run('ok')
+  }
   const open = (): number[] => clients.flatMap((one, at) => (one.isUp() ? at : []))
-  return { client, clients, run, open, advance }
+  return { client, clients, probes, server, run, work, open, advance }
 }
 
 for (const library of LIBRARIES) {
@@ -66,6 +104,65 @@ for (const library of LIBRARIES) {
       t.equal(await run('ok'), 3)
       t.same(open(), [0, 3])
       for (const one of clients) t.doesNotThrow(() => one.emit('error', new Error('restart')))
+    },
+  )
+
+  t.test(
+    `${library}: scripts return to the user's client once it leads to the primary`,
+    async (t) => {
+      const { probes, run, work, open, advance } = start(t, library)
+      await run('READONLY replica')
+      t.equal(await work(3), 1)
+      probes.client = 'primary-a'
+      await advance(1_000)
+      const slow = run('slow')
+      t.equal(await work(0), 0)
+      await advance(500)
+      t.same([await slow, open()], [true, [0]], 'the duplicate closes after its last script')
+    },
+  )
+
+  t.test(`${library}: scripts do not return to a former primary that has resumed`, async (t) => {
+    const { probes, run, work } = start(t, library)
+    await run('READONLY replica')
+    probes.client = 'primary-b'
+    t.equal(await work(100), 1)
+    probes.duplicate = 'Socket closed unexpectedly'
+    t.equal(await work(30), 1, 'a brief failure of the new primary changes nothing')
+    t.equal(await work(31), 0)
+  })
+
+  t.test(`${library}: probes do not pile up on a silent client`, async (t) => {
+    const { probes, run, work } = start(t, library)
+    await run('READONLY replica')
+    probes.client = 'silent'
+    await work(60)
+    t.equal(probes.count, 2)
+  })
+
+  t.test(`${library}: a duplicate that cannot authenticate or connect is replaced`, async (t) => {
+    const { server, run, work, advance } = start(t, library)
+    await run('READONLY replica')
+    t.equal(await work(1), 1)
+    await run('WRONGPASS invalid username-password pair')
+    server.connectError = 'ERR max number of clients reached'
+    t.equal(await run('ok'), server.connectError)
+    await advance(500)
+    await run('ok')
+    server.connectError = ''
+    t.equal(await run('ok'), 3)
+  })
+
+  t.test(
+    `${library}: a duplicate uses the database that the application has selected`,
+    async (t) => {
+      const { client, clients, run, work } = start(t, library)
+      await run('ok')
+      client.condition.select = 2
+      await work(1)
+      await run('READONLY replica')
+      t.equal(await run('ok'), 1)
+      t.equal(clients[1].condition.select, 2)
     },
   )
 
@@ -99,6 +196,42 @@ for (const library of LIBRARIES) {
     },
   )
 }
+
+t.test(
+  'node-redis: a client whose database is unknown gets no duplicate, and one warning',
+  async (t) => {
+    const { client, server, run, work } = start(t, 'node-redis')
+    const warnings: string[] = []
+    const cluster = { log: (_: string, __: object, text: string) => warnings.push(text) }
+    redisStore({ client }).open({ type: 'carts', cluster } as never)
+    server.infoError = 'Socket closed unexpectedly'
+    await run('READONLY replica')
+    t.same([await work(1), warnings], [0, []])
+    server.infoError = 'NOPERM this user has no permissions'
+    await run('READONLY replica')
+    t.equal(await work(3), 0)
+    t.match(warnings, { length: 1, 0: /NOPERM.*allow that command/ })
+  },
+)
+
+t.test('the warning about the client of a lease store is a process warning', async (t) => {
+  const { server, run, work } = start(t, 'node-redis')
+  const warnings = t.capture(process, 'emitWarning')
+  server.infoError = 'ERR unknown subcommand'
+  await run('ok')
+  await work(2)
+  t.match(warnings.args(), { length: 1, 0: [/^gyre: .*CLIENT INFO/, 'GyreWarning'] })
+})
+
+t.test('ioredis: a reconnecting client queues no script for another database', async (t) => {
+  const { client } = start(t, 'ioredis')
+  const reconnecting = Object.create(client, { status: { value: 'connecting' } })
+  Object.assign(reconnecting, { options: { db: 0 }, prevCondition: { select: 2 } })
+  await t.rejects(
+    evaluateOf({ client: reconnecting }, 'test', 2_000)('ok', ['a'], []),
+    /not connected/,
+  )
+})
 
 t.test('anything but a supported client is rejected immediately', async (t) => {
   const { client } = start(t, 'ioredis')
