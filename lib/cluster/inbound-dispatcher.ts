@@ -155,10 +155,8 @@ export class InboundDispatcher implements DriverListener {
       if (member.state !== was) operatorLog.member(member, was)
       if (hasSlowed) operatorLog.degraded(member)
     })
-    const hasJumped = before !== undefined && member.incarnation > before.incarnation + 1
-    if (member.isSelf && hasJumped) disseminator.advanceRun(member.incarnation)
+    disseminator.follow(member, before)
     const wasLive = before !== undefined && isLiveMember(before)
-    if (isLiveMember(member) && !wasLive) disseminator.joined(member.id)
     if (isLiveMember(member) !== wasLive) this.deps.joiner.forgetContact(member.endpoint)
     if (from === ABSENT) this.deps.met()
     this.deps.ringListFetcher.follow(member.id)

@@ -6,6 +6,8 @@ import { MAX_TOMBSTONES, SharedStateReplica } from './shared-state-replica.js'
 /** Maximum size of one member's shared state in bytes, as measured by `factBytes`. */
 export const MAX_STATE_BYTES = 65_536
 const MAX_KEY_BYTES = 256
+/** The highest version that the wire format can hold. */
+export const MAX_VERSION: number = 2 ** 32 - 1
 
 /**
  * A change to one entry of a member's shared state. `value` is undefined if the entry was deleted.
@@ -15,6 +17,11 @@ export interface StateChange {
   readonly owner: string
   readonly key: string
   readonly value: Uint8Array | undefined
+  /**
+   * Present if the member has not changed the entry. `departed` removes an entry because its member
+   * has left or is faulty, and `returned` restores the entry because the member is live again.
+   */
+  readonly reason?: 'departed' | 'returned'
 }
 
 const NO_VALUE = new Uint8Array(0)
@@ -65,7 +72,7 @@ export class SharedStateStore {
         `cannot set "${key}": ${problem}; delete other entries first`,
       )
     }
-    this.own.put({ key, version: this.own.upto + 1, value: new Uint8Array(value), deleted: false })
+    this.own.put({ key, version: this.nextVersion(), value: new Uint8Array(value), deleted: false })
     return true
   }
 
@@ -76,7 +83,25 @@ export class SharedStateStore {
   delete(key: string): boolean {
     checkKey(key)
     if (this.own.get(key) === undefined) return false
-    this.own.put({ key, version: this.own.upto + 1, value: NO_VALUE, deleted: true })
+    this.own.put({ key, version: this.nextVersion(), value: NO_VALUE, deleted: true })
+    return true
+  }
+
+  /** When the versions run out, the entries are numbered again under the next run number. */
+  private nextVersion(): number {
+    const { own } = this
+    if (own.upto < MAX_VERSION) return own.upto + 1
+    const entries = [...own.entries()]
+    own.clear(own.run + 1)
+    for (const [key, value] of entries)
+      own.put({ key, version: own.upto + 1, value, deleted: false })
+    return own.upto + 1
+  }
+
+  /** Raises this member's run number to `run`. Returns false if the number is already that high. */
+  raiseRun(run: number): boolean {
+    if (run <= this.own.run) return false
+    this.own.run = run
     return true
   }
 

@@ -86,7 +86,7 @@ export interface Arrival {
 }
 
 export interface RetainedBroadcast {
-  readonly broadcast: Broadcast
+  broadcast: Broadcast
   readonly bytes: number
   /**
    * The time at which the broadcast arrived (backdated if its age is unknown), and the time at
@@ -100,7 +100,7 @@ export interface RetainedBroadcast {
    */
   isGossiped: boolean
   /** The broadcast's identifier in digests, computed on first use. */
-  name?: string
+  name?: string | undefined
 }
 
 /** Decides whether a particular member should receive a broadcast. */
@@ -243,6 +243,18 @@ export class BroadcastBuffer {
    */
   advanceRunPast({ run, sequence }: Pick<Broadcast, 'run' | 'sequence'>): void {
     if (run > this.run || (run === this.run && sequence > this.sequence)) this.beginRun(run + 1)
+  }
+
+  /**
+   * Raises the run number of the local broadcasts, including the retained ones. Members that join
+   * later then still receive those broadcasts. No peer may have seen them yet.
+   */
+  renumber(run: number): void {
+    this.run = Math.max(this.run, run)
+    for (const retained of this.retained) {
+      retained.broadcast = { ...retained.broadcast, run: this.run }
+      retained.name = undefined
+    }
   }
 
   private beginRun(run: number): void {

@@ -40,7 +40,8 @@ export class ClusterState {
 
   /**
    * Returns a copy of an entry's value, or undefined if the entry is unknown. `member` is a member
-   * id and defaults to this member.
+   * id and defaults to this member. The last entries of a departed member stay readable until the
+   * member is forgotten.
    *
    * @example
    * const version = cluster.state.get('version', 'api-2')

@@ -14,7 +14,7 @@ import {
   waitUntil,
 } from '../../runtime/index.js'
 import { type Facts, SharedStateStore } from '../../state/index.js'
-import { isLiveMember } from '../members/member.js'
+import { type Member, isLiveMember } from '../members/member.js'
 import type { MemberRoster } from '../members/member-roster.js'
 import { type MessageCounters, checkBody, checkTopic } from '../messages/message.js'
 import type { Messenger } from '../messages/messenger.js'
@@ -22,6 +22,8 @@ import { BroadcastDispatcher } from './broadcast-dispatcher.js'
 import { BroadcastThrottle } from './broadcast-throttle.js'
 import { BroadcastTree } from './broadcast-tree.js'
 import { type Arrival, BroadcastBuffer, type RetainedBroadcast } from './broadcast-buffer.js'
+import { RunNumberPolicy } from './run-number-policy.js'
+import { StateEvents } from './state-events.js'
 import { StateGossipQueue } from './state-gossip-queue.js'
 import { SharedStateSync } from './shared-state-sync.js'
 import { OrderedDelivery } from './ordered-delivery.js'
@@ -84,6 +86,8 @@ export class GossipDisseminator {
   private readonly joinOffsets: BroadcastStartPositions
   private readonly rumours: StateGossipQueue
   private readonly stateSync: SharedStateSync
+  private readonly stateEvents: StateEvents
+  private readonly runPolicy: RunNumberPolicy
   /**
    * The members whose shared state arrived in a full fetch from a peer. This member forwards their
    * state only if the same state later arrives by gossip.
@@ -98,6 +102,8 @@ export class GossipDisseminator {
     this.broadcasts = new BroadcastBuffer(id, incarnation)
     this.states = new SharedStateStore(id, incarnation)
     this.rumours = new StateGossipQueue(this.states)
+    this.stateEvents = new StateEvents(this.states, deps.notifier)
+    this.runPolicy = new RunNumberPolicy(deps.node, runtime, deps.protocol.periodMs)
     this.jobs = {
       round: new CoalescingTimer(runtime, () => this.round()),
       repair: new CoalescingTimer(runtime, () => this.repair()),
@@ -189,14 +195,32 @@ export class GossipDisseminator {
     })
   }
 
-  /**
-   * Raises the run number of this member's broadcasts to `run`. The run number identifies the
-   * process instance, and peers drop a broadcast if they have already seen a higher one from its
-   * sender. A restarted process can have too low a run number if the machine's clock has been set
-   * back.
-   */
-  advanceRun(run: number): void {
-    this.broadcasts.advanceRunPast({ run: run - 1, sequence: Infinity })
+  /** Follows a change of a member's record. `before` is undefined if the member is new. */
+  follow(member: Member, before: Member | undefined): void {
+    if (isLiveMember(member) && (before === undefined || !isLiveMember(before))) {
+      this.joinOffsets.note(member.id)
+      this.orderedDelivery.meet(member.id)
+    }
+    if (member.id === this.deps.id) return this.followIncarnation(member, before ?? member)
+    this.runPolicy.metPeer()
+    this.stateEvents.follow(member, before)
+  }
+
+  private followIncarnation({ incarnation: run }: Member, before: Member): void {
+    const step = run - before.incarnation
+    if (step <= 0) return
+    const rise = this.runPolicy.classify(step)
+    if (rise === 'unpublished') {
+      this.broadcasts.renumber(run)
+      this.states.raiseRun(run)
+      return
+    }
+    // A jump can also reveal a predecessor much later, when a partition heals. Unlike the shared
+    // state, broadcasts have no periodic comparison that would correct their run number.
+    if (rise === 'predecessor' || step > 1) {
+      this.broadcasts.advanceRunPast({ run: run - 1, sequence: Infinity })
+    }
+    if (rise === 'predecessor' && this.states.raiseRun(run)) this.spreadState(0)
   }
 
   /** Gossips the changes to the local state after version `since`. */
@@ -221,17 +245,12 @@ export class GossipDisseminator {
     this.wake()
   }
 
-  /** Records that a member has joined or rejoined. */
-  joined(id: string): void {
-    this.joinOffsets.note(id)
-    this.orderedDelivery.meet(id)
-  }
-
   /** Discards everything that is stored about a member that has been forgotten. */
   forget(id: string): void {
     this.broadcasts.forget(id)
     this.orderedDelivery.forget(id)
     this.joinOffsets.forget(id)
+    this.stateEvents.forget(id)
     this.states.forget(id)
     this.rumours.drop(id)
     this.notYetGossiped.delete(id)
@@ -409,11 +428,9 @@ export class GossipDisseminator {
     if (verdict === 'old' && passOn && this.notYetGossiped.delete(owner)) this.forwardState(facts)
     if (verdict !== 'fits') return false
     this.stateSync.changed()
-    for (const change of this.states.merge(facts)) {
-      this.counters.stateChanges++
-      const { value } = change
-      this.deps.notifier.emit('state', { ...change, value: value && Uint8Array.from(value) })
-    }
+    const changes = this.states.merge(facts)
+    this.counters.stateChanges += changes.length
+    this.stateEvents.merged(owner, changes)
     if (passOn) this.forwardState(facts)
     else this.notYetGossiped.add(owner)
     return true
