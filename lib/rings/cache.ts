@@ -137,6 +137,7 @@ export function cacheOnRing<T>(ring: ClusterRing, options: CacheOptions<T>): Rin
   const copies = new LoadingCache<Uint8Array>(clock, {
     max,
     ttlMs: copyMs,
+    holdsCopies: true,
     memory,
     sizeOf: ({ length }) => length,
   })
@@ -147,12 +148,16 @@ export function cacheOnRing<T>(ring: ClusterRing, options: CacheOptions<T>): Rin
     return codec.encode(held.value)
   }
   const forget = ({ key }: { readonly key: RingKey }): void => own.delete(String(key))
+  const handleDrop: RouteHandler = (request) => {
+    forget(request)
+    copies.delete(String(request.key))
+  }
   const close = (): void => [own, copies].forEach((cache) => cache.close())
   registerAll(
     // The caches have already registered with the memory account.
     () => close,
     () => ring.handle(get, handleGet, { idempotent: true }),
-    () => ring.handle(drop, forget, { idempotent: true }),
+    () => ring.handle(drop, handleDrop, { idempotent: true }),
   )
   ring.once('closed', close)
   // When a slot changes owner, drop its cached values, because the new owner may update them. Also
@@ -176,6 +181,8 @@ export function cacheOnRing<T>(ring: ClusterRing, options: CacheOptions<T>): Rin
     async delete(key) {
       copies.delete(key)
       await ring.forward(drop, key, EMPTY_BODY)
+      // A concurrent read may have copied the old value in the meantime.
+      copies.delete(key)
     },
   }
 }
@@ -220,16 +227,21 @@ interface LoadingOptions<T> {
   readonly ttlMs: number
   /** The timeout for each load. It may be omitted if the load function enforces its own timeout. */
   readonly timeout?: LoadTimeout
+  /**
+   * Whether the values are copies, whose deletions this cache does not see. A copy's age is counted
+   * from the start of its load, because the key may have been deleted at any later time.
+   */
+  readonly holdsCopies?: boolean
 }
 
 /** The loading state of one key. Loading a key may take several attempts. */
 interface Load<T> {
   /** The result of the latest attempt. It is undefined if that attempt has timed out. */
   value: Promise<T> | undefined
-  /**
-   * Whether the key was deleted during the load. If so, waiting callers must load the key again.
-   */
+  /** Whether the key was deleted during the load. */
   isOutdated: boolean
+  /** The time at which a copy expires. It is Infinity until the load of the copy has started. */
+  expiresAt: number
 }
 
 /**
@@ -243,10 +255,13 @@ class LoadingCache<T extends object> implements Reclaimable {
   private readonly clock: RingClock
   private readonly timeout: LoadTimeout | undefined
   private readonly ttlMs: number
+  private readonly holdsCopies: boolean
   private readonly entry: LRU<CacheEntry<T>>
   private readonly loads = new Map<string, Load<T>>()
 
-  constructor(clock: RingClock, { max, ttlMs, timeout, memory, sizeOf }: LoadingOptions<T>) {
+  constructor(clock: RingClock, options: LoadingOptions<T>) {
+    const { max, ttlMs, timeout, memory, sizeOf, holdsCopies = false } = options
+    this.holdsCopies = holdsCopies
     this.memory = memory
     this.sizeOf = sizeOf
     this.timeout = timeout
@@ -270,15 +285,31 @@ class LoadingCache<T extends object> implements Reclaimable {
     return entry !== undefined && this.clock.now() < entry.untilMs ? entry.value : undefined
   }
 
+  /**
+   * Waits for at most two loads. The second load starts after this call, so it reflects every
+   * deletion that had finished before the call, however often the key is deleted meanwhile.
+   */
   async get(key: string, load: () => Promise<T>): Promise<T> {
-    for (;;) {
-      const value = this.peek(key)
-      if (value !== undefined) return value
-      const pending = this.loads.get(key) ?? { value: undefined, isOutdated: false }
-      this.loads.set(key, pending)
-      const loaded = await (pending.value ??= this.attempt(key, pending, load))
-      if (!pending.isOutdated) return loaded
+    const cached = this.peek(key)
+    if (cached !== undefined) return cached
+    const first = this.join(key, load)
+    const hasExpired = this.clock.now() >= first.expiresAt
+    const value = await (first.value as Promise<T>)
+    // The owner has already repeated a load that a deletion has outdated.
+    if (this.holdsCopies ? !hasExpired : !first.isOutdated) return value
+    return this.peek(key) ?? (this.join(key, load).value as Promise<T>)
+  }
+
+  /** Returns the load of a key, with an attempt in flight. */
+  private join(key: string, load: () => Promise<T>): Load<T> {
+    const pending = this.loads.get(key) ?? {
+      value: undefined,
+      isOutdated: false,
+      expiresAt: Infinity,
     }
+    this.loads.set(key, pending)
+    pending.value ??= this.attempt(key, pending, load)
+    return pending
   }
 
   delete(key: string): void {
@@ -297,13 +328,13 @@ class LoadingCache<T extends object> implements Reclaimable {
     for (const key of this.entry.keys()) this.remove(key)
   }
 
-  private store(key: string, value: T): void {
+  private store(key: string, value: T, expiresAt: number): void {
     const { entry, memory } = this
     if (!memory.caches.has(this)) return
     const bytes = ENTRY_BYTES + key.length + this.sizeOf(value)
     this.remove(key)
     if (entry.size >= entry.max) this.shrink()
-    entry.set(key, { value, untilMs: this.clock.now() + this.ttlMs, bytes })
+    entry.set(key, { value, untilMs: Math.min(expiresAt, this.clock.now() + this.ttlMs), bytes })
     this.charge(bytes)
     memory.reclaim()
   }
@@ -334,8 +365,13 @@ class LoadingCache<T extends object> implements Reclaimable {
       const isCurrent = (): boolean => this.loads.get(key) === pending
       const run = async (): Promise<T> => {
         try {
+          if (this.holdsCopies) {
+            // The reads of one turn of the event loop share a request, even without any copies.
+            await undefined
+            pending.expiresAt = clock.now() + this.ttlMs
+          }
           const value = await load()
-          if (isCurrent()) this.store(key, value)
+          if (isCurrent()) this.store(key, value, pending.expiresAt)
           return value
         } finally {
           cancelTimer?.()

@@ -236,3 +236,30 @@ t.test('a load that finishes after its ring has closed is not cached', async (t)
     t.same([loads[0], cluster.memory.cacheBytes], ['a', 0])
   })
 })
+
+t.test('a key can be read however often it is deleted', async (t) => {
+  await withRings(3, {}, async (world, _clusters, rings) => {
+    const load = () => world.sleep(400).then(() => 'value')
+    const caches = rings.map((ring) => cacheOnRing(ring, { load }))
+    const durations: Promise<number>[] = []
+    for (let step = 0; step < 400; step++) {
+      const since = world.now
+      durations.push(caches[step % 3].get('hot').then(() => world.now - since))
+      await caches[1].delete('hot')
+      await world.sleep(50)
+    }
+    const longest = Math.max(...(await Promise.all(durations)))
+    t.ok(longest < 1_700, `the longest read took ${longest} ms, which is at most four loads`)
+  })
+})
+
+t.test('without copies, simultaneous reads share one request', async (t) => {
+  await withRings(2, {}, async (world, _clusters, rings) => {
+    const { load } = store(world)
+    const caches = rings.map((ring) => cacheOnRing(ring, { load, copyMs: 0 }))
+    const reader = rings.findIndex((ring) => !ring.owns('x'))
+    const forwards = t.capture(rings[reader], 'forward', rings[reader].forward)
+    await Promise.all(Array.from({ length: 50 }, () => caches[reader].get('x')))
+    t.equal(forwards().length, 1)
+  })
+})
