@@ -12,9 +12,16 @@ export interface ProcessContext {
   wallMs(): number
   /** Returns the time on a monotonic clock, in milliseconds. */
   now(): number
+  /** Returns the time since the process started. */
+  uptimeSeconds(): number
   after(ms: number, callback: () => void): () => void
   /** Returns 32 pseudorandom bits that are derived from the simulation's seed. */
   random(): number
+  /**
+   * Like `random`, but from a separate stream, so that a library that generates a key or a token
+   * does not change the rest of a seed's run.
+   */
+  cryptoRandom(): number
   fetch(input: string | URL | Request, init?: RequestInit): Promise<Response>
   /** Joins a cluster on the simulated network, like `joinCluster`. */
   join(options: ClusterOptions): Promise<Cluster>

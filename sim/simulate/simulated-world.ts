@@ -378,7 +378,9 @@ export class SimulatedWorld extends UserProcessManager {
     now: () => this.now,
     wallMs: () => this.instances[0].wallMs(),
     after: (ms, callback) => this.after(Math.round(1_000 * Math.max(0, ms)), callback),
+    uptimeSeconds: () => this.now / 1_000,
     random: () => this.instances[0].random(),
+    cryptoRandom: () => this.instances[0].cryptoRandom(),
     fetch: (input, init) => this.instances[0].fetch(input, init),
     join: async () => {
       const inside = 'the program option or world.node(0).run()'

@@ -89,7 +89,14 @@ export abstract class UserProcessManager extends SafetyCheckAdapter {
       const machine = new SimulatedMachine()
       const joinCluster = (given: ClusterOptions): Promise<Cluster> => this.joinAs(i, given)
       const kill = (): void => this.end(i, false)
-      const node = { machine, drawCount: 0, joinCluster, kill, addressTable: this.addresses }
+      const node = {
+        machine,
+        drawCount: 0,
+        cryptoDrawCount: 0,
+        joinCluster,
+        kill,
+        addressTable: this.addresses,
+      }
       this.instances.push(new UserProcess(i, this, this.instances, node))
       this.disks.push(new Map())
       this.disksAtLastStart.push(new Map())

@@ -21,11 +21,12 @@ import { VirtualStream } from './virtual-stream.js'
 import { SimulatedHttp } from './simulated-http.js'
 
 const PURPOSE = 0x67756573
+const CRYPTO_PURPOSE = 0x63727970
 
 /** The state of a node that carries over from one process instance to the next. */
 type NodeState = Pick<
   UserProcess,
-  'machine' | 'drawCount' | 'joinCluster' | 'kill' | 'addressTable'
+  'machine' | 'drawCount' | 'cryptoDrawCount' | 'joinCluster' | 'kill' | 'addressTable'
 >
 
 /**
@@ -66,6 +67,8 @@ export class UserProcess implements Transport, Runtime, SocketHost, ProcessConte
   readonly addressTable: AddressTable
   /** Number of random values drawn so far. A restarted process continues the same sequence. */
   drawCount: number
+  cryptoDrawCount: number
+  private readonly startedAt: number
 
   constructor(
     index: number,
@@ -79,6 +82,8 @@ export class UserProcess implements Transport, Runtime, SocketHost, ProcessConte
     this.instances = instances
     this.machine = node.machine
     this.drawCount = node.drawCount
+    this.cryptoDrawCount = node.cryptoDrawCount
+    this.startedAt = this.now()
     this.joinCluster = node.joinCluster
     this.kill = node.kill
     this.addressTable = node.addressTable
@@ -120,6 +125,10 @@ export class UserProcess implements Transport, Runtime, SocketHost, ProcessConte
     return this.machine.clock.ms(this.fabric.time)
   }
 
+  uptimeSeconds(): number {
+    return (this.now() - this.startedAt) / 1_000
+  }
+
   epochSeconds(): number {
     return EPOCH_SECONDS + Math.floor(this.now() / 1_000) + this.machine.clock.wallOffsetSeconds
   }
@@ -149,6 +158,11 @@ export class UserProcess implements Transport, Runtime, SocketHost, ProcessConte
 
   random(): number {
     const part = draw(this.fabric.seed, PURPOSE, this.index, 0, ++this.drawCount)
+    return Math.floor(part * 4_294_967_296) | 0
+  }
+
+  cryptoRandom(): number {
+    const part = draw(this.fabric.seed, CRYPTO_PURPOSE, this.index, 0, ++this.cryptoDrawCount)
     return Math.floor(part * 4_294_967_296) | 0
   }
 

@@ -2,34 +2,37 @@ import { createRequire, syncBuiltinESMExports } from 'node:module'
 import { promisify } from 'node:util'
 import { simulateJoins } from '../../lib/cluster/index.js'
 import {
-  virtualAbortTimeout,
-  virtualIntervalIterator,
-  virtualClear,
   virtualDate,
   forbiddenExit,
-  fillRandom,
   forbiddenSocketCall,
   currentJoinFunction,
-  virtualSleep,
+  timeOriginOf,
+  virtualFormat,
   virtualHrtime,
-  virtualTimeout,
-  virtualUuid,
   type AnyFunction,
-  type Callback,
 } from './global-replacements.js'
 import { currentContext } from './process-context.js'
 import { detectRealTimers } from './real-timer-detector.js'
 import { guardedEmit, guardedQueue } from './stray-errors.js'
+import {
+  virtualRandomBytes,
+  virtualRandomFill,
+  virtualRandomInt,
+  virtualRandomValues,
+  virtualUuid,
+} from './virtual-random.js'
+import {
+  IMMEDIATE_MS,
+  virtualAbortTimeout,
+  virtualClear,
+  virtualIntervalIterator,
+  virtualSleep,
+  virtualTimer,
+} from './virtual-timers.js'
 
 // Replaces globals such as `setTimeout`, `Date` and `fetch` while a simulation is running, so that
 // production code runs unchanged. Code in a simulated process gets virtual time, and all other code
 // still gets the real functions.
-
-/**
- * Virtual duration of a `setImmediate`. It is not zero, so that time still advances while code
- * polls in a `setImmediate` loop.
- */
-const IMMEDIATE_MS = 0.01
 
 const require = createRequire(import.meta.url)
 /**
@@ -57,10 +60,13 @@ function replace<T extends object, K extends keyof T>(
   key: K,
   make: (real: NonNullable<T[K]>) => unknown,
 ): void {
+  redefine(of, key, { value: make(of[key] as NonNullable<T[K]>), writable: true })
+}
+
+function redefine<T extends object>(of: T, key: keyof T, descriptor: PropertyDescriptor): void {
   const had = Object.getOwnPropertyDescriptor(of, key)
   const enumerable = had?.enumerable ?? true
-  const value = make(of[key] as NonNullable<T[K]>)
-  Object.defineProperty(of, key, { value, configurable: true, writable: true, enumerable })
+  Object.defineProperty(of, key, { ...descriptor, configurable: true, enumerable })
   restorers.push(() => {
     if (had === undefined) delete of[key]
     else Object.defineProperty(of, key, had)
@@ -88,59 +94,14 @@ export function virtualGlobals(): () => void {
 }
 
 function installReplacements(): void {
-  const { timers, promises, crypto, dgram, net } = modules
-  const wait = virtualSleep(promises.setTimeout)
-  const asPromise = (make: AnyFunction): AnyFunction => {
-    return Object.defineProperty(make, promisify.custom, { value: wait })
-  }
-  for (const of of [globalThis, timers] as Record<string, AnyFunction>[]) {
-    replace(of, 'setTimeout', (real) => asPromise(virtualTimeout(real, false)))
-    replace(of, 'setInterval', (real) => virtualTimeout(real, true))
-    replace(of, 'setImmediate', (real) => {
-      const later = virtualTimeout(
-        (callback, _ms, ...args) => real(callback, ...args),
-        false,
-        IMMEDIATE_MS,
-      )
-      return (callback: Callback, ...args: unknown[]) => later(callback, 0, ...args)
-    })
-    for (const name of ['clearTimeout', 'clearInterval', 'clearImmediate']) {
-      replace(of, name, virtualClear)
-    }
-  }
-  replace(promises, 'setTimeout', () => wait)
-  replace(promises, 'setInterval', (real) => virtualIntervalIterator(real, wait))
-  replace(promises, 'setImmediate', (real) => {
-    const soon = virtualSleep((_ms, ...args) => real(...args), IMMEDIATE_MS)
-    return (...args: unknown[]) => soon(0, ...args)
-  })
-  replace(modules.scheduler, 'wait', (real) => {
-    const later = virtualSleep((ms, _value, options) => real.call(modules.scheduler, ms, options))
-    return (ms: number, options?: object) => later(ms, undefined, options)
-  })
-  replace(globalThis, 'Date', virtualDate)
-  replace(Date.prototype as { constructor: unknown }, 'constructor', () => Date)
-  replace(process, 'hrtime', virtualHrtime)
+  replaceTimers()
+  replaceClocks()
+  replaceRandomFunctions()
+  const { dgram, net } = modules
   replace(process, 'exit', forbiddenExit)
   replace(process as unknown as Record<string, AnyFunction>, 'emit', guardedEmit)
   replace(process, 'nextTick', guardedQueue)
   replace(globalThis, 'queueMicrotask', guardedQueue)
-  replace(globalThis.performance, 'now', (real) => {
-    return () => currentContext()?.now() ?? real.call(globalThis.performance)
-  })
-  replace(Math, 'random', (real) => () => {
-    const bits = currentContext()?.random()
-    return bits === undefined ? real() : (bits >>> 0) / 2 ** 32
-  })
-  replace(crypto, 'randomUUID', virtualUuid)
-  replace(globalThis.crypto, 'getRandomValues', (real) => (view: ArrayBufferView) => {
-    const own = currentContext()
-    return own === undefined
-      ? real.call(globalThis.crypto, view as Uint8Array)
-      : fillRandom(view, own)
-  })
-  replace(globalThis.crypto, 'randomUUID', (real) => virtualUuid(real.bind(globalThis.crypto)))
-  replace(AbortSignal, 'timeout', virtualAbortTimeout)
   replace(globalThis, 'fetch', (real) => {
     return (input: string | URL | Request, init?: RequestInit) => {
       return currentContext()?.fetch(input, init) ?? real(input, init)
@@ -151,4 +112,71 @@ function installReplacements(): void {
   replace(dgram.Socket.prototype, 'bind', (real) => forbiddenSocketCall('dgram.bind', real))
   replace(dgram.Socket.prototype, 'send', (real) => forbiddenSocketCall('dgram.send', real))
   syncBuiltinESMExports()
+}
+
+function replaceTimers(): void {
+  const { timers, promises, scheduler } = modules
+  const { setImmediate: realImmediate } = promises
+  const wait = virtualSleep(promises.setTimeout)
+  const waitBriefly = virtualSleep((_ms, ...args) => realImmediate(...args), IMMEDIATE_MS)
+  const immediate: AnyFunction = (...args) => waitBriefly(0, ...args)
+  const promisified = (start: AnyFunction, value: AnyFunction): AnyFunction => {
+    return Object.defineProperty(start, promisify.custom, { value })
+  }
+  for (const of of [globalThis, timers] as Record<string, AnyFunction>[]) {
+    replace(of, 'setTimeout', (real) => promisified(virtualTimer(real, 'timeout'), wait))
+    replace(of, 'setInterval', (real) => virtualTimer(real, 'interval'))
+    replace(of, 'setImmediate', (real) => promisified(virtualTimer(real, 'immediate'), immediate))
+    for (const name of ['clearTimeout', 'clearInterval', 'clearImmediate']) {
+      replace(of, name, (real) => virtualClear(real, name === 'clearImmediate'))
+    }
+  }
+  replace(promises, 'setTimeout', () => wait)
+  replace(promises, 'setInterval', virtualIntervalIterator)
+  replace(promises, 'setImmediate', () => immediate)
+  replace(scheduler, 'wait', () => (ms: number, options?: object) => wait(ms, undefined, options))
+  replace(scheduler, 'yield', () => () => immediate())
+  replace(AbortSignal, 'timeout', virtualAbortTimeout)
+}
+
+function replaceClocks(): void {
+  const { performance } = globalThis
+  replace(globalThis, 'Date', virtualDate)
+  replace(Date.prototype as { constructor: unknown }, 'constructor', () => Date)
+  replace(process, 'hrtime', virtualHrtime)
+  replace(process, 'uptime', (real) => () => currentContext()?.uptimeSeconds() ?? real())
+  replace(performance, 'now', (real) => () => currentContext()?.now() ?? real.call(performance))
+  const { timeOrigin } = performance
+  redefine(performance, 'timeOrigin', {
+    get() {
+      const context = currentContext()
+      return context === undefined ? timeOrigin : timeOriginOf(context)
+    },
+  })
+  const { prototype } = Intl.DateTimeFormat
+  const format = Object.getOwnPropertyDescriptor(prototype, 'format')
+  replace(prototype, 'formatToParts', virtualFormat)
+  redefine(prototype, 'format', {
+    get() {
+      return virtualFormat(format?.get?.call(this))
+    },
+  })
+}
+
+function replaceRandomFunctions(): void {
+  const { crypto } = modules
+  const { crypto: webCrypto } = globalThis
+  replace(Math, 'random', (real) => () => {
+    const bits = currentContext()?.random()
+    return bits === undefined ? real() : (bits >>> 0) / 2 ** 32
+  })
+  replace(crypto, 'randomUUID', virtualUuid)
+  replace(crypto, 'randomBytes', virtualRandomBytes)
+  replace(crypto, 'randomInt', virtualRandomInt)
+  const { randomFillSync } = crypto
+  for (const name of ['randomFill', 'randomFillSync']) {
+    replace(crypto, name, (real) => virtualRandomFill(real, randomFillSync))
+  }
+  replace(webCrypto, 'getRandomValues', (real) => virtualRandomValues(real.bind(webCrypto)))
+  replace(webCrypto, 'randomUUID', (real) => virtualUuid(real.bind(webCrypto)))
 }
