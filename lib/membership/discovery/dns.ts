@@ -1,5 +1,6 @@
 import type { LookupAddress } from 'node:dns'
 import { Resolver, lookup } from 'node:dns/promises'
+import { readFileSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Endpoint, endpointOf, parseEndpoint, splitEndpoint } from '../../base/endpoint.js'
@@ -74,10 +75,35 @@ async function resolve({ host, port, location: place }: Host): Promise<Endpoint[
 /** How long to wait for the system resolver before also querying the DNS servers directly. */
 const SYSTEM_RESOLVER_WAIT_MS = 1_000
 
+const HOSTS_FILE =
+  process.platform === 'win32'
+    ? `${process.env.SystemRoot}\\System32\\drivers\\etc\\hosts`
+    : '/etc/hosts'
+
+/**
+ * Returns the addresses that a hosts file lists for a name. The file is read synchronously, because
+ * the thread pool may be the reason for the slow lookup.
+ */
+function listedAddresses(host: string, path: string): string[] {
+  const normalise = (name: string): string => name.toLowerCase().replace(/\.$/, '')
+  try {
+    return readFileSync(path, 'utf8')
+      .split('\n')
+      .map((line) => line.replace(/#.*/, '').trim().split(/\s+/))
+      .filter(
+        ([address, ...names]) => isIP(address) && names.map(normalise).includes(normalise(host)),
+      )
+      .map(([address]) => address)
+  } catch {
+    return []
+  }
+}
+
 /**
  * Resolves a host name with the system resolver, which honours hosts files and search domains. The
  * system resolver handles only two names at a time, so two hanging lookups would block all others.
- * After one second, this function therefore also queries the DNS servers directly.
+ * After one second, this function therefore also reads the hosts file, and queries the DNS servers
+ * directly for a name that the file does not list.
  */
 export async function resolveHost(
   host: string,
@@ -86,11 +112,14 @@ export async function resolveHost(
     options: { readonly all: true },
   ) => Promise<LookupAddress[]> = lookup,
   ResolverClass: typeof Resolver = Resolver,
+  hostsFile: string = HOSTS_FILE,
 ): Promise<string[]> {
   const system = systemLookup(host, { all: true }).then((all) => all.map(({ address }) => address))
   const fallbackTimer = new AbortController()
   const direct = sleep(SYSTEM_RESOLVER_WAIT_MS, undefined, { signal: fallbackTimer.signal }).then(
     async () => {
+      const listed = listedAddresses(host, hostsFile)
+      if (listed.length > 0) return listed
       const resolver = new ResolverClass(RESOLVER_OPTIONS)
       const all = await Promise.allSettled([resolver.resolve4(host), resolver.resolve6(host)])
       const found = all.flatMap((one) => (one.status === 'fulfilled' ? one.value : []))

@@ -196,6 +196,13 @@ t.test('a host name is resolved through DNS directly when the system lookup is s
   t.same(await resolveHost('a.example', slow, FailingResolver), ['10.0.0.2'])
   const quick = async () => [{ address: '10.0.0.3', family: 4 }]
   t.same(await resolveHost('a.example', quick, FailingResolver), ['10.0.0.3'])
+  const hosts = pathTo(directory(t), 'hosts')
+  writeFileSync(hosts, '# 10.0.0.9 a.example\r\n10.0.0.4\tother A.example # b.example\r\n')
+  const resolved = ['a.example', 'b.example'].map((name) => {
+    return resolveHost(name, silent, DualStackResolver, hosts)
+  })
+  const expected = [['10.0.0.4'], ['10.0.0.1', '10.0.0.1']]
+  t.same(await Promise.all(resolved), expected, 'the hosts file takes precedence over DNS')
 })
 
 t.test('A snapshot', async (t) => {
