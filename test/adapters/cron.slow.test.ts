@@ -1,6 +1,6 @@
 import t from 'tap'
 import { GyreError } from '../../lib/base/error.js'
-import { runsOnRing, type RunsOnRing } from '../../lib/adapters/cron.js'
+import { runsOnRing, type RunsOnRing } from '../../lib/adapters/cron/index.js'
 import type { Cluster, ClusterRing, ClusterRingOptions } from '../../lib/index.js'
 import { simulate } from '../../sim/index.js'
 

@@ -1,6 +1,7 @@
-import { GyreError } from '../base/error.js'
-import { attached } from '../base/package-copies.js'
-import type { ClusterRing } from '../index.js'
+import { GyreError } from '../../base/error.js'
+import { attached } from '../../base/package-copies.js'
+import type { ClusterRing } from '../../index.js'
+import { watchCancellation } from './cancellation.js'
 
 /**
  * Topic on which a member announces that a run of a cron job is starting. Each receiver replies
@@ -43,11 +44,21 @@ const RUN_MEMORY_MS = 60_000
 const DUE_MEMORY_MS = 3_600_000
 /** Maximum number of started runs that are remembered. */
 const MAX_REMEMBERED_RUNS = 10_000
+/** A run is reported if it still causes later runs to be skipped after this time. */
+const LONG_RUN_MS = 300_000
+
+/** A run that is in progress in this process. */
+interface ActiveRun {
+  readonly startedAt: number
+  /** Releases the job's slot. */
+  readonly release: () => void
+  isReported: boolean
+}
 
 /** A job that has at least one run in progress in this process. */
 interface ActiveJob {
-  /** The runs in progress, by run key. Each value is a function that releases the job's slot. */
-  readonly runs: Map<string, () => void>
+  /** The runs in progress, by run key. */
+  readonly runs: Map<string, ActiveRun>
   /**
    * The key of the latest run whose caller may never report its completion. Such a run neither
    * holds the slot nor blocks the next owner, because it might appear to be in progress forever.
@@ -110,7 +121,7 @@ class CronRunCoordinator {
   complete(key: string): void {
     const job = this.active.get(jobNameOf(key))
     if (job === undefined) return
-    job.runs.get(key)?.()
+    job.runs.get(key)?.release()
     job.runs.delete(key)
     if (job.unmonitoredRun === key) {
       job.unmonitoredRun = undefined
@@ -124,8 +135,28 @@ class CronRunCoordinator {
     const idle: ActiveJob = { runs: new Map(), unmonitoredRun: undefined, mayOverlap: false }
     const job = this.active.get(jobNameOf(key)) ?? idle
     this.active.set(jobNameOf(key), job)
-    if (isMonitored) await new Promise<void>((resolve) => void job.runs.set(key, resolve))
-    else job.unmonitoredRun = key
+    if (!isMonitored) return void (job.unmonitoredRun = key)
+    const startedAt = this.ring.peers.clock.now()
+    const unwatch = watchCancellation(jobNameOf(key), dueTimeOf(key), () => this.complete(key))
+    await new Promise<void>((release) => {
+      job.runs.set(key, { startedAt, release, isReported: false })
+    })
+    unwatch()
+  }
+
+  /** Reports each long run that causes the run with this key to be skipped, once. */
+  private reportLongRuns(skipped: string): void {
+    const { ring } = this
+    const name = jobNameOf(skipped)
+    for (const [key, run] of this.active.get(name)?.runs ?? []) {
+      const seconds = Math.floor((ring.peers.clock.now() - run.startedAt) / 1_000)
+      if (run.isReported || seconds < LONG_RUN_MS / 1_000) continue
+      run.isReported = true
+      const what = `runs of the cron job "${name}" are being skipped, because the run "${key}" has not finished after ${seconds} s`
+      const message = `${what}; if that run hangs, restart this member`
+      const details = { ring: ring.name, slots: [ring.slotOf(name)] }
+      ring.peers.fault(new GyreError('DEADLINE', message, details))
+    }
   }
 
   /**
@@ -134,7 +165,9 @@ class CronRunCoordinator {
    */
   private blocks(key: string): boolean {
     const job = this.active.get(jobNameOf(key))
-    return job !== undefined && job.runs.size > 0 && !job.mayOverlap
+    const isBlocked = job !== undefined && job.runs.size > 0 && !job.mayOverlap
+    if (isBlocked) this.reportLongRuns(key)
+    return isBlocked
   }
 
   /**
@@ -164,7 +197,7 @@ class CronRunCoordinator {
     // The job is still running on this member. If the run is overdue and the local node-cron has
     // not requested it, `noOverlap` must have skipped it. Mark the run as started so that no other
     // member executes it.
-    if (isDue(key, -CLOCK_SKEW_MS)) this.markStarted(key)
+    if (isDue(key, -CLOCK_SKEW_MS) && !this.markStarted(key)) this.reportLongRuns(key)
     return false
   }
 
@@ -306,7 +339,7 @@ export interface RunsOnRing {
  *
  * @example
  * const runCoordinator = runsOnRing(cluster.ring('cron'))
- * cron.schedule('0 3 * * *', sendReport, { name: 'report', distributed: true, runCoordinator })
+ * cron.schedule('0 3 * * *', sendReport, { name: 'report', timezone: 'UTC', distributed: true, runCoordinator })
  */
 export function runsOnRing(ring: ClusterRing): RunsOnRing {
   // All jobs on a ring share one coordinator.
