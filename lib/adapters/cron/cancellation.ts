@@ -41,7 +41,7 @@ function loadBuilds(): NodeCron[] {
  */
 export function watchCancellation(name: string, dueMs: number, cancelled: () => void): () => void {
   builds ??= loadBuilds()
-  const tasks = builds.flatMap((build) => [...build.getTasks().values()])
+  const tasks = builds.flatMap((build) => Array.from(build.getTasks().values()))
   const stops = tasks
     // A task that runs in a child process does not reveal when its delay has ended.
     .filter((task) => task.name === name && !('forkProcess' in task))
