@@ -191,11 +191,11 @@ async function* beats(
   }
   signal?.addEventListener('abort', abort)
   try {
-    while (!signal?.aborted) {
+    for (;;) {
+      if (signal?.aborted) throw abortError(signal)
       if (pending === 0) await new Promise<void>((resolve) => (wake = resolve))
       for (; pending > 0; pending--) yield value
     }
-    throw abortError(signal)
   } finally {
     timer.close()
     signal?.removeEventListener('abort', abort)
