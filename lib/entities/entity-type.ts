@@ -84,9 +84,8 @@ export class EntityType implements Receiver {
     const isMonitored = isHost && memoryTable === undefined
     this.monitor = new StoreMonitor({ cluster, ring, table, deadlines, isMonitored })
     const repair = (): void => this.host.recoverFromLoss()
-    const isShared = store.shared === true
     const losses = isMonitored
-      ? new LossDetector({ cluster, ring, store: this.store, isShared, deadlines, repair })
+      ? new LossDetector({ cluster, ring, option: store, store: this.store, repair })
       : undefined
     this.host = new EntityHost({
       definition,

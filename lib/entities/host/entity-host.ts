@@ -178,6 +178,7 @@ export class EntityHost implements LaneHost, JobHost {
       table: deps.pageTable,
       run: (operation) => awaitStoreOperation(this, operation),
       newEtag: () => this.newEtag(),
+      written: () => this.losses?.pageWritten(),
     })
     this.deliver = deps.deliver
     this.losses = deps.losses

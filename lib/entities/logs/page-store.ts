@@ -23,6 +23,8 @@ interface PageStoreDeps {
   /** Runs an operation of the store with a time limit. */
   readonly run: <T>(operation: () => Promise<T>) => Promise<T>
   readonly newEtag: () => string
+  /** Called after the store has confirmed the write of a page. */
+  readonly written: () => void
 }
 
 /** The positions from `start` to `end - 1`, which are in the page `number` or in a gap that starts there. */
@@ -157,8 +159,10 @@ export class PageStore {
     return this.deps.run(() => this.deps.table().load(rowKey))
   }
 
-  private commit(rowKey: string, etag?: string, row?: EntityRow | null): Promise<boolean> {
-    return this.deps.run(() => this.deps.table().commit(rowKey, etag, row))
+  private async commit(rowKey: string, etag?: string, row?: EntityRow | null): Promise<boolean> {
+    const isCommitted = await this.deps.run(() => this.deps.table().commit(rowKey, etag, row))
+    if (isCommitted && row) this.deps.written()
+    return isCommitted
   }
 }
 

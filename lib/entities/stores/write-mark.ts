@@ -1,7 +1,8 @@
-import type { Cluster, ClusterRing } from '../../index.js'
+import type { Cluster, ClusterRing, PeerClock } from '../../index.js'
 import { randomId } from '../calls/call-sequence.js'
-import type { Deadlines } from '../calls/deadlines.js'
-import type { EntityStore, EntityTable } from './entity-store.js'
+import { Deadlines } from '../calls/deadlines.js'
+import type { EntityRow, EntityStore, EntityTable } from './entity-store.js'
+import type { LostPeriod } from './loss-report.js'
 import { TOKEN_TYPE } from './token-check.js'
 
 /** The shortest interval between two writes of the mark. A shorter loss can go unnoticed. */
@@ -9,9 +10,13 @@ const WRITE_INTERVAL_MS = 250
 /** How often the mark is compared while nothing else uses it. */
 const CHECK_INTERVAL_MS = 2_500
 const TIMEOUT_MS = 10_000
+const DAY_MS = 86_400_000
 /** After this time, a new host deletes the mark of a host that has gone. */
-const LIFETIME_MS = 7 * 86_400_000
-/** A mark's wake time is the time of its write plus this offset, so that `TokenCheck` never lists it. */
+const LIFETIME_MS = 7 * DAY_MS
+/**
+ * A mark's wake time is the end of the day of its write plus this offset, so that `TokenCheck` never lists
+ * it. A wake time that changed with each write would leave a dead entry in the index each time.
+ */
 const WAKE_OFFSET_MS = 1e14
 const PAGE_SIZE = 256
 
@@ -20,11 +25,18 @@ export type MarkState = 'intact' | 'lost' | 'failed'
 
 interface WriteMarkDeps {
   readonly cluster: Cluster
+  /** The ring of the first user. The mark can outlive that ring. */
   readonly ring: ClusterRing
   readonly store: EntityStore
-  readonly deadlines: Deadlines
+  /** The type of the rows that the mark must share a shard with. */
+  readonly beside: string
+}
+
+/** An entity type whose writes a mark covers. */
+export interface MarkUser {
+  readonly type: string
   /** Called once for each loss, before any `check` resolves. */
-  readonly lost: () => void
+  lost(period: LostPeriod): void
 }
 
 /**
@@ -36,7 +48,12 @@ interface WriteMarkDeps {
  *     mark       ──1──────2──────3───────────┴──────────── finds 1
  */
 export class WriteMark {
+  /** When a request last succeeded. */
+  respondedAt = -Infinity
   private readonly deps: WriteMarkDeps
+  private readonly clock: PeerClock
+  private readonly deadlines: Deadlines
+  private readonly users = new Set<MarkUser>()
   private key: string
   private table: EntityTable | undefined
   /** The etag that the row is believed to have. An etag is a value of the counter. */
@@ -52,11 +69,13 @@ export class WriteMark {
   /** The request in flight, and the request that follows it. There is only one at a time. */
   private current: Promise<MarkState> | undefined
   private next: Promise<MarkState> | undefined
-  private hasCleanedUp = false
-  private isClosed = false
+  /** The types whose former hosts' marks have not been looked for. */
+  private readonly uncleaned = new Set<string>()
 
   constructor(deps: WriteMarkDeps) {
     this.deps = deps
+    this.clock = deps.ring.peers.clock
+    this.deadlines = new Deadlines(this.clock)
     this.key = this.newKey()
   }
 
@@ -65,10 +84,29 @@ export class WriteMark {
     return this.confirmed > 0
   }
 
-  /** Reports that the store has confirmed a write of an entity. */
+  /** A mark closes with its last user, and cannot be used again. */
+  get isClosed(): boolean {
+    return this.users.size === 0
+  }
+
+  addUser(user: MarkUser): void {
+    this.users.add(user)
+    this.uncleaned.add(user.type)
+  }
+
+  /** The row stays, because the application may close its client as soon as the member has left. */
+  async removeUser(user: MarkUser): Promise<void> {
+    this.users.delete(user)
+    if (!this.isClosed) return
+    this.cancelWrite?.()
+    this.deadlines.close()
+    await this.table?.close?.()
+  }
+
+  /** Reports that the store has confirmed a write. */
   written(): void {
-    if (this.isBehind) return
-    const { clock } = this.deps.ring.peers
+    if (this.isBehind || this.isClosed) return
+    const { clock } = this
     this.isBehind = true
     const delayMs = Math.max(0, Math.ceil(this.writtenAt + WRITE_INTERVAL_MS - clock.now()))
     this.cancelWrite = clock.after(delayMs, () => {
@@ -79,7 +117,7 @@ export class WriteMark {
 
   /** Must be called about once per second. */
   tick(): void {
-    const isDue = this.deps.ring.peers.clock.now() - this.checkedAt >= CHECK_INTERVAL_MS
+    const isDue = this.clock.now() - this.checkedAt >= CHECK_INTERVAL_MS
     if (isDue && (this.isSet || this.isBehind)) void this.check()
   }
 
@@ -92,23 +130,16 @@ export class WriteMark {
     }))
   }
 
-  /** The row stays, because the application may close its client as soon as the member has left. */
-  async close(): Promise<void> {
-    this.isClosed = true
-    this.cancelWrite?.()
-    await this.table?.close?.()
-  }
-
   private start(): Promise<MarkState> {
-    const { ring, deadlines } = this.deps
-    this.checkedAt = ring.peers.clock.now()
+    const { clock, deadlines } = this
+    this.checkedAt = clock.now()
     const isWrite = this.isBehind && this.cancelWrite === undefined
     return (this.current = new Promise((resolve) => {
       const finish = (state: MarkState): void => {
         this.current = undefined
         // The next check repeats the write, so a store that rejects it causes no busy loop.
         if (isWrite && state === 'failed') this.isBehind = true
-        if (state === 'lost') this.deps.lost()
+        if (state !== 'failed') this.respondedAt = clock.now()
         resolve(state)
       }
       const wait = {
@@ -126,25 +157,27 @@ export class WriteMark {
 
   /** Resolves with the function that applies the response, because a late response must have no effect. */
   private async request(isWrite: boolean): Promise<() => MarkState> {
-    const { key, etag, deps } = this
-    const { clock } = deps.ring.peers
+    const { key, etag, clock } = this
     const table = this.open()
     if (!isWrite) return (await table.commit(key, etag)) ? () => 'intact' : this.explainConflict()
     this.isBehind = false
     this.writtenAt = clock.now()
-    const row = { etag: String(++this.sent), data: '{}', wakeAt: clock.wallMs() + WAKE_OFFSET_MS }
+    const at = Math.floor(clock.wallMs())
+    const wakeAt = Math.ceil(at / DAY_MS) * DAY_MS + WAKE_OFFSET_MS
+    const row = { etag: String(++this.sent), data: JSON.stringify({ at }), wakeAt }
     if (!(await table.commit(key, etag, row))) return this.explainConflict()
     return () => {
       this.etag = row.etag
       this.confirmed = this.sent
-      if (!this.hasCleanedUp) this.deleteExpired().catch(() => {})
+      if (this.uncleaned.size > 0) this.deleteExpired().catch(() => {})
       return 'intact'
     }
   }
 
   /** A higher value stems from a write whose response was lost. */
   private async explainConflict(): Promise<() => MarkState> {
-    const etag = (await this.open().load(this.key))?.etag
+    const row = await this.open().load(this.key)
+    const etag = row?.etag
     // A load may return an outdated row from a replica.
     if (!(await this.open().commit(this.key, etag))) return () => 'failed'
     return () => {
@@ -152,21 +185,25 @@ export class WriteMark {
       this.etag = etag
       // A restore may still be filling the table, and would fail if its copy of the row met a second one.
       if (etag === undefined) this.key = this.newKey()
-      if (isLost) this.confirmed = Number(etag ?? 0)
       this.written()
-      return isLost ? 'lost' : 'intact'
+      if (!isLost) return 'intact'
+      this.confirmed = Number(etag ?? 0)
+      const period = { from: timeOf(row), until: this.clock.wallMs() }
+      for (const user of this.users) user.lost(period)
+      return 'lost'
     }
   }
 
   /** An idle host does not renew its mark, so the mark of a member stays however old it is. */
   private async deleteExpired(): Promise<void> {
-    const { cluster, ring } = this.deps
-    this.hasCleanedUp = true
-    const until = ring.peers.clock.wallMs() + WAKE_OFFSET_MS - LIFETIME_MS
+    const { cluster } = this.deps
+    const types = [...this.uncleaned]
+    this.uncleaned.clear()
+    const until = this.clock.wallMs() + WAKE_OFFSET_MS - LIFETIME_MS
     const deleteIfOrphaned = async (key: string): Promise<void> => {
       const [instance, , ...type] = key.split('/')
       // The marks of other types may belong to another cluster.
-      if (type.join('/') !== ring.name) return
+      if (!types.includes(type.join('/'))) return
       if (cluster.members.some((member) => member.instance === instance)) return
       const row = await this.open().load(key)
       await this.open().commit(key, row?.etag, null)
@@ -180,13 +217,18 @@ export class WriteMark {
   }
 
   private newKey(): string {
-    const { peers, name } = this.deps.ring
-    return `${peers.self.instance}/${randomId()}/${name}`
+    const { cluster, ring } = this.deps
+    return `${cluster.self.instance}/${randomId()}/${ring.name}`
   }
 
   private open(): EntityTable {
-    const { store, cluster, ring } = this.deps
+    const { store, beside, cluster, ring } = this.deps
     if (this.isClosed) throw new Error('the entity type has closed')
-    return (this.table ??= store.open({ type: TOKEN_TYPE, beside: ring.name, cluster, ring }))
+    return (this.table ??= store.open({ type: TOKEN_TYPE, beside, cluster, ring }))
   }
+}
+
+/** Returns when a mark was written, or 0 if that is unknown. The database contains all earlier writes. */
+function timeOf(row: EntityRow | undefined): number {
+  return Number(/^\{"at": ?(\d{1,15})\}$/.exec(row?.data ?? '')?.[1] ?? 0)
 }

@@ -130,8 +130,9 @@ t.test('an idle host reports a wiped database for an hour, and calls continue', 
     await world.sleep(50)
     service.database.rewind(0)
     await world.sleep(4_000)
-    const message = 'the database of the entities "counters" has lost writes that it had confirmed'
-    t.has(service.members.faults, [{ code: 'STATE_LOST', message, ring: 'counters' }])
+    const message =
+      /^the database of the entities "counters" has lost .* between an unknown time and/
+    t.match(service.members.faults, [{ code: 'STATE_LOST', message, ring: 'counters' }])
     t.equal(service.members.faults[0].slots?.length, 16)
     const { troubles, adapters } = cluster.status()
     t.has(troubles, [{ code: 'ENTITIES_LOST', urgent: true, alert: 'GyreEntitiesLost' }])
@@ -369,8 +370,9 @@ t.test('a new host deletes only the old marks of former hosts of its type', (t) 
     const marks = service.database.tables.get(TOKENS) as Map<string, EntityRow>
     const [own] = service.marks
     const row = marks.get(own) as EntityRow
+    t.equal(((row.wakeAt as number) - 1e14) % DAY_MS, 0, 'the wake time changes only once a day')
     const aged = (days: number) => ({ ...row, wakeAt: (row.wakeAt as number) - days * DAY_MS })
-    marks.set(own, aged(8)).set('gone/1/counters', aged(6)).set('gone/1/carts', aged(8))
+    marks.set(own, aged(9)).set('gone/1/counters', aged(6)).set('gone/1/carts', aged(8))
     for (let id = 2; id < 300; id++) marks.set(`gone/${id}/counters`, aged(8))
     await second.get(keyOn(second)).add()
     await world.sleep(5_000)
