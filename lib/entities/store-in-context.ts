@@ -39,6 +39,7 @@ export class StoreInContext implements EntityStore {
       due: (now, page) => scope.runInAsyncScope(table.due, table, now, page),
       keys: (page) => scope.runInAsyncScope(table.keys, table, page),
       close: () => scope.runInAsyncScope(() => table.close?.()),
+      listsBySlot: table.listsBySlot,
       isReadOnly: table.isReadOnly?.bind(table),
       spareRequests: table.spareRequests?.bind(table),
     }

@@ -58,6 +58,8 @@ export class PendingRewrite {
       lane.interrupt('the entity is being imported', false)
     }
     respond()
-    if (entity.row?.wakeAt === 0) host.wakes.delay(entity.key, 0)
+    const wakeAt = entity.row?.wakeAt ?? Infinity
+    if (wakeAt === 0) host.wakes.delay(entity.key, 0)
+    else if (wakeAt < host.wallMs()) host.wakes.pollBacklog()
   }
 }

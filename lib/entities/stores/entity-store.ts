@@ -26,7 +26,10 @@ export interface KeyPageRequest {
    * lists every key for each search. All pages of a listing have the same prefix.
    */
   readonly prefix?: string | undefined
-  /** @internal Lets `keys` omit the keys of other slots. These slots are in ascending order. */
+  /**
+   * @internal Lets `keys` omit the keys of other slots, and `due` those that have the wake time 0. These
+   * slots are in ascending order.
+   */
   readonly slots?: readonly number[] | undefined
 }
 
@@ -64,6 +67,8 @@ export interface EntityTable {
    * owns, and may include the keys of other members.
    */
   keys(page: KeyPageRequest): Promise<KeyPage>
+  /** @internal Whether `due` uses the `slots` of its request. No other table receives them. */
+  readonly listsBySlot?: boolean | undefined
   /** @internal Returns how many more requests the table could finish without a long delay. */
   spareRequests?(): number
   /** @internal Returns whether the server has rejected the latest commits because it is read-only. */

@@ -153,6 +153,17 @@ t.test('an import aborts the replaced work, and only its last pass starts work',
   })
 })
 
+t.test('an imported alarm that is long overdue does not wait for a sweep', async (t) => {
+  await withMembers(1, async (members) => {
+    await members.open('counters', Counter)
+    await sleep(10_000)
+    const data = recordOf(7, { alarm: { at: 1_000 } })
+    for (const mode of ['create', 'wake'] as const) await write(members, mode, 'a', data)
+    await sleep(1_500)
+    t.same(events.splice(0), ['alarm'])
+  })
+})
+
 t.test('a restored receiver accepts the messages of a restored sender again', async (t) => {
   await withMembers(1, async (members) => {
     const [counters] = await members.open('counters', Counter)

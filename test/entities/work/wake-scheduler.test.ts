@@ -8,6 +8,9 @@ const TEN_MINUTES = 600_000
 /** A multiple of ten minutes. The clock of a `Rig` starts 5 s earlier. */
 const MOMENT = 1_000 * TEN_MINUTES
 
+/** A key such as `3/task` names its slot. Any other key is in slot 0. */
+const slotOf = (key: string): number => parseInt(key) || 0
+
 /** A scheduler whose store finishes 1,000 wakes per second, in the order of their arrival. */
 class Rig {
   now = 0
@@ -20,12 +23,15 @@ class Rig {
   readonly requests: KeyPageRequest[] = []
   readonly faults: string[] = []
   readonly scheduler: WakeScheduler
-  acquire!: () => void
+  acquire!: (slots?: number[]) => void
+  /** The keys of all pages. */
+  readonly listed: string[] = []
+  owned = [0]
   fails = (_request: KeyPageRequest): boolean => false
   spareRequests = Infinity
   ignoresFrom = false
 
-  constructor() {
+  constructor(listsBySlot = false) {
     const after = (ms: number, callback: () => void) => {
       const timer = { at: this.now + ms, callback }
       this.timers.add(timer)
@@ -33,11 +39,12 @@ class Rig {
     }
     const clock = { now: () => this.now, wallMs: () => MOMENT - 5_000 + this.now, after }
     const on = (event: string, listener: (event: object) => void) => {
-      if (event === 'acquire') this.acquire = () => listener({ slots: [0] })
+      if (event === 'acquire') this.acquire = (slots = [0]) => listener({ slots })
     }
+    const ring = { name: 'carts', slotOf, on, peers: { clock } }
     this.scheduler = new WakeScheduler({
-      ring: { name: 'carts', owned: [0], slotOf: () => 0, on, peers: { clock } },
-      table: { due: this.due, spareRequests: () => this.spareRequests },
+      ring: Object.defineProperty(ring, 'owned', { get: () => this.owned }),
+      table: { due: this.due, listsBySlot, spareRequests: () => this.spareRequests },
       deadlines: new Set(),
       work: this.work,
       wake: this.wake,
@@ -75,13 +82,17 @@ class Rig {
 
   /** Lists by key, which is the least helpful order. */
   private readonly due = async (until: number, request: KeyPageRequest) => {
-    const { cursor = '', limit } = request
+    const { cursor = '', limit, slots } = request
     const from = this.ignoresFrom ? 0 : (request.from ?? 0)
     this.requests.push(request)
     if (this.fails(request)) throw new Error('reset')
     const keys: string[] = []
-    for (const [key, at] of this.rows) if (key > cursor && at >= from && at <= until) keys.push(key)
+    for (const [key, at] of this.rows) {
+      const isSelected = at !== 0 || slots === undefined || slots.includes(slotOf(key))
+      if (isSelected && key > cursor && at >= from && at <= until) keys.push(key)
+    }
     const page = keys.sort().slice(0, limit)
+    this.listed.push(...page)
     return { keys: page, cursor: keys.length > limit ? page.at(-1) : undefined }
   }
 }
@@ -101,12 +112,13 @@ t.test('the clean-up of different keys is spread over ten minutes, and stays in 
   t.end()
 })
 
-t.test('the clean-up after an outage delays no alarm, delayed wake or takeover', async (t) => {
+t.test('a backlog of old wake times delays no alarm, delayed wake or takeover', async (t) => {
   const rig = new Rig()
   t.teardown(() => rig.scheduler.close())
   rig.spareRequests = 100
   await rig.advance(3_000)
   rig.add('cart', 10_000, MOMENT - 60_000)
+  rig.scheduler.pollBacklog()
   const alarms = [-700, -1, 0, 1, 300, 2_500, 4_000].map((ms) => MOMENT + ms)
   for (const at of alarms) rig.rows.set(`reminder${at}`, at)
   await rig.advance(3_100)
@@ -138,6 +150,117 @@ t.test('alarms at a round time do not yield to callers, as a backlog does', asyn
     await rig.advance(4_100)
     t.equal(rig.wokenAt.size + rig.queue.length, 1_000, `all wakes for ${wakeAt} have started`)
   }
+})
+
+t.test('a poll does not revisit the past, which each sweep lists', async (t) => {
+  const rig = new Rig()
+  t.teardown(() => rig.scheduler.close())
+  await rig.advance(2_100)
+  rig.rows.set('old', MOMENT - 60_000)
+  rig.requests.length = 0
+  await rig.advance(58_000)
+  const looksBack = ({ from = 0 }: KeyPageRequest): boolean => from < MOMENT - 15_000
+  t.same([rig.requests.length, rig.requests.filter(looksBack)], [58, []])
+  await rig.advance(1_000)
+  t.ok(rig.wokenAt.has('old'), 'an old row is found within a minute')
+  t.equal(rig.requests.length, 59, 'a small sweep replaces a poll')
+})
+
+for (const waiting of [0, 2_000]) {
+  t.test(`a takeover finds old alarms immediately, beside ${waiting} tasks`, async (t) => {
+    const rig = new Rig(true)
+    t.teardown(() => rig.scheduler.close())
+    rig.add('0/task', waiting, 0)
+    rig.rows.set('1/alarm', MOMENT - 60_000)
+    await rig.advance(5_100)
+    rig.owned = [0, 1]
+    rig.acquire([1])
+    await rig.advance(60)
+    t.ok(rig.wokenAt.has('1/alarm'))
+  })
+}
+
+t.test('the alarms of an outage are found when it ends, even if their listing fails', async (t) => {
+  const rig = new Rig()
+  t.teardown(() => rig.scheduler.close())
+  await rig.advance(2_100)
+  rig.rows.set('alarm', MOMENT)
+  rig.fails = () => true
+  await rig.advance(20_000)
+  rig.fails = ({ from }) => from === 1
+  await rig.advance(1_000)
+  t.notOk(rig.wokenAt.has('alarm'))
+  rig.fails = () => false
+  await rig.advance(1_000)
+  t.ok(rig.wokenAt.has('alarm'))
+})
+
+t.test('a takeover lists only the acquired slots, and a routine sweep the owned', async (t) => {
+  const rig = new Rig(true)
+  t.teardown(() => rig.scheduler.close())
+  for (const slot of [0, 1, 2]) rig.add(`${slot}/task`, 10, 0)
+  const slotsListedIn = async (ms: number): Promise<number[]> => {
+    await rig.advance(ms)
+    return [...new Set(rig.listed.splice(0).map(slotOf))]
+  }
+  t.same(await slotsListedIn(2_100), [0])
+  rig.owned = [0, 1]
+  rig.acquire([1])
+  t.same(await slotsListedIn(60), [1])
+  await rig.advance(3_000)
+  rig.rows.set('1/late', 0)
+  t.same(await slotsListedIn(3_000), [1])
+  t.ok(rig.wokenAt.has('1/late'), 'a late commit of the former owner is found')
+  t.same(await slotsListedIn(52_000), [])
+  t.same(await slotsListedIn(1_000), [0, 1])
+})
+
+t.test('a takeover does not make a routine sweep skip its remaining rows', async (t) => {
+  const rig = new Rig(true)
+  t.teardown(() => rig.scheduler.close())
+  await rig.advance(2_100)
+  rig.add('0/task', 4_000, 0)
+  rig.scheduler.sweepNow()
+  await rig.advance(500)
+  rig.owned = [0, 1]
+  rig.acquire([1])
+  await rig.advance(5_000)
+  t.equal(rig.work.size, 4_000)
+})
+
+t.test('a sweep whose first page keeps failing does not stop the polls', async (t) => {
+  const rig = new Rig()
+  t.teardown(() => rig.scheduler.close())
+  rig.fails = ({ from }) => from === undefined
+  rig.rows.set('alarm', MOMENT)
+  await rig.advance(8_100)
+  t.ok(rig.wokenAt.has('alarm'))
+  t.ok(rig.faults.length > 0)
+})
+
+t.test('a request during a sweep repeats the sweep only if work is still missing', async (t) => {
+  for (const isMissing of [false, true]) {
+    const rig = new Rig()
+    t.teardown(() => rig.scheduler.close())
+    rig.add('task', 3_000, 0)
+    await rig.advance(1_500)
+    if (isMissing) rig.scheduler.omitted()
+    rig.scheduler.sweepSoon()
+    await rig.advance(10_000)
+    t.equal(rig.listed.filter((key) => key === 'task999').length, isMissing ? 2 : 1)
+    t.notOk(rig.scheduler.isIncomplete)
+  }
+})
+
+t.test('a wake that cannot be delayed is left to a listing of the old wake times', async (t) => {
+  const rig = new Rig()
+  t.teardown(() => rig.scheduler.close())
+  await rig.advance(2_100)
+  for (let i = 0; i < 100_000; i++) rig.scheduler.delay(`k${i}`, 60_000)
+  rig.rows.set('old', MOMENT - 60_000)
+  rig.scheduler.delay('old', 0)
+  await rig.advance(1_000)
+  t.ok(rig.wokenAt.has('old'))
 })
 
 t.test('a rebalancing beside a large backlog of tasks does not multiply the sweeps', async (t) => {
