@@ -28,6 +28,8 @@ export type {
 export type {
   EntityTasks,
   ListedTask,
+  TaskChangeOptions,
+  TaskChangeResult,
   TaskListOptions,
   TaskSelector,
 } from './definition/task-operation-types.js'
@@ -69,7 +71,7 @@ export { containStrayError } from './turns/stray-errors.js'
 export { SocketTurns } from './sockets/socket-turns.js'
 // The `gyre` command works on many tasks through an admin server.
 /** @internal */
-export { type TaskEndpoint, listTasks } from './operations/task-selection.js'
+export { type TaskEndpoint, changeTasks, listTasks } from './operations/task-selection.js'
 // The `gyre` command validates the records that it imports.
 /** @internal */
 export { normalizeRecord } from './records/record-normalizer.js'

@@ -1,4 +1,5 @@
 import { GyreError } from '../../base/error.js'
+import { shellQuote } from '../../base/printable.js'
 import { type BackupEndpoint, exportToFile, importFromFiles } from '../../entities/backups/index.js'
 import {
   type EntityDetails,
@@ -36,7 +37,7 @@ export const ENTITIES_HELP: string = `gyre entities — list, inspect, repair, e
 ${CONNECTION_HELP}
   --token-file FILE     File with the admin token. Required.
   --prefix TEXT         List only the keys that start with this text (list).
-  --failing             List only the entities whose alarm, tasks, messages or record are failing (list).
+  --failing             List the entities whose alarm, tasks, messages or record have failed recently (list).
   --encoded             The file contains the text of the type's codec instead of JSON (replace).
   --overwrite           Replace an existing file (export) or existing entities (import).
   --json                Print JSON instead of text, with one object per line.
@@ -91,7 +92,15 @@ async function list(
     for (const key of page.keys) print({ key }, [key])
     cursor = page.cursor
   }
+  if (failing) terminal.err(failingWarning(type))
   return cursor === undefined ? 0 : 1
+}
+
+function failingWarning(type: string): string {
+  const limits =
+    'at most 1,024 recent failures of each kind, and none from before a restart or a move'
+  const command = `gyre tasks list ${shellQuote(type)} --status failed`
+  return `warning: this list may be incomplete, because each owner remembers ${limits}; to list all kept failed tasks, run: ${command}`
 }
 
 function inspect(admin: AdminClient, type: string, key: string): Promise<EntityDetails> {
@@ -118,7 +127,11 @@ async function stats({ admin, print }: Context, [type]: readonly string[]): Prom
 
 async function retry(context: Context, args: readonly string[]): Promise<void> {
   const unchanged = 'has no failed alarm, no delayed tasks and no undelivered messages'
-  await repair(context, args, { action: 'retry' }, 'retrying the background work of', unchanged)
+  const done = 'retrying the background work of'
+  if (await repair(context, args, { action: 'retry' }, done, unchanged)) return
+  context.terminal.err(
+    `to start kept failed tasks again, run: gyre tasks retry ${shellQuote(args[0])}`,
+  )
 }
 
 async function cancel(context: Context, args: readonly string[]): Promise<void> {

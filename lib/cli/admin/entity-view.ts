@@ -18,6 +18,10 @@ export function entityLines(details: EntityDetails, now: number): string[] {
     return at > now ? `in ${formatDuration(at - now)}` : `${formatDuration(now - at)} ago`
   }
   const taskLines = tasks.map((task) => taskLine(task, when))
+  for (const { name, args, error, failedAt, expiresAt } of details.failedTasks ?? []) {
+    const call = `${name}(${args ? formatArguments(args) : 'too large to be kept'})`
+    taskLines.push(`${call} failed ${when(failedAt)}, expires ${when(expiresAt)}: ${error}`)
+  }
   const errors = lastErrors.map(({ kind, count, since, at, message }) => {
     const repeats = count > 1 ? ` (${count} times, first ${when(since)})` : ''
     return `${kind} failed ${when(at)}${repeats}: ${message}`
@@ -105,6 +109,6 @@ function stateLines(details: EntityDetails): string[] {
   return [summary, ...JSON.stringify(state, undefined, 2).split('\n')]
 }
 
-function countOf(count: number, noun: string): string {
+export function countOf(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`
 }

@@ -5,15 +5,21 @@ import { SELECTION_COMMANDS, SELECTION_FLAGS } from './task-selection-commands.j
 
 export const TASKS_HELP: string = `gyre tasks — operate on the tasks of an entity type in a running cluster
 
-  gyre tasks list TYPE     Print the tasks, one per line.
+  gyre tasks list TYPE     Print the waiting, running and kept failed tasks, one per line.
+  gyre tasks retry TYPE    Start the kept failed tasks again.
+  gyre tasks cancel TYPE   End the waiting and running tasks as "stopped", through their callbacks.
 
 ${CONNECTION_HELP}
   --token-file FILE     File with the admin token. Required.
   --name NAME           Select only the tasks with this name.
   --group GROUP         Select only the tasks of this group.
-  --prefix TEXT         Select only the tasks whose key starts with this text (list).
-  --status STATUS       Select only "waiting", "running", "ending" or "failed" tasks (list).
-  --json                Print JSON instead of text, with one object per line.`
+  --prefix TEXT         Select only the tasks whose key starts with this text (list, retry, cancel).
+  --status STATUS       Select only "waiting", "running", "active" (both), "ending" or "failed" tasks (list).
+  --dry-run             Only count the selected tasks (retry, cancel).
+  --json                Print JSON instead of text, with one object per line.
+
+It is safe to repeat an interrupted 'retry' or 'cancel'. Both exit with 1 if a selected task may not
+have changed, and 'cancel' also does so if a callback has not been committed.`
 
 /** Runs `gyre tasks` and resolves with the exit code. */
 export function tasksCommand(args: readonly string[], terminal: Terminal): Promise<number> {

@@ -1,43 +1,127 @@
-import { type TaskEndpoint, type TaskListOptions, listTasks } from '../../entities/index.js'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { printable } from '../../base/printable.js'
+import {
+  type ListedTask,
+  type TaskChangeOptions,
+  type TaskChangeResult,
+  type TaskEndpoint,
+  type TaskListOptions,
+  changeTasks,
+  listTasks,
+} from '../../entities/index.js'
 import { formatDuration } from '../../terminal/index.js'
 import type { AdminClient } from './admin-client.js'
+import { countOf, entityName } from './entity-view.js'
 import type { Subcommand, SubcommandContext } from './subcommands.js'
 
-const TEXT = { type: 'string' } as const
-export const SELECTION_FLAGS: Readonly<
-  Record<'name' | 'group' | 'prefix' | 'status', typeof TEXT>
-> = {
-  name: TEXT,
-  group: TEXT,
-  prefix: TEXT,
-  status: TEXT,
-}
+export const SELECTION_FLAGS = {
+  name: { type: 'string' },
+  group: { type: 'string' },
+  prefix: { type: 'string' },
+  status: { type: 'string' },
+  'dry-run': { type: 'boolean' },
+} as const
+const PROGRESS_MS = 2_000
+/** The most tasks that each part of a report names, unless the output is JSON. */
+const MAX_NAMED_TASKS = 20
+const ONLY_KEPT =
+  'a failed task is kept only if it has the option keepFailedMs, and only for that time'
 
 type Context = SubcommandContext<typeof SELECTION_FLAGS>
+type Verb = 'retry' | 'cancel'
 
 /** The subcommands of `gyre tasks` that work on stored tasks. */
 export const SELECTION_COMMANDS: Readonly<Record<string, Subcommand<typeof SELECTION_FLAGS>>> = {
   list: { usage: 'TYPE', flags: ['name', 'group', 'prefix', 'status'], run: list },
+  retry: changeCommand('retry'),
+  cancel: changeCommand('cancel'),
 }
 
-async function list({ admin, flags, print }: Context, [type]: readonly string[]): Promise<void> {
+async function list(
+  { admin, flags, terminal, print }: Context,
+  [type]: readonly string[],
+): Promise<number> {
   const { name, group, prefix, status } = flags
   const options = { name, group, prefix, status } as TaskListOptions
-  for await (const task of listTasks(endpointOf(admin, type), options)) {
-    const age = formatDuration(Math.max(0, Date.now() - task.since))
-    print(task, [[task.key, task.name, task.status, age].join('  ')])
+  const counts = new Map<string, number>()
+  for await (const task of listTasks(endpointOf(admin, type, terminal.interrupted), options)) {
+    counts.set(task.status, (counts.get(task.status) ?? 0) + 1)
+    print(task, [taskLine(task)])
   }
+  if (terminal.interrupted.aborted) return 1
+  const summary = [...counts].map(([one, count]) => `${count} ${one}`).join(', ') || 'no tasks'
+  const mayLackFailures = (status ?? 'failed') === 'failed'
+  terminal.err(`listed ${summary}${mayLackFailures ? `; ${ONLY_KEPT}` : ''}`)
+  return 0
 }
 
-function endpointOf(admin: AdminClient, type: string): TaskEndpoint {
+function taskLine({ key, name, group, status, since, attempt, error }: ListedTask): string {
+  const age = `${formatDuration(Math.max(0, Date.now() - since))} ago`
+  const history = status === 'failed' ? `failed ${age}` : `${status}, started ${age}`
+  const details = `${history}, attempt ${attempt}${group === undefined ? '' : `, group ${group}`}`
+  return `${key}  ${name}  ${details}${error === undefined ? '' : `: ${error}`}`
+}
+
+function changeCommand(verb: Verb): Subcommand<typeof SELECTION_FLAGS> {
+  const run = async ({ admin, flags, terminal, print }: Context, [type]: readonly string[]) => {
+    const { name, group, prefix, 'dry-run': dryRun = false } = flags
+    const signal = terminal.interrupted
+    let [progress, printsAt] = ['selected no tasks', Date.now() + PROGRESS_MS]
+    const onProgress: TaskChangeOptions['onProgress'] = ({ selected, finished }) => {
+      progress = `selected ${countOf(selected, 'task')}, and finished ${finished}`
+      if (Date.now() < printsAt) return
+      printsAt = Date.now() + PROGRESS_MS
+      terminal.err(progress)
+    }
+    const options = { name, group, prefix, dryRun, onProgress, signal }
+    try {
+      const result = await changeTasks(endpointOf(admin, type), verb, options)
+      print({ type, action: verb, dryRun, ...result }, reportOf(type, verb, dryRun, result))
+      return result.errors.length + result.pending.length > 0 ? 1 : 0
+    } catch (error) {
+      terminal.err(printable(`${progress}; it is safe to repeat the command`))
+      if (signal.aborted) return 1
+      throw error
+    }
+  }
+  return { usage: 'TYPE', flags: ['name', 'group', 'prefix', 'dry-run'], run }
+}
+
+function reportOf(type: string, verb: Verb, dryRun: boolean, result: TaskChangeResult): string[] {
+  const { selected, changed, continued, pending, errors } = result
+  const tasks = countOf(selected, verb === 'retry' ? 'failed task' : 'task')
+  const done = `${verb === 'retry' ? 'retried' : 'cancelled'} ${changed} of ${tasks}`
+  const section = (title: string, all: readonly Partial<(typeof errors)[number]>[]): string[] => {
+    const lines = all.slice(0, MAX_NAMED_TASKS).map(({ key = '', name, error }) => {
+      return `  ${entityName({ type, key })}${name ? `.${name}` : ''}${error ? `: ${error}` : ''}`
+    })
+    const rest = all.length > lines.length ? ['  --json lists all of them'] : []
+    return all.length > 0 ? [`${title}: ${all.length}`, ...lines, ...rest] : []
+  }
+  const gone = dryRun ? 0 : selected - changed - errors.filter(({ id }) => id).length
+  return [
+    `${dryRun ? `would ${verb} ${tasks}` : done} of "${type}"`,
+    ...(gone > 0 ? [`no longer ${verb === 'retry' ? 'kept' : 'waiting or running'}: ${gone}`] : []),
+    ...(verb === 'retry' && selected === 0 ? [ONLY_KEPT] : []),
+    ...section('callbacks that have started a task or set an alarm', continued),
+    ...section("callbacks that have not been committed yet (see 'gyre entities show')", pending),
+    ...section('errors', errors),
+  ]
+}
+
+/** A listing ends early once `interrupted` has been aborted. */
+function endpointOf(admin: AdminClient, type: string, interrupted?: AbortSignal): TaskEndpoint {
   return {
-    page(options, cursor) {
+    async page(options, cursor) {
+      if (interrupted?.aborted) return { tasks: [], unreadable: [] }
       const given = Object.entries({ type, ...options, cursor }).filter(
-        ([, one]) => one !== undefined,
+        ([, value]) => value !== undefined,
       )
-      return admin.get(
-        `tasks/list?${new URLSearchParams(given as [string, string][])}`,
-      ) as Promise<never>
+      const query = new URLSearchParams(given as [string, string][])
+      return admin.get(`tasks/list?${query}`) as Promise<never>
     },
+    step: (verb, tasks) =>
+      admin.post(`tasks/${verb}`, JSON.stringify({ type, tasks })) as Promise<never>,
+    sleep,
   }
 }

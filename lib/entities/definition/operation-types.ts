@@ -7,7 +7,9 @@ export interface EntityKeysOptions {
   readonly prefix?: string | undefined
   /**
    * Lists only the entities whose owner currently remembers a failure of their alarm, tasks, messages or
-   * record. Errors of calls are ignored, because their callers have received them.
+   * record. Errors of calls are ignored, because their callers have received them. The result can be
+   * incomplete, because an owner remembers at most 1,024 recent failures of each kind, and only until the
+   * entity moves. `tasks.list` finds all failed tasks that have been kept.
    * @default false
    */
   readonly failing?: boolean | undefined
@@ -54,6 +56,17 @@ export interface EntityDetails {
   }
   /** The tasks that are running, and those whose callback has not been committed. */
   readonly tasks: readonly EntityTaskDetails[]
+  /**
+   * The failed tasks that the option `keepFailedMs` keeps, if there are any. `args` are as in `tasks`, and
+   * are absent if they were too large to be kept.
+   */
+  readonly failedTasks?: readonly {
+    readonly name: string
+    readonly args?: readonly string[] | undefined
+    readonly error: string
+    readonly failedAt: number
+    readonly expiresAt: number
+  }[]
   /**
    * The entity's logs, if it has any. `start` is the position of the oldest entry, and `pages` is the
    * number of rows that hold the older entries.

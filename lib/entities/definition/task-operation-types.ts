@@ -20,10 +20,10 @@ export interface TaskListOptions extends TaskSelector {
    */
   readonly prefix?: string | undefined
   /**
-   * Selects only the tasks with this status.
+   * Selects only the tasks with this status. `'active'` selects the waiting and the running tasks.
    * @default any status
    */
-  readonly status?: ListedTask['status'] | undefined
+  readonly status?: ListedTask['status'] | 'active' | undefined
 }
 
 /** A task that `EntityTasks.list` has found. Times are milliseconds since the Unix epoch. */
@@ -45,6 +45,43 @@ export interface ListedTask {
   readonly error?: string | undefined
 }
 
+/** Options of `EntityTasks.retry` and `EntityTasks.cancel`. */
+export interface TaskChangeOptions extends Omit<TaskListOptions, 'status'> {
+  /**
+   * Whether the tasks are only counted.
+   * @default false
+   */
+  readonly dryRun?: boolean | undefined
+  /**
+   * Called after each step with the number of tasks that have been selected, and that have been dealt with.
+   * @default none
+   */
+  readonly onProgress?: ((progress: { selected: number; finished: number }) => void) | undefined
+  /**
+   * Ends the operation after the current step. The promise then rejects with the signal's reason.
+   * @default none
+   */
+  readonly signal?: AbortSignal | undefined
+}
+
+/** The result of `EntityTasks.retry` and `EntityTasks.cancel`. */
+export interface TaskChangeResult {
+  readonly selected: number
+  /** The number of tasks that have been started again or stopped. Others may have ended meanwhile. */
+  readonly changed: number
+  /** The cancelled tasks whose callback has started a task or set an alarm. */
+  readonly continued: readonly Pick<ListedTask, 'key' | 'name' | 'id'>[]
+  /** The cancelled tasks whose callback has not been committed yet, because it is slow or is failing. */
+  readonly pending: readonly Pick<ListedTask, 'key' | 'name' | 'id'>[]
+  /** The tasks that may not have been changed. An unreadable record has no `name` and no `id`. */
+  readonly errors: readonly {
+    readonly key: string
+    readonly name?: string
+    readonly id?: string
+    readonly error: string
+  }[]
+}
+
 /** The operations on the tasks of one entity type. They work on any member, and affect the whole cluster. */
 export interface EntityTasks {
   /**
@@ -58,4 +95,25 @@ export interface EntityTasks {
    * contain tasks is unreadable; `NO_HANDLER` if an owner runs an older release
    */
   list(options?: TaskListOptions): AsyncIterableIterator<ListedTask>
+  /**
+   * Starts the selected tasks that `keepFailedMs` has kept again, with the same arguments and with all of
+   * their retries. Each change is a repair of one entity. It is safe to repeat an interrupted call.
+   *
+   * @example
+   * const { changed, errors } = await jobs.tasks.retry({ group: 'acme' })
+   *
+   * @throws GyreError `BAD_OPTION`, `UNOWNED`, `DEADLINE`, `CLOSED`; `NO_HANDLER` if an owner runs an older release
+   */
+  retry(options?: TaskChangeOptions): Promise<TaskChangeResult>
+  /**
+   * Selects the waiting and running tasks, ends them as `stopped`, and waits for their callbacks. A task
+   * that starts after the selection is not stopped. Each change is a repair of one entity. It is safe to
+   * repeat an interrupted call.
+   *
+   * @example
+   * const { changed, continued } = await jobs.tasks.cancel({ prefix: 'import-7/' })
+   *
+   * @throws the errors of `retry`
+   */
+  cancel(options?: TaskChangeOptions): Promise<TaskChangeResult>
 }

@@ -13,6 +13,7 @@ import { failureOf } from '../calls/failure.js'
 import { dropped, mapLogs, withRechecks } from '../logs/log-changes.js'
 import { isBacklogged } from '../logs/log-turn.js'
 import { type EntityRecord, emptyRecord, rowOf } from '../records/entity-record.js'
+import { forgetKept } from '../records/kept-tasks.js'
 import {
   addReceipt,
   findOutcome,
@@ -489,6 +490,8 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     // Destroying an entity that has no stored state changes nothing.
     if (state === '' && record.state === '' && !isAlarmChanged && !messages) return false
     if (state === '') record.logs &&= mapLogs(record.logs, dropped)
+    // An earlier release may have destroyed the entity without removing its kept tasks.
+    if (state === '' || record.state === '') forgetKept(record)
     record.state = state
     if (state === '') record.tasks &&= undefined
     record.version = this.host.definition.version

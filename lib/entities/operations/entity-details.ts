@@ -7,6 +7,7 @@ import type {
 } from '../definition/operation-types.js'
 import { type DroppedMessages, messageId } from '../records/dropped-messages.js'
 import { type EntityRecord, type OutboxMessage, emptyRecord } from '../records/entity-record.js'
+import { keptTasksOf } from '../records/kept-tasks.js'
 import { parseRecord } from '../records/record-parser.js'
 import { endOf } from '../records/stored-logs.js'
 import { type StoredTask, runnerOf } from '../records/stored-tasks.js'
@@ -20,10 +21,10 @@ const MAX_SHOWN_BYTES = 4 * MAX_VALUE_BYTES
 type StoredDetails = Omit<EntityDetails, 'type' | 'key' | 'owner' | 'ownerVersion' | 'lastErrors'>
 
 /** Describes a row without running the user's codec or `migrate`. */
-export function describeRow(row: EntityRow | undefined): StoredDetails {
-  if (row === undefined) return describeRecord(emptyRecord())
+export function describeRow(row: EntityRow | undefined, wallMs: number = 0): StoredDetails {
+  if (row === undefined) return describeRecord(emptyRecord(), wallMs)
   try {
-    return describeRecord(parseRecord(row.data))
+    return describeRecord(parseRecord(row.data), wallMs)
   } catch (error) {
     const data = row.data.slice(0, MAX_UNREADABLE_LENGTH)
     const unreadable = { reason: errorMessage(error), data }
@@ -31,7 +32,7 @@ export function describeRow(row: EntityRow | undefined): StoredDetails {
   }
 }
 
-function describeRecord(record: EntityRecord): StoredDetails {
+function describeRecord(record: EntityRecord, wallMs: number): StoredDetails {
   const { state, version, alarm, outbox } = record
   checkShowable(state)
   const text = withoutMark(state)
@@ -41,6 +42,11 @@ function describeRecord(record: EntityRecord): StoredDetails {
     .map(([name, log]) => {
       return { name, start: log.start, length: endOf(log) - log.start, pages: log.to - log.from }
     })
+  const failedTasks = keptTasksOf(record, wallMs).map(
+    ({ name, args, error, failedAt, expiresAt }) => {
+      return { name, args: args?.map(withoutMark), error, failedAt, expiresAt }
+    },
+  )
   return {
     exists: !isEmpty(record),
     ...(value && { ...value, version }),
@@ -50,6 +56,7 @@ function describeRecord(record: EntityRecord): StoredDetails {
     tasks: Object.entries(record.tasks ?? {}).flatMap(([name, list]) => {
       return list.map((task) => describeTask(name, task))
     }),
+    ...(failedTasks.length > 0 && { failedTasks }),
     ...(logs.length > 0 && { logs }),
     ...(record.dropped && { dropped: describeDropped(record.dropped) }),
   }

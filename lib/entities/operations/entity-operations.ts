@@ -109,7 +109,7 @@ export class EntityOperations {
       return { kind: shown, message, stack, count, since, at }
     })
     const owner = { owner: this.cluster.id, ownerVersion: host.definition.version }
-    const stored = describeRow(row)
+    const stored = describeRow(row, host.wallMs())
     const ends = logEnds &&
       stored.logs && { logEnds: await readLogEnds(ring, host.pages, key, row!) }
     return { result: { type: ring.name, key, ...owner, ...stored, ...ends, lastErrors } }
@@ -141,7 +141,7 @@ export class EntityOperations {
 }
 
 /** The repair would roll back the turn that has requested it, and the repeated turn would do the same. */
-function checkNotWaitingFor(entity: string): void {
+export function checkNotWaitingFor(entity: string): void {
   const turn = currentTurn()
   if (turn === undefined) return
   if (!turn.name.startsWith(`${entity}.`) && !turn.call.chain.includes(entity)) return

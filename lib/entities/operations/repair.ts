@@ -7,6 +7,7 @@ import type { EntityRepair } from '../definition/operation-types.js'
 import { dropped, mapLogs } from '../logs/log-changes.js'
 import { MESSAGE_ID, messageId, withoutMessage } from '../records/dropped-messages.js'
 import type { EntityRecord, MessageDraft, OutboxMessage } from '../records/entity-record.js'
+import { forgetKept } from '../records/kept-tasks.js'
 import { mapTasks } from '../records/stored-tasks.js'
 import { CODEC_MARK } from '../records/value-codec.js'
 import { fitsOutbox } from '../turns/turn-outcome.js'
@@ -172,6 +173,7 @@ function change(
     case 'delete': {
       const existed = !isEmpty(record) || record.dropped !== undefined
       record.dropped = undefined
+      forgetKept(record)
       record.logs &&= mapLogs(record.logs, dropped)
       Object.assign(record, { state: '', alarm: undefined, outbox: [], tasks: undefined })
       return existed

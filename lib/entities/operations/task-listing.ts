@@ -16,7 +16,7 @@ const MAX_SCANNED_KEYS = 512
 const CONCURRENT_LOADS = 64
 /** How long a page waits for its first task, so that a rare task does not need many requests. */
 const MAX_FILL_MS = 1_000
-const STATUSES = ['waiting', 'running', 'ending', 'failed']
+const STATUSES = ['waiting', 'running', 'active', 'ending', 'failed']
 
 interface Position {
   /** The cursor of the store. */
@@ -45,8 +45,8 @@ export class TaskListing {
   }
 
   /** @throws GyreError `BAD_OPTION` */
-  check(options: TaskListOptions, verb: string = 'list'): void {
-    const context = `${this.ring.name}.tasks.${verb}`
+  check(options: TaskListOptions): void {
+    const context = `${this.ring.name}.tasks.list`
     checkSelector(context, options, { prefix: true, status: true })
     checkText(context, 'prefix', options.prefix)
     if (options.status !== undefined)
@@ -79,9 +79,10 @@ export class TaskListing {
     const { name, group, status, prefix = '' } = request
     const { keys, cursor } = await this.candidates(request, slots)
     const selected = select(keys).filter((key) => key.startsWith(prefix))
+    const statuses = status === 'active' ? ['waiting', 'running'] : status ? [status] : STATUSES
     const isSelected = (task: ListedTask): boolean =>
       (name ?? task.name) === task.name &&
-      (status ?? task.status) === task.status &&
+      statuses.includes(task.status) &&
       (group === undefined || group === (task.group ?? ''))
     const [tasks, unreadable]: [ListedTask[], string[]] = [[], []]
     const read = async (key: string): Promise<void> => {

@@ -9,9 +9,9 @@ export const DROPPED_CALLER = 'dropped:'
 export const REWRITE_CALLER = 'dropped:rewrite'
 const MAX_MESSAGES = 1_000
 /** It is small, because every commit of the entity rewrites the messages. */
-const MAX_BYTES = 256 * 1_024
+export const MAX_BYTES: number = 256 * 1_024
 const RETENTION_MS = 7 * 86_400_000
-const MAX_ERROR_LENGTH = 256
+export const MAX_ERROR_LENGTH = 256
 /** The size of a stored message beyond its contents. */
 const OVERHEAD_BYTES = 42
 

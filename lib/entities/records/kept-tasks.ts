@@ -1,6 +1,7 @@
 import { isCount, isString, isStrings } from '../calls/call.js'
-import type { CallerReceipts, EntityRecord } from './entity-record.js'
-import { tasksNamed } from './stored-tasks.js'
+import { MAX_BYTES, MAX_ERROR_LENGTH } from './dropped-messages.js'
+import type { CallerReceipts, EntityRecord, Receipt } from './entity-record.js'
+import { type StoredTask, tasksNamed } from './stored-tasks.js'
 
 // A failed task can stay in its record after its callback, so that an operator can start it again. It is
 // stored as the only receipt of a reserved caller. Every release therefore retains, exports and expires
@@ -8,6 +9,12 @@ import { tasksNamed } from './stored-tasks.js'
 
 /** Precedes the name of the task. No other caller starts like this. */
 export const KEPT_PREFIX = 'tasks:failed:'
+/** Precedes the id of a cancelled task whose callback has been committed. */
+const CANCELLED_PREFIX = 'cancelled:'
+/** How long the operator can learn what the callback of a cancelled task has done. */
+const CANCELLED_RETENTION_MS = 600_000
+/** A result that is not a number or a literal gives the row a wake time, at which it is removed. */
+const RESULT = '{}'
 
 /** A failed task whose callback has been committed. */
 export interface KeptTask {
@@ -34,6 +41,57 @@ export function keptTasksOf({ state, receipts, tasks }: EntityRecord, wallMs: nu
     if (!isValid || expiresAt <= wallMs || tasksNamed(tasks, name).length > 0) return []
     return { name, id, failedAt, expiresAt, attempt, error, args } as KeptTask
   })
+}
+
+/** Keeps a task that has failed. The kept tasks of an entity have the same limits as its dropped messages. */
+export function keep(
+  record: EntityRecord,
+  name: string,
+  { id, args, attempt, outcome }: StoredTask,
+  wallMs: number,
+  keepMs: number,
+): void {
+  const error = outcome?.status === 'failed' ? outcome.error.message.slice(0, MAX_ERROR_LENGTH) : ''
+  const all = [args, ...keptTasksOf(record, wallMs).map((other) => other.args)]
+  const fits = Buffer.byteLength(JSON.stringify(all)) <= MAX_BYTES
+  const receipt: unknown = [wallMs, id, RESULT, attempt, { error, ...(fits && { args }) }]
+  const list = [receipt as Receipt]
+  const caller = `${KEPT_PREFIX}${name}`
+  record.receipts.push({ caller, floor: 0, expiresAt: wallMs + keepMs, list, json: undefined })
+}
+
+/** Removes the kept task of one name, or by default all kept tasks. */
+export function forgetKept(record: EntityRecord, name?: string): void {
+  if (!record.receipts.some(isKept)) return
+  record.receipts = record.receipts.filter((one) =>
+    name === undefined ? !isKept(one) : one.caller !== `${KEPT_PREFIX}${name}`,
+  )
+}
+
+/** Records whether the callback of a cancelled task has started a task or set an alarm. */
+export function recordCancellation(
+  record: EntityRecord,
+  id: string,
+  hasContinued: boolean,
+  wallMs: number,
+): void {
+  const [caller, expiresAt] = [`${CANCELLED_PREFIX}${id}`, wallMs + CANCELLED_RETENTION_MS]
+  record.receipts.push({
+    caller,
+    floor: Number(hasContinued),
+    expiresAt,
+    list: [],
+    json: undefined,
+  })
+}
+
+/** Returns what `recordCancellation` has recorded for a task, or undefined if it has recorded nothing. */
+export function cancellationOf(
+  { receipts }: EntityRecord,
+  id: string,
+): 'continued' | 'stopped' | undefined {
+  const entry = receipts.find(({ caller }) => caller === `${CANCELLED_PREFIX}${id}`)
+  return entry && (entry.floor > 0 ? 'continued' : 'stopped')
 }
 
 function isKept({ caller }: CallerReceipts): boolean {

@@ -1,6 +1,7 @@
 import { hasRoundedInteger, measureJson } from '../../base/json-scanner.js'
 import { type PageCheck, maxRecordBytes } from '../backups/index.js'
 import { FORMAT, rowOf } from './entity-record.js'
+import { keptTasksOf } from './kept-tasks.js'
 import { PageSequence } from './page-check.js'
 import { parseRecord } from './record-parser.js'
 import { type StoredLogs, endOf } from './stored-logs.js'
@@ -39,6 +40,8 @@ export function normalizeRecord(text: string): {
   for (const [, , outcome] of receipts.flatMap(({ list }) => list)) {
     if (typeof outcome === 'string') normalizeValue('a result in "receipts"', outcome)
   }
+  for (const { args = [] } of keptTasksOf(record, 0))
+    for (const value of args) normalizeValue('an argument of a task', value)
   for (const { args, outcome } of Object.values(record.tasks ?? {}).flat()) {
     checkSize('the list of arguments of a task', args.join(''))
     for (const value of args) normalizeValue('an argument of a task', value)

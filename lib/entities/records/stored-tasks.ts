@@ -2,11 +2,12 @@ import { textBytes } from '../../base/memory-account.js'
 import { MIN_CHARGED_LENGTH, isCount, isString, isStrings } from '../calls/call.js'
 import { type Failure, isFailure } from '../calls/failure.js'
 
-/** How a task has ended. `result` is an encoded value. */
+/** How a task has ended. `result` is an encoded value. A task is cancelled if an operator has stopped it. */
 export type StoredOutcome =
   | { readonly status: 'completed'; readonly result: string }
   | { readonly status: 'failed'; readonly error: Failure }
   | { readonly status: 'stopped' | 'replaced' }
+  | { readonly status: 'stopped'; readonly isCancelled: true }
 
 /** A task, from the commit of its start until the commit of its callback. */
 export interface StoredTask {
@@ -164,6 +165,12 @@ export function mapTasks(
 /** On Node.js 20, a spread that is followed by new properties creates a hidden class for each object. */
 export function withChanges(task: StoredTask, changes: Partial<StoredTask>): StoredTask {
   return Object.assign({}, task, changes)
+}
+
+/** Returns a task that has not run yet. */
+export function newTask(args: readonly string[], startedAt: number, trace?: string): StoredTask {
+  // Node.js buffers the entropy of UUIDs, and an id must be unique only within its entity.
+  return { id: crypto.randomUUID().slice(-12), args, startedAt, attempt: 0, trace }
 }
 
 /** Returns a task that has ended. */

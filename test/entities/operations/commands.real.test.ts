@@ -11,6 +11,9 @@ import { cluster } from '../../support/real-cluster.js'
 import { until } from '../../support/until.js'
 import { startAdminServer } from './admin-server.js'
 
+const INCOMPLETE =
+  'warning: this list may be incomplete, because each owner remembers at most 1,024 recent failures of each kind, and none from before a restart or a move; to list all kept failed tasks, run: gyre tasks list carts --status failed'
+
 /** Starts two hosts, and a member without entities that serves the commands. */
 async function start(t: Test, options: EntityOptions<Types> = {}) {
   const [folder, store] = [t.testdir(), new SharedStore()]
@@ -40,7 +43,7 @@ t.test('dropped messages are found, shown, discarded and resent', async (t) => {
   for (const item of ['tea', 'milk']) await carts.get('ann').give('carts', 'bob', item)
   const show = (): Promise<string> => gyre(['show', 'carts', 'bob'])
   await until(async () => (await show()).includes('dropped 2 messages kept, 0 discarded'))
-  t.equal(await gyre(['list', 'carts', '--failing']), '0 bob')
+  t.equal(await gyre(['list', 'carts', '--failing']), `0 bob\n${INCOMPLETE}`)
   const [, id] =
     /(\w{12}) {2}add\("tea"\) from carts\("ann"\) threw .*push/.exec(await show()) ?? []
   rows.set('stateless', { etag: 'e', data: rows.get('bob')!.data.replace(',"state":{}', '') })
@@ -72,7 +75,7 @@ t.test('a stuck entity is found, shown and repaired', async (t) => {
   const alarm = { at: Date.now() + 3_600_000 }
   const record = { format: 1, version: 1, receipts: [], alarm, outbox, state: { items: [] } }
   rows.set('ann', { etag: 'e', data: JSON.stringify(record), wakeAt: 0 })
-  await until(async () => (await gyre(['list', 'carts', '--failing'])) === '0 ann')
+  await until(async () => (await gyre(['list', 'carts', '--failing'])) === `0 ann\n${INCOMPLETE}`)
   t.same((await gyre(['list', 'carts'])).slice(2).split('\n').toSorted(), ['ann', 'bob'])
   t.equal(await gyre(['list', 'carts', '--prefix', 'b', '--json']), '0 {"key":"bob"}')
 
@@ -90,7 +93,7 @@ t.test('a stuck entity is found, shown and repaired', async (t) => {
     [['cancel', 'messages'], 'cancelled the messages of carts("ann")'],
     [
       ['retry'],
-      'nothing changed, because carts("ann") has no failed alarm, no delayed tasks and no undelivered messages',
+      'nothing changed, because carts("ann") has no failed alarm, no delayed tasks and no undelivered messages\nto start kept failed tasks again, run: gyre tasks retry carts',
     ],
     [
       ['cancel', 'alarm', '--json'],
@@ -105,7 +108,7 @@ t.test('a stuck entity is found, shown and repaired', async (t) => {
     t.equal(await gyre([verb, 'carts', 'ann', ...rest]), `0 ${output}`)
   }
   t.same(await carts.get('ann').list(), ['milk'])
-  t.equal(await gyre(['list', 'carts', '--failing']), '0 ')
+  t.equal(await gyre(['list', 'carts', '--failing']), `0 ${INCOMPLETE}`)
   const json = await gyre(['show', 'carts', 'ann', '--json'])
   t.same(JSON.parse(json.slice(2)), await carts.inspect('ann'))
 

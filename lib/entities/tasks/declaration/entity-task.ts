@@ -18,6 +18,7 @@ const OPTION_SPECS = {
   runOn: true,
   retries: { range: [0, 1_000_000], whole: true },
   timeoutMs: { range: [1, 2_000_000_000], whole: true },
+  keepFailedMs: { range: [1, 2_592_000_000], whole: true },
 } as const
 
 /**
@@ -89,6 +90,13 @@ export interface EntityTaskOptions {
    * @default no limit
    */
   readonly timeoutMs?: number | undefined
+  /**
+   * How long the arguments and the error of a failed task are kept after its callback, in milliseconds,
+   * so that `tasks.list` finds the task and `tasks.retry` can start it again. The callback then runs again
+   * too. Starting this name or destroying the entity removes the kept task. Range 1…2,592,000,000.
+   * @default a failed task is not kept
+   */
+  readonly keepFailedMs?: number | undefined
 }
 
 /**
@@ -144,6 +152,7 @@ export class EntityTask<E extends Entity, Args extends unknown[], Result> {
       runOn: options?.runOn ?? 'owner',
       retries: options?.retries ?? 0,
       timeoutMs: options?.timeoutMs,
+      keepFailedMs: options?.keepFailedMs,
     })
   }
 
@@ -205,7 +214,7 @@ function checkOptions(context: string, options: EntityTaskOptions): void {
   if (runOn !== 'owner' && runOn !== 'any') {
     throw badOption(`${context}: runOn: expected "owner" or "any", got ${formatValue(runOn)}`)
   }
-  for (const name of ['retries', 'timeoutMs'] as const) {
+  for (const name of ['retries', 'timeoutMs', 'keepFailedMs'] as const) {
     if (options[name] !== undefined)
       checkOption(`${context}: ${name}`, OPTION_SPECS[name], options[name])
   }

@@ -12,6 +12,7 @@ export interface Declaration {
   readonly runOn: 'owner' | 'any'
   readonly retries: number
   readonly timeoutMs: number | undefined
+  readonly keepFailedMs: number | undefined
 }
 
 function rejectState(): never {

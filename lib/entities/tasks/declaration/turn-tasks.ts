@@ -3,11 +3,13 @@ import { backgroundDelayMs } from '../../calls/retry-delays.js'
 import type { EntitySocket } from '../../definition/entity.js'
 import type { TurnPart } from '../../definition/turn-part.js'
 import type { EntityRecord } from '../../records/entity-record.js'
+import { forgetKept, keep, recordCancellation } from '../../records/kept-tasks.js'
 import {
   type StoredOutcome,
   type StoredTask,
   type StoredTasks,
   bytesOfTasks,
+  newTask,
   tasksNamed,
   withOutcome,
   withTasks,
@@ -32,6 +34,9 @@ export class TurnTasks implements TurnPart {
   private failed: { readonly name: string; readonly restarts: number } | undefined
   /** The task whose callback this turn is. */
   private taken: StoredTask | undefined
+  /** The option `keepFailedMs` of that task. */
+  private keepMs: number | undefined
+  private hasStarted = false
 
   constructor(turn: Turn) {
     this.turn = turn
@@ -48,15 +53,9 @@ export class TurnTasks implements TurnPart {
     const { definition } = turn.host
     if (!turn.allows(`${name}.start`)) return
     const args = turn.limited(() => definition.codec.encodeArguments(values, `${name}.start`))
-    const task = {
-      // Node.js buffers the entropy of UUIDs, and an id must be unique only within its entity.
-      id: crypto.randomUUID().slice(-12),
-      args,
-      startedAt: turn.host.wallMs(),
-      attempt: 0,
-      trace: turn.host.tracing?.contextOf(definition.name, name),
-      ...this.delayOf(name),
-    }
+    const trace = turn.host.tracing?.contextOf(definition.name, name)
+    const task = Object.assign(newTask(args, turn.host.wallMs(), trace), this.delayOf(name))
+    this.hasStarted = true
     this.tasks = withTasks(this.tasks, name, [...this.ended(name, 'replaced'), task])
   }
 
@@ -103,6 +102,11 @@ export class TurnTasks implements TurnPart {
     }
   }
 
+  /** Keeps the task whose callback this turn is, if that task has failed and does not start again. */
+  keepFailed(keepMs: number | undefined): void {
+    this.keepMs = keepMs
+  }
+
   /** Only a turn that lengthens a full list waits, so a callback can always start its task again. */
   obstacle(): string | undefined {
     const { before, tasks } = this
@@ -115,13 +119,32 @@ export class TurnTasks implements TurnPart {
   }
 
   growth(): number {
-    return bytesOfTasks(this.turn.isDestroyed ? undefined : this.tasks) - bytesOfTasks(this.before)
+    if (this.turn.isDestroyed) return -bytesOfTasks(this.before)
+    const keptBytes = this.keptName && bytesOfTasks({ kept: [this.taken as StoredTask] })
+    return bytesOfTasks(this.tasks) + (keptBytes || 0) - bytesOfTasks(this.before)
   }
 
   apply(record: EntityRecord): boolean {
-    if (this.tasks === this.before || this.turn.isDestroyed) return false
-    record.tasks = this.tasks
+    const { turn, taken, tasks, before, keptName } = this
+    if (taken?.outcome && 'isCancelled' in taken.outcome) {
+      const hasSetAlarm = turn.alarmAt !== undefined && turn.alarmAt !== record.alarm?.at
+      const hasContinued = hasSetAlarm || (this.hasStarted && !turn.isDestroyed)
+      recordCancellation(record, taken.id, hasContinued, turn.host.wallMs())
+    }
+    if (tasks === before || turn.isDestroyed) return false
+    record.tasks = tasks
+    // An earlier release may have started the tasks of `before` without removing their kept tasks.
+    for (const name in before) forgetKept(record, name)
+    for (const name in tasks) forgetKept(record, name)
+    if (keptName !== undefined)
+      keep(record, keptName, taken as StoredTask, turn.host.wallMs(), this.keepMs as number)
     return true
+  }
+
+  /** The name of the failed task that this turn keeps. */
+  private get keptName(): string | undefined {
+    const name = this.keepMs === undefined ? undefined : this.failed?.name
+    return name && tasksNamed(this.tasks, name).length === 0 ? name : undefined
   }
 
   /** Slows down a callback that keeps restarting a task that fails. */

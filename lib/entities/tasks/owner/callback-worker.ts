@@ -86,8 +86,11 @@ export class CallbackWorker extends TaskWorker implements TurnSubject {
     attempt.strayed = this.context.strays.watch(this.key, name, crashes)
     // The callback's own result is ignored, so it need not be a storable value.
     attempt.body = async function () {
-      const outcome = turnOf(this).part(TurnTasks).takeOutcome(name)
-      await declarationOf(this, name).onEnd.call(this, outcome as never)
+      const tasks = turnOf(this).part(TurnTasks)
+      const outcome = tasks.takeOutcome(name)
+      const { onEnd, keepFailedMs } = declarationOf(this, name)
+      tasks.keepFailed(keepFailedMs)
+      await onEnd.call(this, outcome as never)
     }
     const call = { method: `${name}.onEnd`, flags: FLAG.durable, trace: this.item.trace }
     const outcome = await attempt.run('callback', call)
