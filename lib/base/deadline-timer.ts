@@ -6,7 +6,8 @@ export interface HasDeadline {
 
 interface Clock {
   now(): number
-  after(ms: number, callback: () => void): () => void
+  /** A clock that delays the callback can pass the time at which the deadlines are judged. */
+  after(ms: number, callback: (judgedAt?: number) => void): () => void
 }
 
 /** The operations in flight. `keys` returns a copy, because operations finish during a scan. */
@@ -56,9 +57,8 @@ export class DeadlineTimer<Key, T extends HasDeadline> {
     this.timerDueAt = -Infinity
   }
 
-  private readonly expire = (): void => {
+  private readonly expire = (now: number = this.clock.now()): void => {
     this.timerDueAt = Infinity
-    const now = this.clock.now()
     let next = Infinity
     for (const key of this.inFlight.keys()) {
       const operation = this.inFlight.get(key)

@@ -44,6 +44,8 @@ export interface ClusterEnvironment {
   readonly transport: Transport
   /** The address that this member advertises. */
   readonly endpoint: Endpoint
+  /** Whether the member runs in a real process instead of a simulation. */
+  readonly isReal?: boolean
   readonly isOnlyMachine?: boolean
   readonly disk?: SnapshotDisk
   readonly engineOf?: EngineOf
@@ -93,7 +95,7 @@ export function createComponents(
   // Create the protocol engine and connect it to the network.
   const meta = encodeTraits(traits)
   const driver = new SwimNetworkAdapter(
-    { transport, runtime, engineOf },
+    { transport, runtime, engineOf, isReal: environment.isReal },
     { protocol, cluster: name, id, endpoint, meta, seed, identity, past, versions },
   )
   const { node, loop } = driver
@@ -108,7 +110,15 @@ export function createComponents(
   // Create the components that connect to peers, exchange messages and join the cluster.
   const label = labelOf(name)
   const pingChannel = (peer: string): Promise<boolean> => messenger.pingChannel(peer)
-  const dialer = new PeerDialer({ id, label, runtime, roster, transport, driver, pingChannel })
+  const dialer = new PeerDialer({
+    id,
+    label,
+    runtime: driver.timeouts.runtime,
+    roster,
+    transport,
+    driver,
+    pingChannel,
+  })
   const relayServer = new RelayServer({
     id,
     label,

@@ -47,7 +47,7 @@ interface PeerDialerDeps {
   readonly runtime: Runtime
   readonly roster: Pick<MemberRoster, 'endpointOf' | 'get' | 'isLive' | 'sample'>
   readonly transport: Pick<Transport, 'connect'>
-  readonly driver: Pick<SwimNetworkAdapter, 'post' | 'roundTripMs'>
+  readonly driver: Pick<SwimNetworkAdapter, 'post' | 'roundTripMs' | 'timeouts'>
   /**
    * Pings a member over the existing RPC channel, and resolves with true if the member responds.
    */
@@ -165,6 +165,16 @@ export class PeerDialer {
    */
   timeoutFor(id: string, nearMs: number): number {
     return nearMs + 2 * this.deps.driver.roundTripMs(id)
+  }
+
+  /** Waits for a message that depends on the given members. See `PeerTimeouts.receive`. */
+  receive(
+    stream: Stream,
+    timeoutMs: number,
+    ids: readonly string[],
+  ): Promise<Uint8Array | undefined> {
+    const { driver, roster } = this.deps
+    return driver.timeouts.receive(stream, timeoutMs, () => ids.map((id) => roster.endpointOf(id)))
   }
 
   /**
@@ -422,8 +432,9 @@ export class PeerDialer {
   /** Asks a member to connect to this member, and resolves with the connection. */
   private requestConnection(id: string, ask: (number: number) => void): Promise<Stream> {
     return new Promise((resolve, reject) => {
-      const { runtime } = this.deps
-      const stopTimer = runtime.after(this.timeoutFor(id, HOP_TIMEOUT_MS), () => {
+      const { driver, roster } = this.deps
+      const peers = () => [roster.endpointOf(id)]
+      const stopTimer = driver.timeouts.after(this.timeoutFor(id, HOP_TIMEOUT_MS), peers, () => {
         stopExpecting()
         reject(new Error('the peer did not connect back in time'))
       })
@@ -460,8 +471,10 @@ export class PeerDialer {
     const stream = await this.connectDirect(relay, this.timeoutFor(relay, HOP_TIMEOUT_MS))
     const [from, target] = [Buffer.from(this.deps.id), Buffer.from(id)]
     stream.send(encodeStream({ relayOpen: { label: this.deps.label >>> 0, from, target } }))
-    const bytes = await stream.receive(
+    const bytes = await this.receive(
+      stream,
       this.timeoutFor(relay, HOP_TIMEOUT_MS) + this.timeoutFor(id, HOP_TIMEOUT_MS),
+      [relay, id],
     )
     const message = bytes && decodeStream(bytes)
     if (message && 'relayOpened' in message && message.relayOpened.refusal === '') return stream

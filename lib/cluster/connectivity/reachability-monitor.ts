@@ -1,7 +1,8 @@
 import type { Endpoint } from '../../membership/core/index.js'
-import { CoalescingTimer, type Runtime } from '../../runtime/index.js'
+import { CoalescingTimer, type Runtime, sleep } from '../../runtime/index.js'
 import type { Stream, Transport } from '../../network/transport/index.js'
 import { decodeStream, encodeStream } from '../../network/wire/index.js'
+import { MAX_TURNS } from '../driver/peer-timeouts.js'
 import type { SwimNetworkAdapter } from '../driver/swim-network-adapter.js'
 import type { MemberRoster } from '../members/member-roster.js'
 import type { Links, PeerDialer, Reached } from './peer-dialer.js'
@@ -52,6 +53,8 @@ const TCP_CHECK_INTERVAL_MS = 10_000
  */
 const TCP_CHECK_ADVANCE_MS = 7_000
 const TCP_CHECK_TIMEOUT_MS = 500
+/** The routine test skips a peer whose blocks can delay a connection by this time. */
+const BUSY_DELAY_MS = 30_000
 const MAX_LINKS_CHECKED = 16
 /**
  * How long a member keeps its slots while it cannot open new connections and only some peers are
@@ -65,7 +68,7 @@ interface ReachabilityMonitorDeps {
   readonly id: string
   readonly label: number
   readonly runtime: Runtime
-  readonly driver: Pick<SwimNetworkAdapter, 'node'>
+  readonly driver: Pick<SwimNetworkAdapter, 'node' | 'timeouts'>
   readonly roster: Pick<MemberRoster, 'endpointOf' | 'get' | 'isLive' | 'live' | 'sample'>
   readonly transport: Pick<Transport, 'connect'>
   readonly dialer: PeerDialer
@@ -192,12 +195,16 @@ export class ReachabilityMonitor {
    * ring, because other members do not need to detect a blocked port in advance.
    */
   private async checkTcp(): Promise<void> {
-    const { id: self, dialer, roster, runtime, transport } = this.deps
+    const { id: self, dialer, driver, roster, runtime, transport } = this.deps
+    const isRoutine = this.blockedAt === Infinity && dialer.failures === this.failures
     this.tryAt = Infinity
     this.failures = dialer.failures
     const isNeeded = this.isCutOff || roster.get(self)?.rings.length !== 0
     const others = isNeeded ? this.sampleFastFirst().slice(0, MAX_LINKS_CHECKED) : []
-    if (others.length > 0) {
+    // A blocked peer accepts only one connection per block, so routine tests would fill its backlog.
+    const isBusy = (id: string): boolean =>
+      dialer.budget.isSlow(id) && driver.timeouts.isBlocked(roster.endpointOf(id), BUSY_DELAY_MS)
+    if (others.length > 0 && !(isRoutine && isBusy(others[0]))) {
       const timeoutMs = dialer.timeoutFor(others[0], TCP_CHECK_TIMEOUT_MS)
       const one = transport.connect(roster.endpointOf(others[0]) as Endpoint, timeoutMs)
       const isOpened = await one.then((stream) => (stream.close(), true)).catch(() => false)
@@ -316,9 +323,13 @@ export class ReachabilityMonitor {
     })
     const from = Buffer.from(this.deps.id)
     stream.send(encodeStream({ dialBack: { label: label >>> 0, from, number } }))
-    const bytes = await stream.receive(2 * CONNECT_TIMEOUT_MS)
+    const bytes = await dialer.receive(stream, 2 * CONNECT_TIMEOUT_MS, [id])
     const message = bytes && decodeStream(bytes)
     stream.close()
+    // If this process is busy, the peer's connection may still be waiting to be accepted.
+    const hasConnected = message && 'dialedBack' in message && message.dialedBack.streams
+    for (let turns = hasConnected ? MAX_TURNS : 0; turns > 0 && !reached.streams; turns--)
+      await sleep(runtime, 0)
     stopExpecting()
     if (message === undefined || !('dialedBack' in message)) return undefined
     const { seconds = 0 } = message.dialedBack

@@ -128,12 +128,12 @@ export class RelayServer {
 
   /** Returns whether the given member responds to a TCP ping at the endpoint. */
   private async respondsAt(endpoint: Endpoint, id: string): Promise<boolean> {
-    const stream = await this.deps.transport
-      .connect(endpoint, HOP_TIMEOUT_MS)
-      .catch(() => undefined)
-    stream?.send(encodeStream({ ping: { sequence: 1, target: Buffer.from(id) } }))
-    const bytes = await stream?.receive(this.deps.dialer.timeoutFor(id, HOP_TIMEOUT_MS))
-    stream?.close()
+    const { dialer, transport } = this.deps
+    const stream = await transport.connect(endpoint, HOP_TIMEOUT_MS).catch(() => undefined)
+    if (stream === undefined) return false
+    stream.send(encodeStream({ ping: { sequence: 1, target: Buffer.from(id) } }))
+    const bytes = await dialer.receive(stream, dialer.timeoutFor(id, HOP_TIMEOUT_MS), [id])
+    stream.close()
     const message = bytes && decodeStream(bytes)
     return message !== undefined && 'ack' in message
   }

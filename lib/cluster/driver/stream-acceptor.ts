@@ -3,14 +3,21 @@ import {
   type ChannelOpen,
   type TcpExchangeManager,
   type KeyChange,
-  MESSAGE_TIMEOUT_MS,
+  INITIATOR_TIMEOUT_MS,
   type PathMessage,
   type StreamMessage,
   type Told,
 } from '../../membership/conversations/index.js'
+import {
+  type Endpoint,
+  type MemberIndex,
+  isLive,
+  splitEndpoint,
+} from '../../membership/core/index.js'
 import { isEncryptedFrame, NO_KEYS_REFUSAL } from '../../network/encryption/index.js'
 import type { Stream } from '../../network/transport/index.js'
 import { decodeStream, encodeStream } from '../../network/wire/index.js'
+import type { PeerTimeouts } from './peer-timeouts.js'
 import type { SwimEventLoop } from './swim-event-loop.js'
 import type { TcpExchangeRunner } from './tcp-exchange-runner.js'
 
@@ -39,6 +46,7 @@ interface StreamAcceptorDeps {
   readonly lines: TcpExchangeRunner
   readonly conversations: TcpExchangeManager
   readonly services: StreamServices
+  readonly timeouts: PeerTimeouts
 }
 
 /** Accepts inbound connections and dispatches each one according to its first message. */
@@ -54,7 +62,8 @@ export class StreamAcceptor {
    * requested it.
    */
   async serve(stream: Stream): Promise<void> {
-    const first = await stream.receive(MESSAGE_TIMEOUT_MS)
+    const peers = (): Endpoint[] => this.membersAt(stream.peerIp)
+    const first = await this.deps.timeouts.receive(stream, INITIATOR_TIMEOUT_MS, peers)
     if (first && isEncryptedFrame(first)) stream.send(NO_KEYS_REFUSAL)
     const message = first && decodeStream(first)
     if (first && !message && !isEncryptedFrame(first)) this.deps.loop.node.counters.streamsUnread++
@@ -83,6 +92,16 @@ export class StreamAcceptor {
       )
     }
     const answerer = this.deps.conversations.createResponder(message, changeKeys)
-    if (answerer !== undefined) await this.deps.lines.answer(stream, answerer, message)
+    if (answerer === undefined) return
+    await this.deps.lines.answer(stream, answerer, message, () => this.membersAt(stream.peerIp))
+  }
+
+  /** Returns the endpoints of the other live members that have the given IP address. */
+  private membersAt(ip: string | undefined): Endpoint[] {
+    const { table, self } = this.deps.loop.node
+    return Array.from({ length: table.bound }, (_, member) => member as MemberIndex)
+      .filter((member) => member !== self && table.has(member) && isLive(table.word(member)))
+      .map((member) => table.endpoint(member))
+      .filter((endpoint) => splitEndpoint(endpoint).ip === ip)
   }
 }

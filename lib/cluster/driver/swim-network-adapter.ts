@@ -8,6 +8,7 @@ import {
 } from '../../membership/conversations/index.js'
 import {
   ProtocolEventLog,
+  labelOf,
   NO_MEMBER,
   SKEW_SECONDS_MAX,
   SwimNode,
@@ -22,6 +23,7 @@ import {
 } from '../../membership/core/index.js'
 import type { Runtime } from '../../runtime/index.js'
 import type { Stream, Transport } from '../../network/transport/index.js'
+import { PeerTimeouts } from './peer-timeouts.js'
 import { SwimEventLoop } from './swim-event-loop.js'
 import { TcpExchangeRunner } from './tcp-exchange-runner.js'
 import { StreamAcceptor, type StreamServices } from './stream-acceptor.js'
@@ -64,6 +66,8 @@ interface SwimNetworkAdapterDeps {
   readonly transport: Transport
   readonly runtime: Runtime
   readonly engineOf?: EngineOf
+  /** Whether the member runs in a real process instead of a simulation. */
+  readonly isReal?: boolean
 }
 
 interface DriverOptions {
@@ -90,6 +94,7 @@ export class SwimNetworkAdapter implements Outbox {
   readonly journal: ProtocolEventLog = new ProtocolEventLog(JOURNAL_CAPACITY)
   readonly transport: Transport
   readonly conversations: TcpExchangeManager
+  readonly timeouts: PeerTimeouts
   /**
    * Called when a sync reveals a different cluster with the same name. The merge detector sets this
    * callback.
@@ -106,7 +111,7 @@ export class SwimNetworkAdapter implements Outbox {
   tap: ((sent: boolean, peer: Endpoint, bytes: Uint8Array) => void) | undefined
 
   constructor(
-    { transport, runtime, engineOf = newEngine }: SwimNetworkAdapterDeps,
+    { transport, runtime, engineOf = newEngine, isReal = false }: SwimNetworkAdapterDeps,
     options: DriverOptions,
   ) {
     const { protocol, past, ...own } = options
@@ -128,7 +133,9 @@ export class SwimNetworkAdapter implements Outbox {
     const failed = (error: unknown): void => this.listener.failed(error)
     this.loop = new SwimEventLoop({ node: this.node, runtime, protocol, settled, ticked, failed })
     const fromStandby = (member: string) => this.listener.fromStandby(member)
-    this.lines = new TcpExchangeRunner({ loop: this.loop, transport, fromStandby })
+    const timeouts = new PeerTimeouts({ label: labelOf(own.cluster), runtime, transport, isReal })
+    this.timeouts = timeouts
+    this.lines = new TcpExchangeRunner({ loop: this.loop, transport, fromStandby, timeouts })
     const { node, lines: dialer, metOtherCluster } = this
     const exits: ExitObserver = {
       closed: (id) => this.listener.closed(id),
@@ -146,11 +153,12 @@ export class SwimNetworkAdapter implements Outbox {
    * Starts receiving datagrams and connections, and reports the resulting events to the listener.
    */
   listen(listener: DriverListener): void {
-    const { loop, node, transport, lines, conversations } = this
+    const { loop, node, transport, lines, conversations, timeouts } = this
     this.listener = listener
-    this.acceptor = new StreamAcceptor({ loop, lines, conversations, services: listener })
+    this.acceptor = new StreamAcceptor({ loop, lines, conversations, timeouts, services: listener })
     transport.start({
       datagram: (from, bytes) => {
+        if (timeouts.accept(bytes)) return
         this.tap?.(false, from, bytes)
         loop.input((now) => node.receive(now, from, bytes, bytes.length))
       },

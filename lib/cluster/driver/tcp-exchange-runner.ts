@@ -14,6 +14,7 @@ import {
   type Transport,
 } from '../../network/transport/index.js'
 import { decodeStream, encodeStream } from '../../network/wire/index.js'
+import type { Peers, PeerTimeouts } from './peer-timeouts.js'
 import type { SwimEventLoop } from './swim-event-loop.js'
 
 /**
@@ -22,7 +23,11 @@ import type { SwimEventLoop } from './swim-event-loop.js'
  */
 type Input = (run: (now: number) => void) => void
 
+/** Waits for the next message of an exchange. See `Stream.receive`. */
+type Receive = (timeoutMs: number) => Promise<Uint8Array | undefined>
+
 interface TcpExchangeRunnerDeps {
+  readonly timeouts: PeerTimeouts
   readonly loop: SwimEventLoop
   readonly transport: Pick<Transport, 'connect'>
   /**
@@ -58,20 +63,28 @@ export class TcpExchangeRunner implements Dialer {
     member?: string,
   ): Promise<KeyRefusal | undefined> {
     let failure: unknown
-    const { transport, fromStandby } = this.deps
+    const { transport, fromStandby, timeouts } = this.deps
     const reversed = member === undefined ? undefined : fromStandby(member)
     const opening = reversed ?? transport.connect(to, opener.connectTimeoutMs, keyId)
     const stream = await opening.catch((error: unknown) => void (failure = error))
-    if (stream) return open(stream, opener, this.input)
+    // A ping is never extended, because the failure detector waits for its outcome.
+    if (stream && opener.isPing) return open(stream, opener, this.input)
+    if (stream)
+      return open(stream, opener, this.input, (ms) => timeouts.receive(stream, ms, () => [to]))
     this.input((now) => opener.failed(now, evidenceOf(failure)))
     return undefined
   }
 
   /** Runs the responding side of an exchange that a peer has started with the message `first`. */
-  async answer(stream: Stream, answerer: Conversation, first: StreamMessage): Promise<void> {
+  async answer(
+    stream: Stream,
+    answerer: Conversation,
+    first: StreamMessage,
+    peers: Peers,
+  ): Promise<void> {
     const line = new ExchangeConnection(stream)
     this.input((now) => answerer.receive(now, first, line))
-    await drive(line, answerer, this.input)
+    await drive(line, answerer, this.input, (ms) => this.deps.timeouts.receive(stream, ms, peers))
   }
 
   private readonly input: Input = (run) => {
@@ -91,20 +104,22 @@ export function open(
   stream: Stream,
   opener: Initiator,
   input: Input,
+  receive: Receive = (timeoutMs) => stream.receive(timeoutMs),
 ): Promise<KeyRefusal | undefined> {
   const line = new ExchangeConnection(stream)
   input((now) => opener.begin(now, line))
-  return drive(line, opener, input)
+  return drive(line, opener, input, receive)
 }
 
 async function drive(
   line: ExchangeConnection,
   conversation: Conversation,
   input: Input,
+  receive: Receive,
 ): Promise<KeyRefusal | undefined> {
   let refusal: KeyRefusal | undefined
   while (!line.closed) {
-    const bytes = await line.stream.receive(conversation.receiveTimeoutMs)
+    const bytes = await receive(conversation.receiveTimeoutMs)
     if (line.closed) break
     refusal = bytes && readRefusal(bytes)
     const message = bytes && decodeStream(bytes)
@@ -115,7 +130,7 @@ async function drive(
 }
 
 class ExchangeConnection implements Connection {
-  readonly stream: Stream
+  private readonly stream: Stream
   closed = false
 
   constructor(stream: Stream) {

@@ -5,12 +5,13 @@ import { decodeStream, encodeStream } from '../../network/wire/index.js'
 import type { Link } from './link.js'
 import type { LinkSwitch } from './link-multiplexer.js'
 import { abortedError } from './message.js'
+import { NEVER_BLOCKED, type PeerSilence } from './peer-silence.js'
 import { RpcChannel, type Outgoing } from './rpc-channel.js'
 import type { PeerDialer } from '../connectivity/peer-dialer.js'
 
 const SILENCE: ChannelOpened = { refusal: 'silence' }
 
-/** Timeout for opening a channel. */
+/** Timeout for opening a channel to a peer whose event loop is not blocked. */
 const OPEN_TIMEOUT_MS = 5_000
 /** A channel that has not been used for this long is closed. */
 const IDLE_TIMEOUT_MS = 60_000
@@ -27,6 +28,7 @@ interface ChannelPoolDeps {
   readonly dialer: Pick<PeerDialer, 'connect'>
   readonly instance: () => string | undefined
   readonly services: LinkSwitch
+  readonly silenceOf?: (peer: string) => PeerSilence
 }
 
 /** A channel that is open, or being opened. */
@@ -313,13 +315,14 @@ export class ChannelPool {
     const [from, target] = [Buffer.from(this.deps.id), Buffer.from(id)]
     const channelOpen = { label: label >>> 0, from, target, instance: this.deps.instance() }
     const responses = new Map<object, ChannelOpened>()
+    const silence = this.deps.silenceOf?.(id) ?? NEVER_BLOCKED
     let handshakeMs = 0
     const stream = await dialer.connect(id, async (opened) => {
       opened.send(encodeStream({ channelOpen }))
       this.handshakes.set(opened, id)
       const sentAt = runtime.now()
-      const bytes = await opened.receive(OPEN_TIMEOUT_MS)
-      if (bytes !== undefined) handshakeMs = runtime.now() - sentAt
+      const bytes = await silence.receive(opened, OPEN_TIMEOUT_MS)
+      if (bytes !== undefined) handshakeMs = Math.min(OPEN_TIMEOUT_MS, runtime.now() - sentAt)
       this.handshakes.delete(opened)
       const message = bytes && decodeStream(bytes)
       const isOpened = message && 'channelOpened' in message
@@ -333,7 +336,7 @@ export class ChannelPool {
     const stranded = (channel: RpcChannel): void => this.reroute(id, channel)
     const { instance, hasLinks } = responses.get(stream) ?? SILENCE
     const linkPeer = hasLinks ? { services, peer: id, instance: instance || undefined } : undefined
-    const channel = new RpcChannel(stream, runtime, id, stranded, linkPeer)
+    const channel = new RpcChannel(stream, runtime, id, stranded, linkPeer, silence)
     channel.firstReplyDueAt = runtime.now() + 2 * handshakeMs
     this.instances.set(channel, instance)
     return channel

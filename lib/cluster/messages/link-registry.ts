@@ -6,6 +6,7 @@ import type { ChannelPool } from './channel-pool.js'
 import { Link, type LinkServices } from './link.js'
 import { LinkMultiplexer, type LinkMultiplexerDeps, type LinkSwitch } from './link-multiplexer.js'
 import type { LinkListener, PeerLink } from './peer-link.js'
+import { NEVER_BLOCKED, type PeerSilence } from './peer-silence.js'
 import { ServedLinks } from './served-links.js'
 
 type Accept = (link: PeerLink) => LinkListener
@@ -15,6 +16,7 @@ interface LinkRegistryDeps extends LinkServices {
   readonly runtime: Runtime
   /** Returns the instance id of a live member. */
   readonly instanceOf: (id: string) => string | undefined
+  readonly silenceOf?: (peer: string) => PeerSilence
   readonly channels: () => Pick<ChannelPool, 'openLink' | 'hasLinks' | 'probe'>
 }
 
@@ -58,7 +60,7 @@ export class LinkRegistry {
 
   /** Serves the links on a channel that a peer has opened. Pass the result to `release` afterwards. */
   serve(peer: string, instance: string | undefined, stream: Stream): ServedLinks {
-    const { runtime, channels } = this.deps
+    const { runtime, channels, silenceOf } = this.deps
     const probe = (): Promise<boolean> => channels().probe(peer)
     const links = new ServedLinks({
       services: this.services,
@@ -67,6 +69,7 @@ export class LinkRegistry {
       stream,
       runtime,
       probe,
+      silence: silenceOf?.(peer) ?? NEVER_BLOCKED,
     })
     this.served.set(peer, links)
     return links

@@ -17,6 +17,7 @@ import {
 import type { Link } from './link.js'
 import { type LinkPeer, LinkLiveness, QUIET_MS, UNPROVEN_MS } from './link-liveness.js'
 import { MAX_ENVELOPE_BYTES, ENVELOPE_TOPIC, abortedError } from './message.js'
+import { NEVER_BLOCKED, type PeerSilence } from './peer-silence.js'
 import { errorOfReply } from './remote-error.js'
 import type { ServedLinks } from './served-links.js'
 
@@ -121,6 +122,7 @@ export class RpcChannel {
   private readonly runtime: Runtime
   private readonly peer: string
   private readonly stranded: StrandedListener | undefined
+  private readonly silence: PeerSilence
   /** Undefined if the peer's release has no links. */
   private readonly links: LinkLiveness | undefined
   private linksReceivedAt = -Infinity
@@ -144,7 +146,9 @@ export class RpcChannel {
     peer: string,
     stranded?: StrandedListener,
     linkPeer?: LinkPeer,
+    silence: PeerSilence = NEVER_BLOCKED,
   ) {
+    this.silence = silence
     this.peer = peer
     this.stranded = stranded
     this.stream = stream
@@ -153,7 +157,8 @@ export class RpcChannel {
     this.lastReceivedAt = this.usedAt
     this.livenessTimer = new CoalescingTimer(runtime, () => this.checkLiveness())
     const late = (id: number, { topic, timeoutMs, endsAt, isSent }: PendingCall): void => {
-      this.isSilent ||= this.lastReceivedAt <= endsAt - timeoutMs && endsAt >= this.firstReplyDueAt
+      const isQuiet = this.lastReceivedAt <= endsAt - timeoutMs && endsAt >= this.firstReplyDueAt
+      this.isSilent ||= isQuiet && !silence.excusesChannel(this.unansweredMs)
       const message = `member "${peer}" did not respond to "${topic}" within ${timeoutMs} ms`
       this.cancel(id, isSent ? new GyreError('DEADLINE', message) : this.busyError())
     }
@@ -165,7 +170,7 @@ export class RpcChannel {
         now: () => runtime.now(),
         use: () => (this.usedAt = runtime.now()) - this.lastReceivedAt >= UNPROVEN_MS,
         watch: () => this.livenessTimer.schedule(QUIET_MS),
-        ping: () => this.ping(),
+        ping: () => this.ping(silence.excusesLinks),
       })
   }
 
@@ -320,12 +325,37 @@ export class RpcChannel {
     return this.waiting.size === 0 && this.lastReceivedAt <= this.runtime.now() - UNPROVEN_MS
   }
 
-  /** Pings the peer, and resolves with whether anything was received in time. */
-  async ping(): Promise<boolean> {
-    const asked = { kind: KIND.internal, topic: PING_TOPIC, body: NO_BYTES, signal: undefined }
+  /**
+   * Pings the peer, and resolves with whether anything was received in time. The ping is repeated
+   * for as long as `isExcused` returns true.
+   */
+  async ping(
+    isExcused: (silentMs: number) => boolean = this.silence.excusesChannel,
+  ): Promise<boolean> {
     const from = this.lastReceivedAt
-    await this.call({ ...asked, timeoutMs: QUIET_MS }).catch(() => {})
+    let [pings, hasTimedOut] = [0, false]
+    do hasTimedOut = await this.sendPing()
+    while (hasTimedOut && this.lastReceivedAt === from && isExcused(++pings * QUIET_MS))
     return this.lastReceivedAt > from && !this.closed
+  }
+
+  /** Resolves with whether the ping has timed out. */
+  private sendPing(): Promise<boolean> {
+    const ping = { kind: KIND.internal, topic: PING_TOPIC, body: NO_BYTES, signal: undefined }
+    const reply = this.call({ ...ping, timeoutMs: QUIET_MS })
+    // A ping that waits for the end of this turn would use up its timeout in a local block.
+    this.stream.flush?.()
+    // This call queries the peer, so that the timeout knows whether the peer is blocked.
+    this.silence.excusesChannel(0)
+    return reply.then(
+      () => false,
+      ({ code }: GyreError) => code === 'DEADLINE',
+    )
+  }
+
+  /** For how long the liveness ping has been unanswered, or 0 if no ping is unanswered. */
+  private get unansweredMs(): number {
+    return this.pingedAt > this.lastReceivedAt ? this.runtime.now() - this.pingedAt : 0
   }
 
   /** Reads replies, and resolves when the connection has closed. */
@@ -388,12 +418,14 @@ export class RpcChannel {
     const now = this.runtime.now()
     const isQuiet = this.lastReceivedAt <= now - QUIET_MS && now >= this.firstReplyDueAt
     if (isQuiet && this.pingedAt > this.lastReceivedAt) {
-      this.isSilent = true
-      this.links?.noteSilence()
-      if (this.resendable().length > 0 || this.links?.isStranded) this.reportStranded()
+      const { silence, unansweredMs } = this
+      this.isSilent = !silence.excusesChannel(unansweredMs)
+      if (!silence.excusesLinks(unansweredMs)) this.links?.noteSilence()
+      if (this.isSilent && (this.resendable().length > 0 || this.links?.isStranded))
+        this.reportStranded()
     } else if (isQuiet) {
       this.pingedAt = now
-      void this.ping()
+      void this.sendPing()
     }
     this.livenessTimer.schedule(QUIET_MS)
   }
@@ -401,7 +433,7 @@ export class RpcChannel {
   private reportStranded(): void {
     // Ping the peer again. If the peer was only paused, it responds before a new channel opens, and
     // no calls need to be resent.
-    void this.ping()
+    void this.sendPing()
     this.stranded?.(this)
   }
 

@@ -4,6 +4,7 @@ import { encodeLinks } from '../../network/wire/index.js'
 import { CoalescingTimer, type Runtime, sleep, waitAtMost } from '../../runtime/index.js'
 import { LinkLiveness, type LinkPeer, QUIET_MS, UNPROVEN_MS } from './link-liveness.js'
 import type { LinkMultiplexer } from './link-multiplexer.js'
+import type { PeerSilence } from './peer-silence.js'
 
 /** A peer that was only paused responds on all of its connections within this time. */
 const RESUME_MS = 100
@@ -11,6 +12,7 @@ const RESUME_MS = 100
 interface ServedLinksDeps extends LinkPeer {
   readonly stream: Stream
   readonly runtime: Runtime
+  readonly silence: PeerSilence
   /** Resolves with whether the peer responds on this member's own channel. */
   readonly probe: () => Promise<boolean>
 }
@@ -25,6 +27,7 @@ export class ServedLinks {
   private readonly liveness: LinkLiveness
   private readonly timer: CoalescingTimer
   private receivedAt: number
+  private pingedAt = 0
   /** Whether nothing has arrived since the latest ping, and whether that ping is overdue. */
   private isPinging = false
   private isSilent = false
@@ -63,18 +66,25 @@ export class ServedLinks {
   close(): void {
     this.timer.stop()
     this.endPing?.()
+    this.endPing = undefined
     this.multiplexer.close()
   }
 
   private sendPing(): void {
     this.isPinging = true
+    this.pingedAt = this.deps.runtime.now()
     this.deps.stream.send(encodeLinks([]), true)
+    // This call queries the peer, so that the next check knows whether the peer is blocked.
+    this.deps.silence.excusesLinks(0)
   }
 
   private async ping(): Promise<boolean> {
     this.sendPing()
     const response = new Promise<void>((resolve) => (this.endPing = resolve))
-    await waitAtMost(this.deps.runtime, QUIET_MS, response)
+    const { runtime, silence } = this.deps
+    let waits = 0
+    do await waitAtMost(runtime, QUIET_MS, response)
+    while (this.isPinging && this.endPing !== undefined && silence.excusesLinks(++waits * QUIET_MS))
     this.endPing = undefined
     this.isSilent = this.isPinging
     return !this.isSilent
@@ -87,6 +97,7 @@ export class ServedLinks {
     this.timer.schedule(QUIET_MS)
     if (deps.runtime.now() - this.receivedAt < QUIET_MS) return
     if (!this.isPinging) return this.sendPing()
+    if (deps.silence.excusesLinks(deps.runtime.now() - this.pingedAt)) return
     this.isSilent = true
     liveness.noteSilence()
     if (!liveness.isStranded || !(await deps.probe())) return

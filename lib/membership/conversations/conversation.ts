@@ -3,6 +3,11 @@ import type { StreamMessage } from './messages.js'
 
 /** Default time to wait for the peer's next message. */
 export const MESSAGE_TIMEOUT_MS = 5_000
+/**
+ * The time to wait for a process that has opened a connection, and may not be a member yet. No
+ * heartbeat thread responds for such a process, so it gets the default of the `hangMs` option.
+ */
+export const INITIATOR_TIMEOUT_MS = 60_000
 
 /** The local end of a TCP connection, as seen by a `Conversation`. */
 export interface Connection {

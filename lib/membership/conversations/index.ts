@@ -4,7 +4,7 @@
  * in the simulator.
  */
 export {
-  MESSAGE_TIMEOUT_MS,
+  INITIATOR_TIMEOUT_MS,
   type Conversation,
   type Dialer,
   type Connection,

@@ -12,6 +12,7 @@ import {
   type SyncAnswer,
 } from '../core/index.js'
 import {
+  INITIATOR_TIMEOUT_MS,
   MESSAGE_TIMEOUT_MS,
   type Connection,
   type Conversation,
@@ -197,7 +198,7 @@ function idOf({ id }: MemberRecord): string {
 
 /** Responds to each sync offer with one page of member records. */
 export class SyncResponder implements Conversation {
-  readonly receiveTimeoutMs: number = MESSAGE_TIMEOUT_MS
+  readonly receiveTimeoutMs: number = INITIATOR_TIMEOUT_MS
   private readonly node: SwimNode
   private pages = 0
   /** The initiator, and the time at which the last page was sent to it. */

@@ -1,4 +1,12 @@
-import { ALIVE, incarnationOf, PACKET, PacketReader, PacketWriter, stateOf } from '../core/index.js'
+import {
+  ALIVE,
+  incarnationOf,
+  labelOf,
+  PACKET,
+  PacketReader,
+  PacketWriter,
+  stateOf,
+} from '../core/index.js'
 import {
   DatagramCipher,
   parseKey,
@@ -7,6 +15,7 @@ import {
   type CipherRuntime,
 } from '../../network/encryption/index.js'
 import { withChecksum, withoutChecksum } from '../../network/transport/index.js'
+import { decodeBlockMessage, encodeBlockMessage } from './block-query.js'
 import type { MemberIdentity } from './thread-messages.js'
 
 /**
@@ -35,15 +44,22 @@ export class PingResponder {
   /**
    * Returns the ack for a datagram, or undefined if the datagram is not a ping for this member.
    * `selectUpdate` chooses a membership update to piggyback on the ack. It receives the incarnation
-   * at which the sender suspects the member, or -1 if there is no suspicion.
+   * at which the sender suspects the member, or -1 if there is no suspicion. The response to a
+   * block query contains `blockedMs`.
    */
   respondTo(
     datagram: Uint8Array,
     selectUpdate: (suspectedIncarnation: number) => Uint8Array | undefined = () => undefined,
+    blockedMs: number = 1,
   ): Uint8Array | undefined {
     const { reader, writer, member } = this
     const bytes = this.decode(datagram)
-    if (bytes === undefined || !reader.read(bytes, bytes.length)) return undefined
+    if (bytes === undefined) return undefined
+    const label = labelOf(member.cluster)
+    const query = decodeBlockMessage(label, bytes)
+    if (query?.blockedMs === 0)
+      return this.encode(encodeBlockMessage(label, { ...query, blockedMs }))
+    if (!reader.read(bytes, bytes.length)) return undefined
     const { targetOffset: at, targetLength } = reader
     const target = Buffer.from(bytes.subarray(at, at + targetLength)).toString()
     const isForUs = reader.kind === PACKET.ping && reader.label === member.label

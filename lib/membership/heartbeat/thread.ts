@@ -85,7 +85,8 @@ function checkOverdue(): void {
 function respond([bytes, address, source]: ThreadDatagram): void {
   const stillMs = watchdog.blockedMs(performance.now())
   const before = selfUpdates.announcedIncarnation
-  const response = responder?.respondTo(bytes, (accused) => selfUpdates.select(stillMs, accused))
+  const select = (accused: number): Uint8Array | undefined => selfUpdates.select(stillMs, accused)
+  const response = responder?.respondTo(bytes, select, Math.max(GRACE_MS, Math.round(stillMs)))
   if (response === undefined) return
   send([response, address, source])
   if (selfUpdates.announcedIncarnation !== before)

@@ -1,4 +1,4 @@
-import { clearTimeout, setTimeout } from 'node:timers'
+import { clearTimeout, setImmediate, setTimeout } from 'node:timers'
 
 /**
  * A queue of the messages received on a connection, for implementing `Stream.receive`. Only one
@@ -33,7 +33,8 @@ export class ReceiveQueue {
         this.waiting = undefined
         resolve(message)
       }
-      const late = (): void => give(undefined)
+      // If this process was blocked, the message may be waiting in the socket, so let one poll pass.
+      const late = (): void => void setImmediate(() => this.waiting === give && give(undefined))
       const timer = timeoutMs === Infinity ? undefined : setTimeout(late, timeoutMs)
       this.waiting = give
     })

@@ -221,6 +221,8 @@ export class TcpStream implements Stream {
   }
 
   receive(timeoutMs: number, consume?: Consume): Promise<Uint8Array | undefined> {
+    // A request that waits for the end of this turn would use up its timeout in a local block.
+    if (timeoutMs !== Infinity) this.write()
     this.consume = this.arrivals.size === 0 && timeoutMs === Infinity ? consume : undefined
     return this.mustYield ? this.receiveInNextTurn(timeoutMs) : this.take(timeoutMs)
   }

@@ -8,6 +8,7 @@ import { componentsOf } from '../../support/components.js'
 import { HandStream, turns } from '../../support/hand-stream.js'
 import t from 'tap'
 import { RelayServer } from '../../../lib/cluster/connectivity/relay-server.js'
+import { PeerTimeouts } from '../../../lib/cluster/driver/peer-timeouts.js'
 
 const bytes = (text: string): Uint8Array => Buffer.from(text)
 
@@ -29,7 +30,12 @@ t.test(
         sample: () => [],
       } as never,
       transport: { connect: async () => far, send: () => {} } as never,
-      driver: { post: () => {}, roundTripMs: () => 0, serve: () => Promise.resolve() },
+      driver: {
+        post: () => {},
+        roundTripMs: () => 0,
+        serve: () => Promise.resolve(),
+        timeouts: new PeerTimeouts({ runtime: systemRuntime, isReal: false } as never),
+      },
       pingChannel: () => Promise.resolve(false),
     }
     const paths = new PeerDialer(deps)

@@ -7,6 +7,7 @@ import { blockTcp } from '../../../sim/network/rules.js'
 import { HandStream, turns } from '../../support/hand-stream.js'
 import t from 'tap'
 import { RelayServer } from '../../../lib/cluster/connectivity/relay-server.js'
+import { PeerTimeouts } from '../../../lib/cluster/driver/peer-timeouts.js'
 import { rounds } from '../../support/rounds.js'
 
 const bytes = (text: string): Uint8Array => Buffer.from(text)
@@ -228,7 +229,12 @@ t.test(
         connect: (async (to: string) => (connects.push(to), (far = new HandStream()))) as never,
         send: () => {},
       },
-      driver: { post: () => {}, roundTripMs: () => 0, serve: () => Promise.resolve() },
+      driver: {
+        post: () => {},
+        roundTripMs: () => 0,
+        serve: () => Promise.resolve(),
+        timeouts: new PeerTimeouts({ runtime: systemRuntime, isReal: false } as never),
+      },
       pingChannel: () => Promise.resolve(false),
     }
     const paths = new PeerDialer(deps)
