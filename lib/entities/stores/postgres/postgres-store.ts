@@ -5,6 +5,7 @@ import {
   logClientWarnings,
   resolveTimeout,
 } from '../batching/index.js'
+import { publicOpen } from '../built-in-store.js'
 import type { EntityStore } from '../entity-store.js'
 import { entityStatements } from './entity-statements.js'
 import { gateOf } from './pool-drivers.js'
@@ -73,11 +74,14 @@ export function postgresStore(options: Partial<PostgresPoolStoreOptions>): Postg
     schema: statements.schema,
     description,
     shared: true,
-    open({ type, cluster }) {
-      logClientWarnings(options.pool, cluster)
-      const checked = durability.after(query, cluster, () => findRisks(query))
-      const rows = new PostgresRows(checked, statements, type)
-      return new BatchedTable(rows, timeoutMs, isReadOnlyError)
-    },
+    open: publicOpen({
+      isPooled: options.pool !== undefined,
+      open({ type, cluster }) {
+        logClientWarnings(options.pool, cluster)
+        const checked = durability.after(query, cluster, () => findRisks(query))
+        const rows = new PostgresRows(checked, statements, type)
+        return new BatchedTable(rows, timeoutMs, isReadOnlyError)
+      },
+    }),
   }
 }

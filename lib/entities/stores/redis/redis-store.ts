@@ -6,6 +6,7 @@ import {
   logClientWarnings,
   resolveTimeout,
 } from '../batching/index.js'
+import { publicOpen } from '../built-in-store.js'
 import type { EntityStore } from '../entity-store.js'
 import type { Evaluate } from '../../../adapters/guards.js'
 import { findRisks } from './redis-risks.js'
@@ -72,14 +73,17 @@ export function redisStore(options: Partial<RedisClientStoreOptions>): EntitySto
   return {
     description,
     shared: true,
-    open({ type, beside, cluster }) {
-      logClientWarnings(options.client, cluster)
-      const checked = durability.after(evaluate, cluster, (_, keys) => findRisks(evaluate, keys))
-      return new BatchedTable(
-        new RedisRows(checked, prefix, type, beside),
-        timeoutMs,
-        isReadOnlyError,
-      )
-    },
+    open: publicOpen({
+      isPooled: false,
+      open({ type, beside, cluster }) {
+        logClientWarnings(options.client, cluster)
+        const checked = durability.after(evaluate, cluster, (_, keys) => findRisks(evaluate, keys))
+        return new BatchedTable(
+          new RedisRows(checked, prefix, type, beside),
+          timeoutMs,
+          isReadOnlyError,
+        )
+      },
+    }),
   }
 }
