@@ -49,7 +49,7 @@ export interface MarkUser {
  */
 export class WriteMark {
   /** When a request last succeeded. */
-  respondedAt = -Infinity
+  respondedAt: number = -Infinity
   private readonly deps: WriteMarkDeps
   private readonly clock: PeerClock
   private readonly deadlines: Deadlines
