@@ -40,6 +40,7 @@ export class StoreInContext implements EntityStore {
       keys: (page) => scope.runInAsyncScope(table.keys, table, page),
       close: () => scope.runInAsyncScope(() => table.close?.()),
       listsBySlot: table.listsBySlot,
+      filtersKeys: table.filtersKeys,
       isReadOnly: table.isReadOnly?.bind(table),
       spareRequests: table.spareRequests?.bind(table),
     }

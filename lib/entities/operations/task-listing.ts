@@ -4,7 +4,7 @@ import { OwnerScan, type RowLocation, type ScanScope } from '../backups/index.js
 import type { ListedTask, TaskListOptions } from '../definition/task-operation-types.js'
 import type { EntityHost } from '../host/entity-host.js'
 import type { EntityRecord } from '../records/entity-record.js'
-import { keptTasksOf } from '../records/kept-tasks.js'
+import { KEPT_PREFIX, keptTasksOf } from '../records/kept-tasks.js'
 import { parseRecord } from '../records/record-parser.js'
 import type { KeyPage } from '../stores/entity-store.js'
 import type { TaskPage } from './task-selection.js'
@@ -98,14 +98,18 @@ export class TaskListing {
     return { tasks, unreadable, cursor }
   }
 
+  /** Every row with tasks has a wake time, which is 0 unless all of its tasks are kept tasks. */
   private candidates(
     { after: cursor, prefix, status }: TaskListOptions & Position,
     slots: readonly number[],
   ): Promise<KeyPage> {
     const { table } = this.host
     const page = { cursor, limit: MAX_SCANNED_KEYS }
-    // `due` of the memory store skips the slots that it cannot list.
-    if (this.location === 'replicated') return table.keys({ ...page, prefix, slots })
+    const containing = status === 'failed' ? `"${KEPT_PREFIX}` : '"tasks'
+    // The order of `keys` is stable, whereas a write can move a row behind the cursor of `due`. In the
+    // memory store, `due` also skips the slots that it cannot list.
+    if (table.filtersKeys || this.location === 'replicated')
+      return table.keys({ ...page, prefix, slots, containing })
     return table.due((status ?? 'failed') === 'failed' ? Number.MAX_SAFE_INTEGER : 0, page)
   }
 

@@ -7,7 +7,7 @@ import { type StoredTask, tasksNamed } from './stored-tasks.js'
 // stored as the only receipt of a reserved caller. Every release therefore retains, exports and expires
 // it like any other receipt, and no release runs its callback again.
 
-/** Precedes the name of the task. No other caller starts like this. */
+/** Precedes the name of the task. It starts like the member `tasks`, so that one search finds both. */
 export const KEPT_PREFIX = 'tasks:failed:'
 /** Precedes the id of a cancelled task whose callback has been committed. */
 const CANCELLED_PREFIX = 'cancelled:'

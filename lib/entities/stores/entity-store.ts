@@ -31,6 +31,8 @@ export interface KeyPageRequest {
    * slots are in ascending order.
    */
   readonly slots?: readonly number[] | undefined
+  /** @internal Lets `keys` omit the rows that have no wake time, or whose data lacks this text. */
+  readonly containing?: string | undefined
 }
 
 /** One page of keys, in any order. A key can appear in more than one page. */
@@ -69,6 +71,8 @@ export interface EntityTable {
   keys(page: KeyPageRequest): Promise<KeyPage>
   /** @internal Whether `due` uses the `slots` of its request. No other table receives them. */
   readonly listsBySlot?: boolean | undefined
+  /** @internal Whether `keys` applies `containing`. */
+  readonly filtersKeys?: boolean | undefined
   /** @internal Returns how many more requests the table could finish without a long delay. */
   spareRequests?(): number
   /** @internal Returns whether the server has rejected the latest commits because it is read-only. */

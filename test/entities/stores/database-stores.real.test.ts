@@ -18,6 +18,7 @@ import { noBouncer, noPostgres, startBouncer, startPostgres } from '../../suppor
 import { noRedis, startRedis } from '../../support/redis.js'
 import { rounds } from '../../support/rounds.js'
 import { until } from '../../support/until.js'
+import { checkKeyFilter } from './key-filter.js'
 
 // Tests the PostgreSQL and Redis entity stores against real servers.
 
@@ -54,6 +55,7 @@ async function listAll(list: (page: KeyPageRequest) => Promise<KeyPage>): Promis
 
 async function conforms(t: Test, createStore: () => EntityStore): Promise<void> {
   await Promise.all(entityStoreTests(createStore).map(({ name, run }) => t.resolves(run(), name)))
+  await checkKeyFilter(t, open(createStore()))
 }
 
 /** The rows that the recorded data of layout 1 contains, in the type `RECORDED_TYPE`. */

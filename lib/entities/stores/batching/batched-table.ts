@@ -32,6 +32,7 @@ const NO_ROW: EntityRow = { etag: '', data: '' }
 
 /** Adds batching, timeouts and the encoding of text to the rows on a database server. */
 export class BatchedTable implements EntityTable {
+  readonly filtersKeys = true
   private readonly server: RowServer
   private readonly timeoutMs: number
   // Loads have their own queue, so that they do not wait while commits are flushed to disk.

@@ -8,6 +8,8 @@ interface IndexEntry {
   readonly indexed: string
   /** The key, encoded with `encodeText`. */
   readonly key: string
+  /** Whether the row does not match `KeyPageRequest.containing`. */
+  readonly isOmitted?: boolean
 }
 
 /** Reads up to `count` entries in the order of their UTF-8 bytes, starting at `first` inclusively. */
@@ -42,14 +44,16 @@ export async function listFromIndex(
   read: IndexReader,
 ): Promise<KeyPage> {
   const keys: string[] = []
+  let scanned = 0
   for (const range of rangesOf(prefix, further)) {
     const isContinued = cursor.startsWith(range)
     if (!isContinued && isBefore(range, cursor)) continue
-    const count = Math.min(limit - keys.length, isContinued ? limit : FIRST_READ_ROWS)
+    const count = Math.min(limit - scanned, isContinued ? limit : FIRST_READ_ROWS)
     // The additional entry replaces that of the cursor.
     const entries = await read(isContinued ? cursor : range, count + 1)
     const found = entries.filter(({ indexed }) => indexed !== cursor && indexed.startsWith(range))
-    keys.push(...found.slice(0, count).map(({ key }) => key))
+    for (const { key, isOmitted } of found.slice(0, count)) if (!isOmitted) keys.push(key)
+    scanned += found.length
     if (found.length >= count) return { keys, cursor: found[count - 1].indexed }
   }
   return { keys }

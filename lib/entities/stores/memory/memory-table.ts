@@ -125,7 +125,15 @@ export class MemoryTable implements EntityTable, RowAccess {
     const { slots = this.settings.ring.owned } = page
     // A confirmed read proves that a slot is being served, and that its primary is current.
     await Promise.all(slots.map((slot) => this.router.run(newOperation('load', slot, ''))))
-    return this.lister.page(slots, page)
+    const { keys, ...rest } = await this.lister.page(slots, page)
+    const { containing } = page
+    const { view, name, rows } = this.driver.replica
+    const mayMatch = (key: string): boolean => {
+      const slot = this.settings.ring.slotOf(key)
+      const row = view?.slots[slot]?.holders[0] === name ? rows[slot].get(key) : undefined
+      return !row || (row.wakeAt !== undefined && row.data.includes(containing as string))
+    }
+    return { keys: containing === undefined ? keys : keys.filter(mayMatch), ...rest }
   }
 
   /**

@@ -23,6 +23,8 @@ export interface EntityStatements {
   readonly moreDue: string
   /** The rows whose indexed key is at least `$3`. */
   readonly keys: string
+  /** The same rows. `is_match` is null unless a row has a wake time, and its data contains `$4`. */
+  readonly search: string
 }
 
 /**
@@ -37,9 +39,9 @@ export function entityStatements(name: string): EntityStatements {
     (select data from ${table} where type = '' and key = 'layout'), '${LAYOUT}')`
   const layout = `select ${storedLayout} as layout`
   const insertLayout = `insert into ${table} (type, key, etag, data) values ('', 'layout', '', '${LAYOUT}')`
-  const page = (source: string, condition: string, order: string): string => `
+  const page = (source: string, condition: string, order: string, extra = ''): string => `
     select layout, page.* from (${layout}) as version$ left join (
-      select key, long_key, wake_at from ${source}
+      select key, long_key, wake_at${extra} from ${source}
         where type = $1 and ${condition} order by ${order} limit $2) as page on true
     order by ${order}`
   // Without statistics, the planner expects `type = $1` to match so few rows that it would read and
@@ -50,13 +52,16 @@ export function entityStatements(name: string): EntityStatements {
     bound: '>' | '>=',
     cursor: string,
     indexCondition = 'true',
+    extra = '',
   ): string => `(
-    select type, key, long_key, wake_at from ${table}
+    select type, key, long_key, wake_at${extra} from ${table}
       where (type, ${order}) ${bound} ((select $1::text), ${cursor}) and ${indexCondition}
       order by type, ${order} limit $2) as following$`
   const due = (source: string): string => {
     return page(source, 'wake_at <= $3 and (wake_at, key) > ($4, $5)', 'wake_at, key')
   }
+  const isMatch =
+    'case when wake_at is null then null when strpos(data, $4) > 0 then 1 end as is_match'
   return {
     table: name,
     layout,
@@ -88,5 +93,6 @@ end $$`,
     due: due(table),
     moreDue: due(following('wake_at, key', '>', '$4, $5', 'wake_at is not null')),
     keys: page(following('key', '>=', '$3'), 'true', 'key'),
+    search: page(following('key', '>=', '$3', 'true', `, ${isMatch}`), 'true', 'key', ', is_match'),
   }
 }

@@ -112,10 +112,17 @@ export class PostgresRows implements RowServer {
 
   keys(request: KeyPageRequest): Promise<KeyPage> {
     return listFromIndex(request, [HASH_MARK], async (first, count) => {
-      const rows = await this.run(this.statements.keys, [count, first])
+      const { containing } = request
+      const rows = await (containing === undefined
+        ? this.run(this.statements.keys, [count, first])
+        : this.run(this.statements.search, [count, first, containing]))
       return rows
         .filter(({ key }) => key !== null)
-        .map((row) => ({ indexed: row.key as string, key: (row.long_key ?? row.key) as string }))
+        .map((row) => ({
+          indexed: row.key as string,
+          key: (row.long_key ?? row.key) as string,
+          isOmitted: row.is_match === null,
+        }))
     })
   }
 

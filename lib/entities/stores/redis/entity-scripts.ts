@@ -97,8 +97,17 @@ export const DUE: string =
   script(`local found = redis.call('ZRANGEBYLEX', due, ARGV[1], ARGV[2], 'LIMIT', 0, ARGV[3])
 for i = 1, #found do reply[i + 1] = found[i] end`)
 
-/** Takes a cursor and a limit, and replies with the next cursor followed by the keys. */
+/**
+ * Takes a cursor, a limit and optionally `KeyPageRequest.containing`, and replies with the next cursor
+ * followed by the keys.
+ */
 export const KEYS: string =
   script(`local found = redis.call('HSCAN', heads, ARGV[1], 'COUNT', ARGV[2])
 reply[2] = found[1]
-for i = 1, #found[2], 2 do reply[#reply + 1] = found[2][i] end`)
+for i = 1, #found[2], 2 do
+  local key, head = found[2][i], found[2][i + 1]
+  if not ARGV[3] or (string.sub(head, 1, ${TIME_LENGTH}) ~= '${NO_TIME}'
+    and string.find(redis.call('HGET', data, key) or ARGV[3], ARGV[3], 1, true)) then
+    reply[#reply + 1] = key
+  end
+end`)

@@ -76,8 +76,9 @@ export class RedisRows implements RowServer {
     return keys.length < limit ? { keys } : { keys, cursor: members[members.length - 1] }
   }
 
-  async keys({ cursor = '0', limit }: KeyPageRequest): Promise<KeyPage> {
-    const [next, ...keys] = await this.run(KEYS, [cursor, String(limit)])
+  async keys({ cursor = '0', limit, containing }: KeyPageRequest): Promise<KeyPage> {
+    const filter = containing === undefined ? [] : [containing]
+    const [next, ...keys] = await this.run(KEYS, [cursor, String(limit), ...filter])
     return next === '0' ? { keys } : { keys, cursor: next }
   }
 

@@ -28,7 +28,7 @@ const SETTINGS = [
 
 /** The compiled statements for one entity table. */
 export type Statements = Readonly<
-  Record<'layout' | 'load' | 'etag' | 'write' | 'delete' | 'due' | 'keys', Statement>
+  Record<'layout' | 'load' | 'etag' | 'write' | 'delete' | 'due' | 'keys' | 'search', Statement>
 >
 
 /** The results of a connection's setup. */
@@ -181,5 +181,8 @@ function prepareRowStatements(database: SqliteDatabase, table: string): Omit<Sta
     keys: database.prepare(
       `select key from ${table} where type = ? and key >= ? order by key limit ?`,
     ),
+    search: database.prepare(`select key, wake_at is null or instr(data, text) = 0 from
+      (select key, wake_at, data from ${table} where type = ? and key >= ? order by key limit ?),
+      (select ? as text) order by key`),
   }
 }

@@ -60,8 +60,11 @@ export class SqliteRows implements RowServer {
 
   keys(request: KeyPageRequest): Promise<KeyPage> {
     return listFromIndex(request, [], async (first, count) => {
-      const rows = await this.list<[string]>('keys', first, count)
-      return rows.map(([key]) => ({ indexed: key, key }))
+      const { containing } = request
+      const rows = await (containing === undefined
+        ? this.list<[string]>('keys', first, count)
+        : this.list<[string, number]>('search', first, count, containing))
+      return rows.map(([key, lacksText]) => ({ indexed: key, key, isOmitted: Boolean(lacksText) }))
     })
   }
 
@@ -77,7 +80,10 @@ export class SqliteRows implements RowServer {
     return true
   }
 
-  private list<Row extends unknown[]>(name: 'due' | 'keys', ...values: unknown[]): Promise<Row[]> {
+  private list<Row extends unknown[]>(
+    name: 'due' | 'keys' | 'search',
+    ...values: unknown[]
+  ): Promise<Row[]> {
     return this.connection.reads
       .add((statements) => select<Row>(statements[name], this.type, ...values))
       .catch((error) => Promise.reject(this.connection.explain(error)))

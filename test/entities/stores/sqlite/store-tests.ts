@@ -16,6 +16,7 @@ import t, { type Test } from 'tap'
 import type { EntityRow, EntityStore, EntityTable } from '../../../../lib/entities/index.js'
 import { sqliteStore, type SqliteDatabase } from '../../../../lib/entities/stores/sqlite/index.js'
 import { BETTER_SQLITE } from '../../../support/runtimes.js'
+import { checkKeyFilter } from '../key-filter.js'
 
 // sqlite.real.test.ts runs this file on a Node.js that has `node:sqlite`.
 
@@ -48,6 +49,10 @@ function openWithFaults(store: EntityStore): [EntityTable, string[]] {
   const [table] = ['carts', 'users'].map((type) => store.open({ type, ring: { peers } } as never))
   return [table, faults]
 }
+
+t.test('a listing of keys omits the rows that lack a text', (t) => {
+  return checkKeyFilter(t, open(sqliteStore(connect(t, fileIn(t)))))
+})
 
 t.test('invalid arguments are rejected immediately', async (t) => {
   const withCallbacks = { exec() {}, prepare: () => ({ all: () => ({}) }) }
