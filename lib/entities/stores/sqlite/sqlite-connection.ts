@@ -166,7 +166,7 @@ export class SqliteConnection {
   }
 }
 
-/** The first parameter of each statement is the entity type. */
+/** The first parameter of each statement is the entity type, except that `search` takes its text first. */
 function prepareRowStatements(database: SqliteDatabase, table: string): Omit<Statements, 'layout'> {
   const row = `from ${table} where type = ? and key = ?`
   return {
@@ -181,8 +181,7 @@ function prepareRowStatements(database: SqliteDatabase, table: string): Omit<Sta
     keys: database.prepare(
       `select key from ${table} where type = ? and key >= ? order by key limit ?`,
     ),
-    search: database.prepare(`select key, wake_at is null or instr(data, text) = 0 from
-      (select key, wake_at, data from ${table} where type = ? and key >= ? order by key limit ?),
-      (select ? as text) order by key`),
+    search: database.prepare(`select key, wake_at is null or instr(data, ?) = 0 from ${table}
+      where type = ? and key >= ? order by key limit ?`),
   }
 }

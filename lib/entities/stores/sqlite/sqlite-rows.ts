@@ -53,7 +53,7 @@ export class SqliteRows implements RowServer {
 
   async due(now: number, { cursor, limit, from = -Infinity }: KeyPageRequest): Promise<KeyPage> {
     const after = cursor === undefined ? [from, ''] : (JSON.parse(cursor) as unknown[])
-    const rows = await this.list<[number, string]>('due', now, ...after, limit)
+    const rows = await this.list<[number, string]>('due', this.type, now, ...after, limit)
     const keys = rows.map(([, key]) => key)
     return keys.length < limit ? { keys } : { keys, cursor: JSON.stringify(rows.at(-1)) }
   }
@@ -62,8 +62,8 @@ export class SqliteRows implements RowServer {
     return listFromIndex(request, [], async (first, count) => {
       const { containing } = request
       const rows = await (containing === undefined
-        ? this.list<[string]>('keys', first, count)
-        : this.list<[string, number]>('search', first, count, containing))
+        ? this.list<[string]>('keys', this.type, first, count)
+        : this.list<[string, number]>('search', containing, this.type, first, count))
       return rows.map(([key, lacksText]) => ({ indexed: key, key, isOmitted: Boolean(lacksText) }))
     })
   }
@@ -85,7 +85,7 @@ export class SqliteRows implements RowServer {
     ...values: unknown[]
   ): Promise<Row[]> {
     return this.connection.reads
-      .add((statements) => select<Row>(statements[name], this.type, ...values))
+      .add((statements) => select<Row>(statements[name], ...values))
       .catch((error) => Promise.reject(this.connection.explain(error)))
   }
 

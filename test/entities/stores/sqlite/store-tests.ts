@@ -296,7 +296,7 @@ t.test('no query scans the table or sorts its rows', async (t) => {
   sqliteStore(database)
   const plans = queries.flatMap((sql) => prepare(`explain query plan ${sql}`).all())
   const steps = plans.map(({ detail }) => detail)
-  t.equal(steps.length, 6)
+  t.equal(steps.length, 7)
   for (const step of steps) t.match(step, /^SEARCH .* INDEX .*\(type=\? AND /)
 })
 
