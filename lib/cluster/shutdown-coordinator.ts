@@ -14,6 +14,7 @@ import type { ReachabilityMonitor } from './connectivity/reachability-monitor.js
 import type { SnapshotFile } from './joining/snapshot-file.js'
 import type { ClusterEventLogger } from './members/cluster-event-logger.js'
 import type { MemberRoster } from './members/member-roster.js'
+import type { MetadataPublisher } from './members/metadata-publisher.js'
 import type { Messenger } from './messages/messenger.js'
 import type { RingRegistry } from './rings/ring-registry.js'
 import type { RingListFetcher } from './dissemination/ring-list-fetcher.js'
@@ -43,6 +44,7 @@ interface ShutdownCoordinatorDeps {
   readonly rings: RingRegistry
   readonly messenger: Messenger
   readonly roster: Pick<MemberRoster, 'supersede'>
+  readonly traits: Pick<MetadataPublisher, 'stop'>
   readonly disseminator: GossipDisseminator
   readonly ringListFetcher: RingListFetcher
   readonly processes: Pick<ProcessTracker, 'stop'>
@@ -164,6 +166,8 @@ export class ShutdownCoordinator {
     // Flush messages first, because peers ignore messages from a member that has left.
     const { disseminator, messenger } = this.deps
     await Promise.all([disseminator, messenger.ordered].map((one) => one.flush(FLUSH_TIMEOUT_MS)))
+    // An announcement after the goodbye would make this member alive again.
+    this.deps.traits.stop()
     await sayGoodbye(driver.loop, runtime, protocol, this)
     await this.finishCalls()
     await this.closeAll()
@@ -211,6 +215,7 @@ export class ShutdownCoordinator {
     disseminator.stop()
     ringListFetcher.stop()
     this.deps.processes.stop()
+    this.deps.traits.stop()
     rings.close(true)
     driver.stop()
     await snapshot?.stop()

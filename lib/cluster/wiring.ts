@@ -104,7 +104,7 @@ export function createComponents(
   // Create the member list and the publisher of this member's metadata.
   const lists = new RingListCache()
   const roster = new MemberRoster({ node, runtime, lists })
-  const ownTraits = new MetadataPublisher(id, traits, { loop, lists, roster, notifier })
+  const ownTraits = new MetadataPublisher(id, traits, { runtime, loop, lists, roster, notifier })
   const operatorLog = new ClusterEventLogger({ runtime, notifier })
 
   // Create the components that connect to peers, exchange messages and join the cluster.
@@ -272,6 +272,7 @@ export function createComponents(
   // Create the components that handle shutdown, diagnostics and inbound traffic.
   const { maxMemoryBytes } = settings
   const shutdown = new ShutdownCoordinator({
+    traits: ownTraits,
     restoreMemoryLimit: maxMemoryBytes === undefined ? undefined : memory.override(maxMemoryBytes),
     processes,
     id,

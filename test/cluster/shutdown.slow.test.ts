@@ -27,7 +27,7 @@ t.test('leave() completes even if the metadata is at its size limit or rate limi
     t.equal(ring.owned.length, 0)
     clusters[1].on('fault', (error) => void faults.push((error as GyreError).code))
     const change = (): void => {
-      for (let i = 0; ; i++) clusters[1].setTraits({ meta: Buffer.from(String(i)) })
+      for (let i = 0; ; i++) clusters[1].setTraits({ zone: String(i) })
     }
     t.throws(change, { code: 'META_TOO_OFTEN' })
     await clusters[1].leave()

@@ -77,6 +77,8 @@ export class MemberRoster {
   version = 0
   /** The local member's ring list, if it is newer than the list that the member has announced. */
   stagedRings: readonly RingPart[] | undefined = undefined
+  /** The local member's `meta`, if it may be newer than the value that the member has announced. */
+  stagedMeta: Uint8Array | undefined = undefined
   private readonly deps: MemberRosterDeps
   private readonly known = new Map<string, Member>()
   /** The time at which each member entered its current state. */
@@ -162,9 +164,18 @@ export class MemberRoster {
 
   /** Sets `stagedRings`, and returns the updated local member, whose id is `id`. */
   stageRings(id: string, rings: readonly RingPart[]): Member {
-    const updated = withRings(this.known.get(id) as Member, rings)
     this.stagedRings = rings
-    this.known.set(id, updated)
+    return this.stage(withRings(this.known.get(id) as Member, rings))
+  }
+
+  /** Sets `stagedMeta`, and returns the updated local member, whose id is `id`. */
+  stageMeta(id: string, meta: Uint8Array): Member {
+    this.stagedMeta = meta
+    return this.stage({ ...(this.known.get(id) as Member), meta })
+  }
+
+  private stage(updated: Member): Member {
+    this.known.set(updated.id, updated)
     this.liveMembers = undefined
     this.version++
     return updated
@@ -263,8 +274,9 @@ export class MemberRoster {
   private at(memberIndex: MemberIndex): Member {
     const { node, lists } = this.deps
     const member = memberAt(node.table, memberIndex, node.self, lists)
-    const rings = this.stagedRings
-    return member.isSelf && rings !== undefined ? withRings(member, rings) : member
+    if (!member.isSelf) return member
+    const { stagedRings: rings, stagedMeta: meta = member.meta } = this
+    return { ...(rings === undefined ? member : withRings(member, rings)), meta }
   }
 }
 

@@ -470,6 +470,15 @@ export class SwimNode {
   }
 
   /**
+   * @internal Sets the metadata that the next incarnation publishes, without starting one.
+   * @throws GyreError `BAD_OPTION` if the metadata is too large.
+   */
+  stageMeta(meta: Uint8Array): void {
+    checkMeta(meta, this.table.id(this.self), this.protocol.mtuBytes, this.isSigned)
+    this.membership.own.stagedMeta = meta
+  }
+
+  /**
    * Marks a faulty member as having left, and gossips the change. If the cluster uses signed
    * records, other members accept the change only if `operator` has signed it. If the member has
    * already left, it is removed from the local table instead, and can be discovered again.
@@ -509,7 +518,13 @@ export class SwimNode {
   leave(now: number): number {
     this.hasLeft = true
     this.detector.cancelProbe()
-    this.membership.own.leave(now)
+    const { own } = this.membership
+    // The update that announces a leave contains no metadata.
+    if (own.stagedMeta !== undefined) {
+      own.bumpIncarnation(now, 0)
+      this.rounds.next(now)
+    }
+    own.leave(now)
     return this.schedule(now)
   }
 

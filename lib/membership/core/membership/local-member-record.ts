@@ -55,6 +55,8 @@ export class LocalMemberRecord {
    * incarnation was meant for an earlier process with the same member id.
    */
   startIncarnation = 0
+  /** Metadata that is published with the next incarnation, whatever causes that incarnation. */
+  stagedMeta: Uint8Array | undefined = undefined
   private readonly deps: LocalMemberRecordDeps
 
   constructor(deps: LocalMemberRecordDeps) {
@@ -81,7 +83,7 @@ export class LocalMemberRecord {
 
   /** Changes this member's metadata and publishes it under a new incarnation. */
   setMeta(now: number, meta: Uint8Array): void {
-    this.updateAddress({ meta })
+    this.stagedMeta = meta
     this.bumpIncarnation(now, 0)
   }
 
@@ -102,6 +104,7 @@ export class LocalMemberRecord {
     this.set(now, this.nextWord(above))
   }
 
+  /** Applies the staged metadata, and returns the status word under which to publish it. */
   private nextWord(above: number): W.Word {
     const incarnation = Math.max(W.incarnationOf(this.word), above) + 1
     assert(
@@ -109,6 +112,8 @@ export class LocalMemberRecord {
       'the incarnation number to fit in 30 bits',
       incarnation,
     )
+    if (this.stagedMeta !== undefined) this.updateAddress({ meta: this.stagedMeta })
+    this.stagedMeta = undefined
     return W.wordOf(incarnation, W.ALIVE)
   }
 
