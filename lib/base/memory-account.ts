@@ -7,6 +7,8 @@ const [RESERVE_SHARE, MAX_CACHE_SHARE, MAX_OUTPUT_SHARE] = [0.06, 0.5, 0.3]
 const MAX_OUTPUT_BYTES = 256 * 2 ** 20
 /** What calls in flight, and caches and output, may use even if stored data has filled the limit. */
 const [MIN_CALL_SHARE, MIN_SPARE_SHARE] = [0.03, 0.01]
+/** The share of the heap for the logs of failures. They are part of the application's memory. */
+const FAILURE_SHARE = 0.02
 /** The share of the limit from which a process is short of memory. */
 export const SHORT_SHARE = 0.7
 /** Without the `u` flag, V8 knows without a scan that a one-byte string cannot match. */
@@ -126,6 +128,10 @@ export class MemoryAccount {
   /** A call beyond this budget fails, so the budget ends only where the reserve does. */
   get maxOutgoingBytes(): number {
     return Math.max(0, this.limitBytes - this.storedBytes) + this.reserveBytes
+  }
+
+  get maxFailureBytes(): number {
+    return FAILURE_SHARE * this.heapBytes
   }
 
   chargeStored(bytes: number): void {

@@ -1,3 +1,5 @@
+import { truncate } from '../../base/truncate.js'
+
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { clearTimeout, setImmediate, setTimeout } from 'node:timers'
@@ -159,7 +161,7 @@ export class UpgradedConnection {
     const part = Buffer.from(bytes).toString('latin1')
     const text = this.tail + part
     const end = text.indexOf(HEAD_END)
-    this.status = (this.status + part).slice(0, STATUS_CHARS)
+    this.status = truncate(this.status + part, STATUS_CHARS)
     const at = end + HEAD_END.length - this.tail.length
     this.tail = text.slice(1 - HEAD_END.length)
     if (end < 0) return bytes.length

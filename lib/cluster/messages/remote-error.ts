@@ -1,4 +1,5 @@
 import { GyreError, type GyreErrorCode, errorMessage } from '../../base/error.js'
+import { truncate } from '../../base/truncate.js'
 import type { Reply } from '../../membership/conversations/index.js'
 
 /** Maximum length of each string in a failed reply. */
@@ -19,7 +20,7 @@ interface Cause {
 
 /** Builds the reply to a call that has failed for a reason other than a handler's error. */
 export function failedReply(code: string, reason: string): Failure {
-  return { failure: code, reason: reason.slice(0, MAX_TEXT_LENGTH), body: NO_BYTES }
+  return { failure: code, reason: truncate(reason, MAX_TEXT_LENGTH), body: NO_BYTES }
 }
 
 /** Builds the reply to a call whose handler has thrown. The body describes the error in JSON. */
@@ -54,7 +55,7 @@ function causeOf(thrown: unknown): Cause {
   return {
     name: textOf(propertyOf(thrown, 'name')) ?? 'Error',
     message:
-      textOf(propertyOf(thrown, 'message')) ?? errorMessage(thrown).slice(0, MAX_TEXT_LENGTH),
+      textOf(propertyOf(thrown, 'message')) ?? truncate(errorMessage(thrown), MAX_TEXT_LENGTH),
     code: typeof code === 'number' ? code : textOf(code),
   }
 }
@@ -69,5 +70,5 @@ export function propertyOf(thrown: unknown, name: string): unknown {
 }
 
 function textOf(value: unknown): string | undefined {
-  return typeof value === 'string' ? value.slice(0, MAX_TEXT_LENGTH) : undefined
+  return typeof value === 'string' ? truncate(value, MAX_TEXT_LENGTH) : undefined
 }

@@ -114,7 +114,7 @@ export class EntityHost implements LaneHost, JobHost {
   readonly sockets: SocketRegistry
   readonly outputs: TaskOutputs
   readonly commitMs: Histogram = new Histogram()
-  readonly failures: FailureLog = new FailureLog(() => this.wallMs())
+  readonly failures: FailureLog
   readonly alarmLateMs: Histogram = new Histogram()
   readonly counters: HostCounters = {
     alarms: 0,
@@ -161,6 +161,7 @@ export class EntityHost implements LaneHost, JobHost {
     this.table = table
     this.memory = deps.memory
     this.results = HeldResults.of(deps.memory)
+    this.failures = new FailureLog(() => this.wallMs(), deps.memory)
     this.memoryTable = deps.memoryTable
     const directTable = deps.memoryTable?.isUsedAs(table) ? deps.memoryTable : undefined
     this.rows = directTable ?? accessTo(table)
@@ -339,6 +340,7 @@ export class EntityHost implements LaneHost, JobHost {
     this.scheduler.close()
     this.entities.close()
     this.outputs.close()
+    this.failures.close()
   }
 
   // The following methods implement `LaneHost` and `JobHost`.

@@ -1,4 +1,5 @@
 import { errorMessage } from '../../base/error.js'
+import { truncate } from '../../base/truncate.js'
 import type { ClusterRing } from '../../index.js'
 import { limitStoreTime } from '../backups/index.js'
 import type { PageStore } from '../logs/page-store.js'
@@ -57,6 +58,6 @@ async function readEnd(
 function shorten(entry: string): string {
   const text = withoutMark(entry)
   return text.length > MAX_ENTRY_LENGTH
-    ? `${text.slice(0, MAX_ENTRY_LENGTH).toWellFormed()}…`
+    ? `${truncate(text, MAX_ENTRY_LENGTH).toWellFormed()}…`
     : text
 }

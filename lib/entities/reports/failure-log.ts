@@ -1,4 +1,7 @@
+import { type MemoryAccount, textBytes } from '../../base/memory-account.js'
+import { truncate } from '../../base/truncate.js'
 import { failureOf } from '../calls/failure.js'
+import { FailureBudget, type FailureGroup } from './failure-budget.js'
 
 /** The number of failures that are retained. Beyond it, the least recent failure is dropped. */
 const MAX_FAILURES = 1_024
@@ -12,6 +15,8 @@ const LONG_RETENTION_MS: Partial<Record<FailureKind, number>> = {
 }
 const MAX_MESSAGE_LENGTH = 1_024
 const MAX_STACK_LENGTH = 2_048
+/** The memory of an entry beside its texts. */
+const ENTRY_BYTES = 400
 
 /**
  * What has failed:
@@ -62,16 +67,59 @@ export interface EntityFailure {
 interface Entry {
   readonly failure: EntityFailure
   readonly expiresAt: number
+  readonly bytes: number
+}
+
+/** The failures of one kind by key, least recent first. */
+class Group implements FailureGroup {
+  bytes = 0
+  readonly isExpendable: boolean
+  readonly entries = new Map<string, Entry>()
+  private readonly budget: FailureBudget
+
+  constructor(kind: FailureKind, budget: FailureBudget) {
+    this.isExpendable = kind === 'call'
+    this.budget = budget
+  }
+
+  add(failure: EntityFailure, expiresAt: number): void {
+    const { key, message, stack = '' } = failure
+    const bytes = ENTRY_BYTES + textBytes(key) + textBytes(message) + textBytes(stack)
+    this.delete(key)
+    if (this.entries.size >= MAX_FAILURES) this.dropOldest()
+    this.entries.set(key, { failure, expiresAt, bytes })
+    this.charge(bytes)
+  }
+
+  delete(key: string): void {
+    const entry = this.entries.get(key)
+    if (entry === undefined) return
+    this.entries.delete(key)
+    this.charge(-entry.bytes)
+  }
+
+  dropOldest(): void {
+    const [oldest] = this.entries.keys()
+    this.delete(oldest)
+  }
+
+  private charge(bytes: number): void {
+    this.bytes += bytes
+    this.budget.charge(this, bytes)
+  }
 }
 
 /** Remembers which entities of one type are failing on this member, and why. */
 export class FailureLog {
   private readonly wallMs: () => number
-  /** The entries by kind and key, least recent first. Calls cannot displace the other kinds. */
-  private readonly byKind = new Map<FailureKind, Map<string, Entry>>()
+  private readonly budget: FailureBudget
+  /** Each kind has its own limit, so calls cannot displace the other kinds. */
+  private readonly byKind = new Map<FailureKind, Group>()
+  private isClosed = false
 
-  constructor(wallMs: () => number) {
+  constructor(wallMs: () => number, memory: MemoryAccount) {
     this.wallMs = wallMs
+    this.budget = FailureBudget.of(memory)
   }
 
   /** Whether any failure has ever been recorded. */
@@ -93,7 +141,7 @@ export class FailureLog {
     const at = this.wallMs()
     const { message, cause, runner } = typeof problem === 'string' ? { message: problem } : problem
     const stack = framesOf(cause)
-    const earlier = this.byKind.get(kind)?.get(key)
+    const earlier = this.byKind.get(kind)?.entries.get(key)
     const { count = 0, since = at } = earlier && earlier.expiresAt > at ? earlier.failure : {}
     this.set(
       {
@@ -113,14 +161,15 @@ export class FailureLog {
 
   /** Records a failure whose count and times are already known. */
   set(known: EntityFailure, delayMs: number = 0): void {
-    const { key, kind, message } = known
-    const failure = { ...known, message: message.slice(0, MAX_MESSAGE_LENGTH).toWellFormed() }
-    const entries = this.byKind.get(kind) ?? new Map<string, Entry>()
+    if (this.isClosed) return
+    const { kind } = known
+    // A local caller's key can be a slice of a large text too.
+    const key = truncate(known.key, Infinity)
+    const message = truncate(known.message, MAX_MESSAGE_LENGTH).toWellFormed()
+    const group = this.byKind.get(kind) ?? new Group(kind, this.budget)
     const retentionMs = LONG_RETENTION_MS[kind] ?? RETENTION_MS
-    this.byKind.set(kind, entries)
-    entries.delete(key)
-    entries.set(key, { failure, expiresAt: this.wallMs() + delayMs + retentionMs })
-    if (entries.size > MAX_FAILURES) entries.delete(entries.keys().next().value as string)
+    this.byKind.set(kind, group)
+    group.add({ ...known, key, message }, this.wallMs() + delayMs + retentionMs)
   }
 
   /** Records that the work has succeeded, or has been removed. */
@@ -130,25 +179,31 @@ export class FailureLog {
 
   /** Discards the failures of the keys that another member may have served or repaired. */
   forget(isStale: (key: string) => boolean): void {
-    for (const entries of this.byKind.values()) {
-      for (const key of entries.keys()) if (isStale(key)) entries.delete(key)
+    for (const group of this.byKind.values()) {
+      for (const key of group.entries.keys()) if (isStale(key)) group.delete(key)
     }
+  }
+
+  /** Returns the log's memory to the budget of the process. */
+  close(): void {
+    this.isClosed = true
+    this.forget(() => true)
   }
 
   /** Returns the current failures of one kind, and deletes those that have expired. */
   ofKind(kind: FailureKind): EntityFailure[] {
-    const entries = this.byKind.get(kind)
-    if (entries === undefined) return []
+    const group = this.byKind.get(kind)
+    if (group === undefined) return []
     const now = this.wallMs()
-    for (const [key, { expiresAt }] of entries) if (expiresAt <= now) entries.delete(key)
-    return Array.from(entries.values(), ({ failure }) => failure)
+    for (const [key, { expiresAt }] of group.entries) if (expiresAt <= now) group.delete(key)
+    return Array.from(group.entries.values(), ({ failure }) => failure)
   }
 
   /** Returns the current failures of one entity or of all entities, most recent first. */
   list(key?: string): EntityFailure[] {
     const now = this.wallMs()
     return [...this.byKind.values()]
-      .flatMap((entries) =>
+      .flatMap(({ entries }) =>
         key === undefined ? Array.from(entries.values()) : (entries.get(key) ?? []),
       )
       .filter(({ expiresAt }) => expiresAt > now)
@@ -161,5 +216,5 @@ export class FailureLog {
 function framesOf(thrown: unknown): string {
   if (thrown === undefined) return ''
   const frames = failureOf(thrown, 0).stack?.match(/(?<=^ {4})at .+/gm) ?? []
-  return frames.join('\n').slice(0, MAX_STACK_LENGTH).toWellFormed()
+  return truncate(frames.join('\n'), MAX_STACK_LENGTH).toWellFormed()
 }

@@ -1,4 +1,5 @@
 import { GyreError } from '../../base/error.js'
+import { truncate } from '../../base/truncate.js'
 import type { CallOptions, ClusterRing, RingPeers, Term } from '../../index.js'
 import type { EntityStore } from './entity-store.js'
 
@@ -59,5 +60,5 @@ export async function requestDescription(
 /** Limits a description to one short line, because it is logged. */
 function normalise(bytes: Uint8Array): string {
   const text = Buffer.from(bytes.subarray(0, 4 * MAX_DESCRIPTION_LENGTH)).toString()
-  return text.replaceAll(/\p{Cc}/gu, ' ').slice(0, MAX_DESCRIPTION_LENGTH)
+  return truncate(text.replaceAll(/\p{Cc}/gu, ' '), MAX_DESCRIPTION_LENGTH)
 }

@@ -4,6 +4,7 @@ import { isIP } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { endpointOf, type Endpoint } from '../../base/endpoint.js'
 import { GyreError } from '../../base/error.js'
+import { truncate } from '../../base/truncate.js'
 import { printable } from '../../base/printable.js'
 import { type Discovery, type Found, emptyAnswer } from './discovery.js'
 
@@ -99,7 +100,7 @@ async function fetchSlices(
   const body = await text(response)
   const { statusCode } = response
   if (statusCode !== 200) {
-    const reason = printable(messageIn(body).slice(0, MAX_REASON_CHARS))
+    const reason = printable(truncate(messageIn(body), MAX_REASON_CHARS))
     const advice = statusCode === 403 ? `; ${FORBIDDEN_ADVICE}` : ''
     throw new Error(`the Kubernetes API responded with status ${statusCode}: ${reason}${advice}`)
   }

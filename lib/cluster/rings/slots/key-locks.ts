@@ -1,4 +1,5 @@
 import { GyreError } from '../../../base/error.js'
+import { truncate } from '../../../base/truncate.js'
 import type { RingKey } from '../../../rings/placement/index.js'
 import type { Abortable } from '../../../runtime/index.js'
 import { enclosingRunIds } from './in-flight-work-tracker.js'
@@ -95,7 +96,8 @@ export class KeyLocks {
   /** Returns a description of a lock for use in error messages. */
   describe({ slot, key }: LockRequest): string {
     const text = typeof key === 'object' ? Buffer.from(key).toString() : String(key)
-    const what = key === undefined ? `slot ${slot}` : `key "${text.slice(0, MAX_SHOWN_KEY_LENGTH)}"`
+    const what =
+      key === undefined ? `slot ${slot}` : `key "${truncate(text, MAX_SHOWN_KEY_LENGTH)}"`
     return `${what} of ring "${this.ring}"`
   }
 

@@ -1,4 +1,5 @@
 import { GyreError, errorMessage } from '../../../base/error.js'
+import { truncate } from '../../../base/truncate.js'
 import { formatValue } from '../../../base/option-validation.js'
 import { jsonLine } from '../../../base/printable.js'
 import { KeyWorkerContext } from './key-workers.js'
@@ -52,7 +53,11 @@ export class WorkerFailures {
   add(own: SlotContext, cause: unknown, previous: Series | undefined): Series {
     const now = this.deps.runtime.now()
     const error = errorMessage(cause)
-    const latest = { failedAt: now, error: error.slice(0, MAX_ERROR_LENGTH), restartedAt: Infinity }
+    const latest = {
+      failedAt: now,
+      error: truncate(error, MAX_ERROR_LENGTH),
+      restartedAt: Infinity,
+    }
     this.failures++
     this.stopReporting ??= this.deps.adapters.addStatus(() => this.report())
     if (previous !== undefined && !hasRecovered(previous, now))
