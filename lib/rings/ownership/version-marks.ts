@@ -69,7 +69,9 @@ export class VersionMarks {
   /** Handles a change of the members. Call `update` afterwards. */
   follow(members: readonly Participant[]): void {
     const wasActive = this.isActive
-    this.members = members.filter(({ part, state }) => {
+    this.members = members.filter(({ part, state, version, weight }) => {
+      // A gateway can open the ring only to route its keys. It receives no slots, and so runs no data.
+      if (version === undefined && weight === 0) return false
       return part !== 'out' && (state === 'alive' || state === 'suspect')
     })
     const versions = new Set(this.members.map(({ version }) => version))
@@ -91,7 +93,10 @@ export class VersionMarks {
   obstacleTo(version: number): string | undefined {
     const able = this.members.filter((member) => (member.version ?? 0) >= version)
     const silent = this.members.find((member) => member.version === undefined)
-    if (silent) return `member "${silent.id}" runs a release of gyre that announces no version`
+    if (silent) {
+      const other = 'has opened the ring with a positive weight but without the type'
+      return `member "${silent.id}" runs a release of gyre that announces no version, or ${other}`
+    }
     if (able.length === 0) return `no available host runs version ${version}`
     if (able.some((member) => this.takesSlots(member))) return undefined
     return `each host with version ${version} is leaving, is suspect or has weight 0`

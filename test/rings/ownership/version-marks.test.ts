@@ -52,6 +52,15 @@ t.test('a marked slot is restricted to the staying hosts that can run it', async
   t.same(follow([host('a', 2), host('c', 3)]), {}, 'every host can run the slot')
 })
 
+t.test('a member that only routes keys does not disable the marks, and follows them', async (t) => {
+  const members = [...CANARY, host('gateway', undefined, { weight: 0 })]
+  for (const id of ['a', 'gateway']) {
+    const { marks, follow } = marksOf(id, members)
+    marks.mark(9, 2)
+    t.same([follow(members), marks.obstacleTo(2)], [{ 9: 'c' }, undefined], id)
+  }
+})
+
 t.test('the highest mark that some host can run applies', async (t) => {
   const { marks, follow } = marksOf('a', CANARY)
   for (const version of [3, 2]) marks.mark(1, version)
