@@ -25,10 +25,12 @@ export const FLAG = {
   crashed: 16,
   /** An owner has received an earlier attempt, so this attempt adds nothing to the slot's load. */
   counted: 32,
-  /** The call is nested in a call whose caller waits, and would rather fail than wait for a full store. */
+  /** The call is repeated, but its outermost caller would rather receive an error than wait for a full store. */
   mayFail: 64,
   /** The receiver's floor has rejected this message, although its sender's record still holds it. */
   restored: 128,
+  /** The call is nested in a turn that is expected to destroy an entity of the memory store. */
+  cleanUp: 256,
 } as const
 
 /** One attempt to call a method of an entity. `caller`, `seq` and `step` identify the call. */
@@ -70,7 +72,7 @@ export interface Call {
   readonly after?: readonly [caller: string, seq: number] | undefined
 }
 
-/** Tells the caller to try again. */
+/** The response to an attempt without an outcome, in its wire form. `decodeRetry` interprets it. */
 export interface Retry {
   /** The reason, which the caller reports if its deadline passes. */
   readonly retry: string
@@ -84,9 +86,9 @@ export interface Retry {
   readonly isBusy?: boolean | undefined
   /** Whether the entity was busy with other calls, so that later calls to it would be refused too. */
   readonly isQueued?: boolean | undefined
-  /** Whether the memory store is full, so that no turn should keep waiting for the call. */
+  /** Whether the memory store had no room for the turn. The store is full if the cause is lasting. */
   readonly isFull?: boolean | undefined
-  /** Whether a method that was rolled back has awaited something, and so may have changed another system. */
+  /** Whether a method that was rolled back may have changed another system. */
   readonly hasWaited?: boolean | undefined
   /** The `maxWaitMs` of a busy owner, which then applies to the whole call. */
   readonly maxWaitMs?: number | undefined
@@ -189,7 +191,7 @@ export class OwnerLostError extends Error {
   }
 }
 
-/** Returns a nested call to its turn, which would hold its entity and its place while the store is full. */
+/** Returns a nested call to its turn, or a message to its outbox, because the store is full. */
 export class NoRoomError extends Error {}
 
 const unfinishedCallErrors = new WeakSet<Error>()

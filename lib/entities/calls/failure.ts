@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { GyreError, type GyreErrorCode, errorMessage } from '../../base/error.js'
+import { truncate } from '../../base/truncate.js'
 
 const MAX_TEXT_LENGTH = 8_192
 /** The most causes that are copied. The limit also ends a circular chain. */
@@ -25,14 +26,14 @@ export interface Failure {
 export function failureOf(thrown: unknown, causes: number = MAX_CAUSES): Failure {
   const text = (property: string): string | undefined => {
     const value = read(thrown, property)
-    return typeof value === 'string' ? value.slice(0, MAX_TEXT_LENGTH) : undefined
+    return typeof value === 'string' ? truncate(value, MAX_TEXT_LENGTH) : undefined
   }
   const [code, cause] = [read(thrown, 'code'), read(thrown, 'cause')]
   const isCausedByError = typeof read(cause, 'stack') === 'string'
   const properties = propertiesOf(thrown, isCausedByError)
   return {
     name: text('name') ?? 'Error',
-    message: text('message') ?? describe(thrown).slice(0, MAX_TEXT_LENGTH),
+    message: text('message') ?? truncate(describe(thrown), MAX_TEXT_LENGTH),
     code: Number.isFinite(code) ? (code as number) : text('code'),
     stack: text('stack'),
     ...(isCausedByError && causes > 0 && { cause: failureOf(cause, causes - 1) }),
@@ -55,7 +56,6 @@ export function errorOf(failure: Failure): Error {
   for (const [key, value] of Object.entries(structuredClone(properties ?? {}))) {
     Object.defineProperty(error, key, { ...field, value, enumerable: true })
   }
-  if (failure.hadNoEffect === true) withNoEffect(error)
   return code === undefined ? error : Object.assign(error, { code })
 }
 

@@ -2,6 +2,7 @@ import { OwnerRetryPolicy } from '../../base/owner-retry-policy.js'
 import type { PeerClock } from '../../index.js'
 import { onAbort } from '../../base/abort-listeners.js'
 import type { Retry } from './call.js'
+import { type Pace, decodeRetry, paceOf } from './retry-decision.js'
 import { rerunDelayMs } from './retry-delays.js'
 
 /** The longest delay between two attempts that the owner rejects for a lasting reason. */
@@ -59,8 +60,8 @@ export class RetryLoop implements RetryState {
     const { request } = this
     const { clock, endsAt } = request
     const leftMs = endsAt - clock.now()
-    const hasRun = outcome.mayHaveRun === true && !outcome.isInterrupted
-    const isDiagnosis = hasRun || outcome.isLasting === true
+    const pace = paceOf(decodeRetry(outcome))
+    const isDiagnosis = pace !== 'brief'
     this.mayHaveRun ||= outcome.mayHaveRun === true
     this.startedAt = outcome.startedAt ?? this.startedAt
     // After the deadline, the owner reports only the deadline, which would hide the cause.
@@ -68,8 +69,7 @@ export class RetryLoop implements RetryState {
       this.reason = outcome.retry
       this.isDiagnosed = isDiagnosis
     }
-    const backoffMs = hasRun ? rerunDelayMs(++this.runs) : this.refusalDelayMs(outcome, owner)
-    const delayMs = Math.min(backoffMs, Math.max(0, latestAt - clock.now()))
+    const delayMs = Math.min(this.backoffMs(pace, owner), Math.max(0, latestAt - clock.now()))
     if (delayMs >= leftMs) {
       this.cancelDelay = clock.after(Math.max(0, leftMs), () => request.expire?.())
     } else if (delayMs === 0) request.attempt(owner)
@@ -80,14 +80,15 @@ export class RetryLoop implements RetryState {
     this.cancelDelay?.()
   }
 
-  private refusalDelayMs({ isLasting, isBusy }: Retry, owner: string | undefined): number {
+  private backoffMs(pace: Pace, owner: string | undefined): number {
+    if (pace === 'rerun') return rerunDelayMs(++this.runs)
     const { clock, beganAt, endsAt, isPatient } = this.request
     const now = clock.now()
     const ageMs = now - beganAt
-    if (isBusy && isLasting)
+    if (pace === 'overload')
       return this.refusals.nextBusyDelayMs(ageMs, endsAt - now, Math.random())
     const delayMs = this.refusals.nextDelayMs(owner !== undefined)
-    if (!isLasting && (endsAt < Infinity || ageMs < LASTING_AFTER_MS)) return delayMs
+    if (pace === 'brief' && (endsAt < Infinity || ageMs < LASTING_AFTER_MS)) return delayMs
     const lastingMs = Math.floor(isPatient ? ageMs : ageMs * LASTING_SHARE)
     return Math.max(delayMs, Math.min(MAX_LASTING_DELAY_MS, lastingMs))
   }

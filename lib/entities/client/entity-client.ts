@@ -30,6 +30,19 @@ import type { Deadlines } from '../calls/deadlines.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
 import type { FinishedCalls } from '../calls/finished-calls.js'
 import type { LinkClient } from '../calls/link-client.js'
+import {
+  type Cause,
+  type Effect,
+  type Refusal,
+  type Role,
+  combine,
+  decide,
+  decodeRetry,
+  flagsAfter,
+  hadNoEffect,
+  mayFollowFailover,
+  paceOf,
+} from '../calls/retry-decision.js'
 import { RetryLoop } from '../calls/retry-loop.js'
 import { KeyLines } from './key-lines.js'
 
@@ -120,8 +133,8 @@ class OutgoingCall implements SentAttempt {
   retries: RetryLoop | undefined = undefined
   /** Whether the call waits for proof that its earlier owners have survived. */
   isHeld = false
-  /** Whether an attempt was rolled back after its method had awaited something. */
-  hasWaited = false
+  /** What the attempts that have ended may have done. */
+  effect: Effect = 'none'
   isOver = false
   resolve!: (result: unknown) => void
   private readonly client: EntityClient
@@ -133,9 +146,31 @@ class OutgoingCall implements SentAttempt {
     this.args = args
   }
 
-  /** Whether no attempt is in flight, and none has left an effect. Nested calls are always repeated. */
+  get role(): Role {
+    if (this.isRoot) return 'outermost'
+    if (!(this.flags & FLAG.message)) return 'nested'
+    return this.after !== undefined || this.isWanted?.() === false ? 'follower' : 'message'
+  }
+
+  /** Whether no attempt is in flight, and none has left an effect. */
   get hadNoEffect(): boolean {
-    return !(this.flags & FLAG.repeated) && this.target === undefined && !this.hasWaited
+    return this.target === undefined && hadNoEffect(this, this.effect)
+  }
+
+  /** Ends the latest attempt, and keeps what the next attempt must know about it. */
+  noteRefusal(refusal: Refusal, { owner, startedAt, maxWaitMs }: Retry): void {
+    this.effect = combine(this.effect, refusal.effect)
+    this.flags = flagsAfter(this, refusal)
+    if (owner === undefined && this.target !== undefined) this.flags |= FLAG.counted
+    if (this.flags & FLAG.durable && mayFollowFailover(refusal)) {
+      this.floor = this.rootFloor = 0
+      this.finished = undefined
+    }
+    // A call that has not run gets a new number later, so that it does not hold back the floors.
+    if (!(this.flags & FLAG.repeated)) this.ticket = void this.ticket?.finish()
+    if (maxWaitMs) this.waitLimitMs = Math.min(maxWaitMs, this.waitLimitMs ?? Infinity)
+    this.startedAt = startedAt ?? this.startedAt
+    this.target = undefined
   }
 
   settle(outcome: Outcome): void {
@@ -193,7 +228,8 @@ export class EntityClient {
    * Resolves with the decoded result of a call. The call of a message resolves even if the method
    * has thrown, because the message has been delivered. It resolves with false if the message was not
    * handled, and either follows another message or is no longer wanted, and with `ABANDONED` if the
-   * receiver's floor has passed the message.
+   * receiver's floor has passed the message. Only an outermost call waits for a full store, and any
+   * other call rejects with a `NoRoomError`.
    */
   call(
     key: string,
@@ -299,13 +335,13 @@ export class EntityClient {
     const reason = call.retries?.reason ?? 'this member was too busy to send it'
     this.finish(call)
     this.counters.callsFailed++
-    const error = waitError(`${problem}, and has not taken effect: ${reason}`)
-    call.reject(call.hasWaited ? error : withNoEffect(error))
+    DEV: invariant(call.effect === 'none', 'maxWaitMs to refuse no call that has started')
+    call.reject(withNoEffect(waitError(`${problem}, and has not taken effect: ${reason}`)))
   }
 
-  /** Returns when a call fails with `BUSY`. A call that may have run needs its outcome instead. */
+  /** Returns when a call fails with `BUSY`. A call that may have started needs its outcome instead. */
   private waitEndsAt(call: OutgoingCall): number {
-    if (call.waitLimitMs === undefined || call.flags & FLAG.repeated) return Infinity
+    if (call.waitLimitMs === undefined || !call.isRoot || call.effect !== 'none') return Infinity
     return (call.waitStartsAt ?? this.beginningOf(call)) + call.waitLimitMs
   }
 
@@ -336,8 +372,11 @@ export class EntityClient {
 
   private deliver(call: OutgoingCall, outcome: string | Failure): void {
     try {
-      if (typeof outcome !== 'string') throw errorOf(outcome)
-      call.resolve(this.deps.definition.codec.decode(outcome))
+      if (typeof outcome === 'string')
+        return call.resolve(this.deps.definition.codec.decode(outcome))
+      // The owner knows only the last attempt.
+      const isHarmless = outcome.hadNoEffect === true && hadNoEffect(call, call.effect)
+      call.reject(isHarmless ? withNoEffect(errorOf(outcome)) : errorOf(outcome))
     } catch (error) {
       call.reject(error)
     }
@@ -357,54 +396,36 @@ export class EntityClient {
   }
 
   private retry(call: OutgoingCall, outcome: Retry): void {
-    const { owner, mayHaveRun, startedAt, lost } = outcome
-    if (outcome.hasCrashed) return this.failAfterCrashes(call, outcome.retry)
-    if (lost !== undefined) this.countLoss(call, lost)
-    if (call.after !== undefined || call.isWanted?.() === false) {
-      this.finish(call)
-      return call.resolve(false)
-    }
-    if (startedAt !== undefined && !call.isRoot) {
-      this.finish(call)
-      return call.reject(new EarlyStartError(startedAt))
-    }
-    if (outcome.isFull && call.chain.length > 0) {
-      this.finish(call)
-      return call.reject(new NoRoomError(outcome.retry))
-    }
-    call.hasWaited ||= outcome.hasWaited === true
-    if (call.flags & FLAG.message && (mayHaveRun || outcome.isLasting) && !outcome.isBusy) {
-      // The cause may be a failover, after which the floors would make the receiver reject restored messages.
-      call.floor = call.rootFloor = 0
-      call.finished = undefined
-    }
-    if (mayHaveRun) call.flags |= FLAG.repeated | FLAG.inDoubt
-    if (owner === undefined && call.target !== undefined) call.flags |= FLAG.counted
-    call.startedAt = startedAt ?? call.startedAt
-    // A call that has not run gets a new number later, so that it does not hold back the floors.
-    if (!(call.flags & FLAG.repeated)) {
-      call.ticket?.finish()
-      call.ticket = undefined
-    }
-    const redirect = owner === call.target?.id ? undefined : owner
     const { target } = call
-    if (outcome.maxWaitMs)
-      call.waitLimitMs = Math.min(outcome.maxWaitMs, call.waitLimitMs ?? Infinity)
+    const refusal = decodeRetry(outcome, target?.id)
+    const action = decide(refusal.cause, call.role)
+    if (outcome.lost !== undefined) this.countLoss(call, outcome.lost)
+    if (action === 'fail') return this.giveUp(call, refusal.cause, outcome)
+    call.noteRefusal(refusal, outcome)
     // The first calls of a process wait for the cluster to form, which is not an overload.
     if (!this.hasReachedOwner && !outcome.isLasting)
       call.waitStartsAt = this.clock.now() + MAX_OWNER_RETRY_DELAY_MS
-    call.target = undefined
-    if (outcome.isQueued && call.isRoot) {
+    if (action === 'hold') {
       this.ownerWaitMs = outcome.maxWaitMs
       if (this.lines.refused(call)) return
     } else this.lines.remove(call)
-    if (outcome.isBusy && outcome.isLasting) {
-      DEV: invariant(target !== undefined, 'only an owner to be busy')
+    if (paceOf(refusal) === 'overload') {
+      DEV: invariant(target !== undefined, 'only an owner to be overloaded')
       this.waiters.add(call, target.id, this.clock.now(), this.beginningOf(call), call.endsAt)
     }
     call.onWait?.(true)
     call.retries ??= this.retryLoopOf(call)
-    call.retries.retry(outcome, redirect, this.waitEndsAt(call))
+    const owner = action === 'redirect' ? outcome.owner : undefined
+    call.retries.retry(outcome, owner, this.waitEndsAt(call))
+  }
+
+  private giveUp(call: OutgoingCall, cause: Cause, { retry, startedAt }: Retry): void {
+    if (cause === 'crashed') return this.failAfterCrashes(call, retry)
+    DEV: invariant(!call.isRoot, "only a crash to end the retries of an application's call")
+    this.finish(call)
+    if (cause === 'storeFull') call.reject(new NoRoomError(retry))
+    else if (startedAt !== undefined) call.reject(new EarlyStartError(startedAt))
+    else call.resolve(false)
   }
 
   private retryLoopOf(call: OutgoingCall): RetryLoop {

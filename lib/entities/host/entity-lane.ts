@@ -208,6 +208,10 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     return this.host.roomRequests?.forNesting(this, job, turn)
   }
 
+  isCleanUp(turn: Turn): boolean {
+    return this.host.roomRequests?.isCleanUp(turn) === true
+  }
+
   nesting(isWaiting: boolean): void {
     const { scheduler } = this.host
     scheduler.lenders += isWaiting ? 1 : -1
@@ -473,6 +477,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     }
     const stored = storedTurnOf(job)
     if (stored !== undefined) return this.update(record, stored.end(record, turn, outcome))
+    if (turn.lacksReceipt) return
     // A call without effects needs a receipt only to stop another attempt from having effects.
     if (isRetry(outcome) || !(isChanged || turn.steps || call.flags & FLAG.repeated)) return
     addReceipt(record, call, outcome, this.host.wallMs())

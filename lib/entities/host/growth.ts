@@ -14,10 +14,17 @@ const DROPPED_BYTES = 300
 
 /**
  * The share of the reserve that each kind of work may use. Work that can go on forever must leave
- * room for the work that shrinks a backlog. A call may start to make nested calls within the `ongoing`
- * share, and then has the `nesting` share for the receipts with which it finishes.
+ * room for the work that shrinks a backlog. An entity without a state may start to make nested calls
+ * within the `ongoing` share. The receipts of nested calls and their turns have the `nesting` share,
+ * which leaves room for the nested calls of a clean-up.
  */
-export const RESERVE_SHARE = { none: 0, ongoing: 0.5, nesting: 0.75, accepted: 1 } as const
+export const RESERVE_SHARE = {
+  none: 0,
+  ongoing: 0.5,
+  nesting: 0.75,
+  cleanUp: 0.875,
+  accepted: 1,
+} as const
 
 /** A request for room. */
 export interface Growth {
@@ -39,7 +46,7 @@ export function growthOf(job: Job, turn: Turn, outcome: string | Failure, hasRow
     (effects !== undefined || turn.steps !== undefined || (flags & FLAG.repeated) !== 0)
   const bytes = (effects ?? 0) + (hasReceipt ? bytesOfReceipt(turn, outcome) : 0)
   const rowBytes = !hasRow && hasReceipt ? ROW_BYTES + key.length : 0
-  return { bytes: bytes + rowBytes, reserveShare: reserveShareOf(job, turn, effects ?? 0) }
+  return { bytes: bytes + rowBytes, reserveShare: reserveShareOf(job, turn, outcome, effects ?? 0) }
 }
 
 /** Returns undefined if a successful turn has changed nothing. */
@@ -70,7 +77,7 @@ function bytesOfReceipt(turn: Turn, outcome: string | Failure): number {
   return isRepaid ? 0 : growthOfReceipt(record, call, outcome)
 }
 
-export function isDeletion({ isDestroyed, record }: Turn): boolean {
+function isDeletion({ isDestroyed, record }: Turn): boolean {
   return isDestroyed && record.state !== ''
 }
 
@@ -78,9 +85,15 @@ function isMessage(flags: number): boolean {
   return (flags & FLAG.message) !== 0 && (flags & FLAG.durable) !== 0
 }
 
-function reserveShareOf({ request: { kind }, call }: Job, turn: Turn, effectBytes: number): number {
+function reserveShareOf(
+  { request: { kind }, call }: Job,
+  turn: Turn,
+  outcome: string | Failure,
+  effectBytes: number,
+): number {
   if (call.flags & FLAG.durable || effectBytes < 0) return RESERVE_SHARE.accepted
   if (effectBytes === 0) {
+    if (call.flags & FLAG.cleanUp && typeof outcome === 'string') return RESERVE_SHARE.cleanUp
     const isNesting = turn.steps !== undefined || call.chain.length > 0
     return isNesting ? RESERVE_SHARE.nesting : RESERVE_SHARE.accepted
   }

@@ -7,7 +7,7 @@ import type { Room, Shortage } from '../stores/row-access.js'
 import type { Turn } from '../turns/turn.js'
 import { refusalOfTurn, retryOfTurn } from '../turns/turn-outcome.js'
 import type { Work } from '../work/work-host.js'
-import { type Growth, RESERVE_SHARE, growthOf, isDeletion, isSlight } from './growth.js'
+import { type Growth, RESERVE_SHARE, growthOf, isSlight } from './growth.js'
 import { type CachedEntity, type Job, hasCaller } from './lane-host.js'
 
 /** The lane whose record is about to grow. */
@@ -24,6 +24,8 @@ export interface Requester {
 export class RoomRequests {
   private readonly room: Room
   private readonly overload: { refusals: number }
+  /** For each method that has made nested calls on a stored state, whether it has ever destroyed one. */
+  private readonly hasDestroyed = new Map<string, boolean>()
 
   constructor(room: Room, overload: { refusals: number }) {
     this.room = room
@@ -36,27 +38,45 @@ export class RoomRequests {
 
   /** Returns the outcome that replaces that of a turn. Even a failure can need room, for its receipt. */
   forTurn(lane: Requester, job: Job, turn: Turn): Failure | Retry | undefined {
-    const { outcome } = job
-    if (isRetry(outcome) || (isSlight(turn) && !this.room.isTight)) return undefined
+    const { outcome, call } = job
+    if (isRetry(outcome)) return undefined
+    if (turn.steps !== undefined && turn.record.state !== '' && !this.hasDestroyed.get(call.method))
+      this.hasDestroyed.set(call.method, turn.isDestroyed)
+    if (isSlight(turn) && !this.room.isTight) return undefined
     const hasRow = lane.entity.row !== null
     const shortage = this.counted(this.request(lane, growthOf(job, turn, outcome, hasRow)))
     if (shortage === undefined) return undefined
-    const refusal = refusalOfTurn(turn, shortage)
+    // Without its receipt, an error would not stop another attempt from taking a different course. Only
+    // an outermost call can be certain that no other attempt follows the error.
+    const isLastAttempt = turn.mayFail && call.chain.length === 0
+    const hasThrown = typeof outcome !== 'string'
+    const refusal = isLastAttempt && hasThrown ? outcome : refusalOfTurn(turn, shortage)
     if (isRetry(refusal)) return refusal
-    // Without its receipt, a refusal would not stop another attempt from taking a different course.
     const further = this.request(lane, growthOf(job, turn, refusal, hasRow))
-    return further ? retryOfTurn(turn, further) : refusal
+    if (further !== undefined && !isLastAttempt) return retryOfTurn(turn, further)
+    turn.lacksReceipt = further !== undefined
+    return refusal
   }
 
   /**
-   * Decides before a turn's first nested call whether its receipts will fit, because a later refusal
-   * would leave the effects of that call. Work that may already have had effects must be able to finish.
+   * Refuses the first nested call of a turn whose receipt would create a row, because a later refusal
+   * would leave the effects of that call. Work that may already have had effects must be able to finish,
+   * and a turn on a stored state may yet destroy it.
    */
   forNesting(lane: Requester, { request, call }: Job, turn: Turn): Shortage | undefined {
     const isNew = hasCaller(request) && !(call.flags & FLAG.repeated)
-    if (!isNew || !this.room.isTight || isDeletion(turn)) return undefined
+    if (!isNew || !this.room.isTight || turn.record.state !== '') return undefined
     const shortage = this.room.grant(lane.entity.slot, 0, RESERVE_SHARE.ongoing)
     return shortage?.isFull ? this.counted(shortage) : undefined
+  }
+
+  /**
+   * Returns whether a turn is expected to destroy its entity. A method can do so after its nested calls,
+   * so it is judged by its earlier turns, and a method without any gets the benefit of the doubt.
+   */
+  isCleanUp({ call, record, isDestroyed }: Turn): boolean {
+    if (!this.room.isTight || record.state === '') return false
+    return isDestroyed || this.hasDestroyed.get(call.method) !== false
   }
 
   /** Of all edits, only the outcome of a task adds more than a few bytes. */

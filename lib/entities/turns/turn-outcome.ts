@@ -2,6 +2,7 @@ import { GyreError } from '../../base/error.js'
 import { invariant } from '../../base/invariant.js'
 import { FLAG, type Outcome, type Retry } from '../calls/call.js'
 import { type Failure, failureOf, withNoEffect } from '../calls/failure.js'
+import { hadNoEffect } from '../calls/retry-decision.js'
 import type { EntityRecord, MessageDraft } from '../records/entity-record.js'
 import { MAX_VALUE_BYTES } from '../records/value-codec.js'
 import type { Shortage } from '../stores/row-access.js'
@@ -42,18 +43,24 @@ export function outcomeOf(turn: Turn, record: EntityRecord, isLeaving: () => boo
 /** Returns the outcome of a turn that is rolled back, because the memory store has no room for it. */
 export function refusalOfTurn(turn: Turn, shortage: Shortage): Failure | Retry {
   if (!shortage.isFull || !turn.mayFail) return retryOfTurn(turn, shortage)
-  const { call, steps, hasWaited } = turn
+  const { call, steps, effect } = turn
   const detail = steps === undefined ? '' : ' without its nested calls'
   const problem = `${turn.name} was rolled back${detail}, because ${shortage.reason}`
   // A stack would show only gyre, and the log of failures would retain it while memory is short.
   const failure: Failure = { name: 'GyreError', code: 'BUSY', message: problem }
-  // A method that has awaited something may have changed another system, which gyre cannot see.
-  return steps || hasWaited || call.flags & FLAG.repeated ? failure : withNoEffect(failure)
+  return hadNoEffect(call, effect) ? withNoEffect(failure) : failure
 }
 
 /** Makes the work wait for room outside of its turn. */
-export function retryOfTurn({ steps, hasWaited }: Turn, { reason, isFull }: Shortage): Retry {
-  return { retry: reason, isLasting: isFull, isFull, hasWaited, mayHaveRun: steps !== undefined }
+export function retryOfTurn({ call, effect }: Turn, { reason, isFull }: Shortage): Retry {
+  return {
+    retry: reason,
+    isLasting: isFull,
+    // A turn of 2b62722a gives up whenever its nested call receives this field.
+    isFull: isFull || call.chain.length === 0,
+    hasWaited: effect !== 'undone',
+    mayHaveRun: effect === 'unknown',
+  }
 }
 
 /**

@@ -18,6 +18,7 @@ import {
   isUnfinishedCallError,
 } from '../calls/call.js'
 import { type Failure, failureOf } from '../calls/failure.js'
+import { type Effect, mayFail } from '../calls/retry-decision.js'
 import type { Deadlines } from '../calls/deadlines.js'
 import {
   type Entity,
@@ -94,6 +95,8 @@ export interface TurnOwner {
   beforeNestedCall(hasCrashed: boolean): Promise<Identity>
   /** Returns why the turn must not make its first nested call, if the store is too full for that. */
   shortageForNesting(): Shortage | undefined
+  /** Returns whether the nested calls of the turn may use the room that is kept for clean-ups. */
+  isCleanUp(turn: Turn): boolean
   /** Reports that the turn has started or stopped waiting for nested calls. */
   nesting(isWaiting: boolean): void
   /** Called once when a turn has ended for which `run` returned false. */
@@ -130,8 +133,8 @@ export class Turn implements TurnContext, TurnScope {
   lost: Process | undefined
   /** Why a full store has refused a nested call. The turn is then rolled back, whatever the method does. */
   shortage: Shortage | undefined
-  /** Whether the method has awaited anything but a first nested call that was refused. */
-  hasWaited = false
+  /** Whether the turn's error is returned without a receipt, for which a full store has no room. */
+  lacksReceipt = false
   hasTimedOut = false
   /** Whether the method could not be started, or one of its nested calls had no outcome. */
   isHindered = false
@@ -159,6 +162,7 @@ export class Turn implements TurnContext, TurnScope {
   /** The error that the method's further calls receive, once its effects are certain to be discarded. */
   private cancellation: GyreError | undefined
   private hasEnded = false
+  private isAsynchronous = false
   private hasReportedLateness = false
   private lastStray: JudgedError | undefined
 
@@ -193,11 +197,15 @@ export class Turn implements TurnContext, TurnScope {
     return `${entityName(this.host.definition.name, this.key)}.${this.call.method}()`
   }
 
-  /** Whether the outermost caller waits for an outcome, and no attempt is in doubt. */
+  /** Whether a full store fails the call, instead of making it wait. */
   get mayFail(): boolean {
-    const { flags } = this.call
-    if (this.hooks !== undefined || flags & (FLAG.message | FLAG.inDoubt)) return false
-    return !(flags & FLAG.repeated) || (flags & FLAG.mayFail) !== 0
+    return this.hooks === undefined && mayFail(this.call)
+  }
+
+  /** What remains of the turn after a rollback. A method can start other work beside a refused call. */
+  get effect(): Effect {
+    if (this.steps !== undefined) return 'unknown'
+    return this.isAsynchronous || this.shortage !== undefined ? 'external' : 'undone'
   }
 
   /** Starts the method. Returns true if the turn has already ended. */
@@ -208,7 +216,7 @@ export class Turn implements TurnContext, TurnScope {
     this.record = record
     turns.run(this, Turn.start, this, event)
     if (this.hasReturned && this.nestedCalls === 0) return (this.hasEnded = true)
-    this.hasWaited = this.shortage === undefined
+    this.isAsynchronous = true
     this.host.deadlines.add(this)
     return false
   }
@@ -405,7 +413,8 @@ export class Turn implements TurnContext, TurnScope {
         reportsCrash: isRepeatable && !(flags & FLAG.crashed),
         flags:
           FLAG.repeated |
-          (flags & (FLAG.durable | FLAG.inDoubt)) |
+          (flags & (FLAG.durable | FLAG.inDoubt | FLAG.cleanUp)) |
+          (this.owner.isCleanUp(this) ? FLAG.cleanUp : 0) |
           (this.mayFail ? FLAG.mayFail : 0),
         endsAt: this.endsAt,
       })

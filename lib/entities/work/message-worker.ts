@@ -1,7 +1,14 @@
 import { CrashLimit, MAX_CRASHES } from '../../base/crash-limit.js'
 import { GyreError, errorMessage } from '../../base/error.js'
 import { invariant } from '../../base/invariant.js'
-import { ABANDONED, FLAG, OwnerLostError, entityName, isCrashError } from '../calls/call.js'
+import {
+  ABANDONED,
+  FLAG,
+  NoRoomError,
+  OwnerLostError,
+  entityName,
+  isCrashError,
+} from '../calls/call.js'
 import type { Ticket } from '../calls/call-sequence.js'
 import type { OutboxMessage } from '../records/entity-record.js'
 import type { LossDetector } from '../stores/loss-detector.js'
@@ -12,6 +19,8 @@ import type { WorkEdit } from './work-host.js'
 
 /** The most messages that travel to one receiver together. */
 const MAX_BATCH = 512
+/** A message waits for a full store this many times, or about 30 s, before its delivery is reported. */
+const QUIET_BACKOFFS = 5
 
 type Messages = readonly OutboxMessage[]
 type Result = PromiseSettledResult<unknown>
@@ -121,7 +130,8 @@ export class MessageWorker extends Worker<Messages> {
       left.map((one, at) => (isDelivered[at] ? undefined : one)),
     )
     this.counted = undefined
-    if (errors[0] !== undefined && isOrdinary) await this.fail(errors[0], receiver)
+    const error = errors[0] ?? errors.find((one) => one instanceof NoRoomError)
+    if (error !== undefined && isOrdinary) await this.fail(error, receiver)
   }
 
   private get tickets(): Map<OutboxMessage, Ticket> | undefined {
@@ -231,15 +241,19 @@ export class MessageWorker extends Worker<Messages> {
    * Leaves the receiver time for other calls, because the method may time out every time. Another
    * process may run other code, so the delay ends when the receiver has a new owner.
    */
-  private fail(error: GyreError, receiver: string | undefined): Promise<void> {
+  private fail(error: GyreError | NoRoomError, receiver: string | undefined): Promise<void> {
     const { host, item } = this
+    const hasMoved = (): boolean => (host.locate?.(item[0]) ?? receiver) !== receiver
+    if (error instanceof NoRoomError && this.failures < QUIET_BACKOFFS)
+      return this.backOff(hasMoved)
+    const code = 'code' in error ? error.code : 'BUSY'
     const ticket = this.tickets?.get(item[0])
     if (ticket !== undefined) host.sequence.abandon(ticket)
-    if (error.code === 'CLOSED') return this.backOff()
+    if (code === 'CLOSED') return this.backOff()
     const problem = `${this.title} could not be delivered, and will be retried: ${errorMessage(error)}`
     host.counters.messagesRetried++
-    this.report(new GyreError(error.code, problem), host.definition.timeoutMs)
-    return this.backOff(() => (host.locate?.(item[0]) ?? receiver) !== receiver)
+    this.report(new GyreError(code, problem), host.definition.timeoutMs)
+    return this.backOff(hasMoved)
   }
 }
 

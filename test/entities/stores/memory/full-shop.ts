@@ -36,6 +36,9 @@ class Item extends Entity<any> {
   read() {
     return this.state
   }
+  count() {
+    return this.state.length
+  }
   remove() {
     this.destroy()
   }
@@ -43,7 +46,7 @@ class Item extends Entity<any> {
     throw new Error('.'.repeat(length))
   }
   /** Makes a nested call, and then runs a method of this entity. */
-  async after(key: string, nested: string, own: 'put' | 'read' | 'fail' | 'remove') {
+  async after(key: string, nested: string, own: 'put' | 'read' | 'count' | 'fail' | 'remove') {
     await this.env.items.get(key)[nested](200)
     return this[own](200)
   }
@@ -51,17 +54,45 @@ class Item extends Entity<any> {
     this.destroy()
     return this.env.items.get(key).read()
   }
+  /** Notifies another system, and destroys this entity before or after a nested call. */
+  async close(order: 'before' | 'after', key: string, nested: string, ...args: unknown[]) {
+    if (order === 'before') this.destroy()
+    this.env.notices.push(this.key)
+    await sleep(5)
+    await this.env.items.get(key)[nested](...args)
+    this.destroy()
+  }
+  shrink() {
+    this.state = this.state.slice(1)
+  }
+  /** Changes another system beside its first nested call. */
+  async notifyBeside(key: string) {
+    await Promise.all([this.env.notices.push(this.key), this.env.items.get(key).read()])
+  }
+  /** Counts the starts of a method. */
+  run(method: string, ...args: unknown[]) {
+    this.env.notices.push(this.key)
+    return (this as any)[method](...args)
+  }
   /** Pays, and then stores the order in another entity, or in this entity. */
   async buy(id: string, isOwn = false) {
     await this.env.ledgers.get(id).pay()
     if (isOwn) this.add(200)
     else await this.env.items.get(id).add(200)
   }
+  async buySlowly(id: string) {
+    await this.env.ledgers.get(id).pay()
+    await sleep(100)
+    this.add(200)
+  }
   /** Changes another system, which gyre cannot see. */
   async notify(id: string) {
     await sleep(5)
     this.env.notices.push(id)
     this.add(200)
+  }
+  notifyOnce(id: string) {
+    return this.env.notices.includes(id) ? this.add(200) : this.notify(id)
   }
   attempt(key: string) {
     return errorOf(this.env.items.get(key).add(200)).then((error) => ({ ...error }))
@@ -81,6 +112,7 @@ class Item extends Entity<any> {
     this.setAlarm(Date.now() + ms)
   }
   alarm() {
+    this.env.notices.push('alarm')
     return this.buy(`order-of-${this.key}`)
   }
 }

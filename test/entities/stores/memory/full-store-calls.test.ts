@@ -1,6 +1,6 @@
 import t from 'tap'
 import { errorOf, keyOn } from '../../members.js'
-import { SIZE, withShop } from './full-shop.js'
+import { SIZE, type Shop, withShop } from './full-shop.js'
 
 const range = (length: number) => Array.from({ length }, (_, index) => index)
 const verdictOf = (error: any) => [error?.code, error?.hadNoEffect]
@@ -21,7 +21,7 @@ for (const [nested, own] of [
       let error: any
       for (const n of range(60))
         error = await errorOf(item(`new${n}`).after(`other${n}`, nested, own))
-      t.same(verdictOf(error), SAFE)
+      t.same(verdictOf(error), UNKNOWN)
       t.ok(share() > 1.025 && share() < 1.04, `the hosts are at ${share()}`)
     })
   })
@@ -65,25 +65,138 @@ t.test('an error says that a retry is safe only if the whole call had no effect'
       'a method can catch it',
     )
     await overfill(1.04)
-    t.same(verdictOf(await errorOf(item('a').buy('late'))), SAFE)
+    t.same(verdictOf(await errorOf(item('a').buy('late'))), UNKNOWN)
+    t.same(verdictOf(await errorOf(item('b').notifyBeside('k0'))), UNKNOWN)
     const counts = ['own', 'nested', 'late'].map((id) => ledger(id).count())
-    t.same([await Promise.all(counts), notices], [[1, 1, 0], ['ann']])
+    t.same(
+      [await Promise.all(counts), notices],
+      [
+        [1, 1, 0],
+        ['ann', 'b'],
+      ],
+    )
   })
 })
 
-t.test('a retry is not called safe after a hidden attempt whose method has awaited', async (t) => {
-  await withShop({ maxWaitMs: 50 }, async ({ world, envs, item, fill, notices }) => {
-    for (const key of (await fill()).slice(-2)) await item(key).remove()
-    // The other host receives no commit, so the room that the first write is granted stays taken.
-    world.stall(1, 500)
-    const first = item(keyOn(envs[0].items, 'first')).put(1_500)
-    await world.sleep(10)
-    const error = await errorOf(item(keyOn(envs[0].items, 'second')).notify('ann'))
-    t.match(error.message, /must first commit/)
-    t.same([verdictOf(error), notices[0]], [UNKNOWN, 'ann'])
-    await first
+/** Makes a call while an uncommitted write holds the last room, fills the store, and returns the error. */
+async function behindLastWrite(
+  shop: Shop,
+  call: (stub: any) => Promise<unknown>,
+  delayMs = 60,
+): Promise<any> {
+  const { world, envs, item, fill } = shop
+  for (const key of (await fill()).slice(-2)) await item(key).remove()
+  const error = world.sleep(delayMs).then(() => errorOf(call(item(keyOn(envs[0].items, 'second')))))
+  await world.sleep(50)
+  // The other host receives no commit, so the room that the first write is granted stays taken.
+  world.stall(1, 500)
+  const first = item(keyOn(envs[0].items, 'first')).put(1_500)
+  await world.sleep(200)
+  const state = '.'.repeat(2 * SIZE)
+  await envs[0].items.repair(keyOn(envs[0].items, 'third'), { action: 'replace', state })
+  await first
+  return error
+}
+
+for (const [method, args, verdict, delayMs] of [
+  ['add', [200], SAFE, 60],
+  ['notify', ['ann'], UNKNOWN, 60],
+  ['buySlowly', ['order'], UNKNOWN, 0],
+] as const) {
+  t.test(`after a rollback, "${method}" fails for lack of room, not of time`, async (t) => {
+    await withShop({ maxWaitMs: 50 }, async (shop) => {
+      const error = await behindLastWrite(shop, (stub) => stub.run(method, ...args), delayMs)
+      t.ok(
+        shop.notices.filter((one) => one !== 'ann').length > 1,
+        'the method was rolled back and repeated',
+      )
+      t.match(error.message, /was rolled back.* is full/)
+      t.same(verdictOf(error), verdict)
+      t.equal(await shop.ledger('order').count(), Number(method === 'buySlowly'))
+    })
+  })
+}
+
+t.test('a retry is not called safe if only the last attempt was synchronous', async (t) => {
+  await withShop({}, async (shop) => {
+    const error = await behindLastWrite(shop, (stub) => stub.notifyOnce('ann'))
+    t.same([verdictOf(error), shop.notices], [UNKNOWN, ['ann']])
   })
 })
+
+t.test(
+  'nested reads of existing entities succeed while they fit, and then fail promptly',
+  async (t) => {
+    await withShop({}, async ({ world, item, fill, overfill, share, notices }) => {
+      const keys = await fill()
+      await overfill(1.031)
+      const startedAt = world.now
+      const codes = []
+      for (const key of keys) {
+        const error = await errorOf(item(key).run('after', `absent-${key}`, 'read', 'count'))
+        codes.push(error?.code ?? 'ok')
+      }
+      t.same([codes[0], new Set(codes)], ['ok', new Set(['ok', 'BUSY'])])
+      t.same(notices, keys, 'each method has run once')
+      t.ok(world.now - startedAt < 3_000, 'no call has waited')
+      t.ok(share() < 1.047, `the hosts are at ${share()}`)
+    })
+  },
+)
+
+for (const order of ['before', 'after']) {
+  for (const nested of ['shrink', 'count']) {
+    t.test(`nested reads leave room to destroy ${order} a nested "${nested}"`, async (t) => {
+      await withShop({}, async ({ item, fill, overfill, share, notices }) => {
+        const keys = await fill()
+        const [others, doomed] = [keys.slice(0, 40), keys.slice(40, 80)]
+        await overfill(1.031)
+        for (const n of range(300))
+          await errorOf(item(others[n % 40]).after(`absent${n}`, 'read', 'count'))
+        t.ok(share() >= 1.045, 'the reads have used their share')
+        for (const [at, key] of doomed.entries()) await item(key).close(order, others[at], nested)
+        t.same(notices, doomed)
+        t.ok(share() < 1, `the hosts are at ${share()}`)
+      })
+    })
+  }
+
+  t.test(`a call that destroys ${order} a nested write that does not fit runs once`, async (t) => {
+    await withShop({}, async ({ item, fill, notices }) => {
+      const keys = await fill()
+      const calls = keys.map((key) => errorOf(item(key).close(order, `to-${key}`, 'put', SIZE)))
+      const verdicts = (await Promise.all(calls)).map(verdictOf)
+      t.same(new Set(verdicts.map(String)), new Set([String(UNKNOWN)]))
+      t.same(notices.toSorted(), keys.toSorted())
+    })
+  })
+}
+
+for (const args of [
+  ['add', 9],
+  ['buy', 'order'],
+]) {
+  t.test(`a message to "${args[0]}" waits for room like an alarm, and is reported`, async (t) => {
+    await withShop({}, async ({ world, hosts, envs, item, ledger, fill, overfill, notices }) => {
+      const faults: string[] = []
+      for (const host of hosts) host.on('fault', ({ code }) => faults.push(code))
+      await item('sleeper').remind(20_000)
+      const keys = await fill()
+      await overfill(1.07)
+      await world.until(() => notices.includes('alarm'), 30_000)
+      await ledger('sender').post('k0', 'run', ...args)
+      await world.sleep(20_000)
+      t.notOk(faults.includes('BUSY'))
+      await world.sleep(80_000)
+      const [alarms, messages] = ['alarm', 'k0'].map((one) => notices.filter((n) => n === one))
+      t.ok(messages.length <= alarms.length, `${messages.length} runs against ${alarms.length}`)
+      t.ok(faults.includes('BUSY'))
+      for (const key of keys.slice(1)) await item(key).remove()
+      await world.sleep(80_000)
+      t.same((await envs[0].ledgers.inspect('sender')).outbox, [])
+    })
+  })
+}
 
 t.test('a call in doubt waits for room without its place, and pays once', async (t) => {
   await withShop({ maxTurns: 1, maxWaitMs: 500 }, async ({ world, envs, item, ledger, fill }) => {
@@ -135,7 +248,7 @@ t.test('reads, deletions and repairs work beyond the end of the reserve', async 
     await envs[0].items.get('tiny').put(1)
     await fill()
     await overfill(1.04)
-    t.same(verdictOf(await errorOf(item('k0').after('k1', 'read', 'remove'))), SAFE)
+    await t.resolves(item('k6').after('k1', 'count', 'remove'), 'a turn may destroy afterwards')
     await t.resolves(item('k0').removeBefore('absent'), 'a turn that has destroyed may nest')
     await overfill(1.1)
     t.same([(await item('k1').read()).length, await item('absent').read()], [SIZE, ''])

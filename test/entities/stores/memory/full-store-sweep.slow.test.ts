@@ -20,6 +20,8 @@ class Run {
   private readonly pending: Promise<unknown>[] = []
   /** Whether each purchase has succeeded, has certainly had no effect, or is unknown. */
   private readonly purchases = new Map<string, boolean | undefined>()
+  /** The lengths that each entity may have after an append and its safe retries. */
+  private readonly appends = new Map<string, number[]>()
 
   constructor(shop: Shop, keys: string[]) {
     this.shop = shop
@@ -40,7 +42,9 @@ class Run {
         item(`new${n}`).after(`other${n}`, pick(['read', 'put', 'fail']), pick(['put', 'read'])),
       () => ledger(`relay${n % 8}`).relay(`other${n}`, pick(['read', 'add']), 200),
       () => this.buy(`order${n}`, own === old),
-      () => this.notify(`notice${n}`),
+      () => this.notify(`notice${n}`, () => item(`notice${n}`).notify(`notice${n}`)),
+      () => this.notify(`beside${n}`, () => item(`beside${n}`).notifyBeside(other)),
+      () => this.append(`append${n}`),
     ]
     pending.push(errorOf(pick(calls)()), this.read(old))
     if (n % 40 === 0)
@@ -64,6 +68,9 @@ class Run {
     await world.sleep(100_000)
     for (let n = 0; n < SLEEPERS; n++) this.purchases.set(`order-of-sleeper${n}`, true)
     for (let n = 0; n < STEPS; n += 60) this.purchases.set(`sent${n}`, true)
+    for (const [id, allowed] of this.appends) {
+      if (!allowed.includes(await item(id).count())) this.problems.push(`${id} is not ${allowed}`)
+    }
     for (const [id, hasSucceeded] of this.purchases) {
       const effects = [await ledger(id).count(), (await item(id).read()).length / 200]
       const allowed = hasSucceeded === undefined ? [0, 1] : [Number(hasSucceeded)]
@@ -83,7 +90,9 @@ class Run {
 
   private async delete(key: string): Promise<void> {
     this.counts.deletions++
-    const error = await errorOf(this.shop.item(key).remove())
+    const stub = this.shop.item(key)
+    const order = key.startsWith('absent') ? undefined : pick([undefined, 'before', 'after'])
+    const error = await errorOf(order ? stub.close(order, this.keys[0], 'count') : stub.remove())
     this.counts.deleted += Number(error === undefined)
   }
 
@@ -104,10 +113,15 @@ class Run {
     else this.purchases.set(id, error.hadNoEffect ? false : undefined)
   }
 
-  private async notify(id: string): Promise<void> {
-    const { item, notices } = this.shop
+  private async append(id: string): Promise<void> {
+    const error = await this.retry(() => this.shop.item(id).add(200))
+    this.appends.set(id, error === undefined ? [200] : error.hadNoEffect ? [0] : [0, 200])
+  }
+
+  private async notify(id: string, call: () => Promise<unknown>): Promise<void> {
+    const { notices } = this.shop
     await this.retry(async () => {
-      const error = await errorOf(item(id).notify(id))
+      const error = await errorOf(call())
       if (error?.hadNoEffect && notices.includes(id)) this.problems.push(`${id} was sent`)
       if (error) throw error
     })
