@@ -17,6 +17,7 @@ import { UNKNOWN_NAME_ADVICE } from '../calls/deploy-advice.js'
 import { HeldResults } from '../calls/held-results.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
 import { ActiveEntities, ActiveEntity } from './active-entities.js'
+import { CallerFloors } from './caller-floors.js'
 import { HostJob, type JobHost } from './host-job.js'
 import { LaneScheduler } from './lane-scheduler.js'
 import { EntityLane } from './entity-lane.js'
@@ -135,6 +136,7 @@ export class EntityHost implements LaneHost, JobHost {
   readonly reporter: TurnReporter
   readonly wakes: WakeScheduler
   readonly handoffs: HandoffGuard
+  readonly callerFloors: CallerFloors = new CallerFloors()
   readonly newerStates: NewerStates
   readonly work: WorkSupervisor
   readonly tracing: TurnTracing | undefined
@@ -221,6 +223,7 @@ export class EntityHost implements LaneHost, JobHost {
         // The memory store accepts no commit from a host that is partitioned from the majority.
         if (this.memoryTable === undefined) verifier.tick()
         this.informBalancer()
+        this.callerFloors.tick(clock.now())
         tick()
       },
       storeResponded,
@@ -268,6 +271,7 @@ export class EntityHost implements LaneHost, JobHost {
     if (call.instance !== undefined && call.instance !== this.ring.peers.self.instance) {
       return attempt.settle({ retry: "the key's owner has restarted", hasRestarted: true })
     }
+    this.callerFloors.note(call)
     if (methods.has(call.method)) {
       if (this.tracing === undefined) return this.admit(CALL, call, attempt, from)
       return this.tracing.serve(call, from, attempt, (traced, trace) => {

@@ -16,6 +16,7 @@ import { type EntityRecord, emptyRecord, rowOf } from '../records/entity-record.
 import { forgetKept } from '../records/kept-tasks.js'
 import {
   addReceipt,
+  discardFinished,
   findOutcome,
   hasExpired,
   hasOtherArguments,
@@ -666,6 +667,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
   private encode(record: EntityRecord): EntityRow | null {
     const { host, exclusive } = this
     if (!exclusive?.keepsExpiredReceipts) this.removeExpired(record)
+    if (exclusive === undefined) discardFinished(record, host.callerFloors)
     limitOutcomes(record)
     limitKeptMessages(host, record)
     const row = rowOf(record, host.newEtag(), this.entity.key)

@@ -12,6 +12,7 @@ import type { TurnTrace } from '../turns/turn-tracing.js'
 import type { WakeScheduler } from '../work/wake-scheduler.js'
 import type { WorkHost, WorkRequest } from '../work/work-host.js'
 import type { WorkSupervisor } from './work-supervisor.js'
+import type { CallerFloors } from './caller-floors.js'
 import type { HandoffGuard } from './handoff-guard.js'
 import type { NewerStates } from './newer-states.js'
 import type { LaneScheduler } from './lane-scheduler.js'
@@ -107,6 +108,7 @@ export interface LaneHost extends WorkHost {
   readonly wakes: WakeScheduler
   readonly outputs: TaskOutputs
   readonly handoffs: HandoffGuard
+  readonly callerFloors: CallerFloors
   readonly newerStates: NewerStates
   readonly statistics: EntityStatistics
   readonly overload: OverloadMonitor

@@ -127,6 +127,22 @@ export function addReceipt(
   entry.json = undefined
 }
 
+/** Discards the receipts of calls that have finished. The floor then rejects a delayed attempt of such a call. */
+export function discardFinished(
+  { receipts }: EntityRecord,
+  callers: { floorOf(caller: string): number },
+): void {
+  for (let at = 0; at < receipts.length; at++) {
+    const entry = receipts[at]
+    if (entry.list.length === 0) continue
+    const floor = callers.floorOf(entry.caller)
+    if (floor <= entry.floor) continue
+    entry.floor = floor
+    discard(entry.list, floor, undefined)
+    entry.json = undefined
+  }
+}
+
 /** Estimates the memory that `addReceipt` would add. A receipt can take the room of those that it replaces. */
 export function growthOfReceipt(
   { receipts }: EntityRecord,
