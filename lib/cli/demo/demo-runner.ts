@@ -51,6 +51,7 @@ export class DemoRunner {
   private falseFaulty = 0
   private doublyOwned = 0
   private lastChangeAt = 0
+  private isEnding = false
 
   constructor(deps: DemoRunnerDeps, options: DemoOptions) {
     this.deps = deps
@@ -208,6 +209,7 @@ export class DemoRunner {
 
   /** Asks all members to leave, and kills any that are still running after 10 seconds. */
   private async end(): Promise<void> {
+    this.isEnding = true
     for (const member of this.members) member.handle.leave()
     const allGone = Promise.all(this.members.map((member) => member.handle.gone))
     const tooLong = pause(10_000, undefined, { ref: false })
@@ -265,6 +267,10 @@ export class DemoRunner {
         break
       case 'audit':
         this.audit = report.audit
+        break
+      case 'warning':
+        // When all members leave together, they rightly warn that the entities are discarded.
+        if (!this.isEnding) process.emitWarning(`${member.id}: ${report.message}`, 'GyreWarning')
         break
       case 'left':
         member.state = 'left'

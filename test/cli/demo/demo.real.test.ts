@@ -367,3 +367,24 @@ t.test('OwnershipLedger', async (t) => {
     )
   })
 })
+
+t.test('the demo shows the warnings of its members, except during its shutdown', async (t) => {
+  const warnings = t.capture(process, 'emitWarning')
+  const spawn: SpawnMember = (options, report) => {
+    const warn = (message: string): void => report({ kind: 'warning', message })
+    let hasAudited = false
+    return spawnInProcess(options, (what) => {
+      hasAudited ||= what.kind === 'audit'
+      if (what.kind === 'audit') warn('a real problem')
+      if (what.kind === 'left' && hasAudited) warn('entities are discarded')
+      report(what)
+    })
+  }
+  t.equal(await demo(['--nodes', '4', '--slots', '64'], new FakeTerminal(), spawn), 0)
+  t.match(
+    warnings()
+      .map(({ args }) => args[0])
+      .filter((message) => /problem|discarded/.test(message)),
+    { length: 1, 0: /^member-\d: a real problem$/ },
+  )
+})
