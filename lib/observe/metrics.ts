@@ -404,6 +404,12 @@ const ALL: readonly Family[] = [
     samples: (cluster) => byReason(cluster, 'released'),
   },
   {
+    name: 'gyre_ring_slots_balanced_total',
+    type: 'counter',
+    help: 'Slots that the balance option has moved to this member. They also count as acquired with the reason "moved".',
+    samples: (cluster) => byRing(cluster, ({ balancedSlots = 0 }) => balancedSlots),
+  },
+  {
     name: 'gyre_ring_conflicts_total',
     type: 'counter',
     help: 'Number of times another member claimed a slot that this member owned.',

@@ -71,6 +71,8 @@ interface Survey {
 export class Balancer {
   /** The members that keep all pins from applying, because they lack the option. */
   blockers: readonly string[] = []
+  /** The number of slots that this member has accepted from other members. */
+  acceptedSlots = 0
   private readonly id: string
   private readonly slots: number
   /** Undefined if this member only applies the pins of the others. */
@@ -332,6 +334,7 @@ export class Balancer {
       accepted.push(offered)
     }
     for (const [index, pins] of pages) exchange.publish(index, pins)
+    this.acceptedSlots += accepted.length
     return accepted
   }
 

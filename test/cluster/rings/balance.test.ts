@@ -26,8 +26,15 @@ t.test('500 keys on five members differ by at most 1.2 times the mean', async (t
       feeds.set(Array.from({ length: 500 }, (_, i) => `feed-${i}`))
     })
     t.ok(Math.max(...running) > 120, `at first ${running}`)
+    const count = (of: (status: ClusterRing['status']) => number | undefined): number => {
+      return rings.reduce((sum, { status }) => sum + (of(status) ?? 0), 0)
+    }
+    const movedAtFirst = count(({ moves }) => moves.acquired.moved)
     await world.sleep(40_000)
     t.ok(Math.max(...running) <= 110, `then ${running}`)
+    const balanced = count(({ balancedSlots }) => balancedSlots)
+    t.ok(balanced > 0)
+    t.equal(balanced, count(({ moves }) => moves.acquired.moved) - movedAtFirst)
     t.equal(
       running.reduce((a, b) => a + b),
       500,
