@@ -163,7 +163,7 @@ groups:
           runbook: docs/operations/runbooks.md#gyrebackupsmissing
       - alert: GyreMemoryLow
         expr: >
-          max by (namespace, job, cluster, exported_cluster) (gyre_trouble{code=~"MEMORY_LOW|MEMORY_FULL"})
+          max by (namespace, job, cluster, exported_cluster) (gyre_trouble{code=~"MEMORY_LOW|MEMORY_FULL"}) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -175,7 +175,7 @@ groups:
       - alert: GyreMemoryFull
         # A store at its limit is full only intermittently, because the limit follows the measured heap.
         expr: >
-          max by (namespace, job, cluster, exported_cluster) (max_over_time(gyre_trouble{code="MEMORY_FULL"}[2m]))
+          max by (namespace, job, cluster, exported_cluster) (max_over_time(gyre_trouble{code="MEMORY_FULL"}[2m])) > 0
         labels: { severity: critical }
         annotations:
           summary: The memory store is full
@@ -197,7 +197,7 @@ groups:
       - alert: GyreDatabaseUnreachable
         expr: >
           max by (namespace, job, cluster, exported_cluster, member) (
-            gyre_trouble{code="DATABASE_UNREACHABLE"}
+            (gyre_trouble{code="DATABASE_UNREACHABLE"} > 0)
             * ignoring (code, member, id, version) group_left (member) label_replace(gyre_info, "member", "$1", "id", "(.+)")
           )
         for: 1m
@@ -210,7 +210,7 @@ groups:
           runbook: docs/operations/runbooks.md#gyredatabaseunreachable
       - alert: GyreStoresDiffer
         expr: >
-          max by (namespace, job, cluster, exported_cluster) (gyre_trouble{code="STORES_DIFFER"})
+          max by (namespace, job, cluster, exported_cluster) (gyre_trouble{code="STORES_DIFFER"}) > 0
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -222,7 +222,7 @@ groups:
       - alert: GyreBackupStalled
         expr: >
           max by (namespace, job, cluster, exported_cluster, member) (
-            gyre_trouble{code="BACKUP_STALLED"}
+            (gyre_trouble{code="BACKUP_STALLED"} > 0)
             * ignoring (code, member, id, version) group_left (member) label_replace(gyre_info, "member", "$1", "id", "(.+)")
           )
         for: 1m
@@ -236,7 +236,7 @@ groups:
       - alert: GyreHostWithheld
         expr: >
           max by (namespace, job, cluster, exported_cluster, member) (
-            gyre_trouble{code="HOST_WITHHELD"}
+            (gyre_trouble{code="HOST_WITHHELD"} > 0)
             * ignoring (code, member, id, version) group_left (member) label_replace(gyre_info, "member", "$1", "id", "(.+)")
           )
         for: 5m
@@ -250,7 +250,7 @@ groups:
       - alert: GyrePossibleLoss
         expr: >
           max by (namespace, job, cluster, exported_cluster, member) (
-            gyre_trouble{code="POSSIBLE_LOSS"}
+            (gyre_trouble{code="POSSIBLE_LOSS"} > 0)
             * ignoring (code, member, id, version) group_left (member) label_replace(gyre_info, "member", "$1", "id", "(.+)")
           )
         labels: { severity: critical }
@@ -375,7 +375,7 @@ groups:
           runbook: docs/operations/runbooks.md#gyreworkersfailing
       - alert: GyreOverloaded
         expr: >
-          max by (namespace, job, cluster, exported_cluster) (gyre_trouble{code="OVERLOADED"})
+          max by (namespace, job, cluster, exported_cluster) (gyre_trouble{code="OVERLOADED"}) > 0
         for: 5m
         labels: { severity: warning }
         annotations:

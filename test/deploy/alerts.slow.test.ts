@@ -597,3 +597,13 @@ t.test('every alert has a test scenario, a severity and a runbook section', { sk
     t.ok(manual.includes(`\n## ${alert}\n`), annotations.runbook)
   }
 })
+
+t.test('no alert fires on a problem that OpenTelemetry reports as 0', async (t) => {
+  const rules = readFileSync('deploy/alerts.yaml', 'utf8')
+  const lines = rules.split('\n').filter((line) => line.includes('gyre_trouble{'))
+  t.ok(lines.length > 0)
+  t.same(
+    lines.filter((line) => !line.includes('> 0')),
+    [],
+  )
+})
