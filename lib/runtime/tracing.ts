@@ -6,6 +6,8 @@ export interface TracedCall {
   readonly peer: string
   /** Present if an entity's stored work is running. `peer` is then this member. */
   readonly work?: 'task' | 'callback' | 'alarm' | undefined
+  /** Present if the context will be stored with an entity. A longer context is not stored. */
+  readonly maxContextLength?: number | undefined
 }
 
 /**

@@ -70,7 +70,7 @@ export class TurnTracing {
       }
       const traceCommit = (outcome: Outcome): void => {
         ofTurn = outcome
-        this.span(`${this.type} commit`, 'request', commit)
+        this.span({ topic: `${this.type} commit`, kind: 'request', peer: this.id }, commit)
       }
       isAdmitted = true
       admit({ settle }, traceInCurrentContext(traceCommit))
@@ -107,20 +107,22 @@ export class TurnTracing {
   /** Returns the context under which a message, a task, a callback or an alarm runs later, if there is one. */
   contextOf(type: string, name: string): string | undefined {
     let stored: string | undefined
-    this.span(`${type}.${name}`, 'send', async (context) => {
-      if (context !== '' && context.length <= MAX_STORED_CONTEXT_LENGTH) stored = context
+    const maxContextLength = MAX_STORED_CONTEXT_LENGTH
+    const about = {
+      topic: `${type}.${name}`,
+      kind: 'send',
+      peer: this.id,
+      maxContextLength,
+    } as const
+    this.span(about, async (context) => {
+      if (context !== '' && context.length <= maxContextLength) stored = context
     })
     return stored
   }
 
   /** A hook that fails must not affect the turn. */
-  private span(
-    topic: string,
-    kind: TracedCall['kind'],
-    work: (context: string) => Promise<void>,
-  ): void {
-    const outgoing = async (): Promise<void> =>
-      this.hooks.outgoing({ topic, kind, peer: this.id }, work)
+  private span(about: TracedCall, work: (context: string) => Promise<void>): void {
+    const outgoing = async (): Promise<void> => this.hooks.outgoing(about, work)
     outgoing().catch(() => {})
   }
 }

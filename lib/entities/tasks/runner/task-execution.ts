@@ -3,8 +3,9 @@ import type { GyreError } from '../../../base/error.js'
 import type { PeerClock } from '../../../index.js'
 import { entityName } from '../../calls/call.js'
 import type { CallSequence } from '../../calls/call-sequence.js'
+import { errorOf } from '../../calls/failure.js'
 import type { Receiver } from '../../client/stub-factory.js'
-import { namesRunner } from '../../records/stored-tasks.js'
+import { type StoredOutcome, namesRunner } from '../../records/stored-tasks.js'
 import { inCallersContext, outsideTurn } from '../../turns/turn-context.js'
 import type { TurnTracing } from '../../turns/turn-tracing.js'
 import type { Place } from '../../work/pool.js'
@@ -40,6 +41,7 @@ export class TaskExecution {
   private calls: SelfCalls | undefined
   /** The async context of the function's span, if there is one. */
   private span: AsyncResource | undefined
+  private endSpan: ((outcome: StoredOutcome) => void) | undefined
 
   /** An aborted run keeps its place until its function has returned. */
   constructor(shared: ExecutionServices, order: RunOrder, place: Place, send: SendCall) {
@@ -80,6 +82,7 @@ export class TaskExecution {
         const ranMs = host.now() - startedAt
         host.statistics.tasks.add(order.name, ranMs, outcome.status === 'failed')
         const trace = outcome.status === 'stopped' ? undefined : this.contextOfCallback()
+        this.endSpan?.(outcome)
         return ended({ outcome, retries, ranMs, cause: run.cause, trace })
       })
   }
@@ -90,13 +93,23 @@ export class TaskExecution {
     this.output.close()
   }
 
+  /** The span ends with the run, which a timeout or an abort can end before the function returns. */
   private trace(call: () => Promise<unknown>): Promise<unknown> {
     const { tracing } = this.shared.context.host
     if (tracing === undefined) return call()
     const { name, trace: context, isLinked = false } = this.order
-    return tracing.resume({ work: 'task', name, context, isLinked }, () => {
-      this.span = new AsyncResource('gyre')
-      return call()
+    const ended = new Promise<StoredOutcome>((resolve) => (this.endSpan = resolve))
+    return new Promise((resolve) => {
+      const runInSpan = async (): Promise<unknown> => {
+        this.span = new AsyncResource('gyre')
+        const result = call()
+        resolve(result)
+        const outcome = await ended
+        if (outcome.status === 'failed') throw errorOf(outcome.error)
+        return outcome.status === 'completed' ? result : undefined
+      }
+      // The outcome has reported the error.
+      tracing.resume({ work: 'task', name, context, isLinked }, runInSpan).catch(() => {})
     })
   }
 
