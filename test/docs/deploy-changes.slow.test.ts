@@ -28,6 +28,13 @@ t.test('the changes of the guide pass its test', async (t) => {
   await t.resolves(testDeploy(deployed, releaseOf(shape)), 'a shape')
   await t.resolves(testDeploy(releaseOf(shape), undone), 'the old shape')
   await t.resolves(testDeploy(deployed, releaseOf(method)), 'a method and an argument, and back')
+  const openVisits: Release['openVisits'] = (cluster, store) => {
+    return entities(cluster, 'visits', deployed.Visits, {
+      store,
+      ring: { slots: 64, generation: 1 },
+    })
+  }
+  await t.resolves(testDeploy(deployed, { openVisits }), 'the number of slots')
 })
 
 t.test('the test of the guide fails for unsafe changes', async (t) => {

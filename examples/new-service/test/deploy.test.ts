@@ -37,7 +37,10 @@ test('the new code can replace the deployed code under load, and be rolled back'
         await load(i)
       }
     }
-    const version = async () => (await hosts[0].inspect('any')).ownerVersion
+    // The deployed code cannot return once the version or the ring's generation has been raised.
+    const version = async () => {
+      return `${(await hosts[0].inspect('any')).ownerVersion} ${hosts[0].ring.status.generation}`
+    }
 
     await load(0)
     const deployedVersion = await version()
