@@ -1,4 +1,4 @@
-import { spawn, type ChildProcess } from 'node:child_process'
+import { spawn, spawnSync, type ChildProcess } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { once } from 'node:events'
@@ -139,6 +139,19 @@ t.test('the programs in the README behave as described', async (t) => {
     t.equal(survivor.lines.at(-1), `alive: ${addresses[1]}`)
     survivor.child.kill('SIGKILL')
     await once(survivor.child, 'exit')
+  })
+
+  t.test('partition.mjs: the check fails repeatably, and passes with a quorum', async (t) => {
+    const run = () =>
+      spawnSync(process.execPath, ['partition.mjs'], { cwd: folder, encoding: 'utf8' })
+    const [first, second] = [run(), run()]
+    t.match(first, { status: 1, stderr: /"ann" has 2 owners[^]*seed 1:/ })
+    t.equal(second.stderr, first.stderr)
+    const [, remedy] = /Change\sthe\smode\sto\s`([^`]+)`/.exec(readFileSync('README.md', 'utf8'))!
+    const file = join(folder, 'partition.mjs')
+    writeFileSync(file, readFileSync(file, 'utf8').replace("{ mode: 'available' }", remedy))
+    const { status, stderr } = run()
+    t.equal(status, 0, stderr)
   })
 
   t.test('carts.mjs: the surviving process continues with the next number', async (t) => {
