@@ -141,11 +141,10 @@ function adaptNodeRedis(client: NodeRedis): Client {
 }
 
 function duplicateNodeRedis(client: NodeRedis, database: number | undefined): Duplicate {
-  // Without a signal, version 4 never closes a socket that is connecting when the client disconnects.
+  // Without a signal, versions 4 and 5 never close a socket that is connecting when the client is closed.
   const closing = new AbortController()
   const socket = { ...client.options?.socket, signal: closing.signal }
-  const needsSignal = client.destroy === undefined && client.select !== undefined
-  const copy = client.duplicate(needsSignal ? { socket } : undefined).on('error', ignore)
+  const copy = client.duplicate(client.select === undefined ? {} : { socket }).on('error', ignore)
   const connect = async (): Promise<void> => {
     await copy.connect()
     // The option `database` would not override a database in the URL.
