@@ -11,6 +11,7 @@ import { entityStatements } from './entity-statements.js'
 import { gateOf } from './pool-drivers.js'
 import { findRisks } from './postgres-risks.js'
 import { PostgresRows } from './postgres-rows.js'
+import { PrimaryKeyCheck } from './primary-key-check.js'
 import { isReadOnlyError, type Query } from './query.js'
 
 export interface PostgresStoreOptions {
@@ -70,6 +71,7 @@ export function postgresStore(options: Partial<PostgresPoolStoreOptions>): Postg
   const query = gate.queryFor(table, timeoutMs)
   const description = `the PostgreSQL table ${table}`
   const durability = new DurabilityCheck(description)
+  const keyCheck = new PrimaryKeyCheck(query, table)
   return {
     schema: statements.schema,
     description,
@@ -78,9 +80,10 @@ export function postgresStore(options: Partial<PostgresPoolStoreOptions>): Postg
       isPooled: options.pool !== undefined,
       open({ type, cluster }) {
         logClientWarnings(options.pool, cluster)
-        const checked = durability.after(query, cluster, () => findRisks(query))
+        const checked = durability.after(keyCheck.query, cluster, () => findRisks(query))
         const rows = new PostgresRows(checked, statements, type)
-        return new BatchedTable(rows, timeoutMs, isReadOnlyError)
+        const close = keyCheck.subscribe(type, cluster)
+        return Object.assign(new BatchedTable(rows, timeoutMs, isReadOnlyError), { close })
       },
     }),
   }
