@@ -1,5 +1,6 @@
 import { execFile } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import pg from 'pg'
@@ -53,6 +54,11 @@ function rowsRead(plan: any): number {
     own * plan['Actual Loops'],
   )
 }
+
+t.test('the SQL works in clients that treat a question mark as a parameter', async (t) => {
+  const blocks = readFileSync(PAGE, 'utf8').match(/^```sql\n[^]*?^```/gm)!
+  t.notMatch(blocks.join(), '?')
+})
 
 t.test('the view of SQLite shows every stored value', { skip: noSqlite }, async (t) => {
   const program = ['test/docs/entity-queries-sqlite.js', join(t.testdir(), 'data.db')]
