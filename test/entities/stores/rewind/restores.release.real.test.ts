@@ -5,9 +5,11 @@ import t, { type Test } from 'tap'
 import { postgresStore } from '../../../../lib/adapters/postgres/index.js'
 import { redisStore } from '../../../../lib/adapters/redis/index.js'
 import { type EntityStore, entities } from '../../../../lib/entities/index.js'
+import { freePort } from '../../../support/free-port.js'
 import { type PostgresServer, noPostgres, startPostgres } from '../../../support/postgres.js'
 import { cluster } from '../../../support/real-cluster.js'
 import { noRedis, startRedis } from '../../../support/redis.js'
+import { runCommands, serveBackup } from '../../../support/runbook.js'
 import { until } from '../../../support/until.js'
 import { Account, Books, TYPE } from './bank.js'
 
@@ -115,6 +117,26 @@ async function startServer(t: Test, primary?: PostgresServer): Promise<PostgresS
   return server
 }
 
+async function startRedisServer(t: Test) {
+  const port = await freePort()
+  const server = await startRedis(port, ['--repl-diskless-sync-delay', '0'])
+  t.teardown(() => server.stop())
+  const open = (): Redis => {
+    const client = new Redis(server.path, { retryStrategy: () => 50, maxRetriesPerRequest: null })
+    t.teardown(() => client.disconnect())
+    return client.on('error', () => {})
+  }
+  const admin = open()
+  const connect = (): EntityStore => {
+    const client = open()
+    return redisStore({
+      evaluate: (script, keys, args) => client.eval(script, keys.length, ...keys, ...args),
+    })
+  }
+  const rows = async () => Object.entries(await admin.hgetall(`gyre:entities:{${TYPE}}:data`))
+  return { server, port, admin, connect, rows }
+}
+
 t.jobs = 3
 t.setTimeout(180_000)
 
@@ -124,14 +146,17 @@ for (const isQuiet of [true, false]) {
     : 'under load loses no restored message'
   const timeout = 120_000
 
-  t.test(`a restore of the table ${outcome}`, { skip: noPostgres, timeout }, async (t) => {
-    const server = await startServer(t)
-    const { query, ...database } = postgresAt(t, () => server)
-    const backUp = () => query('create table backup as table gyre_entities')
-    const goBack = () =>
-      query('begin; truncate gyre_entities; insert into gyre_entities table backup; commit')
-    await check(t, { ...database, backUp, goBack }, isQuiet)
-  })
+  t.test(
+    `the runbook's restore of the table ${outcome}`,
+    { skip: noPostgres, timeout },
+    async (t) => {
+      const server = await startServer(t)
+      const [cwd, env] = [t.testdir(), { DATABASE_URL: server.url }]
+      const backUp = () => runCommands('--file=entities.dump', cwd, env)
+      const goBack = () => runCommands('pg_restore --clean', cwd, env)
+      await check(t, { ...postgresAt(t, () => server), backUp, goBack }, isQuiet)
+    },
+  )
 
   t.test(
     `the promotion of a lagging standby ${outcome}`,
@@ -158,22 +183,20 @@ for (const isQuiet of [true, false]) {
   )
 
   t.test(`a restart from a Redis snapshot ${outcome}`, { skip: noRedis, timeout }, async (t) => {
-    const server = await startRedis()
-    t.teardown(() => server.stop())
-    const open = (): Redis => {
-      const client = new Redis(server.path, { retryStrategy: () => 50, maxRetriesPerRequest: null })
-      t.teardown(() => client.disconnect())
-      return client.on('error', () => {})
-    }
-    const admin = open()
-    const connect = (): EntityStore => {
-      const client = open()
-      return redisStore({
-        evaluate: (script, keys, args) => client.eval(script, keys.length, ...keys, ...args),
-      })
-    }
-    const rows = async () => Object.entries(await admin.hgetall(`gyre:entities:{${TYPE}}:data`))
+    const { server, admin, ...database } = await startRedisServer(t)
     const goBack = () => server.restart().then(() => admin.ping())
-    await check(t, { connect, rows, backUp: () => admin.save(), goBack }, isQuiet)
+    await check(t, { ...database, backUp: () => admin.save(), goBack }, isQuiet)
+  })
+
+  t.test(`the runbook's restore of Redis ${outcome}`, { skip: noRedis, timeout }, async (t) => {
+    const { port, admin, ...database } = await startRedisServer(t)
+    const [cwd, env] = [t.testdir(), { HOST: '127.0.0.1', PORT: port }]
+    const backUp = () => runCommands('--rdb', cwd, env)
+    const goBack = async (): Promise<void> => {
+      await admin.set('other', 'application')
+      await runCommands('migrate', cwd, { ...env, BACKUP_PORT: await serveBackup(t, cwd) })
+      t.equal(await admin.get('other'), 'application', 'other keys remain')
+    }
+    await check(t, { ...database, backUp, goBack }, isQuiet)
   })
 }
