@@ -3,7 +3,7 @@ import pg from 'pg'
 import t, { type Test } from 'tap'
 import { postgresStore } from '../../../../lib/adapters/postgres/index.js'
 import type { EntityStore } from '../../../../lib/entities/index.js'
-import { guidePool } from '../../../support/guide-clients.js'
+import { guidePool, type PostgresLibrary } from '../../../support/guide-clients.js'
 import { noPostgres, startPostgres } from '../../../support/postgres.js'
 import { cluster } from '../../../support/real-cluster.js'
 import { isSoak } from '../../../support/soak.js'
@@ -16,7 +16,11 @@ const STALL_MS = isSoak ? 180_000 : 17_000
 const HOSTS = 3
 const MAX_SESSIONS = 1.5 * 10 * HOSTS
 /** Each name is also that of a role, whose sessions are counted, and of its table. */
-const FORMS = ['pg', 'postgres', 'query'] as const
+const FORMS = ['pg', 'postgres', 'postgres3', 'query', 'switched', 'untracked'] as const
+/** These settings hide a role's statements in `pg_stat_activity`. */
+const HIDING = `create role owner role switched; grant create on schema public to owner;
+  alter role switched set role owner; alter role untracked set track_activities = off`
+const LIBRARIES: Record<string, PostgresLibrary> = { postgres: 'postgres', postgres3: 'postgres-3' }
 
 async function openStore(
   form: (typeof FORMS)[number],
@@ -25,7 +29,7 @@ async function openStore(
 ): Promise<EntityStore> {
   const connectionString = url.replace('gyre@', `${form}@`)
   if (form !== 'query') {
-    const { pool, close } = await guidePool(form, connectionString)
+    const { pool, close } = await guidePool(LIBRARIES[form] ?? 'pg', connectionString)
     closers.push(close)
     return postgresStore({ pool, table: form })
   }
@@ -36,7 +40,7 @@ async function openStore(
 }
 
 async function stall(t: Test, start: readonly string[], end: readonly string[]): Promise<void> {
-  const server = await startPostgres(undefined, { max_connections: 300 })
+  const server = await startPostgres(undefined, { max_connections: 500 })
   const [admin, observer] = [new pg.Client(server.url), new pg.Client(server.url)]
   await Promise.all([admin.connect(), observer.connect()])
   const closers: (() => unknown)[] = [() => admin.end(), () => observer.end()]
@@ -46,6 +50,9 @@ async function stall(t: Test, start: readonly string[], end: readonly string[]):
   const loads: CounterLoad[] = []
   for (const form of FORMS) {
     await admin.query(`create role ${form} login; grant create on schema public to ${form}`)
+  }
+  await admin.query(HIDING)
+  for (const form of FORMS) {
     const stores = await Promise.all(members.map(() => openStore(form, server.url, closers)))
     for (const type of ['a', 'b', 'c'])
       loads.push(new CounterLoad(t, `${form}-${type}`, members, stores))

@@ -8,7 +8,7 @@ import t, { type Test } from 'tap'
 import { redisLeases, redisStore } from '../../../../lib/adapters/redis/index.js'
 import '../../../support/children.js'
 import { freePort } from '../../../support/free-port.js'
-import { guideClient } from '../../../support/guide-clients.js'
+import { guideClient, REDIS_CLIENTS } from '../../../support/guide-clients.js'
 import { cluster } from '../../../support/real-cluster.js'
 import { noRedis } from '../../../support/redis.js'
 import { until } from '../../../support/until.js'
@@ -44,7 +44,7 @@ async function start(t: Test, lines: readonly string[], flags: string[] = []): P
 const DATA = ['save ""', 'repl-diskless-sync-delay 0']
 const isReplicating = async (server: Server) => /link_status:up/.test(await server.call('info'))
 
-/** Runs entities and a lease ring on both clients, and checks that they resume after `failOver`. */
+/** Runs entities and a lease ring on all clients, and checks that they resume after `failOver`. */
 async function outlast(
   t: Test,
   deployment: 'Sentinel' | 'Cluster',
@@ -56,7 +56,9 @@ async function outlast(
   const loads: CounterLoad[] = []
   const rings = []
   const ports = servers.map(({ port }) => port)
-  for (const library of ['ioredis', 'node-redis'] as const) {
+  for (const library of REDIS_CLIENTS) {
+    // This version has no client for Sentinel.
+    if (library === 'node-redis-4' && deployment === 'Sentinel') continue
     const clients = await Promise.all(members.map(() => guideClient(library, deployment, ports)))
     t.teardown(() => clients.forEach(({ close }) => close()))
     // The hash tag puts all keys on the shard that fails.
@@ -100,14 +102,14 @@ t.jobs = 2
 
 for (const [fault, signal] of Object.entries(SIGNALS)) {
   t.test(
-    `both clients recover from a ${fault} primary under Sentinel`,
+    `all clients recover from a ${fault} primary under Sentinel`,
     { ...options },
     async (t) => {
       await underSentinel(t, (primary) => primary.signal(signal))
     },
   )
 
-  t.test(`both clients recover from a ${fault} primary in a cluster`, { ...options }, async (t) => {
+  t.test(`all clients recover from a ${fault} primary in a cluster`, { ...options }, async (t) => {
     const nodes: Server[] = []
     const busPort = await freePort()
     for (const bus of [busPort, await freePort(), await freePort(), await freePort()]) {
