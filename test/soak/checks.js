@@ -149,6 +149,11 @@ export const CHECKS = {
     'entities',
     '--set=parts=listing',
   ],
+  'database-clients': [
+    '--import=./test/typescript.mjs',
+    'test/entities/stores/clients/restarts.release.real.test.ts',
+  ],
+  'sql-view': ['--import=./test/typescript.mjs', 'bench/postgres/view.js'],
   'overlapping-faults': [
     '--import=./test/typescript.mjs',
     'test/system/overlapping-faults.alone.test.ts',
