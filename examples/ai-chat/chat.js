@@ -14,7 +14,10 @@ export const RESET = JSON.stringify({ type: 'reset-step' })
 export class Chat extends Entity {
   state = {}
   history = new EntityLog(this, 'history')
-  reply = new EntityTask(this, 'reply', generate, (end) => this.#onEnd(end), { runOn: 'any' })
+  reply = new EntityTask(this, 'reply', generate, (end) => this.#onEnd(end), {
+    runOn: 'any',
+    keepFailedMs: 3_600_000, // lets an operator retry the answers after an outage of the model
+  })
 
   /** Starts an answer, and returns its position in the history. */
   ask(text) {
@@ -58,8 +61,9 @@ export class Chat extends Entity {
   }
 
   #onEnd({ status, result = '', args: [id] }) {
-    // The method `stop` stores its answer itself.
-    if (id === String(this.history.length)) this.#add('assistant', result, { status })
+    // The method `stop` stores its answer itself. A retried answer follows the one that has failed.
+    if (id === String(this.history.length) || status === 'completed')
+      this.#add('assistant', result, { status })
   }
 
   #add(role, text, metadata = {}) {

@@ -52,8 +52,9 @@ export class Part extends Entity {
   }
 
   #end({ status, args }) {
-    if (status === 'completed') this.destroy()
-    else this.search.start(...args)
+    // A part that an operator has stopped must not start again.
+    if (status === 'failed') this.search.start(...args)
+    else if (status !== 'replaced') this.destroy()
   }
 }
 

@@ -35,7 +35,11 @@ export class Delivery extends Entity {
     this.attempt.start({ id: this.key, body: this.state.body })
   }
 
-  #onEnd({ error, result = { error: error?.message } }) {
+  #onEnd({ status, error, result = { error: error?.message } }) {
+    if (status === 'stopped') {
+      this.state.status = 'cancelled'
+      return this.setAlarm(Date.now() + RETENTION_MS)
+    }
     this.state.lastResult = result
     const retryAt = retryTime(result, ++this.state.attempts)
     this.setAlarm(retryAt ?? Date.now() + RETENTION_MS)
