@@ -45,6 +45,8 @@ const IDLE_AFTER_MS = 100
  * busy for a moment, and without pauses a call would wait behind another step on each of its hops.
  */
 const PHASE_DELAY_MS = 20
+/** How long a view that adds hosts waits after the previous view, for each live replica and at most. */
+const [JOIN_PAUSE_MS, MAX_JOIN_PAUSE_MS] = [40, 2_000]
 /** The delay before a failed request is repeated. */
 const RESEND_MS = 25
 
@@ -114,6 +116,7 @@ export class ReplicaDriver implements BoardReader {
   /** The member ids of the replicas that have been sent a message since the latest change. */
   private readonly ids = new Map<string, string>()
   private view: View | undefined
+  private adoptedAt = 0
   /** The ring's `viewHash` when `membership` was last refreshed. */
   placementHash: string
   private ballot: Ballot | undefined
@@ -153,6 +156,7 @@ export class ReplicaDriver implements BoardReader {
       backups,
       minMembers,
       space: this.room,
+      batchesJoins: true,
     })
     this.membership = this.directory.membership(undefined, [])
     this.directory.invalidatePlacement()
@@ -199,7 +203,6 @@ export class ReplicaDriver implements BoardReader {
     if (membership === this.membership) return
     this.membership = membership
     replica.setMembership(membership)
-    if (replica.view === undefined) replica.sync()
     this.noteChange()
     this.drain()
   }
@@ -263,6 +266,8 @@ export class ReplicaDriver implements BoardReader {
       const doubled = Math.min(2 * this.ballotTimeoutMs, MAX_BALLOT_TIMEOUT_MS)
       if (replica.ballot === undefined) this.ballotTimeoutMs = doubled
     }
+    const joinPauseMs = Math.min(JOIN_PAUSE_MS * this.membership.live.length, MAX_JOIN_PAUSE_MS)
+    if (replica.isPaused && now - this.adoptedAt >= joinPauseMs) replica.resume()
     const isComplete = this.isComplete()
     const isSettled = isComplete && now - this.changedAt >= SETTLE_MS
     // A comparison only guards against lost messages, so comparisons become rarer after a change.
@@ -356,6 +361,7 @@ export class ReplicaDriver implements BoardReader {
     }
     if (replica.view !== this.view) {
       this.view = replica.view
+      this.adoptedAt = this.clock.now()
       this.ballotTimeoutMs = MIN_BALLOT_TIMEOUT_MS
       for (const loss of losses.splice(0)) listener.lost(loss)
       this.refresh()

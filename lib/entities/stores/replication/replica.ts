@@ -15,12 +15,16 @@ import {
   isAssigned,
   isSameHistory,
   type Membership,
+  namesIn,
   NO_MEMBERSHIP,
   type View,
 } from './view.js'
 
 /** A response from another view needs no reaction, because its request is repeated or obsolete. */
 const RESPONSE_TYPES: readonly Body['type'][] = ['confirm', 'promise', 'accepted', 'rejected']
+
+/** The views of at most this many replicas are so cheap that they never wait. */
+const MAX_EAGER_REPLICAS = 8
 
 export interface ReplicaOptions {
   /** The replica's name, which no other replica has had or will have. */
@@ -31,6 +35,11 @@ export interface ReplicaOptions {
   /** A new store creates its first view, and starts to serve, only when it has this many hosts. */
   readonly minMembers: number
   readonly space?: Space
+  /**
+   * Whether a large table pauses after each view until `resume` is called, so that hosts which start
+   * together share views. The coordinator sends each view to every host. A failure ends the pause.
+   */
+  readonly batchesJoins?: boolean
 }
 
 /** Reports slots whose confirmed writes may have been lost. */
@@ -64,6 +73,8 @@ export class Replica {
   readonly rows: readonly StoredSlot[]
   /** The latest decided view that this replica knows. */
   view: View | undefined
+  /** Whether a view that would add hosts waits for `resume`. See `ReplicaOptions.batchesJoins`. */
+  isPaused = false
   private membership: Membership
   private agreement: ViewAgreement
   private reports: ViewReports
@@ -73,6 +84,7 @@ export class Replica {
    */
   private readonly dropped = new Set<number>()
   private readonly backups: number
+  private readonly batchesJoins: boolean
   private readonly space: Space | undefined
   /** The bytes of each slot with rows, as its primary has last reported them to this coordinator. */
   private readonly sizes = new Map<number, number>()
@@ -81,7 +93,7 @@ export class Replica {
   private readonly primary: Primary
   private readonly follower: Follower
 
-  constructor({ name, slots, backups, minMembers, space }: ReplicaOptions) {
+  constructor({ name, slots, backups, minMembers, space, batchesJoins = false }: ReplicaOptions) {
     this.name = name
     const targets: (readonly string[])[] = Array(slots).fill(NO_MEMBERSHIP.hosts)
     this.table = new TableRows(slots, space?.account)
@@ -89,6 +101,7 @@ export class Replica {
     this.membership = { ...NO_MEMBERSHIP, live: [name], targets }
     this.reports = new ViewReports(name)
     this.backups = backups
+    this.batchesJoins = batchesJoins
     this.space = space
     this.agreement = new ViewAgreement(name)
     this.planner = new ViewPlanner(backups, minMembers)
@@ -133,8 +146,17 @@ export class Replica {
   }
 
   setMembership(membership: Membership): void {
+    const known = this.membership.live
     this.membership = membership
     this.advance(false)
+    this.propose()
+    // The other replicas have already been asked whether they have a view.
+    if (this.view === undefined) this.report(membership.live.filter((one) => !known.includes(one)))
+  }
+
+  /** Ends the pause that follows a view. */
+  resume(): void {
+    this.isPaused = false
     this.propose()
   }
 
@@ -261,14 +283,14 @@ export class Replica {
     return strangers.length === 0 && hosts.every((host) => asked.includes(host))
   }
 
-  private report(): void {
+  private report(candidates: readonly string[] = this.membership.live): void {
     const { view, coordinator, name } = this
     const body = {
       ...this.reportOf(view ? this.primary.copiedSlots(view) : []),
       ...this.roomReport(),
     }
     // Without a view, this replica does not know which of the others might have one.
-    const receivers = view ? [coordinator] : this.membership.live
+    const receivers = view ? [coordinator] : candidates
     this.send(receivers.filter((to) => to !== name).map((to) => ({ to, body })))
     if (coordinator === name) this.noteReport(name, body)
   }
@@ -319,10 +341,22 @@ export class Replica {
   /** Starts an attempt if this replica is the coordinator and the view needs to change. */
   private propose(): void {
     const { live } = this.membership
-    if (this.ballot !== undefined || this.coordinator !== this.name) return
+    if (this.ballot !== undefined || this.coordinator !== this.name || this.awaitsJoins()) return
     if ((this.view !== undefined && !this.hasQuorum) || this.plan(live) === undefined) return
     this.send(this.agreement.start(live))
     this.advance(false)
+  }
+
+  /** Returns whether the next view can wait, because it would add hosts and nothing has failed. */
+  private awaitsJoins(): boolean {
+    const { view, membership, reports } = this
+    const { live, hosts, strangers } = membership
+    if (!this.isPaused || view === undefined || live.length <= MAX_EAGER_REPLICAS) return false
+    const names = namesIn(view)
+    const hasFailure =
+      [...names].some((name) => !live.includes(name)) ||
+      reports.droppedBy.size + reports.stalls(view, membership).length > 0
+    return !hasFailure && (strangers.length > 0 || hosts.some((name) => !names.has(name)))
   }
 
   private plan(responders: readonly string[]): Plan | undefined {
@@ -362,6 +396,7 @@ export class Replica {
   private adopt(view: View, shouldAnnounce: boolean = false): void {
     const hasChanged = this.updateRows(this.view, view)
     this.view = view
+    this.isPaused = this.batchesJoins
     this.agreement = new ViewAgreement(this.name)
     this.forgetCopies()
     this.follower.reset()

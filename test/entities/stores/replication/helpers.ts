@@ -21,6 +21,7 @@ interface GroupOptions {
   readonly backups?: number
   readonly minMembers?: number
   readonly space?: Space
+  readonly batchesJoins?: boolean
 }
 
 /** Returns a row whose etag and data are both `etag`. */
@@ -36,10 +37,10 @@ export class Group {
   packets: Packet[] = []
   /** Packets for which this function returns true stay in `packets` during `run`. */
   isHeld: (packet: Packet) => boolean = () => false
-  private readonly options: GroupOptions & Required<Omit<GroupOptions, 'space'>>
+  private readonly options: GroupOptions & Record<'slots' | 'backups' | 'minMembers', number>
 
-  constructor(names: string, { slots = 1, backups = 1, minMembers = 2, space }: GroupOptions = {}) {
-    this.options = { slots, backups, minMembers, ...(space && { space }) }
+  constructor(names: string, options: GroupOptions = {}) {
+    this.options = { slots: 1, backups: 1, minMembers: 2, ...options }
     for (const name of names) this.add(name)
   }
 

@@ -48,6 +48,31 @@ t.test('a first view that omits a host is accepted once that host reports no vie
   t.equal(group.see('abc').sync().sync().at('c').view?.voters.length, 3)
 })
 
+t.test('the hosts that join a large table during a pause share one view', async (t) => {
+  const votersOf = (group: Group): number => group.run().at('a').view!.voters.length
+  const large = (): Group => Group.started('abcdefghi', { batchesJoins: true }).add('j').add('k')
+  const group = large().see('abcdefghij')
+  t.equal(votersOf(group), 9)
+  t.equal(votersOf(group.see('abcdefghijk')), 9)
+  group.at('a').resume()
+  t.same([votersOf(group), group.at('a').view!.number], [11, 2])
+
+  t.equal(votersOf(large().kill('i').see('abcdefghjk')), 10, 'a failure does not wait')
+  t.equal(votersOf(large().see('abcdefghij', { stalled: ['b'] }, 'a')), 10, 'nor does a stall')
+  t.equal(votersOf(large().see('abcdefghi', { leaving: ['i'] })), 8, 'nor does a leave alone')
+  const small = Group.started('abc', { batchesJoins: true }).add('d')
+  t.equal(votersOf(small.see('abcd')), 4, 'a small table never waits')
+})
+
+t.test('a replica without a view asks each new replica only once between syncs', async (t) => {
+  const group = new Group('abcd', { minMembers: 5 })
+  for (const live of ['ab', 'abc', 'abcd']) group.see(live, {}, 'b').collect()
+  t.same(
+    group.packets.filter(ofType('report')).map(({ to }) => to),
+    ['a', 'c', 'd'],
+  )
+})
+
 t.test('a commit is a compare-and-set that finishes when the backup has the row', async (t) => {
   const group = Group.started('ab').partition('a')
   const create = group.commit('a', undefined, rowOf('1'))
