@@ -1,5 +1,6 @@
 import { AsyncResource } from 'node:async_hooks'
 import { badOption } from '../base/error.js'
+import { isUnwrapped, requestFor } from './stores/built-in-store.js'
 import type { EntityStore, EntityStoreContext, EntityTable } from './stores/entity-store.js'
 import { outsideTurn } from './turns/turn-context.js'
 
@@ -32,15 +33,15 @@ export class StoreInContext implements EntityStore {
   }
 
   bind(table: EntityTable): EntityTable {
-    const { scope } = this
+    const { scope, store } = this
     return {
       load: (key) => scope.runInAsyncScope(table.load, table, key),
       commit: (...args) => scope.runInAsyncScope(table.commit, table, ...args),
       due: (now, page) => scope.runInAsyncScope(table.due, table, now, page),
-      keys: (page) => scope.runInAsyncScope(table.keys, table, page),
+      keys: (page) => scope.runInAsyncScope(table.keys, table, requestFor(store, page)),
       close: () => scope.runInAsyncScope(() => table.close?.()),
       listsBySlot: table.listsBySlot,
-      filtersKeys: table.filtersKeys,
+      filtersKeys: isUnwrapped(store) && table.filtersKeys,
       isReadOnly: table.isReadOnly?.bind(table),
       spareRequests: table.spareRequests?.bind(table),
     }

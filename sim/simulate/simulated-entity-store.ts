@@ -8,7 +8,7 @@ export function simulatedEntityStore(
   tables: EntityRows,
   call: <T>(operation: () => T) => Promise<T>,
 ): EntityStore {
-  return {
+  const store: EntityStore = {
     isKnownToBeShared: true,
     open({ type }) {
       const rows = tables.get(type) ?? new Map<string, EntityRow>()
@@ -40,4 +40,5 @@ export function simulatedEntityStore(
       }
     },
   }
+  return { ...store, builtInOpen: store.open }
 }

@@ -1,4 +1,5 @@
 import { errorMessage } from '../../base/error.js'
+import { truncate } from '../../base/truncate.js'
 import { measureJson } from '../../base/json-scanner.js'
 import type {
   EntityDetails,
@@ -26,7 +27,7 @@ export function describeRow(row: EntityRow | undefined, wallMs: number = 0): Sto
   try {
     return describeRecord(parseRecord(row.data), wallMs)
   } catch (error) {
-    const data = row.data.slice(0, MAX_UNREADABLE_LENGTH)
+    const data = truncate(row.data, MAX_UNREADABLE_LENGTH)
     const unreadable = { reason: errorMessage(error), data }
     return { exists: true, stateBytes: 0, outbox: [], tasks: [], unreadable }
   }

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto'
+import { truncate } from '../../base/truncate.js'
 import { isCount, isString, isStrings } from '../calls/call.js'
 
 // A message whose method has thrown stays in the record of its receiver until an operator acts. It is
@@ -61,7 +62,7 @@ export function withMessage(
   wallMs: number,
 ): DroppedMessages {
   const { list = [], discarded = 0, expiresAt = 0 } = dropped ?? {}
-  const contents = { from, method, args, error: error.slice(0, MAX_ERROR_LENGTH) }
+  const contents = { from, method, args, error: truncate(error, MAX_ERROR_LENGTH) }
   const bytes = Buffer.byteLength(JSON.stringify(contents)) + OVERHEAD_BYTES
   return {
     list: [...list, [wallMs, id, '', bytes, contents]],

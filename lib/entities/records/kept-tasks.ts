@@ -1,3 +1,4 @@
+import { truncate } from '../../base/truncate.js'
 import { isCount, isString, isStrings } from '../calls/call.js'
 import { MAX_BYTES, MAX_ERROR_LENGTH } from './dropped-messages.js'
 import type { CallerReceipts, EntityRecord, Receipt } from './entity-record.js'
@@ -51,7 +52,8 @@ export function keep(
   wallMs: number,
   keepMs: number,
 ): void {
-  const error = outcome?.status === 'failed' ? outcome.error.message.slice(0, MAX_ERROR_LENGTH) : ''
+  const error =
+    outcome?.status === 'failed' ? truncate(outcome.error.message, MAX_ERROR_LENGTH) : ''
   const all = [args, ...keptTasksOf(record, wallMs).map((other) => other.args)]
   const fits = Buffer.byteLength(JSON.stringify(all)) <= MAX_BYTES
   const receipt: unknown = [wallMs, id, RESULT, attempt, { error, ...(fits && { args }) }]

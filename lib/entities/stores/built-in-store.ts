@@ -1,4 +1,9 @@
-import type { EntityStore, EntityStoreContext, EntityTable } from './entity-store.js'
+import type {
+  EntityStore,
+  EntityStoreContext,
+  EntityTable,
+  KeyPageRequest,
+} from './entity-store.js'
 
 /** What a table of a built-in store may rely on if gyre uses it directly. */
 export interface DirectUse {
@@ -36,4 +41,16 @@ export function publicOpen(store: BuiltInStore): EntityStore['open'] {
  */
 export function builtInOf({ open }: EntityStore): BuiltInStore | undefined {
   return stores.get(open)
+}
+
+/** Returns whether the store's tables hold the keys and the data exactly as gyre passes them. */
+export function isUnwrapped(store: EntityStore): boolean {
+  return builtInOf(store) !== undefined || store.builtInOpen === store.open
+}
+
+/** Removes the filters that a wrapper could pass on to a store with other keys or other data. */
+export function requestFor(store: EntityStore, page: KeyPageRequest): KeyPageRequest {
+  if (isUnwrapped(store)) return page
+  const { prefix, containing: _, ...rest } = page
+  return store.acceptsPrefix === true ? { ...rest, prefix } : rest
 }

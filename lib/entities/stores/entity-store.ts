@@ -22,8 +22,8 @@ export interface KeyPageRequest {
    */
   readonly from?: number | undefined
   /**
-   * Lets `keys` omit the keys that do not start with this string. A store may ignore the prefix, but then
-   * lists every key for each search. All pages of a listing have the same prefix.
+   * Lets `keys` omit the keys that do not start with this string. It is set only if the store has
+   * `acceptsPrefix`. All pages of a listing have the same prefix.
    */
   readonly prefix?: string | undefined
   /**
@@ -114,6 +114,14 @@ export interface EntityStore {
    * @default false
    */
   readonly shared?: boolean | undefined
+  /**
+   * Whether `keys` receives the `prefix` of a search, so that it need not list every key. A store that
+   * changes the keys of another store must change the prefix in the same way.
+   * @default false
+   */
+  readonly acceptsPrefix?: boolean | undefined
+  /** @internal The `open` method of a built-in store that `builtInOf` does not know. A wrapper replaces `open`. */
+  readonly builtInOpen?: EntityStore['open'] | undefined
   /** @internal Like `shared`, for a store that needs no verification. */
   readonly isKnownToBeShared?: boolean | undefined
   /**

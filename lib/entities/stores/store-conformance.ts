@@ -3,7 +3,8 @@ import { clearTimeout, setTimeout } from 'node:timers'
 import { badOption, GyreError } from '../../base/error.js'
 import { checkOptionNames, resolveOptions } from '../../base/option-validation.js'
 import { joinCluster, type Cluster } from '../../index.js'
-import type { EntityStore, EntityTable } from './entity-store.js'
+import { requestFor } from './built-in-store.js'
+import type { EntityStore, EntityTable, KeyPageRequest } from './entity-store.js'
 import { SHARED_STORE_RULES, STORE_RULES, type StoreRule } from './store-rules.js'
 
 export interface EntityStoreTestOptions {
@@ -69,10 +70,12 @@ async function checkRule(
   const prefix = `conformance-${randomUUID().slice(0, 8)}`
   const clusters: Cluster[] = []
   const tables: EntityTable[] = []
+  const stores: EntityStore[] = []
   const startMember = async (): Promise<(suffix: string) => Promise<EntityTable>> => {
     const store = await createStore()
     const cluster = await joinCluster({})
     clusters.push(cluster)
+    stores.push(store)
     return async (suffix) => {
       const type = prefix + suffix
       const ring = cluster.ring(type, { slots: 16 })
@@ -85,7 +88,8 @@ async function checkRule(
   const check = async (): Promise<void> => {
     const openType = await startMember()
     const openOnNewMember = async (): Promise<EntityTable> => (await startMember())('')
-    await rule({ table: await openType(''), openType, openOnNewMember })
+    const adapt = (page: KeyPageRequest): KeyPageRequest => requestFor(stores[0], page)
+    await rule({ table: await openType(''), adapt, openType, openOnNewMember })
     for (const table of tables.splice(0)) await table.close?.()
   }
   let timer: NodeJS.Timeout | undefined

@@ -7,6 +7,8 @@ import type { EntityRow, EntityTable, KeyPage, KeyPageRequest } from './entity-s
 interface RuleContext {
   /** The empty table of a new entity type. */
   readonly table: EntityTable
+  /** Returns a request as gyre would pass it to the table's `keys`. */
+  readonly adapt: (page: KeyPageRequest) => KeyPageRequest
   /** Opens another type in the same store. Its name is the first type's name followed by `suffix`. */
   readonly openType: (suffix: string) => Promise<EntityTable>
   /** Opens the first type again, with a new store on a new member. */
@@ -113,7 +115,7 @@ export const STORE_RULES: Readonly<Record<string, StoreRule>> = {
     await Promise.all(results)
   },
 
-  'keys and data can contain any well-formed text': async ({ table }) => {
+  'keys and data can contain any well-formed text': async ({ table, adapt }) => {
     const keys = [...UNUSUAL_TEXT, 'k'.repeat(1_024), `${'k'.repeat(1_023)}l`]
     for (const key of keys) {
       const row = {
@@ -130,7 +132,7 @@ export const STORE_RULES: Readonly<Record<string, StoreRule>> = {
       // A store may ignore the prefix.
       const matches = (key: string): boolean => key.startsWith(prefix)
       const list = async (request: KeyPageRequest): Promise<KeyPage> => {
-        const page = await table.keys({ ...request, prefix })
+        const page = await table.keys(adapt({ ...request, prefix }))
         return { ...page, keys: page.keys.filter(matches) }
       }
       await expectKeys(`keys() with the prefix ${show(prefix)}`, list, keys.filter(matches))

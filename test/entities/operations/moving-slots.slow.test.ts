@@ -130,6 +130,7 @@ t.test('a shared database is read once, and a prefix reaches it', async (t) => {
     let listed = 0
     const store: EntityStore = {
       shared: true,
+      acceptsPrefix: true,
       open(context) {
         const table = database.open(context)
         const count = (page: KeyPage): KeyPage => ((listed += page.keys.length), page)

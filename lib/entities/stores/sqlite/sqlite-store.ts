@@ -57,7 +57,7 @@ export function sqliteStore(
   const isPath = typeof database === 'string' && database !== ':memory:'
   const source = isPath ? resolve(database) : database
   let current: ConnectionUse | undefined = connect(source, table, timeoutMs)
-  return {
+  const store: EntityStore = {
     // The path is left out, because the processes of one host can reach a file by different paths.
     description: `the SQLite table ${table}`,
     shared: true,
@@ -74,6 +74,7 @@ export function sqliteStore(
       return Object.assign(new BatchedTable(rows, timeoutMs), { close })
     },
   }
+  return { ...store, builtInOpen: store.open }
 }
 
 function checkDatabase(database: string | SqliteDatabase): void {
