@@ -1,10 +1,11 @@
 import type { AdapterStatus } from '../cluster/index.js'
 import { formatDuration } from '../terminal/index.js'
+import { ruleLine } from './admin/task-rule-commands.js'
 
 /** The adapters whose figures are named after plural nouns, so that a count of 1 can be inflected. */
 const BUILT_IN: ReadonlySet<string> = new Set(['entities', 'routes', 'workers'])
-/** Every member counts the same loss, so the maximum is shown instead of the sum. */
-const NOT_ADDITIVE: ReadonlySet<string> = new Set(['slotsLost', 'possibleLosses'])
+/** Every member counts the same losses and rules, so the maximum is shown instead of the sum. */
+const NOT_ADDITIVE: ReadonlySet<string> = new Set(['slotsLost', 'possibleLosses', 'taskRules'])
 
 /** The wording of the built-in figures whose names do not read as English. */
 const PHRASES: Readonly<Record<string, string>> = {
@@ -20,16 +21,35 @@ const PHRASES: Readonly<Record<string, string>> = {
 
 /**
  * Formats one line for each adapter in the reports of one or more members. Counts are added up, an
- * age is shown as its maximum, and a histogram is shown as its mean and its maximum.
+ * age is shown as its maximum, and a histogram is shown as its mean and its maximum. Each rule for
+ * tasks has a line of its own.
  */
 export function adapterLines(all: readonly AdapterStatus[], where: string): string[] {
   const reports = all.flatMap((report) => [report, ...labelledReports(report)])
   const titleOf = ({ adapter, name }: AdapterStatus): string => `${adapter} ${name}`
-  return [...new Set(reports.map(titleOf))].map((title) => {
+  return [...new Set(reports.map(titleOf))].flatMap((title) => {
     const own = reports.filter((report) => titleOf(report) === title)
     const figures = [...countFigures(own), ...durationFigures(own), ...memoryFigure(own)]
-    return `${title} ${where}: ${figures.join(', ') || 'no measurements'}`
+    const summary = figures.join(', ') || 'no measurements'
+    return [summary, ...ruleLines(own)].map((text) => `${title} ${where}: ${text}`)
   })
+}
+
+/** Adds up the tasks of each rule. Several rules of one member have the same text if their groups are hidden. */
+function ruleLines(reports: readonly AdapterStatus[]): string[] {
+  const totals = new Map<string, NonNullable<AdapterStatus['rules']>[number]>()
+  for (const { rules = [] } of reports) {
+    for (const [at, rule] of rules.entries()) {
+      const key = `${at} ${rule.message}`
+      const { waitingTasks = 0, runningTasks = 0 } = totals.get(key) ?? {}
+      const sums = {
+        waitingTasks: waitingTasks + rule.waitingTasks,
+        runningTasks: runningTasks + rule.runningTasks,
+      }
+      totals.set(key, { ...rule, ...sums })
+    }
+  }
+  return [...totals.values()].map((rule) => ruleLine(rule.message, rule.sinceMs, rule))
 }
 
 /** Gives each set of labels a line of its own. `gyre entities` shows those of an entity type instead. */

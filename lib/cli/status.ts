@@ -16,18 +16,21 @@ ${ADDRESS_HELP}
   --key-file FILE       File with the cluster's encryption keys, one per line. Required to query a
                         member of an encrypted cluster on its cluster port.
   --cluster NAME        Name of the cluster (default: gyre).
+  --token-file FILE     File with the admin token. Without it, an admin server hides the keys in
+                        problems, and the groups and reasons of the rules for tasks.
   --json                Print one JSON object per queried member (see docs/status.schema.json).
 
 The exit code is 1 if there is a problem. Slow members, overload, low memory, failing workers, working
-fallback paths and missing members that hosted nothing are reported but do not affect the exit code.`
+fallback paths, paused tasks and missing members that hosted nothing are reported but do not affect
+the exit code.`
 
-const FLAGS = { ...JSON_FLAGS, all: { type: 'boolean' } } as const
+const FLAGS = { ...JSON_FLAGS, all: { type: 'boolean' }, 'token-file': { type: 'string' } } as const
 
 /** Runs `gyre status`. Resolves with exit code 1 if the cluster has a problem. */
 export async function status(args: readonly string[], terminal: Terminal): Promise<number> {
   const values = parseFlags(args, FLAGS)
   const options = outsideOptions(values, terminal)
-  const member = new MemberClient(addressFrom(values))
+  const member = new MemberClient(addressFrom(values), undefined, values['token-file'])
   const { first, all, silent } = await fetchStatuses(
     member,
     options,
@@ -66,6 +69,7 @@ const HARMLESS: readonly Trouble['code'][] = [
   'NO_STREAMS',
   'OVERLOADED',
   'SLOW',
+  'TASKS_PAUSED',
   'WORKERS_FAILING',
 ]
 

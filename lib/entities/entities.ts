@@ -8,6 +8,7 @@ import type { Entity, EntityStub, EnvOf, RegisteredEntities } from './definition
 import { type EntityOptions, define } from './definition/entity-definition.js'
 import { EntityType, openTypes } from './entity-type.js'
 import { EntityOperations } from './operations/entity-operations.js'
+import { serveRuleOperations } from './operations/rule-operations.js'
 import { serveTaskOperations } from './operations/task-operations.js'
 import { serveOverview } from './operations/type-overview.js'
 import { receivers } from './client/stub-factory.js'
@@ -67,16 +68,21 @@ export function entities<E extends Entity>(
     keys: (selection = {}) => operations.listing.stream(selection),
     inspect: (key) => operations.inspect(key),
     repair: (key, repair) => operations.repair(key, repair),
-    tasks: { ...serveTaskOperations(cluster, ring, type.host, location) },
+    tasks: {
+      ...serveTaskOperations(cluster, ring, type.host, location),
+      ...serveRuleOperations(cluster, ring, definition, type.rules),
+    },
     close: () => ring.leave(),
   }
   receivers.set(bindToThisCopy(handle), type)
   const watchers = new Watchers(definition, ring, new SocketTurns(handle))
   gate = (others, slots) => {
     type.sharing.update(others)
+    type.rules?.exchange.spread()
     return type.admission.decide(others, slots)
   }
   ring.reviewGate()
+  type.rules?.tick()
   return handle
 }
 

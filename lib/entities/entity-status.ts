@@ -8,6 +8,7 @@ import type { EntityFailure, FailureKind } from './reports/failure-log.js'
 import type { HostAdmission } from './stores/admission/host-admission.js'
 import type { StoreMonitor } from './stores/store-monitor.js'
 import type { TokenCheck } from './stores/token-check.js'
+import type { RuleEnforcer } from './tasks/rule-enforcer.js'
 import type { TaskSharing } from './tasks/task-sharing.js'
 
 /** Work is a problem once it has failed this often, and has not succeeded for `REPEATED_MS`. */
@@ -125,6 +126,7 @@ interface EntityStatusDeps {
   readonly tokenCheck: TokenCheck | undefined
   readonly admission: HostAdmission
   readonly sharing: Pick<TaskSharing, 'throttledNames'>
+  readonly rules: Pick<RuleEnforcer, 'status' | 'problems'> | undefined
 }
 
 /**
@@ -151,6 +153,7 @@ export class EntityStatus {
     this.announce([
       ...(host.losses?.problems() ?? []),
       ...failures,
+      ...(this.deps.rules?.problems() ?? []),
       ...host.overload.problems(host.now()),
     ])
   }
@@ -162,6 +165,7 @@ export class EntityStatus {
   report(): AdapterStatus {
     const { ring, host, client, monitor, tokenCheck, admission } = this.deps
     const failing = this.failing()
+    const { rules, gauges: ofRules } = this.deps.rules?.status() ?? {}
     const commitMs = host.commitMs.view
     const { usedBytes, limitBytes } = host.memory
     const counts = Object.fromEntries(failing.map(({ report, count }) => [report.gauge, count]))
@@ -169,6 +173,7 @@ export class EntityStatus {
       active: host.size,
       runningTurns: host.scheduler.turns,
       ...host.work.gauges(),
+      ...ofRules,
       ...counts,
       memoryBytes: usedBytes,
       ...(limitBytes < Infinity && { memoryLimitBytes: limitBytes }),
@@ -192,12 +197,14 @@ export class EntityStatus {
         alarmLateMs: host.alarmLateMs.view,
       },
       labelled: [...host.statistics.methods.report(), ...host.statistics.tasks.report()],
+      rules,
       problems: [
         ...admission.problems(),
         ...monitor.problems(),
         ...(host.losses?.problems() ?? []),
         ...(tokenCheck?.problems() ?? []),
         ...this.problemsOf(failing),
+        ...(this.deps.rules?.problems() ?? []),
         ...host.overload.problems(host.now()),
       ],
     }

@@ -9,6 +9,7 @@ import { EntityClient } from './client/entity-client.js'
 import type { EntityDefinition } from './definition/entity-definition.js'
 import { EntityStatus } from './entity-status.js'
 import { EntityHost } from './host/entity-host.js'
+import { RuleEnforcer } from './tasks/rule-enforcer.js'
 import { TaskSharing } from './tasks/task-sharing.js'
 import { StoreInContext } from './store-in-context.js'
 import { HostAdmission } from './stores/admission/host-admission.js'
@@ -17,6 +18,7 @@ import { LossDetector } from './stores/loss-detector.js'
 import { memoryTableOf } from './stores/memory/memory-store.js'
 import { MemoryTable } from './stores/memory/memory-table.js'
 import { PAGES_PREFIX } from './stores/page-rows.js'
+import { RuleRows } from './tasks/rules/rule-rows.js'
 import type { Deliver } from './work/work-host.js'
 import { StoreCheck } from './stores/store-check.js'
 import { StoreMonitor } from './stores/store-monitor.js'
@@ -46,6 +48,8 @@ export class EntityType implements Receiver {
   readonly host: EntityHost
   readonly admission: HostAdmission
   readonly sharing: TaskSharing
+  /** Undefined on a member that does not host the type. */
+  readonly rules: RuleEnforcer | undefined
   readonly createStub: Receiver['createStub']
   private readonly cluster: Cluster
   private readonly deadlines: Deadlines
@@ -83,7 +87,10 @@ export class EntityType implements Receiver {
       store.shared === true ? new TokenCheck({ cluster, ring, store: this.store }) : undefined
     const isMonitored = isHost && memoryTable === undefined
     this.monitor = new StoreMonitor({ cluster, ring, table, deadlines, isMonitored })
-    const repair = (): void => this.host.recoverFromLoss()
+    const repair = (): void => {
+      void this.rules?.read()
+      this.host.recoverFromLoss()
+    }
     const losses = isMonitored
       ? new LossDetector({ cluster, ring, option: store, store: this.store, repair })
       : undefined
@@ -107,6 +114,7 @@ export class EntityType implements Receiver {
       mayBeDue: (wallMs) => (opened === memoryTable ? memoryTable.mayBeDue(wallMs) : isHost),
       tick: () => {
         this.host.work.tick()
+        this.rules?.tick()
         memory.tick()
         status.tick()
         admission.tick()
@@ -117,6 +125,11 @@ export class EntityType implements Receiver {
     })
     if (isHost && 'alarm' in definition.Class.prototype) this.host.work.alarmClock.start()
     this.sharing = new TaskSharing(cluster, ring, this.host.work.tasks)
+    const rows = new RuleRows({ cluster, ring, store: this.store, table })
+    const dispatcher = this.host.work.tasks
+    this.rules = isHost
+      ? new RuleEnforcer({ cluster, ring, rows, deadlines, dispatcher })
+      : undefined
     const serve = this.host.serve.bind(this.host)
     this.client = new EntityClient({ definition, id: cluster.id, ring, deadlines, memory, serve })
     const stopServing = serveCallLinks(ring.peers, serve, this.host.results)
@@ -129,6 +142,7 @@ export class EntityType implements Receiver {
       monitor: this.monitor,
       tokenCheck: this.tokenCheck,
       sharing: this.sharing,
+      rules: this.rules,
       admission,
     })
     const stopReporting = cluster.addStatus(() => status.report())
@@ -199,10 +213,12 @@ export class EntityType implements Receiver {
     this.client.close()
     this.host.close()
     this.sharing.close()
+    const closing = this.rules?.close()
     this.deadlines.close()
     this.client.disconnect()
     const { tokenCheck, host, table, pageTable } = this
-    await Promise.all([tokenCheck, host.losses, table, pageTable].map((one) => one?.close?.()))
+    const others = [tokenCheck, host.losses, table, pageTable].map((one) => one?.close?.())
+    await Promise.all([closing, ...others])
   }
 
   private readonly invoke: Invoke = (key, method, values) => {

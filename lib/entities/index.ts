@@ -33,6 +33,12 @@ export type {
   TaskListOptions,
   TaskSelector,
 } from './definition/task-operation-types.js'
+export type {
+  TaskLimit,
+  TaskRule,
+  TaskRuleOperations,
+  TaskRules,
+} from './definition/task-rule-types.js'
 export { EntityLog, type EntityLogEntry, type EntityLogReadOptions } from './logs/entity-log.js'
 export { memoryStore, type MemoryStoreOptions } from './stores/memory/memory-store.js'
 export {

@@ -177,6 +177,18 @@ const ENTITIES: readonly Definition[] = [
   ],
   [
     'gauge',
+    'taskRules',
+    'task_rules',
+    'Number of pauses and limits of tasks that this member obeys. It is absent if there are none.',
+  ],
+  [
+    'gauge',
+    'heldTasks',
+    'held_tasks',
+    'Number of tasks that wait because of a pause or a limit, among the entities that this member owns.',
+  ],
+  [
+    'gauge',
     'waitingTasksIncomplete',
     'waiting_tasks_incomplete',
     'Present with the value 1 while further tasks wait only in the store, so that the number of waiting tasks is a lower bound.',

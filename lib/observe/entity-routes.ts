@@ -8,6 +8,7 @@ export const ENTITY_READ_PATHS: readonly string[] = [
   '/entities/inspect',
   '/entities/notable',
   '/tasks/list',
+  '/tasks/rules',
 ]
 
 /**
@@ -25,6 +26,9 @@ export async function readEntities(cluster: Cluster, url: URL): Promise<AdminRes
   }
   if (url.pathname === '/entities/notable') {
     return [200, await runOperation(cluster, type, 'notable', {})]
+  }
+  if (url.pathname === '/tasks/rules') {
+    return [200, await runOperation(cluster, type, 'tasks.rules', {})]
   }
   if (url.pathname === '/tasks/list') {
     // An empty name or group must not select all tasks, and the operation rejects unknown parameters.

@@ -55,17 +55,21 @@ function hostCounts(host: EntityHost): Count[] {
   const lenders = turns.filter((turn) => turn['nestedCalls'] > 0)
   const entities = host['entities']
   const idle = entities['cache'].all().filter(({ lane }) => lane === undefined)
-  const { groups, promotions } = work.tasks.backlog as any
+  const { groups, throttles, promotions } = work.tasks.backlog as any
   const workers = [...work['entities'].keys()].flatMap((key) => work.workersOf(key))
   const counted = [...workers.filter((one) => one instanceof FunctionWorker), ...promotions]
+  const running = counted.filter(({ uncount }) => uncount).length
   const counts: Count[] = [
     ['running turns', scheduler.turns, turns.length],
     ['lent places', scheduler.lenders, lenders.length],
     ['bytes of idle entities', entities.bytes, sum(idle, bytesOf)],
+    ['running tasks in groups', sum(groups.counts.values(), Number), groups.isUsed ? running : 0],
+    // A run whose entity has moved is counted for a few seconds longer, which the check waits for.
+    ['running tasks in limits', throttles.runs.size, running],
     [
-      'running tasks in groups',
-      sum(groups.counts.values(), Number),
-      counted.filter(({ uncount }) => uncount).length,
+      'admitted tasks',
+      sum(throttles.allowances.values(), ({ admitted }: any) => admitted),
+      sum(throttles.all, ({ admitted, allowances }: any) => admitted.size * allowances.length),
     ],
   ]
   return counts.map(([name, value, found]) => [`${name} of "${definition.name}"`, value, found])

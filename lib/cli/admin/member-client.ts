@@ -14,9 +14,9 @@ export class MemberClient {
   private useAdminServer: boolean
 
   /** @throws UsageError if the address is malformed */
-  constructor(address: string, timeoutMs?: number) {
+  constructor(address: string, timeoutMs?: number, tokenFile?: string) {
     this.address = address
-    this.admin = new AdminClient({ url: address, timeoutMs })
+    this.admin = new AdminClient({ url: address, timeoutMs, tokenFile })
     this.useAdminServer = /^https?:/i.test(address)
   }
 

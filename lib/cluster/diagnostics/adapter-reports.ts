@@ -62,6 +62,14 @@ export interface AdapterStatus {
     | undefined
   /** The current problems. */
   readonly problems?: readonly AdapterProblem[] | undefined
+  /** @internal The rules for the tasks of an entity type. */
+  readonly rules?: readonly RuleStatus[] | undefined
+}
+
+/** A rule with the tasks of one owner. Its texts are those of a problem, so that its keys are hidden too. */
+interface RuleStatus extends Pick<AdapterProblem, 'message' | 'publicMessage' | 'sinceMs'> {
+  readonly runningTasks: number
+  readonly waitingTasks: number
 }
 
 /** The measurements of an adapter that have the same labels. */
@@ -117,11 +125,13 @@ export class AdapterReports {
       const { adapter, name } = status
       const before = merged.get(`${adapter} ${name}`)
       const labelled = mergeLabelled([...(before?.labelled ?? []), ...(status.labelled ?? [])])
+      const rules = status.rules ?? before?.rules
       merged.set(`${adapter} ${name}`, {
         adapter,
         name,
         ...mergeFigures(before, status),
         ...(labelled.length > 0 && { labelled }),
+        ...(rules && { rules }),
         problems: [...(before?.problems ?? []), ...(status.problems ?? []).map(appendKeys)],
       })
     }
@@ -207,7 +217,7 @@ function reasonsOf(check: ReadinessCheck): string[] {
 
 /** Validates a status that an adapter has returned or that another member has sent. */
 export function isAdapterStatus(value: unknown): value is AdapterStatus {
-  const { adapter, name, labelled = [], problems = [] } = Object(value)
+  const { adapter, name, labelled = [], problems = [], rules = [] } = Object(value)
   return (
     typeof adapter === 'string' &&
     IDENTIFIER.test(adapter) &&
@@ -216,7 +226,9 @@ export function isAdapterStatus(value: unknown): value is AdapterStatus {
     Array.isArray(labelled) &&
     labelled.every((figures) => areLabels(Object(figures).labels) && areFigures(figures)) &&
     Array.isArray(problems) &&
-    problems.every(isProblem)
+    problems.every(isProblem) &&
+    Array.isArray(rules) &&
+    rules.every((rule) => typeof rule?.message === 'string')
   )
 }
 

@@ -45,6 +45,7 @@ export interface Trouble {
     | 'DATABASE_UNREACHABLE'
     | 'ENTITIES_LOST'
     | 'HOST_WITHHELD'
+    | 'TASKS_PAUSED'
     | 'LOGS_STUCK'
     | 'MEMORY_FULL'
     | 'MEMORY_LOW'

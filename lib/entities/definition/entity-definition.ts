@@ -14,6 +14,8 @@ import type { EntityStore } from '../stores/entity-store.js'
 import { memoryStore } from '../stores/memory/memory-store.js'
 import { NO_STORE } from '../stores/no-store.js'
 import { PAGES_PREFIX } from '../stores/page-rows.js'
+import { RULES_PREFIX, resolveTaskLimits } from './task-limits.js'
+import type { TaskLimit } from './task-rule-types.js'
 import { type EntityCodec, ValueCodec } from '../records/value-codec.js'
 
 /** Options of `entities()`. */
@@ -111,6 +113,12 @@ export interface EntityOptions<Env = unknown> {
    */
   readonly taskGroup?: ((key: string, name: string) => string) | undefined
   /**
+   * Limits the running tasks and their rate of starts in the whole cluster, optionally by name and by
+   * group. A limit that an operator has set for the same name and group overrides its entry.
+   * @default no limits
+   */
+  readonly taskLimits?: readonly TaskLimit[] | undefined
+  /**
    * Whether an unhandled rejection or an uncaught exception from a method becomes a `fault` and rolls
    * the turn back, instead of ending the process. If the option is omitted, a rejection that one of
    * the application's own listeners receives is only reported. If it is true, such a rejection rolls
@@ -154,6 +162,7 @@ const OPTION_NAMES: NamesOf<EntityOptions> = {
   fillMissingFields: true,
   migrate: true,
   taskGroup: true,
+  taskLimits: true,
   codec: true,
   containErrors: true,
   ring: true,
@@ -165,6 +174,7 @@ export const MISPLACED_OPTIONS: Readonly<Record<string, string>> = {
   retries: 'pass it in the fifth argument of new EntityTask()',
   maxTasks: 'pass it to entities()',
   taskGroup: 'pass it to entities()',
+  taskLimits: 'pass it to entities()',
   drainMs: 'pass ring: { drainMs } to entities()',
   leaveMs: 'pass it to joinCluster()',
 }
@@ -188,6 +198,7 @@ export interface EntityDefinition extends Readonly<Record<Limit, number>> {
   /** Whether the last host waits for its tasks too, which it does only if the type sets `drainMs`. */
   readonly drainsLastHost: boolean
   readonly taskGroup: EntityOptions['taskGroup']
+  readonly taskLimits: readonly TaskLimit[]
 }
 
 /** @throws GyreError `BAD_OPTION` */
@@ -202,14 +213,12 @@ export function define(
   }
   rejectOtherCopy(Class?.prototype, `${context}: the class extends the Entity of`)
   expect(Class?.prototype instanceof Entity, 'a class that extends Entity')
-  expect(
-    !String(name).startsWith(PAGES_PREFIX),
-    `a name that does not start with "${PAGES_PREFIX}"`,
-  )
+  for (const prefix of [PAGES_PREFIX, RULES_PREFIX])
+    expect(!String(name).startsWith(prefix), `a name that does not start with "${prefix}"`)
   checkOptionNames(OPTION_NAMES, options, context, MISPLACED_OPTIONS)
   const limits = resolveOptions(LIMIT_SPECS, options, context) as Record<Limit, number>
   const { host: isHost = true, env, migrate, codec, taskGroup, containErrors = true } = options
-  const { fillMissingFields = false } = options
+  const { fillMissingFields = false, taskLimits = [] } = options
   expect(typeof isHost === 'boolean', 'host to be a boolean')
   expect(typeof fillMissingFields === 'boolean', 'fillMissingFields to be a boolean')
   const { store = memoryStore() } = isHost ? options : { store: NO_STORE }
@@ -239,6 +248,7 @@ export function define(
     drainMs: options.ring?.drainMs ?? DEFAULT_DRAIN_MS,
     drainsLastHost: options.ring?.drainMs !== undefined,
     taskGroup,
+    taskLimits: resolveTaskLimits(name, taskLimits, taskGroup !== undefined || !isHost),
     name,
     Class,
     methods,

@@ -8,6 +8,7 @@ import type {
   EntityRepairResult,
 } from './operation-types.js'
 import type { EntityTasks } from './task-operation-types.js'
+import type { TaskRuleOperations } from './task-rule-types.js'
 import type { TurnPart, TurnPartClass } from './turn-part.js'
 
 /** A WebSocket or a watcher of an entity. Its methods take effect once the current call is committed. */
@@ -79,7 +80,7 @@ export interface EntityWatchOptions {
  */
 export interface RegisteredEntities<E> extends Entities<E> {
   /** The operations on the tasks of all entities of this type. */
-  readonly tasks: EntityTasks
+  readonly tasks: EntityTasks & TaskRuleOperations
   /**
    * Connects to an entity as a socket, from any member, and resolves with the socket's messages once
    * `onConnect` is committed. After a move or a crash, the watcher reconnects, and `onConnect` runs

@@ -4,7 +4,7 @@ import type { EntityTable } from './entity-store.js'
 
 const TOPIC = 'entity-store-probe'
 /** The key that a probe compares. It does not matter whether an entity has this key. */
-const PROBE_KEY = 'gyre:probe'
+export const PROBE_KEY = 'gyre:probe'
 /** A database that takes longer is too slow to be a reason for moving slots to a member. */
 const PROBE_TIMEOUT_MS = 2_000
 /** The number of members that are requested to probe at a time. */

@@ -147,6 +147,10 @@ export class TaskSharing implements Sharing {
     return this.monitor.follow(run, follower, true)
   }
 
+  check(run: string): boolean {
+    return this.monitor.check(run)
+  }
+
   stop(run: string, reason?: () => GyreError): void {
     if (this.runs.has(run)) return this.runs.stop(run, reason)
     const error = reason?.()

@@ -116,7 +116,7 @@ export class IsolatedType implements Receiver {
       keys: unsupported,
       inspect: unsupported,
       repair: unsupported,
-      tasks: Object.fromEntries(TASK_VERBS.map((verb) => [verb, unsupported])),
+      tasks: Object.fromEntries([...TASK_VERBS, 'rules'].map((verb) => [verb, unsupported])),
       close: unsupported,
     }
     receivers.set(this.handle, this)

@@ -66,8 +66,10 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
   /** The task's entry in the queue, while this worker waits for room. */
   private entry: WaitingTask | undefined
   private denials = 0
-  /** Ends the attempt's part in its group's share. */
-  private uncount: (() => void) | undefined
+  /** Ends the attempt's part in the shares of its group and of its limits. */
+  private uncount: ((continues?: boolean) => void) | undefined
+  /** The latest run about which its runner has reported. */
+  private reportedRun: string | undefined
 
   /** `room` has been granted to a waiting task, or was taken together with the task's claim. */
   constructor(shared: FunctionServices, assignment: Assignment, room?: Room) {
@@ -109,9 +111,9 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
   override dismiss(work?: Work): void {
     super.dismiss()
     this.entry?.dismiss()
-    this.uncount = void this.uncount?.()
-    this.freeRoom()
     const isFenced = work !== undefined && !hasClaim(work.tasks, this.claim.run as string)
+    this.uncount = void this.uncount?.(!isFenced && namesRunner(this.claim.run))
+    this.freeRoom()
     if (!isFenced && this.hasRunner) return
     const task = tasksNamed(work?.tasks, this.name).find(({ id }) => id === this.item.id)
     this.stopRun(this.reasonFor(task, work !== undefined))
@@ -122,7 +124,16 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
     return this.claim.run === run
   }
 
+  /** Returns whether the function may be about to start. A runner that has not reported is queried. */
+  checkStarting(): boolean {
+    const { state, run } = this.claim
+    if (this.room !== undefined) return true
+    const isUnreported = (state === 'running' || state === 'inherited') && run !== this.reportedRun
+    return isUnreported && namesRunner(run) && this.shared.sharing?.check(run) === true
+  }
+
   learn(run: string, finding: Finding): void {
+    this.reportedRun = run
     this.claim.learned(run, finding)
     this.wake()
   }
@@ -246,8 +257,8 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
   }
 
   private count(): void {
-    const { groups } = this.shared.backlog
-    if (groups.isUsed) this.uncount ??= groups.count(groups.groupOf(this.key, this.name))
+    const { backlog } = this.shared
+    this.uncount ??= backlog.count(this.name, backlog.groups.groupOf(this.key, this.name))
   }
 
   private freeRoom(): void {

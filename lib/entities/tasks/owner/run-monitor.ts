@@ -77,6 +77,16 @@ export class RunMonitor {
     }
   }
 
+  /** See `Sharing.check`. */
+  check(run: string): boolean {
+    const runner = this.runners.get((runnerOf(run) as RunnerProcess).instance)
+    if (!runner?.followers.has(run)) return false
+    // A runner that is silent needs no further request.
+    if (runner.silentTicks === undefined) runner.unchecked.add(run)
+    this.schedule()
+    return true
+  }
+
   /** Notes for how long a member may be blocked. */
   heard({ hangMs }: Message<'offer' | 'status'>, { peer }: MessageLink): void {
     if (hangMs !== undefined) this.hangMs.set(peer, hangMs)

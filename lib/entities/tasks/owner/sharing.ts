@@ -54,6 +54,8 @@ export interface Sharing {
   start(order: RunOrder, follower: Follower): () => void
   /** Follows a run that another worker has claimed. Returns a function that stops following the run. */
   adopt(run: string, follower: Follower): () => void
+  /** Queries the runner of a run soon. Returns false unless the run is being followed over a link. */
+  check(run: string): boolean
   /** Aborts a run or frees its reservation, and lets the runner forget the outcome. */
   stop(run: string, reason?: () => GyreError): void
 }

@@ -5,9 +5,12 @@ import { type Place, Pool } from '../../work/pool.js'
 import type { WorkerContext } from '../../work/worker.js'
 import { type Declaration, findFunction } from '../declaration/task-declarations.js'
 import { outputsOf } from '../output/task-outputs.js'
+import type { Rule } from '../rules/rule-book.js'
 import type { Room, Sharing } from './sharing.js'
 import { TaskGroups } from './task-groups.js'
 import { type Candidate, type Queued, type Reach, TaskQueue } from './task-queue.js'
+import { TaskThrottles } from './task-throttles.js'
+import type { Throttle } from './throttle.js'
 import type { EntryServices, WaitingTask } from './waiting-task.js'
 
 /** How long an inherited task lets older tasks overtake it, while those are loaded. */
@@ -24,14 +27,18 @@ const UNTAKEN_MS = 60_000
 /**
  * Holds the waiting tasks of an owner, and gives them this member's places. The entries are a cache of
  * the store, so the memory account can evict the youngest. A sweep of the store brings those back once
- * half of the remaining tasks have started.
+ * half of the remaining tasks have started. The tasks of each throttle are judged separately, so that
+ * those which a rule holds back cannot keep other tasks in the store.
  */
 export class TaskBacklog implements EntryServices, Reclaimable {
   readonly context: WorkerContext
   /** The places of this member, for which the requests of other owners compete with `place`. */
   readonly pool: Pool
   readonly groups: TaskGroups
+  readonly throttles: TaskThrottles
   readonly memberId: string
+  /** The entries that have room, and no worker yet. */
+  readonly promotions: WaitingTask[] = []
   /** Undefined without a cluster, in which case every task runs on its owner. */
   sharing: Sharing | undefined
   /** The memory that is charged to the account. */
@@ -44,12 +51,12 @@ export class TaskBacklog implements EntryServices, Reclaimable {
   private usedBytes = 0
   /** The request for the next task that may run on this member. */
   private place: Place | undefined
-  /** The entries that have room, and no worker yet. */
-  private readonly promotions: WaitingTask[] = []
   private readonly promoteSoon: () => void
   private orders = 0
   /** The number of entries that have been removed since the latest sweep was requested. */
   private removals = 0
+  /** The number of entries that evictions have left, for each throttle and for the tasks without one. */
+  private readonly evicted = new Map<Throttle | undefined, number>()
   private isLoading = false
   private isReviewing = false
 
@@ -73,8 +80,11 @@ export class TaskBacklog implements EntryServices, Reclaimable {
     this.memberId = peers.self.id
     this.groups = new TaskGroups(context.host, (group) => {
       for (const queue of this.queues) queue.update(group)
+      this.throttles.update(group)
       this.review()
     })
+    const admitSoon = peers.flushJob('dispatch', () => this.throttles.review())
+    this.throttles = new TaskThrottles(context, this.groups, admitSoon)
     this.pool = new Pool(context.host.definition.maxTasks)
     this.promoteSoon = peers.flushJob('dispatch', () => scope.runInAsyncScope(promoteAll))
   }
@@ -85,10 +95,30 @@ export class TaskBacklog implements EntryServices, Reclaimable {
 
   /** Returns room for a new task, unless other tasks are waiting for it. */
   findRoom(key: string, name: string): Room | undefined {
-    const hasRoom = this.pool.hasRoom && !this.isLoading
+    const hasRoom = this.pool.hasRoom && !this.isLoading && !this.throttleOf(key, name)
     const declaration = hasRoom ? findFunction(this.context.host, key, name) : undefined
     if (declaration === undefined || !this.mayRunHere(name, declaration.runOn)) return undefined
     return this.roomAt(this.pool.request(), name, declaration, declaration.runOn)
+  }
+
+  throttleOf(key: string, name: string): Throttle | undefined {
+    const { throttles, groups } = this
+    return throttles.isUsed ? throttles.throttleOf(name, groups.groupOf(key, name)) : undefined
+  }
+
+  setRules(rules: readonly Rule[]): void {
+    const { throttles, context } = this
+    const queues = [...this.queues, ...throttles.all.map(({ held }) => held)]
+    const entries = queues.flatMap(({ tasks }) => tasks as WaitingTask[])
+    throttles.setRules(rules)
+    // No place may be granted until all tasks are in their new queues.
+    this.isReviewing = true
+    for (const entry of entries)
+      if (entry.throttle !== throttles.throttleOf(entry.name, entry.group)) entry.requeue()
+    this.isReviewing = false
+    this.review()
+    if (this.evicted.size > 0) context.host.wakes.sweepSoon()
+    this.evicted.clear()
   }
 
   free(room: Room | undefined): void {
@@ -100,9 +130,10 @@ export class TaskBacklog implements EntryServices, Reclaimable {
   tick(): void {
     const { wakes } = this.context.host
     for (const queue of this.queues) this.reportIfUntaken(queue)
-    if (wakes.isIncomplete && this.removals < this.size) return
+    if (wakes.isIncomplete && !this.hasDrained()) return
     if (wakes.isIncomplete) wakes.sweepSoon()
     this.removals = 0
+    this.evicted.clear()
   }
 
   gauges(): Record<string, number> {
@@ -117,7 +148,7 @@ export class TaskBacklog implements EntryServices, Reclaimable {
     }
   }
 
-  /** Evicts the entries that are farthest from the front of their names and groups. */
+  /** Evicts paused entries, and then those that are farthest from the front of their names and groups. */
   shrink(): void {
     const { context, removals } = this
     const lengths = new Map<string, number>()
@@ -127,14 +158,17 @@ export class TaskBacklog implements EntryServices, Reclaimable {
         const line = entry.group ? `${entry.name} ${entry.group}` : entry.name
         const depth = lengths.get(line) ?? 0
         lengths.set(line, depth + 1)
-        return { entry, depth }
+        return { entry, depth: entry.throttle?.isPaused ? MAX_ENTRIES + depth : depth }
       })
       .sort((one, other) => one.depth - other.depth)
+    const affected = new Set<Throttle | undefined>()
     for (const { entry } of byDepth.slice(-Math.ceil(EVICTED_SHARE * byDepth.length))) {
       if (!this.entries.has(entry)) continue
+      affected.add(entry.throttle)
       context.evict(entry)
       outputsOf(context.host).forgetWithdrawn(entry.key)
     }
+    for (const throttle of affected) this.evicted.set(throttle, this.sizeOf(throttle))
     this.removals = removals
   }
 
@@ -150,6 +184,16 @@ export class TaskBacklog implements EntryServices, Reclaimable {
 
   nextOrder(): number {
     return this.orders++
+  }
+
+  count(name: string, group: string): (continues?: boolean) => void {
+    const endInLimits = this.throttles.count(name, group)
+    const endInGroup = this.groups.count(group)
+    if (endInGroup === undefined) return endInLimits
+    return (continues) => {
+      endInLimits(continues)
+      endInGroup()
+    }
   }
 
   hasTakerBesides(member: string): boolean {
@@ -192,6 +236,15 @@ export class TaskBacklog implements EntryServices, Reclaimable {
   granted(entry: WaitingTask): void {
     this.promotions.push(entry)
     this.promoteSoon()
+  }
+
+  private hasDrained(): boolean {
+    if (!this.throttles.isUsed) return this.removals >= this.size
+    return [...this.evicted].some(([one, left]) => !one?.isPaused && this.sizeOf(one) <= left / 2)
+  }
+
+  private sizeOf(throttle: Throttle | undefined): number {
+    return throttle ? throttle.held.size : Math.max(0, this.size - this.throttles.heldTasks)
   }
 
   /** Takes one step, and returns false if there was nothing to do. */

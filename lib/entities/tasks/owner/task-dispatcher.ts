@@ -23,6 +23,12 @@ import { FailureStreaks } from './failure-streaks.js'
 import type { TaskWorker } from './task-worker.js'
 import { WaitingTask } from './waiting-task.js'
 
+interface Uncommitted {
+  readonly key: string
+  readonly name: string
+  readonly room: Room | undefined
+}
+
 /** Turns the tasks of confirmed records into queue entries and workers, and issues the owner's claims. */
 export class TaskDispatcher implements FunctionServices {
   readonly context: WorkerContext
@@ -31,8 +37,7 @@ export class TaskDispatcher implements FunctionServices {
   readonly sequence: CallSequence = new CallSequence()
   readonly createStub: FunctionServices['createStub']
   /** The claims whose commit is in flight, by their id. The claim on a function has room. */
-  readonly uncommitted: Map<unknown, { readonly key: string; readonly room?: Room | undefined }> =
-    new Map()
+  readonly uncommitted: Map<unknown, Uncommitted> = new Map()
   readonly streaks: FailureStreaks = new FailureStreaks()
   readonly workers: Set<TaskWorker> = new Set()
   readonly suspects: FunctionServices['suspects'] = {
@@ -63,6 +68,17 @@ export class TaskDispatcher implements FunctionServices {
   get isFinishing(): boolean {
     for (const worker of this.workers) if (worker.isFinishing) return true
     return false
+  }
+
+  /** Returns whether a paused task has got its room before the pause, and may not have started yet. */
+  startsPausedTasks(): boolean {
+    const isPaused = ({ key, name }: Omit<Uncommitted, 'room'>): boolean =>
+      this.backlog.throttleOf(key, name)?.isPaused === true
+    const claimed = [...this.uncommitted.values(), ...this.backlog.promotions]
+    const starting = [...this.workers].filter(
+      (worker) => worker instanceof FunctionWorker && isPaused(worker) && worker.checkStarting(),
+    )
+    return starting.length > 0 || claimed.some((one) => one.room !== undefined && isPaused(one))
   }
 
   pending(key: string, tasks: StoredTasks): Pending[] {
@@ -96,7 +112,7 @@ export class TaskDispatcher implements FunctionServices {
       if (task.outcome ? at > 0 : room === undefined) return task
       const run = room?.run ?? (this.newRun(key) as string)
       runs.push(run)
-      this.uncommitted.set(run, { key, room })
+      this.uncommitted.set(run, { key, name, room })
       return withChanges(
         task,
         task.outcome ? { run } : { run, attempt: 1, claimedAt: task.startedAt },

@@ -78,6 +78,10 @@ export class TaskQueue implements Demand {
     return this.lines.values().reduce(earlier, Infinity)
   }
 
+  get tasks(): Queued[] {
+    return this.lines.values().flatMap(({ tasks }) => tasks.values())
+  }
+
   add(task: Queued): void {
     const { group } = task
     const line = this.byGroup.get(group) ?? this.addLine(group)
@@ -148,8 +152,13 @@ export class TaskQueue implements Demand {
   }
 
   serve(task: Queued, room: Room): void {
-    if (this.groups.isUsed) (this.byGroup.get(task.group) as Line).servedAt = this.wallMs()
+    this.served(task)
     task.take(room)
+  }
+
+  /** Lets other groups go first. Must be called just before the task is removed. */
+  served({ group }: Queued): void {
+    if (this.groups.isUsed) (this.byGroup.get(group) as Line).servedAt = this.wallMs()
   }
 
   private addLine(group: string): Line {

@@ -7,7 +7,9 @@ import { type Declaration, functionOf } from '../declaration/task-declarations.j
 import { taskTitle } from '../runner/task-execution.js'
 import type { Room } from './sharing.js'
 import type { TaskGroups } from './task-groups.js'
-import type { Queued, Reach, TaskQueue } from './task-queue.js'
+import type { Reach, TaskQueue } from './task-queue.js'
+import type { TaskThrottles } from './task-throttles.js'
+import type { Throttle, Throttled } from './throttle.js'
 
 /** The memory of an entry and of its bookkeeping, without its key. */
 const ENTRY_BYTES = 500
@@ -33,7 +35,10 @@ interface EntryOptions {
 export interface EntryServices {
   readonly context: WorkerContext
   readonly groups: TaskGroups
+  readonly throttles: TaskThrottles
   nextOrder(): number
+  /** Counts a task as running until the returned function is called. */
+  count(name: string, group: string): () => void
   /** Returns whether any member other than this one may take tasks. */
   hasTakerBesides(member: string): boolean
   /** Charges an entry, which can then be evicted. */
@@ -51,9 +56,9 @@ export interface EntryServices {
 /**
  * Stands for a task that has no claim, without its arguments and without a worker.
  *
- *     delayed until its retryAt ─► in a queue ─► has room ─► replaced by a FunctionWorker
+ *     delayed until its retryAt ─► held, if rules apply ─► in a queue ─► has room ─► replaced by a FunctionWorker
  */
-export class WaitingTask implements WorkHandle<StoredTask>, Queued {
+export class WaitingTask implements WorkHandle<StoredTask>, Throttled {
   readonly key: string
   readonly name: string
   /** The id of the task. */
@@ -68,7 +73,9 @@ export class WaitingTask implements WorkHandle<StoredTask>, Queued {
   isFailing = false
   /** The room that has been granted, until the worker takes it over. */
   room: Room | undefined = undefined
-  /** Ends the room's part in the group's share. */
+  /** Present from the moment at which the task is due until it has room, if rules apply. */
+  throttle: Throttle | undefined = undefined
+  /** Ends the room's part in the shares of the group and of the limits. */
   uncount: (() => void) | undefined = undefined
   private readonly backlog: EntryServices
   private readonly retryAt: number | undefined
@@ -156,6 +163,7 @@ export class WaitingTask implements WorkHandle<StoredTask>, Queued {
 
   take(room: Room): void {
     const { backlog, recipient } = this
+    this.throttle?.started(backlog.context.host.now())
     this.withdraw()
     backlog.forget(this)
     this.recovered()
@@ -163,7 +171,7 @@ export class WaitingTask implements WorkHandle<StoredTask>, Queued {
     else {
       this.room = room
       backlog.granted(this)
-      this.uncount = backlog.groups.count(this.group)
+      this.uncount = backlog.count(this.name, this.group)
     }
     backlog.review()
   }
@@ -171,6 +179,11 @@ export class WaitingTask implements WorkHandle<StoredTask>, Queued {
   requeue(): void {
     this.withdraw()
     this.enqueue()
+  }
+
+  admit(): void {
+    this.queue = void this.queue?.delete(this)
+    this.join()
   }
 
   reportUntaken(): void {
@@ -188,6 +201,15 @@ export class WaitingTask implements WorkHandle<StoredTask>, Queued {
   }
 
   private enqueue(): void {
+    const { throttles } = this.backlog
+    this.throttle = throttles.throttleOf(this.name, this.group)
+    if (this.throttle === undefined) return this.join()
+    this.queue = this.throttle.held
+    this.queue.add(this)
+    throttles.changed()
+  }
+
+  private join(): void {
     const { backlog, key, name, attempt } = this
     const { host } = backlog.context
     const declaration = this.findDeclaration()
@@ -219,6 +241,7 @@ export class WaitingTask implements WorkHandle<StoredTask>, Queued {
       const delayMs = backgroundDelayMs(++this.misses)
       const problem = `cannot start: ${errorMessage(error)}`
       this.report(retryError(this.title, problem, delayMs, error), delayMs)
+      this.withdraw()
       return void this.delay(delayMs)
     }
   }
@@ -232,6 +255,8 @@ export class WaitingTask implements WorkHandle<StoredTask>, Queued {
     this.queue = undefined
     this.cancelDelay = void this.cancelDelay?.()
     queue?.delete(this)
+    if (this.throttle?.withdraw(this)) this.backlog.throttles.changed()
+    this.throttle = undefined
   }
 
   private report(error: GyreError, delayMs: number): void {

@@ -1,0 +1,68 @@
+import type { Quantity } from '../../definition/task-limits.js'
+
+/** For how long unused starts accumulate beyond the first, which makes up for late timers and offers. */
+const BURST_SECONDS = 0.1
+
+export type Amounts = Record<Quantity, number>
+
+/** One host's share of a limit, and how much of that share its tasks use. */
+export class Allowance {
+  readonly id: string
+  /** The limit for the whole cluster. A quantity without a limit is infinite. */
+  total: Amounts = { running: 0, rate: 0 }
+  /** The part of the limit that the ledger has reserved for this host. */
+  share: Amounts = { running: 0, rate: 0 }
+  running = 0
+  /** The number of tasks that may start as soon as they get a place. */
+  admitted = 0
+  /** The starts that the share of the rate has earned, as in a token bucket. */
+  private tokens = 1
+  private refilledAt: number
+  private readonly now: () => number
+
+  constructor(id: string, now: () => number) {
+    this.id = id
+    this.now = now
+    this.refilledAt = now()
+  }
+
+  /** The number of further tasks that may be admitted. It is negative if too many have been. */
+  get free(): number {
+    const places = this.total.running < Infinity ? this.share.running - this.running : Infinity
+    return Math.min(Math.max(0, places), this.startsWithin(0)) - this.admitted
+  }
+
+  /** The time until the rate lets a further task be admitted. It is infinite if waiting would not help. */
+  get waitMs(): number {
+    const missing = this.admitted + 1 - this.refill()
+    const isAwaited = missing > 0 && this.admitted + 1 <= this.capacity
+    return isAwaited ? (1_000 * missing) / this.share.rate : Infinity
+  }
+
+  /** Returns how many tasks the rate lets start within the given time. */
+  startsWithin(seconds: number): number {
+    return Math.floor(this.refill() + seconds * this.share.rate)
+  }
+
+  setShare(share: Amounts): void {
+    this.refill()
+    this.share = share
+  }
+
+  /** Charges the rate for one start. */
+  spend(): void {
+    if (this.total.rate < Infinity) this.tokens = Math.max(0, this.refill() - 1)
+  }
+
+  private get capacity(): number {
+    return 1 + BURST_SECONDS * this.share.rate
+  }
+
+  private refill(): number {
+    const now = this.now()
+    const earned = ((now - this.refilledAt) / 1_000) * this.share.rate
+    this.refilledAt = now
+    this.tokens = Math.min(this.capacity, this.tokens + earned)
+    return this.total.rate < Infinity ? this.tokens : Infinity
+  }
+}

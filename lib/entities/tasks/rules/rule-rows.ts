@@ -1,0 +1,67 @@
+import { GyreError } from '../../../base/error.js'
+import type { Cluster, ClusterRing } from '../../../index.js'
+import { RULES_PREFIX } from '../../definition/task-limits.js'
+import type { EntityStore, EntityTable } from '../../stores/entity-store.js'
+import { memoryTableOf } from '../../stores/memory/memory-store.js'
+import { PROBE_KEY } from '../../stores/store-probe.js'
+
+interface RuleRowsDeps {
+  readonly cluster: Cluster
+  readonly ring: ClusterRing
+  readonly store: EntityStore
+  /** The table of the entities. */
+  readonly table: EntityTable
+}
+
+/**
+ * Provides the table that holds the rules for the tasks of one type. The memory store keeps the rules
+ * among the pages of logs, which earlier releases replicate, but neither list nor export.
+ */
+export class RuleRows {
+  private readonly deps: RuleRowsDeps
+  private rules: EntityTable | undefined
+  /** A store that has rejected the table is not requested again. */
+  private rejection: unknown
+
+  constructor(deps: RuleRowsDeps) {
+    this.deps = deps
+  }
+
+  get isInMemory(): boolean {
+    return memoryTableOf(this.deps.ring) !== undefined
+  }
+
+  /** A memory store has no rows until enough members have joined it. */
+  get isReady(): boolean {
+    return memoryTableOf(this.deps.ring)?.isFounded !== false
+  }
+
+  /** @throws the error of a custom store that rejects the table */
+  open(): EntityTable {
+    const { cluster, ring, store } = this.deps
+    if (ring.closed) throw new GyreError('CLOSED', 'this member has closed the entity type')
+    const context = { type: RULES_PREFIX + ring.name, beside: ring.name, cluster, ring }
+    if (this.rejection !== undefined) throw this.rejection
+    try {
+      return (this.rules ??= memoryTableOf(ring)?.openPages() ?? store.open(context))
+    } catch (error) {
+      throw (this.rejection = error)
+    }
+  }
+
+  /**
+   * Resolves with true if a failure may concern only the rules, as when a custom store rejects their table
+   * or their slot in the memory store is unavailable. Only the built-in databases have `spareRequests`.
+   * @throws the error of the store
+   */
+  async mayBeRejected(): Promise<boolean> {
+    if (this.deps.ring.closed || this.rules?.spareRequests !== undefined) return false
+    if (this.rules !== undefined && !this.isInMemory)
+      await this.deps.table.commit(PROBE_KEY, undefined)
+    return true
+  }
+
+  async close(): Promise<void> {
+    await this.rules?.close?.()
+  }
+}
