@@ -119,6 +119,25 @@ t.test('a queue keeps its order through retries, a permanent error and a kill', 
   })
 })
 
+t.test('a cancelled delivery or queued job is listed as failed, and is not retried', async (t) => {
+  const hangs = (id: string) => (id === 'next' ? status(200) : new Promise<never>(() => {}))
+  for (const register of [recipes.runDeliveries, recipes.registerQueues]) {
+    await simulate({ nodes: 1, seed: 1 }, async (world) => {
+      const { types, arrivals } = await start(world, register, hangs)
+      const { deliveries, queues, failures } = types
+      if (queues) for (const id of ['first', 'next']) await jobs.submit(types, 'plain', 'acme', id)
+      await world.sleep(1_000)
+      t.match(await (deliveries ?? queues).tasks.cancel(), { changed: 1 })
+      await world.sleep(30_000)
+      t.same(
+        arrivals.map(({ id }) => id),
+        queues ? ['first', 'next'] : ['acme/order-17'],
+      )
+      t.match(await failures.get('acme').list(), { length: 1, 0: { value: { error: 'stopped' } } })
+    })
+  }
+})
+
 t.test('the recent keys return the first result, for 1,000 jobs', async (t) => {
   const { IdempotentQueue } = await recipes.page.load('recent.js')
   const recent = Array.from({ length: 999 }, (_, n) => [`old-${n}`, -1])

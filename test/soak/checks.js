@@ -81,6 +81,7 @@ export const CHECKS = {
   ],
   'task-fairness': ['bench/tasks/fairness.js'],
   'task-backlog': ['--import=./test/typescript.mjs', 'bench/tasks/large-backlog.js'],
+  'task-operations': ['--import=./test/typescript.mjs', 'bench/tasks/many-tasks.js'],
   'task-balance': ['--import=./test/typescript.mjs', 'test/entities/tasks/balance.slow.test.ts'],
   'result-bursts': [
     '--import=./test/typescript.mjs',
