@@ -110,6 +110,9 @@ export type Outcome = string | Failure | Retry
 /** The outcome of a successful request that has no result, such as a worker's edit. */
 export const DONE = ''
 
+/** The outcome of a message whose turn was bulky, as `FloorSampler` defines it. Other messages have `DONE`. */
+export const BULKY = 'true'
+
 /** The outcome of a call that its receiver's floor has passed. */
 export const ABANDONED: Failure = {
   name: 'GyreError',

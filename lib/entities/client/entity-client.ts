@@ -78,6 +78,8 @@ export interface CallOrigin extends Pick<
   readonly isWanted?: (() => boolean) | undefined
   /** Receives true when an attempt has ended with a retry, and false when the next attempt starts. */
   readonly onWait?: ((isWaiting: boolean) => void) | undefined
+  /** Receives the encoded result, which the receiver also keeps in a receipt. */
+  readonly onResult?: ((text: string) => void) | undefined
 }
 
 interface EntityClientDeps {
@@ -118,6 +120,7 @@ class OutgoingCall implements SentAttempt {
   reportsCrash: boolean | undefined = undefined
   isWanted: (() => boolean) | undefined = undefined
   onWait: CallOrigin['onWait'] = undefined
+  onResult: CallOrigin['onResult'] = undefined
   endsAt = 0
   position = 0
   order = 0
@@ -285,6 +288,7 @@ export class EntityClient {
     if (isRetry(outcome)) return this.retry(call, outcome)
     if (this.waiters.size > 0) this.hurry(this.waiters.take(target.id))
     this.finish(call)
+    if (typeof outcome === 'string') call.onResult?.(outcome)
     if (call.flags & FLAG.message) call.resolve(isAbandoned(outcome) ? ABANDONED : undefined)
     else this.deliver(call, outcome)
   }

@@ -1,6 +1,7 @@
 import { GyreError } from '../../base/error.js'
 import { attached } from '../../base/package-copies.js'
 import type { AdapterProblem, Cluster, ClusterRing } from '../../index.js'
+import { FloorSampler } from '../calls/floor-sampler.js'
 import { kindOfDatabase } from './admission/store-kinds.js'
 import { type BuiltInStore, builtInOf } from './built-in-store.js'
 import type { EntityStore } from './entity-store.js'
@@ -11,8 +12,6 @@ import { type MarkUser, WriteMark } from './write-mark.js'
 const TOPIC = 'entity-store-loss'
 /** If only the mark keeps failing, deliveries continue without it, because receipts would pile up. */
 const MAX_UNVERIFIED_MS = 30_000
-/** A receiver keeps about this many receipts of a sender before a floor discards them. */
-const FLOOR_INTERVAL = 8
 
 interface LossDetectorDeps {
   readonly cluster: Cluster
@@ -34,6 +33,8 @@ interface LossDetectorDeps {
  */
 export class LossDetector {
   readonly counters = { slotsLost: 0 }
+  /** Chooses the work that waits for `verify`. All other work goes without floors. */
+  readonly sampler: FloorSampler = new FloorSampler()
   private readonly deps: LossDetectorDeps
   private readonly mark: WriteMark | undefined
   private readonly pageMark: WriteMark | undefined
@@ -90,14 +91,6 @@ export class LossDetector {
   /** Reports that the store has confirmed a write of a page. */
   pageWritten(): void {
     this.pageMark?.written()
-  }
-
-  /**
-   * Decides whether work that leaves this many receipts waits for `verify`. All other work goes without
-   * floors. The choice is random, because a fixed interval could always skip the same receiver.
-   */
-  isWorthVerifying(receipts: number): boolean {
-    return Math.random() * FLOOR_INTERVAL < receipts
   }
 
   /**

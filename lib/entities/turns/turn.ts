@@ -5,7 +5,9 @@ import { invariant } from '../../base/invariant.js'
 import { formatValue } from '../../base/option-validation.js'
 import { rejectOtherCopy } from '../../base/package-copies.js'
 import {
+  BULKY,
   type Call,
+  DONE,
   EarlyStartError,
   FLAG,
   MAX_TIME_MS,
@@ -19,6 +21,7 @@ import {
 } from '../calls/call.js'
 import { type Failure, failureOf } from '../calls/failure.js'
 import { type Effect, mayFail } from '../calls/retry-decision.js'
+import { isBulky } from '../calls/floor-sampler.js'
 import type { Deadlines } from '../calls/deadlines.js'
 import {
   type Entity,
@@ -127,6 +130,8 @@ export class Turn implements TurnContext, TurnScope {
   output: SocketOutput | undefined
   /** The number of nested calls by their target and method. It is undefined if there were none. */
   steps: Map<string, number> | undefined
+  /** The total length of the encoded results of the nested calls. */
+  private resultLength = 0
   /** Why the turn was given up before it ended, if it was. */
   abandonment: string | undefined
   /** The owner whose crash the caller must count, if that is why the turn was given up. */
@@ -206,6 +211,13 @@ export class Turn implements TurnContext, TurnScope {
   get effect(): Effect {
     if (this.steps !== undefined) return 'unknown'
     return this.isAsynchronous || this.shortage !== undefined ? 'external' : 'undone'
+  }
+
+  /** See `FloorSampler`. */
+  get isBulky(): boolean {
+    if (this.steps === undefined) return false
+    const calls = [...this.steps.values()].reduce((sum, count) => sum + count, 0)
+    return isBulky(calls, this.resultLength)
   }
 
   /** Starts the method. Returns true if the turn has already ended. */
@@ -417,6 +429,7 @@ export class Turn implements TurnContext, TurnScope {
           (this.owner.isCleanUp(this) ? FLAG.cleanUp : 0) |
           (this.mayFail ? FLAG.mayFail : 0),
         endsAt: this.endsAt,
+        onResult: ({ length }) => (this.resultLength += length),
       })
     } catch (error) {
       // If this member was paused, another member may have finished the turn, and the check then fails.
@@ -519,8 +532,8 @@ export class Turn implements TurnContext, TurnScope {
     if (this.isDestroyed) this.alarmAt = undefined
     else this.state = this.limited(() => this.encodeState())
     this.isChanged = this.state !== this.before
-    const isRead = !(flags & FLAG.message)
-    this.outcome = isRead ? this.host.definition.codec.encode(result, method, 'result') : ''
+    if (flags & FLAG.message) this.outcome = this.isBulky ? BULKY : DONE
+    else this.outcome = this.host.definition.codec.encode(result, method, 'result')
   }
 
   private encodeState(): string {

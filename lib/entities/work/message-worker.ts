@@ -3,6 +3,7 @@ import { GyreError, errorMessage } from '../../base/error.js'
 import { invariant } from '../../base/invariant.js'
 import {
   ABANDONED,
+  BULKY,
   FLAG,
   NoRoomError,
   OwnerLostError,
@@ -98,7 +99,8 @@ export class MessageWorker extends Worker<Messages> {
       this.counted = new Map(batch.map((one, at) => [one, withoutDelay(before[at])]))
       await this.replace(before, batch)
     }
-    if (host.losses?.canVerify && this.tickets?.size) await this.verifyFloors()
+    this.hasFloors = host.losses?.canVerify !== true
+    if (!this.hasFloors && this.needsFloors(batch)) await this.verifyFloors()
     this.throwIfDismissed()
     const limit = isCounted ? limitAfterCrash() : (this.lost?.limit ?? new CrashLimit())
     const receiver = host.locate?.(batch[0])
@@ -136,6 +138,14 @@ export class MessageWorker extends Worker<Messages> {
 
   private get tickets(): Map<OutboxMessage, Ticket> | undefined {
     return (this.context as MessageContext).tickets.get(this.key)
+  }
+
+  /** A delivery may have failed because its receivers hold too many receipts. */
+  private needsFloors(batch: Messages): boolean {
+    if (!this.tickets?.size) return false
+    return (
+      this.failures > 0 || batch.some((one) => this.host.losses?.sampler.selects(methodOf(one)))
+    )
   }
 
   /** The record must be confirmed again if the store may have lost it, and the messages with it. */
@@ -206,6 +216,7 @@ export class MessageWorker extends Worker<Messages> {
       crashes,
       reportsCrash: !isCounted,
       isWanted: () => !this.isDismissed && this.host.owns(this.key),
+      onResult: (text) => text === BULKY && this.host.losses?.sampler.noteBulky(methodOf(message)),
       // The further messages of a batch run only after the first.
       onWait: predecessor ? undefined : (isWaiting) => void (this.isInFlight = !isWaiting),
     })
@@ -255,6 +266,10 @@ export class MessageWorker extends Worker<Messages> {
     this.report(new GyreError(code, problem), host.definition.timeoutMs)
     return this.backOff(hasMoved)
   }
+}
+
+function methodOf({ type, method }: OutboxMessage): string {
+  return `${type} ${method}`
 }
 
 function isAbandonment(result: Result): boolean {

@@ -47,8 +47,11 @@ export class TurnAttempt implements StoredTurn {
   /** Resolves with a string once the success or the failure of the turn has been committed. */
   async run(kind: 'alarm' | 'callback', call?: Partial<Call>): Promise<Outcome> {
     const { losses, sequence } = this.host
-    // Most types make no nested calls here, and need not wait.
-    if (losses?.canVerify) this.hasFloors = sequence.hasNumberedTurns && (await losses.verify())
+    if (losses?.canVerify) {
+      // Most types make no nested calls here, and never need to wait.
+      const isSelected = sequence.hasNumberedTurns && losses.sampler.selects(call?.method ?? kind)
+      this.hasFloors = isSelected && (await losses.verify())
+    }
     const outcome = await this.host.request(this.subject.key, { kind, turn: this }, call)
     if (typeof outcome === 'string' && !this.keepsIdentity) this.ticket?.finish()
     else if (this.ticket !== undefined) this.host.sequence.abandon(this.ticket)
@@ -85,6 +88,7 @@ export class TurnAttempt implements StoredTurn {
   }
 
   end(work: Work, turn: Turn, outcome: Outcome): Work | undefined {
+    if (turn.isBulky) this.host.losses?.sampler.noteBulky(turn.call.method)
     const changes = this.conclude(work, turn, outcome)
     return this.subject.amend?.({ ...work, ...changes }) ?? changes
   }

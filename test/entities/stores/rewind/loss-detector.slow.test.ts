@@ -6,9 +6,12 @@ import {
   Entity,
   type EntityRow,
   type EntityStore,
+  EntityTask,
   type RegisteredEntities,
 } from '../../../../lib/entities/index.js'
+import { FloorSampler } from '../../../../lib/entities/calls/floor-sampler.js'
 import { parseRecord } from '../../../../lib/entities/records/record-parser.js'
+import { replace } from '../../../../sim/plants/plant.js'
 import { type Members, type World, keyOn, never, sleep, withMembers } from '../../members.js'
 import { RewindingDatabase } from './rewinding-database.js'
 
@@ -17,6 +20,7 @@ const DAY_MS = 86_400_000
 
 class Counter extends Entity {
   state = 0
+  job = new EntityTask(this, 'job', async () => {}, this.alarm)
   add(): number {
     return ++this.state
   }
@@ -32,6 +36,24 @@ class Counter extends Entity {
   }
   tellSlowly(key: string): void {
     this.send<Counter>((this.env as any).counters, key).addSlowly()
+  }
+  /** Makes nested calls to the entity `target`, whose results have this length. */
+  async fetch(calls: number, length: number): Promise<void> {
+    for (let left = calls; left > 0; left--)
+      await (this.env as any).counters.get('target').pad(length)
+    ;(this.env as any).finished?.()
+  }
+  pad(length: number): string {
+    return 'x'.repeat(length)
+  }
+  fetchLater(kind: string, ...args: [number, number]): void {
+    ;(this.env as any).args = args
+    if (kind === 'message') this.send<Counter>((this.env as any).counters, 'relay').fetch(...args)
+    else if (kind === 'alarm') this.setAlarm(Date.now())
+    else this.job.start()
+  }
+  alarm(): Promise<void> {
+    return this.fetch(...((this.env as any).args as [number, number]))
   }
   remove(): void {
     this.destroy()
@@ -53,6 +75,8 @@ class Service {
   readonly database: RewindingDatabase
   readonly hosts: RegisteredEntities<Counter>[] = []
   link: Link = (real) => real()
+  /** The number of finished calls of `fetch`. */
+  finished = 0
   /** The operations on marks. */
   readonly actions: string[] = []
 
@@ -62,7 +86,7 @@ class Service {
   }
 
   open(index: number, isShared: boolean = true): RegisteredEntities<Counter> {
-    const env: Record<string, unknown> = {}
+    const env: Record<string, unknown> = { finished: () => this.finished++ }
     const store = this.intercepted(this.database.connect(isShared))
     env.counters = this.hosts[index] = this.members.openOn(index, 'counters', Counter, {
       store,
@@ -189,6 +213,40 @@ t.test('a call does not wait for the mark', (t) => {
     t.ok(world.now - startedAt <= 30, `${world.now - startedAt} ms`)
   })
 })
+
+for (const kind of ['message', 'alarm', 'callback']) {
+  const sizeOfTarget = (service: Service): number => service.rows.get('target')!.data.length
+
+  t.test(`only about one ${kind} in eight waits for the mark, which bounds the receipts`, (t) => {
+    return withService(1, async (service, world) => {
+      service.link = (real) => sleep(200).then(real)
+      let [waits, largest] = [0, 0]
+      for (let count = 0; count < 200; count++) {
+        await service.hosts[0].get('a').fetchLater(kind, 1, 1)
+        await world.sleep(100)
+        waits += Number(service.finished === count)
+        await world.sleep(900)
+        largest = Math.max(largest, sizeOfTarget(service))
+      }
+      t.ok(waits > 10 && waits < 45, `${waits} of 200 have waited`)
+      t.ok(largest < 3_000, `the receipts have taken ${largest} bytes`)
+    })
+  })
+
+  t.test(`a ${kind} with many or large nested results always carries floors`, async (t) => {
+    for (const args of [[8, 1] as const, [1, 5_000] as const]) {
+      await withService(1, async (service, world) => {
+        const sizes: number[] = []
+        for (let count = 0; count < 20; count++) {
+          await service.hosts[0].get('a').fetchLater(kind, ...args)
+          await world.sleep(1_000)
+          sizes.push(sizeOfTarget(service))
+        }
+        t.ok(Math.max(...sizes) < 1.1 * sizes[0], `${sizes}`)
+      })
+    }
+  })
+}
 
 t.test('a host that has not written repairs itself when another host detects a loss', (t) => {
   return withService(2, async (service, world) => {
@@ -341,6 +399,7 @@ t.test('messages flow while only the mark fails, and their receipts do not pile 
     const receipts = (): number => {
       return parseRecord(service.rows.get('receiver')?.data as string).receipts[0].list.length
     }
+    t.teardown(replace(FloorSampler, 'selects', () => () => true))
     await service.sendOne('sender', 'receiver')
     service.link = reject
     for (let left = 20; left > 0; left--) await service.sendOne('sender', 'receiver')
