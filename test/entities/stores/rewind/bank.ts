@@ -70,9 +70,11 @@ export class Account extends Entity {
 /** The records of all accounts at one moment. */
 export class Books {
   readonly records = new Map<string, EntityRecord>()
+  private readonly rows: ReadonlyMap<string, string>
 
   constructor(rows: Iterable<readonly [key: string, data: string]>) {
-    for (const [key, data] of rows) this.records.set(key, parseRecord(data))
+    this.rows = new Map(rows)
+    for (const [key, data] of this.rows) this.records.set(key, parseRecord(data))
   }
 
   /** The ids of the payments whose messages are in an outbox. */
@@ -83,6 +85,28 @@ export class Books {
   /** The messages that their receivers have not applied yet. */
   get undelivered(): number[] {
     return this.messages.filter((id) => this.credits(id) === 0)
+  }
+
+  /** Returns the ids of a sender's messages if the `restored` books contain the same record of that sender. */
+  unchangedMessages(restored: Books, key: string): number[] {
+    if (this.rows.get(key) !== restored.rows.get(key)) return []
+    return this.records.get(key)?.outbox.map(({ args }) => +args[0]) ?? []
+  }
+
+  /**
+   * Returns the messages in the documented gap. Their receivers have applied them in the lost period, in which
+   * their senders have committed nothing, so a removal from the outbox that is on its way still succeeds.
+   */
+  gapOf(restored: Books): number[] {
+    return [...this.records.keys()]
+      .flatMap((key) => this.unchangedMessages(restored, key))
+      .filter((id) => this.credits(id) > 0 && restored.credits(id) === 0)
+  }
+
+  /** The messages in the `restored` books that have been neither applied nor listed as dropped. */
+  vanished(restored: Books): number[] {
+    const { dropped } = this
+    return restored.messages.filter((id) => this.credits(id) === 0 && !dropped.has(id))
   }
 
   /** The keys that have a message, an alarm, a task or an unwritten page. */
@@ -105,16 +129,18 @@ export class Books {
 
   /**
    * Returns how these books break the guarantees for the work in the `restored` books. If that work
-   * is `protected`, nothing may be dropped, and every nested call must have run exactly once.
+   * is `protected`, nothing may be dropped, and every nested call must have run exactly once. Only the
+   * messages in the `gap` may vanish.
    */
-  violations(restored: Books, isProtected: boolean): string[] {
+  violations(restored: Books, isProtected: boolean, gap: readonly number[] = []): string[] {
     const { dropped } = this
-    const found: string[] = []
+    const found = this.vanished(restored)
+      .filter((id) => !gap.includes(id))
+      .map((id) => `message ${id} has vanished`)
     for (const id of restored.messages) {
       const credits = this.credits(id)
       if (credits > 1) found.push(`message ${id} was applied ${credits} times`)
       else if (isProtected && dropped.has(id)) found.push(`message ${id} was dropped`)
-      else if (credits === 0 && !dropped.has(id)) found.push(`message ${id} has vanished`)
       else if (isProtected && hasNestedCall(id) && this.notes('credit', id) !== 1)
         found.push(`the nested call of message ${id} ran ${this.notes('credit', id)} times`)
     }

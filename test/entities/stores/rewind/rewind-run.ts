@@ -29,6 +29,8 @@ export interface RewindPlan {
 export interface RewindResult {
   readonly messages: number
   readonly dropped: number
+  /** The number of messages that have vanished in the documented gap. */
+  readonly vanished: number
   readonly isProtected: boolean
 }
 
@@ -76,6 +78,7 @@ class RewindRun {
     forbid(this.isReported, 'a loss was reported, although nothing was lost')
     const isDetectable = plan.isShared && world.now - cutAt >= DETECTABLE_MS
     const [resets, endsAt] = [this.resets, world.now + plan.outageMs]
+    const before = this.books
     database.rewind(cutAt, plan.outageMs)
     const restored = this.books
     const load = this.pay(BURST)
@@ -89,7 +92,9 @@ class RewindRun {
     await load
     const { books } = this
     const isProtected = isDetectable && plan.isQuiet
-    const [violation] = books.violations(restored, isProtected)
+    // An outage that outlasts a commit makes the removals fail.
+    const gap = plan.outageMs > 0 ? [] : before.gapOf(restored)
+    const [violation] = books.violations(restored, isProtected, gap)
     forbid(violation !== undefined, violation)
     if ([...books.dropped.values()].some((error) => error.includes('back in time')))
       await this.require(
@@ -98,7 +103,13 @@ class RewindRun {
         'a rejection was not reported as a loss',
       )
     await this.checkLogs(restored)
-    return { messages: restored.messages.length, dropped: books.dropped.size, isProtected }
+    const vanished = books.vanished(restored).length
+    return {
+      messages: restored.messages.length,
+      dropped: books.dropped.size,
+      vanished,
+      isProtected,
+    }
   }
 
   private get books(): Books {

@@ -28,9 +28,9 @@ function planOf(seed: number): RewindPlan {
   }
 }
 
-t.test('each restored message is applied once or listed as dropped', async (t) => {
-  const totals = { messages: 0, protected: 0, dropped: 0 }
-  for (let seed = 1; seed <= rounds(210, 14); seed++) {
+t.test('each restored message outside the gap is applied once or listed as dropped', async (t) => {
+  const totals = { messages: 0, protected: 0, dropped: 0, vanished: 0 }
+  for (let seed = 1; seed <= rounds(250, 14); seed++) {
     const plan = planOf(seed)
     const result = await runRewind(plan, seed).catch((error: Error) => error)
     if (result instanceof Error) {
@@ -39,10 +39,18 @@ t.test('each restored message is applied once or listed as dropped', async (t) =
     }
     totals.messages += result.messages
     totals.dropped += result.dropped
+    totals.vanished += result.vanished
     if (result.isProtected) totals.protected += result.messages
   }
   t.comment(JSON.stringify(totals))
   t.ok(totals.protected > 0 && totals.dropped > 0, 'both outcomes have occurred')
+})
+
+t.test('in the gap, a message vanishes', async (t) => {
+  const plan = { ageMs: 10, isQuiet: false, outageMs: 0, isShared: true }
+  for (let seed = 1; seed <= 20; seed++)
+    if ((await runRewind(plan, seed)).vanished > 0) return t.pass(`seed ${seed}`)
+  t.fail('the gap seems to be closed, so remove it from the guarantee')
 })
 
 const DETECTED: RewindPlan = { ageMs: 2_000, isQuiet: true, outageMs: 0, isShared: true }
