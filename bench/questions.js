@@ -55,7 +55,7 @@ ZeroMQ and gRPC send to a fixed address, and NATS sends everything through a ser
     heading: 'How do tasks compare with BullMQ?',
     benchmark: 'tasks',
     part: 'bullmq',
-    note: `BullMQ also has priorities, rate limits and dependencies between jobs, [which gyre lacks](../comparison.md#job-queues). The tuned BullMQ has locks of 1 s instead of 30 s.`,
+    note: `BullMQ also has priorities and dependencies between jobs, [which gyre lacks](../comparison.md#job-queues). The tuned BullMQ has locks of 1 s instead of 30 s.`,
   },
   {
     heading: 'What happens under overload?',

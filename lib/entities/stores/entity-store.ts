@@ -84,12 +84,12 @@ export interface EntityTable {
 /** Describes the entity type for which a store opens a table. */
 export interface EntityStoreContext {
   /**
-   * The name that was passed to `entities()`, or `gyre:pages:` followed by that name for the pages of
-   * the type's logs. Different types must not share rows.
+   * The name that was passed to `entities()`, or that name after `gyre:pages:` for the pages of the
+   * type's logs and after `gyre:rules:` for the rules of its tasks. Different types must not share rows.
    */
   readonly type: string
   /**
-   * Names the type whose lost writes these rows detect. A store that places types on different shards
+   * Names the type whose lost writes or rules these rows record. A store that places types on different shards
    * must keep these rows on the shard of that type. Other stores can ignore this field.
    */
   readonly beside?: string | undefined
@@ -125,9 +125,9 @@ export interface EntityStore {
   /** @internal Like `shared`, for a store that needs no verification. */
   readonly isKnownToBeShared?: boolean | undefined
   /**
-   * Opens the table of one entity type. `entities()` calls this method once on each member. If the
-   * store is `shared`, it also opens the type `gyre:tokens`, with the same ring. If the type uses logs,
-   * the method is later called again for the table of their pages.
+   * Opens the table of one entity type. `entities()` calls this method on each host, and again for the
+   * rules of the type's tasks. If the store is `shared`, it also opens the type `gyre:tokens`, with the
+   * same ring. If the type uses logs, the method is later called again for the table of their pages.
    */
   open(context: EntityStoreContext): EntityTable
 }
