@@ -19,7 +19,7 @@ import {
 import t from 'tap'
 import { Entity, EntityTask, entities } from '../../lib/entities/index.js'
 import { observe } from '../../lib/observe/index.js'
-import { meterCluster, traceMessages } from '../../lib/adapters/opentelemetry.js'
+import { meterCluster, traceMessages } from '../../lib/adapters/opentelemetry/index.js'
 import { cluster } from '../support/real-cluster.js'
 import { until } from '../support/until.js'
 

@@ -1,0 +1,2 @@
+export { meterCluster } from './metrics.js'
+export { traceMessages } from './traces.js'
