@@ -122,7 +122,7 @@ const SYSTEMS = {
     }
     return {
       submit: (n) => jobs.get(`${member.index}-${n}`).start({ n }),
-      countUnfinished: () => count('wake_at = 0'),
+      countUnfinished: () => count('wake_at < 1e12'),
       countKept: () => count('true'),
       ageJobs: () => (clockOffsetMs += DAY_MS / 24),
       cleanUp() {},

@@ -13,6 +13,7 @@ import { RuleEnforcer } from './tasks/rule-enforcer.js'
 import { TaskSharing } from './tasks/task-sharing.js'
 import { StoreInContext } from './store-in-context.js'
 import { HostAdmission } from './stores/admission/host-admission.js'
+import { builtInOf } from './stores/built-in-store.js'
 import type { EntityTable } from './stores/entity-store.js'
 import { LossDetector } from './stores/loss-detector.js'
 import { memoryTableOf } from './stores/memory/memory-store.js'
@@ -69,7 +70,10 @@ export class EntityType implements Receiver {
   constructor(cluster: Cluster, ring: ClusterRing, definition: EntityDefinition) {
     const { memory } = cluster
     this.store = new StoreInContext(definition.store)
-    const opened = this.store.openUnbound({ type: definition.name, cluster, ring })
+    const opened = this.store.openUnbound(
+      { type: definition.name, cluster, ring },
+      { mayCodeWakeTimes: () => this.admission.areAllCurrent },
+    )
     rejectOtherCopy(opened, `entities "${definition.name}": the memory store is from`)
     const memoryTable = memoryTableOf(ring)
     const table = memoryTable?.isUsedAs(opened) ? opened : this.store.bind(opened)
@@ -83,8 +87,11 @@ export class EntityType implements Receiver {
     const { store, isHost } = definition
     const storeCheck = isHost ? new StoreCheck(ring, store) : undefined
     const admission = (this.admission = new HostAdmission(cluster, ring, definition))
+    const isPooled = builtInOf(store)?.isPooled === true
     this.tokenCheck =
-      store.shared === true ? new TokenCheck({ cluster, ring, store: this.store }) : undefined
+      store.shared === true
+        ? new TokenCheck({ cluster, ring, store: this.store, isPooled })
+        : undefined
     const isMonitored = isHost && memoryTable === undefined
     this.monitor = new StoreMonitor({ cluster, ring, table, deadlines, isMonitored })
     const repair = (): void => {

@@ -1,6 +1,6 @@
 import { AsyncResource } from 'node:async_hooks'
 import { badOption } from '../base/error.js'
-import { isUnwrapped, requestFor } from './stores/built-in-store.js'
+import { type DirectUse, builtInOf, isUnwrapped, requestFor } from './stores/built-in-store.js'
 import type { EntityStore, EntityStoreContext, EntityTable } from './stores/entity-store.js'
 import { outsideTurn } from './turns/turn-context.js'
 
@@ -25,8 +25,10 @@ export class StoreInContext implements EntityStore {
    * Returns the store's own table, whose methods run in the context of their caller.
    * @throws GyreError `BAD_OPTION` if the store does not return a table
    */
-  openUnbound(context: EntityStoreContext): EntityTable {
-    const table = this.scope.runInAsyncScope(() => this.store.open(context))
+  openUnbound(context: EntityStoreContext, use: DirectUse = {}): EntityTable {
+    const { store, scope } = this
+    const builtIn = builtInOf(store)
+    const table = scope.runInAsyncScope(() => builtIn?.open(context, use) ?? store.open(context))
     if (typeof table?.load === 'function' && typeof table.commit === 'function') return table
     const expected = 'store.open to return a table with the methods load and commit'
     throw badOption(`entities "${context.ring.name}": expected ${expected}`)

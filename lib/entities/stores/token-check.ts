@@ -7,6 +7,7 @@ const TOPIC = 'entity-store-token'
 /** Tokens have an entity type of their own, so that no release lists, exports or wakes them. */
 export const TOKEN_TYPE = 'gyre:tokens'
 const CHECK_INTERVAL_MS = 30_000
+const HALF_TICK_MS = 500
 /** The interval after a check that has found a difference, or that had no other owner to use. */
 const RECHECK_INTERVAL_MS = 2_000
 /** The interval after a check that has failed, and while a difference is being reported. */
@@ -27,6 +28,8 @@ interface TokenCheckDeps {
   readonly cluster: Cluster
   readonly ring: ClusterRing
   readonly store: EntityStore
+  /** Whether the types of the store share statements, which requires that their checks coincide. */
+  readonly isPooled: boolean
 }
 
 /**
@@ -63,7 +66,10 @@ export class TokenCheck {
     // A store that never responds delays the next check by no more than this interval.
     this.nextCheckAt = clock.now() + CHECK_INTERVAL_MS
     const delayMs = await this.check().catch(() => RETRY_INTERVAL_MS)
-    this.nextCheckAt = clock.now() + delayMs
+    const at = clock.now() + delayMs
+    const isAligned = this.deps.isPooled && delayMs === CHECK_INTERVAL_MS
+    // The time lies between two ticks, because a tick can be slightly early or late.
+    this.nextCheckAt = isAligned ? Math.round(at / delayMs) * delayMs - HALF_TICK_MS : at
   }
 
   problems(): AdapterProblem[] {

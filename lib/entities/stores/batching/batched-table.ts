@@ -22,6 +22,8 @@ export interface Change {
  * `encodeText`, and no batch contains a key twice.
  */
 export interface RowServer {
+  /** See `EntityTable.listsBySlot`. */
+  readonly listsBySlot?: boolean
   load(keys: readonly string[]): Promise<readonly Outcome<EntityRow | undefined>[]>
   commit(changes: readonly Change[]): Promise<readonly Outcome<boolean>[]>
   due(now: number, page: KeyPageRequest): Promise<KeyPage>
@@ -55,6 +57,10 @@ export class BatchedTable implements EntityTable {
       timeoutMs,
       ({ action }) => action,
     )
+  }
+
+  get listsBySlot(): boolean {
+    return this.server.listsBySlot === true
   }
 
   async load(key: string): Promise<EntityRow | undefined> {

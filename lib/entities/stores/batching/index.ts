@@ -1,4 +1,4 @@
-export { RETRY, SPLIT, withTimeout, type Outcome } from './batch-queue.js'
+export { BatchQueue, RETRY, SPLIT, withTimeout, type Outcome } from './batch-queue.js'
 export {
   BatchedTable,
   MAX_LOAD_BYTES,
@@ -10,4 +10,5 @@ export {
 export { logClientWarnings, warnAboutClient } from './client-warnings.js'
 export { listFromIndex } from './index-listing.js'
 export { DurabilityCheck } from './durability-check.js'
+export { WakeBand, type WakeRange } from './wake-band.js'
 export { encodeText } from './stored-text.js'

@@ -1,5 +1,6 @@
 import { MAX_LOAD_BYTES } from '../batching/index.js'
 import { CommitStatements } from './commit-statements.js'
+import { dueStatement } from './due-listing.js'
 import { quoteTableName } from './query.js'
 
 /** The version of the storage layout, which docs/reference/storage-layout.md describes. */
@@ -17,10 +18,8 @@ export interface EntityStatements {
   readonly restoreLayout: string
   readonly load: string
   readonly commits: CommitStatements
-  /** The first page of due rows. Every poll runs it, so it reads no row that is not due. */
+  /** See `dueStatement`. */
   readonly due: string
-  /** A later page of due rows. */
-  readonly moreDue: string
   /** The rows whose indexed key is at least `$3`. */
   readonly keys: string
   /** The same rows. `is_match` is null unless a row has a wake time, and its data contains `$4`. */
@@ -39,27 +38,16 @@ export function entityStatements(name: string): EntityStatements {
     (select data from ${table} where type = '' and key = 'layout'), '${LAYOUT}')`
   const layout = `select ${storedLayout} as layout`
   const insertLayout = `insert into ${table} (type, key, etag, data) values ('', 'layout', '', '${LAYOUT}')`
-  const page = (source: string, condition: string, order: string, extra = ''): string => `
-    select layout, page.* from (${layout}) as version$ left join (
-      select key, long_key, wake_at${extra} from ${source}
-        where type = $1 and ${condition} order by ${order} limit $2) as page on true
-    order by ${order}`
   // Without statistics, the planner expects `type = $1` to match so few rows that it would read and
   // sort all of them for each page. It expects this comparison to match a third of the table, because
   // the subquery hides the type, and so it follows the index. The last page discards the extra rows.
-  const following = (
-    order: string,
-    bound: '>' | '>=',
-    cursor: string,
-    indexCondition = 'true',
-    extra = '',
-  ): string => `(
-    select type, key, long_key, wake_at${extra} from ${table}
-      where (type, ${order}) ${bound} ((select $1::text), ${cursor}) and ${indexCondition}
-      order by type, ${order} limit $2) as following$`
-  const due = (source: string): string => {
-    return page(source, 'wake_at <= $3 and (wake_at, key) > ($4, $5)', 'wake_at, key')
-  }
+  const page = (extra = ''): string => `
+    select layout, page.* from (${layout}) as version$ left join (
+      select * from (
+        select type, key, long_key${extra} from ${table}
+          where (type, key) >= ((select $1::text), $3) order by type, key limit $2) as following$
+        where type = $1) as page on true
+    order by key`
   const isMatch =
     'case when wake_at is null then null when strpos(data, $4) > 0 then 1 end as is_match'
   return {
@@ -90,9 +78,8 @@ end $$`,
         ) as stored on true
         order by position`,
     commits: new CommitStatements(table, storedLayout, LAYOUT),
-    due: due(table),
-    moreDue: due(following('wake_at, key', '>', '$4, $5', 'wake_at is not null')),
-    keys: page(following('key', '>=', '$3'), 'true', 'key'),
-    search: page(following('key', '>=', '$3', 'true', `, ${isMatch}`), 'true', 'key', ', is_match'),
+    due: dueStatement(table, layout),
+    keys: page(),
+    search: page(`, ${isMatch}`),
   }
 }

@@ -6,17 +6,20 @@ import {
   newerLayoutError,
   RETRY,
   SPLIT,
+  WakeBand,
   type Change,
   type Outcome,
   type RowServer,
 } from '../batching/index.js'
 import type { EntityRow, KeyPage, KeyPageRequest } from '../entity-store.js'
 import type { RowChange } from './commit-statements.js'
+import { type DueRequest, listDue, type SharedListings } from './due-listing.js'
 import { LAYOUT, type EntityStatements } from './entity-statements.js'
 import { errorCode, queryCreatingTable, type Query } from './query.js'
 
 /** Keeps the type and the key together below PostgreSQL's limit of 2,704 bytes per index entry. */
 const MAX_INDEXED_LENGTH = 256
+const MAX_INTEGER = 2 ** 31 - 1
 const HASH_MARK = '"sha256:'
 
 /**
@@ -36,14 +39,28 @@ export class PostgresRows implements RowServer {
   private readonly query: Query
   private readonly statements: EntityStatements
   private readonly type: string
+  private readonly band: WakeBand
+  private readonly listings: SharedListings | undefined
   /** The number of finished loads, and how many of them are known to have read only durable rows. */
   private loads = 0
   private durableLoads = 0
 
-  constructor(query: Query, statements: EntityStatements, type: string) {
+  constructor(
+    query: Query,
+    statements: EntityStatements,
+    type: string,
+    band: WakeBand = new WakeBand(),
+    listings?: SharedListings,
+  ) {
+    this.band = band
+    this.listings = listings
     this.query = query
     this.statements = statements
     this.type = indexed(encodeText(type))
+  }
+
+  get listsBySlot(): boolean {
+    return this.band.listsBySlot
   }
 
   load(keys: readonly string[]): Promise<Outcome<EntityRow | undefined>[]> {
@@ -54,14 +71,16 @@ export class PostgresRows implements RowServer {
         if (etag === null) return undefined
         if (data === null) return RETRY
         return (
-          wakeAt === null ? { etag, data } : { etag, data, wakeAt: Number(wakeAt) }
+          wakeAt === null
+            ? { etag, data }
+            : { etag, data, wakeAt: this.band.decode(Number(wakeAt)) }
         ) as EntityRow
       })
     })
   }
 
   commit(changes: readonly Change[]): Promise<Outcome<boolean>[]> {
-    const rows = changes.map(toRowChange)
+    const rows = changes.map((change) => toRowChange(change, this.band))
     const isReadOnly = rows.every(({ kind }) => kind === 'compare')
     return catchRowErrors(rows, () => (isReadOnly ? this.compare(rows) : this.write(rows)))
   }
@@ -99,11 +118,23 @@ export class PostgresRows implements RowServer {
     })
   }
 
-  async due(now: number, { cursor, limit, from = -Infinity }: KeyPageRequest): Promise<KeyPage> {
-    const after = cursor === undefined ? [String(from), ''] : (JSON.parse(cursor) as unknown[])
-    const { due, moreDue } = this.statements
-    const rows = await this.run(cursor === undefined ? due : moreDue, [limit, now, ...after])
-    const keys = rows.flatMap((row) => (row.long_key ?? row.key ?? []) as string | [])
+  async due(now: number, page: KeyPageRequest): Promise<KeyPage> {
+    const { cursor, limit, from = 0 } = page
+    const [text, key] = cursor === undefined ? [-Infinity, ''] : (JSON.parse(cursor) as unknown[])
+    const time = Number(text)
+    const ranges = this.band.rangesOf(now, page).filter(([, until]) => until >= time)
+    const isContinued = ranges.length > 0 && ranges[0][0] <= time
+    if (isContinued) ranges[0][0] = time
+    const request: DueRequest = {
+      type: this.type,
+      ranges,
+      after: isContinued ? String(key) : '',
+      limit: Math.min(limit, MAX_INTEGER),
+      run: (values) => this.run(this.statements.due, values),
+    }
+    const rows = await (this.listings?.list(request, from > 1) ??
+      listDue([request]).then(([own]) => own))
+    const keys = rows.map((row) => (row.long_key ?? row.key) as string)
     const last = rows[rows.length - 1]
     return keys.length < limit
       ? { keys }
@@ -161,7 +192,7 @@ function indexed(text: string): string {
   return HASH_MARK + createHash('sha256').update(text).digest('hex')
 }
 
-function toRowChange({ action, key, expected, row }: Change): RowChange {
+function toRowChange({ action, key, expected, row }: Change, band: WakeBand): RowChange {
   const isNew = expected === ''
   return {
     kind: action === 'write' ? (isNew ? 'insert' : 'update') : isNew ? 'compare' : action,
@@ -170,7 +201,7 @@ function toRowChange({ action, key, expected, row }: Change): RowChange {
     expected,
     etag: row.etag,
     data: row.data,
-    wake_at: row.wakeAt ?? null,
+    wake_at: row.wakeAt === undefined ? null : band.encode(key, row.wakeAt),
   }
 }
 

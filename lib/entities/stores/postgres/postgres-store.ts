@@ -4,9 +4,12 @@ import {
   DurabilityCheck,
   logClientWarnings,
   resolveTimeout,
+  WakeBand,
 } from '../batching/index.js'
-import { publicOpen } from '../built-in-store.js'
-import type { EntityStore } from '../entity-store.js'
+import { type DirectUse, publicOpen } from '../built-in-store.js'
+import type { EntityStore, EntityStoreContext, EntityTable } from '../entity-store.js'
+import { TOKEN_TYPE } from '../token-check.js'
+import { SharedListings } from './due-listing.js'
 import { entityStatements } from './entity-statements.js'
 import { gateOf } from './pool-drivers.js'
 import { findRisks } from './postgres-risks.js'
@@ -72,19 +75,26 @@ export function postgresStore(options: Partial<PostgresPoolStoreOptions>): Postg
   const description = `the PostgreSQL table ${table}`
   const durability = new DurabilityCheck(description)
   const keyCheck = new PrimaryKeyCheck(query, table)
+  const isPooled = options.pool !== undefined
+  const listings = new SharedListings(timeoutMs)
+  const openTable = ({ type, cluster, ring }: EntityStoreContext, use?: DirectUse): EntityTable => {
+    const checked = durability.after(keyCheck.query, cluster, () => findRisks(query))
+    const shared = isPooled && use !== undefined ? listings : undefined
+    const rows = new PostgresRows(checked, statements, type, new WakeBand(ring, use), shared)
+    const close = keyCheck.subscribe(type, cluster)
+    return Object.assign(new BatchedTable(rows, timeoutMs, isReadOnlyError), { close })
+  }
+  let tokens: EntityTable | undefined
+  const open = (context: EntityStoreContext, use?: DirectUse): EntityTable => {
+    logClientWarnings(options.pool, context.cluster)
+    // The checks of all types share their batches too.
+    const isShared = isPooled && use !== undefined && context.type === TOKEN_TYPE
+    return isShared ? (tokens ??= openTable(context, use)) : openTable(context, use)
+  }
   return {
     schema: statements.schema,
     description,
     shared: true,
-    open: publicOpen({
-      isPooled: options.pool !== undefined,
-      open({ type, cluster }) {
-        logClientWarnings(options.pool, cluster)
-        const checked = durability.after(keyCheck.query, cluster, () => findRisks(query))
-        const rows = new PostgresRows(checked, statements, type)
-        const close = keyCheck.subscribe(type, cluster)
-        return Object.assign(new BatchedTable(rows, timeoutMs, isReadOnlyError), { close })
-      },
-    }),
+    open: publicOpen({ isPooled, open }),
   }
 }

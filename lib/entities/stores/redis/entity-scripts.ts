@@ -92,10 +92,13 @@ local function apply(action, key, expected, head, value)
 end
 for i = 1, #ARGV, 5 do reply[#reply + 1] = apply(unpack(ARGV, i, i + 4)) end`)
 
-/** Takes a range and a limit, and replies with the members of `due` in that range. */
-export const DUE: string =
-  script(`local found = redis.call('ZRANGEBYLEX', due, ARGV[1], ARGV[2], 'LIMIT', 0, ARGV[3])
-for i = 1, #found do reply[i + 1] = found[i] end`)
+/** Takes a limit and the two bounds of each range, and replies with the members of `due` in these ranges. */
+export const DUE: string = script(`for at = 2, #ARGV, 2 do
+  local left = tonumber(ARGV[1]) - (#reply - 1)
+  if left <= 0 then break end
+  local found = redis.call('ZRANGEBYLEX', due, ARGV[at], ARGV[at + 1], 'LIMIT', 0, string.format('%d', left))
+  for i = 1, #found do reply[#reply + 1] = found[i] end
+end`)
 
 /**
  * Takes a cursor, a limit and optionally `KeyPageRequest.containing`, and replies with the next cursor

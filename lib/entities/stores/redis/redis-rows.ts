@@ -3,6 +3,7 @@ import {
   encodeText,
   newerLayoutError,
   RETRY,
+  WakeBand,
   type Change,
   type Outcome,
   type RowServer,
@@ -25,11 +26,23 @@ export class RedisRows implements RowServer {
   private readonly evaluate: Evaluate
   /** The common beginning of the type's Redis keys, which contains their hash tag. */
   private readonly stem: string
+  private readonly band: WakeBand
 
-  constructor(evaluate: Evaluate, prefix: string, type: string, beside?: string) {
+  constructor(
+    evaluate: Evaluate,
+    prefix: string,
+    type: string,
+    beside?: string,
+    band: WakeBand = new WakeBand(),
+  ) {
     const tag = encodeText(beside ?? type).replaceAll(/[%{}]/g, encodeURIComponent)
     this.evaluate = evaluate
+    this.band = band
     this.stem = `${prefix}{${tag}}${beside === undefined ? '' : `:${type}`}`
+  }
+
+  get listsBySlot(): boolean {
+    return this.band.listsBySlot
   }
 
   async load(keys: readonly string[]): Promise<Outcome<EntityRow | undefined>[]> {
@@ -46,14 +59,15 @@ export class RedisRows implements RowServer {
       }
       const time = head.slice(0, TIME_LENGTH)
       const row = { etag: head.slice(TIME_LENGTH), data }
-      return time === NO_TIME ? row : { ...row, wakeAt: decodeTime(time) }
+      return time === NO_TIME ? row : { ...row, wakeAt: this.band.decode(decodeTime(time)) }
     })
   }
 
   async commit(changes: readonly Change[]): Promise<Outcome<boolean>[]> {
     const args: string[] = []
     for (const { action, key, expected, row } of changes) {
-      const time = row.wakeAt === undefined ? NO_TIME : encodeTime(row.wakeAt)
+      const time =
+        row.wakeAt === undefined ? NO_TIME : encodeTime(this.band.encode(key, row.wakeAt))
       args.push(action, key, expected, time + row.etag, row.data)
     }
     return (await this.run(COMMIT, args)).map((outcome) => {
@@ -65,13 +79,15 @@ export class RedisRows implements RowServer {
     })
   }
 
-  async due(now: number, { cursor, limit, from = -Infinity }: KeyPageRequest): Promise<KeyPage> {
-    // The range ends before the next higher time, so that it includes all keys that wake at `now`.
-    const range = [
-      cursor === undefined ? `[${encodeTime(from)}` : `(${cursor}`,
-      `(${encodeTime(now, 1n)}`,
-    ]
-    const members = await this.run(DUE, [...range, String(limit)])
+  async due(now: number, page: KeyPageRequest): Promise<KeyPage> {
+    const { cursor = '', limit } = page
+    const bounds = this.band.rangesOf(now, page).flatMap(([from, until]) => {
+      // A range ends before the next higher time, so that it includes all keys that wake at `until`.
+      const [first, end] = [encodeTime(from), encodeTime(until, 1n)]
+      if (end <= cursor) return []
+      return [cursor < first ? `[${first}` : `(${cursor}`, `(${end}`]
+    })
+    const members = await this.run(DUE, [String(limit), ...bounds])
     const keys = members.map((member) => member.slice(TIME_LENGTH))
     return keys.length < limit ? { keys } : { keys, cursor: members[members.length - 1] }
   }

@@ -5,6 +5,7 @@ import {
   DurabilityCheck,
   logClientWarnings,
   resolveTimeout,
+  WakeBand,
 } from '../batching/index.js'
 import { publicOpen } from '../built-in-store.js'
 import type { EntityStore } from '../entity-store.js'
@@ -75,11 +76,11 @@ export function redisStore(options: Partial<RedisClientStoreOptions>): EntitySto
     shared: true,
     open: publicOpen({
       isPooled: false,
-      open({ type, beside, cluster }) {
+      open({ type, beside, cluster, ring }, use) {
         logClientWarnings(options.client, cluster)
         const checked = durability.after(evaluate, cluster, (_, keys) => findRisks(evaluate, keys))
         return new BatchedTable(
-          new RedisRows(checked, prefix, type, beside),
+          new RedisRows(checked, prefix, type, beside, new WakeBand(ring, use)),
           timeoutMs,
           isReadOnlyError,
         )

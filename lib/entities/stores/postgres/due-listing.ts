@@ -1,0 +1,85 @@
+import { BatchQueue, type WakeRange } from '../batching/index.js'
+import type { Query } from './query.js'
+
+type ResultRows = Awaited<ReturnType<Query>>['rows']
+
+/** Requests one page of the due rows of a type. */
+export interface DueRequest {
+  readonly type: string
+  readonly ranges: readonly WakeRange[]
+  /** The page starts after this key, among the rows that have the first time of the first range. */
+  readonly after: string
+  readonly limit: number
+  /** Runs the statement of `dueStatement`, with `type` as its first parameter. */
+  readonly run: (values: readonly unknown[]) => Promise<ResultRows>
+}
+
+/**
+ * Builds the statement that lists pages for several requests, each of which has several ranges.
+ *
+ * The statement must follow the index whatever the statistics are. The planner cannot see the innermost
+ * limit, so it prefers a plan that starts quickly to a sort of the whole range. It cannot see the sizes
+ * of the arrays either, and `$9` limits the rows that it expects, which keeps the estimated cost too low
+ * for the server to compile the statement.
+ */
+export function dueStatement(table: string, layout: string): string {
+  return `select layout, page.* from (${layout}) as version$ left join (
+      select request$.number::int as request, found$.*
+      from unnest((select $1::text || $2::text[]), (select $3::text[]), (select $4::int[]),
+          (select $5::int[]), (select $6::int[]))
+        with ordinality as request$ (type, after, size, head, tail, number),
+      lateral (select * from (
+        select row$.*
+        from unnest(($7::float8[])[head:tail], ($8::float8[])[head:tail])
+          with ordinality as range$ (low, high, number),
+        lateral (select key, long_key, wake_at from ${table}
+          where type = request$.type and wake_at <= high
+            and (wake_at, key) > (low, case when range$.number = 1 then after else '' end)
+          order by wake_at, key limit size) as row$
+        order by range$.number limit size) as sized$ limit $9) as found$) as page on true
+    order by request, wake_at, key`.replaceAll(/\s+/g, ' ')
+}
+
+/** Resolves with the rows of each request. */
+export async function listDue(requests: readonly DueRequest[]): Promise<ResultRows[]> {
+  const ranges = requests.flatMap((request) => request.ranges)
+  const limits = requests.map(({ limit }) => limit)
+  let count = 0
+  const tails = requests.map((request) => (count += request.ranges.length))
+  const rows = await requests[0].run([
+    requests.slice(1).map(({ type }) => type),
+    requests.map(({ after }) => after),
+    limits,
+    tails.map((_, at) => (tails[at - 1] ?? 0) + 1),
+    tails,
+    // Not every client can send an infinite number.
+    ranges.map(([from]) => String(from)),
+    ranges.map(([, until]) => String(until)),
+    Math.max(...limits),
+  ])
+  const pages = requests.map((): ResultRows[number][] => [])
+  for (const row of rows) if (row.request) pages[Number(row.request) - 1].push(row)
+  return pages
+}
+
+/**
+ * Combines the concurrent listings of all types into a few statements, so that the sessions and statements
+ * of an idle host do not grow with its types.
+ */
+export class SharedListings {
+  /** A listing of old wake times can be slow, and must not delay the alarms of other types. */
+  private readonly queues: Record<'recent' | 'old', BatchQueue<DueRequest, ResultRows>>
+  private requests = 0
+
+  constructor(timeoutMs: number) {
+    this.queues = {
+      recent: new BatchQueue(listDue, timeoutMs),
+      old: new BatchQueue(listDue, timeoutMs),
+    }
+  }
+
+  list(request: DueRequest, isRecent: boolean): Promise<ResultRows> {
+    const queue = this.queues[isRecent ? 'recent' : 'old']
+    return queue.add(String(this.requests++), request.ranges.length, request)
+  }
+}
