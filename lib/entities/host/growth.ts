@@ -15,15 +15,15 @@ const DROPPED_BYTES = 300
 /**
  * The share of the reserve that each kind of work may use. Work that can go on forever must leave
  * room for the work that shrinks a backlog. An entity without a state may start to make nested calls
- * within the `ongoing` share. The receipts of nested calls and their turns have the `nesting` share,
- * which leaves room for the nested calls of a clean-up.
+ * within the `ongoing` share. The receipts of nested calls and their turns have the `nesting` share.
+ * The nested calls of a clean-up may exceed the reserve, because waiting messages can keep it used up.
  */
 export const RESERVE_SHARE = {
   none: 0,
   ongoing: 0.5,
   nesting: 0.75,
-  cleanUp: 0.875,
   accepted: 1,
+  cleanUp: 1.25,
 } as const
 
 /** A request for room. */
@@ -77,7 +77,7 @@ function bytesOfReceipt(turn: Turn, outcome: string | Failure): number {
   return isRepaid ? 0 : growthOfReceipt(record, call, outcome)
 }
 
-function isDeletion({ isDestroyed, record }: Turn): boolean {
+export function isDeletion({ isDestroyed, record }: Turn): boolean {
   return isDestroyed && record.state !== ''
 }
 
@@ -91,9 +91,10 @@ function reserveShareOf(
   outcome: string | Failure,
   effectBytes: number,
 ): number {
+  if (call.flags & FLAG.cleanUp && typeof outcome === 'string' && effectBytes <= 0)
+    return RESERVE_SHARE.cleanUp
   if (call.flags & FLAG.durable || effectBytes < 0) return RESERVE_SHARE.accepted
   if (effectBytes === 0) {
-    if (call.flags & FLAG.cleanUp && typeof outcome === 'string') return RESERVE_SHARE.cleanUp
     const isNesting = turn.steps !== undefined || call.chain.length > 0
     return isNesting ? RESERVE_SHARE.nesting : RESERVE_SHARE.accepted
   }

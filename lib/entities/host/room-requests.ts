@@ -7,6 +7,7 @@ import type { Room, Shortage } from '../stores/row-access.js'
 import type { Turn } from '../turns/turn.js'
 import { refusalOfTurn, retryOfTurn } from '../turns/turn-outcome.js'
 import type { Work } from '../work/work-host.js'
+import { CleanUps } from './clean-ups.js'
 import { type Growth, RESERVE_SHARE, growthOf, isSlight } from './growth.js'
 import { type CachedEntity, type Job, hasCaller } from './lane-host.js'
 
@@ -24,8 +25,7 @@ export interface Requester {
 export class RoomRequests {
   private readonly room: Room
   private readonly overload: { refusals: number }
-  /** For each method that has made nested calls on a stored state, whether it has ever destroyed one. */
-  private readonly hasDestroyed = new Map<string, boolean>()
+  private readonly cleanUps = new CleanUps()
 
   constructor(room: Room, overload: { refusals: number }) {
     this.room = room
@@ -40,8 +40,7 @@ export class RoomRequests {
   forTurn(lane: Requester, job: Job, turn: Turn): Failure | Retry | undefined {
     const { outcome, call } = job
     if (isRetry(outcome)) return undefined
-    if (turn.steps !== undefined && turn.record.state !== '' && !this.hasDestroyed.get(call.method))
-      this.hasDestroyed.set(call.method, turn.isDestroyed)
+    if (typeof outcome === 'string') this.cleanUps.succeeded(turn)
     if (isSlight(turn) && !this.room.isTight) return undefined
     const hasRow = lane.entity.row !== null
     const shortage = this.counted(this.request(lane, growthOf(job, turn, outcome, hasRow)))
@@ -64,19 +63,15 @@ export class RoomRequests {
    * and a turn on a stored state may yet destroy it.
    */
   forNesting(lane: Requester, { request, call }: Job, turn: Turn): Shortage | undefined {
-    const isNew = hasCaller(request) && !(call.flags & FLAG.repeated)
-    if (!isNew || !this.room.isTight || turn.record.state !== '') return undefined
+    if (!this.room.isTight) return undefined
+    if (turn.record.state !== '') return void this.cleanUps.nests(turn)
+    if (!hasCaller(request) || call.flags & FLAG.repeated) return undefined
     const shortage = this.room.grant(lane.entity.slot, 0, RESERVE_SHARE.ongoing)
     return shortage?.isFull ? this.counted(shortage) : undefined
   }
 
-  /**
-   * Returns whether a turn is expected to destroy its entity. A method can do so after its nested calls,
-   * so it is judged by its earlier turns, and a method without any gets the benefit of the doubt.
-   */
-  isCleanUp({ call, record, isDestroyed }: Turn): boolean {
-    if (!this.room.isTight || record.state === '') return false
-    return isDestroyed || this.hasDestroyed.get(call.method) !== false
+  isCleanUp(turn: Turn): boolean {
+    return this.room.isTight && this.cleanUps.includes(turn)
   }
 
   /** Of all edits, only the outcome of a task adds more than a few bytes. */

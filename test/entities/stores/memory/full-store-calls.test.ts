@@ -146,14 +146,15 @@ t.test(
 
 for (const order of ['before', 'after']) {
   for (const nested of ['shrink', 'count']) {
-    t.test(`nested reads leave room to destroy ${order} a nested "${nested}"`, async (t) => {
+    t.test(`a used-up reserve leaves room to destroy ${order} a nested "${nested}"`, async (t) => {
       await withShop({}, async ({ item, fill, overfill, share, notices }) => {
         const keys = await fill()
         const [others, doomed] = [keys.slice(0, 40), keys.slice(40, 80)]
         await overfill(1.031)
-        for (const n of range(300))
+        for (const n of range(100))
           await errorOf(item(others[n % 40]).after(`absent${n}`, 'read', 'count'))
-        t.ok(share() >= 1.045, 'the reads have used their share')
+        t.ok(share() >= 1.045 && share() < 1.05, 'the reads have used their share')
+        await overfill(1.06)
         for (const [at, key] of doomed.entries()) await item(key).close(order, others[at], nested)
         t.same(notices, doomed)
         t.ok(share() < 1, `the hosts are at ${share()}`)
