@@ -483,6 +483,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     if (isRetry(outcome) || !(isChanged || turn.steps || call.flags & FLAG.repeated)) return
     addReceipt(record, call, outcome, this.host.wallMs())
     keepIfDropped(this.host, record, call, outcome)
+    if (job.request.kind === 'self') this.update(record, job.request.turn.written(record))
     this.isDirty = true
   }
 

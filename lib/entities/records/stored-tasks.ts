@@ -38,6 +38,8 @@ export interface StoredTask {
   readonly exceptions?: number | undefined
   /** The number of consecutive predecessors that have failed, and whose callbacks have restarted them. */
   readonly restarts?: number | undefined
+  /** The number of writes that the claiming run has made through `self`. See `WriteProof`. */
+  readonly writes?: number | undefined
 }
 
 /** How one field of a stored task is validated and copied. */
@@ -69,6 +71,7 @@ const FIELDS: Readonly<Record<keyof StoredTask, Field>> = {
   stableMs: { scope: 'stage', isValid: optional(isCount) },
   exceptions: { scope: 'stage', isValid: optional(isCount) },
   restarts: { scope: 'stage', isValid: optional(isCount) },
+  writes: { scope: 'stage', isValid: optional(isCount) },
 }
 
 const FIELD_NAMES = Object.keys(FIELDS) as (keyof StoredTask)[]

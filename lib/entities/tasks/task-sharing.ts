@@ -71,10 +71,12 @@ export class TaskSharing implements Sharing {
     this.dispatcher = dispatcher
     this.links = this.connectToRunners()
     this.monitor = new RunMonitor(cluster, peers, this.links, this.schedule)
-    this.owners = new OwnerLinks(ring, (request) => service.serve(request))
+    this.owners = new OwnerLinks(ring, (...args) => service.serve(...args))
     this.runs = new RunTable({ shared: dispatcher, hosts, offers, owners: this.owners, health })
     const serve = async (request: RunRequest, link: MessageLink): Promise<void> => {
-      link.send({ type: 'outcome', id: request.id, outcome: await service.serve(request) })
+      let writes: number | undefined
+      const outcome = await service.serve(request, (count) => (writes = count))
+      link.send({ type: 'outcome', id: request.id, outcome, writes })
     }
     this.closers = [
       this.acceptOwners(),

@@ -25,6 +25,12 @@ export interface WorkTurn extends TurnHooks {
   isCurrent(work: Work): boolean
 }
 
+/** The turn of a task's call through `self`. */
+export interface SelfTurn extends WorkTurn {
+  /** The edit is committed together with the call's receipt. A call without effects has none. */
+  written(work: Work): Work | undefined
+}
+
 /** The turn of an alarm or a callback. The lane applies the edits that the methods return. */
 export interface StoredTurn extends WorkTurn {
   /** The edit is committed before an alarm starts. */
@@ -40,7 +46,7 @@ export interface StoredTurn extends WorkTurn {
 /** A request from a worker to a lane. A wake only confirms the record, and removes expired receipts. */
 export type WorkRequest =
   | { readonly kind: 'alarm' | 'callback'; readonly turn: StoredTurn }
-  | { readonly kind: 'self'; readonly turn: WorkTurn; readonly runner: string }
+  | { readonly kind: 'self'; readonly turn: SelfTurn; readonly runner: string }
   | { readonly kind: 'edit'; readonly edit: WorkEdit }
   | { readonly kind: 'wake' }
 

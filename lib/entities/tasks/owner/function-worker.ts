@@ -25,7 +25,7 @@ import {
   probationMs,
   runsAlone,
 } from '../../work/crashes.js'
-import type { Work } from '../../work/work-host.js'
+import type { Work, WorkEdit } from '../../work/work-host.js'
 import type { Finding, Follower, RunEnd, SelfCall } from '../protocol/run-messages.js'
 import { type ExecutionServices, TaskExecution } from '../runner/task-execution.js'
 import { UNKNOWN_NAME_ADVICE } from '../../calls/deploy-advice.js'
@@ -36,6 +36,7 @@ import type { TaskBacklog } from './task-backlog.js'
 import type { Reach } from './task-queue.js'
 import { type Assignment, type TaskServices, TaskWorker } from './task-worker.js'
 import { WaitingTask } from './waiting-task.js'
+import { WriteProof } from './write-proof.js'
 
 /** How often a claim may be denied before the next claim waits. */
 const PROMPT_DENIALS = 2
@@ -66,6 +67,8 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
   /** The task's entry in the queue, while this worker waits for room. */
   private entry: WaitingTask | undefined
   private denials = 0
+  /** Covers the run of the current claim. */
+  private proof = new WriteProof()
   /** Ends the attempt's part in the shares of its group and of its limits. */
   private uncount: ((continues?: boolean) => void) | undefined
   /** The latest run about which its runner has reported. */
@@ -103,7 +106,12 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
   }
 
   override update(task: StoredTask): void {
-    if (task.run !== this.claim.run) this.stopRun(this.reasonFor(task, true))
+    if (task.run !== this.claim.run) {
+      this.stopRun(this.reasonFor(task, true))
+      this.proof = new WriteProof()
+    }
+    if (this.proof.isLostIn(task)) this.wake()
+    else if (task.run !== undefined) this.proof.note(task.writes)
     // The arguments of waiting tasks could fill the heap, and each claim brings them back.
     super.update(task.run === undefined ? { ...task, args: [] } : task)
   }
@@ -138,13 +146,27 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
     this.wake()
   }
 
-  /** Runs one attempt of a call through `self`, unless the run has lost its claim by then. */
-  async serve(run: string, call: SelfCall): Promise<Outcome> {
+  /** Reports how many of a run's writes its runner knows to have been confirmed. */
+  expectWrites(run: string, writes: number | undefined): void {
+    if (this.holds(run)) this.proof.note(writes)
+  }
+
+  /**
+   * Runs one attempt of a call through `self`, unless the run has lost its claim or a write by then.
+   * `confirm` receives the number of the run's confirmed writes.
+   */
+  async serve(run: string, call: SelfCall, confirm?: (writes: number) => void): Promise<Outcome> {
     const { host, key } = this
     const sentAt = host.now()
+    const proof = this.holds(run) ? this.proof : undefined
     let started: Turn | undefined
+    let writes = 0
+    const count = (task: StoredTask): StoredTask => {
+      return withChanges(task, { writes: (writes = this.proof.next(task)) })
+    }
     const turn = {
       isCurrent: (work: Work) => this.isClaimedBy(work, run),
+      written: (work: Work) => this.replace(work, run, count),
       strayed: this.context.strays.watch(key, this.name, this.item.crashes ?? 0),
       started: (one: Turn) => void (started = one),
     }
@@ -154,6 +176,9 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
           retry: `the class on the key's owner has no method "${call.method}"; ${UNKNOWN_NAME_ADVICE}`,
           isLasting: true,
         }
+    // A handoff can dismiss this worker before the commit ends. A failure may mean that the commit failed.
+    if (typeof outcome === 'string') proof?.note(writes)
+    if (proof !== undefined) confirm?.(proof.confirmed)
     if (call.isOverdue && !isRetry(outcome)) this.recovered()
     // During an outage, a method can time out in a nested call or while it reads a log.
     if (!isRetry(outcome) || host.wakes.hasFailedSince(sentAt)) return outcome
@@ -192,7 +217,7 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
     if (claim.state === 'held') return this.room ? this.follow() : this.waitForRoom('owner')
     if (claim.state === 'proposed') {
       return this.commitProposal(({ attempt }) => {
-        return { attempt: attempt + 1, claimedAt: host.wallMs(), retryAt: undefined }
+        return { attempt: attempt + 1, claimedAt: host.wallMs(), retryAt: undefined, writes: 0 }
       })
     }
     this.freeRoom()
@@ -277,7 +302,8 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
     this.count()
     try {
       while (claim.run === run && claim.isFollowed) {
-        if (claim.state !== 'contested') await this.nap(Infinity)
+        if (this.proof.isLostIn(this.item)) await this.editUnlessLost(() => undefined)
+        else if (claim.state !== 'contested') await this.nap(Infinity)
         else await this.yieldToRival().then(() => this.recovered())
       }
     } finally {
@@ -303,7 +329,8 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
 
   private isClaimedBy(work: Work, run: string): boolean {
     const isOver = !namesRunner(run) && this.execution?.run.isAborted !== false
-    return !isOver && this.holds(run) && this.find(work, run) !== undefined
+    const task = !isOver && this.holds(run) ? this.find(work, run) : undefined
+    return task !== undefined && !this.proof.isLostIn(task)
   }
 
   private conclude({ outcome, ranMs, retries, cause, trace }: RunEnd): Promise<void> {
@@ -331,11 +358,17 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
     return new GyreError('ABORTED', `${this.title} has failed, and will be retried`)
   }
 
+  private readonly lossReason = (): GyreError => {
+    const cause = 'the store has lost some of its calls through self'
+    return new GyreError('ABORTED', `${this.title} will start again, because ${cause}`)
+  }
+
   /** Explains an abort. `task` is from a confirmed record, unless this member is giving up the entity. */
   private reasonFor(task: StoredTask | undefined, isConfirmed: boolean): () => GyreError {
     const status = task ? task.outcome?.status : isConfirmed && 'removed'
     if (status) return () => new GyreError('ABORTED', `${this.title} has ended (${status})`)
-    if (task && task.run === undefined && this.claim.isBeingRemoved) return this.retryReason
+    if (task && task.run === undefined && this.claim.isBeingRemoved)
+      return this.proof.isLostIn(this.item) ? this.lossReason : this.retryReason
     const cause = task ? 'another member runs it' : 'the entity is moving to another member'
     return () => new GyreError('NOT_OWNER', `${this.title} was aborted, because ${cause}`)
   }
@@ -362,7 +395,21 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
   private restart(changes: Partial<StoredTask>): Promise<void> {
     const { run } = this.claim
     this.execution?.close(this.retryReason)
-    return this.edit((work) => this.release(work, run, (task) => withChanges(task, changes)))
+    return this.editUnlessLost((work) => {
+      return this.release(work, run, (task) => withChanges(task, changes))
+    })
+  }
+
+  /**
+   * If the record lacks a confirmed write of the run, the claim is removed instead, and no failure is counted.
+   * The working copy may merely be outdated, but its commit then fails, and the edit is repeated.
+   */
+  private editUnlessLost(edit: WorkEdit, rejected?: (failure: Failure) => void): Promise<void> {
+    const { proof } = this
+    const { run } = this.claim
+    return this.edit((work) => {
+      return proof.isLostIn(this.find(work, run)) ? this.release(work, run) : edit(work)
+    }, rejected)
   }
 
   private store(first: StoredOutcome, trace: string | undefined, restarts?: number): Promise<void> {
@@ -370,7 +417,7 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
     const { run: claimed } = this.claim
     let outcome = first
     const rejected = (error: Failure): void => void (outcome = { status: 'failed', error })
-    return this.edit((work) => {
+    return this.editUnlessLost((work) => {
       // The callback is claimed in the same commit, unless earlier callbacks are waiting.
       const run = tasksNamed(work.tasks, name).length === 1 ? shared.newRun(key) : undefined
       return this.replace(work, claimed, (task) =>

@@ -15,11 +15,13 @@ export class RunService {
     this.context = context
   }
 
-  async serve(request: RunRequest): Promise<Response> {
+  /** `confirm` receives the number of the run's confirmed writes, before the response to a call. */
+  async serve(request: RunRequest, confirm?: (writes: number) => void): Promise<Response> {
     if (request.type === 'blame') return this.blame(request)
     const { key, run } = request
     const worker = this.workerOf(key, run) ?? (await this.load(key, run))
     if (!(worker instanceof FunctionWorker)) return worker
+    worker.expectWrites(run, request.writes)
     const hasEnded = request.type === 'report' && request.end !== undefined
     await outputsOf(this.context.host).reach(key, run, request.broadcasts, hasEnded)
     if (request.type === 'report') {
@@ -27,7 +29,7 @@ export class RunService {
       else if (request.delayMs > 0) worker.reportFatalCall(request.delayMs)
       return DONE
     }
-    return worker.serve(run, request)
+    return worker.serve(run, request, confirm)
   }
 
   private workerOf(key: string, run: string): FunctionWorker | undefined {

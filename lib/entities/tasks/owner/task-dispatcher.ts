@@ -115,7 +115,7 @@ export class TaskDispatcher implements FunctionServices {
       this.uncommitted.set(run, { key, name, room })
       return withChanges(
         task,
-        task.outcome ? { run } : { run, attempt: 1, claimedAt: task.startedAt },
+        task.outcome ? { run } : { run, attempt: 1, claimedAt: task.startedAt, writes: 0 },
       )
     })
     return [tasks, () => runs.forEach((run) => this.backlog.free(this.takeRoom(run)))]

@@ -97,18 +97,20 @@ interface Bodies {
   stop: { run: string; code?: 'ABORTED' | 'NOT_OWNER'; reason?: string }
   check: { runs: readonly string[] }
   status: { running: readonly string[]; denied: readonly string[]; hangMs?: number | undefined }
-  call: { id: number; key: string; run: string } & SelfCall
+  /** `writes` is the highest count in the outcomes that the run has received. See `WriteProof`. */
+  call: { id: number; key: string; run: string; writes?: number | undefined } & SelfCall
   /** `delayMs` is the time for which the run's calls wait, because owners have died during them. */
   report: {
     id: number
     key: string
     run: string
     broadcasts: number
+    writes?: number | undefined
     delayMs: number
     end?: RunEnd | undefined
   }
   blame: { id: number } & Culprit
-  outcome: { id: number; outcome: Response }
+  outcome: { id: number; outcome: Response; writes?: number | undefined }
 }
 
 export type Message<T extends keyof Bodies = keyof Bodies> = {
@@ -140,7 +142,13 @@ const isHang = optional((value) => isCount(value) && value <= MAX_HANG_MS)
 const isCounts = (value: unknown): value is number[] => Array.isArray(value) && value.every(isCount)
 const isRetry = shaped({ retry: isString, startedAt: optional(isTime) })
 
-const FROM_RUN: Shape = { id: isCount, key: isKey, run: isRun, broadcasts: isCount }
+const FROM_RUN: Shape = {
+  id: isCount,
+  key: isKey,
+  run: isRun,
+  broadcasts: isCount,
+  writes: optional(isCount),
+}
 const SHAPES: Readonly<Record<keyof Bodies, Shape>> = {
   want: {
     name: isName,
@@ -200,6 +208,7 @@ const SHAPES: Readonly<Record<keyof Bodies, Shape>> = {
   blame: { id: isCount, key: isKey, name: isName, crashes: isCount },
   outcome: {
     id: isCount,
+    writes: optional(isCount),
     outcome: (value) => {
       if (value === FENCED || isString(value)) return true
       return 'retry' in Object(value) ? isRetry(value) : isFailure(value)

@@ -12,12 +12,15 @@ import {
 
 type Unnumbered<T> = T extends unknown ? Omit<T, 'id'> : never
 
-type ServeRequest = (request: RunRequest) => Promise<Response>
+/** Receives the number of the run's writes that the owner has confirmed. */
+type Confirm = (writes: number) => void
+type ServeRequest = (request: RunRequest, confirm?: Confirm) => Promise<Response>
 
 interface Attempt {
   readonly body: Unnumbered<RunRequest>
   readonly owner: Process
   readonly crashes: CrashLimit | undefined
+  readonly confirm: Confirm | undefined
   readonly resolve: (response: Response) => void
 }
 
@@ -38,6 +41,7 @@ export class OwnerLinks {
         if (message?.type !== 'outcome') return false
         const attempt = link.take(message.id)
         attempt?.crashes?.responded({ id: link.peer, instance: link.instance })
+        if (message.writes !== undefined) attempt?.confirm?.(message.writes)
         attempt?.resolve(message.outcome)
         return attempt !== undefined
       },
@@ -56,7 +60,11 @@ export class OwnerLinks {
   }
 
   /** `crashes` counts the owners that are lost during a request that runs users' code. */
-  async request(body: Unnumbered<RunRequest>, crashes?: CrashLimit): Promise<Response> {
+  async request(
+    body: Unnumbered<RunRequest>,
+    crashes?: CrashLimit,
+    confirm?: Confirm,
+  ): Promise<Response> {
     const { peers } = this.ring
     const owner = this.ownerOf(body.key)
     if (owner === undefined) return { retry: 'no member hosts the type', isLasting: true }
@@ -67,8 +75,10 @@ export class OwnerLinks {
         hasCrashed: true,
       }
     }
-    if (owner.id === peers.self.id) return this.serveHere({ ...body, id: 0 })
-    return new Promise((resolve) => this.links.to(owner.id).send({ body, owner, crashes, resolve }))
+    if (owner.id === peers.self.id) return this.serveHere({ ...body, id: 0 }, confirm)
+    return new Promise((resolve) =>
+      this.links.to(owner.id).send({ body, owner, crashes, confirm, resolve }),
+    )
   }
 
   close(): void {

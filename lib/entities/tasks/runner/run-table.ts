@@ -35,6 +35,8 @@ interface Run {
   end?: RunEnd
   /** The instance id of the owner that has received `end`, and may still be committing it. */
   informed?: string | undefined
+  /** The highest count of the run's writes that an owner has confirmed. See `WriteProof`. */
+  writes: number
   /** Present once the run has made a call through `self`. */
   calls?: FatalCalls
 }
@@ -89,6 +91,7 @@ export class RunTable {
       owner,
       reportsAt,
       reports: 0,
+      writes: 0,
       isReporting: false,
     }
     this.runs.set(order.run, run)
@@ -167,7 +170,11 @@ export class RunTable {
     const calls = (run.calls ??= new FatalCalls(run.order))
     const { limit } = calls
     const isOverdue = call.isOverdue || calls.hasDelayed
-    const outcome = await owners.request({ ...call, type: 'call', key, run: id, isOverdue }, limit)
+    const outcome = await owners.request(
+      { ...call, type: 'call', key, run: id, isOverdue, writes: run.writes },
+      limit,
+      (writes) => (run.writes = Math.max(run.writes, writes)),
+    )
     if (outcome === FENCED) this.stop(id)
     else if (!isRetry(outcome)) calls.responded(limit)
     else if (outcome.hasCrashed && calls.reached(limit, shared.clock.now())) void this.report(run)
@@ -198,6 +205,7 @@ export class RunTable {
         run: id,
         end: isKnown ? undefined : end,
         broadcasts,
+        writes: run.writes,
         delayMs: isKnown ? 0 : delayMs,
       })
       if (outcome === DONE && end !== undefined && !isKnown) run.informed = owner

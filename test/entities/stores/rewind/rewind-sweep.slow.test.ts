@@ -9,6 +9,7 @@ import { replace } from '../../../../sim/plants/plant.js'
 import { rounds } from '../../../support/rounds.js'
 import { isSoak } from '../../../support/soak.js'
 import { type RewindPlan, runRewind } from './rewind-run.js'
+import { type TaskRewindPlan, runTaskRewind } from './task-rewind-run.js'
 
 // The database returns to an earlier moment while the hosts keep running.
 
@@ -44,6 +45,25 @@ t.test('each restored message outside the gap is applied once or listed as dropp
   }
   t.comment(JSON.stringify(totals))
   t.ok(totals.protected > 0 && totals.dropped > 0, 'both outcomes have occurred')
+})
+
+const TASK_AGES_MS = [0, ...AGES_MS.slice(0, -1)]
+
+function taskPlanOf(seed: number): TaskRewindPlan {
+  const { outageMs, isShared } = planOf(seed)
+  const ageMs = TASK_AGES_MS[seed % TASK_AGES_MS.length]
+  return { ageMs, outageMs, isShared, event: EVENTS[seed % EVENTS.length] }
+}
+
+t.test('no task completes without its confirmed writes and their messages', async (t) => {
+  let restarts = 0
+  for (let seed = 1; seed <= rounds(250, 14); seed++) {
+    const plan = taskPlanOf(seed)
+    const result = await runTaskRewind(plan, seed).catch((error: Error) => error)
+    if (typeof result === 'number') restarts += result
+    else t.fail(`seed ${seed}, ${JSON.stringify(plan)}: ${result.message.split('\n')[0]}`)
+  }
+  t.ok(restarts > 0, `${restarts} tasks have started again`)
 })
 
 t.test('in the gap, a message vanishes', async (t) => {

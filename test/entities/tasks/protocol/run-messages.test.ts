@@ -9,7 +9,7 @@ import { fc } from '../../../support/fast-check.js'
 import { withRemoteRun } from '../remote-run.js'
 
 const [key, name, run] = ['a', 'job', '@instance 1 member']
-const request = { id: 1, key, run, broadcasts: 0 }
+const request = { id: 1, key, run, broadcasts: 0, writes: 1 }
 const identity = {
   caller: 'c',
   seq: 2,
@@ -55,7 +55,7 @@ const MESSAGES: Message[] = [
     end: { outcome: { status: 'stopped' }, ranMs: 1, retries: 0, trace: 't' },
   },
   { type: 'blame', id: 1, key, name, crashes: 0 },
-  { type: 'outcome', id: 1, outcome: { retry: 'busy' } },
+  { type: 'outcome', id: 1, outcome: { retry: 'busy' }, writes: 1 },
 ]
 
 t.test('every field of every message is validated, and unknown fields are dropped', async (t) => {

@@ -1,0 +1,29 @@
+import type { StoredTask } from '../../records/stored-tasks.js'
+
+/**
+ * Tells whether a record still contains the confirmed writes of one run. After the store has gone back in
+ * time, a run would otherwise continue from its local variables, and skip the work that was lost.
+ *
+ * Each call through `self` that writes increments the task's `writes`. The owner remembers the highest
+ * confirmed count, and so does the runner, which passes it to the next owner with its calls and its outcome.
+ *
+ * An earlier release neither increments nor returns the count, so its writes are never expected.
+ */
+export class WriteProof {
+  /** The highest count that any owner is known to have confirmed. */
+  confirmed = 0
+
+  note(writes: number = 0): void {
+    this.confirmed = Math.max(this.confirmed, writes)
+  }
+
+  /** A task without a count proves nothing, because an earlier release may have claimed it. */
+  isLostIn(task: StoredTask | undefined): boolean {
+    return task?.writes !== undefined && task.writes < this.confirmed
+  }
+
+  /** Returns the count that includes one more write. */
+  next({ writes = this.confirmed }: StoredTask): number {
+    return writes + 1
+  }
+}
