@@ -57,9 +57,10 @@ spec:
           # Use the locally built image. Remove this setting if you pull the image from a registry.
           imagePullPolicy: IfNotPresent
           env:
-            # Give each cluster a unique name, because clusters with the same name merge if they
-            # ever connect.
-            - { name: CLUSTER, value: new-service }
+            - { name: POD_NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
+            # The name contains the namespace, because clusters with the same name can merge if a pod
+            # receives an address from the other cluster. A running cluster cannot be renamed.
+            - { name: CLUSTER, value: 'new-service.$(POD_NAMESPACE)' }
             - { name: MEMBER, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
             # These two values are valid on both IPv4 and IPv6 pods.

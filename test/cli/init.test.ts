@@ -29,6 +29,8 @@ t.test('a service created by a published gyre installs gyre from the registry', 
   t.equal(dependencies.gyre, '^7.1.0')
   t.equal(parseKey(readFileSync(join(folder, 'shop/cluster.key'), 'utf8')).id.length, 8)
   t.match(readFileSync(join(folder, 'shop/.gitignore'), 'utf8'), /^cluster.key$/m)
+  const manifest = readFileSync(join(folder, 'shop/kubernetes.yaml'), 'utf8')
+  t.match(manifest, "{ name: CLUSTER, value: 'shop.$(POD_NAMESPACE)' }")
 })
 
 t.test('init reports the reason when npm cannot pack gyre', posix, async (t) => {
