@@ -172,6 +172,7 @@ export function createComponents(
     messenger,
     disseminator,
     expectsOthers,
+    startedWithSeeds: () => joiner.startedWithSeeds === true,
   })
   const remembered = new RememberedPeers(given, past)
   const joiner = new ClusterJoiner({

@@ -2,9 +2,12 @@ import { GyreError } from '../../base/error.js'
 import {
   TcpExchangeManager,
   KeyChangeInitiator,
+  StrangerCheck,
   SyncInitiator,
   type ExitObserver,
   type KeyChange,
+  type StrangerObserver,
+  type SyncPolicy,
 } from '../../membership/conversations/index.js'
 import {
   ProtocolEventLog,
@@ -102,6 +105,9 @@ export class SwimNetworkAdapter implements Outbox {
   onOtherCluster!: (at: Endpoint, oldest: string) => void
   private readonly metOtherCluster = (at: Endpoint, oldest: string): void =>
     this.onOtherCluster(at, oldest)
+  /** The merge detector sets this observer. */
+  strangerObserver: StrangerObserver | undefined
+  private readonly strangers: StrangerCheck
   private readonly lines: TcpExchangeRunner
   private acceptor!: StreamAcceptor
   private readonly runtime: Runtime
@@ -143,8 +149,12 @@ export class SwimNetworkAdapter implements Outbox {
       exited: (...args) => this.listener.exited(...args),
       hasEnded: (id) => this.listener.hasEnded(id),
     }
+    this.strangers = new StrangerCheck(node, {
+      expectsPeers: () => this.strangerObserver?.expectsPeers() === true,
+      met: (meeting) => this.strangerObserver?.met(meeting),
+    })
     this.conversations = new TcpExchangeManager(
-      { node, dialer, exits, onOtherCluster: metOtherCluster },
+      { node, dialer, exits, strangers: this.strangers, onOtherCluster: metOtherCluster },
       protocol,
     )
   }
@@ -208,7 +218,7 @@ export class SwimNetworkAdapter implements Outbox {
    * Exchanges the member list with the member at an endpoint. `keyId` selects the encryption key
    * and defaults to the active key. `expectedIds` is set if the address comes from the snapshot, so
    * that the sync continues only with a member of this cluster.
-   * @returns false if the endpoint could not be reached
+   * @returns false if the endpoint could not be reached, or if the clusters were kept apart
    * @throws GyreError `JOIN_REFUSED` or `CLOCK_SKEW`
    */
   async syncWith(
@@ -217,10 +227,13 @@ export class SwimNetworkAdapter implements Outbox {
     keyId?: string,
     expectedIds?: readonly string[],
     onPortClosed?: () => void,
+    policy?: SyncPolicy,
   ): Promise<boolean> {
     const connectTimeoutMs = 2 * (this.protocol.periodMs + this.node.roundTripMs(NO_MEMBER))
     const { node, metOtherCluster } = this
     const opener = new SyncInitiator(node, {
+      ...policy,
+      strangers: this.strangers,
       onOtherCluster: metOtherCluster,
       to,
       joining,

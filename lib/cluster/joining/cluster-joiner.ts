@@ -1,11 +1,13 @@
 import { isLoopback, isWildcard, splitEndpoint } from '../../base/endpoint.js'
 import { GyreError } from '../../base/error.js'
+import type { SyncPolicy } from '../../membership/conversations/index.js'
 import type { Endpoint } from '../../membership/core/index.js'
 import { seedsOf, type Discovery, type Found, type Seed } from '../../membership/discovery/index.js'
 import { waitAtMost, type Runtime, type EventNotifier } from '../../runtime/index.js'
 import type { SwimNetworkAdapter } from '../driver/swim-network-adapter.js'
 import type { MemberRoster } from '../members/member-roster.js'
 import type { RememberedPeers } from './remembered-peers.js'
+import { SeedRanking } from './seed-ranking.js'
 import { Backoff } from '../../base/backoff.js'
 
 /**
@@ -64,6 +66,8 @@ export class ClusterJoiner {
    * the members may not have been discovered yet.
    */
   expectsOthers = false
+  /** Whether the first lookup has returned other addresses, or has failed. */
+  startedWithSeeds: boolean | undefined
   /**
    * Whether this member is itself a seed, and all other seeds refused the latest connections. No other
    * seed is running then, and one that starts later will contact this member.
@@ -131,6 +135,7 @@ export class ClusterJoiner {
     const seeds = this.withoutSelf(endpoints)
     this.remoteSeed = seeds.find((seed) => !this.isOnThisHost(seed))
     const isUnknown = this.deps.hasSources && endpoints.length === 0
+    this.startedWithSeeds ??= seeds.length + failures.length > 0
     this.expectsOthers = isUnknown || seeds.length + failures.length > 0
     // The cluster may have rotated its key since this member was configured, so try each configured
     // key in turn.
@@ -165,13 +170,17 @@ export class ClusterJoiner {
     keyId: string | undefined,
     explicit?: Found,
   ): Promise<true | ReadonlyMap<Endpoint, Error>> {
+    const { runtime } = this.deps
     const refusals = new Map<Endpoint, Error>()
     let isIn = false
     let enter!: () => void
     const entered = new Promise<void>((resolve) => (enter = resolve))
+    const ranking = new SeedRanking(seeds)
     const attempt = async (seed: Endpoint): Promise<void> => {
+      const postpone: SyncPolicy['postpone'] = (cluster) =>
+        !explicit && ranking.postpone(seed, cluster)
       try {
-        if (!(await this.sync(seed, keyId, explicit))) return
+        if (!(await this.sync(seed, keyId, explicit, postpone))) return
         isIn = true
         enter()
       } catch (refusal) {
@@ -181,12 +190,34 @@ export class ClusterJoiner {
     const attempts: Promise<void>[] = []
     for (let at = 0; at < seeds.length; at += SEED_BATCH_SIZE) {
       attempts.push(...seeds.slice(at, at + SEED_BATCH_SIZE).map(attempt))
-      const done = Promise.race([entered, Promise.all(attempts)])
+      const ends = [entered, Promise.all(attempts)]
       const isLast = at + SEED_BATCH_SIZE >= seeds.length
-      await (isLast ? done : waitAtMost(this.deps.runtime, NEXT_SEEDS_MS, done))
+      const waitForBatch = () => waitAtMost(runtime, NEXT_SEEDS_MS, Promise.race(ends))
+      await (isLast ? Promise.race([...ends, ranking.doubted]) : waitForBatch())
+      if (ranking.hasDoubts) {
+        if (isLast) await waitForBatch()
+        await this.retryPostponed(ranking.take(), attempt)
+        if (isLast) await Promise.race(ends)
+      }
       if (isIn) return true
     }
     return refusals
+  }
+
+  /**
+   * Syncs with the postponed seeds in order until one accepts this member. The remaining seeds that
+   * are not members by then belong to other clusters, and are contacted in the background.
+   */
+  private async retryPostponed(
+    seeds: readonly Endpoint[],
+    attempt: (seed: Endpoint) => Promise<void>,
+  ): Promise<void> {
+    for (const seed of seeds) {
+      if (this.stopped) return
+      if (this.isAlone) await attempt(seed)
+      else if (!this.deps.roster.live().some(({ endpoint }) => endpoint === seed))
+        void attempt(seed)
+    }
   }
 
   /**
@@ -300,14 +331,22 @@ export class ClusterJoiner {
    * returned the seed, if the seed was passed to `joinVia`.
    * @throws GyreError if the seed rejects this member
    */
-  private async sync(seed: Endpoint, keyId?: string, explicit?: Found): Promise<boolean> {
+  private async sync(
+    seed: Endpoint,
+    keyId?: string,
+    explicit?: Found,
+    postpone?: SyncPolicy['postpone'],
+  ): Promise<boolean> {
     const { driver, remembered } = this.deps
     const expectedIds = explicit ? explicit.ids?.get(seed) : remembered.expectedAt(seed)
     let [isAccepted, isClosed] = [false, false]
     const onPortClosed = (): void => void (isClosed = true)
     try {
       const isJoining = !driver.node.started
-      isAccepted = await driver.syncWith(seed, isJoining, keyId, expectedIds, onPortClosed)
+      isAccepted = await driver.syncWith(seed, isJoining, keyId, expectedIds, onPortClosed, {
+        isExplicit: explicit !== undefined,
+        postpone,
+      })
       return isAccepted
     } finally {
       this.contacts.set(seed, isAccepted ? 'accepted' : isClosed ? 'closed' : 'failed')

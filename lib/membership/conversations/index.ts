@@ -24,5 +24,11 @@ export type {
   Told,
 } from './messages.js'
 export type { DialBack, PathMessage, RelayOpen, Reverse, Reversed, Standby } from './messages.js'
-export { SyncInitiator } from './sync.js'
+export {
+  type SeedCluster,
+  StrangerCheck,
+  type StrangerMeeting,
+  type StrangerObserver,
+} from './stranger-check.js'
+export { SyncInitiator, type SyncPolicy } from './sync.js'
 export type { ConnectionCrashDetector } from './connection-crash-detector.js'

@@ -1,4 +1,4 @@
-import type { SyncAnswer, SyncClose, SyncOffer, ToldView } from '../core/index.js'
+import type { MemberRecord, SyncAnswer, SyncClose, SyncOffer, ToldView } from '../core/index.js'
 
 // These types describe the messages that members send over TCP. proto/gyre.proto documents their
 // fields, and lib/network/wire encodes them.
@@ -16,11 +16,30 @@ export interface StreamPing extends ToldView {
   readonly from?: Uint8Array
 }
 
+/** The fields that `StrangerCheck` adds to an answer. Earlier releases omit them. */
+export interface AnswerExtras {
+  readonly ageMs?: number | undefined
+  readonly list?: { readonly omitted: readonly MemberRecord[]; readonly isWaiting: boolean } | null
+}
+
+/** The fields that `StrangerCheck` adds to the last message of a sync. */
+interface CloseExtras {
+  readonly ageMs?: number | undefined
+  readonly meeting?: Meeting | null | undefined
+}
+
+/** Tells the responder that a sync connects two unrelated clusters. */
+export interface Meeting {
+  readonly address: string
+  readonly members: number
+  readonly conflict: Uint8Array
+}
+
 /** Any message that can be sent over a TCP connection. See `StreamMessage` in proto/gyre.proto. */
 export type StreamMessage =
   | { readonly offer: SyncOffer }
-  | { readonly answer: SyncAnswer }
-  | { readonly close: SyncClose }
+  | { readonly answer: SyncAnswer & AnswerExtras }
+  | { readonly close: SyncClose & CloseExtras }
   | { readonly ping: StreamPing }
   | { readonly ack: ToldView & { readonly sequence: number } }
   | { readonly keyChange: KeyChange }

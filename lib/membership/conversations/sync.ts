@@ -19,6 +19,7 @@ import {
   type Initiator,
 } from './conversation.js'
 import type { StreamMessage } from './messages.js'
+import type { SeedCluster, StrangerCheck } from './stranger-check.js'
 
 /**
  * Maximum number of pages in one sync. Each page holds about 1 MiB of member records, and any
@@ -26,7 +27,16 @@ import type { StreamMessage } from './messages.js'
  */
 const MAX_PAGES = 256
 
-interface SyncOptions {
+/** Determines how a sync with a seed treats an unknown cluster. */
+export interface SyncPolicy {
+  /** True if the user has requested the sync, in which case it is never refused. */
+  readonly isExplicit?: boolean | undefined
+  /** Called if this process has no peers yet. If it returns true, the sync ends without a change. */
+  readonly postpone?: ((cluster: SeedCluster) => boolean) | undefined
+}
+
+interface SyncOptions extends SyncPolicy {
+  readonly strangers?: StrangerCheck | undefined
   readonly to: Endpoint
   /** True if this process is not yet a member and is using the sync to join. */
   readonly joining: boolean
@@ -61,7 +71,7 @@ export class SyncInitiator implements Initiator {
   private readonly node: SwimNode
   private readonly to: Endpoint
   private readonly joining: boolean
-  private readonly onOtherCluster: SyncOptions['onOtherCluster']
+  private readonly options: SyncOptions
   /**
    * The member ids that the peer is allowed to have. This field is undefined if the peer is a seed
    * or has already been verified.
@@ -76,7 +86,7 @@ export class SyncInitiator implements Initiator {
     this.joining = options.joining
     this.connectTimeoutMs = options.connectTimeoutMs
     this.expectedIds = options.expectedIds
-    this.onOtherCluster = options.onOtherCluster
+    this.options = options
   }
 
   begin(now: number, connection: Connection): void {
@@ -98,9 +108,21 @@ export class SyncInitiator implements Initiator {
     if (isOver || node.isOwn(answer.from) || this.isStranger(answer)) return this.end(connection)
     const owesGenesis = this.expectedIds !== undefined && answer.genesis === 0 && node.genesis !== 0
     this.expectedIds = undefined
-    this.detectOtherCluster(answer)
+    const { strangers, postpone, isExplicit } = this.options
+    const cluster = postpone && strangers?.seedCluster(now, answer)
+    if (cluster && postpone(cluster)) return this.end(connection)
+    const meeting = strangers?.judge(now, answer, this.to, !isExplicit)
+    if (meeting && meeting.conflict.length > 0) {
+      connection.send({ close: { records: [], meeting } })
+      return this.end(connection)
+    }
+    if (meeting === undefined) this.detectOtherCluster(answer)
     node.adoptGenesis(answer.genesis)
-    const close = node.syncClose(now, answer)
+    strangers?.adoptAge(now, answer.ageMs)
+    const close = {
+      ...node.syncClose(now, answer),
+      ...(strangers && { ageMs: strangers.ageMs(now), meeting }),
+    }
     const isLast = !(answer.more || owesGenesis) || ++this.pages === MAX_PAGES
     // A joining process announces itself only after it has received the full membership list. It
     // does so before the last message, which would make the peer gossip the record.
@@ -131,7 +153,8 @@ export class SyncInitiator implements Initiator {
   }
 
   /**
-   * Calls `onOtherCluster` if the peer belongs to a separate cluster. A different cluster id
+   * Calls `onOtherCluster` if the peer may belong to a separate cluster that `StrangerCheck` does not
+   * recognise, because the peer runs an earlier release or has moved between the clusters. A different cluster id
    * (`genesis`) is not sufficient proof, because members of the same cluster can disagree on that
    * id. The clusters count as separate only if their membership lists also have no member in
    * common, apart from the peer and this member.
@@ -155,7 +178,7 @@ export class SyncInitiator implements Initiator {
       )
         return
     }
-    if (oldest !== undefined) this.onOtherCluster?.(this.to, idOf(oldest))
+    if (oldest !== undefined) this.options.onOtherCluster?.(this.to, idOf(oldest))
   }
 
   private end(connection: Connection): void {
@@ -200,13 +223,15 @@ function idOf({ id }: MemberRecord): string {
 export class SyncResponder implements Conversation {
   readonly receiveTimeoutMs: number = INITIATOR_TIMEOUT_MS
   private readonly node: SwimNode
+  private readonly strangers: StrangerCheck | undefined
   private pages = 0
   /** The initiator, and the time at which the last page was sent to it. */
   private peer: MemberRecord | undefined
   private sentAt = 0
 
-  constructor(node: SwimNode) {
+  constructor(node: SwimNode, strangers?: StrangerCheck) {
     this.node = node
+    this.strangers = strangers
   }
 
   receive(now: number, message: StreamMessage | undefined, connection: Connection): void {
@@ -214,13 +239,19 @@ export class SyncResponder implements Conversation {
       const answer = this.node.syncAnswer(now, message.offer)
       this.peer = message.offer.from
       this.sentAt = now
-      connection.send({ answer })
-      if (answer.refusal !== '') connection.close()
+      const isAccepted = answer.refusal === ''
+      const extras = isAccepted && this.strangers?.describe(now, message.offer, answer)
+      connection.send({ answer: { ...answer, ...extras } })
+      if (!isAccepted) connection.close()
     } else if (message && 'close' in message) {
-      const { node } = this
-      const { id } = this.peer as MemberRecord
+      const { node, strangers } = this
+      const peer = this.peer as MemberRecord
+      const { meeting, ageMs } = message.close
+      if (meeting) strangers?.accept(meeting, peer)
+      if (meeting && meeting.conflict.length > 0) return connection.close()
+      strangers?.adoptAge(now, ageMs)
       node.syncFinish(now, message.close)
-      node.streamResponded(now, node.table.find(id, 0, id.length), this.sentAt)
+      node.streamResponded(now, node.table.find(peer.id, 0, peer.id.length), this.sentAt)
     } else connection.close()
   }
 }

@@ -7,6 +7,7 @@ import type { ExitObserver } from './exit-verifier.js'
 import { KeyChangeResponder, type ChangeKeys } from './key-change.js'
 import type { StreamMessage } from './messages.js'
 import { PingInitiator, PingResponder } from './ping.js'
+import type { StrangerCheck } from './stranger-check.js'
 import { SyncInitiator, SyncResponder } from './sync.js'
 
 /**
@@ -24,6 +25,7 @@ interface ConversationDeps {
   readonly node: SwimNode
   readonly dialer: Dialer
   readonly exits?: ExitObserver
+  readonly strangers?: StrangerCheck
   /**
    * Called just before this cluster merges with a separate cluster of the same name. The arguments
    * are the peer's address and the id of the other cluster's oldest member.
@@ -79,6 +81,7 @@ export class TcpExchangeManager {
     const id = table.id(member)
     this.repairing = new SyncInitiator(this.deps.node, {
       onOtherCluster: this.deps.onOtherCluster,
+      strangers: this.deps.strangers,
       to,
       joining: false,
       connectTimeoutMs,
@@ -96,7 +99,7 @@ export class TcpExchangeManager {
   createResponder(first: StreamMessage, changeKeys: ChangeKeys): Conversation | undefined {
     const { node } = this.deps
     if (!node.started) return undefined
-    if ('offer' in first) return new SyncResponder(node)
+    if ('offer' in first) return new SyncResponder(node, this.deps.strangers)
     if ('ping' in first && isAddressedToUs(node, first.ping.target)) return new PingResponder(node)
     if (
       'watch' in first &&

@@ -128,8 +128,10 @@ export class PacketHandler {
     const sender = this.senderOf(bytes)
     if (sender === this.self) this.handleOwnId(now, from, bytes)
     else if (reader.kind === PACKET.ping && !this.isForUs(bytes)) counters.droppedTarget++
-    else if (sender === NO_MEMBER && this.isMisdelivered) counters.droppedTarget++
-    else {
+    else if (this.isMisdelivered) {
+      if (sender !== NO_MEMBER && reader.kind === PACKET.message) counters.droppedMessages++
+      else counters.droppedTarget++
+    } else {
       if (reader.updatesRefused > 0) counters.refusedBounds += reader.updatesRefused
       for (let i = 0; i < reader.updateCount; i++) {
         if (reader.isAnnouncement) membership.mergeAnnounced(now, reader.updates[i], bytes)
@@ -203,7 +205,8 @@ export class PacketHandler {
 
   /**
    * True if the packet is addressed to a different member. This can happen if we have reused an
-   * address to which another cluster is still sending packets.
+   * address to which another cluster is still sending packets. A known sender proves nothing, because
+   * both clusters may use the same ids.
    */
   private get isMisdelivered(): boolean {
     const { receiver } = this.reader

@@ -1,0 +1,144 @@
+import t from 'tap'
+import { simulate } from '../../../sim/index.js'
+import { rounds } from '../../support/rounds.js'
+import { Deployment, exchangeAddresses, NODES, type World } from './two-clusters.js'
+
+const SETTINGS = { nodes: NODES, checks: false, durationMs: 1_000_000 } as const
+
+async function establish(world: World, prefixes: readonly string[], ageMs = 31_000) {
+  const sides = prefixes.map((prefix, at) => new Deployment(world, prefix, [3 * at, 3 * at + 1]))
+  for (const side of sides) await side.startAll().then(() => world.sleep(2_000))
+  await world.sleep(ageMs)
+  return sides
+}
+
+t.test('established clusters with a common id refuse to merge, unless told to', async (t) => {
+  await simulate(SETTINGS, async (world) => {
+    const [one, other] = await establish(world, ['api', 'api'])
+    const { endpoint } = world.node(3)
+    one.listed.push(3)
+    await world.sleep(25_000)
+    t.same(
+      [one.sizes, other.sizes],
+      [
+        [2, 2],
+        [2, 2],
+      ],
+    )
+    for (const { faults } of [one, other]) {
+      t.match(faults[0], { code: 'JOIN_REFUSED', endpoint })
+      t.match(faults[0].message, new RegExp(`"api-." contacted ${endpoint} \\(ID_CONFLICT\\)`))
+    }
+    t.equal(other.faults.length, 1, 'repeated refusals are reported once')
+    await one.pods[0].cluster.join(endpoint)
+    await world.sleep(20_000)
+    t.same([one.sizes[0], other.sizes], [0, [2, 2]], 'the newer process keeps the id')
+  })
+})
+
+t.test('a refusal is not remembered after the conflict has gone', async (t) => {
+  await simulate(SETTINGS, async (world) => {
+    const [one, other] = await establish(world, ['api', 'web'])
+    const twin = await world.join(6, { id: 'api-0', seeds: [world.node(3).endpoint] })
+    one.listed.push(3)
+    await world.sleep(25_000)
+    t.ok(one.count('JOIN_REFUSED') > 0)
+    await twin.leave()
+    await world.sleep(40_000)
+    t.same([...one.sizes, ...other.sizes], [4, 4, 4, 4])
+    t.same([one.count('CLUSTERS_MERGED'), other.count('CLUSTERS_MERGED')], [2, 2])
+  })
+})
+
+t.test('a cluster that is not established yet merges without a report', async (t) => {
+  await simulate(SETTINGS, async (world) => {
+    const [one, other] = await establish(world, ['api', 'web'], 1_000)
+    await one.pods[0].cluster.join(world.node(3).endpoint)
+    await world.sleep(40_000)
+    t.same([...one.sizes, ...other.sizes, ...one.faults, ...other.faults], [4, 4, 4, 4])
+  })
+})
+
+t.test('a new process prefers the cluster that lists most of its seeds', async (t) => {
+  for (const listed of [
+    [0, 3, 4],
+    [0, 3, 9],
+    [3, 0, 9],
+  ]) {
+    await simulate(SETTINGS, async (world) => {
+      const [one, other] = await establish(world, ['api', 'api'])
+      await other.pods[1].cluster.leave()
+      world.crash(9)
+      other.listed = listed
+      // The stale seed responds first.
+      world.stall(3, 200)
+      await other.start(1, 6)
+      await world.sleep(20_000)
+      t.same(
+        [one.sizes, other.sizes],
+        [
+          [2, 2],
+          [2, 2],
+        ],
+        `seeds ${listed}`,
+      )
+    })
+  }
+})
+
+t.test('a partition heals after a member was replaced on one side', async (t) => {
+  for (let seed = 1; seed <= rounds(60, 6); seed++) {
+    await simulate({ ...SETTINGS, seed }, async (world) => {
+      // Members that start together keep different cluster ids.
+      const side = await new Deployment(
+        world,
+        'api',
+        [0, 1, 2, 3].slice(0, 2 + (seed % 3)),
+      ).startAll()
+      await world.sleep(35_000)
+      const old = side.pods[1].cluster
+      const heal = world.partition([
+        [0, 2, 5],
+        [1, 3],
+      ])
+      await world.sleep(10_000)
+      side.listed.push(5)
+      await side.start(1, 5)
+      await world.sleep(60_000)
+      heal()
+      await world.sleep(60_000)
+      const sizes = side.pods.map(() => side.pods.length)
+      t.same([old.closed, side.sizes, side.count('JOIN_REFUSED')], [true, sizes, 0], `seed ${seed}`)
+    })
+  }
+})
+
+for (const hasEqualIds of [true, false]) {
+  const ids = hasEqualIds ? 'equal' : 'different'
+  t.test(`clusters with ${ids} ids exchange addresses without ending a member`, async (t) => {
+    const seen = { exchanges: 0, refusals: 0, merges: 0 }
+    for (let seed = 1; seed <= rounds(200, 30); seed++) {
+      await simulate({ ...SETTINGS, seed }, async (world) => {
+        const { sides, exchanges } = await exchangeAddresses(world, seed, hasEqualIds)
+        const count = (code: string): number => sides[0].count(code) + sides[1].count(code)
+        const hasMerged = sides.some((side, at) =>
+          side.pods.some(({ cluster }) =>
+            sides[1 - at].pods.some(({ cluster: { instance } }) =>
+              cluster.members.some((member) => member.instance === instance),
+            ),
+          ),
+        )
+        const hasEnded = sides.some(({ sizes }) => sizes.includes(0))
+        if (hasEnded || count('SUPERSEDED') > 0) t.fail(`seed ${seed}: a member has ended`)
+        if (hasMerged !== count('CLUSTERS_MERGED') > 0) t.fail(`seed ${seed}: merged: ${hasMerged}`)
+        seen.exchanges += exchanges
+        seen.refusals += count('JOIN_REFUSED')
+        seen.merges += Number(hasMerged)
+      })
+    }
+    t.ok(
+      seen.exchanges > 30 && (hasEqualIds ? seen.refusals : seen.merges) > 10,
+      JSON.stringify(seen),
+    )
+  })
+}
