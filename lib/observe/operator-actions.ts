@@ -77,6 +77,7 @@ export const ACTIONS: Readonly<Record<string, Action>> = {
   },
   set: (cluster, { of, body }) => cluster.state.set(of, body),
   delete: (cluster, { of }) => cluster.state.delete(of),
+  'entities-acknowledge': (cluster, { of }) => runOperation(cluster, of, 'acknowledge', {}),
   'entities-describe': (cluster, { of }) => runOperation(cluster, of, 'describe', {}),
   'entities-read': (cluster, { of, body }) => runOperation(cluster, of, 'read', jsonOf(body)),
   'entities-write': (cluster, { of, body }) => runOperation(cluster, of, 'write', jsonOf(body)),

@@ -30,6 +30,7 @@ export const ENTITIES_HELP: string = `gyre entities — list, inspect, repair, e
   gyre entities discard TYPE KEY TARGET  Remove "all" messages that the entity has dropped, or one by id.
   gyre entities replace TYPE KEY FILE    Replace the state. FILE is the edited output of 'show --json', or a bare state.
   gyre entities delete TYPE KEY          Delete the state, the alarm, the tasks, and the undelivered and dropped messages.
+  gyre entities acknowledge [TYPE...]    Clear the reports of lost writes on all hosts, by default for all types.
   gyre entities export TYPE FILE         Write all entities of a type to a file.
   gyre entities import FILE...           Import files into the stores of their entity types. Import
                                          types that call each other in one command.
@@ -44,7 +45,8 @@ ${CONNECTION_HELP}
 
 The files are on the machine that runs this command. An incomplete export writes no file. If a key
 starts with a dash, put the flags first, followed by -- and the arguments. 'show' exits with 1 if the
-entity does not exist and has no dropped messages. 'resend' and 'discard' exit with 1 for an unknown id.`
+entity does not exist and has no dropped messages. 'resend' and 'discard' exit with 1 for an unknown id.
+'acknowledge' exits with 1 if a host has not responded.`
 
 /** The flags that only some subcommands accept. */
 const OWN_FLAGS = {
@@ -68,6 +70,7 @@ const SUBCOMMANDS: Readonly<Record<string, Subcommand>> = {
   discard: { usage: 'TYPE KEY TARGET', run: repairDropped('discard', 'discarded') },
   replace: { usage: 'TYPE KEY FILE', flags: ['encoded'], run: replace },
   delete: { usage: 'TYPE KEY', run: remove },
+  acknowledge: { usage: '[TYPE...]', run: acknowledge },
   export: { usage: 'TYPE FILE', flags: ['overwrite'], run: exportType },
   import: { usage: 'FILE...', flags: ['overwrite'], run: importFiles },
 }
@@ -204,6 +207,29 @@ async function repair(
   const line = changed ? `${done} ${name}` : `nothing changed, because ${name} ${unchanged}`
   print({ type, key, action: change.action, changed }, [line])
   return changed
+}
+
+async function acknowledge({ admin, print }: Context, named: readonly string[]): Promise<number> {
+  const all = named.length > 0 ? [] : ((await admin.get('entities')) as TypeFigures[])
+  const types = [...named, ...all.map(({ type }) => type)]
+  if (types.length === 0)
+    throw new GyreError('UNREACHABLE', 'no running member has registered an entity type')
+  let exitCode = 0
+  for (const type of types) {
+    const action = `entities-acknowledge?${new URLSearchParams({ of: type })}`
+    const { cleared, silent } = (await admin.act(action, '{}')) as Record<string, string[]>
+    const lines = [
+      cleared.length > 0
+        ? `cleared the report of lost writes of "${type}" on ${cleared.join(', ')}`
+        : `no host that has responded reports lost writes of "${type}"`,
+    ]
+    if (silent.length > 0) {
+      lines.push(`no response from ${silent.join(', ')}; retry, unless they run an older release`)
+      exitCode = 1
+    }
+    print({ type, cleared, silent }, lines)
+  }
+  return exitCode
 }
 
 async function exportType(

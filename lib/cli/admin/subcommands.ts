@@ -15,7 +15,7 @@ export interface SubcommandContext<Own extends Flags> {
 }
 
 export interface Subcommand<Own extends Flags> {
-  /** The names of the arguments. A name that ends with dots can be repeated. */
+  /** The names of the arguments. A name that ends with dots can be repeated, and `[NAME...]` can be absent. */
   readonly usage: string
   readonly flags?: readonly (keyof Own)[]
   /** Resolves with the exit code, or with undefined for 0. */
@@ -59,7 +59,10 @@ function findSubcommand<Own extends Flags>(
     throw reject(`expected one of ${names.join(', ')}, got "${name}"${didYouMean(name, names)}`)
   const subcommand = group.subcommands[name]
   const { usage } = subcommand
-  if (usage.endsWith('...') ? args.length === 0 : args.length !== usage.split(' ').length)
+  const isMiscounted = usage.endsWith('...')
+    ? args.length === 0
+    : args.length !== usage.split(' ').length
+  if (isMiscounted && !usage.endsWith('...]'))
     throw reject(`expected ${name} ${usage}, got "${[name, ...args].join(' ')}"`)
   const stray = flags.find((flag) => flag in group.flags && !subcommand.flags?.includes(flag))
   if (stray === undefined) return subcommand

@@ -18,6 +18,7 @@ type OperationName =
   | 'repair'
   | 'figures'
   | 'notable'
+  | 'acknowledge'
   | 'tasks.rules'
   | `tasks.${(typeof TASK_VERBS)[number]}`
 type Operations = Partial<Record<OperationName, (request: never) => Promise<object>>>

@@ -14,6 +14,7 @@ import type { EntityRow } from '../stores/entity-store.js'
 import { describeRow } from './entity-details.js'
 import { KeyListing } from './key-listing.js'
 import { readLogEnds } from './log-ends.js'
+import { serveLossAcknowledgement } from './loss-acknowledgement.js'
 import { type AttemptInfo, OwnerRequests, type OwnerResponse } from './owner-requests.js'
 import { EDITED, commitEdit, responseTo } from './record-edit.js'
 import { type Repair, editOf, prepareRepair } from './repair.js'
@@ -49,6 +50,7 @@ export class EntityOperations {
     this.inspections = new OwnerRequests(ring, 'entities.inspect', this.inspectOnOwner)
     this.repairs = new OwnerRequests(ring, 'entities.repair', this.repairOnOwner)
     this.droppedRepairs = new OwnerRequests(ring, 'entities.dropped', this.repairOnOwner)
+    serveLossAcknowledgement(cluster, ring, host.losses)
     addOperations(cluster, ring, {
       keys: (request) => this.listing.page(request),
       inspect: ({ key, logEnds }: InspectRequest) => this.inspect(key, logEnds),

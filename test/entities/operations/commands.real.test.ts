@@ -34,7 +34,7 @@ async function start(t: Test, options: EntityOptions<Types> = {}) {
     writeFileSync(join(folder, name), content)
     return join(folder, name)
   }
-  return { carts, rows: store.rows('carts'), gyre, file, folder }
+  return { carts, hosts, agent, rows: store.rows('carts'), gyre, file, folder }
 }
 
 t.test('dropped messages are found, shown, discarded and resent', async (t) => {
@@ -64,6 +64,40 @@ t.test('dropped messages are found, shown, discarded and resent', async (t) => {
   t.match(await gyre(['discard', 'carts', 'bob', id]), /^1 nothing changed.* gets a new id/)
   t.match(await gyre(['resend', 'carts', 'bob', 'alarm']), /^64 .*expected "all" or the id/)
   await until(async () => `${await carts.get('bob').list()}` === 'milk')
+})
+
+t.test('one command clears the report of a loss on all hosts', async (t) => {
+  const store = new SharedStore()
+  const open = store.open.bind(store)
+  const { carts, hosts, agent, gyre } = await start(t, { store: { shared: true, open } })
+  const marks = store.rows('gyre:tokens')
+  const reports = (): number[] => {
+    return [agent, ...hosts].map((one) => {
+      return one.status().troubles.filter(({ code }) => code === 'ENTITIES_LOST').length
+    })
+  }
+  t.equal(
+    await gyre(['acknowledge']),
+    '0 no host that has responded reports lost writes of "carts"',
+  )
+  for (let at = 0; at < 40; at++) await carts.get(`cart${at}`).add('tea')
+  await until(() => [...marks.keys()].filter((key) => key.includes('/')).length === 2)
+  marks.clear()
+  const hasDetected = ({ adapters }: any): boolean =>
+    adapters.some((one: any) => one.counters?.slotsLost)
+  await until(() => hosts.every((one) => hasDetected(one.status())) && `${reports()}` === '1,1,1')
+  const ids = hosts.map(({ id }) => id).toSorted()
+  t.equal(
+    await gyre(['acknowledge']),
+    `0 cleared the report of lost writes of "carts" on ${ids.join(', ')}`,
+  )
+  await until(() => `${reports()}` === '0,0,0')
+  t.match(
+    await gyre(['acknowledge', 'crates']),
+    /^[1-9]\d* .*not registered the entity type "crates"/,
+  )
+  for (const host of hosts) t.capture(host.ring('carts').peers, 'requestAll', async () => [])
+  t.match(await gyre(['acknowledge', 'carts']), /^1 .*\nno response from/)
 })
 
 t.test('a stuck entity is found, shown and repaired', async (t) => {

@@ -70,6 +70,13 @@ export class LossReporter {
     ring.peers.fault(new GyreError('POSSIBLE_LOSS', message, { ring: ring.name, slots: shared }))
   }
 
+  /** Removes the problems, because an operator has dealt with them. Returns whether there were any. */
+  acknowledge(): boolean {
+    const hadProblems = this.status().problems?.length !== 0
+    this.problems.clear()
+    return hadProblems
+  }
+
   status(): AdapterStatus {
     const { ring, type } = this.settings
     const now = ring.peers.clock.now()

@@ -20,7 +20,7 @@ export class MemoryTable implements EntityTable, RowAccess {
   private peers!: TablePeers
   private driver!: ReplicaDriver
   private health!: TableHealth
-  private readonly losses: LossReporter
+  readonly losses: LossReporter
   private router!: OperationRouter
   private lister!: KeyLister
   private readonly removers: (() => void)[]

@@ -1,9 +1,11 @@
 import t from 'tap'
+import { runOperation } from '../../../../lib/entities/backups/index.js'
 import {
   Entity,
   EntityLog,
   type EntityStore,
   type RegisteredEntities,
+  memoryStore,
 } from '../../../../lib/entities/index.js'
 import { publicOpen } from '../../../../lib/entities/stores/built-in-store.js'
 import { type Members, keyOn, withMembers } from '../../members.js'
@@ -66,6 +68,35 @@ t.test('the report names the period from the newest surviving mark of any host',
     const [start, end] = periodOf(lossesOn(members, 0)[0])
     t.ok(start === from && end > until + 60_000, 'the problem covers both losses')
     t.ok(periodOf(members.faults.at(-1)!.message)[0] > until, 'the fault covers only its own loss')
+  })
+})
+
+t.test('after an acknowledgement, the report starts with the next loss', (t) => {
+  return withMembers(1, async (members, world) => {
+    const database = new RewindingDatabase(world)
+    const diary = members.openOn(0, 'diaries', Diary, { store: database.connect(true) }).get('a')
+    const lose = async (): Promise<number[]> => {
+      for (const _ of [1, 2]) await diary.add().then(() => world.sleep(10_000))
+      database.rewind(world.now - 15_000)
+      await world.sleep(5_000)
+      return periodOf(lossesOn(members, 0)[0])
+    }
+    const [, until] = await lose()
+    await runOperation(members.clusters[0], 'diaries', 'acknowledge', {})
+    t.same(lossesOn(members, 0), [])
+    t.ok((await lose())[0] >= until - 1_000)
+  })
+})
+
+t.test('an acknowledgement also clears the report of the memory store', (t) => {
+  return withMembers(3, async (members, world) => {
+    await members.open('diaries', Diary, { store: memoryStore({ backups: 0 }) })
+    await world.sleep(3_000)
+    world.kill(2)
+    await world.until(() => members.faults.length === 2, 30_000)
+    const cleared = [0, 1].map((at) => world.node(at).id)
+    const result = await runOperation(members.clusters[0], 'diaries', 'acknowledge', {})
+    t.same([result, lossesOn(members, 0), lossesOn(members, 1)], [{ cleared, silent: [] }, [], []])
   })
 })
 
