@@ -94,6 +94,7 @@ export function Entities({ status, samples, request, show }: EntitiesProps) {
         request={isUnknown ? undefined : request}
         show={show}
         members={status.members.length}
+        hasRules={selected.total('taskRules') > 0}
       />
     </section>
   )
@@ -150,6 +151,10 @@ function figuresOf(summary: TypeSummary): Parameters<typeof Figures>[0]['figures
     { name: 'undeliveredMessages', text: waiting.toLocaleString() },
     ...(waiting > 0 ? [{ name: 'oldestMessage', text: oldest }] : []),
     ...unlessZero('runningTasks'),
+    ...unlessZero('heldTasks'),
+    ...(summary.total('taskRules') > 0
+      ? [{ name: 'taskRules', text: summary.max('taskRules').toLocaleString() }]
+      : []),
     ...(summary.total('waitingTasks') > 0
       ? [
           { name: 'waitingTasks', text: formatWaitingTasks(summary) },

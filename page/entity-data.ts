@@ -61,6 +61,11 @@ export interface Details {
   readonly alarm?: { readonly at: number; readonly failures: number }
   readonly outbox: readonly Message[]
   readonly tasks?: readonly Task[]
+  readonly failedTasks?: readonly {
+    readonly name: string
+    readonly args?: readonly string[]
+    readonly error: string
+  }[]
   readonly dropped?: { readonly messages: readonly DroppedMessage[]; readonly discarded: number }
   readonly logs?: readonly {
     readonly name: string

@@ -85,7 +85,7 @@ interface EntityDetailsProps {
 export function EntityDetails({ request, close }: EntityDetailsProps) {
   const { type, key } = request
   const { data, error, refresh } = useEntityRoute<Details>(
-    'inspect',
+    'entities/inspect',
     { type, key, logEnds: 'true' },
     REFRESH_MS,
   )

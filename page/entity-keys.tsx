@@ -6,6 +6,7 @@ import { EntityDetails } from './entity-details.tsx'
 import { Failures } from './entity-failures.tsx'
 import { ENTITY_TIMEOUT_MS, useEntityRoute } from './entity-route.ts'
 import type { Selection } from './selection.ts'
+import { TypeTasks } from './type-tasks.tsx'
 
 const KEYS_PER_PAGE = 50
 
@@ -24,6 +25,7 @@ interface EntityKeysProps {
   readonly type: string
   /** The size of the cluster. Each refresh queries every member. */
   readonly members: number
+  readonly hasRules: boolean
   readonly request: Selection | undefined
   show(request: Selection): void
 }
@@ -56,7 +58,7 @@ function TokenForm({ type, request }: EntityKeysProps) {
     <form onSubmit={(event) => void submit(event)}>
       <label>
         {key === undefined ? (
-          'Keys, errors and state require'
+          'Keys, errors, state and task operations require'
         ) : (
           <>
             The entity <bdi>{key}</bdi> requires
@@ -70,10 +72,10 @@ function TokenForm({ type, request }: EntityKeysProps) {
   )
 }
 
-function Keys({ type, members, request, show }: EntityKeysProps) {
+function Keys({ type, members, hasRules, request, show }: EntityKeysProps) {
   const { setToken } = useContext(AdminToken)
   const everyMs = Math.max(2_000, 40 * members)
-  const { data, error } = useEntityRoute<NotableKeys>('notable', { type }, everyMs)
+  const { data, error } = useEntityRoute<NotableKeys>('entities/notable', { type }, everyMs)
   const link = (key: string) => (
     <button class="key" title={key} onClick={() => show({ type, key })}>
       <bdi>{key}</bdi>
@@ -105,7 +107,11 @@ function Keys({ type, members, request, show }: EntityKeysProps) {
     <>
       {error !== undefined && <p class="bad">The keys cannot be refreshed: {error}</p>}
       {data && data.failing.length > 0 && (
-        <Failures title="Failing keys" failures={data.failing} link={link} />
+        <Failures
+          title="Failing keys (up to ten recent failures of each kind)"
+          failures={data.failing}
+          link={link}
+        />
       )}
       {request?.key !== undefined && (
         <EntityDetails
@@ -114,6 +120,7 @@ function Keys({ type, members, request, show }: EntityKeysProps) {
           close={() => show({ type })}
         />
       )}
+      <TypeTasks type={type} hasRules={hasRules} everyMs={everyMs} link={link} />
       {data && (
         <div class="rankings">
           {ranking(

@@ -1,5 +1,4 @@
 import type { Details, Repair } from './entity-data.ts'
-import { ENTITY_TIMEOUT_MS } from './entity-route.ts'
 
 const COMPENSATED = 'Do not resend a message for which the program has already compensated.'
 
@@ -82,21 +81,4 @@ export function encodeRepair(
   }
   // The text is sent as it is, so that the member can reject a number that parsing would round.
   return `{"state":${text},${JSON.stringify(fields).slice(1)}`
-}
-
-/** Resolves with whether the repair has changed anything. */
-export async function sendRepair(body: string, token: string): Promise<boolean> {
-  let response: Response
-  let text: string
-  try {
-    const headers = { authorization: `Bearer ${token}` }
-    const signal = AbortSignal.timeout(ENTITY_TIMEOUT_MS)
-    response = await fetch('entities/repair', { method: 'POST', headers, body, signal })
-    text = await response.text()
-  } catch (cause) {
-    const advice = 'The repair may still have been applied, so check the entity before you retry.'
-    throw new Error(`No response (${(cause as Error).message}). ${advice}`, { cause })
-  }
-  if (!response.ok) throw new Error(`The request failed: ${text}`)
-  return JSON.parse(text).changed
 }

@@ -12,7 +12,7 @@ interface RouteState<T> {
   readonly error?: string
 }
 
-/** Polls a route below `/entities` with the admin token. The arguments must not change. */
+/** Polls a route with the admin token. The arguments must not change. */
 export function useEntityRoute<T>(
   route: string,
   query: Record<string, string>,
@@ -24,7 +24,7 @@ export function useEntityRoute<T>(
   const refresh = async (): Promise<void> => {
     // A slow response from before a repair must not replace a later one.
     const request = ++latest.current
-    const path = `entities/${route}?${new URLSearchParams(query)}`
+    const path = `${route}?${new URLSearchParams(query)}`
     const next = await read<T>(path, token, ENTITY_TIMEOUT_MS).then(
       (data) => ({ data }),
       ({ message }: Error) => ({ error: message }),
@@ -33,4 +33,21 @@ export function useEntityRoute<T>(
   }
   usePolling(() => refresh().then(() => everyMs))
   return { ...state, refresh }
+}
+
+/** Sends a change with the admin token, and resolves with the response. */
+export async function post<T>(path: string, body: string, token: string): Promise<T> {
+  let response: Response
+  let text: string
+  try {
+    const headers = { authorization: `Bearer ${token}` }
+    const signal = AbortSignal.timeout(ENTITY_TIMEOUT_MS)
+    response = await fetch(path, { method: 'POST', headers, body, signal })
+    text = await response.text()
+  } catch (cause) {
+    const advice = 'The change may still have been applied, so check its effect before you retry.'
+    throw new Error(`No response (${(cause as Error).message}). ${advice}`, { cause })
+  }
+  if (!response.ok) throw new Error(`The request failed: ${text}`)
+  return JSON.parse(text)
 }

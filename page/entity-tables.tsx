@@ -20,8 +20,10 @@ function captionOf(title: string, { length }: readonly unknown[]): string {
   return length > MAX_MESSAGES ? `${title} (the oldest ${MAX_MESSAGES} of ${length})` : title
 }
 
-export function Tasks({ details: { tasks = [], owner } }: Pick<Props, 'details'>) {
-  if (tasks.length === 0) return null
+export function Tasks({
+  details: { tasks = [], failedTasks = [], owner },
+}: Pick<Props, 'details'>) {
+  if (tasks.length + failedTasks.length === 0) return null
   return (
     <Table
       caption="Tasks"
@@ -36,6 +38,16 @@ export function Tasks({ details: { tasks = [], owner } }: Pick<Props, 'details'>
           <td>{retryAt === undefined ? '–' : formatTime(retryAt)}</td>
           <td class="text">
             <code>{callOf(name, args)}</code>
+          </td>
+        </tr>
+      ))}
+      {failedTasks.map(({ name, args = ['…'], error }) => (
+        <tr>
+          <td class="bad" colSpan={5}>
+            failed, and kept
+          </td>
+          <td class="text">
+            <code>{callOf(name, args)}</code> <bdi>{error}</bdi>
           </td>
         </tr>
       ))}

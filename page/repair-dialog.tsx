@@ -1,7 +1,9 @@
-import { useContext, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { useContext, useState } from 'preact/hooks'
 import { AdminToken } from './admin-token.ts'
+import { ConfirmDialog } from './confirm-dialog.tsx'
 import { type Details, type Repair, stateTextOf } from './entity-data.ts'
-import { describeRepair, encodeRepair, sendRepair } from './entity-repairs.ts'
+import { describeRepair, encodeRepair } from './entity-repairs.ts'
+import { post } from './entity-route.ts'
 
 interface RepairDialogProps {
   readonly details: Details
@@ -15,63 +17,32 @@ interface RepairDialogProps {
 export function RepairDialog({ details, repair, report, closed }: RepairDialogProps) {
   const { token } = useContext(AdminToken)
   const [original] = useState(details)
-  const [error, setError] = useState<string>()
-  const [isSending, setSending] = useState(false)
-  const dialog = useRef<HTMLDialogElement>(null)
-  useLayoutEffect(() => dialog.current?.showModal(), [])
   const { name, effect } = describeRepair(repair)
-  const submit = async (event: Event): Promise<void> => {
-    event.preventDefault()
-    setSending(true)
-    setError(undefined)
-    try {
-      const body = encodeRepair(original, repair, new FormData(event.target as HTMLFormElement))
-      const hasChanged = await sendRepair(body, token)
-      report(`${name}: ${hasChanged ? 'done' : 'there was nothing to change'}.`)
-      dialog.current?.close()
-    } catch (cause) {
-      const { message } = cause as Error
-      if (dialog.current?.open) setError(message)
-      else report(`${name}: ${message}`)
-      setSending(false)
-    }
+  const run = async (form: FormData): Promise<string> => {
+    const body = encodeRepair(original, repair, form)
+    const { changed } = await post<{ changed: boolean }>('entities/repair', body, token)
+    return changed ? 'done' : 'there was nothing to change'
   }
   return (
-    <dialog ref={dialog} aria-label={name} onClose={closed}>
-      <form onSubmit={(event) => void submit(event)}>
-        <h4>{name}?</h4>
+    <ConfirmDialog name={name} run={run} report={report} closed={closed}>
+      <p>
+        Entity{' '}
+        <b>
+          <bdi>{details.key}</bdi>
+        </b>{' '}
+        of type{' '}
+        <b>
+          <bdi>{details.type}</bdi>
+        </b>
+      </p>
+      {repair.call && (
         <p>
-          Entity{' '}
-          <b>
-            <bdi>{details.key}</bdi>
-          </b>{' '}
-          of type{' '}
-          <b>
-            <bdi>{details.type}</bdi>
-          </b>
+          <code>{repair.call}</code>
         </p>
-        {repair.call && (
-          <p>
-            <code>{repair.call}</code>
-          </p>
-        )}
-        <p>{effect}</p>
-        {repair.action === 'replace' && <StateFields original={original} current={details} />}
-        {error !== undefined && (
-          <p role="alert" class="bad">
-            {error}
-          </p>
-        )}
-        <p class="buttons">
-          <button type="button" onClick={() => dialog.current?.close()}>
-            Go back
-          </button>
-          <button class="confirm" disabled={isSending}>
-            {isSending ? 'Waiting …' : name}
-          </button>
-        </p>
-      </form>
-    </dialog>
+      )}
+      <p>{effect}</p>
+      {repair.action === 'replace' && <StateFields original={original} current={details} />}
+    </ConfirmDialog>
   )
 }
 

@@ -1,0 +1,104 @@
+import { read } from './data.ts'
+import { ENTITY_TIMEOUT_MS, post } from './entity-route.ts'
+
+/** The most tasks that one request can retry. */
+const STEP_TASKS = 100
+
+/** See `TaskSelector` in `gyre/entities`. */
+export interface Selector {
+  readonly name?: string | undefined
+  readonly group?: string | undefined
+}
+
+/** See `TaskRule` in `gyre/entities`. */
+export interface Rule extends Selector {
+  readonly paused: boolean
+  readonly running?: number
+  readonly rate?: number
+  readonly reason?: string
+  readonly since?: number
+  readonly runningTasks: number
+  readonly waitingTasks: number
+}
+
+/** See `TaskRules` in `gyre/entities`. */
+export interface RuleList {
+  readonly rules: readonly Rule[]
+  readonly unconfirmed: readonly { readonly member: string; readonly problem: string }[]
+  readonly isChanged: boolean
+}
+
+export function hostsOf({ unconfirmed }: RuleList): string {
+  return unconfirmed.map(({ member, problem }) => `${member} (${problem})`).join(', ')
+}
+
+/** See `ListedTask` in `gyre/entities`. */
+export interface FailedTask {
+  readonly key: string
+  readonly name: string
+  readonly id: string
+  readonly group?: string
+  readonly since: number
+  readonly error: string
+}
+
+/** The failed tasks that have been found. The list is complete if it has no cursor. */
+export interface FailedTasks {
+  readonly tasks: readonly FailedTask[]
+  readonly unreadable: readonly string[]
+  readonly cursor?: string | undefined
+}
+
+/** Sends the requests for the tasks of one type. The changes resolve with the text of their result. */
+export class TaskRequests {
+  private readonly type: string
+  private readonly token: string
+
+  constructor(type: string, token: string) {
+    this.type = type
+    this.token = token
+  }
+
+  /** Lists failed tasks until there are at least `count`, or the pages have been used up. */
+  async failed(selector: Selector, count: number, maxPages: number): Promise<FailedTasks> {
+    const [tasks, unreadable]: [FailedTask[], string[]] = [[], []]
+    let cursor: string | undefined = ''
+    for (let pages = 0; cursor !== undefined && tasks.length < count && pages < maxPages; pages++) {
+      const query = new URLSearchParams({ type: this.type, ...selector, status: 'failed', cursor })
+      const page: FailedTasks = await read(`tasks/list?${query}`, this.token, ENTITY_TIMEOUT_MS)
+      tasks.push(...page.tasks)
+      unreadable.push(...page.unreadable)
+      cursor = page.cursor
+    }
+    return { tasks, unreadable, cursor }
+  }
+
+  async retry({ tasks, unreadable }: FailedTasks): Promise<string> {
+    const results: { readonly state?: string; readonly error?: string }[] = []
+    for (let start = 0; start < tasks.length; start += STEP_TASKS) {
+      const step = tasks.slice(start, start + STEP_TASKS).map(({ key, name, id }) => {
+        return { key, name, id }
+      })
+      const response = await this.post<{ results: typeof results }>('retry', { tasks: step })
+      results.push(...response.results)
+    }
+    const retried = results.filter(({ state }) => state === 'retried').length
+    const summary = `${retried.toLocaleString()} of ${tasks.length.toLocaleString()} started again`
+    const error = results.find((one) => one.error)?.error
+    if (error === undefined && unreadable.length === 0) return summary
+    throw new Error(`Only ${summary}: ${error ?? `the record of ${unreadable[0]} cannot be read`}.`)
+  }
+
+  async changeRule(verb: 'pause' | 'resume', request: object): Promise<string> {
+    const list = await this.post<RuleList>(verb, request)
+    if (list.unconfirmed.length === 0)
+      return list.isChanged ? 'done' : 'there was nothing to change'
+    throw new Error(
+      `The change is stored, but these hosts have not confirmed it: ${hostsOf(list)}.`,
+    )
+  }
+
+  private post<T>(verb: string, request: object): Promise<T> {
+    return post(`tasks/${verb}`, JSON.stringify({ type: this.type, ...request }), this.token)
+  }
+}
