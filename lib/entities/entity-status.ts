@@ -96,7 +96,7 @@ const REPORTS: Readonly<Record<Exclude<FailureKind, 'call'>, Report>> = {
     alert: 'GyreTasksFailing',
     describe: (entities) => `the tasks of some ${entities} keep failing`,
     effect: 'their work is not being done, and each task ends as failed after its last retry',
-    help: 'fix the cause, then start the tasks that have no retry left',
+    help: 'pause the tasks until the cause is fixed, then retry those that have failed',
   },
   log: {
     gauge: 'stuckLogs',
@@ -236,6 +236,7 @@ export class EntityStatus {
     if (report === REPORTS.version) problem.message += `, and ${host.newerStates.reason}`
     if (report === REPORTS.commit) return { ...problem, ...monitor.readOnlyCause(), urgent: true }
     if (report !== REPORTS.run) return { ...problem, urgent: true }
+    problem.help = `${help}; ${this.findFailedTasks}`
     const members = runners.slice(0, MAX_NAMED_RUNNERS).sort()
     const names = members.map((id) => `"${id}"`).join(', ')
     const others = runners.length > members.length ? ' and other members' : ''
@@ -246,6 +247,13 @@ export class EntityStatus {
 
   private get findKeys(): string {
     return `to find the keys, run gyre entities list ${shellQuote(this.deps.ring.name)} --failing`
+  }
+
+  /** Unlike the failure log, the store contains all failed tasks, provided that they are kept. */
+  private get findFailedTasks(): string {
+    const type = shellQuote(this.deps.ring.name)
+    const commands = `gyre tasks pause ${type}, gyre tasks list ${type} --status failed and gyre tasks retry ${type}`
+    return `use ${commands}; without keepFailedMs, only gyre entities list ${type} --failing finds the recent failures`
   }
 
   /** A runner that fails among healthy runners interrupts no owner's successes, so it reports itself. */

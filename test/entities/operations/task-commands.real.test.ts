@@ -43,6 +43,16 @@ t.test('tasks are listed, retried and cancelled through a member without entitie
   t.match(await gyre('tasks list jobs --prefix a/1 --json'), /^0 {"key":"a\/1","name":"run",/)
   t.match(await gyre('entities show jobs a/1'), /run\("input"\) failed .* expires in .*: 503/)
 
+  const helpOf = (): string | undefined =>
+    agent.status().troubles.find(({ code }) => code === 'TASKS_FAILING')?.help
+  for (let count = 0; count < 3; count++) {
+    await jobs.get('a/1').submit()
+    await until(async () => (await jobs.get('a/1').status()) === 'failed')
+  }
+  await until(() => helpOf() !== undefined)
+  const [recommended] = /(?<=gyre )tasks list.* failed(?= and)/.exec(helpOf()!) ?? ['']
+  t.match(await gyre(recommended), 'listed 3 failed')
+
   site.hangs = true
   t.equal(await gyre('tasks retry jobs --dry-run'), '0 would retry 3 failed tasks of "jobs"')
   t.equal(
