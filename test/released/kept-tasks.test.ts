@@ -40,7 +40,7 @@ await t.test(`${RELEASE} retains kept tasks without a wake or a problem`, async 
 })
 
 for (const kind of ['the memory store', 'a database']) {
-  t.test(`kept tasks in ${kind} survive a rollback to ${RELEASE}`, async (t) => {
+  t.test(`kept tasks and rules in ${kind} survive a rollback to ${RELEASE}`, async (t) => {
     const store = kind === 'a database' ? new SharedStore() : undefined
     const [members, callbacks]: [any[], string[]] = [[], []]
     let isDown = true
@@ -88,6 +88,8 @@ for (const kind of ['the memory store', 'a database']) {
     await callAll('submit', [...KEYS, 'destroyed'])
     await until(async () => (await members[0].jobs.tasks.retry({ dryRun: true })).selected === 31)
 
+    await members[0].jobs.tasks.pause({ reason: 'before the rollback' })
+
     for (let count = 0; count < 2; count++) await replaceOne(true)
     await callAll('touch')
     await callAll('remove', ['destroyed'])
@@ -103,6 +105,9 @@ for (const kind of ['the memory store', 'a database']) {
     t.same(callbacks.splice(0), Array(31).fill('failed'))
     isDown = false
     t.match(await members[0].jobs.tasks.retry(), { selected: 30, changed: 30 })
+    // The rules are back after the upgrade, so the retried tasks wait.
+    t.match((await members[0].jobs.tasks.rules()).rules, [{ reason: 'before the rollback' }])
+    await members[0].jobs.tasks.resume()
     await until(() => callbacks.length === KEYS.length)
     t.same(callbacks.toSorted(), KEYS.toSorted())
   })
