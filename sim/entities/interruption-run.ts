@@ -8,6 +8,7 @@ import { forbid } from '../histories/forbid.js'
 import { others } from '../plans/plan.js'
 import type { SimulatedNode } from '../simulate/simulated-node.js'
 import type { SimulatedWorld } from '../simulate/simulated-world.js'
+import { sharedDatabaseOf } from './shared-database.js'
 import { oneOf } from './workload.js'
 
 export const INTERRUPTION_NODES = 7
@@ -105,7 +106,7 @@ export class InterruptionRun {
     const cluster = await node.join({ seeds })
     cluster.on('fault', () => {})
     const env = {} as TallyEnv
-    const store = plan.store === 'database' ? node.store.entities : undefined
+    const store = plan.store === 'database' ? sharedDatabaseOf(node) : undefined
     const options = node.index === WEB ? { host: false } : { store, ring: { slots: 16 } }
     env.tallies = this.types[node.index] = entities(cluster, 'tallies', Tally, { env, ...options })
     env.tallies.ring.handle('echo', ({ body }) => body, { idempotent: true })

@@ -10,6 +10,7 @@ import type { JournalEnv } from './journal.js'
 import { LogWorkload } from './log-workload.js'
 import { LossAudit } from './loss-audit.js'
 import { RepetitionAudit } from './repetition-audit.js'
+import { sharedDatabaseOf } from './shared-database.js'
 import type { SweepPlan } from './sweep-plan.js'
 import { MAX_TASKS, TaskWorkload } from './task-workload.js'
 import { type ReplicaHost, ViewMonitor } from './view-monitor.js'
@@ -197,13 +198,13 @@ export class JournalService {
     const store =
       revision.store === 'memory'
         ? views.observe(memoryStore({ backups: plan.backups }), host)
-        : node.store.entities
+        : sharedDatabaseOf(node)
     const journals: Entities<EditedJournal> = entities(cluster, 'journals', EditedJournal, {
       store: {
         ...store,
         open: (context) => {
           const table = store.open(context)
-          host.table ??= table
+          if (context.type === 'journals') host.table = table
           return table
         },
       },

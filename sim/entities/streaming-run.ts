@@ -2,6 +2,7 @@ import { type Entities, SocketTurns, entities } from '../../lib/entities/index.j
 import { forbid } from '../histories/forbid.js'
 import type { SimulatedNode } from '../simulate/simulated-node.js'
 import type { SimulatedWorld } from '../simulate/simulated-world.js'
+import { sharedDatabaseOf } from './shared-database.js'
 import { type Attempt, STRAY_MESSAGE, Streamer, TOKEN_MS } from './streamer.js'
 import { oneOf } from './workload.js'
 
@@ -56,7 +57,7 @@ class StreamerService {
       this.attempts.push(attempt)
       return attempt
     }
-    const options = { store: node.store.entities, env: { begin }, ring: { slots: 16 } }
+    const options = { store: sharedDatabaseOf(node), env: { begin }, ring: { slots: 16 } }
     this.types[node.index] = entities(cluster, 'streamers', Streamer, options)
   }
 }

@@ -4,6 +4,7 @@ import { forbid } from '../histories/forbid.js'
 import { others } from '../plans/plan.js'
 import type { SimulatedNode } from '../simulate/simulated-node.js'
 import type { SimulatedWorld } from '../simulate/simulated-world.js'
+import { sharedDatabaseOf } from './shared-database.js'
 import { oneOf } from './workload.js'
 import { Speaker } from './speaker.js'
 import { type Line, findTranscriptViolation } from './transcript-audit.js'
@@ -59,7 +60,7 @@ class SpeakerService {
       return ++this.lastId
     }
     const env = { begin, sleep: (ms: number) => node.sleep(ms) }
-    const store = this.isInMemory ? undefined : node.store.entities
+    const store = this.isInMemory ? undefined : sharedDatabaseOf(node)
     // With one place on each member, many tasks run away from their owners.
     const options = { store, env, maxTasks: 1, ring: { slots: 16, drainMs: 4_000 } }
     const type = (this.types[node.index] = entities(cluster, 'speakers', Speaker, options))

@@ -9,6 +9,7 @@ import {
 } from '../../../lib/entities/index.js'
 import type { SimulatedNode } from '../../simulate/simulated-node.js'
 import type { SimulatedWorld } from '../../simulate/simulated-world.js'
+import { sharedDatabaseOf } from '../shared-database.js'
 
 export const FAIRNESS_NODES = 5
 export const PLACES_PER_HOST = 2
@@ -129,7 +130,7 @@ export class RenderService {
       this.ends.set(key, { status, atMs: world.now })
     }
     const renders = entities(cluster, 'renders', Render, {
-      store: this.isInMemory ? memoryStore() : node.store.entities,
+      store: this.isInMemory ? memoryStore() : sharedDatabaseOf(node),
       env: { work, ended },
       maxTasks: PLACES_PER_HOST,
       taskGroup: this.hasGroups ? (key) => key.split(':')[0] : undefined,

@@ -8,6 +8,7 @@ import {
 import { NEVER } from '../../simulate/simulated-database.js'
 import type { SimulatedNode } from '../../simulate/simulated-node.js'
 import type { SimulatedWorld } from '../../simulate/simulated-world.js'
+import { sharedDatabaseOf } from '../shared-database.js'
 import { HOUR_MS, type IsolationPlan } from './isolation-plan.js'
 import { INJECTED, type Kind, MISBEHAVIOURS } from './misbehaviours.js'
 import { Subject, type SubjectEnv } from './subject.js'
@@ -86,12 +87,15 @@ export class SubjectService {
     const cluster = await node.join({ roles: node.index === CALLER ? [] : ['host'] })
     cluster.on('fault', () => void this.faults++)
     const backups = MISBEHAVIOURS[plan.kind].isFatal ? 2 : 1
-    const store = plan.store === 'memory' ? memoryStore({ backups }) : node.store.entities
+    const store = plan.store === 'memory' ? memoryStore({ backups }) : sharedDatabaseOf(node)
     let table!: EntityTable
-    const open: EntityStore['open'] = (context) => this.observe((table = store.open(context)))
+    const open: EntityStore['open'] = (context) => {
+      const opened = store.open(context)
+      return context.type === 'subjects' ? this.observe((table = opened)) : opened
+    }
     const env = this.envOf(node)
     const subjects = entities(cluster, 'subjects', Subject, {
-      store: { open },
+      store: { shared: store.shared, open },
       env: env as SubjectEnv,
       timeoutMs: plan.timeoutMs,
       ring: { slots: SLOTS, role: 'host' },

@@ -10,6 +10,15 @@ import type { SimulatedWorld } from '../../simulate/simulated-world.js'
 
 const ROUND_TRIP_MS = 2
 
+type Rows = Map<string, EntityRow>
+
+function apply(rows: Rows, { action, key, expected, row }: Change): boolean {
+  if ((rows.get(key)?.etag ?? '') !== expected) return false
+  if (action === 'write') rows.set(key, row)
+  else if (action === 'delete') rows.delete(key)
+  return true
+}
+
 /**
  * A database server with a fixed throughput. It executes batches in the order of their arrival, and
  * finishes a batch even if its sender has given up or has died.
@@ -17,7 +26,7 @@ const ROUND_TRIP_MS = 2
 export class LimitedDatabase {
   private readonly world: SimulatedWorld
   private readonly costMs: { readonly load: number; readonly commit: number }
-  private readonly rows = new Map<string, EntityRow>()
+  private readonly tables = new Map<string, Rows>()
   private busyUntil = 0
 
   /** `costMs` is the time that the server needs for each row. */
@@ -26,31 +35,34 @@ export class LimitedDatabase {
     this.costMs = costMs
   }
 
-  /** Returns a store for one type, which batches its requests as the PostgreSQL and Redis stores do. */
+  /** Returns a store that batches its requests, as the PostgreSQL and Redis stores do. */
   storeOf(node: SimulatedNode): EntityStore {
-    const { rows, costMs } = this
+    return {
+      shared: true,
+      open: ({ type }) => new BatchedTable(this.serverOf(node, type), resolveTimeout()),
+    }
+  }
+
+  private serverOf(node: SimulatedNode, type: string): RowServer {
+    const { costMs } = this
+    const rows: Rows = this.tables.get(type) ?? new Map()
+    this.tables.set(type, rows)
     const list = (matches: (row: EntityRow) => boolean): Promise<KeyPage> => {
       return this.execute(node, 0, () => ({
         keys: [...rows].flatMap(([key, row]) => (matches(row) ? key : [])),
       }))
     }
-    const server: RowServer = {
+    return {
       load: (keys) =>
         this.execute(node, keys.length * costMs.load, () => keys.map((key) => rows.get(key))),
       commit: (changes) =>
-        this.execute(node, changes.length * costMs.commit, () => changes.map(this.apply)),
+        this.execute(node, changes.length * costMs.commit, () =>
+          changes.map((change) => apply(rows, change)),
+        ),
       due: (now, { from = -Infinity }) =>
         list(({ wakeAt = Infinity }) => wakeAt >= from && wakeAt <= now),
       keys: () => list(() => true),
     }
-    return { open: () => new BatchedTable(server, resolveTimeout()) }
-  }
-
-  private readonly apply = ({ action, key, expected, row }: Change): boolean => {
-    if ((this.rows.get(key)?.etag ?? '') !== expected) return false
-    if (action === 'write') this.rows.set(key, row)
-    else if (action === 'delete') this.rows.delete(key)
-    return true
   }
 
   private async execute<T>(node: SimulatedNode, costMs: number, work: () => T): Promise<T> {

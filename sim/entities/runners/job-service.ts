@@ -8,6 +8,7 @@ import {
 import type { Cluster } from '../../../lib/cluster/index.js'
 import type { SimulatedNode } from '../../simulate/simulated-node.js'
 import type { SimulatedWorld } from '../../simulate/simulated-world.js'
+import { sharedDatabaseOf } from '../shared-database.js'
 import { Job, type JobEnv, type JobRun } from './job.js'
 
 export const RUNNER_NODES = 4
@@ -68,7 +69,7 @@ export class JobService {
       },
       latestAttempt: (key) => Math.max(...this.runsOf(key).map(({ attempt }) => attempt)),
     }
-    const inner = this.isInMemory ? memoryStore({ backups: 2 }) : node.store.entities
+    const inner = this.isInMemory ? memoryStore({ backups: 2 }) : sharedDatabaseOf(node)
     const tables: EntityTable[] = []
     const open: EntityStore['open'] = (context) => {
       tables.push(inner.open(context))

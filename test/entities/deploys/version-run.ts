@@ -7,6 +7,7 @@ import {
 } from '../../../lib/entities/index.js'
 import type { Cluster } from '../../../lib/index.js'
 import { Ring } from '../../../lib/rings/placement/index.js'
+import { sharedDatabaseOf } from '../../../sim/entities/shared-database.js'
 import { simulate } from '../../../sim/index.js'
 import { type World, sleep } from '../members.js'
 
@@ -207,7 +208,7 @@ class Deployment {
   private async start(node: number, version: number): Promise<void> {
     const { world, plan } = this
     const cluster = await world.join(node, { logger: silent })
-    const store = plan.store === 'database' ? world.node(node).store.entities : undefined
+    const store = plan.store === 'database' ? sharedDatabaseOf(world.node(node)) : undefined
     const ring = { slots: SLOTS, balance: plan.balance }
     const type = this.register(node, cluster, version, { store, ring })
     const requireVersion = type.ring.requireVersion.bind(type.ring)

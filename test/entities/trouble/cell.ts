@@ -12,6 +12,7 @@ import {
   memoryStore,
 } from '../../../lib/entities/index.js'
 import type { Cluster } from '../../../lib/index.js'
+import { sharedDatabaseOf } from '../../../sim/entities/shared-database.js'
 import type { SimulatedNode } from '../../../sim/index.js'
 import { sleep } from '../members.js'
 import { Hosts, withHosts, within } from './hosts.js'
@@ -224,9 +225,13 @@ export class Cell {
       }
     }
     const env = { work, countPrelude: (): void => void this.preludes++ } as SubjectEnv
-    const real = this.options.store === 'memory' ? memoryStore({ backups: 2 }) : node.store.entities
+    const real =
+      this.options.store === 'memory' ? memoryStore({ backups: 2 }) : sharedDatabaseOf(node)
     const store: EntityStore = {
-      open: (context) => this.observe(real.open(context), context.type !== TYPE, env),
+      shared: real.shared,
+      open: (context) => {
+        return this.observe(real.open(context), context.type.startsWith('gyre:pages:'), env)
+      },
     }
     const maxTasks = this.kind.runner === 'elsewhere' ? 1 : undefined
     const options = { store, env, maxTasks, timeoutMs: TIMEOUT_MS, ring: { slots: 8 } }

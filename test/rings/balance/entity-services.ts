@@ -1,4 +1,5 @@
 import { Entity, EntityTask, entities } from '../../../lib/entities/index.js'
+import { sharedDatabaseOf } from '../../../sim/entities/shared-database.js'
 import { type SimulatedWorld, simulate } from '../../../sim/index.js'
 import { MEASURED_MS, WARM_UP_MS, randomOf, wait } from './service.js'
 
@@ -9,7 +10,7 @@ async function open<T>(world: SimulatedWorld, create: (...of: Parameters<Opener>
   const clusters = await world.joinAll()
   const types = clusters.map((cluster, index) => {
     const node = world.node(index)
-    return node.run(() => create(cluster, node.store.entities, index))
+    return node.run(() => create(cluster, sharedDatabaseOf(node), index))
   })
   await world.sleep(8_000)
   return types
