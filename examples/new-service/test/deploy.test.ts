@@ -11,7 +11,8 @@ test('the new code can replace the deployed code under load, and be rolled back'
     const clusters = await world.joinAll()
     const open = (release: Release, i: number) => {
       const node = world.node(i)
-      return node.run(() => release.openVisits(clusters[i], node.store.entities))
+      const store = { ...node.store.entities, shared: true }
+      return node.run(() => release.openVisits(clusters[i], store))
     }
     const hosts = clusters.map((_, i) => open(deployed, i))
     const counts: number[] = []
