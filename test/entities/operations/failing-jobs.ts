@@ -1,5 +1,5 @@
+import { once } from 'node:events'
 import { Entity, EntityTask, type ListedTask } from '../../../lib/entities/index.js'
-import { never } from '../members.js'
 
 export const KEEP_MS = 1_500_000
 
@@ -15,13 +15,13 @@ export class Site {
 
 /** The key of a job decides what its callback does. */
 export class Job extends Entity<Site> {
-  state = { status: 'new' }
+  state = { status: 'new', ends: [] as string[] }
   run: EntityTask<Job, [string], void> = new EntityTask(
     this,
     'run',
-    async ({ env, key }, input) => {
+    async ({ env, key, signal }, input) => {
       env.runs.push(`${key} ${input.slice(0, 10)}`)
-      if (env.hangs) await never()
+      if (env.hangs) await once(signal, 'abort')
       if (env.isDown) throw new Error(`503 for ${key}`)
     },
     ({ status, args }) => {
@@ -29,6 +29,7 @@ export class Job extends Entity<Site> {
       if (this.key.includes('stuck')) throw new Error('the callback is broken')
       const isFirst = this.state.status === 'queued'
       this.state.status = status
+      this.state.ends.push(status)
       if (this.key.includes('restart') && isFirst) this.run.start(args[0])
       if (this.key.includes('alarm')) this.setAlarm(Date.now() + 30 * KEEP_MS)
       if (this.key.includes('destroy')) this.destroy()

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { run } from '../../../lib/cli/dispatch.js'
 import { entities } from '../../../lib/entities/index.js'
@@ -84,4 +85,51 @@ t.test('tasks are listed, retried and cancelled through a member without entitie
   store.rows('jobs').set('damaged', { etag: 'e', data: '{"tasks"', wakeAt: 0 })
   t.match(await gyre('tasks list jobs'), /^1 .*may be incomplete, because the record of "damaged"/s)
   t.match(await gyre('tasks cancel jobs --json'), /^1 {.*"changed":1,.*"errors":\[{"key":"damaged"/)
+})
+
+t.test("the runbook's commands handle an outage, failed tasks and a bad import", async (t) => {
+  const [hosts, site] = [await cluster(t, 2), new Site()]
+  const [carts] = hosts.map((host) => {
+    host.on('fault', () => {})
+    return entities(host, 'carts', Job, { env: site, maxTasks: 1, ring: { slots: 16 } })
+  })
+  const { url, tokenFile } = await startAdminServer(t, hosts[0], t.testdir())
+  const runbook = readFileSync('docs/operations/runbooks.md', 'utf8')
+  const section = runbook.split('\n## ').find((one) => one.startsWith('Pause, retry or cancel'))!
+  const blocks = [...section.matchAll(/```sh\n(.*?)\n```/gs)].map(([, text]) => text.split('\n'))
+  const runNextBlock = async (): Promise<void> => {
+    for (const line of blocks.shift()!) {
+      const words = line.match(/"[^"]*"|\S+/g)!.slice(1, -4)
+      const terminal = new FakeTerminal()
+      const code = await run([...words, '--member', url, '--token-file', tokenFile], terminal)
+      t.equal(code, 0, words.join(' '))
+      t.comment([...terminal.lines, ...terminal.errors].join('\n'))
+    }
+  }
+  const submit = (...keys: string[]) => Promise.all(keys.map((key) => carts.get(key).submit()))
+  const reach = (key: string, status: string) =>
+    until(async () => (await carts.get(key).status()) === status)
+
+  await submit('early')
+  await reach('early', 'failed')
+  await runNextBlock()
+  await submit('late')
+  site.isDown = false
+  await runNextBlock()
+  await reach('late', 'completed')
+  await runNextBlock()
+  await reach('early', 'completed')
+
+  site.hangs = true
+  const imported = Array.from({ length: 20 }, (_, at) => `import-7/${at}`)
+  await submit(...imported)
+  await submit('good')
+  await runNextBlock()
+  const runs = site.runs.length
+  for (const key of imported) t.equal(await carts.get(key).status(), 'stopped')
+  t.equal(site.runs.includes('good input'), false)
+  site.hangs = false
+  await runNextBlock()
+  await reach('good', 'completed')
+  t.same([site.runs.length, blocks], [runs + 1, []])
 })

@@ -1,6 +1,7 @@
 import t from 'tap'
 import { memoryStore } from '../../../lib/entities/index.js'
 import { CLEANUP_INTERVAL_MS } from '../../../lib/entities/records/entity-record.js'
+import { rounds } from '../../support/rounds.js'
 import { type Members, type World, withMembers } from '../members.js'
 import { Job, KEEP_MS, Site, keysOf } from './failing-jobs.js'
 
@@ -61,6 +62,50 @@ for (const store of ['memory', 'database']) {
       t.equal(site.callbacks.filter((one) => one.endsWith('completed')).length, keys.length)
       t.same(await keysOf(jobs.tasks.list()), [])
     })
+  })
+}
+
+for (let seed = 1; seed <= rounds(32, 2); seed++) {
+  t.test(`operations are complete although hosts crash and join, with seed ${seed}`, async (t) => {
+    await withMembers(
+      3,
+      async (members, world) => {
+        const site = new Site()
+        const openOn = (index: number) => {
+          const store = seed % 2 === 0 ? memoryStore() : world.node(index).store.entities
+          return members.openOn(index, 'jobs', Job, { store, env: site, maxTasks: 5 })
+        }
+        const [jobs] = [0, 1, 2].map(openOn)
+        const keys = named('job', 220)
+        await world.sleep(5_000)
+        await Promise.all(keys.map((key) => jobs.get(key).submit()))
+        await world.sleep(10_000)
+        /** Replaces a host while the operation is in flight. */
+        const disturbed = async <T>(operation: () => Promise<T>): Promise<T> => {
+          const index = 1 + Math.floor(2 * Math.random())
+          const [result] = await Promise.all([
+            operation(),
+            world.sleep(Math.floor(30 * Math.random())).then(async () => {
+              if (Math.random() < 0.3) await members.clusters[index].leave()
+              world.kill(index)
+              await world.sleep(Math.floor(3_000 * Math.random()))
+              members.clusters[index] = await world.join(index)
+              openOn(index)
+            }),
+          ])
+          await world.sleep(8_000)
+          return result
+        }
+        t.same(await disturbed(() => keysOf(jobs.tasks.list(FAILED))), keys)
+        site.hangs = true
+        const result = { selected: 220, changed: 220, continued: [], pending: [], errors: [] }
+        t.strictSame(await disturbed(() => jobs.tasks.retry()), result)
+        t.strictSame(await disturbed(() => jobs.tasks.cancel()), result)
+        const states = await Promise.all(keys.map(async (key) => (await jobs.inspect(key)).state))
+        t.same([...new Set(states.map((state: any) => `${state.ends}`))], ['failed,stopped'])
+      },
+      seed,
+    )
   })
 }
 
