@@ -106,7 +106,8 @@ export class ChannelPool {
     const { peer, topic } = link
     const channel = this.usable(peer)
     if (channel !== undefined) return channel.openLink(link)
-    this.open(peer, { topic, timeoutMs: OPEN_TIMEOUT_MS, signal: undefined }).then(
+    const { excusesLinks } = this.deps.silenceOf?.(peer) ?? NEVER_BLOCKED
+    this.open(peer, { topic, timeoutMs: OPEN_TIMEOUT_MS, signal: undefined }, excusesLinks).then(
       (opened) => divert() || opened.openLink(link),
       ({ message }: GyreError) => link.finish('unreachable', message),
     )
@@ -254,10 +255,12 @@ export class ChannelPool {
 
   /**
    * Opens a channel to a member, or waits for one that is being opened, within the call's timeout.
+   * The timeout restarts for as long as `isExcused` returns true.
    */
   private open(
     id: string,
     { topic, timeoutMs, signal }: Pick<Outgoing, 'topic' | 'timeoutMs' | 'signal'>,
+    isExcused?: (silentMs: number) => boolean,
   ): Promise<RpcChannel> {
     const { channel: opening } = this.channels.get(id) ?? this.begin(id)
     return new Promise((resolve, reject) => {
@@ -272,9 +275,14 @@ export class ChannelPool {
       const abort = (): void => {
         fail(abortedError(topic, signal))
       }
-      const stopTimer = this.deps.runtime.after(timeoutMs, () => {
-        fail(new GyreError('UNREACHABLE', `timed out connecting to "${id}" after ${timeoutMs} ms`))
-      })
+      let waitedMs = 0
+      const expire = (): void => {
+        waitedMs += timeoutMs
+        if (isExcused?.(waitedMs)) stopTimer = this.deps.runtime.after(timeoutMs, expire)
+        else
+          fail(new GyreError('UNREACHABLE', `timed out connecting to "${id}" after ${waitedMs} ms`))
+      }
+      let stopTimer = this.deps.runtime.after(timeoutMs, expire)
       signal?.addEventListener('abort', abort)
       opening.finally(stop).then(resolve, reject)
     })

@@ -1,5 +1,6 @@
 import t from 'tap'
 import { MAX_TURNS, PeerTimeouts } from '../../../lib/cluster/driver/peer-timeouts.js'
+import { ChannelPool } from '../../../lib/cluster/messages/channel-pool.js'
 import { silenceOf } from '../../../lib/cluster/messages/peer-silence.js'
 import { KIND, RpcChannel } from '../../../lib/cluster/messages/rpc-channel.js'
 import { labelOf, parseEndpoint } from '../../../lib/membership/core/index.js'
@@ -124,4 +125,27 @@ t.test('links stop waiting for a blocked peer that has given up its slots', asyn
   for (state.rings of [[{ hanging: true }], []]) {
     t.same([silence.excusesChannel(1_000), silence.excusesLinks(1_000)], [true, false])
   }
+})
+
+t.test('a link waits for the handshake with a blocked peer that has kept its slots', async (t) => {
+  const { state, timeouts, stream, silence, advance } = setUp()
+  state.blockedMs = 8_000
+  const channels = new ChannelPool({
+    id: 'a',
+    label: 1,
+    runtime: timeouts.runtime,
+    instance: () => undefined,
+    services: undefined as never,
+    silenceOf: () => silence,
+    dialer: { connect: (_to, greet) => greet(stream).then(() => stream) },
+  })
+  const endings: string[] = []
+  const link = { peer: 'b', topic: 't', finish: (why: string) => void endings.push(why) }
+  channels.openLink(link as never, () => false)
+  await advance(24_000)
+  t.same(endings, [])
+  state.rings = [{ hanging: true }]
+  await advance(2_000)
+  t.same(endings, ['unreachable'])
+  channels.stop()
 })
