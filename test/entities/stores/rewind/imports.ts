@@ -6,7 +6,7 @@ import { sleep } from '../../members.js'
 export interface Job {
   readonly pages: number
   readonly pageMs: number
-  /** How long the function continues after its last call. */
+  /** How long the first attempt continues after its last call. */
   readonly restMs?: number
   /** Whether the function continues before a call has been confirmed. */
   readonly isPipelined?: boolean
@@ -31,7 +31,7 @@ async function importPages({ self, attempt, signal, env }: any, job: Job): Promi
     else await call
   }
   await Promise.all(calls)
-  await sleep(job.restMs ?? 0)
+  if (attempt === 1) await sleep(job.restMs ?? 0)
   if (job.fails && attempt === 1) throw new Error('the source has gone')
   return attempt
 }
