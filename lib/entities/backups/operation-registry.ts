@@ -61,8 +61,9 @@ export function serveRelayedOperations(cluster: Cluster): () => void {
 /** Adds operations to the entity type that uses this ring, until the ring closes. */
 export function addOperations(cluster: Cluster, ring: ClusterRing, operations: Operations): void {
   const { types } = registryOf(cluster)
+  // Node.js warns of a leak if a ring has many listeners.
+  if (!types.has(ring.name)) ring.once('closed', () => void types.delete(ring.name))
   types.set(ring.name, { ...types.get(ring.name), ...operations })
-  ring.once('closed', () => void types.delete(ring.name))
 }
 
 /** @throws GyreError `BAD_OPTION` if the member has not registered the entity type */
