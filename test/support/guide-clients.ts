@@ -67,13 +67,18 @@ export async function guideClient(
   const cells = new RegExp(`^\\| ${deployment} +\\| \`(.+?)\` +\\| \`(.+?)\``, 'm').exec(GUIDE)!
   const nodes = ports.map((port) => ({ host: '127.0.0.1', port }))
   const { Redis, Cluster, createClient, createCluster, createSentinel } = loadClient(library)
+  // In node-redis 4, a cluster's `connect` does not return the cluster.
+  const chainedCluster = (options: object) => {
+    const cluster = createCluster(options)
+    return { connect: () => cluster.connect().then(() => cluster) }
+  }
   const client = await run<IoRedis & { destroy?(): unknown }>(
     cells[library.startsWith('ioredis') ? 1 : 2],
     {
       Redis,
       Cluster,
       createClient,
-      createCluster,
+      createCluster: chainedCluster,
       createSentinel,
       url: `redis://127.0.0.1:${ports[0]}`,
       name: 'main',

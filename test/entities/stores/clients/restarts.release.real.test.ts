@@ -41,12 +41,13 @@ function startHosts(t: Test, libraries: readonly Library[], port: number) {
     async resume(event: string): Promise<void> {
       const reports = hosts.map(({ child, exit }) => {
         child.send('resume', () => {})
-        return Promise.race([once(child, 'message').then(([report]) => report), exit])
+        return Promise.race([new Promise((resolve) => child.once('message', resolve)), exit])
       })
       for (const [at, report] of (await Promise.all(reports)).entries()) {
         const expected = { repeated: [], isLossReported: false }
         t.strictSame(report, expected, `${libraries[at]} survives ${event}`)
       }
+      if (!t.passing()) throw new Error(`a host has not survived ${event}`)
     },
     async stop(): Promise<void> {
       for (const { child } of hosts) child.send('stop', () => {})

@@ -57,8 +57,8 @@ async function outlast(
   const rings = []
   const ports = servers.map(({ port }) => port)
   for (const library of REDIS_CLIENTS) {
-    // This version has no client for Sentinel.
-    if (library === 'node-redis-4' && deployment === 'Sentinel') continue
+    // Version 4 has no client for Sentinel, and that of version 5 has no `duplicate`.
+    if (library.startsWith('node-redis-') && deployment === 'Sentinel') continue
     const clients = await Promise.all(members.map(() => guideClient(library, deployment, ports)))
     t.teardown(() => clients.forEach(({ close }) => close()))
     // The hash tag puts all keys on the shard that fails.
