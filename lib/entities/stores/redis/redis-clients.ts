@@ -45,6 +45,8 @@ interface NodeRedis extends EventEmitter {
   readonly options?: { readonly database?: number; readonly socket?: object }
   eval(script: string, options: { keys: string[]; arguments: string[] }): Promise<unknown>
   sendCommand(words: string[]): Promise<unknown>
+  /** The form for a cluster. */
+  sendCommand(key: string, isReadOnly: boolean, words: string[]): Promise<unknown>
   /** Clusters and Sentinel clients lack this method, so their options determine their database. */
   select?(database: number): Promise<unknown>
   duplicate(overrides?: object): NodeRedis
@@ -132,12 +134,25 @@ function adaptNodeRedis(client: NodeRedis): Client {
     isCluster: 'masters' in client,
     evaluate(script, keys, args) {
       if (performance.now() >= checkAt) void checkDatabase()
-      return client.eval(script, { keys, arguments: args })
+      return evaluateOnNodeRedis(client, script, keys, args)
     },
     isClosed: () => !client.isOpen,
     canDuplicate: () => client.select === undefined || database !== undefined,
     duplicate: () => duplicateNodeRedis(client, database),
   }
+}
+
+function evaluateOnNodeRedis(
+  client: NodeRedis,
+  script: string,
+  keys: string[],
+  args: string[],
+): Promise<unknown> {
+  if (client.destroy !== undefined || !('masters' in client)) {
+    return client.eval(script, { keys, arguments: args })
+  }
+  // In a cluster of version 4, `eval` picks a random node, and loops for ever if the cluster is closed.
+  return client.sendCommand(keys[0], false, ['EVAL', script, String(keys.length), ...keys, ...args])
 }
 
 function duplicateNodeRedis(client: NodeRedis, database: number | undefined): Duplicate {
@@ -153,7 +168,7 @@ function duplicateNodeRedis(client: NodeRedis, database: number | undefined): Du
   }
   return {
     ready: connect(),
-    evaluate: (script, keys, args) => copy.eval(script, { keys, arguments: args }),
+    evaluate: (script, keys, args) => evaluateOnNodeRedis(copy, script, keys, args),
     destroy() {
       closing.abort()
       return copy.destroy === undefined ? copy.disconnect() : copy.destroy()

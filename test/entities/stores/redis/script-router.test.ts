@@ -61,6 +61,13 @@ function start(t: Test, library: (typeof LIBRARIES)[number], isCluster = false) 
       }
       const closer = library === 'node-redis' ? { destroy: close } : { disconnect: close }
       Object.assign(client, closer, isCluster ? { masters: [] } : single)
+      if (isCluster && library === 'node-redis 4') {
+        const evaluate = client.eval
+        Object.assign(client, {
+          eval: () => Promise.reject(new Error('this method ignores the key')),
+          sendCommand: (_key: string, _isReadOnly: boolean, words: string[]) => evaluate(words[1]),
+        })
+      }
       Object.defineProperty(client, 'isOpen', { get: () => isUp })
     }
     clients.push(client)
