@@ -118,6 +118,15 @@ The trials with logs append 1,000 entries of 200 random bytes, one per call, on 
 Calls go to 1,000 keys in 9 rounds. Jobs are submitted singly in 5 rounds of 3,000. pg-boss fetches batches of 500. graphile-worker has a local queue of 500 and batched
 completions, which delete its jobs. The other systems delete finished jobs later, which is measured separately.`,
   },
+  growth: {
+    heading: 'Growth with the number of hosts',
+    method: `The simulator runs one entity type with 1,024 slots, whose entities have a state of 200 bytes. All hosts start within two seconds. Each host then makes
+20 calls per second to random keys, of which there are 20 per host. It later starts five jobs per second, and then five alarms per second. A figure is everything that the cluster
+has spent during such a phase, including its background work, divided by the number of operations. Bytes count the traffic between the hosts.
+
+For the deploy, one host is replaced while 20 tasks per host wait, and the listings are extrapolated to the replacement of all hosts. \`--set replacements=N\` replaces more hosts.
+The simulated database lists rows as the stores for PostgreSQL and Redis do, but does not batch its requests. A failed call fails the benchmark.`,
+  },
   overload: {
     heading: 'Overload',
     method: `Two hosts with the memory store run a method that blocks the event loop for 5 ms, so they could serve at most 400 calls per second. A third

@@ -58,6 +58,11 @@ ZeroMQ and gRPC send to a fixed address, and NATS sends everything through a ser
     note: `BullMQ also has priorities and dependencies between jobs, [which gyre lacks](../comparison.md#job-queues). The tuned BullMQ has locks of 1 s instead of 30 s.`,
   },
   {
+    heading: 'How do costs grow with the number of hosts?',
+    benchmark: 'growth',
+    note: `These are counts from the simulator. [Many hosts](limits.md#many-hosts) explains the costs that grow.`,
+  },
+  {
     heading: 'What happens under overload?',
     benchmark: 'overload',
     note: `![Line charts of the successful calls and their latency against the offered load](../pictures/overload.svg)
