@@ -17,6 +17,9 @@ import { memoryTableOf } from './stores/memory/memory-store.js'
 import { outsideTurn } from './turns/turn-context.js'
 import { Watchers } from './watchers/watchers.js'
 
+/** The most listeners that a type adds to one event of its ring. */
+const MAX_OWN_LISTENERS = 30
+
 /**
  * Registers a type of entity, which is an object per key that any member can call. Calls to one key
  * run one at a time on the key's owner, and respond once the state is stored. Every member that
@@ -46,7 +49,7 @@ export function entities<E extends Entity>(
   try {
     const ring = cluster.ring(name, options.ring, definition.isHost ? admit : 'observer')
     // The type's own listeners must not use up the limit at which Node.js warns of a leak.
-    ring.setMaxListeners(2 * ring.getMaxListeners())
+    ring.setMaxListeners(ring.getMaxListeners() && ring.getMaxListeners() + MAX_OWN_LISTENERS)
     type = new EntityType(cluster, ring, definition)
   } catch (error) {
     restoreRing()
