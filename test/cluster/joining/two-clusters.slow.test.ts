@@ -1,5 +1,6 @@
 import t from 'tap'
 import { simulate } from '../../../sim/index.js'
+import { componentsOf } from '../../support/components.js'
 import { rounds } from '../../support/rounds.js'
 import { Deployment, exchangeAddresses, NODES, type World } from './two-clusters.js'
 
@@ -84,6 +85,43 @@ t.test('a new process prefers the cluster that lists most of its seeds', async (
       )
     })
   }
+})
+
+t.test('gossip for a crashed member is ignored by a stranger at its address', async (t) => {
+  await simulate(SETTINGS, async (world) => {
+    const [one, other] = await establish(world, ['api', 'api'])
+    await other.pods[0].cluster.leave()
+    world.crash(1)
+    one.listed = [0]
+    other.listed = [1, 4]
+    await other.start(0, 1)
+    await other.start(2, 6)
+    // This pod gossips to the crashed `api-1`, and the stranger knows a member with the pod's id.
+    await one.start(2, 7)
+    await world.sleep(30_000)
+    t.ok(other.pods[0].cluster.stats.droppedTarget > 0)
+    t.same([one.sizes[0], one.sizes[2], other.sizes], [2, 2, [3, 3, 3]])
+  })
+})
+
+t.test('a malformed report of a meeting is counted and ignored', async (t) => {
+  await simulate(SETTINGS, async (world) => {
+    const [{ pods, faults }] = await establish(world, ['api'])
+    const { node, conversations } = componentsOf(pods[0].cluster).driver
+    const offer = componentsOf(pods[1].cluster).driver.node.syncOffer(false)
+    for (const address of ['nowhere', '10.0.0.9:1']) {
+      const responder = conversations.createResponder({ offer }, () => {})!
+      const meeting = { address, members: 1, conflict: new Uint8Array(500_000).fill(97) }
+      for (const message of [{ offer }, { close: { records: [], meeting } }]) {
+        responder.receive(31_000, message, { send: () => {}, close: () => {} })
+      }
+    }
+    await world.sleep(2_000)
+    t.same(
+      [node.counters.refusedBounds, faults.map(({ message }) => message.length < 500)],
+      [1, [true]],
+    )
+  })
 })
 
 t.test('a partition heals after a member was replaced on one side', async (t) => {
