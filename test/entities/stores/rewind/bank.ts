@@ -137,6 +137,9 @@ export class Books {
     const found = this.vanished(restored)
       .filter((id) => !gap.includes(id))
       .map((id) => `message ${id} has vanished`)
+    // No method throws by itself, so any other error stems from a nested call that a floor has rejected.
+    for (const [id, error] of dropped)
+      if (!error.includes('back in time')) found.push(`message ${id} has failed: ${error}`)
     for (const id of restored.messages) {
       const credits = this.credits(id)
       if (credits > 1) found.push(`message ${id} was applied ${credits} times`)
