@@ -24,8 +24,8 @@ export class TaskThrottles implements ShareHolder {
   private readonly context: WorkerContext
   private readonly groups: TaskGroups
   private readonly reviewSoon: () => void
-  /** The rules by name and then by group. */
-  private index = new Map<string | undefined, Map<string | undefined, Rule[]>>()
+  /** The ids of the rules by name and then by group. */
+  private index = new Map<string | undefined, Map<string | undefined, string[]>>()
   private readonly throttles = new Map<string, Throttle>()
   private readonly runs = new Set<Run>()
   private hasArrivals = false
@@ -56,10 +56,10 @@ export class TaskThrottles implements ShareHolder {
     this.index = new Map()
     for (const rule of rules.filter(({ paused, running, rate }) => paused || running || rate)) {
       const { name, group, running = Infinity, rate = Infinity } = rule
-      const byGroup = this.index.get(name) ?? new Map<string | undefined, Rule[]>()
-      this.index.set(name, byGroup.set(group, [...(byGroup.get(group) ?? []), rule]))
-      if (rule.paused) continue
       const id = ruleId(rule)
+      const byGroup = this.index.get(name) ?? new Map<string | undefined, string[]>()
+      this.index.set(name, byGroup.set(group, [...(byGroup.get(group) ?? []), id]))
+      if (rule.paused) continue
       const allowance = this.allowances.get(id) ?? new Allowance(id, () => this.context.host.now())
       allowances.set(id, Object.assign(allowance, { total: { running, rate } }))
     }
@@ -76,11 +76,10 @@ export class TaskThrottles implements ShareHolder {
 
   throttleOf(name: string, group: string): Throttle | undefined {
     if (!this.isUsed) return undefined
-    const rules = [undefined, name].flatMap((first) => {
-      return [undefined, group].flatMap((second) => this.index.get(first)?.get(second) ?? [])
-    })
-    if (rules.length === 0) return undefined
-    const ids = rules.map(ruleId)
+    const ids: string[] = []
+    for (const byGroup of [this.index.get(undefined), this.index.get(name)])
+      ids.push(...(byGroup?.get(undefined) ?? []), ...(byGroup?.get(group) ?? []))
+    if (ids.length === 0) return undefined
     const known = this.throttles.get(ids.join())
     if (known !== undefined) return known
     const allowances = ids.flatMap((id) => this.allowances.get(id) ?? [])

@@ -49,7 +49,7 @@ class RuleRun {
       await this.inject(fault)
       this.events.push(fault)
     }
-    await world.sleep(faults.length > 0 ? 10_000 : 60_000)
+    await world.sleep(faults.length > 0 ? 5_000 : 40_000)
     this.isOver = true
     await Promise.all(actors)
     return [...this.judge(faults.length > 0), ...(await this.finish())]
@@ -70,7 +70,7 @@ class RuleRun {
       const task = [pick(['local', 'shared'] as const), pick([5, 300, 1_000, 2_500])] as const
       this.submitted.set(key, task)
       void this.onHost((jobs) => jobs.get(key).submit(...task))
-      await this.depot.world.sleep(between(0, 200))
+      await this.depot.world.sleep(between(0, 400))
     }
   }
 

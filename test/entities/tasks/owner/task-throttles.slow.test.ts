@@ -1,0 +1,148 @@
+import t from 'tap'
+import { type Depot, type DepotOptions, withDepot } from '../rules/depot.js'
+
+/** Queues tasks of different ages on all owners, and returns when they were released. */
+async function release(depot: Depot, counts: Record<string, number>, ms = 1_000): Promise<number> {
+  await depot.tasks.pause()
+  for (const [group, count] of Object.entries(counts))
+    for (let at = 0; at < count; at++) await depot.submit(group, 1, ms, at % 2 ? 'local' : 'shared')
+  await depot.tasks.resume()
+  return depot.world.now
+}
+
+const CASES: readonly [limit: { running?: number; rate?: number }, DepotOptions][] = [
+  [{ running: 1 }, {}],
+  [{ running: 1 }, { isInMemory: true }],
+  [{ running: 2 }, { nodes: 10 }],
+  [{ running: 10 }, { maxTasks: 4 }],
+  [{ rate: 0.5 }, {}],
+  [{ rate: 8 }, { isInMemory: true }],
+  [{ running: 4, rate: 3 }, {}],
+  [{ running: 3, rate: 8 }, {}],
+]
+for (const [limit, options] of CASES) {
+  const title = JSON.stringify({ ...limit, ...options })
+  t.test(`tasks reach 70 % of a limit, and do not exceed it: ${title}`, async (t) => {
+    await withDepot({ ...options, taskLimits: [limit] }, async (depot) => {
+      const { running = Infinity, rate = Infinity } = limit
+      const allowed = 20 * Math.min(running, rate)
+      depot.database.maxLatencyMs = 3
+      const from = await release(depot, { ann: allowed + 10 })
+      await depot.world.sleep(20_000)
+      const { length } = depot.startsOf({}, from)
+      t.ok(length >= 0.7 * allowed, `${length} of ${allowed} starts`)
+      t.ok(depot.peak() <= running, `${depot.peak()} running`)
+      t.ok(depot.burst() <= 11 * rate + depot.hosts.length, `${depot.burst()} in ten seconds`)
+    })
+  })
+}
+
+t.test(
+  'all limits apply, and tasks that one limit holds back leave the other to the rest',
+  async (t) => {
+    const taskLimits = [{ running: 4 }, { group: 'ann', rate: 0.1 }, { group: 'bob', running: 1 }]
+    await withDepot({ taskLimits }, async (depot) => {
+      await depot.tasks.pause({ group: 'zoe' })
+      const from = await release(depot, { zoe: 30, ann: 30, bob: 30, eve: 90 })
+      await depot.world.sleep(20_000)
+      const [ann, bob, eve] = ['ann', 'bob', 'eve'].map(
+        (group) => depot.startsOf({ group }, from).length,
+      )
+      t.same([depot.peak(), depot.peak({ group: 'bob' })], [4, 1])
+      t.ok(ann >= 2 && ann <= 5 && bob >= 10 && ann + bob + eve >= 0.7 * 80, `${[ann, bob, eve]}`)
+    })
+  },
+)
+
+t.test('groups take turns within a limit', async (t) => {
+  await withDepot({ taskLimits: [{ running: 6 }] }, async (depot) => {
+    await depot.submit('ann', 300)
+    const from = depot.world.now
+    await depot.submit('bob', 9)
+    await depot.world.sleep(6_000)
+    t.equal(depot.startsOf({ group: 'bob' }, from).length, 9)
+  })
+})
+
+t.test('a new limit counts the tasks that are already running', async (t) => {
+  await withDepot({}, async (depot) => {
+    await depot.submit('ann', 5, 10_000)
+    t.has(await depot.tasks.limit({ running: 3 }), { rules: [{ runningTasks: 5 }] })
+    const from = depot.world.now
+    await depot.submit('ann', 9)
+    await depot.world.until(() => depot.finished.size === 14, 20_000)
+    t.equal(depot.peak({}, from), 3)
+  })
+})
+
+t.test('a join keeps a limit, and a lost host exceeds it by at most its own tasks', async (t) => {
+  await withDepot({ taskLimits: [{ running: 6 }] }, async (depot) => {
+    const { world } = depot
+    await depot.submit('ann', 60, 8_000)
+    await world.sleep(9_000)
+    await depot.start(3)
+    await world.sleep(12_000)
+    t.equal(depot.peak(), 6)
+    world.crash(1)
+    await world.sleep(15_000)
+    const recoveredAt = world.now
+    await world.until(() => depot.finished.size === 60, 120_000)
+    t.ok(depot.peak() <= 6 + 2, `${depot.peak()} running`)
+    t.equal(depot.peak({}, recoveredAt), 6)
+  })
+})
+
+t.test('an owner that cannot renew its share stops before other hosts take it', async (t) => {
+  let failing: unknown
+  const wrap: DepotOptions['wrap'] = (store) => ({
+    open(context) {
+      const table = store.open(context)
+      const isDown = () => context.type !== 'jobs' && context.cluster.id === failing
+      return {
+        ...table,
+        load: (key) => (isDown() ? Promise.reject(new Error('down')) : table.load(key)),
+      }
+    },
+  })
+  await withDepot({ wrap, taskLimits: [{ running: 3 }] }, async (depot) => {
+    await depot.submit('ann', 150, 1_000, 'local')
+    await depot.world.sleep(2_000)
+    failing = 'node-1'
+    await depot.world.sleep(15_000)
+    const from = depot.world.now
+    await depot.world.sleep(5_000)
+    t.same([depot.peak(), depot.peak({}, from)], [3, 3])
+  })
+})
+
+for (const rule of ['pause', 'limit'] as const) {
+  t.test(`a backlog that a ${rule} holds back keeps no other task in the store`, async (t) => {
+    const options = { nodes: 1, maxTasks: 10, cluster: { maxMemoryBytes: 300_000 } }
+    await withDepot(options, async (depot) => {
+      const { world, tasks } = depot
+      const submit = async (group: string, count: number) => {
+        for (let left = count; left > 0; left -= 20) await depot.submit(group, 20, 500, 'local')
+      }
+      await tasks[rule]({ group: 'ann', ...(rule === 'limit' && { rate: 0.001 }) })
+      await submit('ann', 400)
+      const from = world.now
+      await submit('bob', 400)
+      await world.until(() => depot.startsOf({ group: 'bob' }).length === 400, 120_000)
+      t.ok(world.now - from < 1.25 * 20_000, `${world.now - from} ms instead of 20,000`)
+      await tasks.resume({ group: 'ann' })
+      await tasks.limit({ group: 'ann', rate: 'default' })
+      await t.resolves(world.until(() => depot.finished.size === 800, 1.25 * 20_000))
+    })
+  })
+}
+
+t.test('an idle limit causes no writes', async (t) => {
+  await withDepot({ taskLimits: [{ running: 2, rate: 5 }] }, async (depot) => {
+    await depot.submit('ann', 6)
+    await depot.world.sleep(8_000)
+    const rows = depot.database.tables.get('gyre:rules:jobs')!
+    const row = rows.get('gyre:shares')
+    await depot.world.sleep(60_000)
+    t.same([depot.finished.size, row?.data, rows.get('gyre:shares')], [6, '[]', row])
+  })
+})
