@@ -156,6 +156,7 @@ export class RuleEnforcer {
   close(): Promise<void> {
     this.exchange.close()
     this.ledger.close()
+    this.deps.dispatcher.backlog.throttles.close()
     return this.deps.rows.close()
   }
 

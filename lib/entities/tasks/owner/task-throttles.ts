@@ -12,6 +12,7 @@ interface Run {
   readonly name: string
   readonly group: string
   throttle: Throttle | undefined
+  cancelEnd?: () => void
 }
 
 /** Applies the rules of a type to the tasks of one owner. A task that matches no rule has no throttle. */
@@ -105,10 +106,11 @@ export class TaskThrottles implements ShareHolder {
    * under another owner, it is counted until that owner has probably reported it.
    */
   count(name: string, group: string): (continues?: boolean) => void {
-    const run = { name, group, throttle: this.throttleOf(name, group) }
+    const run: Run = { name, group, throttle: this.throttleOf(name, group) }
     const end = (continues?: boolean): void => {
       const { throttle } = run
-      if (continues && throttle?.allowances.length) return void this.context.after(HANDOVER_MS, end)
+      if (continues && throttle?.allowances.length)
+        return void (run.cancelEnd = this.context.after(HANDOVER_MS, end))
       this.runs.delete(run)
       if (throttle === undefined) return
       const isOver = ({ running, share, total }: Allowance): boolean =>
@@ -122,6 +124,12 @@ export class TaskThrottles implements ShareHolder {
     run.throttle?.count(1)
     if (run.throttle !== undefined) this.reviewSoon()
     return end
+  }
+
+  /** Cancels the timers, which would keep the process alive. */
+  close(): void {
+    this.cancelWait?.()
+    for (const { cancelEnd } of this.runs) cancelEnd?.()
   }
 
   measure(): Demand[] {

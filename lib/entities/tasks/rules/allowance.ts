@@ -3,6 +3,9 @@ import type { Quantity } from '../../definition/task-limits.js'
 /** For how long unused starts accumulate beyond the first, which makes up for late timers and offers. */
 const BURST_SECONDS = 0.1
 
+/** A rounding error can leave a tiny share, whose next start is further away than a timer can wait. */
+const MAX_WAIT_MS = 60_000
+
 export type Amounts = Record<Quantity, number>
 
 /** One host's share of a limit, and how much of that share its tasks use. */
@@ -32,11 +35,11 @@ export class Allowance {
     return Math.min(Math.max(0, places), this.startsWithin(0)) - this.admitted
   }
 
-  /** The time until the rate lets a further task be admitted. It is infinite if waiting would not help. */
+  /** When to check again whether the rate admits a further task. It is infinite if waiting would not help. */
   get waitMs(): number {
     const missing = this.admitted + 1 - this.refill()
     const isAwaited = missing > 0 && this.admitted + 1 <= this.capacity
-    return isAwaited ? (1_000 * missing) / this.share.rate : Infinity
+    return isAwaited ? Math.min(MAX_WAIT_MS, (1_000 * missing) / this.share.rate) : Infinity
   }
 
   /** Returns how many tasks the rate lets start within the given time. */
