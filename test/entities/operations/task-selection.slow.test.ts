@@ -1,4 +1,5 @@
 import t from 'tap'
+import { runOperation } from '../../../lib/entities/backups/index.js'
 import { memoryStore } from '../../../lib/entities/index.js'
 import { CLEANUP_INTERVAL_MS } from '../../../lib/entities/records/entity-record.js'
 import { rounds } from '../../support/rounds.js'
@@ -137,6 +138,17 @@ t.test('a kept task is removed by a start, by the end of its entity, and by time
     t.same(await keysOf(jobs.tasks.list()), [])
     await world.sleep(CLEANUP_INTERVAL_MS + 5_000)
     t.notMatch((await members.row('jobs', 'expires'))?.data, '503')
+  })
+})
+
+t.test('a kept task is part of a backup', async (t) => {
+  await withMembers(1, async (members, world) => {
+    const { jobs, submit } = await open(members, world)
+    await submit('job')
+    const { entities } = (await runOperation(members.clusters[0], 'jobs', 'read', {})) as any
+    await jobs.repair('job', { action: 'delete' })
+    await runOperation(members.clusters[0], 'jobs', 'write', { entities, mode: 'create' })
+    t.match(await jobs.tasks.retry(), { changed: 1 })
   })
 })
 
