@@ -38,8 +38,11 @@ interface Response {
 export interface ScanScope {
   readonly slots: readonly number[]
   isOwned(key: string): boolean
-  /** Takes keys that the table has listed. The result can include the keys of other owners. */
-  select(keys: readonly string[]): string[]
+  /**
+   * Takes keys that the table has listed. The result can include the keys of other owners. Pass
+   * `listsAllSlots` if that is known, because a filtered page may contain no key that reveals it.
+   */
+  select(keys: readonly string[], listsAllSlots?: boolean): string[]
 }
 
 interface ScanOptions<Request, Position, Page> {
@@ -184,10 +187,10 @@ export class OwnerScan<Request extends object, Position extends object, Page ext
     const { slots, others = [] } = request
     const [isOwned, isOther, wasLocal] = [slots, others, ring.owned].map((set) => this.isIn(set))
     let includesOthers = false
-    const select = (keys: readonly string[]): string[] => {
+    const select = (keys: readonly string[], listsAllSlots = false): string[] => {
       const isLocal = this.isIn(ring.owned)
       const isForeign = (key: string): boolean => isOther(key) && !wasLocal(key) && !isLocal(key)
-      includesOthers ||= location === 'shared' && keys.some(isForeign)
+      includesOthers ||= location === 'shared' && (listsAllSlots || keys.some(isForeign))
       return keys.filter((key) => isOwned(key) || (includesOthers && isOther(key)))
     }
     this.checkOwnership(request)

@@ -78,7 +78,9 @@ export class TaskListing {
   ): Promise<TaskPage> => {
     const { name, group, status, prefix = '' } = request
     const { keys, cursor } = await this.candidates(request, slots)
-    const selected = select(keys).filter((key) => key.startsWith(prefix))
+    const selected = select(keys, this.host.table.filtersKeys).filter((key) =>
+      key.startsWith(prefix),
+    )
     const statuses = status === 'active' ? ['waiting', 'running'] : status ? [status] : STATUSES
     const isSelected = (task: ListedTask): boolean =>
       (name ?? task.name) === task.name &&
@@ -108,8 +110,8 @@ export class TaskListing {
     const containing = status === 'failed' ? `"${KEPT_PREFIX}` : '"tasks'
     // The order of `keys` is stable, whereas a write can move a row behind the cursor of `due`. In the
     // memory store, `due` also skips the slots that it cannot list.
-    if (table.filtersKeys || this.location === 'replicated')
-      return table.keys({ ...page, prefix, slots, containing })
+    if (this.location === 'replicated') return table.keys({ ...page, prefix, slots, containing })
+    if (table.filtersKeys) return table.keys({ ...page, prefix, containing })
     return table.due((status ?? 'failed') === 'failed' ? Number.MAX_SAFE_INTEGER : 0, page)
   }
 
