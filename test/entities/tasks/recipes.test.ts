@@ -1,5 +1,5 @@
 import t from 'tap'
-import { Entity, SocketTurns } from '../../../lib/entities/index.js'
+import { Entity, EntityTask, SocketTurns } from '../../../lib/entities/index.js'
 import { BLOCKS } from '../../docs/blocks.js'
 import { withMembers } from '../members.js'
 
@@ -7,7 +7,7 @@ import { withMembers } from '../members.js'
 function classFromGuide(name: string): new () => any {
   const { code } = BLOCKS.find((block) => block.code.includes(`class ${name} extends`))!
   const source = code.slice(code.indexOf('\n'), code.lastIndexOf('\n}\n') + 2)
-  return new Function('Entity', `${source}\nreturn ${name}`)(Entity)
+  return new Function('Entity', 'EntityTask', `${source}\nreturn ${name}`)(Entity, EntityTask)
 }
 
 t.test('the recipe runs several schedules on one alarm', async (t) => {
@@ -47,3 +47,65 @@ t.test('the recipe for presence keeps only the users who reconnect after a crash
     t.same(await names(), ['ann'])
   })
 })
+
+t.test('the daily schedule makes up once for the runs that an outage has missed', async (t) => {
+  const DAY_MS = 86_400_000
+  await withMembers(1, async (members, world) => {
+    const days = []
+    const first = Math.floor(Date.now() / DAY_MS)
+    const env = { report: (dueAt) => void days.push(dueAt / DAY_MS - first) }
+    const runAfterOutage = async (outageDays) => {
+      world.kill(0)
+      world.stepClock(0, outageDays * 86_400)
+      members.clusters[0] = await world.join(0)
+      await members.openOn(0, 'daily', classFromGuide('Daily'), { env }).get('report').start()
+      await world.sleep(5_000)
+      return days.splice(0)
+    }
+    t.same(await runAfterOutage(0), [])
+    t.same(await runAfterOutage(3), [1])
+    t.same(await runAfterOutage(0), [])
+    t.same(await runAfterOutage(1), [4])
+  })
+})
+
+t.test(
+  'the recipe for priorities lets urgent jobs overtake a backlog, across a kill',
+  async (t) => {
+    class Job extends Entity {
+      state = {}
+      run = new EntityTask(
+        this,
+        'run',
+        ({ env, key }) => env.work(key),
+        () => {},
+        { runOn: 'any' },
+      )
+      submit() {
+        this.run.start()
+      }
+    }
+    async function countOvertakingBulkJobs(taskGroup) {
+      const starts = []
+      await withMembers(3, async (members, world) => {
+        const env = { work: (key) => (starts.push(key), world.sleep(1_000)) }
+        const [jobs] = await members.open('jobs', Job, { env, maxTasks: 4, taskGroup })
+        const submit = (level, length) => {
+          return Promise.all(Array.from({ length }, (_, i) => jobs.get(`${level}/${i}`).submit()))
+        }
+        await submit('bulk', 200)
+        await submit('urgent', 60)
+        starts.length = 0
+        await world.sleep(2_000)
+        world.kill(2)
+        const urgent = () => new Set(starts.filter((key) => key.startsWith('urgent/'))).size
+        await world.until(() => urgent() === 60, 60_000)
+      })
+      return starts.filter((key) => key.startsWith('bulk/')).length
+    }
+    const { code } = BLOCKS.find((block) => block.code.startsWith('const taskGroup'))
+    const withRecipe = await countOvertakingBulkJobs(new Function(`${code}return taskGroup`)())
+    t.ok(withRecipe < 20, `${withRecipe} bulk jobs started before the last urgent job`)
+    t.ok((await countOvertakingBulkJobs(undefined)) > 150, 'without groups, nearly all do')
+  },
+)
