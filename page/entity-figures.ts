@@ -9,6 +9,7 @@ export const FAILURE_GAUGES: Readonly<Record<string, string>> = {
   RECORDS_DAMAGED: 'damagedRecords',
   COMMITS_REJECTED: 'rejectedRecords',
   STATE_TOO_NEW: 'newerRecords',
+  MIGRATIONS_FAILING: 'failingMigrations',
   ALARMS_FAILING: 'failingAlarms',
   MESSAGES_STUCK: 'stuckOutboxes',
   MESSAGES_DROPPED: 'droppingReceivers',

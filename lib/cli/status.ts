@@ -65,6 +65,7 @@ export async function status(args: readonly string[], terminal: Terminal): Promi
 /** Problems that do not affect the exit code, because no work is lost or duplicated. */
 const HARMLESS: readonly Trouble['code'][] = [
   'MEMORY_LOW',
+  'MIGRATIONS_FAILING',
   'NO_DATAGRAMS',
   'NO_STREAMS',
   'OVERLOADED',

@@ -58,6 +58,13 @@ const REPORTS: Readonly<Record<Exclude<FailureKind, 'call'>, Report>> = {
     effect: 'their calls fail, and their alarms and messages wait',
     help: `${NEWER_STATE_ADVICE}, or replace their state`,
   },
+  migration: {
+    gauge: 'failingMigrations',
+    code: 'MIGRATIONS_FAILING',
+    describe: (entities) => `"migrate" keeps throwing for some ${entities}`,
+    effect: 'their calls fail, and their state is unchanged',
+    help: 'deploy a fix under the same version',
+  },
   alarm: {
     gauge: 'failingAlarms',
     code: 'ALARMS_FAILING',
@@ -235,7 +242,7 @@ export class EntityStatus {
     const problem = { code, alert, message, effect, help: `${help}; ${this.findKeys}`, sinceMs }
     if (report === REPORTS.version) problem.message += `, and ${host.newerStates.reason}`
     if (report === REPORTS.commit) return { ...problem, ...monitor.readOnlyCause(), urgent: true }
-    if (report !== REPORTS.run) return { ...problem, urgent: true }
+    if (report !== REPORTS.run) return { ...problem, urgent: report !== REPORTS.migration }
     problem.help = `${help}; ${this.findFailedTasks}`
     const members = runners.slice(0, MAX_NAMED_RUNNERS).sort()
     const names = members.map((id) => `"${id}"`).join(', ')

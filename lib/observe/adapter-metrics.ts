@@ -250,6 +250,12 @@ const ENTITIES: readonly Definition[] = [
   ],
   [
     'gauge',
+    'failingMigrations',
+    'failing_migrations',
+    'Number of entities for which migrate keeps throwing.',
+  ],
+  [
+    'gauge',
     'records',
     'records',
     'Number of records in the slots that this member serves (memory store only).',

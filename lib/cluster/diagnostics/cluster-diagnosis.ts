@@ -51,6 +51,7 @@ export interface Trouble {
     | 'MEMORY_LOW'
     | 'MESSAGES_DROPPED'
     | 'MESSAGES_STUCK'
+    | 'MIGRATIONS_FAILING'
     | 'OVERLOADED'
     | 'POSSIBLE_LOSS'
     | 'RECORDS_DAMAGED'

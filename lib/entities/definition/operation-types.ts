@@ -124,7 +124,7 @@ export interface EntityTaskDetails {
 export interface EntityError {
   /**
    * What has failed: a `call`, the `alarm`, the delivery of a `message`, a `task`, a `commit`, storing
-   * the pages of a `log`, reading the `record`, or running state with a newer `version`.
+   * the pages of a `log`, reading the `record`, or running state of another `version`.
    */
   readonly kind: 'call' | 'alarm' | 'message' | 'task' | 'commit' | 'log' | 'record' | 'version'
   /** The message of the latest error. */

@@ -107,7 +107,13 @@ export class EntityOperations {
     }
     const lastErrors = host.failures.list(key).map(({ kind, message, stack, count, since, at }) => {
       const shown: EntityError['kind'] =
-        kind === 'run' ? 'task' : kind === 'dropped' ? 'message' : kind
+        kind === 'migration'
+          ? 'version'
+          : kind === 'run'
+            ? 'task'
+            : kind === 'dropped'
+              ? 'message'
+              : kind
       return { kind: shown, message, stack, count, since, at }
     })
     const owner = { owner: this.cluster.id, ownerVersion: host.definition.version }

@@ -31,6 +31,7 @@ const ENTRY_BYTES = 400
  * - `log`: The pages of a log cannot be written or deleted.
  * - `record`: The stored record is damaged, or has a newer format.
  * - `version`: The stored state has a higher version than the owner's code.
+ * - `migration`: `migrate` has thrown. The failure is also recorded for the call or the work.
  */
 export type FailureKind =
   | 'call'
@@ -43,6 +44,7 @@ export type FailureKind =
   | 'log'
   | 'record'
   | 'version'
+  | 'migration'
 
 /** The consecutive failures of one kind of one entity. Times are milliseconds since the Unix epoch. */
 export interface EntityFailure {

@@ -80,6 +80,19 @@ export class TurnReporter {
     else fault(error)
   }
 
+  /** Runs the migration of an entity's state, and records whether it throws. */
+  migrating<T>(key: string, migrate: () => T): T {
+    const { failures } = this.deps
+    try {
+      const state = migrate()
+      failures.clear(key, 'migration')
+      return state
+    } catch (cause) {
+      failures.add(key, 'migration', { message: errorMessage(cause), cause })
+      throw cause
+    }
+  }
+
   /** Reports a message that is dropped because the store has brought it back. */
   restored(call: Call, reason: string): void {
     const problem = `the message from ${call.from} to ${this.nameOf(call)} is dropped: ${reason}`

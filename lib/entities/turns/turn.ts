@@ -456,6 +456,11 @@ export class Turn implements TurnContext, TurnScope {
     turn.start(turn.record, event)
   }
 
+  private migrate(state: unknown, version: number): unknown {
+    const { definition, reporter } = this.host
+    return reporter.migrating(this.call.key, () => definition.migrate?.(state, version))
+  }
+
   private start({ state, version }: EntityRecord, event: SocketEvent | undefined): void {
     const { definition } = this.host
     const { codec } = definition
@@ -467,7 +472,7 @@ export class Turn implements TurnContext, TurnScope {
       let isCurrent = state !== '' && version === definition.version
       if (state !== '') this.initial = entity.state
       if (isCurrent) entity.state = codec.decode(state)
-      else if (state !== '') entity.state = definition.migrate?.(codec.decode(state), version)
+      else if (state !== '') entity.state = this.migrate(codec.decode(state), version)
       if (definition.fillMissingFields && state !== '') {
         const filled = withMissingFields(entity.state, this.initial)
         isCurrent &&= filled === entity.state

@@ -140,3 +140,31 @@ t.test('a canary keeps every migrated slot, however many there are', (t) =>
     t.same(members.faults, [])
   }),
 )
+
+t.test('a migration that keeps throwing is a problem that is not urgent, until it succeeds', (t) =>
+  withMembers(1, async (members, world) => {
+    let isBroken = true
+    const broken = (state: unknown): unknown => {
+      if (isBroken) throw new Error('no such field')
+      return state
+    }
+    await members.put(
+      'receivers',
+      'a',
+      JSON.stringify({ format: 1, version: 1, receipts: [], state: { count: 0 } }),
+    )
+    const [receivers] = await members.open('receivers', Full, { version: 2, migrate: broken })
+    for (let call = 0; call < 3; call++) await errorOf(receivers.get('a').add())
+    const troubles = () => members.clusters[0].status().troubles
+    t.same(troubles(), [])
+    await world.sleep(6_000)
+    t.match(troubles(), { length: 1, 0: { code: 'MIGRATIONS_FAILING', urgent: false } })
+    t.match(
+      (await receivers.inspect('a')).lastErrors.find(({ kind }) => kind === 'version'),
+      { message: /no such field/ },
+    )
+    isBroken = false
+    await receivers.get('a').add()
+    t.same(troubles(), [])
+  }),
+)
