@@ -24,6 +24,8 @@ interface ActionResult {
   readonly text: string
   readonly isDone: boolean
   readonly undo?: number
+  /** Whether the member has rejected a drain that the operator can force. */
+  readonly canForce?: boolean
 }
 
 interface ActionsProps {
@@ -51,18 +53,22 @@ export function Actions({ status: { id, members }, request: wish }: ActionsProps
     tokenField.current?.focus()
   }, [wish])
 
-  const send = async (next: ActionRequest): Promise<void> => {
+  const send = async (next: ActionRequest, isForced = false): Promise<void> => {
+    const query = `of=${encodeURIComponent(next.of)}${isForced ? '&force=true' : ''}`
     const what = `${next.action}${next.of === '' ? '' : ` ${next.of}`}`
     const { weight = 1 } = members.find((one) => one.id === id) ?? {}
     setResult({ text: `${what}: waiting for ${id} …`, isDone: true })
     try {
-      const answer = await fetch(`actions/${next.action}?of=${encodeURIComponent(next.of)}`, {
+      const answer = await fetch(`actions/${next.action}?${query}`, {
         method: 'POST',
         headers: { authorization: `Bearer ${token}` },
         signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS),
       })
       const text = (await answer.text()).trim()
-      if (!answer.ok) return setResult({ text: `${id} rejected "${what}": ${text}`, isDone: false })
+      if (!answer.ok) {
+        const canForce = next.action === 'drain' && answer.status === 400
+        return setResult({ text: `${id} rejected "${what}": ${text}`, isDone: false, canForce })
+      }
       const undo = next.action === 'drain' && weight !== 0 ? weight : undefined
       setResult({ text: `${what}: done by ${id}`, isDone: true, undo })
     } catch (error) {
@@ -120,6 +126,11 @@ export function Actions({ status: { id, members }, request: wish }: ActionsProps
       </form>
       <p>
         <output class={result?.isDone === false ? 'bad' : ''}>{result?.text}</output>{' '}
+        {result?.canForce && (
+          <button onClick={() => void send({ action: 'drain', of: '' }, true)}>
+            Force the drain
+          </button>
+        )}
         {result?.undo !== undefined && (
           <button onClick={() => void send({ action: 'weight', of: `${result.undo}` })}>
             Restore weight {result.undo}

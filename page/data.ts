@@ -32,6 +32,9 @@ interface RingShare {
   readonly load?: number
   readonly hotSlot?: number
   readonly refusesSlots?: string
+  /** Present while the hosts of an entity type run different versions. */
+  readonly version?: number
+  readonly markedSlots?: number
 }
 
 /**

@@ -90,6 +90,17 @@ export function Rings({ status: { members, rings, troubles } }: { readonly statu
                   </p>
                 ),
             )}
+            {ring.shares.map(
+              ({ id, version, markedSlots = 0 }) =>
+                version !== undefined && (
+                  <p key={id}>
+                    <Id id={id} /> runs version {version}
+                    {markedSlots > 0 &&
+                      `, and owns ${markedSlots} marked ${markedSlots === 1 ? 'slot' : 'slots'}`}
+                    .
+                  </p>
+                ),
+            )}
             {ring.withoutBalance && (
               <p>
                 The ring does not balance its load, because the option is off on{' '}

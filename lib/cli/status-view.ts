@@ -9,7 +9,7 @@ import {
   widthOf,
 } from '../terminal/index.js'
 import { adapterLines } from './adapter-figures.js'
-import { balanceNotes, formatShare } from './admin/load-view.js'
+import { balanceNotes, formatShare, versionNotes } from './admin/load-view.js'
 import { UNAUTHENTICATED_WARNING } from './flags/key-files.js'
 import { abbreviateIds, ID_ORDER } from './status-summary.js'
 
@@ -154,9 +154,10 @@ function ringColumn({ name, shares }: RingStatus): Column {
   return {
     head: name,
     cell({ id }) {
-      const { owned = 0, due = 0 } = byId.get(id) ?? {}
-      if (owned === due) return byId.has(id) ? `${owned}` : ''
-      return `${owned}→${due}`
+      if (!byId.has(id)) return ''
+      const { owned = 0, due = 0, version } = byId.get(id) ?? {}
+      const slots = owned === due ? `${owned}` : `${owned}→${due}`
+      return version === undefined ? slots : `${slots} (v${version})`
     },
   }
 }
@@ -219,7 +220,8 @@ function ringLines(rings: readonly RingStatus[], rows: number): string[] {
   const lines = shown.map((ring) => {
     const { name, mode, slots, settled, unowned } = ring
     const standing = settled ? 'settled' : `slots are moving, ${unowned} without an owner`
-    return [`ring ${name}: ${mode}, ${slots} slots, ${standing}`, ...balanceNotes(ring)].join('; ')
+    const notes = balanceNotes(ring).concat(versionNotes(ring))
+    return [`ring ${name}: ${mode}, ${slots} slots, ${standing}`, ...notes].join('; ')
   })
   const more = rings.length - shown.length
   return more > 0 ? [...lines, `${more} more rings`] : lines

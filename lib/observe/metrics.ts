@@ -188,11 +188,11 @@ function ownShare({ id }: Cluster, { shares }: RingStatus): RingShare {
   return shares.find((share) => share.id === id) ?? { id, owned: 0, due: 0 }
 }
 
-/** Returns one sample for each ring in which this member knows its share of the load. */
-function byBalancedRing(cluster: Cluster, valueOf: (share: RingShare) => number): Sample[] {
+/** Returns one sample for each ring in which this member's share has a value. */
+function byShare(cluster: Cluster, valueOf: (share: RingShare) => number | undefined): Sample[] {
   return statusOf(cluster).rings.flatMap((ring) => {
-    const share = ownShare(cluster, ring)
-    return share.load === undefined ? [] : [{ value: valueOf(share), labels: { ring: ring.name } }]
+    const value = valueOf(ownShare(cluster, ring))
+    return value === undefined ? [] : [{ value, labels: { ring: ring.name } }]
   })
 }
 
@@ -353,13 +353,29 @@ const ALL: readonly Family[] = [
     name: 'gyre_ring_load_ratio',
     type: 'gauge',
     help: "This member's share of the ring's load, from 0 to 1. Only rings with the balance option report it.",
-    samples: (cluster) => byBalancedRing(cluster, ({ load }) => load as number),
+    samples: (cluster) => byShare(cluster, ({ load }) => load),
   },
   {
     name: 'gyre_ring_hot_slot',
     type: 'gauge',
     help: "1 if a single slot exceeds this member's fair share of the ring's load, and otherwise 0.",
-    samples: (cluster) => byBalancedRing(cluster, ({ hotSlot }) => Number(hotSlot !== undefined)),
+    samples: (cluster) => {
+      return byShare(cluster, ({ load, hotSlot }) =>
+        load === undefined ? undefined : Number(hotSlot !== undefined),
+      )
+    },
+  },
+  {
+    name: 'gyre_ring_version',
+    type: 'gauge',
+    help: "The version of this member's entity type. It is reported only while the hosts' versions differ.",
+    samples: (cluster) => byShare(cluster, ({ version }) => version),
+  },
+  {
+    name: 'gyre_ring_slots_marked',
+    type: 'gauge',
+    help: "Number of this member's slots that are kept from hosts with a lower version, while the versions differ.",
+    samples: (cluster) => byShare(cluster, ({ markedSlots }) => markedSlots),
   },
   {
     name: 'gyre_ring_size',
@@ -451,6 +467,7 @@ const NOT_ADDITIVE: ReadonlySet<string> = new Set([
   'gyre_network_faults',
   'gyre_member_fault',
   'gyre_ring_size',
+  'gyre_ring_version',
   'gyre_ring_slots_unowned',
   'gyre_ring_minority',
   'gyre_entities_outbox_age_seconds',

@@ -38,7 +38,10 @@ type Action = (cluster: Cluster, request: ActionRequest) => unknown
 /** The actions that an operator can run, by name. */
 export const ACTIONS: Readonly<Record<string, Action>> = {
   /** Moves all slots to other members without leaving the cluster. */
-  drain: (_, { setTraits }) => setTraits({ weight: 0 }),
+  drain(cluster, { query, setTraits }) {
+    if (query.get('force') !== 'true') checkDrain(cluster)
+    setTraits({ weight: 0 })
+  },
   weight: (_, { of, setTraits }) => setTraits({ weight: of.trim() === '' ? NaN : Number(of) }),
   forget: (cluster, { of, operator }) => cluster.forget(of, operator),
   leave: (cluster) => void cluster.leave(),
@@ -82,6 +85,25 @@ export const ACTIONS: Readonly<Record<string, Action>> = {
   'entities-read': (cluster, { of, body }) => runOperation(cluster, of, 'read', jsonOf(body)),
   'entities-write': (cluster, { of, body }) => runOperation(cluster, of, 'write', jsonOf(body)),
   'entities-pages': (cluster, { of, body }) => runOperation(cluster, of, 'pages', jsonOf(body)),
+}
+
+/**
+ * Rejects the drain of the only host that runs the newest version of a type. Any of its slots may
+ * contain migrated entities, because a slot is marked only once an older host has found such an entity.
+ */
+function checkDrain(cluster: Cluster): void {
+  for (const { name, shares } of cluster.status().rings) {
+    const own = shares.find(({ id }) => id === cluster.id)
+    if (own?.version === undefined || own.owned === 0) continue
+    const { version, owned } = own
+    const heirs = shares.filter(
+      (one) => one !== own && one.due > 0 && (one.version ?? 0) >= version,
+    )
+    if (heirs.length > 0) continue
+    const why = `no other available host runs version ${version} of "${name}", so calls to the migrated entities in its ${owned} slots would fail`
+    const help = `start another host with version ${version} first, or force the drain with --force`
+    throw new GyreError('BAD_OPTION', `cannot drain "${cluster.id}", because ${why}; ${help}`)
+  }
 }
 
 /** Returns the action behind `POST /entities/repair` or `POST /tasks/VERB`, or undefined for another path. */

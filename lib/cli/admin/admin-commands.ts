@@ -12,7 +12,8 @@ import {
   type Flags,
   type Terminal,
 } from '../../terminal/index.js'
-import { balanceNotes, formatShare } from './load-view.js'
+import { DRAIN_COMMAND } from './drain-command.js'
+import { balanceNotes, formatShare, versionNotes } from './load-view.js'
 import {
   type AdminClient,
   CONNECTION_FLAGS,
@@ -70,6 +71,7 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
       return [
         `${name}: ${mode}, ${slots} slots, ${settled ? 'settled' : standing}`,
         ...balanceNotes(ring),
+        ...versionNotes(ring),
         ...table(
           [['owner', 'slots', 'target', 'load'], ...rows].map((row) => row.slice(0, columns)),
         ),
@@ -194,11 +196,7 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
         return `${member}: ${error === undefined ? (text ?? base64) : `failed: ${error}`}`
       }),
   },
-  drain: {
-    usage: '',
-    summary: "move all of the member's slots to other members, but keep it in the cluster",
-    run: (admin) => admin.act('drain'),
-  },
+  drain: DRAIN_COMMAND,
   weight: {
     usage: 'N',
     summary: "set the member's relative share of each ring (a weight above 0 undoes a drain)",

@@ -30,6 +30,19 @@ export function balanceNotes({ shares, withoutBalance }: RingStatus): string[] {
   return notes
 }
 
+/** Describes the hosts of each version of an entity type, while the versions differ. */
+export function versionNotes({ shares }: RingStatus): string[] {
+  const versions = [...new Set(shares.flatMap(({ version }) => version ?? []))]
+  return versions
+    .sort((one, other) => other - one)
+    .map((version) => {
+      const hosts = shares.filter((share) => share.version === version)
+      const marked = hosts.reduce((sum, { markedSlots = 0 }) => sum + markedSlots, 0)
+      const note = `version ${version} on ${list(hosts.map(({ id }) => id))}`
+      return marked === 0 ? note : `${note} (${marked} marked ${marked === 1 ? 'slot' : 'slots'})`
+    })
+}
+
 function list(items: readonly string[]): string {
   const more = items.length > MAX_LISTED ? ` and ${items.length - MAX_LISTED} more` : ''
   return `${items.slice(0, MAX_LISTED).join(', ')}${more}`

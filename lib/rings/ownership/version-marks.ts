@@ -89,6 +89,13 @@ export class VersionMarks {
     return isNew && this.isActive
   }
 
+  /** Returns the version of each member that announces one, or an empty map if all are equal. */
+  differingVersions(): Map<string, number> {
+    const versions = new Map<string, number>()
+    for (const { id, version } of this.members) if (version !== undefined) versions.set(id, version)
+    return new Set(versions.values()).size > 1 ? versions : new Map()
+  }
+
   /** Returns why a slot with data of a version cannot move, or undefined if it can. */
   obstacleTo(version: number): string | undefined {
     const able = this.members.filter((member) => (member.version ?? 0) >= version)
