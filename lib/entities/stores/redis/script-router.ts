@@ -2,7 +2,9 @@ import type { EventEmitter } from 'node:events'
 import type { Evaluate } from '../../../adapters/guards.js'
 import { badOption, errorMessage } from '../../../base/error.js'
 import { formatValue } from '../../../base/option-validation.js'
-import { adaptClient, type Client } from './redis-clients.js'
+import { adaptIoRedis, type IoRedis } from './ioredis-client.js'
+import { adaptNodeRedis, type NodeRedis } from './node-redis-client.js'
+import type { Client } from './redis-clients.js'
 import { respondsWithin, Spare } from './spare.js'
 
 /** A replica rejects scripts immediately, so replacements need a minimum interval. */
@@ -61,6 +63,14 @@ export function evaluateOf(options: unknown, caller: string, timeoutMs: number):
   if (client === undefined) return evaluate as Evaluate
   const router = routers.get(client as object) ?? createRouter(client)
   return (script, keys, args) => router.run(script, keys, args, timeoutMs)
+}
+
+/** Adapts a client of ioredis or node-redis. Returns undefined for any other value. */
+function adaptClient(client: unknown): Client | undefined {
+  const found = Object(client) as IoRedis & NodeRedis
+  if (typeof found.eval !== 'function' || typeof found.duplicate !== 'function') return undefined
+  if (typeof found.status === 'string') return adaptIoRedis(found)
+  return typeof found.isOpen === 'boolean' ? adaptNodeRedis(found) : undefined
 }
 
 function createRouter(client: unknown): ScriptRouter {

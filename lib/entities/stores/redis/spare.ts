@@ -49,7 +49,7 @@ export class Spare {
     clearTimeout(open.idle)
     const destroy = async (): Promise<unknown> => open.copy.destroy()
     // A client that is destroyed while it is connecting can still open a connection afterwards.
-    void Promise.allSettled([destroy(), open.copy.ready.then(destroy)])
+    void Promise.allSettled([destroy(), open.copy.ready.then(destroy, destroy)])
   }
 
   private connect(): NonNullable<Spare['open']> {

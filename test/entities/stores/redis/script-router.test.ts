@@ -240,6 +240,50 @@ t.test('ioredis: a reconnecting client queues no script for another database', a
   )
 })
 
+t.test(
+  'ioredis: a client that has ended by itself while connecting gets a duplicate',
+  async (t) => {
+    const { client, run } = start(t, 'ioredis')
+    await run('ok')
+    client.emit('connecting')
+    client.close()
+    client.emit('end')
+    t.same([await run('ok'), await run('ok')], ['The client is closed', 1])
+    Object.assign(client, { manuallyClosing: true })
+    t.equal(await run('ok'), 'The client is closed', 'the application can still close it')
+  },
+)
+
+t.test(
+  "node-redis: a cluster's duplicate keeps its defaults, and stops retrying once it is closed",
+  async (t) => {
+    const defaults = { password: 'secret', socket: { tls: true, port: 7000 } }
+    const versions = [
+      ['node-redis', { _options: { defaults } }],
+      ['node-redis 4', { masters: [{}, { client: { options: defaults } }] }],
+    ] as const
+    for (const [library, properties] of versions) {
+      await t.test(library, async (t) => {
+        const { client, run } = start(t, library, true)
+        const duplicates = t.capture(
+          Object.assign(client, properties),
+          'duplicate',
+          client.duplicate,
+        )
+        await run('CLUSTERDOWN now')
+        await run('ok')
+        const { password, socket } = (duplicates.args()[0][0] as any).defaults
+        t.same(
+          [password, socket.tls, socket.port, socket.reconnectStrategy(1)],
+          ['secret', true, undefined, 50],
+        )
+        client.emit('disconnect')
+        t.strictSame([socket.signal.aborted, socket.reconnectStrategy(1)], [true, false])
+      })
+    }
+  },
+)
+
 t.test('anything but a supported client is rejected immediately', async (t) => {
   const { client } = start(t, 'ioredis')
   const cases = [
