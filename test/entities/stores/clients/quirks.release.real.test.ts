@@ -1,8 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Redis } from 'ioredis'
+import pg from 'pg'
 import t, { type Test } from 'tap'
 import { postgresStore } from '../../../../lib/adapters/postgres/index.js'
 import { redisStore } from '../../../../lib/adapters/redis/index.js'
+import { gateOf } from '../../../../lib/entities/stores/postgres/index.js'
 import { evaluateOf } from '../../../../lib/entities/stores/redis/index.js'
 import { Endpoint } from '../../../support/endpoint.js'
 import { freePort } from '../../../support/free-port.js'
@@ -168,3 +170,45 @@ t.test(
     t.strictSame(await Promise.all(keys.map((key) => table.load(key))), rows)
   },
 )
+
+for (const library of ['ioredis', 'ioredis-5'] as const) {
+  t.test(
+    `${library}: a client that ends while it connects is replaced`,
+    { ...options },
+    async (t) => {
+      const { port, admin } = await startServer(t)
+      const { client, writesOn } = await open(t, library, `redis://127.0.0.1:${port}`)
+      await writesOn('client')
+      // The failover detector does this when Sentinel announces a new primary.
+      client.once('connecting', () => client.connector.disconnect())
+      await admin.call('client', 'kill', 'type', 'normal')
+      await until(() => client.status === 'end')
+      await t.resolves(writesOn('duplicate'))
+    },
+  )
+}
+
+for (const setting of ['role owner', 'track_activities = off']) {
+  t.test(
+    `the gate counts its sessions after "set ${setting}"`,
+    { ...options, skip: noPostgres },
+    async (t) => {
+      const server = await startPostgres()
+      const admin = new pg.Client(server.url)
+      await admin.connect()
+      await admin.query(`create role owner; create role app login in role owner; alter role app set ${setting};
+      create table carts (id int); grant all on carts to owner`)
+      const pool = new pg.Pool({ connectionString: server.url.replace('gyre@', 'app@'), max: 4 })
+      t.teardown(() => Promise.all([pool.end(), admin.end()]).then(() => server.stop()))
+      const query = gateOf({ pool }, 'test').queryFor('public.Carts', TIMEOUT_MS)
+      const succeeds = (): Promise<boolean> =>
+        query('select from carts', []).then(Boolean, () => false)
+      await admin.query('begin; lock carts')
+      for (let round = 0; round < 5; round++) await Promise.all(Array.from({ length: 4 }, succeeds))
+      const { rowCount } = await admin.query('select from pg_locks where not granted')
+      t.ok(rowCount! >= 1 && rowCount! <= 4, `${rowCount} sessions wait for the lock`)
+      await admin.query('commit')
+      await t.resolves(until(succeeds, 10_000))
+    },
+  )
+}

@@ -16,10 +16,7 @@ const STALL_MS = isSoak ? 180_000 : 17_000
 const HOSTS = 3
 const MAX_SESSIONS = 1.5 * 10 * HOSTS
 /** Each name is also that of a role, whose sessions are counted, and of its table. */
-const FORMS = ['pg', 'postgres', 'postgres3', 'query', 'switched', 'untracked'] as const
-/** These settings hide a role's statements in `pg_stat_activity`. */
-const HIDING = `create role owner role switched; grant create on schema public to owner;
-  alter role switched set role owner; alter role untracked set track_activities = off`
+const FORMS = ['pg', 'postgres', 'postgres3', 'query'] as const
 const LIBRARIES: Record<string, PostgresLibrary> = { postgres: 'postgres', postgres3: 'postgres-3' }
 
 async function openStore(
@@ -40,7 +37,7 @@ async function openStore(
 }
 
 async function stall(t: Test, start: readonly string[], end: readonly string[]): Promise<void> {
-  const server = await startPostgres(undefined, { max_connections: 500 })
+  const server = await startPostgres(undefined, { max_connections: 300 })
   const [admin, observer] = [new pg.Client(server.url), new pg.Client(server.url)]
   await Promise.all([admin.connect(), observer.connect()])
   const closers: (() => unknown)[] = [() => admin.end(), () => observer.end()]
@@ -50,9 +47,6 @@ async function stall(t: Test, start: readonly string[], end: readonly string[]):
   const loads: CounterLoad[] = []
   for (const form of FORMS) {
     await admin.query(`create role ${form} login; grant create on schema public to ${form}`)
-  }
-  await admin.query(HIDING)
-  for (const form of FORMS) {
     const stores = await Promise.all(members.map(() => openStore(form, server.url, closers)))
     for (const type of ['a', 'b', 'c'])
       loads.push(new CounterLoad(t, `${form}-${type}`, members, stores))
