@@ -14,7 +14,10 @@ export interface EntityStatements {
   readonly table: string
   readonly schema: string
   readonly layout: string
-  /** Inserts the layout row if it is missing. */
+  /**
+   * Inserts the layout row if it is missing. It fails while the table has no primary key, because a
+   * restore is then about to insert its own copy of the row.
+   */
   readonly restoreLayout: string
   readonly load: string
   readonly commits: CommitStatements
@@ -53,7 +56,7 @@ export function entityStatements(name: string): EntityStatements {
   return {
     table: name,
     layout,
-    restoreLayout: `${insertLayout} on conflict do nothing`,
+    restoreLayout: `${insertLayout} on conflict (type, key) do nothing`,
     schema: `do $$ begin
   create table ${table} (
     type text collate "C" not null,

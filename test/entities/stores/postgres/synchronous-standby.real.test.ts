@@ -149,3 +149,19 @@ t.test('a comparison waits even if the layout row is missing', { skip: noPostgre
   await pool.query('select pg_reload_conf()')
   t.same(await Promise.all([first, second]), [true, true])
 })
+
+t.test('a comparison adds no layout row during a restore', { skip: noPostgres }, async (t) => {
+  const server = await startPostgres()
+  const pool = connect(server.url)
+  t.teardown(() => pool.end().then(server.stop))
+  const table = postgresStore({ query: queryOf(() => pool) }).open({ type: 'counters' } as never)
+  await table.load('a')
+  // `pg_restore` creates the table, copies the rows, and only then adds the primary key.
+  await pool.query('truncate gyre_entities')
+  await pool.query('alter table gyre_entities drop constraint gyre_entities_pkey')
+  await pool.query('alter system set synchronous_commit = local')
+  await pool.query("alter system set synchronous_standby_names = '*'")
+  await restart(server, pool)
+  await t.rejects(table.commit('a', undefined))
+  t.same((await pool.query('select key from gyre_entities')).rows, [])
+})
