@@ -13,6 +13,7 @@ import { RuleEnforcer } from './tasks/rule-enforcer.js'
 import { TaskSharing } from './tasks/task-sharing.js'
 import { StoreInContext } from './store-in-context.js'
 import { HostAdmission } from './stores/admission/host-admission.js'
+import { kindOfDatabase } from './stores/admission/store-kinds.js'
 import { builtInOf } from './stores/built-in-store.js'
 import type { EntityTable } from './stores/entity-store.js'
 import { LossDetector } from './stores/loss-detector.js'
@@ -98,8 +99,9 @@ export class EntityType implements Receiver {
       void this.rules?.read()
       this.host.recoverFromLoss()
     }
+    const mayHaveShards = !['postgres', 'sqlite'].includes(kindOfDatabase(store.description))
     const losses = isMonitored
-      ? new LossDetector({ cluster, ring, option: store, store: this.store, repair })
+      ? new LossDetector({ cluster, ring, option: store, store: this.store, mayHaveShards, repair })
       : undefined
     this.host = new EntityHost({
       definition,

@@ -2,7 +2,6 @@ import { GyreError } from '../../base/error.js'
 import { attached } from '../../base/package-copies.js'
 import type { AdapterProblem, Cluster, ClusterRing } from '../../index.js'
 import { FloorSampler } from '../calls/floor-sampler.js'
-import { kindOfDatabase } from './admission/store-kinds.js'
 import { type BuiltInStore, builtInOf } from './built-in-store.js'
 import type { EntityStore } from './entity-store.js'
 import { LossReport, type LostPeriod, SAME_LOSS_MS } from './loss-report.js'
@@ -20,6 +19,8 @@ interface LossDetectorDeps {
   readonly option: EntityStore
   /** Opens the tables of that store in the type's async context. */
   readonly store: EntityStore
+  /** Whether the pages of logs can lose writes without the records. */
+  readonly mayHaveShards: boolean
   /** Makes the host forget whatever it remembers about the rows. */
   readonly repair: () => void
 }
@@ -57,7 +58,7 @@ export class LossDetector {
     if (option.shared === true) {
       this.mark = markOfRecords(deps)
       this.mark.addUser(this.user)
-      if (mayHaveShards(option))
+      if (deps.mayHaveShards)
         this.pageMark = new WriteMark({ ...deps, beside: PAGES_PREFIX + type })
       this.pageMark?.addUser(this.pageUser)
     }
@@ -186,11 +187,6 @@ function markOfRecords(deps: LossDetectorDeps): WriteMark {
   const marks = attached(deps.cluster, 'write marks', () => new WeakMap<BuiltInStore, WriteMark>())
   if (marks.get(builtIn)?.isClosed !== false) marks.set(builtIn, create())
   return marks.get(builtIn) as WriteMark
-}
-
-function mayHaveShards(store: EntityStore): boolean {
-  const kind = kindOfDatabase(store.description)
-  return kind !== 'postgres' && kind !== 'sqlite'
 }
 
 function decodePeriod(body: Uint8Array): LostPeriod | undefined {
