@@ -85,6 +85,9 @@ export class WorkSupervisor implements WorkerContext {
       worker?.update(item)
       if (worker !== undefined) workers.set(id, worker)
     }
+    // A due alarm that has found no room would soon be too old for the polls.
+    const lacksWorker = isOwned && work.alarm !== undefined && !workers.has('alarm')
+    if (lacksWorker && work.alarm.at <= host.wallMs()) host.wakes.pollBacklog()
     const isComplete = workers.size === pending.length && (!work.alarm || workers.has('alarm'))
     if (work.tasks && isComplete && !host.predatesOwnership(key, host.wallMs() - LATE_COMMIT_MS)) {
       workers.trustedUntil = host.now() + TRUST_MS * (1 + Math.random())

@@ -83,6 +83,7 @@ export interface WorkHost extends TurnServices {
     hasFailedSince(time: number): boolean
     delay(key: string, ms: number): void
     omitted(): void
+    pollBacklog(): void
     sweepSoon(): void
   }
   now(): number

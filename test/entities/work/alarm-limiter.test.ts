@@ -45,6 +45,24 @@ t.test('maxAlarms limits the running alarms, and a waiting alarm blocks no call'
   })
 })
 
+t.test('alarms that find their pool crowded do not wait for a sweep', async (t) => {
+  const original = Object.getOwnPropertyDescriptor(Pool.prototype, 'isCrowded')!
+  t.teardown(() => void Object.defineProperty(Pool.prototype, 'isCrowded', original))
+  // The real limit is 100,000 waiting alarms.
+  Object.defineProperty(Pool.prototype, 'isCrowded', { get: () => running > 0 })
+  await withMembers(1, async (members, world) => {
+    const [jobs] = await members.open('jobs', Job)
+    await world.sleep(7_000)
+    await jobs.get('slow').schedule(0)
+    await world.sleep(100)
+    await jobs.get('surplus').schedule(0)
+    await world.sleep(19_000)
+    t.notOk(startedAt.has('surplus'))
+    await world.sleep(3_000)
+    t.ok(startedAt.has('surplus'))
+  })
+})
+
 t.test('slow retries fill only their own pool, and do not delay a healthy alarm', async (t) => {
   await withMembers(1, async (members, world) => {
     const [jobs] = await members.open('jobs', Job)
