@@ -160,6 +160,11 @@ export const OPTION_GROUPS: readonly OptionGroup[] = [
     'Pass these options to `EntityTasks.list`.',
   ),
   group(
+    'Task changes',
+    ['gyre/entities', 'TaskChangeOptions'],
+    'Pass these options to `EntityTasks.retry` and `EntityTasks.cancel`, together with the `name`, `group` and `prefix` of a listing.',
+  ),
+  group(
     'Entity watchers',
     ['gyre/entities', 'EntityWatchOptions'],
     'Pass these options to `RegisteredEntities.watch`.',
