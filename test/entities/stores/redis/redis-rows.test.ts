@@ -36,3 +36,16 @@ t.test('a missing row is undefined, and a partly evicted row is an error', async
 t.test('data with a newer layout is rejected', async (t) => {
   await t.rejects(replying('99').load(['ann']), /99/)
 })
+
+t.test('a later page skips the ranges that end before its cursor', async (t) => {
+  const member = `${(await encode({ etag: '', data: '', wakeAt: 1e12 }))[0]}ann`
+  const sent: string[][] = []
+  const evaluate = async (_script: string, _keys: unknown, args: readonly string[]) => {
+    sent.push([...args])
+    return [LAYOUT, member]
+  }
+  const rows = new RedisRows(evaluate, 'app:', 'carts')
+  const { keys, cursor } = await rows.due(2e12, { limit: 1, from: 1 })
+  await rows.due(2e12, { limit: 1, from: 1, cursor })
+  t.same([keys, sent[0].length, sent[1]], [['ann'], 5, ['1', `(${member}`, sent[0][4]]])
+})

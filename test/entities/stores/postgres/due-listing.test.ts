@@ -1,0 +1,56 @@
+import { EventEmitter } from 'node:events'
+import t from 'tap'
+import { postgresStore } from '../../../../lib/adapters/postgres/index.js'
+import { builtInOf } from '../../../../lib/entities/stores/built-in-store.js'
+
+// These tests use a fake pool. test/entities/stores/wake-band.real.test.ts runs the statement.
+
+/** Each request of a listing finds one row, whose key is the request's type. */
+function fakeStore() {
+  const listings: any[][] = []
+  const query = async (text: string, values: any[]) => {
+    if (!text.includes('wake_at <=')) return { rows: [] }
+    listings.push(values)
+    const rows = [values[0], ...values[1]].map((key, at) => {
+      return { layout: '1', request: at + 1, key, long_key: null, wake_at: 50 }
+    })
+    return { rows }
+  }
+  const connect = async () => Object.assign(new EventEmitter(), { query, release() {} })
+  const pool = Object.assign(new EventEmitter(), { totalCount: 0, options: { max: 9 }, connect })
+  return { listings, store: postgresStore({ pool }) }
+}
+
+const contextOf = (type: string) => ({ type, cluster: { log() {} } }) as never
+
+t.test('the polls of a pool share a statement, and old wake times have another', async (t) => {
+  const { store, listings } = fakeStore()
+  const [a, b, c] = [...'abc'].map((type) => builtInOf(store)!.open(contextOf(type), {}))
+  const page = { limit: 9, from: 40 }
+  const pages = await Promise.all([a.due(60, page), b.due(60, page), c.due(60, { limit: 9 })])
+  t.same(pages, [{ keys: ['a'] }, { keys: ['b'] }, { keys: ['c'] }])
+  t.same(
+    listings.map((values) => values.slice(0, 2)),
+    [
+      ['a', ['b']],
+      ['c', []],
+    ],
+  )
+})
+
+t.test('the tables of a wrapper share nothing', async (t) => {
+  const { store, listings } = fakeStore()
+  await Promise.all([...'ab'].map((type) => store.open(contextOf(type)).due(60, { limit: 9 })))
+  t.equal(listings.length, 2)
+  const tokens = contextOf('gyre:tokens')
+  t.not(store.open(tokens), store.open(tokens))
+  t.equal(builtInOf(store)!.open(tokens, {}), builtInOf(store)!.open(tokens, {}))
+})
+
+t.test('a later page starts after the last row', async (t) => {
+  const { store, listings } = fakeStore()
+  const table = store.open(contextOf('a'))
+  await table.due(60, { limit: 1, cursor: (await table.due(60, { limit: 1 })).cursor })
+  const [after, from] = [2, 6].map((at) => listings.map((values) => values[at][0]))
+  t.same({ after, from }, { after: ['', 'a'], from: ['-Infinity', '50'] })
+})
