@@ -1,22 +1,23 @@
-// Checks for performance regressions, and exits with code 1 if it finds one. Each check of speed
-// is a ratio of two measurements from the same run, so the machine does not affect the result.
+// Checks for performance regressions, and exits with code 1 if it finds one. Each check is
+// a ratio of two measurements from the same run, so the speed of the machine does not affect the result.
 //
 //     npm run bench:gate -- [--skip=core,types,steady,postgres,leases] [--build=FOLDER]
 //
-// `--skip` leaves out groups of checks. The groups `steady`, `postgres` and `leases` take about a
-// minute each. With `--build`, the groups `steady` and `postgres` measure another built checkout.
+// `--skip` leaves out groups of checks. The groups `steady` and `postgres` compare the costs of entities
+// with those of the previous release, which must have been built. With `--build`, they measure another
+// built checkout. bench/release-costs/workloads.js has their workloads and limits.
 import { execFileSync } from 'node:child_process'
+import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { Ring } from 'gyre/ring'
+import { built, nameOf, PREVIOUS_RELEASE } from '../test/released/releases.js'
+import { CURRENT_BUILD } from './entities/build.js'
 import { counters } from './entities/runs.js'
 import { withServices } from './entities/service.js'
-import { measureSteady } from './entities/steady.js'
 import { measureIdle } from './entities/types.js'
 import { benchForward } from './forward.js'
-import { ratiosOf } from './postgres/costs.js'
-import { benchPostgres } from './postgres/index.js'
-import { QUEUES } from './postgres/jobs.js'
-import { cpuSeconds, median, printTables, table } from './report.js'
+import { isWithinLimit, measureReleaseCosts } from './release-costs/index.js'
+import { cpuSeconds, formatNumber, printTables, table } from './report.js'
 import { benchRing } from './ring.js'
 import { benchStart } from './start.js'
 
@@ -37,34 +38,6 @@ const RATIOS = {
   },
   'Lookups per CPU second: gyre / consistent-hash': { minimum: 1, measure: lookupRatio },
 }
-const STEADY_RATIOS = {
-  'CPU per write at 3,000 per second: Redis with redlock / entities': {
-    minimum: 1 / 0.9,
-    measure: async () => 1 / (await ratioToRedlock('highRate', 'cpuMicros')),
-  },
-  'Writes per second with 63 callers: entities / Redis with redlock': {
-    minimum: 1.4,
-    measure: () => ratioToRedlock('manyCallers', 'perSecond'),
-  },
-}
-/** Each ratio is the median of interleaved rounds, and all of them come from one run. */
-const POSTGRES_RATIOS = {
-  'CPU per write with 3 callers: transaction / entities on PostgreSQL': {
-    minimum: 1 / 1.7,
-    measure: () => ratioToSql('fewWriters', 'transaction'),
-    rounds: 1,
-  },
-  'CPU per write with 63 callers: one UPDATE / entities on PostgreSQL': {
-    minimum: 1 / 0.95,
-    measure: () => ratioToSql('manyWriters', 'update'),
-    rounds: 1,
-  },
-  'Jobs per CPU second: tasks on PostgreSQL / the faster of pg-boss and graphile-worker': {
-    minimum: 0.97,
-    measure: ratioToQueues,
-    rounds: 1,
-  },
-}
 const LEASE_RATIOS = {
   'Recovery from an outage of a lease store: documented limit / slowest': {
     minimum: 1,
@@ -76,11 +49,6 @@ const LEASE_RATIOS = {
 const MAX_LEASE_RECOVERY_MS = 5_000
 const ROUNDS = 4
 const MANY_TYPES = 25
-/**
- * The cost of a write falls until the keys exist and V8 has optimised the code. A warm-up of fixed
- * duration would end before that point on a slow machine.
- */
-const WARM_UP_WRITES = 60_000
 
 /** Parameters that limit the `forward` benchmark to its throughput test, to save time. */
 const SHORT = {
@@ -131,32 +99,6 @@ function lookupRatio() {
   return lookups.middle / consistentHash.middle
 }
 
-async function ratioToRedlock(workload, field) {
-  const settings = { runs: 7, timeScale: 0.5, workloads: [workload], build: values.build }
-  const { current, redlock } = await measureSteady({ ...settings, minWarmUpWrites: WARM_UP_WRITES })
-  if (redlock === undefined)
-    throw new Error('redis-server is missing; install it, or use --skip=steady')
-  return median(current[workload].map((run, at) => run[field] / redlock[workload][at][field]))
-}
-
-let postgresRun
-
-function measurePostgres() {
-  const selection = { loads: 'fewWriters,manyWriters', only: 'update,transaction', cleanUp: false }
-  return (postgresRun ??= benchPostgres({ parts: 'calls,jobs', ...selection, build: values.build }))
-}
-
-async function ratioToSql(load, operation) {
-  const systems = (await measurePostgres()).calls.figures[load]
-  return median(ratiosOf(systems[operation], systems.current))
-}
-
-async function ratioToQueues() {
-  const systems = (await measurePostgres()).jobs.figures
-  const ratioTo = (queue) => median(ratiosOf(systems[queue].runs, systems.current.runs))
-  return Math.min(...QUEUES.map(ratioTo))
-}
-
 function leaseRecoveryRatio() {
   const args = ['--import=./test/typescript.mjs', 'test/adapters/lease-stores.real.test.ts']
   const env = { ...process.env, TAP_FAIL_SKIP: '1', TAP_TIMEOUT: '600' }
@@ -200,8 +142,24 @@ function checkWithIdleTypes(checks) {
   })
 }
 
+const costRows = [['Cost of each operation', 'Release', 'Current', 'Ratio', 'Maximum', 'Verdict']]
+
+async function checkCosts(group, builds) {
+  for (const result of await measureReleaseCosts(group, builds)) {
+    const { name, previous, current, ratio, maxRatio } = result
+    if (!isWithinLimit(result)) process.exitCode = 1
+    const figures = [previous, current, ratio, maxRatio].map((value) => {
+      return formatNumber(value, value < 10 ? 2 : 0)
+    })
+    costRows.push([name, ...figures, isWithinLimit(result) ? 'passed' : 'FAILED'])
+  }
+}
+
 const { values } = parseArgs({
-  options: { skip: { type: 'string', default: '' }, build: { type: 'string' } },
+  options: {
+    skip: { type: 'string', default: '' },
+    build: { type: 'string', default: CURRENT_BUILD },
+  },
 })
 const skipped = values.skip.split(',').filter(Boolean)
 const unknown = skipped.find(
@@ -211,9 +169,11 @@ if (unknown !== undefined) {
   console.error(`expected the groups core, types, steady, postgres or leases, got "${unknown}"`)
   process.exit(64)
 }
+const costGroups = ['steady', 'postgres'].filter((group) => !skipped.includes(group))
+const builds = costGroups.length === 0 ? [] : [resolve(values.build), built(PREVIOUS_RELEASE)]
 const core = skipped.includes('core') ? {} : RATIOS
 await (skipped.includes('types') ? check(core) : checkWithIdleTypes(core))
-if (!skipped.includes('steady')) await check(STEADY_RATIOS)
-if (!skipped.includes('postgres')) await check(POSTGRES_RATIOS)
+for (const group of costGroups) await checkCosts(group, builds)
 if (!skipped.includes('leases')) await check(LEASE_RATIOS)
-printTables(table('Performance regression checks', rows))
+if (rows.length > 1) printTables(table('Performance regression checks', rows))
+if (costRows.length > 1) printTables(table(`Costs beside ${nameOf(PREVIOUS_RELEASE)}`, costRows))

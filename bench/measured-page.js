@@ -37,7 +37,7 @@ Compare only the systems within one table.
 
 To publish a result, run \`npm run bench -- NAME --save\` on an idle machine, and then \`npm run docs\`. To measure one part of a benchmark, add \`--set parts=NAME\`.
 
-To find a regression, use \`npm run bench:history\`, which compares the saved runs, or \`npm run bench:gate\`, which checks gyre against other libraries.
+To find a regression, use \`npm run bench:history\`, which compares the saved runs, or \`npm run bench:gate\`, which checks gyre against its previous release and other libraries.
 With \`--set compare=1\`, the benchmarks \`entities\`, \`forward\`, \`postgres\` and \`sharding\` also measure an earlier release. Such results are printed, but not published.`
 
 const latestRun = (name) => runs.findLast((run) => name in run)

@@ -15,13 +15,13 @@ export class AppProcess {
   #pending = new Map()
   #nextId = 0
 
-  constructor(build, execPath, onOperations, program = MEMBER) {
+  constructor(build, execPath, onOperations, program = MEMBER, flags = []) {
     // If ENTITY_PROFILES names a folder, each process that is not killed writes a CPU profile there.
     const folder = process.env.ENTITY_PROFILES
     const profile = folder === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${folder}`]
     this.child = fork(program, [build], {
       execPath,
-      execArgv: ['--expose-gc', ...profile],
+      execArgv: ['--expose-gc', ...flags, ...profile],
       stdio: [0, 2, 2, 'ipc'],
     })
     this.exited = once(this.child, 'exit')

@@ -52,7 +52,8 @@ async function runWorkload(service, { perSecond, callers, ms }, timeScale) {
 }
 
 async function alternate(services, settings) {
-  const { runs, timeScale, minWarmUpWrites = 0, workloads = Object.keys(WORKLOADS) } = settings
+  const { runs, timeScale } = settings
+  const workloads = Object.keys(WORKLOADS)
   const systems = Object.entries(services).map(([name, service]) => {
     const results = Object.fromEntries(workloads.map((workload) => [workload, []]))
     return { name, service, results, calls: 0 }
@@ -63,7 +64,6 @@ async function alternate(services, settings) {
     return result
   }
   for (const system of systems) {
-    while (system.calls < minWarmUpWrites) await measure(system, WORKLOADS.manyCallers)
     for (const workload of WARM_UP) await measure(system, workload)
   }
   for (let run = 0; run < runs; run++) {

@@ -1,0 +1,135 @@
+// Runs all members of one service. They share a thread, so that the sizes of their batches do not depend
+// on the scheduler. The argument is the folder of a gyre build.
+import pg from 'pg'
+import { loadBuild } from '../entities/build.js'
+import { sleep } from '../report.js'
+import { meter } from './meter.js'
+
+const MEMBERS = 3
+/** A prime that spreads consecutive calls over the keys, in the same order for both builds. */
+const KEY_STRIDE = 7_919
+
+const gyre = await loadBuild(process.argv[2], ['.', './entities', './postgres'])
+const range = (length) => Array.from({ length }, (_, index) => index)
+
+/**
+ * Each kind returns its class and options, and the following functions:
+ * - `call` starts the operation with the given number.
+ * - `drain` resolves once the given number of operations have finished, if they outlast their calls.
+ * - `countEffects` returns how many operations have taken effect.
+ */
+const KINDS = {
+  counters({ keys }) {
+    class Counter extends gyre.Entity {
+      state = { count: 0 }
+      add() {
+        return ++this.state.count
+      }
+      read() {
+        return this.state.count
+      }
+    }
+    async function countEffects(type) {
+      let sum = 0
+      const read = async (caller) => {
+        for (let key = caller; key < keys; key += 100) {
+          const count = await type.get(`k${key}`).read()
+          sum += count
+        }
+      }
+      await Promise.all(range(100).map(read))
+      return sum
+    }
+    const call = (type, number) => type.get(`k${(number * KEY_STRIDE) % keys}`).add()
+    return { Class: Counter, call, countEffects }
+  },
+
+  jobs() {
+    let completed = 0
+    let onCompleted
+    const run = async (_context, { number }) => number
+    class Job extends gyre.Entity {
+      state = {}
+      work = new gyre.EntityTask(this, 'work', run, (end) => this.#finish(end), { runOn: 'any' })
+      start(input) {
+        this.work.start(input)
+      }
+      #finish({ status }) {
+        if (status === 'completed') completed++
+        onCompleted?.()
+        this.destroy()
+      }
+    }
+    function drain(count) {
+      return new Promise((resolve) => {
+        onCompleted = () => completed >= count && resolve()
+        onCompleted()
+      })
+    }
+    return {
+      Class: Job,
+      options: { maxTasks: 50 },
+      call: (type, number) => type.get(`job-${number}`).start({ number }),
+      drain,
+      countEffects: () => completed,
+    }
+  },
+}
+
+let kind
+let started = 0
+const types = []
+
+function isStable(cluster) {
+  const { rings, adapters } = cluster.status()
+  const [{ settled, unowned, moving, shares }] = rings
+  const hasBackups = adapters.every(({ gauges }) => !gauges?.slotsWithoutBackup)
+  const isSpread = shares.filter(({ owned }) => owned > 0).length === MEMBERS
+  return cluster.readiness().ready && settled && unowned + moving === 0 && isSpread && hasBackups
+}
+
+const COMMANDS = {
+  async open({ url, ...service }) {
+    kind = KINDS[service.kind](service)
+    const clusters = []
+    for (const index of range(MEMBERS)) {
+      const seeds = clusters.map(({ self }) => self.endpoint)
+      const cluster = await gyre.joinCluster({ id: `m${index}`, bind: '127.0.0.1:0', seeds })
+      const pool = url && new pg.Pool({ connectionString: url, idleTimeoutMillis: 0 })
+      const store = pool && gyre.postgresStore({ pool })
+      types.push(gyre.entities(cluster, service.kind, kind.Class, { ...kind.options, store }))
+      clusters.push(cluster)
+    }
+    while (!clusters.every(isStable)) await sleep(50)
+  },
+
+  /** Runs a load, and returns its total costs. */
+  run({ callers, count, pauseMs }) {
+    const end = started + count
+    async function keepCalling(caller) {
+      // oxlint-disable-next-line no-unmodified-loop-condition
+      while (started < end) {
+        await kind.call(types[caller % MEMBERS], started++)
+        if (pauseMs !== undefined) await sleep(pauseMs)
+      }
+    }
+    return meter(async () => {
+      await Promise.all(range(callers).map(keepCalling))
+      await kind.drain?.(end)
+    })
+  },
+
+  async audit() {
+    const effects = await kind.countEffects(types[0])
+    if (effects !== started) throw new Error(`${started} operations have had ${effects} effects`)
+  },
+}
+
+process.on('message', async ({ id, command, args }) => {
+  try {
+    process.send({ id, result: await COMMANDS[command](args) })
+  } catch (error) {
+    process.send({ id, error: error.stack })
+  }
+})
+process.on('disconnect', () => process.exit())

@@ -1,0 +1,46 @@
+/** No cost may exceed that of the previous release by more than this ratio. */
+export const MAX_RATIO = 1.1
+
+/** The costs of one operation. A service without a database has only the first three. */
+export const COSTS = {
+  cpuMicros: 'CPU time (µs)',
+  sentBytes: 'bytes sent',
+  allocatedBytes: 'bytes allocated',
+  statements: 'statements',
+  databaseMicros: "database's CPU time (µs)",
+}
+
+/**
+ * The services that the gate measures. `kind` names an entity class in member.js. A load has `callers`
+ * that together make `count` calls, and a round should take about 50 ms. `warmUp` must be long enough
+ * for V8 to optimise the code. A workload's `maxRatios` replace `MAX_RATIO` for the costs that they name.
+ */
+export const SERVICES = [
+  {
+    group: 'steady',
+    kind: 'counters',
+    keys: 10_000,
+    warmUp: { callers: 63, count: 30_000 },
+    workloads: {
+      // Each caller waits for its result, so that the batches do not depend on the machine's load.
+      'Write, at most 3,000 per second': { callers: 3, count: 120, pauseMs: 1 },
+      'Write, 63 callers': { callers: 63, count: 1_260 },
+    },
+  },
+  {
+    group: 'postgres',
+    kind: 'counters',
+    keys: 1_000,
+    warmUp: { callers: 63, count: 15_000 },
+    workloads: {
+      'Write on PostgreSQL, 3 callers': { callers: 3, count: 90 },
+      'Write on PostgreSQL, 63 callers': { callers: 63, count: 630 },
+    },
+  },
+  {
+    group: 'postgres',
+    kind: 'jobs',
+    warmUp: { callers: 60, count: 6_000 },
+    workloads: { 'Job on PostgreSQL': { callers: 60, count: 240 } },
+  },
+]
