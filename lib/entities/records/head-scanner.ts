@@ -16,7 +16,7 @@ const COUNT = String.raw`(?:0|[1-9]\d{0,14})`
 const TEXT = String.raw`"(?:[ !#-[\]-~]|\\["\\]){0,128}"`
 const RECEIPT = String.raw`\[${COUNT},"",${TEXT}\]`
 /** The reserved callers do not match, because their names contain a colon. */
-const CALLER = String.raw`\["[\w.-]*",${COUNT},${COUNT},\[${listOf(RECEIPT)}\]\]`
+const CALLER = String.raw`\["[\w.-]*",${COUNT},${COUNT},\[(?:${listOf(RECEIPT)})?\]\]`
 const HEAD = new RegExp(
   String.raw`^\{"format":${FORMAT},"version":${COUNT},"receipts":\[${listOf(CALLER)}\]` +
     `(?:${EXPIRED_MEMBER}${COUNT})?${STATE_MEMBER}`,
@@ -26,6 +26,7 @@ const QUOTE = 0x22
 const COMMA = 0x2c
 const ZERO = 0x30
 const BACKSLASH = 0x5c
+const CLOSING_BRACKET = 0x5d
 const LETTER_E = 0x65
 
 /** The members that precede the state of a record. */
@@ -72,14 +73,24 @@ class HeadScanner {
     const floor = this.countAfter(',')
     const expiresAt = this.countAfter(',')
     this.at += ',['.length
+    const list = this.receipts()
+    this.at += ']'.length
+    const json = this.data.slice(start, this.at)
+    return { caller, floor, expiresAt, list, finished: undefined, json }
+  }
+
+  /** The list is empty if the caller has finished with all of its results. */
+  private receipts(): Receipt[] {
+    if (this.data.charCodeAt(this.at) === CLOSING_BRACKET) {
+      this.at += ']'.length
+      return []
+    }
     let list: Receipt[] | undefined
     do {
       list = appended<Receipt>(list, [this.countAfter('['), '', this.textAfter(',"",')])
       this.at += ']'.length
     } while (this.hasNextItem())
-    this.at += ']'.length
-    const json = this.data.slice(start, this.at)
-    return { caller, floor, expiresAt, list, finished: undefined, json }
+    return list
   }
 
   /** Moves past the comma or the bracket that follows an item of an array. */

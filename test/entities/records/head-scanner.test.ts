@@ -15,7 +15,7 @@ function records(
   count: fc.Arbitrary<number>,
   outcome: fc.Arbitrary<unknown>,
 ): fc.Arbitrary<string> {
-  const list = fc.array(fc.tuple(count, fc.constant(''), outcome), FEW)
+  const list = fc.array(fc.tuple(count, fc.constant(''), outcome), { maxLength: 3 })
   const members = fc.record({
     format: fc.constant(1),
     version: count,
@@ -63,7 +63,7 @@ t.test('unusual callers, counts and outcomes keep their meaning', async () => {
 })
 
 t.test('no change of one character makes the scanner differ from JSON.parse', async () => {
-  const receipts = String.raw`[["a",0,19,[[7,"","\"b"],[8,"",""]]],["c",1,2,[[3,"","4"]]]]`
+  const receipts = String.raw`[["a",0,19,[[7,"","\"b"],[8,"",""]]],["b",4,6,[]],["c",1,2,[[3,"","4"]]]]`
   const data = `{"format":1,"version":1,"receipts":${receipts},"expiredUpTo":5,"state":{"n":1}}`
   ok(scanHead(data))
   for (let at = 0; at <= data.length; at++) {
