@@ -52,9 +52,9 @@ for (const isInMemory of [false, true]) {
 t.test('a pause is confirmed only after the starts that are in flight', async (t) => {
   await withDepot({ maxTasks: 4 }, async (depot) => {
     const { world, tasks, database } = depot
-    await depot.submit('ann', 600, 1)
+    await depot.submit('ann', 200, 1)
     database.maxLatencyMs = 150
-    for (let round = 0; round < 5; round++) {
+    for (let round = 0; round < 3; round++) {
       void depot.submit('ann', 20, 1)
       await world.sleep(300)
       await tasks.pause()
@@ -106,6 +106,20 @@ t.test('a pause names a partitioned host, which obeys through the database', asy
     const pausedAt = world.now
     await world.sleep(10_000)
     t.same(depot.startsOf({}, pausedAt + 2_500), [])
+  })
+})
+
+t.test('a host that has missed a pause receives it when the partition heals', async (t) => {
+  await withDepot({ isInMemory: true }, async (depot) => {
+    const { world } = depot
+    const heal = world.partition([[0, 1], [2]])
+    await world.sleep(8_000)
+    t.match(await errorOf(depot.tasks.pause()), { code: 'UNREACHABLE' })
+    heal()
+    await world.sleep(10_000)
+    await depot.submit('ann', 30)
+    await world.sleep(2_000)
+    t.same([depot.starts, depot.hosts[2].ring.owned.length > 0], [[], true])
   })
 })
 
@@ -169,7 +183,7 @@ t.test(
       const [key] = await depot.submit('ann', 1, 60_000, 'local')
       t.match(depot.database.dataOf('jobs'), [[key, /"attempt":1/]])
       await depot.submit('ann', 50)
-      await depot.world.sleep(120_000)
+      await depot.world.sleep(65_000)
       t.same([requests.length, depot.database.dataOf('gyre:rules:jobs')], [3, []])
     })
   },

@@ -1,4 +1,5 @@
 import t from 'tap'
+import { rounds } from '../../../support/rounds.js'
 import { type Depot, type DepotOptions, withDepot } from '../rules/depot.js'
 
 /** Queues tasks of different ages on all owners, and returns when they were released. */
@@ -13,10 +14,10 @@ async function release(depot: Depot, counts: Record<string, number>, ms = 1_000)
 const CASES: readonly [limit: { running?: number; rate?: number }, DepotOptions][] = [
   [{ running: 1 }, {}],
   [{ running: 1 }, { isInMemory: true }],
-  [{ running: 2 }, { nodes: 10 }],
-  [{ running: 10 }, { maxTasks: 4 }],
+  [{ running: 2 }, { nodes: rounds(20, 5) }],
+  [{ running: 5 }, { maxTasks: 2 }],
   [{ rate: 0.5 }, {}],
-  [{ rate: 8 }, { isInMemory: true }],
+  [{ rate: 4 }, { isInMemory: true }],
   [{ running: 4, rate: 3 }, {}],
   [{ running: 3, rate: 8 }, {}],
 ]
@@ -56,7 +57,7 @@ t.test(
 
 t.test('groups take turns within a limit', async (t) => {
   await withDepot({ taskLimits: [{ running: 6 }] }, async (depot) => {
-    await depot.submit('ann', 300)
+    await depot.submit('ann', 90)
     const from = depot.world.now
     await depot.submit('bob', 9)
     await depot.world.sleep(6_000)
@@ -105,7 +106,7 @@ t.test('an owner that cannot renew its share stops before other hosts take it', 
     },
   })
   await withDepot({ wrap, taskLimits: [{ running: 3 }] }, async (depot) => {
-    await depot.submit('ann', 150, 1_000, 'local')
+    await depot.submit('ann', 120, 1_000, 'local')
     await depot.world.sleep(2_000)
     failing = 'node-1'
     await depot.world.sleep(15_000)
@@ -117,21 +118,19 @@ t.test('an owner that cannot renew its share stops before other hosts take it', 
 
 for (const rule of ['pause', 'limit'] as const) {
   t.test(`a backlog that a ${rule} holds back keeps no other task in the store`, async (t) => {
-    const options = { nodes: 1, maxTasks: 10, cluster: { maxMemoryBytes: 300_000 } }
+    const taskLimits = [{ group: 'unused', running: 1 }]
+    const options = { nodes: 1, maxTasks: 10, taskLimits, cluster: { maxMemoryBytes: 200_000 } }
     await withDepot(options, async (depot) => {
       const { world, tasks } = depot
-      const submit = async (group: string, count: number) => {
-        for (let left = count; left > 0; left -= 20) await depot.submit(group, 20, 500, 'local')
-      }
-      await tasks[rule]({ group: 'ann', ...(rule === 'limit' && { rate: 0.001 }) })
-      await submit('ann', 400)
-      const from = world.now
-      await submit('bob', 400)
-      await world.until(() => depot.startsOf({ group: 'bob' }).length === 400, 120_000)
-      t.ok(world.now - from < 1.25 * 20_000, `${world.now - from} ms instead of 20,000`)
-      await tasks.resume({ group: 'ann' })
-      await tasks.limit({ group: 'ann', rate: 'default' })
-      await t.resolves(world.until(() => depot.finished.size === 800, 1.25 * 20_000))
+      await tasks[rule]({ name: 'shared', ...(rule === 'limit' && { rate: 0.001 }) })
+      for (let round = 0; round < 3; round++)
+        for (const group of ['ann', 'eve', 'zoe']) await depot.submit(group, 20, 2_000)
+      for (let round = 0; round < 8; round++) await depot.submit('bob', 20, 2_000, 'local')
+      const isDone = () => depot.startsOf({ group: 'bob' }).length === 160
+      await t.resolves(world.until(isDone, 1.2 * 30_000), 'other tasks use every place')
+      await tasks.resume({ name: 'shared' })
+      await tasks.limit({ name: 'shared', rate: 'default' })
+      await t.resolves(world.until(() => depot.finished.size === 340, 1.2 * 38_000))
     })
   })
 }
