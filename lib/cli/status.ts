@@ -4,7 +4,7 @@ import { type Terminal, parseFlags } from '../terminal/index.js'
 import { JSON_FLAGS, fetchStatuses } from './cluster-status.js'
 import { outsideOptions } from './flags/key-files.js'
 import { MemberClient } from './admin/member-client.js'
-import { ADDRESS_HELP, addressFrom } from './admin/admin-client.js'
+import { ADDRESS_HELP, addressFrom, warnOfExposedToken } from './admin/admin-client.js'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type StatusSummary, summaryOf, problemLines } from './status-summary.js'
 import { renderStatus } from './status-view.js'
@@ -31,6 +31,7 @@ export async function status(args: readonly string[], terminal: Terminal): Promi
   const values = parseFlags(args, FLAGS)
   const options = outsideOptions(values, terminal)
   const member = new MemberClient(addressFrom(values), undefined, values['token-file'])
+  if (values['token-file'] !== undefined) warnOfExposedToken(member.admin, terminal)
   const { first, all, silent } = await fetchStatuses(
     member,
     options,

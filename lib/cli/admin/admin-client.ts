@@ -51,14 +51,19 @@ export function connectToAdmin(
   const options = outsideOptions(flags, terminal)
   const locate = (): Promise<string | undefined> => locateAdminServer(url, options)
   const admin = new AdminClient({ url, tokenFile, locate })
-  if (admin.isPlaintextRemote && tokenFile !== undefined) {
-    const { host } = admin
-    const way = `ssh -L 9700:${host} HOST`
-    terminal.err(
-      `warning: the admin token is sent to ${host} in plaintext; to protect it, run '${way}' and use --member localhost:9700`,
-    )
-  }
+  if (tokenFile !== undefined) warnOfExposedToken(admin, terminal)
   return admin
+}
+
+export function warnOfExposedToken(
+  { isPlaintextRemote, host }: AdminClient,
+  terminal: Terminal,
+): void {
+  if (!isPlaintextRemote) return
+  const way = `ssh -L 9700:${host} HOST`
+  terminal.err(
+    `warning: the admin token is sent to ${host} in plaintext; to protect it, run '${way}' and use --member localhost:9700`,
+  )
 }
 
 /** A response body. `isData` is true if it was parsed from JSON, and false if it is plain text. */
