@@ -43,8 +43,12 @@ export class RoomRequests {
     if (typeof outcome === 'string') this.cleanUps.succeeded(turn)
     if (isSlight(turn) && !this.room.isTight) return undefined
     const hasRow = lane.entity.row !== null
-    const shortage = this.counted(this.request(lane, growthOf(job, turn, outcome, hasRow)))
+    const growth = growthOf(job, turn, outcome, hasRow)
+    const shortage = this.counted(this.request(lane, growth))
     if (shortage === undefined) return undefined
+    // A write that has been rolled back after its nested calls waits, so that it can complete their work.
+    if (call.flags & FLAG.inDoubt && growth.reserveShare < RESERVE_SHARE.nesting)
+      return retryOfTurn(turn, shortage)
     // Without its receipt, an error would not stop another attempt from taking a different course. Only
     // an outermost call can be certain that no other attempt follows the error.
     const isLastAttempt = turn.mayFail && call.chain.length === 0
@@ -52,7 +56,8 @@ export class RoomRequests {
     const refusal = isLastAttempt && hasThrown ? outcome : refusalOfTurn(turn, shortage)
     if (isRetry(refusal)) return refusal
     const further = this.request(lane, growthOf(job, turn, refusal, hasRow))
-    if (further !== undefined && !isLastAttempt) return retryOfTurn(turn, further)
+    // The first shortage is the cause. Waiting for other commits would only run the method again.
+    if (further !== undefined && !isLastAttempt) return retryOfTurn(turn, shortage)
     turn.lacksReceipt = further !== undefined
     return refusal
   }

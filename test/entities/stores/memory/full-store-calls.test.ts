@@ -98,24 +98,41 @@ async function behindLastWrite(
   return error
 }
 
-for (const [method, args, verdict, delayMs] of [
-  ['add', [200], SAFE, 60],
-  ['notify', ['ann'], UNKNOWN, 60],
-  ['buySlowly', ['order'], UNKNOWN, 0],
+for (const [method, args, verdict] of [
+  ['add', [200], SAFE],
+  ['notify', ['ann'], UNKNOWN],
 ] as const) {
   t.test(`after a rollback, "${method}" fails for lack of room, not of time`, async (t) => {
     await withShop({ maxWaitMs: 50 }, async (shop) => {
-      const error = await behindLastWrite(shop, (stub) => stub.run(method, ...args), delayMs)
+      const error = await behindLastWrite(shop, (stub) => stub.run(method, ...args))
       t.ok(
         shop.notices.filter((one) => one !== 'ann').length > 1,
         'the method was rolled back and repeated',
       )
       t.match(error.message, /was rolled back.* is full/)
       t.same(verdictOf(error), verdict)
-      t.equal(await shop.ledger('order').count(), Number(method === 'buySlowly'))
     })
   })
 }
+
+t.test('after a rollback, a write with nested calls waits for room', async (t) => {
+  await withShop({ maxWaitMs: 50 }, async (shop) => {
+    const error = await behindLastWrite(shop, (stub) => stub.buySlowly('order'), 0)
+    t.same([error.code, await shop.ledger('order').count()], ['DEADLINE', 1])
+  })
+})
+
+t.test('a burst of nested reads at the end of their room ends promptly', async (t) => {
+  await withShop({}, async ({ world, item, fill, notices }) => {
+    const keys = await fill()
+    const startedAt = world.now
+    const calls = keys.map((key) => errorOf(item(key).run('after', 'k0-absent', 'count', 'read')))
+    const codes = (await Promise.all(calls)).map((error) => error?.code ?? 'ok')
+    t.ok(notices.length > keys.length, 'some turns were rolled back while others were committed')
+    t.same(new Set(codes), new Set(['ok', 'BUSY']))
+    t.ok(world.now - startedAt < 3_000)
+  })
+})
 
 t.test('a retry is not called safe if only the last attempt was synchronous', async (t) => {
   await withShop({}, async (shop) => {
