@@ -19,8 +19,27 @@ export const INTENDED_DIFFERENCES = [
       'The total of the failures is still compared.',
     upgradeNote: 'Such a call fails with `BUSY` instead of being retried until its `DEADLINE`.',
     figures: /^failed (first|second) BUSY$/,
-    appliesTo: ({ store, methods }) => {
-      return store === 'full' && [...methods.first, ...methods.second].includes('nested')
-    },
+    appliesTo: nestsOnFullStore,
+  },
+  {
+    release: '2b62722',
+    reason:
+      'A clean-up needs its nested calls, so they are no longer refused before they are sent.',
+    upgradeNote: 'expect an entity with a state to send its nested calls',
+    figures: /^bytes sent$/,
+    appliesTo: nestsOnFullStore,
+  },
+  {
+    release: '2b62722',
+    reason:
+      'In a burst, the receipts of those nested calls reach the end of their room, where a turn waits for ' +
+      'other commits and runs again. The outer methods run less often instead, which is still compared.',
+    upgradeNote: 'expect an entity with a state to send its nested calls',
+    figures: /^repeats nested start$/,
+    appliesTo: (program) => nestsOnFullStore(program) && program.load === 'burst',
   },
 ]
+
+function nestsOnFullStore({ store, methods }) {
+  return store === 'full' && [...methods.first, ...methods.second].includes('nested')
+}
