@@ -45,6 +45,8 @@ export interface HeapGauge {
 export class MemoryAccount {
   readonly caches: Set<Reclaimable> = new Set()
   readonly outputs: Set<Reclaimable> = new Set()
+  /** The caches that only save CPU time. They give way before all others. */
+  readonly derived: Set<Reclaimable> = new Set()
   /** Called after the limit has changed. */
   readonly listeners: Set<() => void> = new Set()
   private readonly gauge: HeapGauge | undefined
@@ -155,7 +157,7 @@ export class MemoryAccount {
     this.output += bytes
   }
 
-  /** The holder must be in `caches`, and must call `reclaim` after it has grown. */
+  /** The holder must be in `caches` or `derived`, and must call `reclaim` after it has grown. */
   chargeCache(bytes: number): void {
     this.cached += bytes
   }
@@ -189,9 +191,18 @@ export class MemoryAccount {
   /** Shrinks the output and the caches until both fit. The caches get what the output leaves. */
   reclaim(): void {
     while (this.outputBytes > this.maxOutputBytes) shrinkLargest(this.outputs)
-    const maxBytes = MAX_CACHE_SHARE * this.capacityBytes
-    const budget = Math.min(maxBytes, this.spareBytes - this.outputBytes)
-    while (this.cacheBytes > budget) shrinkLargest(this.caches)
+    const budget = this.maxCacheBytes
+    while (this.cacheBytes > budget)
+      shrinkLargest(this.derived.size > 0 ? this.derived : this.caches)
+  }
+
+  /** Whether a holder in `derived` may grow. It never displaces other data, or adds to a shortage. */
+  hasRoomForDerived(bytes: number): boolean {
+    return !this.isShort && this.cacheBytes + bytes <= this.maxCacheBytes / 2
+  }
+
+  private get maxCacheBytes(): number {
+    return Math.min(MAX_CACHE_SHARE * this.capacityBytes, this.spareBytes - this.outputBytes)
   }
 
   private get callBytes(): number {

@@ -41,6 +41,7 @@ import type { EntityRow, EntityTable } from '../stores/entity-store.js'
 import type { LossDetector } from '../stores/loss-detector.js'
 import type { MemoryTable } from '../stores/memory/memory-table.js'
 import { type Room, type RowAccess, accessTo } from '../stores/row-access.js'
+import { ParsedStates } from '../records/parsed-states.js'
 import { FailureLog } from '../reports/failure-log.js'
 import { awaitStoreOperation } from './store-operation.js'
 import { type TurnTrace, TurnTracing } from '../turns/turn-tracing.js'
@@ -116,6 +117,7 @@ export class EntityHost implements LaneHost, JobHost {
   readonly outputs: TaskOutputs
   readonly commitMs: Histogram = new Histogram()
   readonly failures: FailureLog
+  readonly parsedStates: ParsedStates
   readonly alarmLateMs: Histogram = new Histogram()
   readonly counters: HostCounters = {
     alarms: 0,
@@ -163,6 +165,7 @@ export class EntityHost implements LaneHost, JobHost {
     this.table = table
     this.memory = deps.memory
     this.results = HeldResults.of(deps.memory)
+    this.parsedStates = new ParsedStates(deps.memory)
     this.failures = new FailureLog(() => this.wallMs(), deps.memory)
     this.memoryTable = deps.memoryTable
     const directTable = deps.memoryTable?.isUsedAs(table) ? deps.memoryTable : undefined
@@ -224,6 +227,7 @@ export class EntityHost implements LaneHost, JobHost {
         if (this.memoryTable === undefined) verifier.tick()
         this.informBalancer()
         this.callerFloors.tick(clock.now())
+        this.parsedStates.tick(clock.now())
         tick()
       },
       storeResponded,
@@ -345,6 +349,7 @@ export class EntityHost implements LaneHost, JobHost {
     this.entities.close()
     this.outputs.close()
     this.failures.close()
+    this.parsedStates.close()
   }
 
   // The following methods implement `LaneHost` and `JobHost`.

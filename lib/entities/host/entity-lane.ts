@@ -312,7 +312,8 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     DEV: invariant(row !== undefined, 'a row to be loaded before it is opened')
     const { key } = this.entity
     try {
-      this.record = row === null ? emptyRecord() : parseRecord(row.data)
+      const knownState = this.host.parsedStates.get(key)?.text
+      this.record = row === null ? emptyRecord() : parseRecord(row.data, knownState)
       this.record.logs &&= mapLogs(this.record.logs, (log) => withRechecks(log, this.host.wallMs()))
       this.host.failures.clear(key, 'record')
       if (this.record.version <= this.host.definition.version)

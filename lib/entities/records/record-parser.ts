@@ -40,28 +40,28 @@ const KNOWN_MEMBERS: ReadonlySet<string> = new Set([
 
 /**
  * Reads the data of a row, which may be any JSON text that is equivalent to what `rowOf` writes. The
- * state stays encoded, exactly as it was written.
+ * state stays encoded, exactly as it was written. A state that equals `knownState` is not checked again.
  * @throws Error if the record is damaged or has a newer format
  */
-export function parseRecord(data: string): EntityRecord {
-  return parseCommon(data) ?? parseAny(data)
+export function parseRecord(data: string, knownState?: string): EntityRecord {
+  return parseCommon(data, knownState) ?? parseAny(data, knownState)
 }
 
 /** Returns undefined unless the record is valid, and has the form that `scanHead` reads. */
-function parseCommon(data: string): EntityRecord | undefined {
+function parseCommon(data: string, knownState?: string): EntityRecord | undefined {
   const head = scanHead(data)
   if (head === undefined || data[data.length - 1] !== '}') return undefined
   const { version, receipts, expiredUpTo, stateAt } = head
   try {
-    const state = checkJson(data.slice(stateAt, -1))
+    const state = checkJson(data.slice(stateAt, -1), knownState)
     return { state, version, alarm: undefined, receipts, expiredUpTo, outbox: NO_MESSAGES }
   } catch {
     return undefined
   }
 }
 
-function parseAny(data: string): EntityRecord {
-  const { members, json } = splitCanonical(data) ?? splitAny(data)
+function parseAny(data: string, knownState?: string): EntityRecord {
+  const { members, json } = splitCanonical(data, knownState) ?? splitAny(data)
   const { format, version, alarm, receipts, expiredUpTo = 0, outbox, encoded } = members
   expectValid('format', isCount(format))
   if (format !== FORMAT && format !== EXTENDED_FORMAT) {
@@ -131,14 +131,15 @@ function readNamed<T>(
 }
 
 /** Splits a record in which the state is absent or last. Returns undefined for any other text. */
-function splitCanonical(data: string): Split | undefined {
+function splitCanonical(data: string, knownState?: string): Split | undefined {
   const stateAt = data.indexOf(STATE_MEMBER)
   if (data[data.length - 1] !== '}') return undefined
   try {
     // Both parts are valid JSON only if the text was split between two members of the record itself.
     const members = JSON.parse(stateAt < 0 ? data : `${data.slice(0, stateAt)}}`)
     if (members.state !== undefined) return undefined
-    const json = stateAt < 0 ? '' : checkJson(data.slice(stateAt + STATE_MEMBER.length, -1))
+    const json =
+      stateAt < 0 ? '' : checkJson(data.slice(stateAt + STATE_MEMBER.length, -1), knownState)
     return { members, json }
   } catch {
     return undefined

@@ -23,10 +23,12 @@ let checkedValue: unknown
 
 /**
  * Returns `text` if it is valid JSON. A record's state is usually decoded right after it has been
- * checked, so the parsed value is kept for one call of `ValueCodec.decode`.
+ * checked, so the parsed value is kept for one call of `ValueCodec.decode`. `known` is a valid text.
  * @throws SyntaxError
  */
-export function checkJson(text: string): string {
+export function checkJson(text: string, known?: string): string {
+  // Later comparisons with the same string need no scan.
+  if (text === known) return known
   checkedValue = JSON.parse(text)
   return (checkedText = text)
 }

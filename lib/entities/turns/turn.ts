@@ -34,6 +34,7 @@ import type { EntityDefinition } from '../definition/entity-definition.js'
 import type { TurnPart, TurnPartClass } from '../definition/turn-part.js'
 import type { PageStore } from '../logs/page-store.js'
 import type { EntityRecord, MessageDraft } from '../records/entity-record.js'
+import { type ParsedStates, copyOf, encodesAs } from '../records/parsed-states.js'
 import type { SocketEvent } from '../sockets/connection.js'
 import { SocketOutput } from '../sockets/socket-output.js'
 import type { SocketRegistry } from '../sockets/socket-registry.js'
@@ -83,6 +84,7 @@ export interface TurnServices {
   readonly deadlines: Deadlines
   readonly sockets: SocketRegistry
   readonly pages: PageStore
+  readonly parsedStates: ParsedStates
   readonly reporter: TurnReporter
   readonly tracing: TurnTracing | undefined
   readonly work: { readonly alarmClock: { set(key: string, at: number | undefined): void } }
@@ -471,7 +473,9 @@ export class Turn implements TurnContext, TurnScope {
       const entity = (this.entity = construct(definition.Class, this))
       let isCurrent = state !== '' && version === definition.version
       if (state !== '') this.initial = entity.state
-      if (isCurrent) entity.state = codec.decode(state)
+      const parsed = this.host.parsedStates.get(this.key)
+      if (isCurrent)
+        entity.state = parsed?.text === state ? copyOf(parsed.value) : codec.decode(state)
       else if (state !== '') entity.state = this.migrate(codec.decode(state), version)
       if (definition.fillMissingFields && state !== '') {
         const filled = withMissingFields(entity.state, this.initial)
@@ -535,10 +539,21 @@ export class Turn implements TurnContext, TurnScope {
     this.hasReturned = true
     if (this.hasEnded) return
     if (this.isDestroyed) this.alarmAt = undefined
-    else this.state = this.limited(() => this.encodeState())
+    else this.state = this.isAsParsed() ? this.before : this.limited(() => this.encodeState())
     this.isChanged = this.state !== this.before
+    this.host.parsedStates.turnEnded(this.key, this.state, this.isChanged)
     if (flags & FLAG.message) this.outcome = this.isBulky ? BULKY : DONE
     else this.outcome = this.host.definition.codec.encode(result, method, 'result')
+  }
+
+  private isAsParsed(): boolean {
+    const parsed = this.host.parsedStates.get(this.key)
+    try {
+      return parsed?.text === this.before && encodesAs(this.entity.state, parsed.value)
+    } catch {
+      // A getter has thrown, which the codec reports.
+      return false
+    }
   }
 
   private encodeState(): string {
