@@ -1,6 +1,6 @@
 import { SlotSet } from '../../base/slot-set.js'
+import { TransientMap } from '../../base/transient-map.js'
 import type { ClusterRing, Share } from '../../index.js'
-import { TransientMap } from './transient-map.js'
 
 /** The share of `drainMs` after which turns are interrupted, which leaves time for the last commits. */
 const PATIENCE = 0.9
@@ -84,8 +84,7 @@ export class HandoffGuard {
   private runningIn(slots: readonly number[], startedBy: number = Infinity): Interruptible[] {
     if (this.running.size === 0 || slots.length === 0) return []
     const included = new Set(slots)
-    return this.running
-      .values()
+    return [...this.running.values()]
       .filter(({ slot, startedAt }) => included.has(slot) && startedAt <= startedBy)
       .map(({ entity }) => entity)
   }

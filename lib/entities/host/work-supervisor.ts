@@ -1,4 +1,5 @@
 import { invariant } from '../../base/invariant.js'
+import { TransientMap } from '../../base/transient-map.js'
 import type { ClusterRing } from '../../index.js'
 import { entityName } from '../calls/call.js'
 import type { MessageDraft, OutboxMessage } from '../records/entity-record.js'
@@ -48,7 +49,7 @@ export class WorkSupervisor implements WorkerContext {
   readonly alarmClock: AlarmClock
   readonly tickets: MessageTickets = new Map()
   private readonly ring: ClusterRing
-  private readonly entities = new Map<string, Workers>()
+  private readonly entities = new TransientMap<string, Workers>()
   private checkAt = 0
   /** The number of tasks that had started when the queue last moved or was empty, and that time. */
   private progress = { grants: 0, at: 0 }

@@ -152,11 +152,12 @@ export class AlarmWorker extends Worker<Alarm> implements TurnSubject {
     const isSuspect = attempts !== undefined || host.predatesOwnership(this.key, at)
     const attempt = new TurnAttempt(host, this, this.attempts, isSuspect)
     attempt.strayed = this.context.strays.watch(this.key, ALARM, crashesOfAlarm(this.due, exits))
-    attempt.started = () => {
+    const started = (): void => {
       host.counters.alarms++
       if ((failures ?? attempts) !== undefined) host.counters.alarmsRetried++
       host.alarmLateMs.add(Math.max(0, host.wallMs() - at))
     }
+    attempt.started = started
     const outcome = await attempt.run('alarm', { trace: this.due.trace })
     if (typeof outcome === 'string') this.due = undefined
     this.vacate()

@@ -212,7 +212,7 @@ export abstract class Worker<Item = unknown> implements WorkHandle<Item> {
   /** Waits until a place is granted, and keeps it for the rest of the attempt. */
   protected async occupy(place: Place, limitMs?: number): Promise<void> {
     this.places.push(place)
-    place.notify = () => this.wake()
+    place.notify = this.wake.bind(this)
     if (limitMs !== undefined) return this.sleep(limitMs, () => place.isGranted)
     while (!place.isGranted) await this.nap(Infinity)
   }

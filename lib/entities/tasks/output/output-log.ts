@@ -1,4 +1,5 @@
 import type { MemoryAccount, Reclaimable } from '../../../base/memory-account.js'
+import { TransientMap } from '../../../base/transient-map.js'
 import type { Message } from '../../sockets/message.js'
 
 export const MAX_ATTEMPT_BYTES: number = 32 * 2 ** 20
@@ -21,6 +22,8 @@ export class OutputLog implements Reclaimable {
   isOriginal = false
   /** The number of users, for `OutputLogs`. */
   users = 0
+  /** Called before the first broadcast is counted, so that a dormant feed misses nothing. */
+  onFirstMessage: (() => void) | undefined = undefined
   readonly listeners: Set<OutputListener> = new Set()
   readonly run: string
   private readonly memory: MemoryAccount
@@ -31,6 +34,7 @@ export class OutputLog implements Reclaimable {
   }
 
   add(message: Message): void {
+    if (this.count === 0) this.onFirstMessage?.()
     const position = this.count++
     if (position === this.messages.length) this.retain(message)
     for (const listener of this.listeners) listener(message, position)
@@ -64,7 +68,7 @@ export class OutputLog implements Reclaimable {
 /** Keeps one log for each run that is in use, so that an owner that is also the runner needs no copy. */
 export class OutputLogs {
   private readonly memory: MemoryAccount
-  private readonly byRun = new Map<string, OutputLog>()
+  private readonly byRun = new TransientMap<string, OutputLog>()
 
   constructor(memory: MemoryAccount) {
     this.memory = memory
@@ -79,7 +83,7 @@ export class OutputLogs {
   release(log: OutputLog): void {
     if (--log.users > 0) return
     this.byRun.delete(log.run)
-    log.truncate(0)
+    if (log.messages.length > 0) log.truncate(0)
   }
 
   /** Returns the memory of all logs to the account, which outlives the type. */

@@ -1,5 +1,6 @@
 import { GyreError } from '../../../base/error.js'
 import type { MemoryAccount } from '../../../base/memory-account.js'
+import { TransientMap } from '../../../base/transient-map.js'
 import type { ClusterRing } from '../../../index.js'
 import { type StoredTask, type StoredTasks, runnerOf } from '../../records/stored-tasks.js'
 import { CLOSE_CODE, type Connection } from '../../sockets/connection.js'
@@ -7,6 +8,7 @@ import { type Message, checkMessage, copyOf } from '../../sockets/message.js'
 import { StreamDialer } from '../../sockets/stream-dialer.js'
 import { MAX_MESSAGE_BYTES } from '../../sockets/stream-frame.js'
 import type { TurnServices } from '../../turns/turn.js'
+import { DormantFeeds } from './dormant-feeds.js'
 import { type FeedServices, OutputFeed } from './output-feed.js'
 import { type OutputLog, OutputLogs } from './output-log.js'
 import { OUTPUT_TOPIC, OutputSender } from './output-sender.js'
@@ -65,7 +67,8 @@ export class RunOutput {
 export class TaskOutputs {
   private readonly ring: ClusterRing
   private readonly services: FeedServices
-  private readonly feeds = new Map<string, OutputFeed[]>()
+  private readonly feeds = new TransientMap<string, OutputFeed[]>()
+  private readonly dormant: DormantFeeds
   private readonly stopServing: () => void
 
   constructor({ ring, memory, ...deps }: TaskOutputsDeps) {
@@ -79,13 +82,14 @@ export class TaskOutputs {
     const dialer = new StreamDialer(peers, OUTPUT_TOPIC)
     this.ring = ring
     this.services = { ...deps, peers, logs, dialer, remoteRunnerOf }
+    this.dormant = new DormantFeeds(logs, (key) => this.awaken(key))
     this.stopServing = peers.acceptLinks(
       OUTPUT_TOPIC,
       (link) => new OutputSender(link, logs, peers),
     )
     ring.on('change', ({ lost }) => {
       const slots = new Set(lost)
-      for (const key of this.feeds.keys()) if (slots.has(ring.slotOf(key))) this.keep(key, [])
+      this.closeFeeds((key) => slots.has(ring.slotOf(key)))
     })
   }
 
@@ -102,10 +106,13 @@ export class TaskOutputs {
 
   /** Reports the tasks in a record that the store has just confirmed. */
   confirmed(key: string, tasks: StoredTasks | undefined): void {
+    if (this.dormant.follow(key, tasks)) return
+    this.awaken(key)
     if (tasks === undefined && (this.feeds.size === 0 || !this.feeds.has(key))) return
     const { ring } = this
     const isOwned = !ring.closed && (ring.owns(key) || ring.owned.includes(ring.slotOf(key)))
     if (!isOwned) return this.keep(key, [])
+    if (!this.feeds.has(key) && this.dormant.add(key, tasks, this.services.remoteRunnerOf)) return
     const kept: OutputFeed[] = []
     for (const name of Object.keys(tasks ?? {})) {
       for (const task of (tasks as StoredTasks)[name]) {
@@ -120,6 +127,7 @@ export class TaskOutputs {
 
   /** Returns the feed of a task's latest attempt. The first turn of a new owner precedes `confirmed`. */
   feedOf(key: string, name: string, task: StoredTask): OutputFeed {
+    this.awaken(key)
     const feeds = this.feeds.get(key) ?? []
     const known = feeds.find((feed) => feed.isFor(task))
     if (known !== undefined) return known
@@ -133,6 +141,7 @@ export class TaskOutputs {
    * same commit may have ended that task, and started another.
    */
   replay(key: string, name: string, seen: StoredTask | undefined, connection: Connection): void {
+    this.awaken(key)
     const feeds = this.feeds.get(key)?.filter((feed) => feed.name === name) ?? []
     const isSeen = ({ task }: OutputFeed): boolean => task.id === seen?.id
     if (seen?.attempt && !feeds.some(isSeen)) return connection.close(CLOSE_CODE.restart, '')
@@ -154,7 +163,22 @@ export class TaskOutputs {
   close(): void {
     this.stopServing()
     this.services.logs.close()
-    for (const key of this.feeds.keys()) this.keep(key, [])
+    this.closeFeeds(() => true)
+  }
+
+  private closeFeeds(isClosed: (key: string) => boolean): void {
+    for (const key of this.dormant.keys()) if (isClosed(key)) this.dormant.delete(key)
+    for (const key of this.feeds.keys()) if (isClosed(key)) this.keep(key, [])
+  }
+
+  /** Creates an entity's dormant feed, in the state that the confirmed records have given it. */
+  private awaken(key: string): void {
+    const dormant = this.dormant.get(key)
+    if (dormant === undefined) return
+    const feed = new OutputFeed(this.services, key, dormant.name, dormant.first)
+    this.dormant.delete(key)
+    this.feeds.set(key, [feed])
+    feed.confirmed(dormant.latest)
   }
 
   private keep(key: string, kept: OutputFeed[]): void {

@@ -2,7 +2,7 @@ import { errorMessage } from '../../../base/error.js'
 import { invariant } from '../../../base/invariant.js'
 import { FLAG, type Retry, isRetry } from '../../calls/call.js'
 import { type Failure, errorOf } from '../../calls/failure.js'
-import { turnOf } from '../../definition/entity.js'
+import { type Entity, turnOf } from '../../definition/entity.js'
 import type { StoredTask } from '../../records/stored-tasks.js'
 import type { Attempts } from '../../work/attempts.js'
 import { hasCrashed, runsAlone, withFirstCrash } from '../../work/crashes.js'
@@ -85,13 +85,14 @@ export class CallbackWorker extends TaskWorker implements TurnSubject {
     const attempt = new TurnAttempt(this.host, this, this.item, hasCrashed(this.item))
     attempt.strayed = this.context.strays.watch(this.key, name, crashes)
     // The callback's own result is ignored, so it need not be a storable value.
-    attempt.body = async function () {
+    async function body(this: Entity): Promise<void> {
       const tasks = turnOf(this).part(TurnTasks)
       const outcome = tasks.takeOutcome(name)
       const { onEnd, keepFailedMs } = declarationOf(this, name)
       tasks.keepFailed(keepFailedMs)
       await onEnd.call(this, outcome as never)
     }
+    attempt.body = body
     const call = { method: `${name}.onEnd`, flags: FLAG.durable, trace: this.item.trace }
     const outcome = await attempt.run('callback', call)
     this.vacate()

@@ -1,5 +1,6 @@
 import { AsyncResource } from 'node:async_hooks'
 import type { Reclaimable } from '../../../base/memory-account.js'
+import { TransientSet } from '../../../base/transient-map.js'
 import type { RingPeers } from '../../../index.js'
 import { type Place, Pool } from '../../work/pool.js'
 import type { WorkerContext } from '../../work/worker.js'
@@ -47,7 +48,7 @@ export class TaskBacklog implements EntryServices, Reclaimable {
   /** Since when no member may take the tasks of a queue, or when that was last reported. */
   private readonly untakenSince = new Map<TaskQueue, number>()
   /** The entries that can be evicted, whether they are delayed or in a queue. */
-  private readonly entries = new Set<WaitingTask>()
+  private readonly entries = new TransientSet<WaitingTask>()
   private usedBytes = 0
   /** The request for the next task that may run on this member. */
   private place: Place | undefined

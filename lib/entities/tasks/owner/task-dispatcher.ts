@@ -1,4 +1,5 @@
 import { SlotSet } from '../../../base/slot-set.js'
+import { TransientMap, TransientSet } from '../../../base/transient-map.js'
 import type { ClusterRing, PeerClock } from '../../../index.js'
 import { CallSequence, randomId } from '../../calls/call-sequence.js'
 import { stubFactory } from '../../client/stub-factory.js'
@@ -37,9 +38,9 @@ export class TaskDispatcher implements FunctionServices {
   readonly sequence: CallSequence = new CallSequence()
   readonly createStub: FunctionServices['createStub']
   /** The claims whose commit is in flight, by their id. The claim on a function has room. */
-  readonly uncommitted: Map<unknown, Uncommitted> = new Map()
+  readonly uncommitted: TransientMap<unknown, Uncommitted> = new TransientMap()
   readonly streaks: FailureStreaks = new FailureStreaks()
-  readonly workers: Set<TaskWorker> = new Set()
+  readonly workers: TransientSet<TaskWorker> = new TransientSet()
   readonly suspects: FunctionServices['suspects'] = {
     functions: new Pool(1),
     callbacks: new Pool(1),

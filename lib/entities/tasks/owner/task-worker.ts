@@ -1,3 +1,4 @@
+import type { TransientSet } from '../../../base/transient-map.js'
 import { type StoredTask, mapTasks, tasksNamed, withChanges } from '../../records/stored-tasks.js'
 import type { Attempts } from '../../work/attempts.js'
 import { afterTaskCrash, contestDelayMs } from '../../work/crashes.js'
@@ -25,7 +26,7 @@ export interface Assignment {
 export interface TaskServices {
   readonly context: WorkerContext
   /** The workers that have not been dismissed. */
-  readonly workers: Set<TaskWorker>
+  readonly workers: TransientSet<TaskWorker>
   /** The pools of the functions and of the callbacks that must run alone. */
   readonly suspects: Readonly<Record<'functions' | 'callbacks', Pool>>
   /** Returns the id for a claim that belongs to this owner, or undefined if the key is moving. */
@@ -92,7 +93,8 @@ export abstract class TaskWorker<
   /** An attempt lasts until this member has no claim, and then gives up its place among the suspects. */
   protected async attempt(): Promise<void> {
     do {
-      this.throwIfDismissed()
+      // Every task ends with a dismissal, and a rejected promise costs far more than a return.
+      if (this.isDismissed) return
       await this.act()
     } while (this.claim.state !== 'waiting' && this.claim.state !== 'contested')
   }

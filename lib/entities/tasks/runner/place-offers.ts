@@ -1,3 +1,4 @@
+import { TransientMap } from '../../../base/transient-map.js'
 import type { Cluster, RingPeers } from '../../../index.js'
 import { MAX_TIME_MS } from '../../calls/call.js'
 import { randomId } from '../../calls/call-sequence.js'
@@ -61,7 +62,7 @@ interface PlaceOffersDeps {
 export class PlaceOffers {
   /** Counts the requests that show that an owner's oldest task is no longer waiting. */
   progress = 0
-  readonly reservations: Map<string, Reservation> = new Map()
+  readonly reservations: TransientMap<string, Reservation> = new TransientMap()
   private readonly deps: PlaceOffersDeps
   /** The requests by the task's name and the owner's id. */
   private readonly demands = new Map<string, Demand>()
@@ -194,7 +195,7 @@ export class PlaceOffers {
     for (const rank of ranks.slice(0, { healthy: wanted, probing: 1, paused: 0 }[standing])) {
       const place = pool.request(rank)
       places.add(place)
-      place.notify = () => this.offer(demand, place)
+      place.notify = this.offer.bind(this, demand, place)
       if (place.isGranted) place.notify()
     }
     if (standing === 'healthy' && ranks.length === wanted) this.reportBusy(demand, true)

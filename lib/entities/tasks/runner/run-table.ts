@@ -1,4 +1,5 @@
 import { GyreError } from '../../../base/error.js'
+import { TransientMap } from '../../../base/transient-map.js'
 import { DONE, type Outcome, isRetry } from '../../calls/call.js'
 import { backgroundDelayMs } from '../../calls/retry-delays.js'
 import { retryUntil } from '../../calls/retry-loop.js'
@@ -52,7 +53,7 @@ interface RunTableDeps {
 /** Keeps the runs that belong to this process, from their start until an owner commits or fences them. */
 export class RunTable {
   private readonly deps: RunTableDeps
-  private readonly runs = new Map<string, Run>()
+  private readonly runs = new TransientMap<string, Run>()
 
   constructor(deps: RunTableDeps) {
     this.deps = deps

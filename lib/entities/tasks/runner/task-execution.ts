@@ -27,6 +27,16 @@ export interface ExecutionServices {
   readonly createStub: Receiver['createStub']
 }
 
+const RUN = Symbol('run')
+/** All contexts share this getter. See `TransientMap` for the cost of a getter in an object literal. */
+const SIGNAL: PropertyDescriptor = {
+  get(this: { readonly [RUN]: FunctionGuard }): AbortSignal {
+    return this[RUN].signal
+  },
+  enumerable: true,
+  configurable: true,
+}
+
 export function taskTitle(type: string, key: string, name: string): string {
   return `the task "${name}" of ${entityName(type, key)}`
 }
@@ -123,7 +133,7 @@ export class TaskExecution {
   private createContext(): object {
     const { run, output, shared } = this
     const { key, attempt } = this.order
-    return {
+    const context = {
       self: shared.createStub(key, (_, method, values) => {
         const send = (trace?: string): Promise<unknown> => {
           return inCallersContext(outsideTurn(() => this.openCalls().call(method, values, trace)))
@@ -132,14 +142,13 @@ export class TaskExecution {
       }),
       key,
       env: shared.context.host.definition.env,
-      get signal() {
-        return run.signal
-      },
+      [RUN]: run,
       attempt,
       broadcast(data: string | Uint8Array): void {
         if (run.isActive) output.broadcast(data)
       },
     }
+    return Object.defineProperty(context, 'signal', SIGNAL)
   }
 
   private openCalls(): SelfCalls {
