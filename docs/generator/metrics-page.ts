@@ -41,7 +41,7 @@ const SAMPLE_CLUSTER = {
     rings: [
       {
         name: 'jobs',
-        shares: [{ id: 'a', load: 1 }],
+        shares: [{ id: 'a', load: 1, version: 1, markedSlots: 0 }],
         moves: { acquired: { join: 1 }, released: { moved: 1 } },
       },
     ],
