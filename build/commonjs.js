@@ -4,6 +4,10 @@ import { transform } from 'esbuild'
 import { placeIn, relativeUrl } from './bundle.js'
 
 const FOLDER = 'dist/commonjs'
+const SYNTAX = {
+  target: 'node20.19',
+  supported: { 'dynamic-import': false, 'template-literal': false },
+}
 const inCopy = (path) => path.replace(/^(\.\/)?dist/, FOLDER)
 
 /** Matches a chunk whose only export is a string, and captures the name and the literal. */
@@ -19,18 +23,36 @@ const [, name, literal] = ${EXPORTED_STRING}.exec(load('node:fs').readFileSync(f
 exports[name] = load('node:vm').runInNewContext(literal)
 `
 
+/**
+ * Shortens the names of local variables and of imported modules, which are a seventh of the copy. The names of
+ * classes, methods and top-level functions stay, because stack traces show them.
+ */
+async function shortenNames(code) {
+  const modules = Array.from(code.matchAll(/^var (import_\w+) = /gm), ([, name]) => name)
+  const short = code.replaceAll(/\bimport_\w+/g, (name) =>
+    modules.includes(name) ? `$m${modules.indexOf(name)}` : name,
+  )
+  // A class that refers to itself has an inner name, which is local and would replace the class's name.
+  const names = Array.from(code.matchAll(/^var (\w+) = class _\1\b/gm), ([, name]) => {
+    return `Object.defineProperty(${name}, "name", { value: "_${name}" });\n`
+  })
+  return (await transform(short + names.join(''), { ...SYNTAX, minifyIdentifiers: true })).code
+}
+
 async function convert({ path, text }) {
   if (EXPORTED_STRING.test(text)) return [inCopy(path), stringReader(path)]
   const { code } = await transform(placeIn(inCopy(path), text), {
     format: 'cjs',
-    target: 'node20.19',
-    supported: { 'dynamic-import': false, 'template-literal': false },
+    ...SYNTAX,
     define: { 'import.meta.url': '__moduleUrl' },
     banner: `"use strict";const __moduleUrl=require("node:url").pathToFileURL(__filename).href;`,
   })
   // Full indentation is a tenth of the copy, and a stack trace shows only one line. Without template
   // literals, no string spans two lines. Only bundlers read the annotations.
-  return [inCopy(path), code.replaceAll(/^ +/gm, ' ').replaceAll('/* @__PURE__ */ ', '')]
+  return [
+    inCopy(path),
+    (await shortenNames(code)).replaceAll(/^ +/gm, ' ').replaceAll('/* @__PURE__ */ ', ''),
+  ]
 }
 
 /**
