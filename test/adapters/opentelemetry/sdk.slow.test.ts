@@ -1,11 +1,11 @@
 import { SpanStatusCode } from '@opentelemetry/api'
 import { MeterProvider, MetricReader } from '@opentelemetry/sdk-metrics'
 import t from 'tap'
-import { meterCluster, traceMessages } from '../../lib/adapters/opentelemetry/index.js'
-import { Entity, EntityTask, entities } from '../../lib/entities/index.js'
-import { exportMetrics } from '../../lib/observe/index.js'
-import { simulate } from '../../sim/index.js'
-import { asUser, currentTrace, startTracing } from '../support/traces.js'
+import { meterCluster, traceMessages } from '../../../lib/adapters/opentelemetry/index.js'
+import { Entity, EntityTask, entities } from '../../../lib/entities/index.js'
+import { exportMetrics } from '../../../lib/observe/index.js'
+import { simulate } from '../../../sim/index.js'
+import { asUser, currentTrace, startTracing } from '../../support/traces.js'
 
 // These tests use the real SDK with its defaults, in simulated time.
 

@@ -1,8 +1,8 @@
 import { createRequire } from 'node:module'
 import * as esmBuild from 'node-cron'
 import t from 'tap'
-import { runsOnRing } from '../../lib/adapters/cron/index.js'
-import { simulate } from '../../sim/index.js'
+import { runsOnRing } from '../../../lib/adapters/cron/index.js'
+import { simulate } from '../../../sim/index.js'
 
 const commonJsBuild = createRequire(import.meta.url)('node-cron')
 const logger = { info() {}, warn() {}, error() {}, debug() {} }

@@ -1,8 +1,8 @@
 import t from 'tap'
-import { GyreError } from '../../lib/base/error.js'
-import { runsOnRing, type RunsOnRing } from '../../lib/adapters/cron/index.js'
-import type { Cluster, ClusterRing, ClusterRingOptions } from '../../lib/index.js'
-import { simulate } from '../../sim/index.js'
+import { GyreError } from '../../../lib/base/error.js'
+import { runsOnRing, type RunsOnRing } from '../../../lib/adapters/cron/index.js'
+import type { Cluster, ClusterRing, ClusterRingOptions } from '../../../lib/index.js'
+import { simulate } from '../../../sim/index.js'
 
 /** Opens the "schedules" ring on each simulated member and creates a cron coordinator for it. */
 const coordinators = (

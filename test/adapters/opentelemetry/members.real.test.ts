@@ -17,11 +17,11 @@ import {
   SimpleSpanProcessor,
 } from '@opentelemetry/sdk-trace-base'
 import t from 'tap'
-import { Entity, EntityTask, entities } from '../../lib/entities/index.js'
-import { observe } from '../../lib/observe/index.js'
-import { meterCluster, traceMessages } from '../../lib/adapters/opentelemetry/index.js'
-import { cluster } from '../support/real-cluster.js'
-import { until } from '../support/until.js'
+import { Entity, EntityTask, entities } from '../../../lib/entities/index.js'
+import { observe } from '../../../lib/observe/index.js'
+import { meterCluster, traceMessages } from '../../../lib/adapters/opentelemetry/index.js'
+import { cluster } from '../../support/real-cluster.js'
+import { until } from '../../support/until.js'
 
 const vendor: TextMapPropagator & { baggage: string | undefined } = {
   baggage: undefined,
