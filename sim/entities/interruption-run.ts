@@ -6,9 +6,9 @@ import {
 } from '../../lib/entities/index.js'
 import { forbid } from '../histories/forbid.js'
 import { others } from '../plans/plan.js'
+import { sharedDatabaseOf } from '../simulate/shared-database.js'
 import type { SimulatedNode } from '../simulate/simulated-node.js'
 import type { SimulatedWorld } from '../simulate/simulated-world.js'
-import { sharedDatabaseOf } from './shared-database.js'
 import { oneOf } from './workload.js'
 
 export const INTERRUPTION_NODES = 7

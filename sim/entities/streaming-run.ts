@@ -1,8 +1,8 @@
 import { type Entities, SocketTurns, entities } from '../../lib/entities/index.js'
 import { forbid } from '../histories/forbid.js'
+import { sharedDatabaseOf } from '../simulate/shared-database.js'
 import type { SimulatedNode } from '../simulate/simulated-node.js'
 import type { SimulatedWorld } from '../simulate/simulated-world.js'
-import { sharedDatabaseOf } from './shared-database.js'
 import { type Attempt, STRAY_MESSAGE, Streamer, TOKEN_MS } from './streamer.js'
 import { oneOf } from './workload.js'
 

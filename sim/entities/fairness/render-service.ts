@@ -7,9 +7,9 @@ import {
   entities,
   memoryStore,
 } from '../../../lib/entities/index.js'
+import { sharedDatabaseOf } from '../../simulate/shared-database.js'
 import type { SimulatedNode } from '../../simulate/simulated-node.js'
 import type { SimulatedWorld } from '../../simulate/simulated-world.js'
-import { sharedDatabaseOf } from '../shared-database.js'
 
 export const FAIRNESS_NODES = 5
 export const PLACES_PER_HOST = 2

@@ -5,10 +5,10 @@ import {
   entities,
   memoryStore,
 } from '../../../lib/entities/index.js'
+import { sharedDatabaseOf } from '../../simulate/shared-database.js'
 import { NEVER } from '../../simulate/simulated-database.js'
 import type { SimulatedNode } from '../../simulate/simulated-node.js'
 import type { SimulatedWorld } from '../../simulate/simulated-world.js'
-import { sharedDatabaseOf } from '../shared-database.js'
 import { HOUR_MS, type IsolationPlan } from './isolation-plan.js'
 import { INJECTED, type Kind, MISBEHAVIOURS } from './misbehaviours.js'
 import { Subject, type SubjectEnv } from './subject.js'

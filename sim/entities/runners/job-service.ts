@@ -6,9 +6,9 @@ import {
   memoryStore,
 } from '../../../lib/entities/index.js'
 import type { Cluster } from '../../../lib/cluster/index.js'
+import { sharedDatabaseOf } from '../../simulate/shared-database.js'
 import type { SimulatedNode } from '../../simulate/simulated-node.js'
 import type { SimulatedWorld } from '../../simulate/simulated-world.js'
-import { sharedDatabaseOf } from '../shared-database.js'
 import { Job, type JobEnv, type JobRun } from './job.js'
 
 export const RUNNER_NODES = 4

@@ -7,8 +7,8 @@ import {
 } from '../../../lib/entities/index.js'
 import type { Cluster } from '../../../lib/index.js'
 import { Ring } from '../../../lib/rings/placement/index.js'
-import { sharedDatabaseOf } from '../../../sim/entities/shared-database.js'
 import { simulate } from '../../../sim/index.js'
+import { sharedDatabaseOf } from '../../../sim/simulate/shared-database.js'
 import { type World, sleep } from '../members.js'
 
 // Deploys a new `version` under load in the simulator, and compares the stored work with the work that

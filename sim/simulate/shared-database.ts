@@ -1,5 +1,5 @@
 import type { EntityStore } from '../../lib/entities/index.js'
-import type { SimulatedNode } from '../simulate/simulated-node.js'
+import type { SimulatedNode } from './simulated-node.js'
 
 /**
  * Returns a node's simulated database as a `shared` store, which every real database is. Without
