@@ -17,7 +17,8 @@ import { BAD, SubjectService } from './subject-service.js'
 const START_MS = 60_000
 /** The time in which every healthy key is used once, so that the baseline contains no cold start. */
 const WARM_UP_MS = 1_200
-const MIN_BASELINE_OPERATIONS = 50
+/** A quarter are messages. They must include some of the random few that wait for the write mark. */
+const MIN_BASELINE_OPERATIONS = 300
 /** The misbehaving entities start in this many waves. */
 const [WAVES, WAVE_MS] = [20, 50]
 /** The time that the preparation of the alarms may take. */
