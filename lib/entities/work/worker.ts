@@ -95,7 +95,7 @@ export abstract class Worker<Item = unknown> implements WorkHandle<Item> {
   private setbacks = 0
   private hurries = 0
   /** The functions that end the current naps. */
-  private readonly naps = new Set<() => void>()
+  private naps: Set<() => void> | undefined
 
   constructor(context: WorkerContext, key: string, item: Item) {
     this.context = context
@@ -218,7 +218,7 @@ export abstract class Worker<Item = unknown> implements WorkHandle<Item> {
   }
 
   protected vacate(): void {
-    for (const place of this.places.splice(0)) place.release()
+    if (this.places.length > 0) for (const place of this.places.splice(0)) place.release()
   }
 
   /**
@@ -266,11 +266,11 @@ export abstract class Worker<Item = unknown> implements WorkHandle<Item> {
     await new Promise<void>((resolve) => {
       const wake = (): void => {
         cancel?.()
-        this.naps.delete(wake)
+        this.naps?.delete(wake)
         resolve()
       }
       const cancel = ms === Infinity ? undefined : this.context.after(ms, wake)
-      this.naps.add(wake)
+      ;(this.naps ??= new Set()).add(wake)
     })
     this.throwIfDismissed()
   }
@@ -280,7 +280,7 @@ export abstract class Worker<Item = unknown> implements WorkHandle<Item> {
   }
 
   protected wake(): void {
-    for (const wake of this.naps) wake()
+    if (this.naps !== undefined) for (const wake of this.naps) wake()
   }
 }
 
