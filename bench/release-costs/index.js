@@ -4,7 +4,7 @@ import { inTurn } from '../entities/runs.js'
 import { AppProcess } from '../entities/service.js'
 import { withServer } from '../postgres/server.js'
 import { median } from '../report.js'
-import { COSTS, MAX_RATIO, SERVICES } from './workloads.js'
+import { BOUNDED_COSTS, COSTS, MAX_RATIO, SERVICES } from './workloads.js'
 
 const MEMBER = new URL('./member.js', import.meta.url)
 /** The work of V8's helper threads would fall into the other build's round. */
@@ -24,9 +24,9 @@ class Subject {
     this.#process = new AppProcess(build, process.execPath, undefined, MEMBER, FLAGS)
   }
 
-  async start({ kind, keys, warmUp }, server) {
+  async start({ warmUp, ...service }, server) {
     this.#database = await server?.createDatabase()
-    await this.#process.call('open', { kind, keys, url: this.#database?.url })
+    await this.#process.call('open', { ...service, url: this.#database?.url })
     await this.#process.call('run', warmUp)
   }
 
@@ -55,10 +55,22 @@ async function measureWorkload(subjects, title, load) {
       if (round >= 0) rounds[at].push(costs)
     }
   }
-  return Object.keys(rounds[0][0]).map((cost) => {
-    const [current, previous] = rounds.map((all) => all.map((costs) => costs[cost]))
+  const costs = load.costs ?? Object.keys(COSTS).filter((cost) => cost in rounds[0][0])
+  return [...costs, ...Object.keys(load.maxValues ?? {})].map((cost) => {
+    const [current, previous] = rounds.map((all) => all.map((one) => one[cost]))
+    const name = `${title}: ${COSTS[cost] ?? BOUNDED_COSTS[cost]}`
+    if (cost in BOUNDED_COSTS) {
+      const [value, maxValue] = [median(current), load.maxValues[cost]]
+      return {
+        name: `${name} ÷ ${maxValue}`,
+        current: value,
+        previous: median(previous),
+        ratio: value / maxValue,
+        maxRatio: 1,
+      }
+    }
     return {
-      name: `${title}: ${COSTS[cost]}`,
+      name,
       current: median(current),
       previous: median(previous),
       ratio: median(current.map((value, round) => value / previous[round])),

@@ -12,11 +12,23 @@ const KEY_STRIDE = 7_919
 const gyre = await loadBuild(process.argv[2], ['.', './entities', './postgres'])
 const range = (length) => Array.from({ length }, (_, index) => index)
 
+const row = (id) => ({ id, name: `item ${id}`, price: id + 0.5, tags: ['new', 'sale'] })
+/** The large states. `rows` has about 500 kB, and the others about 100 kB. */
+const SHAPES = {
+  rows: () => range(7_500).map(row),
+  dictionary: () => Object.fromEntries(range(1_300).map((id) => [`key-${id}`, row(id)])),
+  irregular: () =>
+    range(2_500).map((id) => ({ [`a${id % 97}`]: id, [`b${id % 89}`]: [id, { id }] })),
+  numbers: () => range(150).map((id) => range(100).map((at) => id * at + 0.25)),
+  text: () => 'a long text '.repeat(8_500),
+}
+
 /**
  * Each kind returns its class and options, and the following functions:
  * - `call` starts the operation with the given number.
  * - `drain` resolves once the given number of operations have finished, if they outlast their calls.
  * - `countEffects` returns how many operations have taken effect.
+ * - `baseline` does the work with which the CPU time of the operation is compared, if there is any.
  */
 const KINDS = {
   counters({ keys }) {
@@ -42,6 +54,30 @@ const KINDS = {
     }
     const call = (type, number) => type.get(`k${(number * KEY_STRIDE) % keys}`).add()
     return { Class: Counter, call, countEffects }
+  },
+
+  /** One large state for each key. Every call reads one number, and some calls also write. */
+  documents({ shapes, writeEvery = Infinity }) {
+    let writes = 0
+    class Document extends gyre.Entity {
+      state = { writes: 0 }
+      use(isWrite) {
+        this.state.content ??= SHAPES[this.key]()
+        return isWrite ? ++this.state.writes : this.state.writes
+      }
+    }
+    const texts = shapes.map((shape) => JSON.stringify(SHAPES[shape]()))
+    function call(type, number) {
+      const isWrite = (Math.floor(number / shapes.length) + 1) % writeEvery === 0
+      if (isWrite) writes++
+      return type.get(shapes[number % shapes.length]).use(isWrite)
+    }
+    async function countEffects(type) {
+      const counts = await Promise.all(shapes.map((shape) => type.get(shape).use(false)))
+      return started - writes + counts.reduce((a, b) => a + b)
+    }
+    const baseline = (number) => JSON.stringify(JSON.parse(texts[number % texts.length]))
+    return { Class: Document, call, countEffects, baseline }
   },
 
   jobs() {
@@ -104,7 +140,7 @@ const COMMANDS = {
   },
 
   /** Runs a load, and returns its total costs. */
-  run({ callers, count, pauseMs }) {
+  async run({ callers, count, pauseMs }) {
     const end = started + count
     async function keepCalling(caller) {
       // oxlint-disable-next-line no-unmodified-loop-condition
@@ -113,10 +149,14 @@ const COMMANDS = {
         if (pauseMs !== undefined) await sleep(pauseMs)
       }
     }
-    return meter(async () => {
+    const costs = await meter(async () => {
       await Promise.all(range(callers).map(keepCalling))
       await kind.drain?.(end)
     })
+    if (kind.baseline === undefined) return costs
+    const baseline = await meter(() => range(count).forEach(kind.baseline))
+    // The caller divides each cost by the number of operations.
+    return { ...costs, cpuPerBaseline: (count * costs.cpuMicros) / baseline.cpuMicros }
   },
 
   async audit() {

@@ -19,6 +19,11 @@ function readTotals() {
   }
 }
 
+function oldBytesOf({ heapSpaceStatistics: spaces }) {
+  const old = spaces.filter(({ spaceName }) => /^(old|large_object)_space$/.test(spaceName))
+  return old.reduce((sum, { spaceUsedSize }) => sum + spaceUsedSize, 0)
+}
+
 /** Runs `work`, and returns what this process has spent in the meantime. Needs Linux. */
 export async function meter(work) {
   const collections = new GCProfiler()
@@ -27,7 +32,9 @@ export async function meter(work) {
   await work()
   const costs = readTotals()
   for (const name of Object.keys(costs)) costs[name] -= before[name]
-  for (const { beforeGC, afterGC } of collections.stop().statistics) {
+  costs.promotedBytes = 0
+  for (const { gcType, beforeGC, afterGC } of collections.stop().statistics) {
+    if (gcType === 'Scavenge') costs.promotedBytes += oldBytesOf(afterGC) - oldBytesOf(beforeGC)
     costs.allocatedBytes +=
       beforeGC.heapStatistics.usedHeapSize - afterGC.heapStatistics.usedHeapSize
   }

@@ -1,3 +1,5 @@
+import { PREVIOUS_RELEASE } from '../../test/released/releases.js'
+
 /** No cost may exceed that of the previous release by more than this ratio. */
 export const MAX_RATIO = 1.1
 
@@ -8,6 +10,28 @@ export const COSTS = {
   allocatedBytes: 'bytes allocated',
   statements: 'statements',
   databaseMicros: "database's CPU time (µs)",
+}
+
+/** The costs that a workload's `maxValues` compare with a fixed limit instead of the release. */
+export const BOUNDED_COSTS = {
+  promotedBytes: 'bytes that reach the old generation',
+  cpuPerBaseline: 'CPU time ÷ parsing and stringifying',
+}
+
+/** Later releases contain the gain over 2b62722a, so the usual limit then protects it. */
+const MAX_JOB_RATIO = PREVIOUS_RELEASE.startsWith('2b62722a') ? 0.85 : MAX_RATIO
+const VARIED_SHAPES = ['dictionary', 'irregular', 'numbers', 'text']
+
+/** A service with large states, whose only compared cost is the CPU time. */
+function documents(title, service, load) {
+  const workloads = { [title]: { callers: 1, count: 4, costs: ['cpuMicros'], ...load } }
+  return {
+    group: 'steady',
+    kind: 'documents',
+    warmUp: { callers: 1, count: 60 },
+    workloads,
+    ...service,
+  }
 }
 
 /**
@@ -27,6 +51,34 @@ export const SERVICES = [
       'Write, 63 callers': { callers: 63, count: 1_260 },
     },
   },
+  {
+    group: 'steady',
+    kind: 'jobs',
+    warmUp: { callers: 63, count: 12_000 },
+    workloads: {
+      // A round must contain several collections of the young generation.
+      'Empty job': {
+        callers: 63,
+        count: 1_008,
+        maxRatios: { cpuMicros: MAX_JOB_RATIO },
+        maxValues: { promotedBytes: 1_500 },
+      },
+    },
+  },
+  documents('Read of 500 kB', { shapes: ['rows'] }, { maxValues: { cpuPerBaseline: 1.1 } }),
+  ...VARIED_SHAPES.map((shape) =>
+    documents(`Read of 100 kB, ${shape}`, { shapes: [shape] }, { count: 8 }),
+  ),
+  documents(
+    'Large states that change in every second call',
+    { shapes: VARIED_SHAPES, writeEvery: 2 },
+    { count: 8 },
+  ),
+  documents(
+    'Large states that change in every fourth call',
+    { shapes: VARIED_SHAPES, writeEvery: 4 },
+    { count: 16 },
+  ),
   {
     group: 'postgres',
     kind: 'counters',
