@@ -125,8 +125,12 @@ export class EntitySweep {
   }
 
   private async leave(index: number): Promise<void> {
-    const node = this.world.node(index)
-    await node.run(() => node.cluster?.leave())
+    const [node, process] = [this.world.node(index), this.world.processAt(index)]
+    let hasLeft = false
+    // If a fault ends the process in the meantime, its promise never settles.
+    const ended = this.world.until(() => hasLeft || !process.alive, Infinity)
+    await Promise.race([node.run(() => node.cluster?.leave()), ended])
+    hasLeft = true
     // The process exits once its unfinished promises have settled.
     await this.world.sleep(1)
     this.world.kill(index)
