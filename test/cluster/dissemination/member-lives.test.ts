@@ -138,6 +138,30 @@ for (const hasSeeds of [true, false]) {
   }
 }
 
+for (const stop of ['leave', 'kill']) {
+  t.test(`the first broadcast arrives after a ${stop} that the peers have seen`, async (t) => {
+    // An ordinary sync contains a departed member only if its bucket also has a live member.
+    for (const id of ['ann', 'bob', 'eve']) {
+      await simulate({ nodes: 3, seed: 1 }, async (world) => {
+        const peers = [await world.join(0), await world.join(1)]
+        const owner = await world.join(2, { id })
+        const received = []
+        peers[0].handle('news', ({ body }) => void received.push(text(body)))
+        owner.broadcast('news', bytes('first'))
+        await world.sleep(3_000)
+        if (stop === 'leave') await owner.leave()
+        world.kill(2)
+        await world.until(() => peers.every(({ members }) => members.length === 2), 10_000)
+        world.stepClock(2, -60)
+        const again = await world.join(2, { id })
+        again.broadcast('news', bytes('second'))
+        await world.sleep(5_000)
+        t.same(received, ['first', 'second'], id)
+      })
+    }
+  })
+}
+
 t.test('a founder that has changed its metadata still delivers its early broadcasts', async (t) => {
   await simulate({ nodes: 2, seed: 1 }, async (world) => {
     const founder = await world.join(0, { seeds: [] })

@@ -13,7 +13,15 @@ import type { WireVersions } from '../packets/wire-constants.js'
 import type { Counters } from '../telemetry/counters.js'
 import { MAX_ID_BYTES, type MemberIndex } from '../view/member-directory.js'
 import { MAX_META_BYTES, type MemberTable } from '../view/member-table.js'
-import { FAULTY, incarnationOf, isLive, stateOf, wordOf, type Word } from '../view/status-word.js'
+import {
+  FAULTY,
+  incarnationOf,
+  isLive,
+  outranks,
+  stateOf,
+  wordOf,
+  type Word,
+} from '../view/status-word.js'
 import { bucketHashes, bucketOf, BUCKETS } from '../view/view-hash.js'
 import type {
   MemberRecord,
@@ -107,8 +115,21 @@ export class AntiEntropy {
     counters.syncsAnswered++
     const differing = differingBuckets(bucketHashes(table), offer.buckets)
     const { records, more } = this.page(differing)
+    if (offer.joining) records.push(...this.predecessorOf(offer.from, differing))
     records.push(...this.archivedVerdicts([offer.from]))
     return { refusal: '', reason: '', ...ours, differing, records, more }
+  }
+
+  /**
+   * Returns the record of an earlier process that a joining process must outrank, unless that record
+   * is in one of the `sent` buckets. The hashes do not cover departed members. Without this record,
+   * peers would ignore the new process until it had refuted the departure.
+   */
+  private predecessorOf(joiner: MemberRecord, sent: Uint8Array): MemberRecord[] {
+    const { table } = this.deps
+    const member = this.find(joiner)
+    if (member < 0 || outranks(joiner.word | 0, table.word(member))) return []
+    return this.membersIn(sent).includes(member) ? [] : [this.record(member)]
   }
 
   /**
