@@ -1,3 +1,4 @@
+import { createCipheriv } from 'node:crypto'
 import type { AnyFunction } from './global-replacements.js'
 import { currentContext } from './process-context.js'
 
@@ -11,6 +12,14 @@ function fill<T extends ArrayBufferView>(view: T, draw: Draw): T {
   const bytes = new Uint8Array(view.buffer, view.byteOffset, view.byteLength)
   for (let at = 0; at < bytes.length; at++) bytes[at] = draw() >>> 24
   return view
+}
+
+/** Like `fill`, but expands a key of four draws, because tests generate payloads of many megabytes. */
+function fillFromKey<T extends Uint8Array>(bytes: T, draw: Draw): T {
+  const key = Buffer.alloc(16)
+  for (let at = 0; at < key.length; at += 4) key.writeInt32LE(draw() | 0, at)
+  bytes.set(createCipheriv('aes-128-ctr', key, Buffer.alloc(16)).update(bytes.fill(0)))
+  return bytes
 }
 
 export function virtualRandomValues(real: AnyFunction): AnyFunction {
@@ -48,7 +57,7 @@ function replacement(real: AnyFunction, seeded: AnyFunction): AnyFunction {
 }
 
 export function virtualRandomBytes(real: AnyFunction): AnyFunction {
-  return replacement(real, (draw: Draw, size: number) => fill(real(size), draw))
+  return replacement(real, (draw: Draw, size: number) => fillFromKey(real(size), draw))
 }
 
 export function virtualRandomInt(real: AnyFunction): AnyFunction {
@@ -68,7 +77,7 @@ export function virtualRandomFill(real: AnyFunction, realFillSync: AnyFunction):
     const view = ArrayBuffer.isView(target) ? target : new Uint8Array(target)
     const unit = view.BYTES_PER_ELEMENT ?? 1
     const length = size === undefined ? view.byteLength - offset * unit : size * unit
-    fill(new Uint8Array(view.buffer, view.byteOffset + offset * unit, length), draw)
+    fillFromKey(new Uint8Array(view.buffer, view.byteOffset + offset * unit, length), draw)
     return target
   })
 }
