@@ -177,10 +177,12 @@ export class ClusterJoiner {
     const entered = new Promise<void>((resolve) => (enter = resolve))
     const ranking = new SeedRanking(seeds)
     const attempt = async (seed: Endpoint): Promise<void> => {
-      const postpone: SyncPolicy['postpone'] = (cluster) =>
-        !explicit && ranking.postpone(seed, cluster)
+      const policy: SyncPolicy = {
+        postpone: (cluster) => !explicit && ranking.postpone(seed, cluster),
+        isExpected: (addresses) => ranking.isLikely(seed, addresses),
+      }
       try {
-        if (!(await this.sync(seed, keyId, explicit, postpone))) return
+        if (!(await this.sync(seed, keyId, explicit, policy))) return
         isIn = true
         enter()
       } catch (refusal) {
@@ -335,7 +337,7 @@ export class ClusterJoiner {
     seed: Endpoint,
     keyId?: string,
     explicit?: Found,
-    postpone?: SyncPolicy['postpone'],
+    policy?: SyncPolicy,
   ): Promise<boolean> {
     const { driver, remembered } = this.deps
     const expectedIds = explicit ? explicit.ids?.get(seed) : remembered.expectedAt(seed)
@@ -344,8 +346,8 @@ export class ClusterJoiner {
     try {
       const isJoining = !driver.node.started
       isAccepted = await driver.syncWith(seed, isJoining, keyId, expectedIds, onPortClosed, {
+        ...policy,
         isExplicit: explicit !== undefined,
-        postpone,
       })
       return isAccepted
     } finally {

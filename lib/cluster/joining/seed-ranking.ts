@@ -34,13 +34,18 @@ export class SeedRanking {
 
   /** Returns true if the sync with `seed` should be repeated after the other seeds have responded. */
   postpone(seed: Endpoint, { addresses, predecessor }: SeedCluster): boolean {
-    const { seeds } = this
-    const listed = seeds.filter((one) => one === seed || addresses.has(one)).length
-    const isLikely = 2 * listed > seeds.length || listed >= ENOUGH_SEEDS
-    if (this.isOver || listed === seeds.length || (isLikely && !predecessor)) return false
+    const listed = this.countListed(seed, addresses)
+    if (this.isOver || listed === this.seeds.length) return false
+    if (predecessor === undefined && this.isLikely(seed, addresses)) return false
     this.postponed.set(seed, { listed, predecessor })
     this.onDoubt()
     return true
+  }
+
+  /** Returns whether the cluster behind `seed` lists enough seeds to be this process's cluster. */
+  isLikely(seed: Endpoint, addresses: ReadonlySet<Endpoint>): boolean {
+    const listed = this.countListed(seed, addresses)
+    return 2 * listed > this.seeds.length || listed >= ENOUGH_SEEDS
   }
 
   /** Returns the postponed seeds, the most likely first. No further seed is postponed. */
@@ -51,6 +56,10 @@ export class SeedRanking {
     this.isOver = true
     this.postponed.clear()
     return ranked.map(([seed]) => seed)
+  }
+
+  private countListed(seed: Endpoint, addresses: ReadonlySet<Endpoint>): number {
+    return this.seeds.filter((one) => one === seed || addresses.has(one)).length
   }
 
   private score({ listed, predecessor }: Candidate): number {

@@ -53,7 +53,7 @@ export interface SeedCluster {
  * nothing, because members that start together keep different ids.
  */
 export class StrangerCheck {
-  /** When the cluster started, on the engine's clock, which starts with this process. */
+  /** When the cluster started, on the engine's clock, which starts with this member. */
   private foundedAt = 0
   private readonly node: SwimNode
   private readonly observer: StrangerObserver
@@ -108,11 +108,14 @@ export class StrangerCheck {
     answer: SyncAnswer & AnswerExtras,
     address: Endpoint,
     mayRefuse: boolean,
+    isExpected?: (addresses: ReadonlySet<Endpoint>) => boolean,
   ): Meeting | undefined {
     const { table, self, liveCount } = this.node
     if (!answer.list || this.ageMs(now) < ESTABLISHED_MS) return undefined
     const records = recordsOf(answer)
     if (this.isRelated(answer.genesis, records)) return undefined
+    // A replacement that has been cut off since its start has no list in common with its cluster.
+    if (this.isWaiting && isExpected?.(new Set(records.map(addressOf)))) return undefined
     const live = records.filter(({ word }) => isLive(word))
     const isLiveHere = (member: MemberIndex): boolean =>
       member !== NO_MEMBER && isLive(table.word(member))

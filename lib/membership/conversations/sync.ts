@@ -33,6 +33,8 @@ export interface SyncPolicy {
   readonly isExplicit?: boolean | undefined
   /** Called if this process has no peers yet. If it returns true, the sync ends without a change. */
   readonly postpone?: ((cluster: SeedCluster) => boolean) | undefined
+  /** Returns whether a cluster with these addresses is the one that this process's seeds describe. */
+  readonly isExpected?: ((addresses: ReadonlySet<Endpoint>) => boolean) | undefined
 }
 
 interface SyncOptions extends SyncPolicy {
@@ -108,10 +110,10 @@ export class SyncInitiator implements Initiator {
     if (isOver || node.isOwn(answer.from) || this.isStranger(answer)) return this.end(connection)
     const owesGenesis = this.expectedIds !== undefined && answer.genesis === 0 && node.genesis !== 0
     this.expectedIds = undefined
-    const { strangers, postpone, isExplicit } = this.options
+    const { strangers, postpone, isExplicit, isExpected } = this.options
     const cluster = postpone && strangers?.seedCluster(now, answer)
     if (cluster && postpone(cluster)) return this.end(connection)
-    const meeting = strangers?.judge(now, answer, this.to, !isExplicit)
+    const meeting = strangers?.judge(now, answer, this.to, !isExplicit, isExpected)
     if (meeting && meeting.conflict.length > 0) {
       connection.send({ close: { records: [], meeting } })
       return this.end(connection)
@@ -154,10 +156,10 @@ export class SyncInitiator implements Initiator {
 
   /**
    * Calls `onOtherCluster` if the peer may belong to a separate cluster that `StrangerCheck` does not
-   * recognise, because the peer runs an earlier release or has moved between the clusters. A different cluster id
-   * (`genesis`) is not sufficient proof, because members of the same cluster can disagree on that
-   * id. The clusters count as separate only if their membership lists also have no member in
-   * common, apart from the peer and this member.
+   * recognise, because the peer runs an earlier release or has moved between the clusters. A
+   * different cluster id (`genesis`) is not sufficient proof, because members of the same cluster can
+   * disagree on that id. The clusters count as separate only if their membership lists also have no
+   * member in common, apart from the peer and this member.
    */
   private detectOtherCluster({ from, genesis, records }: SyncAnswer): void {
     const { node } = this

@@ -151,6 +151,30 @@ t.test('a partition heals after a member was replaced on one side', async (t) =>
   }
 })
 
+t.test(
+  'a replacement that was cut off from its start joins the cluster of its seeds',
+  async (t) => {
+    for (const [listed, outcome] of [
+      [[0, 1], 'replaced'],
+      [[0], 'replaced'],
+      // Most of these seeds are not members, so the one that responds is probably stale.
+      [[0, 8, 9], 'refused'],
+    ] as const) {
+      await simulate(SETTINGS, async (world) => {
+        const [one] = await establish(world, ['api'])
+        const other = new Deployment(world, 'api', listed)
+        const heal = world.partition([[0, 1], [5]])
+        const replacement = await other.start(1, 5)
+        await world.sleep(40_000)
+        heal()
+        await world.sleep(30_000)
+        const sizes = outcome === 'replaced' ? [2, 0, 2] : [2, 2, 1]
+        t.same([...one.sizes, replacement.members.length], sizes, `seeds ${listed}`)
+      })
+    }
+  },
+)
+
 for (const hasEqualIds of [true, false]) {
   const ids = hasEqualIds ? 'equal' : 'different'
   t.test(`clusters with ${ids} ids exchange addresses without ending a member`, async (t) => {
