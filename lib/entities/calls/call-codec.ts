@@ -34,6 +34,7 @@ const OUTCOME = {
   quotedResult: 3,
   failure: 4,
   retry: 5,
+  isBulky: 6,
 } as const
 
 const RETRY = {
@@ -145,21 +146,25 @@ function readRareField(reader: FieldReader, field: number, call: Mutable<Call>):
   else reader.skip()
 }
 
-export function encodeOutcome(id: number, outcome: Outcome): Uint8Array {
+export function encodeOutcome(id: number, outcome: Outcome, isBulky?: boolean): Uint8Array {
   const retry = isRetry(outcome) ? encodeRetry(outcome) : undefined
   writer.number(OUTCOME.id, id)
   if (retry !== undefined) writer.bytes(OUTCOME.retry, retry)
   else if (!isString(outcome)) writer.text(OUTCOME.failure, JSON.stringify(outcome))
   else if (isWellFormed(outcome)) writer.text(OUTCOME.result, outcome)
   else writer.text(OUTCOME.quotedResult, JSON.stringify(outcome))
+  if (isBulky) writer.number(OUTCOME.isBulky, 1)
   return writer.finish()
 }
 
 /** Returns undefined if the frame is malformed. */
-export function decodeOutcome(frame: Uint8Array): { id: number; outcome: Outcome } | undefined {
+export function decodeOutcome(
+  frame: Uint8Array,
+): { id: number; outcome: Outcome; isBulky?: true } | undefined {
   const reader = new FieldReader(frame)
   let id = 0
   let outcome: Outcome | undefined
+  let isBulky = false
   try {
     for (let field = reader.next(); field !== 0; field = reader.next()) {
       if (field === OUTCOME.id) id = reader.number()
@@ -167,12 +172,14 @@ export function decodeOutcome(frame: Uint8Array): { id: number; outcome: Outcome
       else if (field === OUTCOME.quotedResult) outcome = readJson(reader, isString)
       else if (field === OUTCOME.failure) outcome = readJson(reader, isOnlyFailure)
       else if (field === OUTCOME.retry) outcome = readRetry(new FieldReader(reader.bytes()))
+      else if (field === OUTCOME.isBulky) isBulky = reader.number() > 0
       else reader.skip()
     }
   } catch {
     return undefined
   }
-  return outcome === undefined ? undefined : { id, outcome }
+  if (outcome === undefined) return undefined
+  return isBulky ? { id, outcome, isBulky } : { id, outcome }
 }
 
 function encodeRetry(retry: Retry): Uint8Array {

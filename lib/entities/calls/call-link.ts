@@ -18,7 +18,7 @@ export function callLinks(peers: RingPeers): LinkClient<SentAttempt> {
       const response = decodeOutcome(frame)
       if (response === undefined) return false
       const attempt = link.take(response.id)
-      attempt?.settle(response.outcome)
+      attempt?.settle(response.outcome, response.isBulky)
       return attempt !== undefined
     },
     interrupt(attempt, { reason, message }, mayHaveRun) {
@@ -32,6 +32,7 @@ export function callLinks(peers: RingPeers): LinkClient<SentAttempt> {
 class ServedAttempt implements Attempt {
   readonly id: number
   outcome: Outcome = ''
+  isBulky: boolean | undefined = undefined
   private readonly link: BufferedLink<ServedAttempt>
 
   constructor(id: number, link: BufferedLink<ServedAttempt>) {
@@ -39,8 +40,9 @@ class ServedAttempt implements Attempt {
     this.link = link
   }
 
-  settle(outcome: Outcome): void {
+  settle(outcome: Outcome, isBulky?: boolean): void {
     this.outcome = outcome
+    this.isBulky = isBulky
     this.link.send(this)
   }
 }
@@ -52,7 +54,7 @@ class ServedAttempt implements Attempt {
 export function serveCallLinks(peers: RingPeers, serve: Serve, results: HeldResults): () => void {
   const noteUse = peers.flushJob('dispatch', peers.backgroundWork().noteUse)
   return serveLinks<ServedAttempt>(peers, TOPIC, (link) => ({
-    encode: ({ id, outcome }) => encodeOutcome(id, outcome),
+    encode: ({ id, outcome, isBulky }) => encodeOutcome(id, outcome, isBulky),
     hold(attempt) {
       attempt.outcome = results.holdUnwritten(link.peer, attempt.outcome)
       return attempt

@@ -110,9 +110,6 @@ export type Outcome = string | Failure | Retry
 /** The outcome of a successful request that has no result, such as a worker's edit. */
 export const DONE = ''
 
-/** The outcome of a message whose turn was bulky, as `FloorSampler` defines it. Other messages have `DONE`. */
-export const BULKY = 'true'
-
 /** The outcome of a call that its receiver's floor has passed. */
 export const ABANDONED: Failure = {
   name: 'GyreError',
@@ -127,7 +124,8 @@ export function isAbandoned(outcome: string | Failure): boolean {
 
 /** Receives the outcome of an attempt. */
 export interface Attempt {
-  settle(outcome: Outcome): void
+  /** `isBulky` tells stored work that it has caused a bulky turn. See `FloorSampler`. */
+  settle(outcome: Outcome, isBulky?: boolean): void
 }
 
 /** An attempt that is sent to another member. */

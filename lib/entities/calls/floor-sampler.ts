@@ -13,7 +13,7 @@ export function isBulky(nestedCalls: number, resultLength: number): boolean {
  * which is a round trip to the database, and its absence costs only receipts. See `LossDetector.verify`.
  */
 export class FloorSampler {
-  /** The methods that have had a bulky turn. Their receipts would slow down or fill the receivers. */
+  /** The methods that have caused a bulky turn at any depth. Their receipts would slow down or fill the receivers. */
   private readonly bulky = new Set<string>()
 
   noteBulky(method: string): void {

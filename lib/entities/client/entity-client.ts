@@ -7,6 +7,7 @@ import { RoomWaiters } from '../../base/room-waiters.js'
 import type { BackgroundWork, ClusterRing, PeerClock } from '../../index.js'
 import {
   ABANDONED,
+  type Attempt,
   type Call,
   EarlyStartError,
   FLAG,
@@ -78,8 +79,8 @@ export interface CallOrigin extends Pick<
   readonly isWanted?: (() => boolean) | undefined
   /** Receives true when an attempt has ended with a retry, and false when the next attempt starts. */
   readonly onWait?: ((isWaiting: boolean) => void) | undefined
-  /** Receives the encoded result, which the receiver also keeps in a receipt. */
-  readonly onResult?: ((text: string) => void) | undefined
+  /** Receives the outcome of each attempt to which an owner has responded. */
+  readonly onOutcome?: Attempt['settle'] | undefined
 }
 
 interface EntityClientDeps {
@@ -120,7 +121,7 @@ class OutgoingCall implements SentAttempt {
   reportsCrash: boolean | undefined = undefined
   isWanted: (() => boolean) | undefined = undefined
   onWait: CallOrigin['onWait'] = undefined
-  onResult: CallOrigin['onResult'] = undefined
+  onOutcome: CallOrigin['onOutcome'] = undefined
   endsAt = 0
   position = 0
   order = 0
@@ -176,8 +177,10 @@ class OutgoingCall implements SentAttempt {
     this.target = undefined
   }
 
-  settle(outcome: Outcome): void {
-    if (!this.isOver) this.client.settle(this, outcome)
+  settle(outcome: Outcome, isBulky?: boolean): void {
+    if (this.isOver) return
+    this.onOutcome?.(outcome, isBulky)
+    this.client.settle(this, outcome)
   }
 
   interrupt(retry: Retry, isLost: boolean): void {
@@ -288,7 +291,6 @@ export class EntityClient {
     if (isRetry(outcome)) return this.retry(call, outcome)
     if (this.waiters.size > 0) this.hurry(this.waiters.take(target.id))
     this.finish(call)
-    if (typeof outcome === 'string') call.onResult?.(outcome)
     if (call.flags & FLAG.message) call.resolve(isAbandoned(outcome) ? ABANDONED : undefined)
     else this.deliver(call, outcome)
   }

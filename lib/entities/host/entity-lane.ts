@@ -436,6 +436,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     const isAlarm = job.request.kind === 'alarm'
     this.running = undefined
     job.outcome = outcomeOf(turn, record, () => host.isLeaving())
+    job.isBulky = (job.call.flags & FLAG.durable) !== 0 && turn.isBulky
     host.measureTurn(job, startedAt, turn.hasTimedOut)
     if (turn.hasTimedOut) {
       DEV: invariant(turn.abandonment !== undefined, 'a turn that has timed out to be abandoned')

@@ -2,7 +2,15 @@ import { invariant } from '../../base/invariant.js'
 import type { MemoryAccount } from '../../base/memory-account.js'
 import type { SlotContext } from '../../index.js'
 import type { LeafRun } from '../../internal.js'
-import { type Call, DONE, FLAG, type Outcome, isRetry, ringRefusal } from '../calls/call.js'
+import {
+  type Attempt,
+  type Call,
+  DONE,
+  FLAG,
+  type Outcome,
+  isRetry,
+  ringRefusal,
+} from '../calls/call.js'
 import type { Deadlines, Expiring } from '../calls/deadlines.js'
 import { type HeldResults, outcomeBytes } from '../calls/held-results.js'
 import type { TurnTrace } from '../turns/turn-tracing.js'
@@ -28,10 +36,6 @@ export interface JobHost {
   countFailure(slot: number): void
 }
 
-interface Requester {
-  settle(outcome: Outcome): void
-}
-
 /** Carries a request from its arrival to its response. It is a run of the ring until it has an outcome. */
 export class HostJob implements Job, LeafRun {
   readonly request: JobRequest
@@ -43,13 +47,14 @@ export class HostJob implements Job, LeafRun {
   readonly trace: TurnTrace | undefined
   own!: SlotContext
   outcome: Outcome = DONE
+  isBulky = false
   /** The memory that is charged for the arguments. */
   bytes = 0
   /** The member that waits for the result of a call. */
   member: string | undefined = undefined
   private resultBytes = 0
   private readonly host: JobHost
-  private readonly requester: Requester
+  private readonly requester: Attempt
   private end: (() => void) | undefined
   private isResolved = false
   private waitLimit: Expiring | undefined
@@ -58,7 +63,7 @@ export class HostJob implements Job, LeafRun {
     host: JobHost,
     request: JobRequest,
     call: Call,
-    requester: Requester,
+    requester: Attempt,
     trace?: TurnTrace,
   ) {
     this.host = host
@@ -121,7 +126,7 @@ export class HostJob implements Job, LeafRun {
     // A call counts once towards the load, so its later attempts must not count as further failures.
     const hasFailed = typeof outcome !== 'string' && !this.isCounted
     if (hasFailed && this.own !== undefined) this.host.countFailure(this.own.slot)
-    this.requester.settle(outcome)
+    this.requester.settle(outcome, this.isBulky)
   }
 
   private limitWait(endsAt: number): void {

@@ -65,6 +65,8 @@ export interface Job extends Waiter {
   /** When the job has used half of its time, and is refused. It is Infinity if the job has no caller. */
   readonly refuseAt: number
   readonly trace?: TurnTrace | undefined
+  /** Whether the job's turn was bulky. See `FloorSampler`. */
+  isBulky: boolean
   /** Whether the job must not start, because the earlier results for its caller fill the memory. */
   readonly lacksMemoryForResult: boolean
   /** Charges the outcome of the job's turn until the job is resolved. */

@@ -64,8 +64,8 @@ export class TurnTracing {
       let ofTurn: Outcome | undefined
       const released = new Promise<Outcome>((resolve) => (release = resolve))
       const commit = async (): Promise<void> => failIfRetried(await released)
-      const settle = (outcome: Outcome): void => {
-        attempt.settle(outcome)
+      const settle = (outcome: Outcome, isBulky?: boolean): void => {
+        attempt.settle(outcome, isBulky)
         release(outcome)
       }
       const traceCommit = (outcome: Outcome): void => {

@@ -5,7 +5,6 @@ import { invariant } from '../../base/invariant.js'
 import { formatValue } from '../../base/option-validation.js'
 import { rejectOtherCopy } from '../../base/package-copies.js'
 import {
-  BULKY,
   type Call,
   DONE,
   EarlyStartError,
@@ -134,6 +133,7 @@ export class Turn implements TurnContext, TurnScope {
   steps: Map<string, number> | undefined
   /** The total length of the encoded results of the nested calls. */
   private resultLength = 0
+  private hasBulkyCallee = false
   /** Why the turn was given up before it ended, if it was. */
   abandonment: string | undefined
   /** The owner whose crash the caller must count, if that is why the turn was given up. */
@@ -219,7 +219,7 @@ export class Turn implements TurnContext, TurnScope {
   get isBulky(): boolean {
     if (this.steps === undefined) return false
     const calls = [...this.steps.values()].reduce((sum, count) => sum + count, 0)
-    return isBulky(calls, this.resultLength)
+    return this.hasBulkyCallee || isBulky(calls, this.resultLength)
   }
 
   /** Starts the method. Returns true if the turn has already ended. */
@@ -431,7 +431,10 @@ export class Turn implements TurnContext, TurnScope {
           (this.owner.isCleanUp(this) ? FLAG.cleanUp : 0) |
           (this.mayFail ? FLAG.mayFail : 0),
         endsAt: this.endsAt,
-        onResult: ({ length }) => (this.resultLength += length),
+        onOutcome: (outcome, isCalleeBulky = false) => {
+          if (typeof outcome === 'string') this.resultLength += outcome.length
+          this.hasBulkyCallee ||= isCalleeBulky
+        },
       })
     } catch (error) {
       // If this member was paused, another member may have finished the turn, and the check then fails.
@@ -542,7 +545,7 @@ export class Turn implements TurnContext, TurnScope {
     else this.state = this.isAsParsed() ? this.before : this.limited(() => this.encodeState())
     this.isChanged = this.state !== this.before
     this.host.parsedStates.turnEnded(this.key, this.state, this.isChanged)
-    if (flags & FLAG.message) this.outcome = this.isBulky ? BULKY : DONE
+    if (flags & FLAG.message) this.outcome = DONE
     else this.outcome = this.host.definition.codec.encode(result, method, 'result')
   }
 

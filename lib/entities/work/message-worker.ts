@@ -3,7 +3,6 @@ import { GyreError, errorMessage } from '../../base/error.js'
 import { invariant } from '../../base/invariant.js'
 import {
   ABANDONED,
-  BULKY,
   FLAG,
   NoRoomError,
   OwnerLostError,
@@ -216,7 +215,7 @@ export class MessageWorker extends Worker<Messages> {
       crashes,
       reportsCrash: !isCounted,
       isWanted: () => !this.isDismissed && this.host.owns(this.key),
-      onResult: (text) => text === BULKY && this.host.losses?.sampler.noteBulky(methodOf(message)),
+      onOutcome: (_, isBulky) => isBulky && this.host.losses?.sampler.noteBulky(methodOf(message)),
       // The further messages of a batch run only after the first.
       onWait: predecessor ? undefined : (isWaiting) => void (this.isInFlight = !isWaiting),
     })

@@ -86,6 +86,12 @@ t.test('a call survives the wire, in the format that entity-calls.proto defines'
   fc.assert(property, RUNS)
 })
 
+t.test('an outcome tells whether its turn was bulky', async (t) => {
+  const frame = encodeOutcome(1, '7', true)
+  t.same(decodeOutcome(frame), { id: 1, outcome: '7', isBulky: true })
+  checkSchema('EntityOutcome', frame, { id: 1, result: '7', isBulky: true })
+})
+
 t.test('an outcome survives the wire, in the format that entity-calls.proto defines', async () => {
   const property = fc.property(COUNT, OUTCOMES, (id, outcome) => {
     const frame = encodeOutcome(id, outcome)

@@ -37,8 +37,10 @@ class Counter extends Entity {
   tellSlowly(key: string): void {
     this.send<Counter>((this.env as any).counters, key).addSlowly()
   }
-  /** Makes nested calls to the entity `target`, whose results have this length. */
-  async fetch(calls: number, length: number): Promise<void> {
+  /** Makes nested calls to the entity `target`, whose results have this length, through the entities `via`. */
+  async fetch(calls: number, length: number, ...via: string[]): Promise<void> {
+    if (via.length > 0)
+      return (this.env as any).counters.get(via[0]).fetch(calls, length, ...via.slice(1))
     for (let left = calls; left > 0; left--)
       await (this.env as any).counters.get('target').pad(length)
     ;(this.env as any).finished?.()
@@ -46,7 +48,7 @@ class Counter extends Entity {
   pad(length: number): string {
     return 'x'.repeat(length)
   }
-  fetchLater(kind: string, ...args: [number, number]): void {
+  fetchLater(kind: string, ...args: [number, number, ...string[]]): void {
     ;(this.env as any).args = args
     if (kind === 'message') this.send<Counter>((this.env as any).counters, 'relay').fetch(...args)
     else if (kind === 'alarm') this.setAlarm(Date.now())
@@ -233,7 +235,7 @@ for (const kind of ['message', 'alarm', 'callback']) {
     })
   })
 
-  t.test(`a ${kind} with many or large nested results always carries floors`, async (t) => {
+  t.test(`every ${kind} with many or large nested results carries floors`, async (t) => {
     for (const args of [[8, 1] as const, [1, 5_000] as const]) {
       await withService(1, async (service, world) => {
         const sizes: number[] = []
@@ -245,6 +247,20 @@ for (const kind of ['message', 'alarm', 'callback']) {
         t.ok(Math.max(...sizes) < 1.1 * sizes[0], `${sizes}`)
       })
     }
+  })
+
+  t.test(`every ${kind} carries floors if a deeper turn makes many calls`, (t) => {
+    return withService(2, async (service, world) => {
+      const [first, second] = service.hosts
+      const sizes: number[] = []
+      for (let count = 0; count < 20; count++) {
+        await first.get('a').fetchLater(kind, 8, 1, keyOn(first), keyOn(second))
+        await world.sleep(1_000)
+        sizes.push(sizeOfTarget(service))
+      }
+      t.equal(service.finished, 20)
+      t.ok(Math.max(...sizes) < 1.1 * sizes[0], `${sizes}`)
+    })
   })
 }
 
