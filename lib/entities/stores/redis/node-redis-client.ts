@@ -5,6 +5,8 @@ import { ignore, type Client, type Duplicate } from './redis-clients.js'
 
 /** The application can select another database at any time, and node-redis does not reveal that. */
 const DATABASE_CHECK_INTERVAL_MS = 1_000
+/** A proxy can respond to an unsupported command with any error, or can close the connection with its scripts. */
+const MAX_FAILED_CHECKS = 3
 
 interface NodeRedisOptions {
   readonly database?: number
@@ -14,6 +16,7 @@ interface NodeRedisOptions {
 /** The parts of node-redis that gyre uses. */
 export interface NodeRedis extends EventEmitter {
   readonly isOpen: boolean
+  readonly isReady?: boolean
   readonly options?: NodeRedisOptions
   /** The options of a cluster, from version 5. */
   readonly _options?: { readonly defaults?: NodeRedisOptions }
@@ -35,7 +38,10 @@ export function adaptNodeRedis(client: NodeRedis): Client {
   client.on('error', ignore)
   let database: number | undefined
   let checkAt = client.select === undefined ? Infinity : -Infinity
+  /** The checks that have failed although the client was connected, before any check has succeeded. */
+  let failedChecks = 0
   const checkDatabase = async (): Promise<void> => {
+    const { isReady } = client
     checkAt = Infinity
     try {
       const info = String(await client.sendCommand(['CLIENT', 'INFO']))
@@ -43,8 +49,12 @@ export function adaptNodeRedis(client: NodeRedis): Client {
       if (found === null) return warnIfUnknown('the reply names no database')
       database = Number(found[1])
     } catch (error) {
-      if (/^(NOPERM|ERR) (?!max number)/.test(errorMessage(error)))
-        return warnIfUnknown(errorMessage(error))
+      const message = errorMessage(error)
+      // A server that is not ready yet rejects every command.
+      if (isReady && database === undefined && !/^(LOADING|BUSY|MASTERDOWN) /.test(message))
+        failedChecks++
+      if (/^(NOPERM|ERR) (?!max number)/.test(message) || failedChecks >= MAX_FAILED_CHECKS)
+        return warnIfUnknown(message)
     }
     checkAt = database === undefined ? -Infinity : performance.now() + DATABASE_CHECK_INTERVAL_MS
   }

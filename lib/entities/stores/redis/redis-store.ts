@@ -37,7 +37,8 @@ export interface RedisStoreOptions {
 export interface RedisClientStoreOptions extends Omit<RedisStoreOptions, 'evaluate'> {
   /**
    * A client of ioredis or node-redis, for one server, for Sentinel or for a cluster. If its connection
-   * is silent or read-only, gyre uses a duplicate until the client works again. It never closes the client or changes its options.
+   * is silent or read-only, gyre uses a duplicate until the client works again. It never closes the client
+   * or changes its options.
    */
   readonly client: { eval(...args: never[]): unknown; duplicate(): unknown }
 }

@@ -221,6 +221,25 @@ t.test(
   },
 )
 
+t.test(
+  'node-redis: gyre stops sending CLIENT INFO to a proxy that closes the connection',
+  async (t) => {
+    const { client, server, work } = start(t, 'node-redis')
+    const warnings = t.capture(process, 'emitWarning')
+    const commands = t.capture(client as any, 'sendCommand', (client as any).sendCommand)
+    server.infoError = 'Socket closed unexpectedly'
+    await work(5)
+    Object.assign(client, { isReady: true })
+    server.infoError = 'LOADING the dataset'
+    await work(5)
+    t.same([commands().length, warnings.args()], [12, []], 'an outage does not end the checks')
+    server.infoError = 'Socket closed unexpectedly'
+    await work(10)
+    t.equal(commands().length, 3)
+    t.match(warnings.args(), { length: 1, 0: [/CLIENT INFO.*Socket closed/] })
+  },
+)
+
 t.test('the warning about the client of a lease store is a process warning', async (t) => {
   const { server, run, work } = start(t, 'node-redis')
   const warnings = t.capture(process, 'emitWarning')
