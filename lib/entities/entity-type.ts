@@ -3,6 +3,7 @@ import { attached, bindToThisCopy, rejectOtherCopy } from '../base/package-copie
 import type { Cluster, ClusterRing, Member, RingPart } from '../index.js'
 import { checkKey, entityName } from './calls/call.js'
 import { serveCallLinks } from './calls/call-link.js'
+import { FloorSampler } from './calls/floor-sampler.js'
 import { Deadlines } from './calls/deadlines.js'
 import { refuseOlderCallers } from './calls/older-members.js'
 import { EntityClient } from './client/entity-client.js'
@@ -100,8 +101,19 @@ export class EntityType implements Receiver {
       this.host.recoverFromLoss()
     }
     const mayHaveShards = !['postgres', 'sqlite'].includes(kindOfDatabase(store.description))
+    const sampler = new FloorSampler(() => {
+      return [...openTypes(cluster).values()].some((type) => !type.admission.areAllCurrent)
+    })
     const losses = isMonitored
-      ? new LossDetector({ cluster, ring, option: store, store: this.store, mayHaveShards, repair })
+      ? new LossDetector({
+          cluster,
+          ring,
+          option: store,
+          store: this.store,
+          mayHaveShards,
+          sampler,
+          repair,
+        })
       : undefined
     this.host = new EntityHost({
       definition,

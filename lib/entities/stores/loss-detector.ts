@@ -1,7 +1,7 @@
 import { GyreError } from '../../base/error.js'
 import { attached } from '../../base/package-copies.js'
 import type { AdapterProblem, Cluster, ClusterRing } from '../../index.js'
-import { FloorSampler } from '../calls/floor-sampler.js'
+import type { FloorSampler } from '../calls/floor-sampler.js'
 import { type BuiltInStore, builtInOf } from './built-in-store.js'
 import type { EntityStore } from './entity-store.js'
 import { LossReport, type LostPeriod, SAME_LOSS_MS } from './loss-report.js'
@@ -21,6 +21,7 @@ interface LossDetectorDeps {
   readonly store: EntityStore
   /** Whether the pages of logs can lose writes without the records. */
   readonly mayHaveShards: boolean
+  readonly sampler: FloorSampler
   /** Makes the host forget whatever it remembers about the rows. */
   readonly repair: () => void
 }
@@ -35,7 +36,7 @@ interface LossDetectorDeps {
 export class LossDetector {
   readonly counters = { slotsLost: 0 }
   /** Chooses the work that waits for `verify`. All other work goes without floors. */
-  readonly sampler: FloorSampler = new FloorSampler()
+  readonly sampler: FloorSampler
   private readonly deps: LossDetectorDeps
   private readonly mark: WriteMark | undefined
   private readonly pageMark: WriteMark | undefined
@@ -53,6 +54,7 @@ export class LossDetector {
     const { option, ring } = deps
     const type = ring.name
     this.deps = deps
+    this.sampler = deps.sampler
     this.user = { type, lost: (period) => this.recordsLost(period) }
     this.pageUser = { type, lost: (period) => void this.pagesLost(period) }
     if (option.shared === true) {
