@@ -123,6 +123,11 @@ export class Books {
     return new Map(all.map(({ 4: { args, error } }) => [+args[0], error]))
   }
 
+  /** No method throws by itself, so these messages have had a nested call rejected by a floor. */
+  get failed(): number[] {
+    return [...this.dropped].flatMap(([id, error]) => (error.includes('back in time') ? [] : id))
+  }
+
   stateOf(key: string): AccountState {
     return JSON.parse(this.records.get(key)?.state || '{"credits":[],"notes":[]}')
   }
@@ -137,9 +142,6 @@ export class Books {
     const found = this.vanished(restored)
       .filter((id) => !gap.includes(id))
       .map((id) => `message ${id} has vanished`)
-    // No method throws by itself, so any other error stems from a nested call that a floor has rejected.
-    for (const [id, error] of dropped)
-      if (!error.includes('back in time')) found.push(`message ${id} has failed: ${error}`)
     for (const id of restored.messages) {
       const credits = this.credits(id)
       if (credits > 1) found.push(`message ${id} was applied ${credits} times`)

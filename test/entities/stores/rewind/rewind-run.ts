@@ -96,6 +96,9 @@ class RewindRun {
     const gap = plan.outageMs > 0 ? [] : before.gapOf(restored)
     const [violation] = books.violations(restored, isProtected, gap)
     forbid(violation !== undefined, violation)
+    // Without a mark, nothing holds back a floor, and the nested call may already have been applied.
+    const [failed] = plan.isShared ? books.failed : []
+    forbid(failed !== undefined, `a floor has rejected the nested call of message ${failed}`)
     if ([...books.dropped.values()].some((error) => error.includes('back in time')))
       await this.require(
         () => this.isReported,
