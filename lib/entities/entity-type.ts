@@ -15,7 +15,7 @@ import { TaskSharing } from './tasks/task-sharing.js'
 import { StoreInContext } from './store-in-context.js'
 import { HostAdmission } from './stores/admission/host-admission.js'
 import { kindOfDatabase } from './stores/admission/store-kinds.js'
-import { builtInOf } from './stores/built-in-store.js'
+import { builtInOf, isUnwrapped } from './stores/built-in-store.js'
 import type { EntityTable } from './stores/entity-store.js'
 import { LossDetector } from './stores/loss-detector.js'
 import { memoryTableOf } from './stores/memory/memory-store.js'
@@ -146,7 +146,8 @@ export class EntityType implements Receiver {
     })
     if (isHost && 'alarm' in definition.Class.prototype) this.host.work.alarmClock.start()
     this.sharing = new TaskSharing(cluster, ring, this.host.work.tasks)
-    const rows = new RuleRows({ cluster, ring, store: this.store, table })
+    const isDatabase = memoryTable === undefined && isUnwrapped(store)
+    const rows = new RuleRows({ cluster, ring, store: this.store, isDatabase, table })
     const dispatcher = this.host.work.tasks
     this.rules = isHost
       ? new RuleEnforcer({ cluster, ring, rows, deadlines, dispatcher })

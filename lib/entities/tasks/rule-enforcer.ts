@@ -59,8 +59,8 @@ export class RuleEnforcer {
     const { clock } = ring.peers
     const { throttles } = dispatcher.backlog
     const table = new RuleTable({ clock, deadlines, open: () => rows.open() })
-    const mayBeRejected = (): Promise<boolean> =>
-      table.limit(rows.mayBeRejected()).catch(() => false)
+    const mayBeRejected = (cause: unknown): Promise<boolean> =>
+      table.limit(rows.mayBeRejected(cause)).catch(() => false)
     const paused = (process.env.GYRE_PAUSE ?? '').split(',').map((name) => name.trim())
     this.deps = deps
     this.clock = clock

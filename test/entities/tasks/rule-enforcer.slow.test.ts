@@ -192,9 +192,10 @@ t.test(
 const fail = (): never => {
   throw new Error('no such table')
 }
-const REJECTIONS = {
+const REJECTIONS: Record<string, () => object> = {
   throws: fail,
   rejects: () => ({ load: async () => fail(), commit: async () => fail() }),
+  'wraps a built-in table that fails': () => ({ ...REJECTIONS.rejects(), spareRequests: () => 1 }),
   hangs: () => ({ load: never, commit: never }),
 }
 for (const [how, replace] of Object.entries(REJECTIONS)) {

@@ -13,7 +13,7 @@ interface RuleKeeperDeps {
   readonly clock: PeerClock
   readonly table: RuleTable
   /** Resolves with whether the store works, so that a failed read may concern only the table of rules. */
-  readonly mayBeRejected: () => Promise<boolean>
+  readonly mayBeRejected: (error: unknown) => Promise<boolean>
   /** Called after `book` or `state` has changed. */
   readonly changed: () => void
 }
@@ -52,7 +52,7 @@ export class RuleKeeper {
         })
       } catch (error) {
         if (this.state !== 'unread') throw error
-        if (failures < REJECTIONS && (await this.deps.mayBeRejected())) continue
+        if (failures < REJECTIONS && (await this.deps.mayBeRejected(error))) continue
         if (failures === REJECTIONS && this.state === 'unread') this.adopt(EMPTY_BOOK, 'rejected')
         throw error
       }

@@ -1,14 +1,19 @@
-import { GyreError } from '../../../base/error.js'
+import { GyreError, errorMessage } from '../../../base/error.js'
 import type { Cluster, ClusterRing } from '../../../index.js'
 import { RULES_PREFIX } from '../../definition/task-limits.js'
 import type { EntityStore, EntityTable } from '../../stores/entity-store.js'
 import { memoryTableOf } from '../../stores/memory/memory-store.js'
 import { PROBE_KEY } from '../../stores/store-probe.js'
 
+/** Matches the error of a Redis server whose ACL excludes a key. */
+const DENIED = /\bNOPERM\b/
+
 interface RuleRowsDeps {
   readonly cluster: Cluster
   readonly ring: ClusterRing
   readonly store: EntityStore
+  /** Whether the store is a database that gyre uses without a wrapper. */
+  readonly isDatabase: boolean
   /** The table of the entities. */
   readonly table: EntityTable
 }
@@ -51,13 +56,14 @@ export class RuleRows {
 
   /**
    * Resolves with true if a failure may concern only the rules, as when a custom store rejects their table
-   * or their slot in the memory store is unavailable. Only the built-in databases have `spareRequests`.
+   * or their slot in the memory store is unavailable. A built-in database serves all of its tables alike,
+   * unless its user lacks a right.
    * @throws the error of the store
    */
-  async mayBeRejected(): Promise<boolean> {
-    if (this.deps.ring.closed || this.rules?.spareRequests !== undefined) return false
-    if (this.rules !== undefined && !this.isInMemory)
-      await this.deps.table.commit(PROBE_KEY, undefined)
+  async mayBeRejected(error: unknown): Promise<boolean> {
+    const { ring, table, isDatabase } = this.deps
+    if (ring.closed || (isDatabase && !DENIED.test(errorMessage(error)))) return false
+    if (this.rules !== undefined && !this.isInMemory) await table.commit(PROBE_KEY, undefined)
     return true
   }
 
