@@ -20,9 +20,9 @@ ${ADDRESS_HELP}
                         problems, and the groups and reasons of the rules for tasks.
   --json                Print one JSON object per queried member (see docs/status.schema.json).
 
-The exit code is 1 if there is a problem. Slow members, overload, low memory, failing workers, working
-fallback paths, paused tasks and missing members that hosted nothing are reported but do not affect
-the exit code.`
+The exit code is 1 if there is a problem. Slow members, overload, low memory, failing workers and
+migrations, working fallback paths, paused tasks and missing members that hosted nothing are reported
+but do not affect the exit code.`
 
 const FLAGS = { ...JSON_FLAGS, all: { type: 'boolean' }, 'token-file': { type: 'string' } } as const
 

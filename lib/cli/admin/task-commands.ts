@@ -18,17 +18,17 @@ ${CONNECTION_HELP}
   --name NAME           Select only the tasks with this name.
   --group GROUP         Select only the tasks of this group.
   --reason TEXT         Explain the rule in the status (pause, limit).
-  --running COUNT       The most tasks that may run concurrently, "unlimited" or "default" (limit).
-  --rate RATE           The most starts, as in 10/s, 100/min or 5/h, "unlimited" or "default" (limit).
+  --running COUNT       Maximum number of running tasks, "unlimited" or "default" (limit).
+  --rate RATE           Maximum rate, as in 10/s, 100/min or 5/h, "unlimited" or "default" (limit).
   --prefix TEXT         Select only the tasks whose key starts with this text (list, retry, cancel).
   --status STATUS       Select only "waiting", "running", "active" (both), "ending" or "failed" tasks (list).
   --dry-run             Only count the selected tasks (retry, cancel).
   --json                Print JSON instead of text, with one object per line.
 
-'pause', 'resume' and 'limit' print all rules of the type. If a host may not obey the change, they name
-that host and exit with 1, although the change is stored.
+'pause', 'resume' and 'limit' print all rules of the type. If a host has not confirmed the change, they
+name that host and exit with 1, although the change is stored.
 
-It is safe to repeat an interrupted 'retry' or 'cancel'. Both exit with 1 if a selected task may not
+It is safe to repeat an interrupted 'retry' or 'cancel'. Both exit with 1 if a selected task might not
 have changed, and 'cancel' also does so if a callback has not been committed.`
 
 /** Runs `gyre tasks` and resolves with the exit code. */

@@ -28,7 +28,7 @@ export interface TaskRule extends TaskLimit {
 /** The rules of an entity type, as its hosts have reported them. */
 export interface TaskRules {
   readonly rules: readonly TaskRule[]
-  /** The hosts that may not obey the rules, each with the reason. Their tasks may not be counted. */
+  /** The hosts that have not confirmed the rules, each with the reason. The counts can omit their tasks. */
   readonly unconfirmed: readonly { readonly member: string; readonly problem: string }[]
   /** Whether the operation has changed a rule. */
   readonly isChanged: boolean
