@@ -1,6 +1,7 @@
 import { checkOption } from '../../base/option-validation.js'
 import type { ClusterRing } from '../../index.js'
 import { OwnerScan, type RowLocation, type ScanScope } from '../backups/index.js'
+import { MAX_TIME_MS } from '../calls/call.js'
 import type { ListedTask, TaskListOptions } from '../definition/task-operation-types.js'
 import type { EntityHost } from '../host/entity-host.js'
 import type { EntityRecord } from '../records/entity-record.js'
@@ -112,7 +113,7 @@ export class TaskListing {
     // memory store, `due` also skips the slots that it cannot list.
     if (this.location === 'replicated') return table.keys({ ...page, prefix, slots, containing })
     if (table.filtersKeys) return table.keys({ ...page, prefix, containing })
-    return table.due((status ?? 'failed') === 'failed' ? Number.MAX_SAFE_INTEGER : 0, page)
+    return table.due((status ?? 'failed') === 'failed' ? MAX_TIME_MS : 0, page)
   }
 
   private tasksIn(key: string, record: EntityRecord): ListedTask[] {

@@ -230,6 +230,16 @@ t.test('a listing loads only candidates, and names what it cannot do', async (t)
   })
 })
 
+t.test('a custom store that keeps wake times as dates lists its failed tasks', async (t) => {
+  await withMembers(1, async (members, world) => {
+    const { jobs, submit } = await open(members, world)
+    await submit('job')
+    members.intercept.due = async (real, now) =>
+      new Date(now) >= new Date(0) ? real() : { keys: [] }
+    t.same(await keysOf(jobs.tasks.list(FAILED)), ['job'])
+  })
+})
+
 t.test('a change ends early if the store accepts no commit', async (t) => {
   await withMembers(1, async (members, world) => {
     const { jobs, submit } = await open(members, world)
