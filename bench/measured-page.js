@@ -142,6 +142,12 @@ const files = {
   'docs/pictures/overload.svg': drawOverloadChart(latestRun('overload').overload),
   'README.md': await formatFile('README.md', renderReadme()),
 }
+const figuresOf = (text) => text.match(/\d+(?:[,.]\d+)*/g) ?? []
+const published = new Set(figuresOf(files[PAGE]))
+for (const [label, ...cells] of readmeRows(runs)) {
+  const missing = figuresOf(cells.join(' ')).find((figure) => !published.has(figure))
+  if (missing !== undefined) throw new Error(`${PAGE} lacks the README's ${missing} of "${label}"`)
+}
 for (const [path, content] of Object.entries(files)) {
   if (existsSync(path) && readFileSync(path, 'utf8') === content) continue
   if (process.argv.includes('--write')) writeFileSync(path, content)

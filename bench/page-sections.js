@@ -1,5 +1,6 @@
 import { ENTITY_PARTS } from './entities/index.js'
 import { POSTGRES_PARTS } from './postgres/index.js'
+import { SAFETY_PARTS } from './safety/index.js'
 import { TASK_PARTS } from './tasks/index.js'
 
 /**
@@ -116,7 +117,20 @@ The trials with logs append 1,000 entries of 200 random bytes, one per call, on 
     peers: ['pg', 'pg-boss', 'graphile-worker'],
     method: `Three processes use one PostgreSQL server on loopback with \`fsync\`, and the systems take turns after a warm-up. The CPU time includes the database, but not vacuum.
 Calls go to 1,000 keys in 9 rounds. Jobs are submitted singly in 5 rounds of 3,000. pg-boss fetches batches of 500. graphile-worker has a local queue of 500 and batched
-completions, which delete its jobs. The other systems delete finished jobs later, which is measured separately.`,
+completions, which delete its jobs. The other systems delete finished jobs later, so that cost is measured once and added to each round.
+Other programs kept the machine busy while the jobs were measured, so their table shows only CPU time.`,
+  },
+  safety: {
+    heading: 'Equal safety',
+    parts: SAFETY_PARTS,
+    method: `Each system has three processes, and the systems take turns in 9 rounds after a warm-up. Other programs kept the machine busy, so the tables show only CPU time,
+which includes all Redis servers. Redis runs without persistence. A pipelined peer uses the automatic pipelining of ioredis and a Unix socket, which requires Redis on the same host.
+The memory store runs with a \`--max-semi-space-size\` of 16 MiB, and again with 1 MiB, which is the default of Node.js under a memory limit of 512 MiB.
+
+- **Writes.** The callers increment 10,000 counters for 0.3 s per round. With a replica, redlock sends \`WAIT\` between its write and its unlock.
+- **Jobs.** The jobs are [those of the comparison with BullMQ](#tasks-beside-bullmq), but do nothing. A round has 3,600 jobs, and each process has 50 places and 20 submitters. With a replica, \`WAIT\` follows each \`add\`, but not the completion of a job, whereas
+  gyre waits for the copies of both. BullMQ deletes a job when it completes. After the last round, gyre's clock is set forward, and the cost of the deletions is added to each round.
+- **Receipts.** The live heap that those deletions free is extrapolated to the 600,000 jobs of ten minutes.`,
   },
   growth: {
     heading: 'Growth with the number of hosts',
@@ -140,7 +154,6 @@ The figures cover the calls that end within 10 s. That period starts after 5 s o
     method: `Three processes submit and run jobs, with the same concurrency in every system. In gyre, a job is an entity with a task that has
 \`runOn: 'any'\`. Both systems use one Redis server on loopback without persistence or a replica, whereas the memory store has one backup.
 
-- **Empty jobs.** Each process has 50 places and 20 submitters, and finished jobs are deleted. The CPU time includes Redis. The table shows the median and the range of 5 rounds of 9,000 jobs.
 - **Wait.** Each process has 4 places, and 600 jobs of 100 ms arrive at the same random times in every system. The wait lasts from the submission to the start.
 - **Kill.** In each of 3 trials, 20 jobs run on 30 places, and the busiest process is killed a few seconds after its start. The tuned BullMQ has a \`lockDuration\` of 1 s and a \`stalledInterval\` of 500 ms
   instead of 30 s each, so it can also repeat a job whose process blocks for a second.

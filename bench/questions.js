@@ -39,6 +39,21 @@ ZeroMQ and gRPC send to a fixed address, and NATS sends everything through a ser
     note: `With redlock, each call locks, reads, writes and unlocks a key on one Redis server without persistence. Many callers favour gyre, because its batches are larger.`,
   },
   {
+    heading: 'What does a write cost with equal safety?',
+    benchmark: 'safety',
+    part: 'writes',
+    peers: ['redlock'],
+    note: `The memory store keeps two copies, so the rows with a replica are the fair comparison. The peer's other rows keep one copy. The second row shows the cost of a
+[small young generation](../guides/capacity.md#size-the-memory).`,
+  },
+  {
+    heading: 'What does a job cost with equal safety?',
+    benchmark: 'safety',
+    part: 'jobs',
+    note: `gyre deletes a finished job when its receipt expires after ten minutes. Until then, the receipts occupy the heaps of the hosts. The last column shows their total
+size in the cluster. Like BullMQ without a replica, gyre on Redis keeps one copy.`,
+  },
+  {
     heading: 'How do entities on PostgreSQL compare with plain SQL?',
     benchmark: 'postgres',
     part: 'calls',

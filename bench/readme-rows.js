@@ -2,11 +2,14 @@
 // beside it, and the table includes measurements in which gyre does worse than the alternatives.
 import { listSystems } from './agents.js'
 import { valuesOf } from './entities/runs.js'
+import { withCleanUp } from './postgres/jobs.js'
 import { formatNumber, median } from './report.js'
 import { latestPart, versionOf } from './results.js'
+import { withDeletion } from './safety/jobs.js'
 
-const seconds = (ms) => `${formatNumber(ms / 1_000, 2)} s`
 const medianOf = (runs, field) => median(valuesOf(runs, field))
+const mediansOf = (unit, ...lists) =>
+  `${lists.map((all) => formatNumber(median(all))).join(' / ')} ${unit}`
 
 /** Formats the results of gyre, and of each peer that was measured. `peers` is keyed by name. */
 function row(label, gyre, peers, format) {
@@ -22,7 +25,7 @@ function detectionRow(runs) {
     `All survivors detect \`kill -9\` of 1 of ${gyre.nodes} processes (median)`,
     gyre,
     Object.fromEntries(peers.map((peer) => [peer.label, peer])),
-    ({ killMedianMs }) => seconds(killMedianMs),
+    ({ killMedianMs }) => `${formatNumber(killMedianMs)} ms`,
   )
 }
 
@@ -31,7 +34,7 @@ function failoverRow(runs) {
     'Slowest entity call after `kill -9` / after a host is lost (median)',
     latestPart(runs, 'entities', 'deploys').current.runs,
     {},
-    (trials) => ['kill', 'silence'].map((event) => seconds(medianOf(trials, event))).join(' / '),
+    (trials) => mediansOf('ms', valuesOf(trials, 'kill'), valuesOf(trials, 'silence')),
   )
 }
 
@@ -60,33 +63,50 @@ function writeRows(runs) {
   ]
 }
 
-function postgresRows(runs) {
-  const [calls, jobs] = ['calls', 'jobs'].map((part) => latestPart(runs, 'postgres', part).figures)
-  const cpuOf = (rounds) => formatNumber(medianOf(rounds, 'cpuMicros'))
-  const writeCosts = (name) =>
-    [calls.fewWriters, calls.manyWriters].map((load) => cpuOf(load[name]))
-  const sql = { 'One `UPDATE`': 'update', 'A transaction': 'transaction' }
+/** The peer has its fastest set-up with two copies, as gyre keeps, and its fastest with one. */
+function safetyRow(label, peer, systems, costsOf) {
+  const fastest = (...names) => {
+    const costOf = (name) => median(costsOf(systems[name]).at(-1))
+    return systems[names.toSorted((a, b) => costOf(a) - costOf(b))[0]]
+  }
+  const peers = {
+    [`${peer}, two copies`]: fastest('replicated', 'pipelinedReplicated'),
+    [`${peer}, one copy`]: fastest('plain', 'pipelined'),
+  }
+  return row(label, systems.memory, peers, (results) => mediansOf('µs', ...costsOf(results)))
+}
+
+function safetyRows(runs) {
+  const [writes, jobs] = ['writes', 'jobs'].map((part) => latestPart(runs, 'safety', part))
   return [
-    row(
-      'CPU time per write on PostgreSQL, 3 / 63 callers',
-      'current',
-      sql,
-      (name) => `${writeCosts(name).join(' / ')} µs`,
-    ),
-    row(
-      'CPU time per job on PostgreSQL',
-      jobs.current,
-      { 'pg-boss': jobs['pg-boss'], 'graphile-worker': jobs['graphile-worker'] },
-      (one) => `${cpuOf(one.runs)} µs`,
-    ),
+    safetyRow('CPU time per entity write, 3 / 63 callers', 'Redlock', writes, (one) => {
+      return [one.fewCallers, one.manyCallers]
+    }),
+    safetyRow('CPU time per job, with its deletion', 'BullMQ', jobs.systems, (one) => {
+      return [withDeletion(one)]
+    }),
   ]
 }
 
-function bullMqRow(runs) {
-  const { memory, bullmq } = latestPart(runs, 'tasks', 'bullmq').systems
-  return row('Empty jobs per CPU second', memory, { BullMQ: bullmq }, ({ empty }) => {
-    return formatNumber(medianOf(empty, 'perCpuSecond'))
-  })
+function postgresRows(runs) {
+  const [calls, jobs] = ['calls', 'jobs'].map((part) => latestPart(runs, 'postgres', part).figures)
+  const sql = {
+    'One `UPDATE`': 'update',
+    'One prepared `UPDATE`': 'updatePrepared',
+    'A prepared transaction': 'transactionPrepared',
+  }
+  return [
+    row('CPU time per write on PostgreSQL, 3 / 63 callers', 'current', sql, (name) => {
+      const loads = [calls.fewWriters, calls.manyWriters]
+      return mediansOf('µs', ...loads.map((load) => valuesOf(load[name], 'cpuMicros')))
+    }),
+    row(
+      'CPU time per job on PostgreSQL, with its deletion',
+      jobs.current,
+      { 'pg-boss': jobs['pg-boss'], 'graphile-worker': jobs['graphile-worker'] },
+      (one) => mediansOf('µs', withCleanUp(one)),
+    ),
+  ]
 }
 
 function memoryRow(runs) {
@@ -106,8 +126,8 @@ export function readmeRows(runs) {
     failoverRow(runs),
     requestRow(runs),
     ...writeRows(runs),
+    ...safetyRows(runs),
     ...postgresRows(runs),
-    bullMqRow(runs),
     memoryRow(runs),
   ]
 }

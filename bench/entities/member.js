@@ -96,7 +96,7 @@ const STORES = {
   },
 }
 
-function incrementUnderLock(client) {
+function incrementUnderLock(client, replicas = 0) {
   const Redlock = require('redlock')
   lockServer = client
   const locks = new Redlock([client], { retryCount: -1, retryDelay: 5, retryJitter: 5 })
@@ -105,6 +105,7 @@ function incrementUnderLock(client) {
     const state = JSON.parse((await client.get(key)) ?? '{"count":0}')
     state.count++
     await client.set(key, JSON.stringify(state))
+    if (replicas > 0) await client.wait(replicas, 0)
     await lock.unlock()
     return state.count
   }
@@ -115,6 +116,11 @@ const PEERS = {
   redlock: (port) => incrementUnderLock(connectRedis(undefined, { host: '127.0.0.1', port })),
   // Automatic pipelining batches the commands of concurrent callers, as gyre batches its calls.
   'redlock-tuned': (path) => incrementUnderLock(connectRedis(path, { enableAutoPipelining: true })),
+  // The set-ups share their servers, so each set-up has its own keys.
+  'redlock-custom'({ connection, replicas }, name) {
+    const add = incrementUnderLock(connectRedis(undefined, connection), replicas)
+    return (key) => add(`${name}:${key}`)
+  },
   workerd(address) {
     const pool = new (require('undici').Pool)(address)
     return async (key) => {
@@ -198,7 +204,7 @@ function heapBytes() {
 
 const COMMANDS = {
   async join({ system, address, type, workload, types = 0, ...options }) {
-    if (system in PEERS) return void (increment = PEERS[system](address))
+    if (system in PEERS) return void (increment = PEERS[system](address, type))
     cluster = await joinCluster(options)
     cluster.on('fault', ({ code, message }) => faults.push(`${code}: ${message}`))
     if (system === 'forward') {

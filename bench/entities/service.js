@@ -70,12 +70,14 @@ export class Service {
   #spare
   #load
   #options
+  #flags
   #nextMember = 0
   #arrivals = { calls: 0, errors: [] }
 
   /** `system` names a store or a peer in member.js, and `address` is the address of its server. */
-  constructor({ system, address, workload = 'log', types, build = CURRENT_BUILD }) {
+  constructor({ system, address, workload = 'log', types, build = CURRENT_BUILD, flags }) {
     this.build = build
+    this.#flags = flags
     const name = `bench-${randomUUID().slice(0, 8)}`
     this.#options = { system, address, workload, types, cluster: name, type: name }
   }
@@ -90,9 +92,8 @@ export class Service {
 
   #spawn() {
     const node = this.#options.system === 'sqlite' ? NODE_WITH_SQLITE : process.execPath
-    const app = new AppProcess(this.build, node, (operations) =>
-      this.operations.push(...operations),
-    )
+    const record = (operations) => this.operations.push(...operations)
+    const app = new AppProcess(this.build, node, record, MEMBER, this.#flags)
     this.#processes.push(app)
     return app
   }

@@ -107,10 +107,13 @@ export function describeSteady({ current, redlock, earlier, release }) {
       })
       return [`${load}: ${label}`, formatRuns(values, digits), ...comparisons]
     }
-    const speed = callers
-      ? [row('writes per second', 'perSecond')]
-      : [row('median latency (ms)', 'medianMs', 2), row('p99 latency (ms)', 'p99Ms', 1)]
-    return speed.concat([row('CPU time per write (µs)', 'cpuMicros')])
+    // The benchmark of equal safety publishes the CPU time with a fixed number of callers.
+    if (callers) return [row('writes per second', 'perSecond')]
+    return [
+      row('median latency (ms)', 'medianMs', 2),
+      row('p99 latency (ms)', 'p99Ms', 1),
+      row('CPU time per write (µs)', 'cpuMicros'),
+    ]
   })
   return table(`Writes from three processes, over ${current.highRate.length} runs`, [
     ['Measurement', 'Entities, memory store', ...others.flatMap((other) => other.slice(0, 2))],

@@ -1,6 +1,6 @@
 // Compares calls to entities with the SQL that an application would otherwise send.
 import { formatRuns, inTurn } from '../entities/runs.js'
-import { formatNumber, median, table } from '../report.js'
+import { table } from '../report.js'
 import { COST_HEADINGS, costRow, ratiosOf } from './costs.js'
 import { gyreFleets, MEMBERS, withFleets } from './fleet.js'
 
@@ -84,34 +84,17 @@ export function measureCalls(server, settings) {
 }
 
 export function describeCalls(results, server) {
-  const loads = Object.entries(results).map(([load, systems]) => {
-    const { operation, callers, peers } = LOADS[load]
-    const ratioTo = (name) => systems[name] && ratiosOf(systems.current, systems[name])
-    return {
-      label: `${callers} ${operation === 'read' ? 'readers' : 'writers'}`,
-      peers,
-      systems,
-      ratioTo,
-    }
-  })
-  const summary = loads.map(({ label, peers: [statement, transaction], systems, ratioTo }) => {
-    const names = [statement, transaction, `${statement}Prepared`, `${transaction}Prepared`]
-    const ratios = names.map((name) => formatNumber(ratioTo(name) && median(ratioTo(name)), 2))
-    return costRow(label, systems.current, ratios)
-  })
-  const details = loads.flatMap(({ label, systems, ratioTo }) => {
+  const rows = Object.entries(results).flatMap(([load, systems]) => {
+    const { operation, callers } = LOADS[load]
+    const label = `${callers} ${operation === 'read' ? 'readers' : 'writers'}`
     return Object.entries(systems).map(([name, runs]) =>
       costRow(`${label}: ${LABELS[name]}`, runs, [
-        name === 'current' ? '–' : formatRuns(ratioTo(name), 2),
+        name === 'current' ? '–' : formatRuns(ratiosOf(systems.current, runs), 2),
       ]),
     )
   })
-  const peers = ['one statement', 'transaction', 'prepared statement', 'prepared transaction']
-  return [
-    ...table(`Calls to entities on ${server}, and their CPU time beside plain SQL`, [
-      ['Load', ...COST_HEADINGS, ...peers.map((peer) => `CPU ÷ ${peer}`)],
-      ...summary,
-    ]),
-    ...table('Calls by system', [['Load', ...COST_HEADINGS, "gyre's CPU ÷ this"], ...details]),
-  ]
+  return table(`Calls to entities on ${server}, beside plain SQL`, [
+    ['Load', ...COST_HEADINGS, "gyre's CPU ÷ this"],
+    ...rows,
+  ])
 }

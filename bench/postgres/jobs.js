@@ -1,7 +1,6 @@
 // Compares tasks with the job queues that run on PostgreSQL.
-import { formatRuns, inTurn } from '../entities/runs.js'
+import { formatRatio, formatRuns, inTurn } from '../entities/runs.js'
 import { formatNumber, table } from '../report.js'
-import { COST_HEADINGS, costRow, ratiosOf } from './costs.js'
 import { gyreFleets, withFleets } from './fleet.js'
 
 export const QUEUES = ['pg-boss', 'graphile-worker']
@@ -53,15 +52,20 @@ export function measureJobs(server, settings) {
   })
 }
 
+/** Returns the CPU time per job in each round. graphile-worker deletes a job within the round. */
+export function withCleanUp({ runs, cleanUpMicros = 0 }) {
+  return runs.map(({ cpuMicros }) => cpuMicros + cleanUpMicros)
+}
+
 export function describeJobs(results, server) {
-  const rows = Object.entries(results).map(([name, { runs, cleanUpMicros }]) =>
-    costRow(LABELS[name] ?? name, runs, [
-      name === 'current' ? '–' : formatRuns(ratiosOf(runs, results.current.runs), 2),
-      formatNumber(cleanUpMicros),
-    ]),
-  )
-  return table(`Empty jobs on ${server}`, [
-    ['System', ...COST_HEADINGS, "gyre's jobs per CPU second ÷ this", 'Later clean-up (CPU µs)'],
+  const rows = Object.entries(results).map(([name, result]) => [
+    LABELS[name] ?? name,
+    formatRuns(withCleanUp(result)),
+    name === 'current' ? '–' : formatRatio(withCleanUp(result), withCleanUp(results.current)),
+    formatNumber(result.cleanUpMicros),
+  ])
+  return table(`CPU time per empty job, including its deletion, on ${server}`, [
+    ['System', 'CPU (µs)', '÷ gyre', 'Later deletion (µs)'],
     ...rows,
   ])
 }

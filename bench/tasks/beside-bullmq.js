@@ -1,10 +1,8 @@
 // Compares tasks with the jobs of BullMQ, on three worker processes and one Redis server.
-import { execFileSync } from 'node:child_process'
-import { readFileSync } from 'node:fs'
 import { noRedis, startRedis } from '../../test/support/redis.js'
-import { formatRatio, formatRuns, inTurn, valuesOf } from '../entities/runs.js'
+import { formatRuns, valuesOf } from '../entities/runs.js'
 import { formatNumber, freePort, sleep, table } from '../report.js'
-import { newJobs, withFleet } from './fleet.js'
+import { installBullMq, newJobs, withFleet, withFleets } from './fleet.js'
 import { killRunner, measureWait, restartAll, runEmptyJobs } from './trials.js'
 
 const LABELS = {
@@ -16,15 +14,6 @@ const LABELS = {
 /** The tuning concerns only the recovery from a crash, so the other trials omit it. */
 const COMPARED = ['memory', 'redis', 'bullmq']
 const TUNING = { lockDuration: 1_000, stalledInterval: 500 }
-
-/** Starts a fleet for each compared system, and passes the fleets to `use` by name. */
-function withFleets(systems, concurrency, use, fleets = {}) {
-  const name = COMPARED.find((one) => !(one in fleets))
-  if (name === undefined) return use(fleets)
-  return withFleet({ ...systems[name], concurrency }, (fleet) => {
-    return withFleets(systems, concurrency, use, { ...fleets, [name]: fleet })
-  })
-}
 
 /** Fills two thirds of the places, and kills the process that runs the most jobs. */
 function measureKill(options) {
@@ -39,31 +28,22 @@ function measureKill(options) {
   })
 }
 
-async function runTrials(systems, serverCpuSeconds, { rounds, kills, scale }) {
+async function runTrials(systems, { kills, scale }) {
   const results = {}
   for (const name of Object.keys(systems)) results[name] = { kills: [] }
-  await withFleets(systems, 50, async (fleets) => {
-    // The first two rounds let the JIT compiler optimise the code.
-    for (let round = 0; round < rounds + 2; round++) {
-      for (const name of inTurn(COMPARED, round)) {
-        const settings = { round, count: Math.ceil(3_000 * scale), serverCpuSeconds }
-        const result = await runEmptyJobs(fleets[name], settings)
-        if (round >= 2) (results[name].empty ??= []).push(result)
-      }
-    }
-  })
+  const compared = Object.fromEntries(COMPARED.map((name) => [name, systems[name]]))
   const kill = async (name) => results[name].kills.push(await measureKill(systems[name]))
   const runOthers = async () => {
-    await withFleets(systems, 25, (fleets) => {
+    await withFleets(compared, { concurrency: 25 }, (fleets) => {
       const restart = async (name) => {
         results[name].restart = await restartAll(fleets[name], { count: 200, ms: 3_000 * scale })
       }
       return Promise.all(COMPARED.map(restart))
     })
     const load = { concurrency: 4, ms: 100, count: Math.ceil(600 * scale) }
-    await withFleets(systems, load.concurrency, async (fleets) => {
+    await withFleets(compared, { concurrency: load.concurrency }, async (fleets) => {
       for (const name of COMPARED) {
-        await runEmptyJobs(fleets[name], { round: 'warm-up', count: load.count, serverCpuSeconds })
+        await runEmptyJobs(fleets[name], { round: 'warm-up', count: load.count })
         results[name].wait = await measureWait(fleets[name], load)
       }
     })
@@ -78,16 +58,9 @@ async function runTrials(systems, serverCpuSeconds, { rounds, kills, scale }) {
 
 export async function measureBesideBullMq(settings) {
   if (noRedis) throw new Error(`cannot compare with BullMQ (${noRedis}); install redis-server`)
-  execFileSync(process.execPath, ['build/install-dependencies.js', 'bullmq'])
-  const { version } = JSON.parse(readFileSync('node_modules/bullmq/package.json', 'utf8'))
-  const { Redis } = await import('ioredis')
+  const version = installBullMq()
   const port = await freePort()
   const server = await startRedis(port)
-  const client = new Redis({ path: server.path })
-  const serverCpuSeconds = async () => {
-    const times = (await client.info('cpu')).matchAll(/^used_cpu_(?:user|sys):(.+)/gm)
-    return [...times].reduce((sum, [, seconds]) => sum + Number(seconds), 0)
-  }
   const systems = {
     memory: {},
     redis: { port },
@@ -95,9 +68,8 @@ export async function measureBesideBullMq(settings) {
     tuned: { port, bullmq: TUNING },
   }
   try {
-    return { version, systems: await runTrials(systems, serverCpuSeconds, settings) }
+    return { version, systems: await runTrials(systems, settings) }
   } finally {
-    client.disconnect()
     await server.stop()
   }
 }
@@ -110,14 +82,8 @@ export function describeBesideBullMq({ version, systems }) {
   const spread = (field) => (runs) => {
     return runs[0]?.[field] === undefined ? '–' : formatRuns(valuesOf(runs, field))
   }
-  const efficiency = (runs) => valuesOf(runs, 'perCpuSecond')
   return table(`Three worker processes, beside BullMQ ${version}`, [
     ['Measurement', ...Object.values(LABELS)],
-    row('Empty jobs per second', 'empty', spread('perSecond')),
-    row('Empty jobs per CPU second', 'empty', spread('perCpuSecond')),
-    row('Empty jobs per CPU second ÷ BullMQ', 'empty', (runs) => {
-      return formatRatio(efficiency(runs), efficiency(systems.bullmq.empty))
-    }),
     row('Wait at 80 % load, mean (ms)', 'wait', ({ meanMs }) => formatNumber(meanMs, 1)),
     row('Wait at 80 % load, p99 (ms)', 'wait', ({ p99Ms }) => formatNumber(p99Ms)),
     row('From `kill -9` to the next run (ms)', 'kills', spread('afterKillMs')),

@@ -8,6 +8,7 @@ import { Redis } from 'ioredis'
 import { startRedis } from '../../test/support/redis.js'
 import { formatRatio, formatRuns, inTurn } from '../entities/runs.js'
 import { freePort, printTables, table } from '../report.js'
+import { redisCpuSeconds } from '../safety/servers.js'
 import { withFleet } from './fleet.js'
 import { runEmptyJobs } from './trials.js'
 
@@ -35,10 +36,7 @@ const port = await freePort()
 const server = await startRedis(port)
 const client = new Redis({ path: server.path })
 try {
-  const serverCpuSeconds = async () => {
-    const times = (await client.info('cpu')).matchAll(/^used_cpu_(?:user|sys):(.+)/gm)
-    return [...times].reduce((sum, [, seconds]) => sum + Number(seconds), 0)
-  }
+  const serverCpuSeconds = () => redisCpuSeconds(client)
   const rows = [
     ['Store', 'This build', 'Other version', 'Ratio'],
     ['Memory', ...(await compare({}, serverCpuSeconds))],

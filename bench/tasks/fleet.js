@@ -1,4 +1,6 @@
+import { execFileSync } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
+import { readFileSync } from 'node:fs'
 import { until } from '../../test/support/until.js'
 import { CURRENT_BUILD } from '../entities/build.js'
 import { AppProcess } from '../entities/service.js'
@@ -28,6 +30,7 @@ class Fleet {
       process.execPath,
       record,
       WORKER,
+      this.#options.flags,
     )
     worker.child.on('exit', () => (this.workers = this.workers.filter((one) => one !== worker)))
     this.workers.push(worker)
@@ -103,6 +106,21 @@ export async function withFleet(options, use) {
   } finally {
     await Promise.all(fleet.workers.map((worker) => fleet.kill(worker)))
   }
+}
+
+/** Starts a fleet for each entry of `systems` with the `common` options, and passes them to `use` by name. */
+export function withFleets(systems, common, use, fleets = {}) {
+  const name = Object.keys(systems).find((one) => !(one in fleets))
+  if (name === undefined) return use(fleets)
+  return withFleet({ ...systems[name], ...common }, (fleet) => {
+    return withFleets(systems, common, use, { ...fleets, [name]: fleet })
+  })
+}
+
+/** Installs BullMQ if it is missing, and returns its version. */
+export function installBullMq() {
+  execFileSync(process.execPath, ['build/install-dependencies.js', 'bullmq'])
+  return JSON.parse(readFileSync('node_modules/bullmq/package.json', 'utf8')).version
 }
 
 /** Returns jobs with new ids, whose outcomes are retained. */

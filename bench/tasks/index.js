@@ -1,4 +1,4 @@
-// Measures tasks that may run on any member: their balance in the simulator, and their speed and
+// Measures tasks that may run on any member: their balance in the simulator, and their waits and
 // recovery beside BullMQ. `--set parts=balance` or `--set parts=bullmq` runs one part.
 import { CURRENT_BUILD, loadBuild } from '../entities/build.js'
 import { describeBesideBullMq, measureBesideBullMq } from './beside-bullmq.js'
@@ -18,7 +18,7 @@ export async function benchTasks({ parts = TASK_PARTS.join(), ...sizes }) {
   if (unknown !== undefined) {
     throw new Error(`expected one of the parts ${TASK_PARTS}, got "${unknown}"`)
   }
-  const settings = { rounds: 5, kills: 3, seeds: 3, scale: 1, ...sizes }
+  const settings = { kills: 3, seeds: 3, scale: 1, ...sizes }
   const results = {}
   for (const part of names) results[part] = await PARTS[part][0](settings)
   return results

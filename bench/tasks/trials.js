@@ -5,7 +5,7 @@ import { WORKERS, newJobs } from './fleet.js'
 import { arrivalTimes } from './skewed-load.js'
 
 /** Runs `count` empty jobs for each process. */
-export async function runEmptyJobs(fleet, { round, count, serverCpuSeconds }) {
+export async function runEmptyJobs(fleet, { round, count, serverCpuSeconds = () => 0 }) {
   const cpuSeconds = async () => (await fleet.total('cpuSeconds')) + (await serverCpuSeconds())
   const jobs = WORKERS * count
   const goal = (await fleet.total('completed')) + jobs
@@ -15,8 +15,7 @@ export async function runEmptyJobs(fleet, { round, count, serverCpuSeconds }) {
     if (now() - startMs > 60_000) throw new Error('the empty jobs did not complete in a minute')
     await sleep(10)
   }
-  const perSecond = (1_000 * jobs) / (now() - startMs)
-  return { perSecond, perCpuSecond: jobs / ((await cpuSeconds()) - cpuBefore) }
+  return { perCpuSecond: jobs / ((await cpuSeconds()) - cpuBefore) }
 }
 
 /** Measures the time from the submission of a job to its start, at 80 % of the fleet's capacity. */

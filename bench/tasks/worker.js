@@ -7,6 +7,7 @@ import { now } from '../entities/history.js'
 import { cpuSeconds } from '../report.js'
 
 const SUBMITTERS = 20
+const HOUR_MS = 3_600_000
 
 const send = (message) => new Promise((resolve) => process.send(message, resolve))
 const report = (kind, fields) => {
@@ -14,7 +15,7 @@ const report = (kind, fields) => {
 }
 
 let system, release
-let completed = 0
+let [completed, clockOffsetMs] = [0, 0]
 const released = new Promise((resolve) => (release = resolve))
 
 /** A job lasts for `ms`, or until the command `release` if it is held. Other jobs are empty. */
@@ -32,6 +33,9 @@ const CALLBACK_FAULTS = {
 }
 
 async function openGyre({ name, port, concurrency, seeds, timeoutMs }) {
+  // gyre deletes a finished job when its receipt expires, so `ageJobs` must advance gyre's clock.
+  const readClock = Date.now
+  Date.now = () => readClock() + clockOffsetMs
   const { joinCluster, Entity, EntityTask, entities, redisStore } = await loadBuild(process.argv[2])
   const run = ({ signal }, job) => work(job, signal)
   class Job extends Entity {
@@ -67,6 +71,11 @@ async function openGyre({ name, port, concurrency, seeds, timeoutMs }) {
     endsOf: (id) => jobs.get(id).ends(),
     owns: (id) => jobs.ring.owns(id),
     close: () => cluster.leave(),
+    /** Counts this process's share of the rows. With Redis, the first process counts all of them. */
+    async countRows() {
+      if (client) return seeds.length > 0 ? 0 : client.hlen(`gyre:entities:{${name}}:data`)
+      return cluster.status().adapters.reduce((sum, { gauges }) => sum + (gauges?.records ?? 0), 0)
+    },
     isStable(size) {
       const { rings, adapters } = cluster.status()
       const [{ settled, unowned, moving, shares }] = rings
@@ -77,16 +86,21 @@ async function openGyre({ name, port, concurrency, seeds, timeoutMs }) {
   }
 }
 
-async function openBullMq({ name, port, concurrency, bullmq }) {
+async function openBullMq({ name, port, concurrency, bullmq, replicas = 0, ...options }) {
   const { Queue, Worker } = await import('bullmq')
-  const connection = { host: '127.0.0.1', port }
+  const { connection = { host: '127.0.0.1', port } } = options
   const queue = new Queue(name, { connection })
   const worker = new Worker(name, ({ data }) => work(data), { connection, concurrency, ...bullmq })
   worker.on('completed', () => completed++)
   worker.on('error', ({ message }) => report('fault', { error: message }))
   await Promise.all([queue.waitUntilReady(), worker.waitUntilReady()])
+  const client = await queue.getBackend().client
   return {
-    submit: (job) => queue.add('job', job, { jobId: job.id, removeOnComplete: !job.isKept }),
+    async submit(job) {
+      await queue.add('job', job, { jobId: job.id, removeOnComplete: !job.isKept })
+      // `WAIT` covers only the writes of its own connection.
+      if (replicas > 0) await client.wait(replicas, 0)
+    },
     endsOf: async (id) => [await queue.getJobState(id)].filter((one) => /comp|fail/.test(one)),
     close: () => worker.close(),
     isStable: () => true,
@@ -115,6 +129,13 @@ const COMMANDS = {
     await Promise.all(Array.from({ length: SUBMITTERS }, submit))
   },
 
+  heapBytes() {
+    globalThis.gc()
+    return process.memoryUsage().heapUsed
+  },
+
+  ageJobs: () => (clockOffsetMs += HOUR_MS),
+  countRows: () => system.countRows(),
   release: () => release(),
   completed: () => completed,
   cpuSeconds,

@@ -99,6 +99,13 @@ if (isSoak) {
     t.match(await runTiny('tasks'), /rolling restart( +0 of 200){3}[^]*32 members/)
   })
 
+  t.test('the benchmark of equal safety runs with --tiny', { timeout: 300_000 }, async (t) => {
+    const { writes, jobs } = (await resultsOf('safety')).safety
+    t.equal(writes.pipelinedReplicated.manyCallers.length, 1, 'the warm-up is not counted')
+    t.ok(jobs.systems.pipelinedReplicated.cpuMicros[0] > 0)
+    t.ok(jobs.systems.memory.deletionMicros > 0 && jobs.systems.redis.deletionMicros > 0)
+  })
+
   t.test('the default benchmarks run with --tiny', { timeout: 300_000 }, async (t) => {
     const { ring, agents } = await resultsOf()
     t.match(ring, { lookups: { best: Number } })
