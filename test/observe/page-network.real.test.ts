@@ -88,7 +88,6 @@ t.test('the status page shows a crash, a partition and the recovery', { skip }, 
   await titled('gyre: m7 is missing')
   await shows('all slots are settled')
   await shows('All 7 responding members have the same view.')
-  await picture('kill')
   for (const colorScheme of ['light', 'dark'] as const) {
     await page.emulateMedia({ colorScheme })
     await picture(`page-${colorScheme}`, { width: 980, height: 800 }, '.two')
@@ -105,5 +104,4 @@ t.test('the status page shows a crash, a partition and the recovery', { skip }, 
   await titled('gyre: m7 is missing')
   await shows('All 7 responding members have the same view.')
   await shows('all slots are settled')
-  await picture('heal')
 })
