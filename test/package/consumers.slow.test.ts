@@ -72,6 +72,8 @@ t.test('the package is small and passes publint and attw', async (t) => {
   t.match(stdout, /All good/)
 })
 
+const BUILT_IN_STORE = 'lib/entities/stores/built-in-store.ts'
+
 t.test('extensions without access to the internals use only the published types', async (t) => {
   const dir = t.testdir()
   // Compile the extensions' sources against the published declarations of all other modules.
@@ -88,7 +90,17 @@ t.test('extensions without access to the internals use only the published types'
   writeFileSync(join(dir, 'tsconfig.json'), JSON.stringify(own))
   writeFileSync(join(dir, 'package.json'), '{"type":"module"}')
   const compile = (): Promise<string> => diagnosticsOf(TSC, ['-p', dir])
-  // The only exception is the HTTP adapter's use of a ring's peers as an `IsolationCheck`.
+  // The built-in stores also receive optional hints, which a wrapper must not be able to pass on.
+  cpSync(BUILT_IN_STORE, join(dir, BUILT_IN_STORE))
+  writeFileSync(
+    join(dir, 'lib/entities/stores/batching/hints.ts'),
+    `import type {} from '../entity-store.js'
+declare module '../entity-store.js' {
+  interface KeyPageRequest { slots?: readonly number[] | undefined; containing?: string | undefined }
+  interface EntityStore { builtInOpen?: EntityStore['open'] | undefined }
+}`,
+  )
+  // The only other exception is the HTTP adapter's use of a ring's peers as an `IsolationCheck`.
   const exception = join(dir, 'lib/adapters/http/exception.ts')
   writeFileSync(
     exception,

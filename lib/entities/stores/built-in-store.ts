@@ -5,6 +5,9 @@ import type {
   KeyPageRequest,
 } from './entity-store.js'
 
+/** Tokens have an entity type of their own, so that no release lists, exports or wakes them. */
+export const TOKEN_TYPE = 'gyre:tokens'
+
 /** What a table of a built-in store may rely on if gyre uses it directly. */
 export interface DirectUse {
   /**

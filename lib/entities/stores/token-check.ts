@@ -1,11 +1,10 @@
 import { randomUUID } from 'node:crypto'
 import { GyreError } from '../../base/error.js'
 import type { AdapterProblem, Cluster, ClusterRing } from '../../index.js'
+import { TOKEN_TYPE } from './built-in-store.js'
 import type { EntityStore, EntityTable } from './entity-store.js'
 
 const TOPIC = 'entity-store-token'
-/** Tokens have an entity type of their own, so that no release lists, exports or wakes them. */
-export const TOKEN_TYPE = 'gyre:tokens'
 const CHECK_INTERVAL_MS = 30_000
 const HALF_TICK_MS = 500
 /** The interval after a check that has found a difference, or that had no other owner to use. */

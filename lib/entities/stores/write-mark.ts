@@ -1,9 +1,9 @@
 import type { Cluster, ClusterRing, PeerClock } from '../../index.js'
 import { randomId } from '../calls/call-sequence.js'
 import { Deadlines } from '../calls/deadlines.js'
+import { TOKEN_TYPE } from './built-in-store.js'
 import type { EntityRow, EntityStore, EntityTable } from './entity-store.js'
 import type { LostPeriod } from './loss-report.js'
-import { TOKEN_TYPE } from './token-check.js'
 
 /** The shortest interval between two writes of the mark. A shorter loss can go unnoticed. */
 const WRITE_INTERVAL_MS = 250

@@ -6,9 +6,8 @@ import {
   resolveTimeout,
   WakeBand,
 } from '../batching/index.js'
-import { type DirectUse, publicOpen } from '../built-in-store.js'
+import { type DirectUse, publicOpen, TOKEN_TYPE } from '../built-in-store.js'
 import type { EntityStore, EntityStoreContext, EntityTable } from '../entity-store.js'
-import { TOKEN_TYPE } from '../token-check.js'
 import { SharedListings } from './due-listing.js'
 import { entityStatements } from './entity-statements.js'
 import { gateOf } from './pool-drivers.js'
