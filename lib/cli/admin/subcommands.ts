@@ -5,7 +5,7 @@ import { type AdminClient, CONNECTION_FLAGS, connectToAdmin } from './admin-clie
 
 const SHARED_FLAGS = { ...CONNECTION_FLAGS, json: { type: 'boolean' } } as const
 
-/** What a subcommand receives. `Own` describes the flags that only some subcommands accept. */
+/** The input of a subcommand. `Own` describes the flags that only some subcommands accept. */
 export interface SubcommandContext<Own extends Flags> {
   readonly admin: AdminClient
   readonly flags: ReturnType<typeof parse<Own>>['values'] & { readonly json?: boolean }

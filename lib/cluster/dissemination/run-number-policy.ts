@@ -5,7 +5,7 @@ import type { Runtime } from '../../runtime/index.js'
 const SETTLED_MS = 30_000
 
 /**
- * What a higher incarnation means for the run number.
+ * The effect of a higher incarnation on the run number.
  *
  * - `unpublished`: No peer has seen the run number, so it can change without any effect.
  * - `predecessor`: An earlier process with this id may have used the run number.
@@ -25,7 +25,7 @@ export class RunNumberPolicy {
   private readonly runtime: Pick<Runtime, 'now'>
   private readonly periodMs: number
   private firstPeerAt: number | undefined
-  /** What this member had announced with its previous incarnation, and its count of refutations. */
+  /** This member's announcement in its previous incarnation, and its count of refutations. */
   private previous: Announcement
 
   constructor(node: SwimNode, runtime: Pick<Runtime, 'now'>, periodMs: number) {

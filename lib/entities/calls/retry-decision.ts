@@ -32,7 +32,7 @@ export type Cause =
   | 'transient'
 
 /**
- * What an attempt may have done, in ascending order:
+ * The possible effect of an attempt, in ascending order:
  *
  * - `none`: The method has not started.
  * - `undone`: The method has returned synchronously without a nested call, and was rolled back.
@@ -47,7 +47,7 @@ export interface Refusal {
   readonly effect: Effect
 }
 
-/** Who waits for a call. A `follower` is a message that follows another one, or is no longer wanted. */
+/** The kind of caller. A `follower` is a message that follows another one, or is no longer wanted. */
 export type Role = 'outermost' | 'nested' | 'message' | 'follower'
 
 /**

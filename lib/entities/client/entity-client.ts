@@ -137,7 +137,7 @@ class OutgoingCall implements SentAttempt {
   retries: RetryLoop | undefined = undefined
   /** Whether the call waits for proof that its earlier owners have survived. */
   isHeld = false
-  /** What the attempts that have ended may have done. */
+  /** The possible effect of the attempts that have ended. */
   effect: Effect = 'none'
   isOver = false
   resolve!: (result: unknown) => void

@@ -28,7 +28,7 @@ export interface TaskPage {
 }
 
 /**
- * What has become of a task. A cancelled task is `stopping` until its callback is committed. It is then
+ * The result for one task. A cancelled task is `stopping` until its callback is committed. It is then
  * `continued` if the callback has started a task or set an alarm, and otherwise `stopped`. A task is
  * `gone` if it has ended, has expired or has been started again in another way.
  */

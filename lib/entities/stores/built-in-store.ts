@@ -8,7 +8,7 @@ import type {
 /** Tokens have an entity type of their own, so that no release lists, exports or wakes them. */
 export const TOKEN_TYPE = 'gyre:tokens'
 
-/** What a table of a built-in store may rely on if gyre uses it directly. */
+/** The guarantees for a table of a built-in store that gyre uses directly. */
 export interface DirectUse {
   /**
    * Returns whether all hosts of the type understand wake times that reveal the slot. Only the table of

@@ -209,7 +209,7 @@ export class Turn implements TurnContext, TurnScope {
     return this.hooks === undefined && mayFail(this.call)
   }
 
-  /** What remains of the turn after a rollback. A method can start other work beside a refused call. */
+  /** The effect of the turn after a rollback. A method can start other work beside a refused call. */
   get effect(): Effect {
     if (this.steps !== undefined) return 'unknown'
     return this.isAsynchronous || this.shortage !== undefined ? 'external' : 'undone'
@@ -585,7 +585,7 @@ export class Turn implements TurnContext, TurnScope {
     if (this.hasEnded) return
     DEV: invariant(
       this.cancellation !== undefined || (this.hasReturned && this.nestedCalls === 0),
-      'a turn to outlast its method and its nested calls, unless it is cancelled',
+      'a turn to outlive its method and its nested calls, unless it is cancelled',
     )
     this.hasEnded = true
     this.host.deadlines.delete(this)

@@ -230,7 +230,7 @@ export abstract class Worker<Item = unknown> implements WorkHandle<Item> {
     for (let isFirst = true; ; isFirst = false) {
       this.throwIfDismissed()
       const lane = this.holdsLane ? host.laneOf(key) : undefined
-      DEV: invariant(!this.holdsLane || lane !== undefined, 'a lane to outlast its holders')
+      DEV: invariant(!this.holdsLane || lane !== undefined, 'a lane to outlive its holders')
       const outcome = await (lane?.edit(edit) ?? host.request(key, { kind: 'edit', edit }))
       if (typeof outcome === 'string') return void (this.setbacks = 0)
       if (!isRetry(outcome)) rejected?.(outcome)

@@ -35,7 +35,7 @@ export interface StrangerObserver {
   met(meeting: StrangerMeeting): void
 }
 
-/** What a process that has no peers yet learns about the established cluster of a seed. */
+/** The established cluster of a seed, as seen by a process that has no peers yet. */
 export interface SeedCluster {
   /** The addresses of the cluster's members, including the departed members. */
   readonly addresses: ReadonlySet<Endpoint>

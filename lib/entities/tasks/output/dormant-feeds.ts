@@ -2,7 +2,7 @@ import { TransientMap } from '../../../base/transient-map.js'
 import type { StoredTask, StoredTasks } from '../../records/stored-tasks.js'
 import type { OutputLog, OutputLogs } from './output-log.js'
 
-/** What is needed to create an `OutputFeed` later. */
+/** The data that is needed to create an `OutputFeed` later. */
 export interface DormantFeed {
   readonly name: string
   readonly log: OutputLog

@@ -29,7 +29,7 @@ const UNTAKEN_MS = 60_000
  * Holds the waiting tasks of an owner, and gives them this member's places. The entries are a cache of
  * the store, so the memory account can evict the youngest. A sweep of the store brings those back once
  * half of the remaining tasks have started. The tasks of each throttle are judged separately, so that
- * those which a rule holds back cannot keep other tasks in the store.
+ * tasks that a rule holds back cannot keep other tasks in the store.
  */
 export class TaskBacklog implements EntryServices, Reclaimable {
   readonly context: WorkerContext

@@ -71,7 +71,7 @@ export class TaskDispatcher implements FunctionServices {
     return false
   }
 
-  /** Returns whether a paused task has got its room before the pause, and may not have started yet. */
+  /** Returns whether a paused task received its place before the pause, and may not have started yet. */
   startsPausedTasks(): boolean {
     const isPaused = ({ key, name }: Omit<Uncommitted, 'room'>): boolean =>
       this.backlog.throttleOf(key, name)?.isPaused === true

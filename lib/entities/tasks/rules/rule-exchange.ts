@@ -17,7 +17,7 @@ export const PROBLEMS = {
   late: 'is still waiting for the store or for a runner',
 } as const
 
-/** What a host waits for before it responds: the starts that are in flight, or its new shares. */
+/** Before a host responds, it waits for the starts that are in flight, or for its new shares. */
 export type Awaited = 'starts' | 'shares'
 
 type Process = Pick<Member, 'id' | 'instance'>

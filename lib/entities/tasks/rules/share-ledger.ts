@@ -20,7 +20,7 @@ const EXPIRY_MS = 10_000
 export const HANDOVER_MS = 3_000
 const NOTHING: Amounts = { running: 0, rate: 0 }
 
-/** What one process holds and wants. */
+/** The shares and the demand of one process. */
 interface Entry {
   readonly id: string
   readonly instance: string

@@ -4,7 +4,7 @@ import type { Amounts } from './allowance.js'
 /** Absorbs the rounding errors of a division. */
 const EPSILON = 1e-9
 
-/** What one host wants for its tasks to which the same limits apply. */
+/** The demand of one host for its tasks to which the same limits apply. */
 export interface Demand extends Readonly<Amounts> {
   /** The ids of the limits. */
   readonly limits: readonly string[]
