@@ -16,10 +16,10 @@ class Counter extends Entity {
 function storeThatReports(report: (operation: string) => void): EntityStore {
   const list = async () => ({ keys: [] })
   return {
-    open: () => ({
+    open: ({ type }) => ({
       load: async () => undefined,
       commit: async () => (report('commit'), true),
-      close: () => report('close'),
+      close: () => void (type === 'counters' && report('close')),
       due: list,
       keys: list,
     }),
@@ -38,6 +38,27 @@ t.test('no commit starts after its table has been closed', async (t) => {
     await world.sleep(50)
     t.match(await error, { code: 'CLOSED' })
     t.same(operations, ['commit', 'close'])
+  })
+})
+
+t.test('a store whose tables share a resource that closes only once causes no fault', async (t) => {
+  await withMembers(1, async (members, world) => {
+    const closed: string[] = []
+    const inner = storeThatReports(() => {})
+    const open: EntityStore['open'] = (context) => ({
+      ...inner.open(context),
+      close() {
+        if (closed.push(context.type) > 1) throw new Error('the pool has already ended')
+      },
+    })
+    const faults: Error[] = []
+    members.clusters[0].on('fault', (error) => faults.push(error))
+    const [counters] = await members.open('counters', Counter, { store: { open } })
+    await counters.get('a').add()
+    await members.clusters[0].leave()
+    await world.sleep(50)
+    t.same(closed, ['counters', 'gyre:rules:counters'])
+    t.same(faults, [])
   })
 })
 

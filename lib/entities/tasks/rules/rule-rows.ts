@@ -67,7 +67,13 @@ export class RuleRows {
     return true
   }
 
+  /**
+   * Closes the table after that of the entities, and ignores a failure. The tables of a custom store can
+   * share a resource, such as a pool, that throws if it is closed a second time.
+   */
   async close(): Promise<void> {
-    await this.rules?.close?.()
+    await Promise.resolve()
+      .then(() => this.rules?.close?.())
+      .catch(() => {})
   }
 }
