@@ -38,6 +38,24 @@ export const INTENDED_DIFFERENCES = [
     figures: /^repeats nested start$/,
     appliesTo: (program) => nestsOnFullStore(program) && program.load === 'burst',
   },
+  {
+    release: '2b62722',
+    reason:
+      'Work that used to be refused now finishes after its nested calls, so the median includes slower work.',
+    upgradeNote: 'expect an entity with a state to send its nested calls',
+    figures: /^median callback$/,
+    appliesTo: ({ store, methods }) => store === 'full' && methods.callback.includes('nested'),
+  },
+  {
+    release: '2b62722',
+    reason:
+      'Most messages, alarms and callbacks no longer wait for the write mark. They carry no floors, so ' +
+      'the records that they call keep more receipts.',
+    upgradeNote: 'keeps about eight receipts for each sending host',
+    figures: /^bytes stored$/,
+    appliesTo: ({ methods }) =>
+      [...methods.message, ...methods.alarm, ...methods.callback].includes('nested'),
+  },
 ]
 
 function nestsOnFullStore({ store, methods }) {

@@ -12,6 +12,8 @@ const HOUR_AT_MS = 10_000
 const AUDIT_AT_MS = 70_000
 const PARTITION_MS = 8_000
 
+const SHIFT_PER_SEED = 7
+
 /** No load waits for its results, so a slower build receives the same requests. */
 const LOADS = {
   sparse: { rounds: 60, calls: 1, pauseMs: 500 },
@@ -98,12 +100,15 @@ class GeneratedRun {
   async #offerLoad() {
     const { rounds, calls, pauseMs, delayMs = 0 } = LOADS[this.program.load]
     await this.world.sleep(delayMs)
-    for (const index of range(rounds * calls)) {
+    // The order within a round follows the seed. Otherwise, all seeds of a single node would be the same run.
+    const shift = (this.world.seed - 1) * SHIFT_PER_SEED
+    for (const at of range(rounds * calls)) {
+      const index = at - (at % calls) + ((at + shift) % calls)
       this.#on(this.callers[index % this.callers.length], (member) => {
         const [work, result] = this.service.request(member, index)
         void this.#track(work, index, () => result)
       })
-      if ((index + 1) % calls === 0) await this.world.sleep(pauseMs)
+      if ((at + 1) % calls === 0) await this.world.sleep(pauseMs)
     }
   }
 
