@@ -123,6 +123,15 @@ t.test('the state of a restarted owner replaces its previous state', async (t) =
   t.ok(b.of('b'), 'a member never forgets its own state')
 })
 
+t.test('the run number only rises', async (t) => {
+  const states = new SharedStateStore('a', 5)
+  t.same(
+    [4, 5, 6].map((run) => states.raiseRun(run)),
+    [false, false, true],
+  )
+  t.equal(states.of('a')!.run, 6)
+})
+
 t.test('a page contains the changes that a peer lacks, for at least one member', async (t) => {
   const all = new SharedStateStore('a', 5)
   all.set('k', new Uint8Array(500))

@@ -94,7 +94,7 @@ export class StrangerCheck {
   seedCluster(now: number, answer: SyncAnswer & AnswerExtras): SeedCluster | undefined {
     const { node } = this
     if (!answer.list || node.liveCount > 1 || this.ageMs(now) === ESTABLISHED_MS) return undefined
-    const records = recordsOf(answer)
+    const records = recordsOf(answer, answer.list.omitted)
     const own = records.find((record) => this.find(record) === node.self && isLive(record.word))
     return { addresses: new Set(records.map(addressOf)), predecessor: own && addressOf(own) }
   }
@@ -112,7 +112,7 @@ export class StrangerCheck {
   ): Meeting | undefined {
     const { table, self, liveCount } = this.node
     if (!answer.list || this.ageMs(now) < ESTABLISHED_MS) return undefined
-    const records = recordsOf(answer)
+    const records = recordsOf(answer, answer.list.omitted)
     if (this.isRelated(answer.genesis, records)) return undefined
     // A replacement that has been cut off since its start has no list in common with its cluster.
     if (this.isWaiting && isExpected?.(new Set(records.map(addressOf)))) return undefined
@@ -158,8 +158,8 @@ export class StrangerCheck {
 }
 
 /** Returns the responder's whole list. A record without an address comes from its archive. */
-function recordsOf({ records, list }: SyncAnswer & AnswerExtras): MemberRecord[] {
-  return [...records, ...(list?.omitted ?? [])].filter(({ endpoint }) => endpoint.length > 0)
+function recordsOf({ records }: SyncAnswer, omitted: readonly MemberRecord[]): MemberRecord[] {
+  return [...records, ...omitted].filter(({ endpoint }) => endpoint.length > 0)
 }
 
 function addressOf({ endpoint }: MemberRecord): Endpoint {

@@ -1,0 +1,10 @@
+import t from 'tap'
+import { describeRule } from '../../lib/base/task-rule-text.js'
+
+t.test('a rate has the shortest unit in which it reaches 1, or else hours', async (t) => {
+  const rates = [2, 0.5, 1 / 1_800, 1 / 7_200]
+  t.same(
+    rates.map((rate) => describeRule({ paused: false, rate })),
+    ['2/s', '30/min', '2/h', '0.5/h'].map((text) => `all tasks are limited to ${text}`),
+  )
+})
