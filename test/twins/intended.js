@@ -32,11 +32,11 @@ export const INTENDED_DIFFERENCES = [
   {
     release: '2b62722',
     reason:
-      'In a burst, the receipts of those nested calls reach the end of their room, where a turn waits for ' +
-      'other commits and runs again. The outer methods run less often instead, which is still compared.',
+      'More nested calls run, so more of them throw their planned error, and clean-ups can make a full store ' +
+      'merely low on memory. The total of the failures is still compared.',
     upgradeNote: 'expect an entity with a state to send its nested calls',
-    figures: /^repeats nested start$/,
-    appliesTo: (program) => nestsOnFullStore(program) && program.load === 'burst',
+    figures: /^(failed (first|second) planned|problem MEMORY_LOW)$/,
+    appliesTo: nestsOnFullStore,
   },
   {
     release: '2b62722',

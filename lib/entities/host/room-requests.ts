@@ -97,7 +97,10 @@ export class RoomRequests {
   private request(lane: Requester, { bytes, reserveShare }: Growth): Shortage | undefined {
     if (bytes <= 0) return undefined
     const { room } = this
-    const shortage = room.grant(lane.entity.slot, bytes, reserveShare)
+    let shortage = room.grant(lane.entity.slot, bytes, reserveShare)
+    // Waiting for other commits would repeat a method and its effects merely to store a receipt.
+    if (shortage?.isFull === false && reserveShare === RESERVE_SHARE.nesting)
+      shortage = room.grant(lane.entity.slot, bytes, RESERVE_SHARE.accepted)
     if (shortage === undefined) lane.afterCommit(() => room.release(bytes))
     return shortage
   }

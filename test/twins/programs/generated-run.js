@@ -123,8 +123,13 @@ class GeneratedRun {
   }
 }
 
-/** An event needs a majority that it does not hit. */
-const hostsOf = ({ event, nodes }) => (event === 'none' ? nodes : Math.max(3, nodes + 1))
+function hostsOf({ event, nodes, store, hasWebMember }) {
+  // An event needs a majority that it does not hit.
+  if (event !== 'none') return Math.max(3, nodes + 1)
+  // A new memory store waits for a second host, unless its member is alone.
+  return hasWebMember && ['memory', 'full'].includes(store) ? Math.max(2, nodes) : nodes
+}
+
 const nodesOf = (program) => hostsOf(program) + Number(program.hasWebMember ?? false)
 
 export function scriptOf(program) {
