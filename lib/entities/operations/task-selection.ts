@@ -40,7 +40,7 @@ export interface StepResult {
   readonly error?: string
 }
 
-/** The steps that a member performs for one entity type. */
+/** @internal The steps that a member performs for one entity type. */
 export interface TaskEndpoint {
   page(options: TaskListOptions, cursor?: string): Promise<TaskPage>
   /** Repeating a step changes no other start of a task, because each start has its own id. */
