@@ -43,8 +43,22 @@ export const INTENDED_DIFFERENCES = [
     reason:
       'Work that used to be refused now finishes after its nested calls, so the median includes slower work.',
     upgradeNote: 'expect an entity with a state to send its nested calls',
-    figures: /^median callback$/,
-    appliesTo: ({ store, methods }) => store === 'full' && methods.callback.includes('nested'),
+    figures: /^median (first|second|callback)$/,
+    appliesTo: nestsOnFullStore,
+  },
+  {
+    release: '2b62722',
+    reason: 'A full store now serves the clean-ups with nested calls, so fewer entities remain.',
+    upgradeNote: 'the entity may be about to destroy itself',
+    figures: /^listed /,
+    appliesTo: (program) => nestsOnFullStore(program) && stepsOf(program).includes('destroy'),
+  },
+  {
+    release: '2b62722',
+    reason: 'A search by prefix through a wrapper now finds its keys, and then loads their rows.',
+    upgradeNote: 'a search by prefix reads every key',
+    figures: /^store reads$/,
+    appliesTo: ({ store }) => store === 'wrapped',
   },
   {
     release: '2b62722',
@@ -57,6 +71,8 @@ export const INTENDED_DIFFERENCES = [
       [...methods.message, ...methods.alarm, ...methods.callback].includes('nested'),
   },
 ]
+
+const stepsOf = ({ methods }) => Object.values(methods).flat()
 
 function nestsOnFullStore({ store, methods }) {
   return store === 'full' && [...methods.first, ...methods.second].includes('nested')
