@@ -12,7 +12,9 @@ const HOUR_AT_MS = 10_000
 const AUDIT_AT_MS = 70_000
 const PARTITION_MS = 8_000
 
-const SHIFT_PER_SEED = 7
+/** The seeds of a control repeat these orders, because both sides of a comparison get the same requests. */
+const ORDERS = 4
+const SHIFT_PER_ORDER = 7
 
 /** No load waits for its results, so a slower build receives the same requests. */
 const LOADS = {
@@ -101,7 +103,7 @@ class GeneratedRun {
     const { rounds, calls, pauseMs, delayMs = 0 } = LOADS[this.program.load]
     await this.world.sleep(delayMs)
     // The order within a round follows the seed. Otherwise, all seeds of a single node would be the same run.
-    const shift = (this.world.seed - 1) * SHIFT_PER_SEED
+    const shift = ((this.world.seed - 1) % ORDERS) * SHIFT_PER_ORDER
     for (const at of range(rounds * calls)) {
       const index = at - (at % calls) + ((at + shift) % calls)
       this.#on(this.callers[index % this.callers.length], (member) => {
