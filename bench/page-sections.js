@@ -16,7 +16,7 @@ The systems run at the same time in separate network namespaces. A trial kills a
 until the last survivor reports the failure, and then starts a replacement. The first trials after the cluster has formed are reported separately as crashes in a new cluster. Idle cost is measured in a second, undisturbed cluster.
 
 The comparison needs the Debian packages \`golang-go\` and \`golang-github-hashicorp-memberlist-dev\` for memberlist, and \`serf\` for
-Serf. A system has a column only if it was measured in the run that is shown.`,
+Serf.`,
   },
   idle: {
     heading: 'Idle cost in the first minute',
@@ -24,7 +24,7 @@ Serf. A system has a column only if it was measured in the run that is shown.`,
 as in the benchmark of crash detection. The CPU time includes all threads of a process.
 
 Within a minute of startup, V8 normally runs two full garbage collections to shrink the heap, which take about 40 ms of CPU time. \`gyre agent\`
-disables them, which adds about 20 ms to its startup. The library does not disable them, so a service that embeds gyre still runs these collections, as it would without gyre.`,
+disables them, which adds about 20 ms to its startup. The library leaves them enabled.`,
   },
   hosts: {
     heading: 'Failures on separate hosts',
@@ -75,12 +75,11 @@ process that is called over HTTP and stores each Durable Object in SQLite on dis
 and its results do not describe Cloudflare's hosted service.`,
     parts: ENTITY_PARTS,
     peers: ['redlock', 'workerd'],
-    method: `Separate processes on loopback host entities with the default options. The first trials use three processes and the memory store, and increment counters.
-Their runs are interleaved.
+    method: `Three processes on loopback increment counters, which are entities with the default options and the memory store. The systems take turns.
 A failed call fails the benchmark.
 
-- **Writes.** Every process writes to 10,000 keys. At a steady rate, calls start on schedule, whether or not earlier calls have finished. A
-  caller, by contrast, waits for each response, so many callers let gyre batch more than most services do. The CPU time includes all processes and the Redis server.
+- **Writes.** Every process writes to 10,000 keys. At a steady rate, calls start on schedule, whether or not earlier calls have finished. In the rows with callers, each caller
+  waits for a response before its next call. With 63 callers, gyre forms larger batches than it would in most services. The CPU time includes all processes and the Redis server.
   Redlock runs in processes of its own, because the async context tracking of entities slows down every promise of a process on Node.js 20.
 - **Slowest call.** Every process starts a call every 5 ms, while members are removed and restarted. To imitate a lost host, the benchmark freezes
   a process with SIGSTOP, so that it stops responding and closes no connection.`,
@@ -116,27 +115,29 @@ The trials with logs append 1,000 entries of 200 random bytes, one per call, on 
     parts: POSTGRES_PARTS,
     peers: ['pg', 'pg-boss', 'graphile-worker'],
     method: `Three processes use one PostgreSQL server on loopback with \`fsync\`, and the systems take turns after a warm-up. The CPU time includes the database, but not vacuum.
-Calls go to 1,000 keys in 9 rounds. Jobs are submitted singly in 5 rounds of 3,000. pg-boss fetches batches of 500. graphile-worker has a local queue of 500 and batched
-completions, which delete its jobs. The other systems delete finished jobs later, so that cost is measured once and added to each round.
+The calls are measured in 9 rounds, and go to 1,000 keys.
+
+Jobs are submitted one at a time, in 5 rounds of 3,000. pg-boss fetches batches of 500. graphile-worker has a local queue of 500, and deletes jobs in batches
+as they complete. gyre and pg-boss delete finished jobs later, so that cost is measured once and added to each round.
 Other programs kept the machine busy while the jobs were measured, so their table shows only CPU time.`,
   },
   safety: {
     heading: 'Equal safety',
     parts: SAFETY_PARTS,
     method: `Each system has three processes, and the systems take turns in 9 rounds after a warm-up. Other programs kept the machine busy, so the tables show only CPU time,
-which includes all Redis servers. Redis runs without persistence. A pipelined peer uses the automatic pipelining of ioredis and a Unix socket, which requires Redis on the same host.
+which includes all Redis servers. Redis runs without persistence. The pipelined rows use the automatic pipelining of ioredis and a Unix socket, which requires Redis on the same host.
 The memory store runs with a \`--max-semi-space-size\` of 16 MiB, and again with 1 MiB, which is the default of Node.js under a memory limit of 512 MiB.
 
 - **Writes.** The callers increment 10,000 counters for 0.3 s per round. With a replica, redlock sends \`WAIT\` between its write and its unlock.
-- **Jobs.** The jobs are [those of the comparison with BullMQ](#tasks-beside-bullmq), but do nothing. A round has 3,600 jobs, and each process has 50 places and 20 submitters. With a replica, \`WAIT\` follows each \`add\`, but not the completion of a job, whereas
-  gyre waits for the copies of both. BullMQ deletes a job when it completes. After the last round, gyre's clock is set forward, and the cost of the deletions is added to each round.
-- **Receipts.** The live heap that those deletions free is extrapolated to the 600,000 jobs of ten minutes.`,
+- **Jobs.** The jobs are [those of the comparison with BullMQ](#tasks-beside-bullmq), but do nothing. A round has 3,600 jobs, and each process has a concurrency of 50 and 20 submitters. With a replica, BullMQ sends \`WAIT\` after each \`add\`, but not after a job completes.
+  gyre waits for its backup in both cases. BullMQ deletes a job when it completes. After the last round, gyre's clock is set forward, and the cost of the deletions is added to each round.
+- **Receipts.** The benchmark measures how much heap those deletions free, and extrapolates to ten minutes at 1,000 jobs per second.`,
   },
   growth: {
     heading: 'Growth with the number of hosts',
     method: `The simulator runs one entity type with 1,024 slots, whose entities have a state of 200 bytes. All hosts start within two seconds. Each host then makes
-20 calls per second to random keys, of which there are 20 per host. It later starts five jobs per second, and then five alarms per second. A figure is everything that the cluster
-has spent during such a phase, including its background work, divided by the number of operations. Bytes count the traffic between the hosts.
+20 calls per second to random keys, of which there are 20 per host. In two further phases, each host starts five jobs or five alarms per second. Each figure is the cluster's
+total cost in one phase, including background work, divided by the number of operations. The bytes are those sent between the hosts.
 
 For the deploy, one host is replaced while 20 tasks per host wait, and the listings are extrapolated to the replacement of all hosts. \`--set replacements=N\` replaces more hosts.
 The simulated database lists rows as the stores for PostgreSQL and Redis do, but does not batch its requests. A failed call fails the benchmark.`,
@@ -145,7 +146,7 @@ The simulated database lists rows as the stores for PostgreSQL and Redis do, but
     heading: 'Overload',
     method: `Two hosts with the memory store run a method that blocks the event loop for 5 ms, so they could serve at most 400 calls per second. A third
 process calls a new key at a fixed rate, whether or not its earlier calls have returned. Each load and setting starts with new processes.
-The figures cover the calls that end within 10 s. That period starts after 5 s of load, or after 35 s in an overload without \`maxWaitMs\`, so that the queues have reached their final length.`,
+The figures cover the calls that finish in a window of 10 s. The window starts after 5 s of load, or after 35 s in an overload without \`maxWaitMs\`, so that the queues have reached their final length.`,
   },
   tasks: {
     heading: 'Tasks beside BullMQ',
@@ -154,10 +155,10 @@ The figures cover the calls that end within 10 s. That period starts after 5 s o
     method: `Three processes submit and run jobs, with the same concurrency in every system. In gyre, a job is an entity with a task that has
 \`runOn: 'any'\`. Both systems use one Redis server on loopback without persistence or a replica, whereas the memory store has one backup.
 
-- **Wait.** Each process has 4 places, and 600 jobs of 100 ms arrive at the same random times in every system. The wait lasts from the submission to the start.
-- **Kill.** In each of 3 trials, 20 jobs run on 30 places, and the busiest process is killed a few seconds after its start. The tuned BullMQ has a \`lockDuration\` of 1 s and a \`stalledInterval\` of 500 ms
+- **Wait.** Each process has a concurrency of 4, and 600 jobs of 100 ms arrive at the same random times in every system. The wait lasts from the submission to the start.
+- **Kill.** In each of 3 trials, 20 jobs run with a total concurrency of 30, and the busiest process is killed a few seconds after its start. The tuned BullMQ has a \`lockDuration\` of 1 s and a \`stalledInterval\` of 500 ms
   instead of 30 s each, so it can also repeat a job whose process blocks for a second.
-- **Rolling restart.** Each process has 25 places, and is replaced gracefully while it runs jobs of 3 s.`,
+- **Rolling restart.** Each process has a concurrency of 25, and is replaced gracefully while it runs jobs of 3 s.`,
     furtherMethod: `The table shows the median of 3 seeds. Eight members, or 32, have one place each and no weights. The shared queue is a model without latency.
 The messages are all TCP messages between members, including responses and the setup of connections.`,
   },
@@ -224,8 +225,8 @@ ring is in \`available\` mode. Each result is the median of 11 trials of one sec
   },
   balance: {
     heading: 'Load balancing',
-    method: `Each process handles one request at a time in 10 ms, and the processes together send 80% of that capacity, whatever the responses.
-The 100,000 keys follow Zipf's law with the exponent 0.99. The requests of 20 seconds are measured after 50 seconds of the same load.`,
+    method: `Each process handles one request at a time, and each request takes 10 ms. The processes send requests at 80% of their total capacity, without waiting for responses.
+The 100,000 keys follow Zipf's law with the exponent 0.99. The measurement lasts 20 seconds, after a warm-up of 50 seconds.`,
     furtherMethod: `For the cost of the option, two members in one process open one ring with \`balance\` and one without. The rings alternate in 40 rounds of 5,000 calls.
 The ratio is the median over the pairs of rounds.`,
   },

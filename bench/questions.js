@@ -43,22 +43,22 @@ ZeroMQ and gRPC send to a fixed address, and NATS sends everything through a ser
     benchmark: 'safety',
     part: 'writes',
     peers: ['redlock'],
-    note: `The memory store keeps two copies, so the rows with a replica are the fair comparison. The peer's other rows keep one copy. The second row shows the cost of a
+    note: `The memory store keeps two copies, so the fair comparison is redlock with a replica. The second row shows the cost of a
 [small young generation](../guides/capacity.md#size-the-memory).`,
   },
   {
     heading: 'What does a job cost with equal safety?',
     benchmark: 'safety',
     part: 'jobs',
-    note: `gyre deletes a finished job when its receipt expires after ten minutes. Until then, the receipts occupy the heaps of the hosts. The last column shows their total
-size in the cluster. Like BullMQ without a replica, gyre on Redis keeps one copy.`,
+    note: `gyre deletes a finished job after ten minutes, when the [receipt](entity-records.md#receipts) of the call that submitted it expires. The last column shows
+how much heap these receipts occupy in the whole cluster. Like BullMQ without a replica, gyre on Redis keeps one copy.`,
   },
   {
     heading: 'How do entities on PostgreSQL compare with plain SQL?',
     benchmark: 'postgres',
     part: 'calls',
     peers: ['pg'],
-    note: `The server flushes every commit, and the CPU time includes the server. A lone call costs more than one plain statement, because the call usually crosses to another process first.`,
+    note: `The database flushes every commit, and its CPU time is included. A single call costs more than a plain statement, because the call usually travels to the entity's owner first.`,
   },
   {
     heading: 'How do tasks compare with job queues on PostgreSQL?',
@@ -70,23 +70,24 @@ size in the cluster. Like BullMQ without a replica, gyre on Redis keeps one copy
     heading: 'How do tasks compare with BullMQ?',
     benchmark: 'tasks',
     part: 'bullmq',
-    note: `BullMQ also has priorities and dependencies between jobs, [which gyre lacks](../comparison.md#job-queues). The tuned BullMQ has locks of 1 s instead of 30 s.`,
+    note: `BullMQ also has priorities and dependencies between jobs, [which gyre lacks](../comparison.md#job-queues). In the tuned column, BullMQ's locks expire after 1 s instead of 30 s.`,
   },
   {
     heading: 'How do costs grow with the number of hosts?',
     benchmark: 'growth',
-    note: `These are counts from the simulator. [Many hosts](limits.md#many-hosts) explains the costs that grow.`,
+    note: `These counts come from the simulator, with either a database or the memory store. A listing is counted each time the database returns an alarm or a task to a host that polls for work.
+[Many hosts](limits.md#many-hosts) explains the costs that grow.`,
   },
   {
     heading: 'What happens under overload?',
     benchmark: 'overload',
     note: `![Line charts of the successful calls and their latency against the offered load](../pictures/overload.svg)
 
-The calls that do not succeed fail with \`DEADLINE\` by default, and with \`BUSY\` under [\`maxWaitMs\`](../guides/capacity.md#limit-the-wait).`,
+The excess calls fail with \`DEADLINE\` by default, and with \`BUSY\` under [\`maxWaitMs\`](../guides/capacity.md#limit-the-wait).`,
   },
   {
     heading: 'What does load balancing gain?',
     benchmark: 'balance',
-    note: `The latency covers only the requests that succeeded. Without balancing, it therefore omits those that timed out on the overloaded member.`,
+    note: `The latency without balancing omits the requests that timed out on the overloaded member.`,
   },
 ]

@@ -1,9 +1,11 @@
 import { ts } from './typescript.js'
 import { type ApiSection, apiSections } from './api-sections.js'
 import { ADAPTER_NAMES, ADVANCED_NAMES, COMMON_NAMES } from './audiences.js'
-import { blocks, code, headingLink, listItem, sentence, table } from './markdown.js'
+import { spellOutRange } from './doc-comment.js'
+import { blocks, code, codeList, headingLink, listItem, sentence, table } from './markdown.js'
 import {
   type ApiItem,
+  declaringTypeOf,
   ENTRY_POINTS,
   exportNamed,
   exportsOf,
@@ -17,7 +19,7 @@ function describe({ comment: { text, tags } }: ApiItem): string {
   const returns = tags.returns?.replace(/^./, (first) => first.toLowerCase())
   const errors = tags.throws?.replaceAll('GyreError ', '')
   return blocks(
-    text,
+    spellOutRange(text),
     tags.default === undefined ? '' : sentence(`Default: ${tags.default}`),
     returns === undefined ? '' : sentence(`Returns ${returns}`),
     errors === undefined ? '' : sentence(`Errors: ${errors}`),
@@ -40,6 +42,23 @@ function hasMembers({ declarations: [first] }: ApiItem): boolean {
   return ts.isClassDeclaration(first) || ts.isInterfaceDeclaration(first)
 }
 
+/** Returns whether a member of `item` is inherited from a type that has its own entry. */
+function isDescribedByBase(item: ApiItem, member: ApiItem): boolean {
+  const base = declaringTypeOf(member)
+  const lists = [COMMON_NAMES, ADVANCED_NAMES, ADAPTER_NAMES]
+  return base !== item.name && lists.some((names) => names.includes(base))
+}
+
+/** Names the inherited members, with links to the types that describe them. */
+function formatInherited(members: readonly ApiItem[]): string {
+  const sentences = [...new Set(members.map(declaringTypeOf))].map((base) => {
+    const names = members.filter((one) => declaringTypeOf(one) === base).map(({ name }) => name)
+    const page = ADAPTER_NAMES.includes(base) ? 'adapter-api.md' : 'api.md'
+    return `Inherits ${codeList(names)} from [${code(base)}](${page}#${base.toLowerCase()}).`
+  })
+  return sentences.join(' ')
+}
+
 /**
  * Formats a function or type. Each member of a class gets a heading, whereas the fields of an
  * interface are formatted as a list.
@@ -51,7 +70,9 @@ export function formatExport(
   const mark = ADVANCED_NAMES.includes(item.name) ? '_For advanced use._' : ''
   const heading = blocks(`### ${item.name}`, mark)
   if (!hasMembers(item)) return blocks(heading, ...signatures(item), describe(item))
-  const members = membersOf(item).filter((member) => !isDeprecated(member) && isListed(member))
+  const listed = membersOf(item).filter((member) => !isDeprecated(member) && isListed(member))
+  const members = listed.filter((member) => !isDescribedByBase(item, member))
+  const inherited = formatInherited(listed.filter((member) => isDescribedByBase(item, member)))
   if (ts.isClassDeclaration(item.declarations[0])) {
     const entries = members.map((member) => {
       return blocks(
@@ -60,12 +81,12 @@ export function formatExport(
         describe(member),
       )
     })
-    return blocks(heading, describe(item), ...entries)
+    return blocks(heading, describe(item), inherited, ...entries)
   }
   const entries = members.map((member) => {
     return listItem([signatures(member).join(', '), describe(member)].filter(Boolean).join(' · '))
   })
-  return blocks(heading, describe(item), entries.join('\n'))
+  return blocks(heading, describe(item), inherited, entries.join('\n'))
 }
 
 function deprecatedTable(items: readonly ApiItem[]): string {

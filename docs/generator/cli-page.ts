@@ -2,7 +2,7 @@ import { ADMIN_COMMANDS } from '../../lib/cli/admin/admin-commands.js'
 import { run } from '../../lib/cli/dispatch.js'
 import type { Terminal } from '../../lib/terminal/index.js'
 import { simCommand } from '../../sim/index.js'
-import { blocks, code, sentence } from './markdown.js'
+import { blocks, code, codeList, sentence } from './markdown.js'
 
 /** Returns the output of `gyre help`, or of `gyre help COMMAND` if a command is given. */
 async function helpText(command?: string): Promise<string> {
@@ -33,7 +33,7 @@ function entriesOf(help: string): string[] {
 }
 
 /** Formats the help of one command, without the entries that are listed in `shared`. */
-function formatCommand(name: string, help: string, shared: readonly string[] = []): string {
+function formatCommand(name: string, help: string, shared: readonly string[]): string {
   const [headline, ...entries] = entriesOf(help)
   const [usage, summary] = headline.split(' — ')
   return blocks(
@@ -41,6 +41,15 @@ function formatCommand(name: string, help: string, shared: readonly string[] = [
     `${code(usage)} · ${sentence(summary)}`,
     textBlock(entries.filter((entry) => !shared.includes(entry))),
   )
+}
+
+/** Names the flags that a general command shares with the admin commands. */
+function linkSharedFlags(help: string, shared: readonly string[]): string {
+  const flags = entriesOf(help)
+    .filter((entry) => shared.includes(entry))
+    .map((entry) => entry.trim().split(' ')[0])
+  if (flags.length === 0) return ''
+  return `The command also accepts the [admin flags](#admin-commands) ${codeList(flags)}.`
 }
 
 export async function cliPage(): Promise<string> {
@@ -60,7 +69,9 @@ that has gyre installed, run the commands as \`npx gyre\`.`,
 An error is printed on standard error as one line, which includes the [error code](errors.md) if there is one. Commands
 that have other exit codes list them in their help.`,
     '## General commands',
-    ...general.map(([name, help]) => formatCommand(name, help)),
+    ...general.map(([name, help]) => {
+      return blocks(formatCommand(name, help, sharedFlags), linkSharedFlags(help, sharedFlags))
+    }),
     '## Admin commands',
     'These commands use the [admin server](admin-api.md) of a running member. They all accept the following flags:',
     textBlock(sharedFlags),

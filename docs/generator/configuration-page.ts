@@ -1,5 +1,6 @@
 import { PROFILES } from '../../lib/membership/core/index.js'
-import { blocks, code, contents, listItem } from './markdown.js'
+import { spellOutRange } from './doc-comment.js'
+import { blocks, code, codeList, contents, headingLink, listItem } from './markdown.js'
 import { OPTION_GROUPS, type OptionGroup, type OptionSpec } from './option-groups.js'
 import type { ApiItem } from './public-api.js'
 import { typeOf } from './signature.js'
@@ -48,13 +49,34 @@ function formatOption(option: ApiItem, spec: OptionSpec | undefined): string {
     isRequired ? 'Required.' : '',
     byDefault === '' ? '' : `Default: ${byDefault}.`,
   ]
-  const text = option.comment.text.replace(/Range\s([\d,.]+)…/, 'The range is $1 to ')
-  return listItem(blocks(`**${code(option.name)}** · ${facts.join(' ')}`, text))
+  // The introduction of the page states the unit of these options.
+  const { text } = option.comment
+  const description = option.name.endsWith('Ms')
+    ? text.replace(/,\sin\smilliseconds(?=[.,])/, '')
+    : text
+  return listItem(
+    blocks(`**${code(option.name)}** · ${facts.join(' ')}`, spellOutRange(description)),
+  )
+}
+
+/** Returns the title of the first group that contains an option. Only that group describes it. */
+function homeOf({ declarations: [declaration] }: ApiItem): string {
+  const home = OPTION_GROUPS.find(({ options }) => {
+    return options.some(({ declarations }) => declarations[0] === declaration)
+  })
+  return (home as OptionGroup).title
 }
 
 function formatGroup({ title, introduction, options, specs }: OptionGroup): string {
-  const entries = options.map((option) => formatOption(option, specs[option.name]))
-  return blocks(`## ${title}`, introduction, ...entries)
+  const optionsOf = (home: string): ApiItem[] => options.filter((option) => homeOf(option) === home)
+  const links = [...new Set(options.map(homeOf))]
+    .filter((home) => home !== title)
+    .map((home) => {
+      const names = codeList(optionsOf(home).map(({ name }) => name))
+      return `The options also include ${names}, as described under ${headingLink(home)}.`
+    })
+  const entries = optionsOf(title).map((option) => formatOption(option, specs[option.name]))
+  return blocks(`## ${title}`, introduction, ...entries, ...links)
 }
 
 export function configurationPage(): string {

@@ -17,9 +17,14 @@ export function docCommentOf(declaration: TypeScript.Node): DocComment {
   const texts: Record<string, string> = {}
   for (const tag of tags) {
     const [name, ...words] = linkDocuments(tag).trim().split(/\s+/)
-    texts[name] = (name in texts ? `${texts[name]}; ` : '') + words.join(' ')
+    texts[name] = (name in texts ? `${texts[name].replace(/\.$/, '')}; ` : '') + words.join(' ')
   }
   return { text: linkDocuments(text.trim()), tags: texts }
+}
+
+/** Turns the short form of a range, "Range 1…8", into a sentence. */
+export function spellOutRange(text: string): string {
+  return text.replace(/Range\s([\d,.]+)…/, 'The range is $1 to ')
 }
 
 /** Turns paths such as docs/tutorial.md into links that work from the pages in docs/reference. */

@@ -3,6 +3,11 @@ export function code(text: string): string {
   return text.includes('`') ? `\`\` ${text} \`\`` : `\`${text}\``
 }
 
+/** Formats names as inline code, in a list such as "a, b and c". */
+export function codeList(names: readonly string[]): string {
+  return new Intl.ListFormat('en-GB').format(names.map(code))
+}
+
 /** Joins Markdown blocks with blank lines, and skips the empty blocks. */
 export function blocks(...parts: readonly string[]): string {
   return parts.filter((part) => part !== '').join('\n\n')

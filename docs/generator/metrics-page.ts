@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { FAMILIES, type Family } from '../../lib/observe/metrics.js'
 import type { Cluster } from '../../lib/index.js'
-import { code, listItem } from './markdown.js'
+import { code, codeList, listItem } from './markdown.js'
 
 const HISTOGRAM = { atMost: [], sum: 0, count: 0 }
 
@@ -50,7 +50,7 @@ const SAMPLE_CLUSTER = {
 
 function formatMetric({ name, type, help, samples }: Family): string {
   const labels = Object.keys(samples(SAMPLE_CLUSTER)[0].labels).filter((label) => label !== 'le')
-  const labelled = labels.length === 0 ? '' : `, labelled by ${labels.map(code).join(' and ')}`
+  const labelled = labels.length === 0 ? '' : `, labelled by ${codeList(labels)}`
   return listItem(`**${code(name)}** (${type}${labelled}) · ${help}`)
 }
 

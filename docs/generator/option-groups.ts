@@ -9,7 +9,13 @@ import { EXPERIMENTS } from '../../lib/membership/core/options/experiment-option
 import { OPERATION, type OptionRow } from '../../lib/membership/core/options/protocol-options.js'
 import { ORDERED_SENDER_ROWS } from '../../lib/cluster/messages/ordered-queue.js'
 import { PLACEMENT_ROWS } from '../../lib/rings/placement/index.js'
-import { type ApiItem, exportNamed, isDeprecated, membersOf } from './public-api.js'
+import {
+  type ApiItem,
+  declaringTypeOf,
+  exportNamed,
+  isDeprecated,
+  membersOf,
+} from './public-api.js'
 
 /** The allowed values and the default of an option, as the validation code defines them. */
 export type OptionSpec = (NumberOptionSpec | ChoiceOptionSpec) & {
@@ -55,9 +61,7 @@ function storeGroup(
 
 /** Narrows a group to the options that its type declares itself, without the inherited options. */
 function ownOnly(all: OptionGroup): OptionGroup {
-  const options = all.options.filter(({ declarations: [{ parent }] }) => {
-    return (parent as { readonly name?: { readonly text: string } }).name?.text === all.type
-  })
+  const options = all.options.filter((option) => declaringTypeOf(option) === all.type)
   return { ...all, options }
 }
 
@@ -162,7 +166,7 @@ export const OPTION_GROUPS: readonly OptionGroup[] = [
   group(
     'Task changes',
     ['gyre/entities', 'TaskChangeOptions'],
-    'Pass these options to `EntityTasks.retry` and `EntityTasks.cancel`, together with the `name`, `group` and `prefix` of a listing.',
+    'Pass these options to `EntityTasks.retry` and `EntityTasks.cancel`.',
   ),
   group(
     'Entity watchers',
@@ -185,15 +189,15 @@ export const OPTION_GROUPS: readonly OptionGroup[] = [
     'Pass these options to `exportEntities` or `importEntities` from `gyre/entities`.',
   ),
   group(
-    'Entity sockets',
-    ['gyre/entity-sockets', 'EntitySocketsOptions'],
-    'Pass these options to `entitySockets` from `gyre/entity-sockets`.',
-  ),
-  group(
     'HTTP listener',
     ['gyre/http', 'HttpOnRingOptions'],
     'Pass these options to `httpOnRing` from `gyre/http`.',
     HTTP_OPTION_SPECS,
+  ),
+  group(
+    'Entity sockets',
+    ['gyre/entity-sockets', 'EntitySocketsOptions'],
+    'Pass these options to `entitySockets` from `gyre/entity-sockets`.',
   ),
   group(
     'Live objects',

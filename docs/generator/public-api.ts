@@ -111,6 +111,11 @@ function isPublic(declaration: TypeScript.Declaration): boolean {
   )
 }
 
+/** Returns the name of the class or interface that declares a member. */
+export function declaringTypeOf({ declarations: [{ parent }] }: ApiItem): string {
+  return (parent as { readonly name?: { readonly text: string } }).name?.text ?? ''
+}
+
 export function isDeprecated({ comment }: ApiItem): boolean {
   return comment.tags.deprecated !== undefined
 }

@@ -9,7 +9,7 @@ function oneLine(node: TypeScript.Node): string {
     .replaceAll(/\/\*[^]*?\*\/|\/\/.*/g, '')
     .replaceAll(/(?<=[^\s,;=([{<|&?:])\s*\n\s*(?=(?:readonly )?\w+\??[:(])/g, '; ')
     .replaceAll(/\s+/g, ' ')
-    .replaceAll(/(?<=[(<]) |,? (?=\))|^\| |\breadonly (?=\w+\??:)|\b[A-Z]\.(?=[A-Z])/g, '')
+    .replaceAll(/(?<=[(<]) (?:\| )?|,? (?=\))|^\| |\breadonly (?=\w+\??:)|\b[A-Z]\.(?=[A-Z])/g, '')
 }
 
 function typeParametersOf(
@@ -26,14 +26,14 @@ function isOptional(node: TypeScript.Node): boolean {
 export function typeOf(declaration: TypeScript.Node): string {
   const { type } = declaration as { readonly type?: TypeScript.TypeNode }
   const text = type === undefined ? '' : oneLine(type)
-  if (!isOptional(declaration)) return text
+  if (!isOptional(declaration) || ts.isFunctionLike(declaration)) return text
   return text.replace(/ \| undefined$/, '').replace(/^\((\(.*)\)$/, '$1')
 }
 
 function parametersOf({ parameters }: TypeScript.SignatureDeclaration): string {
   const texts = parameters.map((parameter) => {
     const { name, dotDotDotToken, initializer } = parameter
-    const label = ts.isIdentifier(name) ? name.text : 'value'
+    const label = ts.isIdentifier(name) ? name.text : 'options'
     const mark = initializer !== undefined || isOptional(parameter) ? '?' : ''
     const type = typeOf(parameter)
     return type === ''

@@ -64,6 +64,7 @@ export class Packet {
   altered = false
   /** True if the sender of this TCP segment receives a reset. */
   rejected = false
+  /** True if a rule has delayed this datagram so that later datagrams overtake it. */
   held = false
   /** One entry per duplicate of the packet, giving its additional delay in microseconds. */
   readonly copies: number[] = []

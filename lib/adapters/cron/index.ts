@@ -314,8 +314,8 @@ export interface RunsOnRing {
   shouldRun(key: string, ttlMs?: number): Promise<boolean>
   /**
    * Reports that a run has finished, and releases its slot. node-cron calls this method after each
-   * run. Runs that are requested without `ttlMs` hold their slots only after this method has been
-   * called for one such run.
+   * run. If a caller omits `ttlMs`, its runs do not hold their slots until it has called this
+   * method once.
    */
   onComplete?(key: string): void
 }

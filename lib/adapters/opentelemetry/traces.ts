@@ -31,10 +31,10 @@ const STEPS_FIELD = 'gyre-steps'
 
 /**
  * Creates an OpenTelemetry span for each request, query and reliable message between members, for
- * each request that a ring forwards, and for each call, commit, message, task and alarm of an entity.
- * The handler's span is a child of the caller's span, even on another member. An alarm, the work that
- * a callback starts, and the next step of a long chain begin a linked trace without baggage. This has
- * no effect unless an OpenTelemetry SDK is installed.
+ * each request that a ring forwards, and for each call, commit, message, task and alarm of an
+ * entity. The handler's span is a child of the caller's span, even on another member. A new, linked
+ * trace without baggage starts for an alarm, for work that a callback starts, and when a chain of
+ * steps grows long. Tracing requires an OpenTelemetry SDK.
  *
  * @example
  * const cluster = await joinCluster({ seeds, tracing: traceMessages() })

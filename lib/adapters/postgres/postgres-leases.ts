@@ -26,7 +26,7 @@ export interface PostgresPoolLeasesOptions
   extends Omit<PostgresLeasesOptions, 'query'>, Pick<PostgresPoolStoreOptions, 'pool'> {
   /**
    * How long a statement may wait for a response before its connection is replaced, in milliseconds. The range is 1 to 600,000.
-   * @default 2000
+   * @default 2,000
    */
   readonly timeoutMs?: number | undefined
 }

@@ -19,7 +19,7 @@ export interface RedisClientLeasesOptions
   extends Omit<RedisLeasesOptions, 'evaluate'>, Pick<RedisClientStoreOptions, 'client'> {
   /**
    * How long a script may wait for a response before its connection is replaced, in milliseconds. The range is 1 to 600,000.
-   * @default 2000
+   * @default 2,000
    */
   readonly timeoutMs?: number | undefined
 }

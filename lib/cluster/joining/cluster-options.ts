@@ -160,10 +160,11 @@ export interface ClusterOptions {
    * How long a member that has `seeds` but no peers waits before it acquires slots, in milliseconds
    * from startup. The delay lets members that start together find each other first, so that none of
    * them briefly owns every slot. Increase it if your members take longer than this to all come up.
-   * If you do not set this option, the first peer ends the wait, and a member that is one of its
-   * own seeds waits only 750 ms if all other seeds refuse connections. If you set it, peers that
-   * have only just started do not end the wait, so a new cluster takes this long to serve its
-   * slots. The range is 0 to 3,600,000.
+   *
+   * By default, the wait ends when the first peer is found. A member that is one of its own seeds
+   * waits only 750 ms if all other seeds refuse connections. If you set the option, peers that have
+   * only just started do not end the wait, so a new cluster takes this long to serve its slots. The
+   * range is 0 to 3,600,000.
    * @default 5,000
    */
   readonly aloneMs?: number | undefined
@@ -181,7 +182,8 @@ export interface ClusterOptions {
    * `Infinity`, the store never refuses, and a full heap ends the process. If several members of one
    * process set the option, the lowest value applies. The minimum is 65,536. See
    * docs/guides/capacity.md.
-   * @default what the application leaves of 85 % of the heap that V8 and the container allow
+   * @default up to 85 % of the heap that V8 and the container allow, minus what the application
+   * uses
    */
   readonly maxMemoryBytes?: number | undefined
   /**

@@ -7,9 +7,9 @@ import type { MemberRoster } from './member-roster.js'
  * What is known about one process instance of a member.
  *
  * - `live`: The process is alive or suspect.
- * - `exited`: The process is faulty, and its host has closed a connection cleanly (FIN) and then
- *   refused a new one, or another member has then taken over its address. A firewall that resets or
- *   rejects connections does not have this effect.
+ * - `exited`: The process is faulty, and its host has closed a connection cleanly (FIN). The host
+ *   has then refused a new connection, or another member has taken over the address. A firewall
+ *   that resets or rejects connections does not have this effect.
  * - `left`: The process has left the cluster, or an operator has forgotten the member.
  * - `restarted`: Another process has taken over the member's id.
  * - `unknown`: The process is unreachable or has never been seen. It may still be running.

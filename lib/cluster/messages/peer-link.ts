@@ -42,6 +42,6 @@ export interface LinkEnd {
   readonly reason: 'unsupported' | 'refused' | 'unreachable' | 'closed' | 'lost'
   /** The cause, for an error message. */
   readonly message: string
-  /** How many of the last frames of this end have certainly not been delivered. */
+  /** How many of the last frames that this side sent were certainly not delivered. */
   readonly unsent: number
 }

@@ -35,9 +35,10 @@ export interface EntityOptions<Env = unknown> {
   /** A value that methods read as `this.env`, such as database clients or other entity types. */
   readonly env?: Env
   /**
-   * Whether a stored state receives the top-level fields of the initial state that it lacks, so that
-   * a new field needs no `version`. It applies after `migrate`, and only to plain objects. The fields
-   * are stored with the next change. A field that is deleted or set to undefined is filled again.
+   * Whether top-level fields that are missing from a stored state are copied from the initial
+   * state, so that a new field needs no `version`. It applies after `migrate`, and only to plain
+   * objects. The fields are stored with the next change. A field that is deleted or set to
+   * undefined gets its initial value again.
    * @default false
    */
   readonly fillMissingFields?: boolean | undefined
@@ -85,10 +86,11 @@ export interface EntityOptions<Env = unknown> {
    */
   readonly maxTurns?: number | undefined
   /**
-   * The time after which a call fails with `BUSY` if its method has not started, in milliseconds. The
-   * method of such a call has never run. Nested calls, messages, calls through `self` and calls that
-   * may already have run keep waiting. The time in which a new member has not reached any host yet does
-   * not count. If the caller and the owner both set the option, the lower value applies. Range 1…300,000.
+   * The time after which a call fails with `BUSY` if its method has not started, in milliseconds.
+   * The method of such a call has never run. Nested calls, messages, calls through `self` and calls
+   * that may already have run keep waiting. On a new member, the time starts once the member has
+   * reached a host. If the caller and the owner both set the option, the lower value applies. Range
+   * 1…300,000.
    * @default calls wait until `timeoutMs`
    */
   readonly maxWaitMs?: number | undefined
@@ -119,10 +121,10 @@ export interface EntityOptions<Env = unknown> {
    */
   readonly taskLimits?: readonly TaskLimit[] | undefined
   /**
-   * Whether an unhandled rejection or an uncaught exception from a method becomes a `fault` and rolls
-   * the turn back, instead of ending the process. If the option is omitted, a rejection that one of
-   * the application's own listeners receives is only reported. If it is true, such a rejection rolls
-   * the turn back too. If it is false, gyre ignores all of these errors.
+   * Whether an unhandled rejection or an uncaught exception from a method becomes a `fault` and
+   * rolls the turn back, instead of ending the process. If one of the application's own listeners
+   * receives a rejection, the turn is rolled back only if you set the option to `true` explicitly.
+   * With `false`, gyre handles none of these errors.
    * @default errors are contained
    */
   readonly containErrors?: boolean | undefined

@@ -102,7 +102,10 @@ export interface RegisteredEntities<E> extends Entities<E> {
   ): Promise<AsyncIterableIterator<Message>>
 }
 
-/** The entities of one type. This interface gains no required members, so you can implement it. */
+/**
+ * The entities of one type. Later releases will add no required members to this interface, so you
+ * can implement it.
+ */
 export interface Entities<E> {
   /** The name of the type. */
   readonly name: string

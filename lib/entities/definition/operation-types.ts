@@ -36,12 +36,12 @@ export interface EntityDetails {
   readonly version?: number
   /** When the alarm is due, and how many consecutive attempts have failed. */
   readonly alarm?: { readonly at: number; readonly failures: number }
-  /** The messages that the entity has sent, and that have not been delivered yet. Oldest first. */
+  /** The entity's undelivered outgoing messages, oldest first. */
   readonly outbox: readonly EntityMessage[]
   /**
-   * The messages that the entity has received, and whose method has thrown, if there are any. The oldest
-   * comes first. `from` names the sender, `args` are as in `outbox`, and `at` is the time of the error.
-   * `discarded` counts further messages, which exceeded a limit and cannot be resent.
+   * The received messages whose method has thrown, oldest first. `from` names the sender, `args`
+   * are as in `outbox`, and `at` is the time of the error. `discarded` counts further messages,
+   * which exceeded a limit and cannot be resent.
    */
   readonly dropped?: {
     readonly messages: readonly {
@@ -120,7 +120,7 @@ export interface EntityTaskDetails {
   readonly retryAt?: number
 }
 
-/** The consecutive failures of one kind of an entity. */
+/** An entity's consecutive failures of one kind. */
 export interface EntityError {
   /**
    * What has failed: a `call`, the `alarm`, the delivery of a `message`, a `task`, a `commit`, storing

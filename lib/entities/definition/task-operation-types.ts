@@ -41,7 +41,7 @@ export interface ListedTask {
   readonly since: number
   /** The number of the latest attempt, or 0 if there has been none. */
   readonly attempt: number
-  /** The start of the message of the error with which the task has failed. */
+  /** The beginning of the error message, if the task has failed. */
   readonly error?: string | undefined
 }
 
@@ -53,7 +53,7 @@ export interface TaskChangeOptions extends Omit<TaskListOptions, 'status'> {
    */
   readonly dryRun?: boolean | undefined
   /**
-   * Called after each step with the number of tasks that have been selected, and that have been dealt with.
+   * Called after each step with the numbers of selected and of processed tasks.
    * @default none
    */
   readonly onProgress?: ((progress: { selected: number; finished: number }) => void) | undefined
@@ -96,8 +96,9 @@ export interface EntityTasks {
    */
   list(options?: TaskListOptions): AsyncIterableIterator<ListedTask>
   /**
-   * Starts the selected tasks that `keepFailedMs` has kept again, with the same arguments and with all of
-   * their retries. Each change is a repair of one entity. It is safe to repeat an interrupted call.
+   * Restarts the selected failed tasks that `keepFailedMs` has retained, with the same arguments
+   * and their full number of retries. Each change is a repair of one entity. It is safe to repeat
+   * an interrupted call.
    *
    * @example
    * const { changed, errors } = await jobs.tasks.retry({ group: 'acme' })

@@ -40,16 +40,17 @@ export interface TaskRules {
  */
 export interface TaskRuleOperations {
   /**
-   * Keeps the selected tasks from starting until `resume`, and resolves once every host obeys. Running
-   * tasks finish. The reason appears in the status.
+   * Keeps the selected tasks from starting until `resume`, and resolves once every host has
+   * confirmed the pause. Running tasks finish. The reason appears in the status.
    * @throws GyreError `UNREACHABLE` if the pause is stored, but a host has not confirmed it
    */
   pause(options?: TaskSelector & { readonly reason?: string | undefined }): Promise<TaskRules>
   /** Ends the pause that has exactly this selector. Other pauses and all limits stay in force. */
   resume(options?: TaskSelector): Promise<TaskRules>
   /**
-   * Changes the limit that has exactly this selector. A quantity that is omitted stays as it is.
-   * `'default'` returns a quantity to the option `taskLimits`, and `'unlimited'` overrides that option.
+   * Changes the limit that has exactly this selector. If `running` or `rate` is omitted, it is
+   * unchanged. `'default'` restores the value from the option `taskLimits`, and `'unlimited'`
+   * overrides that option.
    *
    * @example
    * await jobs.tasks.limit({ group: 'acme', running: 4, rate: 10 })

@@ -84,13 +84,15 @@ export interface EntityTable {
 /** Describes the entity type for which a store opens a table. */
 export interface EntityStoreContext {
   /**
-   * The name that was passed to `entities()`, or that name after `gyre:pages:` for the pages of the
-   * type's logs and after `gyre:rules:` for the rules of its tasks. Different types must not share rows.
+   * The name that was passed to `entities()`, with the prefix `gyre:pages:` if the table holds the
+   * type's logs, or `gyre:rules:` if it holds the rules of the type's tasks. Different types must
+   * not share rows.
    */
   readonly type: string
   /**
-   * Names the type whose lost writes or rules these rows record. A store that places types on different shards
-   * must keep these rows on the shard of that type. Other stores can ignore this field.
+   * The entity type to which these rows belong, if they hold its task rules or detect its lost
+   * writes. A store that places types on different shards must keep these rows on the shard of that
+   * type. Other stores can ignore this field.
    */
   readonly beside?: string | undefined
   /** The local member. */
@@ -109,8 +111,8 @@ export interface EntityStore {
   readonly description?: string | undefined
   /**
    * Whether all members are meant to use the same rows, as the clients of one database do. If true,
-   * the members use rows of the type `gyre:tokens` to verify this, and to detect lost writes.
-   * A listing whose slots move then passes the cursor of one member's table to another member's table.
+   * the members use rows of the type `gyre:tokens` to verify this, and to detect lost writes. If
+   * slots move during a listing, one member's cursor is then passed to another member's table.
    * @default false
    */
   readonly shared?: boolean | undefined

@@ -108,8 +108,8 @@ export class TestEntity<E extends Entity> {
   /** Calls the entity's methods. */
   readonly stub: EntityStub<E>
   /**
-   * Replaces the result of `entities()`, for the `env` of an entity that calls this type or sends
-   * messages to it. It supports only `name`, `get` and `watch`.
+   * A test double for the result of `entities()`. Pass it in the `env` of an entity that calls this
+   * type or sends messages to it. It supports only `name`, `get` and `watch`.
    */
   readonly entities: RegisteredEntities<E>
   /** The messages that the entity has sent, oldest first. They are not delivered. */

@@ -37,8 +37,8 @@ export interface EntitySocketsOptions extends Pick<
    */
   readonly keyOf: (request: IncomingMessage) => string | undefined
   /**
-   * Decides on the key's owner whether a client may connect. If the function returns or resolves
-   * with a falsy value, the client receives 403. Any other value becomes `socket.data`.
+   * Runs on the key's owner, and decides whether a client may connect. If the function returns or
+   * resolves with a falsy value, the client receives 403. Any other value becomes `socket.data`.
    * @default every client may connect
    */
   readonly authorize?: ((request: IncomingMessage, key: string) => unknown) | undefined

@@ -29,7 +29,7 @@ export interface PostgresStoreOptions {
   /**
    * How long a request may wait to be sent, and then how long it may wait for the database's
    * response, in milliseconds. The range is 1 to 600,000.
-   * @default 5000
+   * @default 5,000
    */
   readonly timeoutMs?: number | undefined
 }

@@ -21,14 +21,14 @@ export interface RedisStoreOptions {
   /** Runs a Lua script on the Redis server, usually by calling your client's `eval` method. */
   readonly evaluate: Evaluate
   /**
-   * Prefix of the Redis keys. The store uses four keys per entity type.
+   * Prefix of the Redis keys. The keys are listed in docs/reference/storage-layout.md.
    * @default 'gyre:entities:'
    */
   readonly prefix?: string | undefined
   /**
    * How long a request may wait to be sent, and then how long it may wait for the server's
    * response, in milliseconds. The range is 1 to 600,000.
-   * @default 5000
+   * @default 5,000
    */
   readonly timeoutMs?: number | undefined
 }

@@ -17,7 +17,7 @@ export interface SqliteStoreOptions {
   /**
    * How long a request may wait for earlier requests, and then how long it may wait for another
    * process's lock, in milliseconds. The range is 1 to 600,000.
-   * @default 5000
+   * @default 5,000
    */
   readonly timeoutMs?: number | undefined
 }

@@ -79,8 +79,8 @@ export interface EntityTaskOptions {
    */
   readonly runOn?: 'owner' | 'any' | undefined
   /**
-   * How often the function runs again after it has failed, with exponential backoff.
-   * Crashes and handoffs use up no retry. Range 0…1,000,000.
+   * How many times a failed function is retried, with exponential backoff. Crashes and handoffs do
+   * not count. Range 0…1,000,000.
    * @default 0
    */
   readonly retries?: number | undefined
@@ -91,9 +91,10 @@ export interface EntityTaskOptions {
    */
   readonly timeoutMs?: number | undefined
   /**
-   * How long the arguments and the error of a failed task are kept after its callback, in milliseconds,
-   * so that `tasks.list` finds the task and `tasks.retry` can start it again. The callback then runs again
-   * too. Starting this name or destroying the entity removes the kept task. Range 1…2,592,000,000.
+   * How long the arguments and the error of a failed task are kept after its callback, in
+   * milliseconds, so that `tasks.list` finds the task and `tasks.retry` can start it again. The
+   * callback then runs again too. Starting a task of the same name or destroying the entity removes
+   * the kept task. Range 1…2,592,000,000.
    * @default a failed task is not kept
    */
   readonly keepFailedMs?: number | undefined
