@@ -3,7 +3,7 @@
 import { execFileSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { availableParallelism, cpus, totalmem } from 'node:os'
-import { format, resolveConfig } from 'prettier'
+import { formatFile } from '../build/format-file.js'
 
 const FOLDER = 'bench/results'
 /** The npm packages that the benchmarks compare gyre with, grouped by installation folder. */
@@ -53,11 +53,6 @@ function currentCommit() {
   } catch {
     return undefined
   }
-}
-
-/** Formats the text as Prettier would format the file at `path`, so that the linter accepts it. */
-export async function formatFile(path, text) {
-  return format(text, { ...(await resolveConfig(path)), filepath: path })
 }
 
 /** Writes a run to a new file that is named after the current time, and returns the file's path. */

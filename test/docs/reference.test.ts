@@ -67,7 +67,7 @@ const OPTIONS = OPTION_GROUPS.flatMap(({ title, options, specs }) => {
 })
 
 /**
- * Normalises text so that formatting differences are ignored, which avoids running Prettier in this
+ * Normalises text so that formatting differences are ignored, which avoids running oxfmt in this
  * test.
  */
 function withoutFormatting(markdown: string): string {

@@ -21,7 +21,12 @@ export interface NetworkFault {
    * fallback path. The other codes require action. See docs/reference/errors.md.
    */
   readonly code:
-    'ADDRESS_LOST' | 'ADDRESS_SHARED' | 'CLOCK_SKEW' | 'NOT_REACHED' | 'NO_DATAGRAMS' | 'NO_STREAMS'
+    | 'ADDRESS_LOST'
+    | 'ADDRESS_SHARED'
+    | 'CLOCK_SKEW'
+    | 'NOT_REACHED'
+    | 'NO_DATAGRAMS'
+    | 'NO_STREAMS'
   /** The id of the affected member. */
   readonly member: string
   /** A description of the fault and how to fix it. */

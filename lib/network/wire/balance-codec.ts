@@ -36,7 +36,8 @@ export interface WireBalance {
     readonly work: number[]
     readonly failureRatios: number[]
     readonly drop?:
-      { readonly work: number; readonly failures: number; readonly seconds: number } | undefined
+      | { readonly work: number; readonly failures: number; readonly seconds: number }
+      | undefined
   }
   readonly verdict?: { readonly slot: number; readonly hasRecovered: boolean }
 }

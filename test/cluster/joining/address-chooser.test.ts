@@ -81,7 +81,7 @@ async function choose(interfaces: Interfaces, options: ClusterOptions) {
 t.test("a member's own address", async (t) => {
   t.test('is chosen without delay if the options and the seeds determine it', async (t) => {
     const [any4, any6] = ['0.0.0.0:1', '[::]:1']
-    // prettier-ignore
+    // oxfmt-ignore
     const cases: [string, Interfaces, ClusterOptions, string][] = [
       ['the default is loopback', TWO, { seeds: ['10.1.0.9:1'] }, '127.0.0.1:4000 as 127.0.0.1:4000'],
       ['IPv4 in brackets', TWO, { bind: '[10.1.0.5]:1' }, '10.1.0.5:1 as 10.1.0.5:1'],
@@ -135,7 +135,7 @@ t.test("a member's own address", async (t) => {
     const both = '172.17.0.5 on eth0, 10.1.0.5 on eth1'
     const own = '127.0.0.1 on lo, ::1 on lo, 10.1.0.5 on eth0$'
     const bind = '0.0.0.0:1'
-    // prettier-ignore
+    // oxfmt-ignore
     const cases: [Interfaces, ClusterOptions, string, number][] = [
       [TWO, { bind }, `^bind: cannot choose .* matches ${both} .there are no seeds`, 0],
       [TWO, { bind, seeds: [late(Infinity)] }, `${both} .seed web: not found`, 2_500],

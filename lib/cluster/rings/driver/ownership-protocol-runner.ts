@@ -45,7 +45,8 @@ type Message = RingMessage | BalanceMessage | MarkMessage
 
 type RoleTable = {
   readonly [Kind in Message['kind']]:
-    MessageRole | ((message: Extract<Message, { kind: Kind }>) => MessageRole)
+    | MessageRole
+    | ((message: Extract<Message, { kind: Kind }>) => MessageRole)
 }
 
 /**

@@ -44,7 +44,8 @@ interface DriverError {
 export function openFile(path: string): OwnedDatabase {
   // Unlike an import, this call also loads and bundles on runtimes that lack the module.
   const sqlite = process.getBuiltinModule?.('node:sqlite') as
-    { readonly DatabaseSync: new (path: string) => OwnedDatabase } | undefined
+    | { readonly DatabaseSync: new (path: string) => OwnedDatabase }
+    | undefined
   if (sqlite === undefined) {
     throw new GyreError(
       'BAD_OPTION',

@@ -197,7 +197,12 @@ function checkPeriod({ probeTimeoutMs, relayBudgetMs, periodMs }: ProtocolOption
 }
 
 export type ProfileName =
-  'local' | 'lan' | 'wan' | 'memberlist-lan' | 'swim-2002' | 'lifeguard-2018'
+  | 'local'
+  | 'lan'
+  | 'wan'
+  | 'memberlist-lan'
+  | 'swim-2002'
+  | 'lifeguard-2018'
 
 /**
  * Predefined sets of protocol options. The default, `lan`, adapts to the round-trip time of each

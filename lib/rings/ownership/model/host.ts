@@ -162,7 +162,14 @@ export interface HeldSlot extends Holding {
  * - `kept`: a handoff was cancelled, or the lease was renewed before another member took the slots.
  */
 export type Reason =
-  'join' | 'moved' | 'leave' | 'failure' | 'superseded' | 'minority' | 'stalled' | 'kept'
+  | 'join'
+  | 'moved'
+  | 'leave'
+  | 'failure'
+  | 'superseded'
+  | 'minority'
+  | 'stalled'
+  | 'kept'
 
 /**
  * Describes a competing claim on a slot that this member owns. `won` is true if this member has the

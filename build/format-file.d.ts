@@ -1,0 +1,1 @@
+export function formatFile(path: string, text: string): Promise<string>
