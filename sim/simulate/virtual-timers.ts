@@ -52,7 +52,10 @@ class VirtualTimer {
     this.delayMs = delayMs
     // As in Node.js, the callback runs in the async context in which the timer was set. This
     // preserves the user's `AsyncLocalStorage` values and the simulated process.
-    this.call = AsyncResource.bind(guarded(() => call(this)))
+    // `AsyncResource.bind` has the same effect, but is much slower on Node.js 20.
+    const scope = new AsyncResource('gyre')
+    const run = guarded(() => call(this))
+    this.call = () => scope.runInAsyncScope(run)
     this.cancel = this.start()
   }
 
