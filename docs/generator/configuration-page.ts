@@ -41,8 +41,13 @@ function formatDefault({ name, comment }: ApiItem, spec: OptionSpec | undefined)
  * Formats one option. The allowed range is taken from the doc comment. A test checks that this
  * range matches the validation code.
  */
-function formatOption(option: ApiItem, spec: OptionSpec | undefined): string {
-  const isRequired = spec === undefined && !/^[^:]*\?:/.test(option.declarations[0].getText())
+function formatOption(option: ApiItem, { specs, otherType }: OptionGroup): string {
+  const spec = specs[option.name]
+  // The required options of two overloads are alternatives, which the group's introduction names.
+  const isRequired =
+    spec === undefined &&
+    otherType === undefined &&
+    !/^[^:]*\?:/.test(option.declarations[0].getText())
   const byDefault = formatDefault(option, spec).replace(/\.$/, '')
   const facts = [
     `Type: ${formatType(option, spec)}.`,
@@ -67,7 +72,8 @@ function homeOf({ declarations: [declaration] }: ApiItem): string {
   return (home as OptionGroup).title
 }
 
-function formatGroup({ title, introduction, options, specs }: OptionGroup): string {
+function formatGroup(group: OptionGroup): string {
+  const { title, introduction, options } = group
   const optionsOf = (home: string): ApiItem[] => options.filter((option) => homeOf(option) === home)
   const links = [...new Set(options.map(homeOf))]
     .filter((home) => home !== title)
@@ -75,7 +81,7 @@ function formatGroup({ title, introduction, options, specs }: OptionGroup): stri
       const names = codeList(optionsOf(home).map(({ name }) => name))
       return `The options also include ${names}, as described under ${headingLink(home)}.`
     })
-  const entries = optionsOf(title).map((option) => formatOption(option, specs[option.name]))
+  const entries = optionsOf(title).map((option) => formatOption(option, group))
   return blocks(`## ${title}`, introduction, ...entries, ...links)
 }
 

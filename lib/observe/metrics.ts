@@ -83,7 +83,7 @@ const COUNTS: readonly (readonly [keyof ClusterStats, name: string, help: string
   ],
   ['messagesSent', 'messages_sent', 'Messages sent to individual members.'],
   ['messagesReceived', 'messages_received', 'Messages delivered to handlers.'],
-  ['callsFailed', 'calls_failed', 'Requests to other members that received no response.'],
+  ['callsFailed', 'calls_failed', 'Requests to members that failed, including errors of handlers.'],
 ]
 const FAULTS: Readonly<Record<NetworkFault['code'], true>> = {
   ADDRESS_LOST: true,

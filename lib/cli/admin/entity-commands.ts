@@ -29,7 +29,7 @@ export const ENTITIES_HELP: string = `gyre entities — list, inspect, repair, e
   gyre entities resend TYPE KEY TARGET   Deliver "all" messages that the entity has dropped again, or one by id.
   gyre entities discard TYPE KEY TARGET  Remove "all" messages that the entity has dropped, or one by id.
   gyre entities replace TYPE KEY FILE    Replace the state. FILE is the edited output of 'show --json', or a bare state.
-  gyre entities delete TYPE KEY          Delete the state, the alarm, the tasks, and the undelivered and dropped messages.
+  gyre entities delete TYPE KEY          Delete the state, alarm, tasks, logs, and undelivered and dropped messages.
   gyre entities acknowledge [TYPE...]    Clear the reports of lost writes on all hosts, by default for all types.
   gyre entities export TYPE FILE         Write all entities of a type to a file.
   gyre entities import FILE...           Import files into the stores of their entity types. Import
