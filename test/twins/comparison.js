@@ -66,7 +66,8 @@ export async function reduce(builds, program, figure, isAllowed) {
   for (;;) {
     const [removed, candidate] = [...simplify(smallest)].find(([name]) => !needed.has(name)) ?? []
     if (candidate === undefined) return smallest
-    const isSelected = (other) => other === figure && isAllowed(candidate)
+    const isCompared = await isAllowed(candidate)
+    const isSelected = (other) => other === figure && isCompared
     const findings = await compare(builds, candidate, isSelected)
     if (findings.some((finding) => finding.figure === figure)) smallest = candidate
     else needed.add(removed)

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { nameOf, PREVIOUS_RELEASE } from '../released/releases.js'
+import { indexOf, PREVIOUS_RELEASE } from '../released/releases.js'
 // @ts-expect-error -- The twin runs have no type declarations.
 import { compare, reduce } from './comparison.js'
 // @ts-expect-error -- The twin runs have no type declarations.
-import { INTENDED_DIFFERENCES } from './intended.js'
+import { INTENDED_DIFFERENCES, isIntended } from './intended.js'
 // @ts-expect-error -- The twin runs have no type declarations.
 import { generate, INGREDIENTS, STEPS } from './programs/generator.js'
 // @ts-expect-error -- The twin runs have no type declarations.
@@ -90,8 +90,29 @@ t.test('every intended difference is current, and is described on the upgrade pa
   const page = readFileSync('docs/operations/upgrading.md', 'utf8').replaceAll(/\s+/g, ' ')
   const invalid = INTENDED_DIFFERENCES.filter(({ release, reason, upgradeNote }: any) => {
     return (
-      release !== nameOf(PREVIOUS_RELEASE) || !reason || !upgradeNote || !page.includes(upgradeNote)
+      indexOf(release) < indexOf(PREVIOUS_RELEASE) - 1 ||
+      !reason ||
+      !upgradeNote ||
+      !page.includes(upgradeNote)
     )
   })
   t.same(invalid, [])
 })
+
+t.test(
+  'an intended difference is allowed only for its releases, and with its evidence',
+  async (t) => {
+    const methods = { first: ['nested', 'destroy'], second: ['grow'], nested: ['read'] }
+    const allows = (figure: string, repeats: number, selection?: object): boolean => {
+      const runs = [{ [figure]: 100, 'repeats first start': repeats }, { [figure]: 50 }]
+      const defaults = { release: '2b62722', allowsRare: true }
+      return isIntended({ ...defaults, ...selection }, { store: 'full', methods }, figure, runs)
+    }
+    t.notOk(allows('done first', 10), 'a refused clean-up is reported')
+    t.ok(allows('done first', 60), 'the former successes needed repetitions')
+    t.ok(allows('done second', 0), 'the call competes for room')
+    t.notOk(allows('done second', 0, { allowsRare: false }), 'CI allows no rare difference')
+    t.ok(allows('mostRuns alarm', 0, { release: '752816d' }))
+    t.notOk(allows('mostRuns alarm', 0), 'the entry of an older release does not apply')
+  },
+)

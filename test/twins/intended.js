@@ -1,15 +1,19 @@
+import { indexOf } from '../released/releases.js'
+
 /**
- * The differences from the previous release that are intended. Keep each entry as narrow as its
- * reason, and empty the list after a release.
+ * The differences from earlier releases that are intended. Keep each entry as narrow as its
+ * reason. The list covers the latest two releases.
  *
  * @type {readonly IntendedDifference[]}
  *
  * @typedef IntendedDifference
- * @property {string} release The release with which the difference appears.
+ * @property {string} release The last release with the former behaviour.
  * @property {string} reason
  * @property {string} upgradeNote A quotation from docs/operations/upgrading.md that tells users.
  * @property {RegExp} figures
- * @property {(program: object) => boolean} appliesTo
+ * @property {(program: object, drop: (figures: RegExp) => number, figure: string) => boolean} appliesTo
+ *   `drop` returns by how much the sum of the matching figures has fallen on the first seed.
+ * @property {boolean} [isRare] Whether no fixed program shows the difference, so that CI does not allow it.
  */
 export const INTENDED_DIFFERENCES = [
   {
@@ -17,7 +21,7 @@ export const INTENDED_DIFFERENCES = [
     reason:
       'A method that has made a nested call is not repeated, so its call no longer waits for its deadline. ' +
       'The total of the failures is still compared.',
-    upgradeNote: 'Such a call fails with `BUSY` instead of being retried until its `DEADLINE`.',
+    upgradeNote: 'Such a call fails with `BUSY` instead of being retried until its `DEADLINE`',
     figures: /^failed (first|second) BUSY$/,
     appliesTo: nestsOnFullStore,
   },
@@ -57,7 +61,7 @@ export const INTENDED_DIFFERENCES = [
     release: '2b62722',
     reason: 'A search by prefix through a wrapper now finds its keys, and then loads their rows.',
     upgradeNote: 'a search by prefix reads every key',
-    figures: /^store reads$/,
+    figures: /^store reads/,
     appliesTo: ({ store }) => store === 'wrapped',
   },
   {
@@ -70,9 +74,132 @@ export const INTENDED_DIFFERENCES = [
     appliesTo: ({ methods }) =>
       [...methods.message, ...methods.alarm, ...methods.callback].includes('nested'),
   },
+  {
+    release: '2b62722',
+    reason: 'The receiver of a message without a floor keeps more receipts too.',
+    upgradeNote: 'keeps about eight receipts for each sending host',
+    figures: /^bytes stored$/,
+    appliesTo: (program) => hasMark(program) && stepsOf(program).includes('send'),
+    isRare: true,
+  },
+  {
+    release: '2b62722',
+    reason:
+      'The wait for the write mark held background work back, which favoured the calls to the same entities. ' +
+      'The number of finished calls is still compared.',
+    upgradeNote: 'more calls can miss their deadline',
+    figures: /^failed (in total|(first|second) DEADLINE)$/,
+    appliesTo: ({ store, load }, drop) =>
+      store === 'slow' && load === 'overload' && drop(/^median (message|alarm|callback)$/) > 0,
+    isRare: true,
+  },
+  {
+    release: '2b62722',
+    reason:
+      'A refused call used to repeat its method and its effects, and succeeded if room appeared in time. ' +
+      'Each further failure must have saved at least one repetition.',
+    upgradeNote: 'even if room would have appeared in time',
+    figures: /^(done |failed in total)/,
+    appliesTo: (program, drop) =>
+      nestsOnFullStore(program) &&
+      drop(/^repeats (first|second) start$/) > Math.max(0, drop(/^done (first|second)$/)),
+    isRare: true,
+  },
+  {
+    release: '2b62722',
+    reason:
+      'Nested calls that used to be refused now take part of the last room, which growing calls then lack. ' +
+      'The total of the failures is still compared.',
+    upgradeNote: 'leave less room for calls that enlarge an entity',
+    figures: /^done /,
+    appliesTo: (program, _, figure) => nestsOnFullStore(program) && needsRoom(program, figure),
+    isRare: true,
+  },
+  {
+    release: '2b62722',
+    reason: 'A call that used to miss its deadline had no latency, and now succeeds late.',
+    upgradeNote: 'the entity may be about to destroy itself',
+    figures: /^longest (first|second)$/,
+    appliesTo: (program, drop) => nestsOnFullStore(program) && drop(/^failed \w+ DEADLINE$/) > 0,
+    isRare: true,
+  },
+  {
+    release: '752816d',
+    reason: 'The write mark detects lost writes. The operations on other rows are still compared.',
+    upgradeNote: 'up to four further writes per second',
+    figures: /^store (reads|writes)$/,
+    appliesTo: hasMark,
+  },
+  {
+    release: '752816d',
+    reason: 'A message with a floor waits for the write mark.',
+    upgradeNote: 'one message in eight waits for a further round trip',
+    figures: /^(median|longest) message$/,
+    appliesTo: hasMark,
+  },
+  {
+    release: '752816d',
+    reason:
+      'A new owner lists its work immediately, and so loads rows that the other side is still handling.',
+    upgradeNote: 'more reads during a partition',
+    figures: /^store reads/,
+    appliesTo: ({ event }) => event === 'partition',
+  },
+  {
+    release: '752816d',
+    reason:
+      'Failing workers are reported, and restart with jitter. A leave waits for the worker that started last.',
+    upgradeNote: 'failing workers of a ring to restart with jitter',
+    figures: /^(problem WORKERS_FAILING|(median|longest) event)$/,
+    appliesTo: ({ failureRate, usesEach, usesEachKey }) =>
+      failureRate > 0 && (usesEach || usesEachKey),
+  },
+  {
+    release: '752816d',
+    reason:
+      'Nested calls used to hold their entities until the deadline, and their receipts could exhaust the heap.',
+    upgradeNote: 'a nested call to fail with `BUSY` immediately',
+    figures: /^(done|failed) /,
+    appliesTo: nestsOnFullStore,
+  },
+  {
+    release: '752816d',
+    reason: 'Work that must wait for room releases its entity, and runs again after a backoff.',
+    upgradeNote: 'is rolled back and repeated',
+    figures: /^(repeats|mostRuns) /,
+    appliesTo: (program) =>
+      program.regression === 'waiting-message' ||
+      (program.store === 'full' && stepsOf(program).includes('nested')),
+  },
 ]
 
+/** `runs` are the figures of the first seed, on `release` and on the current build. */
+export function isIntended({ release, allowsRare }, program, figure, [old, current]) {
+  const drop = (figures) => sumOf(figures, old) - sumOf(figures, current)
+  return INTENDED_DIFFERENCES.some((entry) => {
+    if (indexOf(entry.release) < indexOf(release) || (entry.isRare && !allowsRare)) return false
+    return entry.figures.test(figure) && entry.appliesTo(program, drop, figure)
+  })
+}
+
+function sumOf(figures, run) {
+  return Object.keys(run).reduce((sum, figure) => sum + (figures.test(figure) ? run[figure] : 0), 0)
+}
+
 const stepsOf = ({ methods }) => Object.values(methods).flat()
+
+function hasMark({ store, isShared }) {
+  return ['database', 'slow'].includes(store) || (['custom', 'wrapped'].includes(store) && isShared)
+}
+
+/** Background work needs room if any call that can start it does. */
+function needsRoom({ methods }, figure) {
+  const callers = /first|second/.exec(figure) ?? ['first', 'second']
+  return callers
+    .flatMap((name) => methods[name])
+    .flatMap((step) => (step === 'nested' ? methods.nested : step))
+    .some((step) => ['grow', 'write', 'log', 'send', 'task', 'alarm'].includes(step))
+}
 
 function nestsOnFullStore({ store, methods }) {
   return store === 'full' && [...methods.first, ...methods.second].includes('nested')

@@ -8,6 +8,7 @@
 //     --old RELEASE    The release to compare with. The default is the previous release.
 //     --new FOLDER     The built checkout to test. The default is this one.
 //     --control        Compares the release with itself on other seeds, which must find nothing.
+//     --strict         Reports the rare intended differences too, as CI does.
 //     --fresh          Adds ten minutes of programs, which start at a random number.
 //     --only TEXT      Runs only the programs whose JSON contains the text, such as '"store":"full"'.
 //     --figure TEXT    Compares only the figures whose names contain the text.
@@ -31,6 +32,7 @@ const { values, positionals } = parseArgs({
     old: { type: 'string', default: PREVIOUS_RELEASE },
     new: { type: 'string', default: '.' },
     control: { type: 'boolean' },
+    strict: { type: 'boolean' },
     fresh: { type: 'boolean' },
     only: { type: 'string', default: '' },
     figure: { type: 'string', default: '' },
@@ -91,6 +93,7 @@ const twins = new TwinRuns({
   oldFolder: built(values.old),
   newFolder: values.control ? undefined : resolve(values.new),
   release: nameOf(values.old),
+  allowsRare: !values.strict,
   cache: values.cache,
 })
 let worse = 0

@@ -27,6 +27,6 @@ for (const [regression, { title, limits }] of Object.entries<any>(REGRESSIONS)) 
 t.test(`no generated program is worse than on ${release}`, async (t) => {
   for (let number = 1; number <= FIXED_PROGRAMS; number++) {
     const findings = await twins.compare(generate(number))
-    t.same(findings.map(formatFinding), [], `npm run twins -- ${number} --reduce`)
+    t.same(findings.map(formatFinding), [], `npm run twins -- ${number} --strict --reduce`)
   }
 })

@@ -1,6 +1,6 @@
 import { Build } from './build.js'
 import { compare, reduce } from './comparison.js'
-import { INTENDED_DIFFERENCES } from './intended.js'
+import { isIntended } from './intended.js'
 
 /** CI runs the programs from 1 to this number, which take about three minutes. */
 export const FIXED_PROGRAMS = 140
@@ -12,33 +12,38 @@ const CONTROL_SEED_OFFSET = 100
 export class TwinRuns {
   #all
   #builds
-  #intended
+  /** Selects the intended differences. It is undefined if none is allowed. */
+  #selection
 
   /**
    * @param {object} options
    * @param {string} options.oldFolder
    * @param {string} [options.newFolder] If omitted, the old build is compared with itself on other seeds.
    * @param {string} [options.release] The name of the old build, which selects the intended differences.
+   * @param {boolean} [options.allowsRare] Whether the rare intended differences are allowed too.
    * @param {string} [options.cache] See `Build`.
    */
-  constructor({ oldFolder, newFolder, release, cache }) {
+  constructor({ oldFolder, newFolder, release, allowsRare, cache }) {
     const folders = [oldFolder, newFolder].filter(Boolean)
     this.#all = folders.map((folder) => new Build(folder, cache))
     const [old, current] = this.#all
     const control = { measure: (program, seed) => old.measure(program, seed + CONTROL_SEED_OFFSET) }
     this.#builds = { old, new: current ?? control }
-    this.#intended = INTENDED_DIFFERENCES.filter((entry) => current && entry.release === release)
+    this.#selection = current && release && { release, allowsRare }
   }
 
   /** Returns the findings of a program, except for the intended differences. */
-  compare(program, isSelected = () => true) {
+  async compare(program, isSelected = () => true) {
+    const runs = await this.measure(program)
     return compare(this.#builds, program, (figure) => {
-      return isSelected(figure) && !this.#isIntended(program, figure)
+      return isSelected(figure) && !this.#isIntended(program, figure, runs)
     })
   }
 
   reduce(program, figure) {
-    return reduce(this.#builds, program, figure, (other) => !this.#isIntended(other, figure))
+    return reduce(this.#builds, program, figure, async (other) => {
+      return !this.#isIntended(other, figure, await this.measure(other))
+    })
   }
 
   /** Returns the figures of the first seed, for the old and the new build. */
@@ -50,8 +55,8 @@ export class TwinRuns {
     await Promise.all(this.#all.map((build) => build.close()))
   }
 
-  #isIntended(program, figure) {
-    return this.#intended.some((entry) => entry.figures.test(figure) && entry.appliesTo(program))
+  #isIntended(program, figure, runs) {
+    return this.#selection !== undefined && isIntended(this.#selection, program, figure, runs)
   }
 }
 

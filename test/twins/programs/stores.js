@@ -59,28 +59,32 @@ export function storesOf(program, world, recorder) {
     busyUntil = Math.max(busyUntil, world.now) + SLOW_COSTS_MS[kind]
     return 5 + busyUntil - world.now
   }
-  async function serve(kind, operation) {
-    recorder.add(`store ${kind}`)
-    await sleep(delayMsOf(kind))
-    return operation()
+  function meter(table, type) {
+    async function serve(kind, operation) {
+      recorder.add(`store ${kind}`)
+      // An intended change to the write marks must not hide a change to the other rows.
+      if (type !== 'gyre:tokens') recorder.add(`store ${kind} without marks`)
+      await sleep(delayMsOf(kind))
+      return operation()
+    }
+    return {
+      ...table,
+      load: (...args) => serve('reads', () => table.load(...args)),
+      due: (...args) => serve('listings', () => table.due(...args)),
+      keys: (...args) => serve('listings', () => table.keys(...args)),
+      commit(key, etag, row, ...rest) {
+        recorder.add('bytes stored', row?.data.length ?? 0)
+        const kind = row === undefined ? 'reads' : 'writes'
+        return serve(kind, () => table.commit(key, etag, row, ...rest))
+      },
+    }
   }
-  const meter = (table) => ({
-    ...table,
-    load: (...args) => serve('reads', () => table.load(...args)),
-    due: (...args) => serve('listings', () => table.due(...args)),
-    keys: (...args) => serve('listings', () => table.keys(...args)),
-    commit(key, etag, row, ...rest) {
-      recorder.add('bytes stored', row?.data.length ?? 0)
-      const kind = row === undefined ? 'reads' : 'writes'
-      return serve(kind, () => table.commit(key, etag, row, ...rest))
-    },
-  })
   const custom = customStore()
   return ({ store: { entities: database } }) => {
     const own = { custom, wrapped: wrappingStore(database) }[program.store]
     // Every real database is `shared`, but the author of a custom store can omit the option.
     const shared = own === undefined || program.isShared
     const store = own ?? database
-    return { ...store, shared, open: (context) => meter(store.open(context)) }
+    return { ...store, shared, open: (context) => meter(store.open(context), context.type) }
   }
 }
