@@ -25,18 +25,25 @@ export function kindOf(file) {
 export const isDeterministic = (kind) => kind === 'quick' || kind === 'slow'
 
 /**
- * Returns the name of the process that runs a file. Loading and optimising the code takes seconds,
- * so quick files share four processes, and slow files share one for each top-level folder. The
- * simulator and the entities have so many slow files that each of their folders gets a process.
+ * Returns the name of the process that runs a file. A new process needs up to ten seconds to load and
+ * optimise the code, so quick and slow files share a few processes with files that run similar code.
  */
 export function processOf(file) {
   const kind = kindOf(file)
-  if (kind === 'slow') return file.split('/', isIn(file, 'sim', 'entities') ? 3 : 2).join('/')
+  if (kind === 'slow') return slowProcessOf(file)
   if (kind !== 'quick') return file
   // Loading gyre/entities replaces defaults of these layers.
   if (isIn(file, 'base', 'runtime')) return 'quick/base'
   if (isIn(file, 'entities', 'adapters', 'cli', 'observe', 'terminal')) return 'quick/entities'
   return isIn(file, 'cluster', 'sim', 'site', 'transcripts') ? 'quick/cluster' : 'quick/other'
+}
+
+function slowProcessOf(file) {
+  if (/^test\/entities\/(stores|trouble)\//.test(file)) return 'slow/stores'
+  if (file.startsWith('test/sim/entities/')) return 'slow/entity-sweeps'
+  if (isIn(file, 'entities')) return 'slow/entities'
+  if (isIn(file, 'cluster', 'membership', 'rings', 'system')) return 'slow/cluster'
+  return file.split('/', 2).join('/')
 }
 
 /** Whether a test file has a long form, which runs if TEST_ROUNDS is "all". */

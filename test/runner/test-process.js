@@ -18,6 +18,8 @@ const COMPILER_FLAGS = process.version.startsWith('v20.')
       '--interrupt-budget=250000',
       '--max-inlined-bytecode-size=60',
       '--max-inlined-bytecode-size-cumulative=200',
+      '--no-flush-bytecode',
+      '--no-lazy-feedback-allocation',
       '--single-threaded-gc',
     ]
   : []
@@ -54,7 +56,7 @@ function entryOf({ name, files }) {
 
 function flagsOf({ kind }) {
   // Simulations create short-lived objects at a high rate, so a larger young generation saves time.
-  const tuning = ['--min-semi-space-size=16', ...COMPILER_FLAGS]
+  const tuning = ['--min-semi-space-size=64', '--max-semi-space-size=64', ...COMPILER_FLAGS]
   return [...(['quick', 'slow'].includes(kind) ? tuning : []), '--import=./test/typescript.mjs']
 }
 
