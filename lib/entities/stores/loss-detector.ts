@@ -100,18 +100,11 @@ export class LossDetector {
    * Resolves with whether the floors of this host's sequence may be sent. After a loss, they would make
    * receivers reject the restored messages. The result of an earlier check would not do, because a loss
    * can reach back beyond any check. Call this method only if `canVerify` is true. Never rejects.
-   * After `limitMs`, the check is treated as failed.
    */
-  async verify(limitMs: number = Infinity): Promise<boolean> {
+  async verify(): Promise<boolean> {
     const { repaired } = this
-    const { clock } = this.deps.ring.peers
     const mark = this.mark as WriteMark
-    let cancel: (() => void) | undefined
-    const hasFailed = await new Promise<boolean>((resolve) => {
-      if (limitMs < Infinity) cancel = clock.after(Math.ceil(limitMs), () => resolve(true))
-      void mark.check().then((state) => resolve(state === 'failed'))
-    })
-    cancel?.()
+    const hasFailed = (await mark.check()) === 'failed'
     const now = this.now()
     if (hasFailed && this.failingSince <= mark.respondedAt) this.failingSince = now
     if (this.repaired !== repaired) return false

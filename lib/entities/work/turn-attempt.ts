@@ -7,9 +7,6 @@ import { type Attempts, afterFailure } from './attempts.js'
 import { afterFurtherCrash } from './crashes.js'
 import type { StoredTurn, Work, WorkHost } from './work-host.js'
 
-/** The share of a turn's time limit for which its nested calls wait for a check of the write mark. */
-const VERIFICATION_SHARE = 1 / 4
-
 /** The worker of an alarm or a callback. */
 export interface TurnSubject {
   readonly key: string
@@ -38,7 +35,7 @@ export class TurnAttempt implements StoredTurn {
   private ticket: Ticket | undefined
   private keepsIdentity = true
   /** Whether the nested calls may carry floors. See `LossDetector.verify`. */
-  private hasFloors: boolean | Promise<boolean> = true
+  private hasFloors = true
 
   constructor(host: WorkHost, subject: TurnSubject, before: Attempts, isSuspect: boolean) {
     this.host = host
@@ -49,12 +46,11 @@ export class TurnAttempt implements StoredTurn {
 
   /** Resolves with a string once the success or the failure of the turn has been committed. */
   async run(kind: 'alarm' | 'callback', call?: Partial<Call>): Promise<Outcome> {
-    const { definition, losses, sequence } = this.host
+    const { losses, sequence } = this.host
     if (losses?.canVerify) {
-      // Most types make no nested calls here, and need no check.
+      // Most types make no nested calls here, and never need to wait.
       const isSelected = sequence.hasNumberedTurns && losses.sampler.selects(call?.method ?? kind)
-      // Only the nested calls wait, because the check can queue behind the commits of a whole burst.
-      this.hasFloors = isSelected && losses.verify(VERIFICATION_SHARE * definition.timeoutMs)
+      this.hasFloors = isSelected && (await losses.verify())
     }
     const outcome = await this.host.request(this.subject.key, { kind, turn: this }, call)
     if (typeof outcome === 'string' && !this.keepsIdentity) this.ticket?.finish()
@@ -71,25 +67,19 @@ export class TurnAttempt implements StoredTurn {
   }
 
   /** The identity is stored, so that the nested calls of a repeated turn find their receipts. */
-  identify(
-    work: Work,
-    hasCrashed: boolean,
-  ): readonly [Identity | Promise<Identity>, Work | undefined] {
-    const { subject, hasFloors } = this
+  identify(work: Work, hasCrashed: boolean): readonly [Identity, Work | undefined] {
+    const { subject } = this
     const stored = subject.findIn(work)
     const isNew = stored?.caller === undefined
     const { caller, seq } = isNew ? (this.ticket ??= this.host.sequence.take('')) : stored
     DEV: invariant(caller !== undefined && seq !== undefined, 'a stored identity to be complete')
     this.isSuspect ||= hasCrashed
     const flags = FLAG.durable | (this.isSuspect ? FLAG.crashed : 0)
-    const ticket = hasFloors === false ? undefined : this.ticket
+    const ticket = this.hasFloors ? this.ticket : undefined
     const floors = { rootFloor: ticket?.rootFloor ?? 0, finished: ticket?.summarise() }
-    const identity = { caller, seq, flags, ...floors }
     const changes = { caller, seq, ...(hasCrashed && subject.expectCrash()) }
     const edit = isNew || hasCrashed ? subject.change(work, changes) : undefined
-    if (typeof hasFloors === 'boolean') return [identity, edit]
-    const withoutFloors = { ...identity, rootFloor: 0, finished: undefined }
-    return [hasFloors.then((isVerified) => (isVerified ? identity : withoutFloors)), edit]
+    return [{ caller, seq, flags, ...floors }, edit]
   }
 
   withdraw(work: Work): Work | undefined {

@@ -36,10 +36,7 @@ export interface StoredTurn extends WorkTurn {
   /** The edit is committed before an alarm starts. */
   begin(work: Work): Work | undefined
   /** The edit is committed before each nested call. */
-  identify(
-    work: Work,
-    hasCrashed: boolean,
-  ): readonly [Identity | Promise<Identity>, Work | undefined]
+  identify(work: Work, hasCrashed: boolean): readonly [Identity, Work | undefined]
   /** Called if the turn has not run, or was stopped through no fault of its own. */
   withdraw(work: Work): Work | undefined
   /** The edit is committed together with the effects of the turn. */

@@ -56,7 +56,6 @@ class Counter extends Entity {
     else this.job.start()
   }
   alarm(): Promise<void> {
-    ;(this.env as any).started?.()
     return this.fetch(...((this.env as any).args as [number, number]))
   }
   remove(): void {
@@ -79,8 +78,6 @@ class Service {
   readonly database: RewindingDatabase
   readonly hosts: RegisteredEntities<Counter>[] = []
   link: Link = (real) => real()
-  /** The number of alarms and callbacks that have started. */
-  started = 0
   /** The number of finished calls of `fetch`. */
   finished = 0
   /** The operations on marks. */
@@ -92,10 +89,7 @@ class Service {
   }
 
   open(index: number, isShared: boolean = true): RegisteredEntities<Counter> {
-    const env: Record<string, unknown> = {
-      started: () => this.started++,
-      finished: () => this.finished++,
-    }
+    const env: Record<string, unknown> = { finished: () => this.finished++ }
     const store = this.intercepted(this.database.connect(isShared))
     env.counters = this.hosts[index] = this.members.openOn(index, 'counters', Counter, {
       store,
@@ -267,38 +261,6 @@ for (const kind of ['message', 'alarm', 'callback']) {
       }
       t.equal(service.finished, 20)
       t.ok(Math.max(...sizes) < 1.1 * sizes[0], `${sizes}`)
-    })
-  })
-}
-
-for (const kind of ['alarm', 'callback']) {
-  t.test(`no ${kind} starts late because of the mark`, (t) => {
-    return withService(1, async (service, world) => {
-      service.link = (real) => sleep(200).then(real)
-      let late = 0
-      for (let count = 0; count < 50; count++) {
-        await service.hosts[0].get('a').fetchLater(kind, 1, 1)
-        await world.sleep(100)
-        late += Number(service.started === count)
-        await world.sleep(900)
-      }
-      t.same({ late, finished: service.finished }, { late: 0, finished: 50 })
-    })
-  })
-
-  t.test(`each ${kind} finishes while only the mark hangs, and receipts do not pile up`, (t) => {
-    t.teardown(replace(FloorSampler, 'selects', () => () => true))
-    return withService(1, async (service, world) => {
-      const receipts: number[] = []
-      for (let count = 1; count <= 8; count++) {
-        await service.hosts[0].get('a').fetchLater(kind, 1, 1)
-        await world.sleep(8_000)
-        assert.equal(service.finished, count)
-        receipts.push(parseRecord(service.rows.get('target')!.data).receipts[0].list.length)
-        service.link = never
-      }
-      t.same(receipts.slice(0, 5), [1, 2, 3, 4, 5], 'no floor is sent at first')
-      t.equal(receipts.at(-1), 1)
     })
   })
 }
