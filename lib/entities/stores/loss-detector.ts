@@ -100,11 +100,13 @@ export class LossDetector {
    * Resolves with whether the floors of this host's sequence may be sent. After a loss, they would make
    * receivers reject the restored messages. The result of an earlier check would not do, because a loss
    * can reach back beyond any check. Call this method only if `canVerify` is true. Never rejects.
+   *
+   * With `mayJoin`, a check in flight suffices. Its result is as recent as that of a new check when it arrives.
    */
-  async verify(): Promise<boolean> {
+  async verify({ mayJoin = false }: { mayJoin?: boolean } = {}): Promise<boolean> {
     const { repaired } = this
     const mark = this.mark as WriteMark
-    const hasFailed = (await mark.check()) === 'failed'
+    const hasFailed = (await (mayJoin ? mark.joinCheck() : mark.check())) === 'failed'
     const now = this.now()
     if (hasFailed && this.failingSince <= mark.respondedAt) this.failingSince = now
     if (this.repaired !== repaired) return false

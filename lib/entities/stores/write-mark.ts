@@ -126,8 +126,13 @@ export class WriteMark {
     if (this.current === undefined) return this.start()
     return (this.next ??= this.current.then(() => {
       this.next = undefined
-      return this.current ?? this.start()
+      return this.joinCheck()
     }))
+  }
+
+  /** Like `check`, but shares the request in flight if there is one. */
+  joinCheck(): Promise<MarkState> {
+    return this.current ?? this.start()
   }
 
   private start(): Promise<MarkState> {

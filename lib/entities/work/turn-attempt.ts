@@ -50,7 +50,8 @@ export class TurnAttempt implements StoredTurn {
     if (losses?.canVerify) {
       // Most types make no nested calls here, and never need to wait.
       const isSelected = sequence.hasNumberedTurns && losses.sampler.selects(call?.method ?? kind)
-      this.hasFloors = isSelected && (await losses.verify())
+      // A further check would queue behind the commits of the turns that were not selected.
+      this.hasFloors = isSelected && (await losses.verify({ mayJoin: true }))
     }
     const outcome = await this.host.request(this.subject.key, { kind, turn: this }, call)
     if (typeof outcome === 'string' && !this.keepsIdentity) this.ticket?.finish()

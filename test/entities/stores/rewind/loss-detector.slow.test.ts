@@ -265,6 +265,21 @@ for (const kind of ['message', 'alarm', 'callback']) {
   })
 }
 
+for (const kind of ['alarm', 'callback']) {
+  t.test(`no ${kind} of a burst waits for a second check of the mark`, (t) => {
+    t.teardown(replace(FloorSampler, 'selects', () => () => true))
+    return withService(1, async (service, world) => {
+      const start = (key: string) => service.hosts[0].get(key).fetchLater(kind, 1, 1)
+      await start('a')
+      await world.sleep(1_000)
+      service.link = (real) => sleep(500).then(real)
+      await Promise.all([...'bcdefghij'].map(start))
+      await world.sleep(700)
+      t.equal(service.finished, 10)
+    })
+  })
+}
+
 t.test('all work carries floors beside a host that does not report its bulky turns', (t) => {
   const withoutRevision = (decide: HostAdmission['decide']): HostAdmission['decide'] => {
     return function (this: HostAdmission, ...args) {
