@@ -104,7 +104,7 @@ t.test(
   async (t) => {
     const methods = { first: ['nested', 'destroy'], second: ['grow'], nested: ['read'] }
     const allows = (figure: string, repeats: number, selection?: object): boolean => {
-      const runs = [{ [figure]: 100, 'repeats first start': repeats }, { [figure]: 50 }]
+      const runs = [{ [figure]: 100, 'repeats first start': repeats }, { [figure]: 80 }]
       const defaults = { release: '2b62722', allowsRare: true }
       return isIntended({ ...defaults, ...selection }, { store: 'full', methods }, figure, runs)
     }
@@ -113,6 +113,7 @@ t.test(
     t.ok(allows('done second', 0), 'the call competes for room')
     t.notOk(allows('done second', 0, { allowsRare: false }), 'CI allows no rare difference')
     t.ok(allows('mostRuns alarm', 0, { release: '752816d' }))
+    t.notOk(allows('mostRuns alarm', 0, { release: 'unknown' }))
     t.notOk(allows('mostRuns alarm', 0), 'the entry of an older release does not apply')
   },
 )

@@ -85,10 +85,10 @@ export const INTENDED_DIFFERENCES = [
   {
     release: '2b62722',
     reason:
-      'The wait for the write mark held background work back, which favoured the calls to the same entities. ' +
-      'The number of finished calls is still compared.',
+      'The wait for the write mark held background work back, which left more of a saturated database to calls. ' +
+      'Release 752816d2 did not wait either.',
     upgradeNote: 'more calls can miss their deadline',
-    figures: /^failed (in total|(first|second) DEADLINE)$/,
+    figures: /^(done |failed in total|failed \w+ DEADLINE)/,
     appliesTo: ({ store, load }, drop) =>
       store === 'slow' && load === 'overload' && drop(/^median (message|alarm|callback)$/) > 0,
     isRare: true,
@@ -100,19 +100,20 @@ export const INTENDED_DIFFERENCES = [
       'Each further failure must have saved at least one repetition.',
     upgradeNote: 'even if room would have appeared in time',
     figures: /^(done |failed in total)/,
-    appliesTo: (program, drop) =>
+    appliesTo: (program, drop, figure) =>
       nestsOnFullStore(program) &&
-      drop(/^repeats (first|second) start$/) > Math.max(0, drop(/^done (first|second)$/)),
+      drop(/^repeats (first|second) start$/) >= Math.abs(drop(new RegExp(figure))),
     isRare: true,
   },
   {
     release: '2b62722',
     reason:
       'Nested calls that used to be refused now take part of the last room, which growing calls then lack. ' +
-      'The total of the failures is still compared.',
+      'That room holds few calls, and the total of the failures is still compared.',
     upgradeNote: 'leave less room for calls that enlarge an entity',
     figures: /^done /,
-    appliesTo: (program, _, figure) => nestsOnFullStore(program) && needsRoom(program, figure),
+    appliesTo: (program, drop, figure) =>
+      nestsOnFullStore(program) && needsRoom(program, figure) && drop(new RegExp(figure)) <= 30,
     isRare: true,
   },
   {
@@ -151,8 +152,8 @@ export const INTENDED_DIFFERENCES = [
       'Failing workers are reported, and restart with jitter. A leave waits for the worker that started last.',
     upgradeNote: 'failing workers of a ring to restart with jitter',
     figures: /^(problem WORKERS_FAILING|(median|longest) event)$/,
-    appliesTo: ({ failureRate, usesEach, usesEachKey }) =>
-      failureRate > 0 && (usesEach || usesEachKey),
+    appliesTo: ({ event }, drop, figure) =>
+      drop(/^problem WORKERS_FAILING$/) < 0 && (event === 'leave' || figure.startsWith('problem')),
   },
   {
     release: '752816d',
@@ -160,7 +161,7 @@ export const INTENDED_DIFFERENCES = [
       'Nested calls used to hold their entities until the deadline, and their receipts could exhaust the heap.',
     upgradeNote: 'a nested call to fail with `BUSY` immediately',
     figures: /^(done|failed) /,
-    appliesTo: nestsOnFullStore,
+    appliesTo: (program, drop) => nestsOnFullStore(program) && drop(/^failed \w+ BUSY$/) < 0,
   },
   {
     release: '752816d',
@@ -175,6 +176,7 @@ export const INTENDED_DIFFERENCES = [
 
 /** `runs` are the figures of the first seed, on `release` and on the current build. */
 export function isIntended({ release, allowsRare }, program, figure, [old, current]) {
+  if (indexOf(release) < 0) return false
   const drop = (figures) => sumOf(figures, old) - sumOf(figures, current)
   return INTENDED_DIFFERENCES.some((entry) => {
     if (indexOf(entry.release) < indexOf(release) || (entry.isRare && !allowsRare)) return false
