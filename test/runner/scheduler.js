@@ -26,12 +26,12 @@ async function runInPool(jobs, size, run) {
 }
 
 /**
- * Calls `run(job, isBackground)` for each job. The longest jobs start first, so that the run does
- * not end with one long job and an idle core.
+ * Calls `run(job, isBackground)` for each job. The longest jobs of each kind start first, so that the
+ * run does not end with one long job and an idle core.
  */
 export async function schedule(jobs, run) {
   const sorted = jobs.toSorted((a, b) => secondsOf(b) - secondsOf(a))
-  const ofKind = (...kinds) => sorted.filter(({ kind }) => kinds.includes(kind))
+  const ofKind = (...kinds) => kinds.flatMap((kind) => sorted.filter((job) => job.kind === kind))
   const hasRealTime = ofKind('alone', 'real').length > 0
   const runRealTime = async () => {
     await runInPool(ofKind('alone'), 1, (job) => run(job, false))

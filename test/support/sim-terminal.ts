@@ -10,7 +10,7 @@ export interface Called {
 /** Runs `gyre sim` with the given arguments and captures its output. */
 export async function call(
   args: readonly string[],
-  { columns = 0, signal = new AbortController().signal } = {},
+  { columns = 0, signal = new AbortController().signal, command = simCommand } = {},
 ): Promise<Called> {
   const [out, err, drawn]: [string[], string[], string[]] = [[], [], []]
   const terminal: Terminal = {
@@ -20,5 +20,5 @@ export async function call(
     columns,
     interrupted: signal,
   }
-  return { code: await simCommand(args, terminal), out, err, drawn }
+  return { code: await command(args, terminal), out, err, drawn }
 }

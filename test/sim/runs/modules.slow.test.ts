@@ -1,6 +1,7 @@
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { simCommand } from 'gyre/sim'
 import t from 'tap'
 import { EMPTY_PLAN } from '../../../sim/index.js'
 import { modulePlan, simulationOf } from '../../../sim/runs/module-run.js'
@@ -13,9 +14,16 @@ const dir = mkdtempSync(join(tmpdir(), 'gyre-modules-'))
 t.teardown(() => rmSync(dir, { recursive: true }))
 const file = (name: string): string => join(dir, name)
 const module = (name: string): string => `test/sim/runs/modules/${name}.sim.js`
+/**
+ * Each run of a user's file starts a thread, which loads the build eight times as fast as the source.
+ * Only a run that measures coverage needs the source.
+ */
+function callBuild(args: string[]) {
+  return call(args, process.env.COVERAGE_FOLDER === undefined ? { command: simCommand } : {})
+}
 
 t.test('a user’s simulation is swept, replayed and shrunk like a scenario', async (t) => {
-  const swept = await call(['sweep', module('lost-update'), '--seeds', '1..3', '--jobs', '1'])
+  const swept = await callBuild(['sweep', module('lost-update'), '--seeds', '1..3', '--jobs', '1'])
   t.equal(swept.code, 1)
   t.match(
     swept.out.join('\n'),
@@ -28,7 +36,7 @@ t.test('a user’s simulation is swept, replayed and shrunk like a scenario', as
   t.match(replayed.out.at(-1), /the same check failed: test/)
   t.match(readFileSync(file('report.html'), 'utf8'), /lost-update.sim.js, seed 1/)
   t.ok(readFileSync(file('run.pcap')).length >= 24)
-  const small = await call(['shrink', token])
+  const small = await callBuild(['shrink', token])
   t.match(small.out.join('\n'), /test: 3 → 0 faults, 4 → 4 nodes/)
   const sets = ['--set', 'nodes=3', '--set', 'durationMs=5000', '--set', 'network.loss=0.001']
   const planted = ['--plant', 'no-refute', '--json']
@@ -78,7 +86,7 @@ t.test('a run in a sweep starts only after its simulation has been loaded', asyn
 })
 
 t.test('module state does not carry over between the runs of a sweep', async (t) => {
-  const swept = await call(['sweep', module('remembers'), '--seeds', '1..4', '--jobs', '1'])
+  const swept = await callBuild(['sweep', module('remembers'), '--seeds', '1..4', '--jobs', '1'])
   t.match(swept, { code: 0 }, swept.out.join('\n'))
   const waits = await call(['run', module('remembers'), '--seed', '9'])
   t.match(waits.out.join('\n'), /FAILED test[^]*at 0\.01 s: until: the condition was still false/)
