@@ -102,7 +102,7 @@ const filesOf = (suite) => testFiles.filter((file) => suiteOf(file) === suite)
 /**
  * @typedef Suite
  * @property {readonly string[]} files
- * @property {number} timeoutSeconds The time after which a process fails.
+ * @property {number} timeoutSeconds The time after which a process fails. Slow files get at least that of `slow`.
  * @property {boolean} [isCovered] Whether the suite counts towards `npm run coverage`.
  * @property {Record<string, string>} [env]
  */
