@@ -125,6 +125,16 @@ export const INTENDED_DIFFERENCES = [
     isRare: true,
   },
   {
+    release: '2b62722',
+    reason:
+      'While a message with a floor waits for the write mark, the other messages fill the queue of a ' +
+      'saturated database. The work that the message starts is late too. The medians are still compared.',
+    upgradeNote: 'the slowest messages can take longer',
+    figures: /^longest (message|task|callback)$/,
+    appliesTo: ({ store }, drop) => store === 'slow' && drop(/^longest message$/) < 0,
+    isRare: true,
+  },
+  {
     release: '752816d',
     reason: 'The write mark detects lost writes. The operations on other rows are still compared.',
     upgradeNote: 'up to four further writes per second',
