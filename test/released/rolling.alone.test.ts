@@ -125,6 +125,11 @@ for (const commits of TRIALS) {
       await until(() => isWhole([...members.values()]))
       const origins = await originsOf(members.values())
       t.equal(Object.keys(origins).length, 64)
+      // Members that start together can claim the same slot in `available` mode. No current build has
+      // run yet, so these faults say nothing about the update.
+      const startupFaults = new Map<ChildProcess, number>()
+      for (const member of members.values())
+        startupFaults.set(member.child, (await reportOf(member)).faults.length)
 
       // Like a load balancer, the clients send requests to every member except the one that is
       // being stopped.
@@ -165,7 +170,8 @@ for (const commits of TRIALS) {
         members.delete(id)
         const ended = once(child, 'exit')
         child.send('leave')
-        t.same((await once(child, 'message'))[0], [], `${id} left without a fault`)
+        const [faults] = await once(child, 'message')
+        t.same(faults.slice(startupFaults.get(child)), [], `${id} left without a fault`)
         t.same(await ended, [0, null])
         members.set(id, await start(id, folder))
         if (isVoter) voteAgainAt = Date.now() + VOTING.takeAfterMs
