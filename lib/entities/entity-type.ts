@@ -1,4 +1,5 @@
 import { GyreError } from '../base/error.js'
+import { merged } from '../base/merged.js'
 import { attached, bindToThisCopy, rejectOtherCopy } from '../base/package-copies.js'
 import type { Cluster, ClusterRing, Member, RingPart } from '../index.js'
 import { checkKey, entityName } from './calls/call.js'
@@ -272,7 +273,7 @@ export class EntityType implements Receiver {
       throw new GyreError('NO_HANDLER', `this member has not called entities() for "${type}"`)
     }
     const endsAt = this.ring.peers.clock.now() + receiver.definition.timeoutMs
-    return receiver.client.call(key, method, args, { ...origin, endsAt }, trace)
+    return receiver.client.call(key, method, args, merged(origin, { endsAt }), trace)
   }
 }
 

@@ -59,21 +59,7 @@ const RECEIPT_GRACE_MS = 30_000
 const DIGITS = '0123456789abcdefghijklmnopqrstuvwxyz'
 
 const CALL: JobRequest = { kind: 'call' }
-/** The fields of a call that has no caller. Nobody reads its result, as with a message. */
-const OWN_CALL: Call = {
-  key: '',
-  method: '',
-  leftMs: 0,
-  args: [],
-  caller: '',
-  seq: 0,
-  step: '',
-  floor: 0,
-  rootFloor: 0,
-  flags: FLAG.message,
-  chain: [],
-  startedAt: 0,
-}
+const NONE: readonly string[] = []
 
 interface EntityHostDeps {
   readonly definition: EntityDefinition
@@ -505,8 +491,23 @@ export class EntityHost implements LaneHost, JobHost {
     return this.now() - (this.acquiredAt[slot] ?? this.openedAt)
   }
 
+  /** Returns a call that has no caller. Nobody reads its result, as with a message. */
   private ownCall(key: string, { kind }: JobRequest): Call {
-    return { ...OWN_CALL, key, method: kind, leftMs: this.definition.timeoutMs }
+    return {
+      key,
+      method: kind,
+      leftMs: this.definition.timeoutMs,
+      args: NONE,
+      caller: '',
+      seq: 0,
+      step: '',
+      floor: 0,
+      rootFloor: 0,
+      flags: FLAG.message,
+      chain: NONE,
+      startedAt: 0,
+      trace: undefined,
+    }
   }
 
   private serveInRun(request: JobRequest, call: Call, own: SlotContext): Promise<Outcome> {

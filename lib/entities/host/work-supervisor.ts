@@ -1,4 +1,5 @@
 import { invariant } from '../../base/invariant.js'
+import { merged } from '../../base/merged.js'
 import { TransientMap } from '../../base/transient-map.js'
 import type { ClusterRing } from '../../index.js'
 import { entityName } from '../calls/call.js'
@@ -110,7 +111,8 @@ export class WorkSupervisor implements WorkerContext {
   /** Gives a new message of an entity its identity. */
   number(key: string, draft: MessageDraft): OutboxMessage {
     const ticket = this.host.sequence.take(entityName(draft.type, draft.key))
-    const message = { ...draft, caller: ticket.caller, seq: ticket.seq, sentAt: this.host.wallMs() }
+    const { caller, seq } = ticket
+    const message = merged(draft, { caller, seq, sentAt: this.host.wallMs() })
     this.tickets.set(key, (this.tickets.get(key) ?? new Map()).set(message, ticket))
     return message
   }

@@ -1,4 +1,5 @@
 import { textBytes } from '../../base/memory-account.js'
+import { merged } from '../../base/merged.js'
 import { MIN_CHARGED_LENGTH, isCount, isString, isStrings } from '../calls/call.js'
 import { type Failure, isFailure } from '../calls/failure.js'
 
@@ -147,7 +148,8 @@ export function withTasks(
   if (tasks === undefined || Object.keys(tasks).every((one) => one === name)) {
     return list.length > 0 ? { [name]: list } : undefined
   }
-  const entries = Object.entries({ ...tasks, [name]: list }).filter(([, { length }]) => length > 0)
+  const lists = new Map(Object.entries(tasks)).set(name, list)
+  const entries = [...lists].filter(([, { length }]) => length > 0)
   return entries.length > 0 ? Object.fromEntries(entries) : undefined
 }
 
@@ -165,9 +167,8 @@ export function mapTasks(
   return result
 }
 
-/** On Node.js 20, a spread that is followed by new properties creates a hidden class for each object. */
 export function withChanges(task: StoredTask, changes: Partial<StoredTask>): StoredTask {
-  return Object.assign({}, task, changes)
+  return merged(task, changes)
 }
 
 /** Returns a task that has not run yet. */

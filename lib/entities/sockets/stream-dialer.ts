@@ -1,3 +1,4 @@
+import { merged } from '../../base/merged.js'
 import type { LinkEnd, RingPeers } from '../../index.js'
 import { LinkClient } from '../calls/link-client.js'
 import { type OutgoingFrame, type StreamFrame, decodeFrame, encodeFrame } from './stream-frame.js'
@@ -46,8 +47,8 @@ export class StreamDialer {
     const listeners = this.streams.get(link) as Map<number, StreamListener>
     const id = ++this.lastId
     listeners.set(id, listener)
-    const send: Stream['send'] = (kind, fields) => {
-      if (listeners.has(id)) link.send({ ...fields, kind, ids: [id] })
+    const send: Stream['send'] = (kind, fields = {}) => {
+      if (listeners.has(id)) link.send(merged(fields, { kind, ids: [id] }))
     }
     const close: Stream['close'] = (code = 0) => {
       send('close', { code })

@@ -417,7 +417,9 @@ export class Turn implements TurnContext, TurnScope {
     const isRepeatable = (flags & FLAG.durable) !== 0 || !(flags & FLAG.message || this.hooks)
     try {
       return await send({
-        ...origin,
+        step: origin.step,
+        chain: origin.chain,
+        startedAt: origin.startedAt,
         caller: this.call.step === '' ? `${caller}>` : caller,
         seq,
         floor: rootFloor,

@@ -1,3 +1,4 @@
+import { merged } from '../../../base/merged.js'
 import {
   type Ballot,
   type Body,
@@ -70,7 +71,7 @@ export function decodeEnvelope(reader: FrameReader): Envelope {
     viewNumber: integer(viewNumber),
     body: decodeBody(record(body), reader),
   }
-  return { ...sender, to: text(to), message, ...(idle === true && { isIdle: true }) }
+  return merged(sender, { to: text(to), message, ...(idle === true && { isIdle: true }) })
 }
 
 export function encodeNote(note: MemoryNote): number[] {

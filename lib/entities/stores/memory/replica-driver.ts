@@ -1,5 +1,6 @@
 import { CoalescedJob } from '../../../base/coalesced-job.js'
 import type { GyreError } from '../../../base/error.js'
+import { merged } from '../../../base/merged.js'
 import { setSharedInterval } from '../../../base/shared-interval.js'
 import type { BackgroundWork, Cluster, PeerClock, RingChange } from '../../../index.js'
 import type { LinkClient } from '../../calls/link-client.js'
@@ -492,7 +493,7 @@ export class ReplicaDriver implements BoardReader {
 
   private encode(envelope: Envelope): Uint8Array {
     const wasHost = this.replica.view === undefined && this.directory.wasHost
-    return encodeEnvelope({ ...envelope, note: this.board.own, wasHost })
+    return encodeEnvelope(merged(envelope, { note: this.board.own, wasHost }))
   }
 
   private idOf(name: string): string {

@@ -3,7 +3,7 @@ import { invariant } from '../../../base/invariant.js'
 import { FLAG, type Retry, isRetry } from '../../calls/call.js'
 import { type Failure, errorOf } from '../../calls/failure.js'
 import { type Entity, turnOf } from '../../definition/entity.js'
-import type { StoredTask } from '../../records/stored-tasks.js'
+import { type StoredTask, withChanges } from '../../records/stored-tasks.js'
 import type { Attempts } from '../../work/attempts.js'
 import { hasCrashed, runsAlone, withFirstCrash } from '../../work/crashes.js'
 import { TurnAttempt, type TurnSubject } from '../../work/turn-attempt.js'
@@ -24,7 +24,7 @@ export class CallbackWorker extends TaskWorker implements TurnSubject {
 
   change(work: Work, changes: Attempts): Work | undefined {
     if (!this.claim.isOwn) return undefined
-    return this.replace(work, this.claim.run, (task) => ({ ...task, ...changes }))
+    return this.replace(work, this.claim.run, (task) => withChanges(task, changes))
   }
 
   expectCrash(): Attempts {
@@ -39,7 +39,7 @@ export class CallbackWorker extends TaskWorker implements TurnSubject {
     // A failover can leave two attempts without an outcome.
     const level = isRetry(outcome) && failures < 3 ? 'quiet' : undefined
     this.report(this.retryError(`failed: ${errorMessage(cause)}`, delayMs, cause), delayMs, level)
-    return this.release(work, this.claim.run, (task) => ({ ...task, ...next }))
+    return this.release(work, this.claim.run, (task) => withChanges(task, next))
   }
 
   protected override get title(): string {

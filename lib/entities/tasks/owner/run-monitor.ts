@@ -58,7 +58,8 @@ export class RunMonitor {
   follow(run: string, follower: Follower, isAdopted: boolean): () => void {
     const process = runnerOf(run) as RunnerProcess
     const runner: Runner = this.runners.get(process.instance) ?? {
-      ...process,
+      id: process.id,
+      instance: process.instance,
       followers: new Map(),
       unchecked: new Set(),
       ticks: 0,

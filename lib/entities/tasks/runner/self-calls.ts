@@ -151,10 +151,14 @@ export class SelfCalls {
     const { method, args, flags, startedAt, broadcasts, ticket, trace } = call
     const { caller, seq, floor, rootFloor } = ticket
     const isOverdue = predecessor === undefined && clock.now() >= call.overdueAt
-    const identity = { caller, seq, floor, rootFloor, startedAt, finished: ticket.summarise() }
     const after = predecessor && ([caller, predecessor.ticket.seq] as const)
     const outcome = await send({
-      ...identity,
+      caller,
+      seq,
+      floor,
+      rootFloor,
+      startedAt,
+      finished: ticket.summarise(),
       method,
       args,
       flags,

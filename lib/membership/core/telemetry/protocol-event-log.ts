@@ -125,7 +125,7 @@ export class ProtocolEventLog {
     for (let i = this.written - 1; i >= Math.max(0, this.written - length); i--) {
       const place = i % length
       if (this.times[place] < from) break
-      found.push({ ...this.noteAt(place), member: this.notes[SIZE * place + 1] as MemberIndex })
+      found.push({ member: this.notes[SIZE * place + 1] as MemberIndex, ...this.noteAt(place) })
     }
     return found.toReversed()
   }

@@ -1,0 +1,44 @@
+import { execFile } from 'node:child_process'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import t, { type Test } from 'tap'
+import '../support/children.js'
+import { noPostgres, startPostgres } from '../support/postgres.js'
+
+// lib/base/merged.ts explains how code can create a hidden class for each object, and avoids that.
+
+const KEYS = 1_000
+/** Matches a new hidden class in V8's log. Symbols are omitted, because each `AbortSignal` adds some. */
+const TRANSITION = /^map,Transition,.*,(\w+)$/gm
+
+async function checkHiddenClasses(t: Test, ...args: string[]) {
+  const folder = mkdtempSync(join(tmpdir(), 'gyre-hidden-classes-'))
+  t.teardown(() => rmSync(folder, { recursive: true }))
+  const log = join(folder, 'v8.log')
+  const flags = ['--log-maps', '--no-log-maps-details', '--no-logfile-per-isolate']
+  const program = ['test/entities/mixed-work-program.js', String(KEYS), ...args]
+  await promisify(execFile)(process.execPath, [...flags, `--logfile=${log}`, ...program])
+  const counts = new Map<string, number>()
+  for (const [, name] of readFileSync(log, 'utf8').matchAll(TRANSITION)) {
+    counts.set(name, (counts.get(name) ?? 0) + 1)
+  }
+  t.ok(counts.has('rootFloor'), 'the log contains the hidden classes of calls')
+  const frequent = [...counts].filter(([, count]) => count > KEYS / 2)
+  t.strictSame(frequent, [], 'no property creates a hidden class for each operation')
+}
+
+t.test('calls and background work share their hidden classes on the memory store', (t) => {
+  return checkHiddenClasses(t)
+})
+
+t.test(
+  'calls and background work share their hidden classes on PostgreSQL',
+  { skip: noPostgres },
+  async (t) => {
+    const server = await startPostgres()
+    t.teardown(() => server.stop())
+    await checkHiddenClasses(t, server.url)
+  },
+)
