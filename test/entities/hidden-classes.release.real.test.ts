@@ -19,7 +19,9 @@ async function checkHiddenClasses(t: Test, ...args: string[]) {
   const log = join(folder, 'v8.log')
   const flags = ['--log-maps', '--no-log-maps-details', '--no-logfile-per-isolate']
   const program = ['test/entities/mixed-work-program.js', String(KEYS), ...args]
-  await promisify(execFile)(process.execPath, [...flags, `--logfile=${log}`, ...program])
+  await promisify(execFile)(process.execPath, [...flags, `--logfile=${log}`, ...program], {
+    timeout: 180_000,
+  })
   const counts = new Map<string, number>()
   for (const [, name] of readFileSync(log, 'utf8').matchAll(TRANSITION)) {
     counts.set(name, (counts.get(name) ?? 0) + 1)
