@@ -88,10 +88,9 @@ async function plays(t: Test, page: Page): Promise<void> {
   await page.getByText('The key is in slot 53').waitFor()
 }
 
-t.setTimeout(900_000)
 t.test(
   'the site is accessible, fits a phone screen, and has a working playground',
-  { skip: existsSync(CHROMIUM) ? false : 'needs Debian’s chromium', timeout: 900_000 },
+  { skip: existsSync(CHROMIUM) ? false : 'needs Debian’s chromium' },
   async (t) => {
     const selection = isSoak ? [] : PAGES.map(sourceOf)
     await promisify(execFile)('npm', ['run', 'site', '--', ...selection], { maxBuffer: 1e8 })
