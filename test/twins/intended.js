@@ -96,6 +96,17 @@ export const INTENDED_DIFFERENCES = [
   {
     release: '2b62722',
     reason:
+      'Without that wait, alarms and callbacks with nested calls compete with calls for a saturated database, ' +
+      'even if they finish no sooner. The background work is still compared.',
+    upgradeNote: 'calls can be slower or be refused',
+    figures: /^((done|median) (first|second)|failed in total|failed \w+ (BUSY|DEADLINE))$/,
+    appliesTo: (program) =>
+      program.store === 'slow' && program.load === 'overload' && nestsInBackground(program),
+    isRare: true,
+  },
+  {
+    release: '2b62722',
+    reason:
       'A refused call used to repeat its method and its effects, and succeeded if room appeared in time. ' +
       'Each further failure must have saved at least one repetition.',
     upgradeNote: 'even if room would have appeared in time',
@@ -211,6 +222,11 @@ function needsRoom({ methods }, figure) {
     .flatMap((name) => methods[name])
     .flatMap((step) => (step === 'nested' ? methods.nested : step))
     .some((step) => ['grow', 'write', 'log', 'send', 'task', 'alarm'].includes(step))
+}
+
+/** Whether a call starts an alarm or a callback that makes a nested call. */
+function nestsInBackground({ methods: { first, second, alarm, callback } }) {
+  return [...first, ...second].some((step) => ({ alarm, task: callback })[step]?.includes('nested'))
 }
 
 function nestsOnFullStore({ store, methods }) {
