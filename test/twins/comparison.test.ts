@@ -112,6 +112,8 @@ t.test(
     t.ok(allows('done first', 60), 'the former successes needed repetitions')
     t.ok(allows('done second', 0), 'the call competes for room')
     t.notOk(allows('done second', 0, { allowsRare: false }), 'CI allows no rare difference')
+    t.ok(allows('mostRuns second start', 10), 'the repetitions have fallen in total')
+    t.notOk(allows('mostRuns second start', 0), 'a repetition without such a gain is reported')
     t.ok(allows('mostRuns alarm', 0, { release: '752816d' }))
     t.notOk(allows('mostRuns alarm', 0, { release: 'unknown' }))
     t.notOk(allows('mostRuns alarm', 0), 'the entry of an older release does not apply')

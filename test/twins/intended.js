@@ -129,6 +129,27 @@ export const INTENDED_DIFFERENCES = [
   },
   {
     release: '2b62722',
+    reason:
+      'More work of this kind finishes, so its latency includes work that used to be refused or never started.',
+    upgradeNote: 'expect an entity with a state to send its nested calls',
+    figures: /^(median|longest) (first|second|message|alarm|task|callback)$/,
+    appliesTo: (program, drop, figure) =>
+      nestsOnFullStore(program) && drop(new RegExp(`^done ${figure.split(' ')[1]}$`)) < 0,
+    isRare: true,
+  },
+  {
+    release: '2b62722',
+    reason:
+      'Nested calls and clean-ups keep the store near its limit, where other turns are rolled back and repeated. ' +
+      'The repetitions must fall in total, or rise by less than the number of finished calls.',
+    upgradeNote: 'other calls can be rolled back and repeated',
+    figures: /^(repeats|mostRuns) (first|second|nested) /,
+    appliesTo: (program, drop) =>
+      nestsOnFullStore(program) && drop(/^repeats /) > Math.min(0, drop(/^done (first|second)$/)),
+    isRare: true,
+  },
+  {
+    release: '2b62722',
     reason: 'A call that used to miss its deadline had no latency, and now succeeds late.',
     upgradeNote: 'the entity may be about to destroy itself',
     figures: /^longest (first|second)$/,
