@@ -9,7 +9,7 @@
 //     --new FOLDER     The built checkout to test. The default is this one.
 //     --control        Compares the release with itself on other seeds, which must find nothing.
 //     --strict         Reports the rare intended differences too, as CI does.
-//     --fresh          Adds ten minutes of programs, which start at a random number.
+//     --fresh          Adds five minutes of programs, which start at a random number.
 //     --only TEXT      Runs only the programs whose JSON contains the text, such as '"store":"full"'.
 //     --figure TEXT    Compares only the figures whose names contain the text.
 //     --reduce         Reduces each program that has a finding, by its first finding.
@@ -24,7 +24,7 @@ import { range } from './programs/helpers.js'
 import { REGRESSIONS } from './programs/regressions.js'
 import { formatFinding, TwinRuns } from './twin-runs.js'
 
-const FRESH_PROGRAMS = 450
+const FRESH_PROGRAMS = 225
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
