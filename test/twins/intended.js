@@ -130,11 +130,10 @@ export const INTENDED_DIFFERENCES = [
   {
     release: '2b62722',
     reason:
-      'More work of this kind finishes, so its latency includes work that used to be refused or never started.',
+      'Calls that used to be refused now finish. They add their own latency, and other work waits for their turns.',
     upgradeNote: 'expect an entity with a state to send its nested calls',
     figures: /^(median|longest) (first|second|message|alarm|task|callback)$/,
-    appliesTo: (program, drop, figure) =>
-      nestsOnFullStore(program) && drop(new RegExp(`^done ${figure.split(' ')[1]}$`)) < 0,
+    appliesTo: (program, drop) => nestsOnFullStore(program) && drop(/^done (first|second)$/) < 0,
     isRare: true,
   },
   {
