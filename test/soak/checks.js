@@ -120,6 +120,7 @@ export const CHECKS = {
   'released-types': ['--import=./test/typescript.mjs', 'test/released/types.test.ts'],
   'released-rings': ['--import=./test/typescript.mjs', 'test/released/rolling.alone.test.ts'],
   'released-twins': ['--import=./test/typescript.mjs', 'test/twins/main.js', '--fresh'],
+  'released-twins-2': ['--import=./test/typescript.mjs', 'test/twins/main.js', '--fresh'],
   kubernetes: ['--import=./test/typescript.mjs', 'test/deploy/platforms/kubernetes.ts'],
   compose: ['--import=./test/typescript.mjs', 'test/deploy/platforms/compose.ts'],
   platforms: ['--import=./test/typescript.mjs', 'test/deploy/platforms.real.test.ts'],
