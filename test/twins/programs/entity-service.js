@@ -6,14 +6,16 @@ const MAX_TEXT_BYTES = 30_000
 const WATCHED_KEYS = 4
 
 const keyOf = (index) => `${index % 2 === 0 ? 'us' : 'eu'}/${index}`
+/** Ignores the time in the id of an alarm, so that a shift of a millisecond does not change the workload. */
+const drawFor = (id) => draw(id.replace(/@\d+/, ''))
 
 /** Returns the steps of the methods. The `id` of a step is the same whenever its work is repeated. */
 function stepsOf(program, world, recorder) {
-  const keyFor = (id) => keyOf(Math.floor(draw(id) * program.keys))
+  const keyFor = (id) => keyOf(Math.floor(drawFor(id) * program.keys))
   function alarmTime(id, method) {
-    const hour = Math.ceil(Date.now() / HOUR_MS) * HOUR_MS
+    const hour = (Math.floor(Date.now() / HOUR_MS) + 1) * HOUR_MS
     if (program.alarmAt === 'round' && hour - Date.now() < 60_000) return hour
-    return Date.now() + (method === 'alarm' ? 10_000 : Math.ceil(draw(id) * 10_000))
+    return Date.now() + (method === 'alarm' ? 10_000 : Math.ceil(drawFor(id) * 10_000))
   }
   return {
     read() {},
@@ -30,7 +32,7 @@ function stepsOf(program, world, recorder) {
       state.text = (state.text + 'x'.repeat(program.growBytes)).slice(-MAX_TEXT_BYTES)
     },
     throw(_, id) {
-      if (draw(id) < 0.2) throw new Error('planned')
+      if (drawFor(id) < 0.2) throw new Error('planned')
     },
     alarm(self, id, method) {
       if (method !== 'alarm' && self.alarmAt !== undefined) return
@@ -46,7 +48,7 @@ function defineEntity({ Entity, EntityLog, EntityTask }, program, world, recorde
   async function runTask(_, id, startedAt) {
     recorder.effect('task', id)
     await sleep(10 * program.waitMs)
-    if (draw(id) < 0.1) throw new Error('planned')
+    if (drawFor(id) < 0.1) throw new Error('planned')
     recorder.finish('task', id, world.now - startedAt)
   }
   return class Thing extends Entity {
