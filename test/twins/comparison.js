@@ -23,6 +23,7 @@ const TOLERANCES = {
 }
 
 const valuesOf = (figure, runs) => runs.map((figures) => figures[figure] ?? 0)
+const crashOf = (figures) => Object.keys(figures).find((figure) => figure.startsWith('crash'))
 
 /** Returns whether the best run of the new build is worse than the worst run of the old build. */
 export function isWorse(figure, oldRuns, newRuns) {
@@ -37,24 +38,33 @@ export function isWorse(figure, oldRuns, newRuns) {
 
 /**
  * Returns a finding for each selected figure that is worse on all seeds. Most programs need only the
- * first seed, because a further seed can only clear a figure.
+ * first seed, because a further seed can only clear a figure. With `builds.amended`, the figure must
+ * also be worse than on that build.
  */
 export async function compare(builds, program, isSelected) {
   const oldRuns = []
   const newRuns = []
+  const amendedRuns = []
   let suspects
   for (const seed of SEEDS) {
     oldRuns.push(await builds.old.measure(program, seed))
     newRuns.push(await builds.new.measure(program, seed))
     // Two runs that crash alike would otherwise pass without having tested anything.
-    const crash = Object.keys(oldRuns.at(-1)).find((figure) => figure.startsWith('crash'))
+    const crash = crashOf(oldRuns.at(-1))
     if (crash !== undefined) return [{ figure: `${crash} (in the old build)`, old: [1], new: [] }]
     suspects ??= Object.keys({ ...oldRuns[0], ...newRuns[0] }).filter(isSelected)
     suspects = suspects.filter((figure) => isWorse(figure, oldRuns, newRuns))
+    if (suspects.length > 0 && builds.amended !== undefined) {
+      amendedRuns.push(await builds.amended.measure(program, seed))
+      // A run that has crashed has done little work, and so would clear any figure.
+      if (amendedRuns.some(crashOf)) continue
+      suspects = suspects.filter((figure) => isWorse(figure, amendedRuns, newRuns))
+    }
     if (suspects.length === 0) break
   }
   return suspects.map((figure) => {
-    return { figure, old: valuesOf(figure, oldRuns), new: valuesOf(figure, newRuns) }
+    const [old, amended] = [oldRuns, amendedRuns].map((runs) => valuesOf(figure, runs))
+    return { figure, old, amended, new: valuesOf(figure, newRuns) }
   })
 }
 

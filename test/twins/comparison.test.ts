@@ -1,6 +1,8 @@
-import { readFileSync } from 'node:fs'
+import { readFileSync, rmSync } from 'node:fs'
 import t from 'tap'
 import { indexOf, PREVIOUS_RELEASE } from '../released/releases.js'
+// @ts-expect-error -- The twin runs have no type declarations.
+import { amendedCopy, AMENDMENTS } from './amendments.js'
 // @ts-expect-error -- The twin runs have no type declarations.
 import { compare, reduce } from './comparison.js'
 // @ts-expect-error -- The twin runs have no type declarations.
@@ -88,7 +90,8 @@ t.test('the fixed programs use every value of every ingredient, and every step',
 
 t.test('every intended difference is current, and is described on the upgrade page', async (t) => {
   const page = readFileSync('docs/operations/upgrading.md', 'utf8').replaceAll(/\s+/g, ' ')
-  const invalid = INTENDED_DIFFERENCES.filter(({ release, reason, upgradeNote }: any) => {
+  const entries = [...INTENDED_DIFFERENCES, ...AMENDMENTS]
+  const invalid = entries.filter(({ release, reason, upgradeNote }: any) => {
     return (
       indexOf(release) < indexOf(PREVIOUS_RELEASE) - 1 ||
       !reason ||
@@ -102,20 +105,53 @@ t.test('every intended difference is current, and is described on the upgrade pa
 t.test(
   'an intended difference is allowed only for its releases, and with its evidence',
   async (t) => {
-    const methods = { first: ['nested', 'destroy'], second: ['grow'], nested: ['read'] }
-    const allows = (figure: string, repeats: number, selection?: object): boolean => {
-      const runs = [{ [figure]: 100, 'repeats first start': repeats }, { [figure]: 80 }]
-      const defaults = { release: '2b62722', allowsRare: true }
-      return isIntended({ ...defaults, ...selection }, { store: 'full', methods }, figure, runs)
+    const program = { store: 'full', methods: { first: ['nested', 'destroy'], second: ['grow'] } }
+    const allows = (release: string, figure: string, refusals = 0): boolean => {
+      return isIntended(release, program, figure, [{}, { 'failed first BUSY': refusals }])
     }
-    t.notOk(allows('done first', 10), 'a refused clean-up is reported')
-    t.ok(allows('done first', 60), 'the former successes needed repetitions')
-    t.ok(allows('done second', 0), 'the call competes for room')
-    t.notOk(allows('done second', 0, { allowsRare: false }), 'CI allows no rare difference')
-    t.ok(allows('mostRuns second start', 10), 'the repetitions have fallen in total')
-    t.notOk(allows('mostRuns second start', 0), 'a repetition without such a gain is reported')
-    t.ok(allows('mostRuns alarm', 0, { release: '752816d' }))
-    t.notOk(allows('mostRuns alarm', 0, { release: 'unknown' }))
-    t.notOk(allows('mostRuns alarm', 0), 'the entry of an older release does not apply')
+    t.ok(allows('752816d', 'done first', 20), 'calls are refused sooner')
+    t.notOk(allows('752816d', 'done first'), 'less work without such refusals is reported')
+    t.notOk(allows('2b62722', 'done first', 20), 'the entry of an older release does not apply')
+    t.ok(allows('752816d', 'bytes sent'), 'the entry of a later release applies')
+    t.notOk(allows('unknown', 'bytes sent'))
   },
 )
+
+t.test('an amended release explains only the figures in which it is equally bad', async (t) => {
+  const worseThan = async (amended: Figures): Promise<string[]> => {
+    const builds = buildsOf(
+      () => ({ 'done call': 100, 'median call': 10, 'store reads': 500 }),
+      () => ({ 'done call': 50, 'median call': 40, 'store reads': 500 }),
+    )
+    const findings = await compare(
+      { ...builds, amended: { measure: () => amended } },
+      {},
+      () => true,
+    )
+    return findings.map(({ figure }: { figure: string }) => figure)
+  }
+  t.same(await worseThan({ 'done call': 50, 'median call': 40, 'store reads': 100 }), [])
+  t.same(await worseThan({ 'done call': 50, 'median call': 20 }), ['median call'])
+  t.same(
+    await worseThan({ 'crash typo': 1 }),
+    ['done call', 'median call'],
+    'a crash explains nothing',
+  )
+})
+
+t.test('an amendment changes exactly one place in a copy of the release', async (t) => {
+  const folder = t.testdir({
+    'package.json': '{}',
+    node_modules: {},
+    dist: { 'a.js': 'one two two' },
+  })
+  const amend = (original: string): string => {
+    return amendedCopy(folder, [{ file: 'dist/a.js', replacements: [[original, 'new']] }])
+  }
+  const copy = amend('one')
+  t.teardown(() => rmSync(copy, { recursive: true }))
+  t.equal(readFileSync(`${copy}/dist/a.js`, 'utf8'), 'new two two')
+  t.equal(readFileSync(`${folder}/dist/a.js`, 'utf8'), 'one two two')
+  t.throws(() => amend('two'), /found it 2 times/)
+  t.throws(() => amend('three'), /found it 0 times/)
+})

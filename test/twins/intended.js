@@ -13,7 +13,6 @@ import { indexOf } from '../released/releases.js'
  * @property {RegExp} figures
  * @property {(program: object, drop: (figures: RegExp) => number, figure: string) => boolean} appliesTo
  *   `drop` returns by how much the sum of the matching figures has fallen on the first seed.
- * @property {boolean} [isRare] Whether no fixed program shows the difference, so that CI does not allow it.
  */
 export const INTENDED_DIFFERENCES = [
   {
@@ -75,97 +74,6 @@ export const INTENDED_DIFFERENCES = [
       [...methods.message, ...methods.alarm, ...methods.callback].includes('nested'),
   },
   {
-    release: '2b62722',
-    reason: 'The receiver of a message without a floor keeps more receipts too.',
-    upgradeNote: 'keeps about eight receipts for each sending host',
-    figures: /^bytes stored$/,
-    appliesTo: (program) => hasMark(program) && stepsOf(program).includes('send'),
-    isRare: true,
-  },
-  {
-    release: '2b62722',
-    reason:
-      'The wait for the write mark held background work back, which left more of a saturated database to calls. ' +
-      'Release 752816d2 did not wait either.',
-    upgradeNote: 'more calls can miss their deadline',
-    figures: /^(done |failed in total|failed \w+ DEADLINE)/,
-    appliesTo: ({ store, load }, drop) =>
-      store === 'slow' && load === 'overload' && drop(/^median (message|alarm|callback)$/) > 0,
-    isRare: true,
-  },
-  {
-    release: '2b62722',
-    reason:
-      'Without that wait, alarms and callbacks with nested calls compete with calls for a saturated database, ' +
-      'even if they finish no sooner. The background work is still compared.',
-    upgradeNote: 'calls can be slower or be refused',
-    figures: /^((done|median) (first|second)|failed in total|failed \w+ (BUSY|DEADLINE))$/,
-    appliesTo: (program) =>
-      program.store === 'slow' && program.load === 'overload' && nestsInBackground(program),
-    isRare: true,
-  },
-  {
-    release: '2b62722',
-    reason:
-      'A refused call used to repeat its method and its effects, and succeeded if room appeared in time. ' +
-      'Each further failure must have saved at least one repetition.',
-    upgradeNote: 'even if room would have appeared in time',
-    figures: /^(done |failed in total)/,
-    appliesTo: (program, drop, figure) =>
-      nestsOnFullStore(program) &&
-      drop(/^repeats (first|second) start$/) >= Math.abs(drop(new RegExp(figure))),
-    isRare: true,
-  },
-  {
-    release: '2b62722',
-    reason:
-      'Nested calls that used to be refused now take part of the last room, which growing calls then lack. ' +
-      'That room holds few calls, and the total of the failures is still compared.',
-    upgradeNote: 'leave less room for calls that enlarge an entity',
-    figures: /^done /,
-    appliesTo: (program, drop, figure) =>
-      nestsOnFullStore(program) && needsRoom(program, figure) && drop(new RegExp(figure)) <= 30,
-    isRare: true,
-  },
-  {
-    release: '2b62722',
-    reason:
-      'Calls that used to be refused now finish. They add their own latency, and other work waits for their turns.',
-    upgradeNote: 'expect an entity with a state to send its nested calls',
-    figures: /^(median|longest) (first|second|message|alarm|task|callback)$/,
-    appliesTo: (program, drop) => nestsOnFullStore(program) && drop(/^done (first|second)$/) < 0,
-    isRare: true,
-  },
-  {
-    release: '2b62722',
-    reason:
-      'Nested calls and clean-ups keep the store near its limit, where other turns are rolled back and repeated. ' +
-      'The repetitions must fall in total, or rise by less than the number of finished calls.',
-    upgradeNote: 'other calls can be rolled back and repeated',
-    figures: /^(repeats|mostRuns) (first|second|nested) /,
-    appliesTo: (program, drop) =>
-      nestsOnFullStore(program) && drop(/^repeats /) > Math.min(0, drop(/^done (first|second)$/)),
-    isRare: true,
-  },
-  {
-    release: '2b62722',
-    reason: 'A call that used to miss its deadline had no latency, and now succeeds late.',
-    upgradeNote: 'the entity may be about to destroy itself',
-    figures: /^longest (first|second)$/,
-    appliesTo: (program, drop) => nestsOnFullStore(program) && drop(/^failed \w+ DEADLINE$/) > 0,
-    isRare: true,
-  },
-  {
-    release: '2b62722',
-    reason:
-      'While a message with a floor waits for the write mark, the other messages fill the queue of a ' +
-      'saturated database. The work that the message starts is late too. The medians are still compared.',
-    upgradeNote: 'the slowest messages can take longer',
-    figures: /^longest (message|task|callback)$/,
-    appliesTo: ({ store }, drop) => store === 'slow' && drop(/^longest message$/) < 0,
-    isRare: true,
-  },
-  {
     release: '752816d',
     reason: 'The write mark detects lost writes. The operations on other rows are still compared.',
     upgradeNote: 'up to four further writes per second',
@@ -216,11 +124,11 @@ export const INTENDED_DIFFERENCES = [
 ]
 
 /** `runs` are the figures of the first seed, on `release` and on the current build. */
-export function isIntended({ release, allowsRare }, program, figure, [old, current]) {
+export function isIntended(release, program, figure, [old, current]) {
   if (indexOf(release) < 0) return false
   const drop = (figures) => sumOf(figures, old) - sumOf(figures, current)
   return INTENDED_DIFFERENCES.some((entry) => {
-    if (indexOf(entry.release) < indexOf(release) || (entry.isRare && !allowsRare)) return false
+    if (indexOf(entry.release) < indexOf(release)) return false
     return entry.figures.test(figure) && entry.appliesTo(program, drop, figure)
   })
 }
@@ -233,20 +141,6 @@ const stepsOf = ({ methods }) => Object.values(methods).flat()
 
 function hasMark({ store, isShared }) {
   return ['database', 'slow'].includes(store) || (['custom', 'wrapped'].includes(store) && isShared)
-}
-
-/** Background work needs room if any call that can start it does. */
-function needsRoom({ methods }, figure) {
-  const callers = /first|second/.exec(figure) ?? ['first', 'second']
-  return callers
-    .flatMap((name) => methods[name])
-    .flatMap((step) => (step === 'nested' ? methods.nested : step))
-    .some((step) => ['grow', 'write', 'log', 'send', 'task', 'alarm'].includes(step))
-}
-
-/** Whether a call starts an alarm or a callback that makes a nested call. */
-function nestsInBackground({ methods: { first, second, alarm, callback } }) {
-  return [...first, ...second].some((step) => ({ alarm, task: callback })[step]?.includes('nested'))
 }
 
 function nestsOnFullStore({ store, methods }) {

@@ -8,7 +8,7 @@
 //     --old RELEASE    The release to compare with. The default is the previous release.
 //     --new FOLDER     The built checkout to test. The default is this one.
 //     --control        Compares the release with itself on other seeds, which must find nothing.
-//     --strict         Reports the rare intended differences too, as CI does.
+//     --strict         Reports the differences that amendments.js explains too, as CI does.
 //     --fresh          Adds five minutes of programs, which start at a random number.
 //     --only TEXT      Runs only the programs whose JSON contains the text, such as '"store":"full"'.
 //     --figure TEXT    Compares only the figures whose names contain the text.
@@ -93,7 +93,7 @@ const twins = new TwinRuns({
   oldFolder: built(values.old),
   newFolder: values.control ? undefined : resolve(values.new),
   release: nameOf(values.old),
-  allowsRare: !values.strict,
+  usesAmendments: !values.strict,
   cache: values.cache,
 })
 let worse = 0

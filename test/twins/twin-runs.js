@@ -1,3 +1,5 @@
+import { rmSync } from 'node:fs'
+import { amendedCopy, AMENDMENTS } from './amendments.js'
 import { Build } from './build.js'
 import { compare, reduce } from './comparison.js'
 import { isIntended } from './intended.js'
@@ -12,24 +14,29 @@ const CONTROL_SEED_OFFSET = 100
 export class TwinRuns {
   #all
   #builds
+  #amendedFolder
   /** Selects the intended differences. It is undefined if none is allowed. */
-  #selection
+  #release
 
   /**
    * @param {object} options
    * @param {string} options.oldFolder
    * @param {string} [options.newFolder] If omitted, the old build is compared with itself on other seeds.
    * @param {string} [options.release] The name of the old build, which selects the intended differences.
-   * @param {boolean} [options.allowsRare] Whether the rare intended differences are allowed too.
+   * @param {boolean} [options.usesAmendments] Whether a figure must be worse than on the amended release too.
    * @param {string} [options.cache] See `Build`.
    */
-  constructor({ oldFolder, newFolder, release, allowsRare, cache }) {
-    const folders = [oldFolder, newFolder].filter(Boolean)
+  constructor({ oldFolder, newFolder, release, usesAmendments, cache }) {
+    const amendments = AMENDMENTS.filter((amendment) => amendment.release === release)
+    if (newFolder && usesAmendments && amendments.length > 0) {
+      this.#amendedFolder = amendedCopy(oldFolder, amendments)
+    }
+    const folders = [oldFolder, newFolder, this.#amendedFolder].filter(Boolean)
     this.#all = folders.map((folder) => new Build(folder, cache))
-    const [old, current] = this.#all
+    const [old, current, amended] = this.#all
     const control = { measure: (program, seed) => old.measure(program, seed + CONTROL_SEED_OFFSET) }
-    this.#builds = { old, new: current ?? control }
-    this.#selection = current && release && { release, allowsRare }
+    this.#builds = { old, amended, new: current ?? control }
+    this.#release = current && release
   }
 
   /** Returns the findings of a program, except for the intended differences. */
@@ -53,15 +60,17 @@ export class TwinRuns {
 
   async close() {
     await Promise.all(this.#all.map((build) => build.close()))
+    if (this.#amendedFolder) rmSync(this.#amendedFolder, { recursive: true })
   }
 
   #isIntended(program, figure, runs) {
-    return this.#selection !== undefined && isIntended(this.#selection, program, figure, runs)
+    return this.#release !== undefined && isIntended(this.#release, program, figure, runs)
   }
 }
 
 const formatValues = (values) => values.map((value) => Number(value.toFixed(1))).join('/')
 
-export function formatFinding({ figure, old, new: current }) {
-  return `${figure}: ${formatValues(old)} -> ${formatValues(current)}`
+export function formatFinding({ figure, old, amended = [], new: current }) {
+  const note = amended.length > 0 ? ` (amended: ${formatValues(amended)})` : ''
+  return `${figure}: ${formatValues(old)}${note} -> ${formatValues(current)}`
 }

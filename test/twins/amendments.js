@@ -1,0 +1,158 @@
+import { cpSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+
+/** A flag of calls that 2b62722a does not use. */
+const CLEAN_UP_FLAG = 1 << 13
+
+/**
+ * The intended changes that reorder work, and so can shift any figure of a saturated program. An entry of
+ * intended.js would have to exempt all of those figures. An amendment instead makes the same change to
+ * the release, and the current build must be no worse than the result. State only the intended rule, so
+ * that a fault in its implementation is still reported.
+ *
+ * @type {readonly Amendment[]}
+ *
+ * @typedef Amendment
+ * @property {string} release
+ * @property {string} reason
+ * @property {string} upgradeNote A quotation from docs/operations/upgrading.md that tells users.
+ * @property {string} file The file of the built release.
+ * @property {readonly [string, string][]} replacements Each original text must occur exactly once.
+ */
+export const AMENDMENTS = [
+  {
+    release: '2b62722',
+    reason: 'Only one in eight messages, alarms and callbacks waits for the write mark.',
+    upgradeNote: 'Most background work starts sooner',
+    file: 'dist/chunks/entities.js',
+    replacements: [
+      [
+        'if (host.losses?.canVerify && this.tickets?.size) await',
+        `this.hasFloors = !host.losses?.canVerify;
+        if (!this.hasFloors && this.tickets?.size && batch.some(() => Math.random() < 1 / 8)) await`,
+      ],
+      [
+        'await losses.verify()',
+        'Math.random() < 1 / 8 && await losses.verify(losses.mark.current)',
+      ],
+      ['async verify() {', 'async verify(checkInFlight) {'],
+      ['await this.mark.check() ===', 'await (checkInFlight ?? this.mark.check()) ==='],
+    ],
+  },
+  {
+    release: '2b62722',
+    reason: 'On a full store, an entity with a state may make nested calls, as a clean-up needs.',
+    upgradeNote: 'expect an entity with a state to send its nested calls',
+    file: 'dist/chunks/entities.js',
+    replacements: [
+      ['!this.room.isTight || isDeletion(turn)', '!this.room.isTight || turn.record.state'],
+    ],
+  },
+  {
+    release: '2b62722',
+    reason: 'The nested calls of a method that destroys its entity have room beyond the reserve.',
+    upgradeNote: 'the entity may be about to destroy itself',
+    file: 'dist/chunks/entities.js',
+    replacements: [
+      [
+        'forTurn(lane, job, turn) {',
+        `forTurn(lane, job, turn) {
+        if (typeof job.outcome === "string" && turn.steps && isDeletion(turn)) this.credit = 16;`,
+      ],
+      [
+        'const isNew = hasCaller(request) &&',
+        `this.credit ??= 4;
+        turn.isTrusted = this.room.isTight && turn.record.state && this.credit-- > 0;
+        const isNew = hasCaller(request) &&`,
+      ],
+      [
+        'flags & (FLAG.durable | FLAG.inDoubt)',
+        `flags & (FLAG.durable | FLAG.inDoubt) | (this.isTrusted || isDeletion(this) ? ${CLEAN_UP_FLAG} : 0)`,
+      ],
+      [
+        'if (call.flags & FLAG.durable || effectBytes < 0)',
+        `if (call.flags & ${CLEAN_UP_FLAG} && effectBytes <= 0) return 1.25;
+        if (call.flags & FLAG.durable || effectBytes < 0)`,
+      ],
+    ],
+  },
+  {
+    release: '2b62722',
+    reason: 'A nested call does not fail merely because other commits have reserved the last room.',
+    upgradeNote: 'A nested call waits for room that other commits have reserved',
+    file: 'dist/chunks/entities.js',
+    replacements: [
+      ['outcome.isFull && call.chain', 'outcome.isFull && outcome.isLasting && call.chain'],
+      [
+        'const shortage = room.grant(lane.entity.slot, bytes, reserveShare);',
+        `let shortage = room.grant(lane.entity.slot, bytes, reserveShare);
+        if (shortage?.isFull === false && reserveShare === RESERVE_SHARE.nesting)
+          shortage = room.grant(lane.entity.slot, bytes, RESERVE_SHARE.accepted);`,
+      ],
+    ],
+  },
+  {
+    release: '2b62722',
+    reason: 'A refused call is not repeated merely to store the receipt of its refusal.',
+    upgradeNote: 'even if room would have appeared in time',
+    file: 'dist/chunks/entities.js',
+    replacements: [
+      [
+        'return further ? retryOfTurn(turn, further) : refusal;',
+        `if (further && turn.call.chain.length > 0) return retryOfTurn(turn, shortage);
+        turn.lacksReceipt = further;
+        return refusal;`,
+      ],
+      ['isRetry(outcome) || !(isChanged', 'turn.lacksReceipt || isRetry(outcome) || !(isChanged'],
+    ],
+  },
+  {
+    release: '2b62722',
+    reason: 'Records are smaller, so a store becomes full later, and during other calls.',
+    upgradeNote: 'discards the results that its callers have received',
+    file: 'dist/chunks/entities.js',
+    replacements: [
+      [
+        'serve(call, attempt, from) {',
+        `floors = new Map();
+        serve(call, attempt, from) {
+        if (call.step === "" && isTransientCaller(call.caller))
+          this.floors.set(call.caller, Math.max(call.rootFloor, this.floors.get(call.caller) ?? 0));`,
+      ],
+      [
+        'const row = rowOf(record2, host.newEtag()',
+        `for (const entry of record2.receipts) {
+          const floor = host.floors.get(entry.caller);
+          if (entry.list.length === 0 || !(floor > entry.floor)) continue;
+          discard(entry.list, floor);
+          Object.assign(entry, { floor, json: undefined });
+        }
+        const row = rowOf(record2, host.newEtag()`,
+      ],
+    ],
+  },
+]
+
+/** Returns a temporary copy of a built release with the amendments. The caller must remove the copy. */
+export function amendedCopy(folder, amendments) {
+  const texts = new Map()
+  for (const { file, replacements } of amendments) {
+    for (const [original, replacement] of replacements) {
+      const parts = (texts.get(file) ?? readFileSync(join(folder, file), 'utf8')).split(original)
+      if (parts.length !== 2) {
+        throw new Error(
+          `expected "${original}" once in ${file}, found it ${parts.length - 1} times`,
+        )
+      }
+      texts.set(file, parts.join(replacement))
+    }
+  }
+  const copy = mkdtempSync(join(tmpdir(), 'gyre-amended-'))
+  for (const name of ['dist', 'package.json']) {
+    cpSync(join(folder, name), join(copy, name), { recursive: true })
+  }
+  symlinkSync(resolve(folder, 'node_modules'), join(copy, 'node_modules'))
+  for (const [file, text] of texts) writeFileSync(join(copy, file), text)
+  return copy
+}
