@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path'
 const CLEAN_UP_FLAG = 1 << 13
 
 /**
- * The intended changes that reorder work, and so can shift any figure of a saturated program. An entry of
+ * The intended changes that can shift many figures, above all those of a saturated program. An entry of
  * intended.js would have to exempt all of those figures. An amendment instead makes the same change to
  * the release, and the current build must be no worse than the result. State only the intended rule, so
  * that a fault in its implementation is still reported.
@@ -130,6 +130,24 @@ export const AMENDMENTS = [
         }
         const row = rowOf(record2, host.newEtag()`,
       ],
+    ],
+  },
+  {
+    release: '2b62722',
+    reason:
+      'The pages of logs can be on another shard, whose losses need a write mark of their own.',
+    upgradeNote: 'keeps a second write mark',
+    file: 'dist/chunks/entities.js',
+    replacements: [
+      ['new PageStore({', 'new PageStore({ written: () => this.losses?.pageMark?.written(),'],
+      ['void 0, row)) return;', 'void 0, row)) return this.deps.written();'],
+      [
+        'this.mark = deps.isShared',
+        `if (deps.isShared) this.pageMark = new WriteMark({ ...deps, lost() {} });
+        this.mark = deps.isShared`,
+      ],
+      ['this.mark?.tick();', 'this.mark?.tick(); this.pageMark?.tick();'],
+      ['await this.mark?.close();', 'await this.mark?.close(); await this.pageMark?.close();'],
     ],
   },
 ]
