@@ -1,5 +1,4 @@
-import { cpSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 
 /** A flag of calls that 2b62722a does not use. */
@@ -8,8 +7,8 @@ const CLEAN_UP_FLAG = 1 << 13
 /**
  * The intended changes that can shift many figures, above all those of a saturated program. An entry of
  * intended.js would have to exempt all of those figures. An amendment instead makes the same change to
- * the release, and the current build must be no worse than the result. State only the intended rule, so
- * that a fault in its implementation is still reported.
+ * the release, and a figure is reported if it is worse than on both versions of the release. Keep each
+ * amendment minimal, because a fault that it shares with `lib` is not reported.
  *
  * @type {readonly Amendment[]}
  *
@@ -17,14 +16,18 @@ const CLEAN_UP_FLAG = 1 << 13
  * @property {string} release
  * @property {string} reason
  * @property {string} upgradeNote A quotation from docs/operations/upgrading.md that tells users.
+ * @property {number} example A program that runs the amended code.
  * @property {string} file The file of the built release.
  * @property {readonly [string, string][]} replacements Each original text must occur exactly once.
  */
 export const AMENDMENTS = [
   {
     release: '2b62722',
-    reason: 'Only one in eight messages, alarms and callbacks waits for the write mark.',
+    reason:
+      'Only one in eight messages, alarms and callbacks waits for the write mark. ' +
+      'Alarms and callbacks share a check that is in flight.',
     upgradeNote: 'Most background work starts sooner',
+    example: 487898065,
     file: 'dist/chunks/entities.js',
     replacements: [
       [
@@ -44,6 +47,7 @@ export const AMENDMENTS = [
     release: '2b62722',
     reason: 'On a full store, an entity with a state may make nested calls, as a clean-up needs.',
     upgradeNote: 'expect an entity with a state to send its nested calls',
+    example: 620055875,
     file: 'dist/chunks/entities.js',
     replacements: [
       ['!this.room.isTight || isDeletion(turn)', '!this.room.isTight || turn.record.state'],
@@ -51,8 +55,11 @@ export const AMENDMENTS = [
   },
   {
     release: '2b62722',
-    reason: 'The nested calls of a method that destroys its entity have room beyond the reserve.',
+    reason:
+      'The nested calls of a method that destroys its entity have room beyond the reserve. ' +
+      'A method can destroy after those calls, so a few turns are trusted in advance.',
     upgradeNote: 'the entity may be about to destroy itself',
+    example: 620055875,
     file: 'dist/chunks/entities.js',
     replacements: [
       [
@@ -80,7 +87,8 @@ export const AMENDMENTS = [
   {
     release: '2b62722',
     reason: 'A nested call does not fail merely because other commits have reserved the last room.',
-    upgradeNote: 'A nested call waits for room that other commits have reserved',
+    upgradeNote: 'a nested call is retried instead of failing',
+    example: 620056199,
     file: 'dist/chunks/entities.js',
     replacements: [
       ['outcome.isFull && call.chain', 'outcome.isFull && outcome.isLasting && call.chain'],
@@ -96,6 +104,7 @@ export const AMENDMENTS = [
     release: '2b62722',
     reason: 'A refused call is not repeated merely to store the receipt of its refusal.',
     upgradeNote: 'even if room would have appeared in time',
+    example: 620056199,
     file: 'dist/chunks/entities.js',
     replacements: [
       [
@@ -110,7 +119,8 @@ export const AMENDMENTS = [
   {
     release: '2b62722',
     reason: 'Records are smaller, so a store becomes full later, and during other calls.',
-    upgradeNote: 'discards the results that its callers have received',
+    upgradeNote: 'The store fills more slowly',
+    example: 10155,
     file: 'dist/chunks/entities.js',
     replacements: [
       [
@@ -136,7 +146,8 @@ export const AMENDMENTS = [
     release: '2b62722',
     reason:
       'The pages of logs can be on another shard, whose losses need a write mark of their own.',
-    upgradeNote: 'keeps a second write mark',
+    upgradeNote: 'also checks those pages for lost writes',
+    example: 10730,
     file: 'dist/chunks/entities.js',
     replacements: [
       ['new PageStore({', 'new PageStore({ written: () => this.losses?.pageMark?.written(),'],
@@ -166,7 +177,8 @@ export function amendedCopy(folder, amendments) {
       texts.set(file, parts.join(replacement))
     }
   }
-  const copy = mkdtempSync(join(tmpdir(), 'gyre-amended-'))
+  mkdirSync('.tap', { recursive: true })
+  const copy = mkdtempSync(resolve('.tap/amended-'))
   for (const name of ['dist', 'package.json']) {
     cpSync(join(folder, name), join(copy, name), { recursive: true })
   }

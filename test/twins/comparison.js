@@ -22,14 +22,23 @@ const TOLERANCES = {
   crash: { ratio: 1, difference: 0 },
 }
 
+const toleranceOf = (figure) => TOLERANCES[figure.split(' ')[0]]
 const valuesOf = (figure, runs) => runs.map((figures) => figures[figure] ?? 0)
 const crashOf = (figures) => Object.keys(figures).find((figure) => figure.startsWith('crash'))
 
+function crashFinding(runs, build) {
+  return { figure: `${crashOf(runs.at(-1))} (in the ${build} build)`, old: [1], new: [] }
+}
+
+/** Work that never finishes has no latency. The figure `done` reports such work. */
+function lacksLatency(figure, runs) {
+  return toleranceOf(figure).isLatency && !runs.every((figures) => figure in figures)
+}
+
 /** Returns whether the best run of the new build is worse than the worst run of the old build. */
 export function isWorse(figure, oldRuns, newRuns) {
-  const { ratio, difference, isMoreBetter, isLatency } = TOLERANCES[figure.split(' ')[0]]
-  // Work that never finishes has no latency. The figure `done` reports such work.
-  if (isLatency && ![...oldRuns, ...newRuns].every((figures) => figure in figures)) return false
+  const { ratio, difference, isMoreBetter } = toleranceOf(figure)
+  if (lacksLatency(figure, [...oldRuns, ...newRuns])) return false
   const [lower, higher] = isMoreBetter ? [newRuns, oldRuns] : [oldRuns, newRuns]
   const low = Math.max(...valuesOf(figure, lower))
   const high = Math.min(...valuesOf(figure, higher))
@@ -50,15 +59,16 @@ export async function compare(builds, program, isSelected) {
     oldRuns.push(await builds.old.measure(program, seed))
     newRuns.push(await builds.new.measure(program, seed))
     // Two runs that crash alike would otherwise pass without having tested anything.
-    const crash = crashOf(oldRuns.at(-1))
-    if (crash !== undefined) return [{ figure: `${crash} (in the old build)`, old: [1], new: [] }]
+    if (crashOf(oldRuns.at(-1))) return [crashFinding(oldRuns, 'old')]
     suspects ??= Object.keys({ ...oldRuns[0], ...newRuns[0] }).filter(isSelected)
     suspects = suspects.filter((figure) => isWorse(figure, oldRuns, newRuns))
     if (suspects.length > 0 && builds.amended !== undefined) {
       amendedRuns.push(await builds.amended.measure(program, seed))
       // A run that has crashed has done little work, and so would clear any figure.
-      if (amendedRuns.some(crashOf)) continue
-      suspects = suspects.filter((figure) => isWorse(figure, amendedRuns, newRuns))
+      if (crashOf(amendedRuns.at(-1))) return [crashFinding(amendedRuns, 'amended')]
+      suspects = suspects.filter((figure) => {
+        return lacksLatency(figure, amendedRuns) || isWorse(figure, amendedRuns, newRuns)
+      })
     }
     if (suspects.length === 0) break
   }

@@ -132,10 +132,11 @@ t.test('an amended release explains only the figures in which it is equally bad'
   }
   t.same(await worseThan({ 'done call': 50, 'median call': 40, 'store reads': 100 }), [])
   t.same(await worseThan({ 'done call': 50, 'median call': 20 }), ['median call'])
+  t.same(await worseThan({ 'crash typo': 1 }), ['crash typo (in the amended build)'])
   t.same(
-    await worseThan({ 'crash typo': 1 }),
-    ['done call', 'median call'],
-    'a crash explains nothing',
+    await worseThan({ 'done call': 50 }),
+    ['median call'],
+    'a missing latency explains nothing',
   )
 })
 

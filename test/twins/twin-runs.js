@@ -4,7 +4,7 @@ import { Build } from './build.js'
 import { compare, reduce } from './comparison.js'
 import { isIntended } from './intended.js'
 
-/** CI runs the programs from 1 to this number, which take about three minutes. `.ci/run release` runs the next 60. */
+/** CI runs the programs from 1 to this number, which take about three minutes. `.ci/run release` continues from there. */
 export const FIXED_PROGRAMS = 80
 
 /** The seeds of a control differ from those of the old build by this number. */
