@@ -82,6 +82,13 @@ export const INTENDED_DIFFERENCES = [
   },
   {
     release: '752816d',
+    reason: 'A message without a floor leaves more receipts. An amendment covers 2b62722a.',
+    upgradeNote: 'keeps about eight receipts for each sending host',
+    figures: /^bytes stored$/,
+    appliesTo: (program) => hasMark(program) && stepsOf(program).includes('send'),
+  },
+  {
+    release: '752816d',
     reason: 'A message with a floor waits for the write mark.',
     upgradeNote: 'one message in eight waits for a further round trip',
     figures: /^(median|longest) message$/,
