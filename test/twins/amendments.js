@@ -161,6 +161,52 @@ export const AMENDMENTS = [
       ['await this.mark?.close();', 'await this.mark?.close(); await this.pageMark?.close();'],
     ],
   },
+  {
+    release: '2b62722',
+    reason:
+      'A database can lose a page before the commit that seals it, so each page is read once.',
+    upgradeNote: 'Each new page of a log costs one more read',
+    example: 10730,
+    file: 'dist/chunks/entities.js',
+    replacements: [
+      [
+        'this.progress.push([name2, (current) => current.id === id ? sealed(',
+        `if (host.losses) pages.forEach((_, at) => host.pages.load(key, id, to + at).catch(() => {}));
+        this.progress.push([name2, (current) => current.id === id ? sealed(`,
+      ],
+    ],
+  },
+  {
+    release: '2b62722',
+    reason:
+      'A call that `maxWaitMs` refuses must never have started, so a call that was rolled back keeps waiting.',
+    upgradeNote: '`maxWaitMs` no longer refuses a call that was rolled back',
+    example: 395095485,
+    file: 'dist/chunks/entities.js',
+    replacements: [
+      ['call.waitLimitMs === void 0 ||', 'call.waitLimitMs === void 0 || call.hasWaited ||'],
+    ],
+  },
+  {
+    release: '2b62722',
+    reason:
+      'A pause must reach the hosts beyond a partition, so those that start tasks read the rules every second.',
+    upgradeNote: 'reloads that row once per second',
+    example: 190066698,
+    file: 'dist/chunks/entities.js',
+    replacements: [
+      [
+        'losses?.tick();',
+        `losses?.tick();
+        const { tasks } = this.host.counters;
+        const isStale = tasks > this.tasksAtRead && ring.peers.lostMembers().length > 0;
+        if (isMonitored && (isStale || this.tasksAtRead === undefined)) {
+          this.tasksAtRead = tasks;
+          this.store.open({ type: "gyre:rules", cluster, ring }).load("rules").catch(() => {});
+        }`,
+      ],
+    ],
+  },
 ]
 
 /** Returns a temporary copy of a built release with the amendments. The caller must remove the copy. */
