@@ -5,7 +5,7 @@ import { compare, reduce } from './comparison.js'
 import { isIntended } from './intended.js'
 
 /** CI runs the programs from 1 to this number, which take about three minutes. `.ci/run release` continues from there. */
-export const FIXED_PROGRAMS = 80
+export const FIXED_PROGRAMS = 60
 
 /** The seeds of a control differ from those of the old build by this number. */
 const CONTROL_SEED_OFFSET = 100
