@@ -63,12 +63,13 @@ function isPortable(file) {
 /**
  * The long tests that the release check runs instead of CI. They test what accompanies the library:
  * the examples, the packaging, the deployment files, the site, the published experiments and the
- * benchmarks. They also run the releases before the previous one.
+ * benchmarks. They also run the releases before the previous one, and costly trials of features that
+ * other tests cover in CI.
  */
 const RELEASE_ONLY = [
   /\.release\.\w+\.test\.ts$/,
   /^test\/(bench|deploy|examples)\//,
-  /^test\/package\/(?!consumers\.|install\.|systems\.)/,
+  /^test\/package\/(?!consumers\.|install\.)/,
   /^test\/docs\/(error-listeners|event-streams|job-recipes|signals|snippets|web)\.real\./,
   /^test\/site\//,
   /^test\/sim\/experiments\/published\./,
@@ -79,6 +80,9 @@ const RELEASE_ONLY = [
   /^test\/adapters\/sidecar\/(fleet|services)\./,
   /^test\/network\/wire\/dissector\./,
   /^test\/released\/(dropped-messages|logs|older-[\w-]+)\./,
+  /^test\/sim\/(command\/time-limit|exhaustive\/ownership-search)\./,
+  /^test\/system\/(broken-networks|histories)\./,
+  /^test\/entities\/operations\/many-keys\./,
 ]
 
 /** The tests that CI runs with the previous release, and the release check with the older releases. */
