@@ -48,12 +48,14 @@ export function isWorse(figure, oldRuns, newRuns) {
 /**
  * Returns a finding for each selected figure that is worse on all seeds. Most programs need only the
  * first seed, because a further seed can only clear a figure. With `builds.amended`, the figure must
- * also be worse than on that build.
+ * also be worse than on that build. If the amended release is newer than the old one, `builds.unamended`
+ * is its original, and only a figure that has become worse after that release can be explained.
  */
 export async function compare(builds, program, isSelected) {
   const oldRuns = []
   const newRuns = []
   const amendedRuns = []
+  const unamendedRuns = []
   let suspects
   for (const seed of SEEDS) {
     oldRuns.push(await builds.old.measure(program, seed))
@@ -66,7 +68,11 @@ export async function compare(builds, program, isSelected) {
       amendedRuns.push(await builds.amended.measure(program, seed))
       // A run that has crashed has done little work, and so would clear any figure.
       if (crashOf(amendedRuns.at(-1))) return [crashFinding(amendedRuns, 'amended')]
+      unamendedRuns.push((await builds.unamended?.measure(program, seed)) ?? oldRuns.at(-1))
       suspects = suspects.filter((figure) => {
+        const isRecent =
+          isWorse(figure, unamendedRuns, newRuns) && !isWorse(figure, oldRuns, unamendedRuns)
+        if (!isRecent) return true
         return lacksLatency(figure, amendedRuns) || isWorse(figure, amendedRuns, newRuns)
       })
     }

@@ -1,4 +1,5 @@
 import { rmSync } from 'node:fs'
+import { built, nameOf, PREVIOUS_RELEASE } from '../released/releases.js'
 import { amendedCopy, AMENDMENTS } from './amendments.js'
 import { Build } from './build.js'
 import { compare, reduce } from './comparison.js'
@@ -23,19 +24,22 @@ export class TwinRuns {
    * @param {string} options.oldFolder
    * @param {string} [options.newFolder] If omitted, the old build is compared with itself on other seeds.
    * @param {string} [options.release] The name of the old build, which selects the intended differences.
-   * @param {boolean} [options.usesAmendments] Whether a figure must be worse than on the amended release too.
+   * @param {boolean} [options.usesAmendments] Whether a figure must be worse than on the amended previous release too.
    * @param {string} [options.cache] See `Build`.
    */
   constructor({ oldFolder, newFolder, release, usesAmendments, cache }) {
-    const amendments = AMENDMENTS.filter((amendment) => amendment.release === release)
+    const previous = nameOf(PREVIOUS_RELEASE)
+    const amendments = AMENDMENTS.filter((amendment) => amendment.release === previous)
+    const folders = [oldFolder, newFolder].filter(Boolean)
     if (newFolder && usesAmendments && amendments.length > 0) {
-      this.#amendedFolder = amendedCopy(oldFolder, amendments)
+      this.#amendedFolder = amendedCopy(built(previous), amendments)
+      folders.push(this.#amendedFolder)
+      if (release !== previous) folders.push(built(previous))
     }
-    const folders = [oldFolder, newFolder, this.#amendedFolder].filter(Boolean)
     this.#all = folders.map((folder) => new Build(folder, cache))
-    const [old, current, amended] = this.#all
+    const [old, current, amended, unamended] = this.#all
     const control = { measure: (program, seed) => old.measure(program, seed + CONTROL_SEED_OFFSET) }
-    this.#builds = { old, amended, new: current ?? control }
+    this.#builds = { old, amended, unamended, new: current ?? control }
     this.#release = current && release
   }
 
