@@ -190,18 +190,18 @@ export const AMENDMENTS = [
   {
     release: '2b62722',
     reason:
-      'A pause must reach the hosts beyond a partition, so those that start tasks read the rules every second.',
+      'A pause must reach the hosts beyond a partition, so owners with new tasks read the rules every second.',
     upgradeNote: 'reloads that row once per second',
     example: 190066698,
     file: 'dist/chunks/entities.js',
     replacements: [
+      ['shared.workers.add(this);', 'shared.workers.add(this); this.host.hasNewTask = true;'],
       [
         'losses?.tick();',
         `losses?.tick();
-        const { tasks } = this.host.counters;
-        const isStale = tasks > this.tasksAtRead && ring.peers.lostMembers().length > 0;
-        if (isMonitored && (isStale || this.tasksAtRead === undefined)) {
-          this.tasksAtRead = tasks;
+        const isStale = this.host.hasNewTask && ring.peers.lostMembers().length > 0;
+        if (isMonitored && (isStale || !this.hasRules)) {
+          [this.hasRules, this.host.hasNewTask] = [true, false];
           this.store.open({ type: "gyre:rules", cluster, ring }).load("rules").catch(() => {});
         }`,
       ],

@@ -69,6 +69,7 @@ export async function compare(builds, program, isSelected) {
       // A run that has crashed has done little work, and so would clear any figure.
       if (crashOf(amendedRuns.at(-1))) return [crashFinding(amendedRuns, 'amended')]
       unamendedRuns.push((await builds.unamended?.measure(program, seed)) ?? oldRuns.at(-1))
+      if (crashOf(unamendedRuns.at(-1))) return [crashFinding(unamendedRuns, 'unamended')]
       suspects = suspects.filter((figure) => {
         const isRecent =
           isWorse(figure, unamendedRuns, newRuns) && !isWorse(figure, oldRuns, unamendedRuns)

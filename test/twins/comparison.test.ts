@@ -141,9 +141,9 @@ t.test('an amended release explains only the figures in which it is equally bad'
 })
 
 t.test('against an older release, an amendment explains only a later change', async (t) => {
-  const isReported = async (...reads: number[]): Promise<boolean> => {
+  const isReported = async (...reads: (number | 'crash')[]): Promise<boolean> => {
     const [old, unamended, amended, current] = reads.map((count) => {
-      return { measure: () => ({ 'store reads': count }) }
+      return { measure: () => (count === 'crash' ? { 'crash typo': 1 } : { 'store reads': count }) }
     })
     return (await compare({ old, unamended, amended, new: current }, {}, () => true)).length > 0
   }
@@ -151,6 +151,7 @@ t.test('against an older release, an amendment explains only a later change', as
   t.ok(await isReported(100, 100, 100, 200), 'the amendment has no effect')
   t.ok(await isReported(100, 150, 200, 200), 'the previous release was already worse')
   t.ok(await isReported(100, 115, 115, 130), 'two small changes add up')
+  t.ok(await isReported(100, 'crash', 200, 200), 'the previous release crashes')
 })
 
 t.test('an amendment changes exactly one place in a copy of the release', async (t) => {
