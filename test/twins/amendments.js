@@ -57,20 +57,21 @@ export const AMENDMENTS = [
     release: '2b62722',
     reason:
       'The nested calls of a method that destroys its entity have room beyond the reserve. ' +
-      'A method can destroy after those calls, so a few turns are trusted in advance.',
+      'A method can destroy after those calls, so a few of its turns are trusted in advance.',
     upgradeNote: 'the entity may be about to destroy itself',
     example: 620055875,
     file: 'dist/chunks/entities.js',
     replacements: [
       [
         'forTurn(lane, job, turn) {',
-        `forTurn(lane, job, turn) {
-        if (typeof job.outcome === "string" && turn.steps && isDeletion(turn)) this.credit = 16;`,
+        `credits = {};
+        forTurn(lane, job, turn) {
+        if (typeof job.outcome === "string" && turn.steps && isDeletion(turn)) this.credits[job.call.method] = 16;`,
       ],
       [
         'const isNew = hasCaller(request) &&',
-        `this.credit ??= 4;
-        turn.isTrusted = this.room.isTight && turn.record.state && this.credit-- > 0;
+        `this.credits[call.method] ??= 4;
+        turn.isTrusted = this.room.isTight && turn.record.state && this.credits[call.method]-- > 0;
         const isNew = hasCaller(request) &&`,
       ],
       [
