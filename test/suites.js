@@ -79,7 +79,7 @@ const RELEASE_ONLY = [
   /^test\/observe\/page-(entities|network|repairs)\./,
   /^test\/adapters\/sidecar\/(fleet|services)\./,
   /^test\/network\/wire\/dissector\./,
-  /^test\/released\/(dropped-messages|logs|older-[\w-]+)\./,
+  /^test\/released\/(dropped-messages|kept-tasks|logs|older-[\w-]+|task-rules)\./,
   /^test\/sim\/(command\/time-limit|exhaustive\/ownership-search)\./,
   /^test\/system\/(broken-networks|histories)\./,
   /^test\/entities\/operations\/many-keys\./,

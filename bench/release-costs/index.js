@@ -74,7 +74,7 @@ async function measureWorkload(subjects, title, load) {
       current: median(current),
       previous: median(previous),
       ratio: median(current.map((value, round) => value / previous[round])),
-      maxRatio: load.maxRatios?.[cost] ?? MAX_RATIO,
+      maxRatio: MAX_RATIO,
     }
   })
 }

@@ -1,5 +1,3 @@
-import { PREVIOUS_RELEASE } from '../../test/released/releases.js'
-
 /** No cost may exceed that of the previous release by more than this ratio. */
 export const MAX_RATIO = 1.1
 
@@ -18,8 +16,6 @@ export const BOUNDED_COSTS = {
   cpuPerBaseline: 'CPU time ÷ parsing and stringifying',
 }
 
-/** Later releases contain the gain over 2b62722a, so the usual limit then protects it. */
-const MAX_JOB_RATIO = PREVIOUS_RELEASE.startsWith('2b62722a') ? 0.85 : MAX_RATIO
 const VARIED_SHAPES = ['dictionary', 'irregular', 'numbers', 'text']
 
 /** A service with large states, whose only compared cost is the CPU time. */
@@ -37,7 +33,7 @@ function documents(title, service, load) {
 /**
  * The services that the gate measures. `kind` names an entity class in member.js. A load has `callers`
  * that together make `count` calls, and a round should take about 50 ms. `warmUp` must be long enough
- * for V8 to optimise the code. A workload's `maxRatios` replace `MAX_RATIO` for the costs that they name.
+ * for V8 to optimise the code.
  */
 export const SERVICES = [
   {
@@ -60,7 +56,6 @@ export const SERVICES = [
       'Empty job': {
         callers: 63,
         count: 1_008,
-        maxRatios: { cpuMicros: MAX_JOB_RATIO },
         maxValues: { promotedBytes: 1_500 },
       },
     },
