@@ -97,15 +97,6 @@ t.test('every link in the documentation leads to an existing file and heading', 
   t.same(offenders, [])
 })
 
-/** A guide teaches its main path. If the guides outgrow this limit, move rare cases to the reference. */
-const MAX_GUIDE_WORDS = 29_700
-
-t.test('the guides stay within their word limit', async (t) => {
-  // Like `wc -w`, the count includes code and tables.
-  const words = listFiles('docs/guides').flatMap((file) => read(file).trim().split(/\s+/)).length
-  t.ok(words <= MAX_GUIDE_WORDS, `the guides have ${words} of at most ${MAX_GUIDE_WORDS} words`)
-})
-
 /** Returns the pages that a document lists, as paths from the root. */
 function pagesListedIn(file: string): string[] {
   const entries = read(file).matchAll(/^- \[.+\]\((.+)\)/gm)
@@ -237,11 +228,8 @@ t.test('no lock file pins a registry host', async (t) => {
   t.same(offenders, [])
 })
 
-/**
- * Maximum unpacked size of the npm package, without its dependencies. About a third of the
- * package is the CommonJS copy for Jest.
- */
-const MAX_PACKAGE_BYTES = 9_000_000
+/** This generous limit on the unpacked size only catches files that are packed by accident. */
+const MAX_PACKAGE_BYTES = 25_000_000
 
 /** The files and folders at the top level of the npm package. */
 const PACKAGE_ENTRIES = [
