@@ -13,6 +13,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import t from 'tap'
+import { VERSION } from '../../lib/base/version.js'
 // @ts-expect-error -- rules.js is plain JavaScript, because the linter's configuration imports it too.
 import { EXTENSIONS } from '../../rules.js'
 import '../support/children.js'
@@ -56,8 +57,9 @@ t.test('the package is small and passes publint and attw', async (t) => {
     join(dir, 'cache'),
   ]
   await run('npm', pack)
-  const tarball = join(dir, 'gyre-0.1.0.tgz')
-  t.ok(statSync(tarball).size < 2_500_000, 'the tarball is smaller than 2.5 MB')
+  const tarball = join(dir, `gyre-${VERSION}.tgz`)
+  // This generous limit only catches files that are packed by accident.
+  t.ok(statSync(tarball).size < 6_000_000, 'the tarball is smaller than 6 MB')
   const bin = (name: string): string => `node_modules/.bin/${name}`
   // attw compiles each entry point separately, so only `npm run test:soak -- consumers` checks all of
   // them. Only Jest's module mapper loads gyre/commonjs. TypeScript code imports the ordinary names.

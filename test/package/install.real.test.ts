@@ -9,6 +9,7 @@ import { dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import t, { type Test } from 'tap'
+import { VERSION } from '../../lib/base/version.js'
 import '../support/children.js'
 import { freePort } from '../support/free-port.js'
 import { isSoak } from '../support/soak.js'
@@ -37,7 +38,7 @@ const BUILD = [
 const dir = mkdtempSync(join(tmpdir(), 'gyre à la carte '))
 t.teardown(() => rmSync(dir, { recursive: true, force: true }))
 const clone = join(dir, 'gyre')
-const tarball = join(dir, 'gyre-0.1.0.tgz')
+const tarball = join(dir, `gyre-${VERSION}.tgz`)
 const tools = join(dir, 'tools')
 const env = {
   // Remove the variables set by the npm process that runs the tests, to match a user's shell.
@@ -142,7 +143,7 @@ t.test('npm installs the tarball without running a script', async (t) => {
   await run(clone, 'npm', 'pack', '--pack-destination', dir)
   t.equal(await run(clone, 'git', 'status', '--short'), '', 'nothing in the clone has changed')
   const cwd = project('npm')
-  const said = await run(cwd, 'npm', 'install', '--no-audit', '--no-fund', '../gyre-0.1.0.tgz')
+  const said = await run(cwd, 'npm', 'install', '--no-audit', '--no-fund', `../gyre-${VERSION}.tgz`)
   const [, packages] = /^\s*added (\d+) packages in \w+\s*$/.exec(said) ?? []
   t.ok(Number(packages) <= MAX_PACKAGES, said)
   await works(t, cwd)
@@ -254,7 +255,7 @@ if (isSoak) {
       await run(cwd, 'npm', 'install', '../published.tgz')
       await run(cwd, 'npx', 'gyre', 'init', 'shop')
       const { dependencies } = JSON.parse(readFileSync(join(cwd, 'shop/package.json'), 'utf8'))
-      t.same(dependencies, { gyre: '^0.1.0' })
+      t.same(dependencies, { gyre: `^${VERSION}` })
       t.notOk(readdirSync(join(cwd, 'shop')).some((name) => name.endsWith('.tgz')))
     },
   )
