@@ -7,21 +7,21 @@ export const BUGS = {
     file: 'lib/entities/client/entity-client.ts',
     before: ' || call.flags & FLAG.repeated) return Infinity',
     after: ') return Infinity',
-    test: 'test/entities/host/admission.test.ts',
+    test: 'test/entities/host/admission.slow.test.ts',
   },
   // The cache keeps the charge of an entity that was evicted by name.
   'evict-keeps-charge': {
     file: 'lib/entities/host/active-entities.ts',
     before: 'this.cache.delete(entity)\n    this.chargeCache(-entity.bytes)',
     after: 'this.cache.delete(entity)',
-    test: 'test/entities/backups/backup-service.test.ts',
+    test: 'test/entities/backups/backup-service.slow.test.ts',
   },
   // A member that is short of memory accepts offered slots.
   'full-member-accepts': {
     file: 'lib/rings/balance/balancer.ts',
     before: ' || host.refusesSlots()) return\n',
     after: ') return\n',
-    test: 'test/rings/balance/balancer.test.ts',
+    test: 'test/rings/balance/balancer.slow.test.ts',
   },
   // A dismissed task still counts as running in its group.
   'group-keeps-count': {
@@ -49,21 +49,21 @@ export const BUGS = {
     file: 'lib/rings/balance/pin-table.ts',
     before: '!== this.balanceIds.get(member)) this.pages',
     after: '=== undefined) this.pages',
-    test: 'test/rings/balance/balancer.test.ts',
+    test: 'test/rings/balance/balancer.slow.test.ts',
   },
   // A turn that awaits a nested call never takes back the place that it has lent.
   'lender-stays': {
     file: 'lib/entities/host/entity-lane.ts',
     before: 'isWaiting ? 1 : -1',
     after: 'isWaiting ? 1 : 0',
-    test: 'test/entities/host/admission.test.ts',
+    test: 'test/entities/host/admission.slow.test.ts',
   },
   // The room that a commit was granted in the memory store is never returned.
   'room-not-released': {
     file: 'lib/entities/stores/memory/table-room.ts',
     before: 'this.board.grantedBytes -= bytes',
     after: 'void bytes',
-    test: 'test/entities/stores/memory/full-store.test.ts',
+    test: 'test/entities/stores/memory/full-store.slow.test.ts',
   },
   // A call that a lost link was holding back is never interrupted.
   'backlog-forgotten': {
