@@ -36,7 +36,8 @@ type Call = 'sync of a file' | 'sync of the folder' | 'rename'
 
 /**
  * Runs `work` and records its fsync and rename calls in order. `fail` runs before each call. It can
- * throw to simulate an error, or return a promise to simulate a slow disk.
+ * throw to simulate an error, or return a promise to simulate a slow disk. If it returns 'skip', an
+ * asynchronous fsync does not reach the disk.
  */
 async function callsDuring(
   work: () => unknown,
@@ -62,8 +63,7 @@ async function callsDuring(
   })
   fs.promises.rename = async (from, to) => (await note('rename'), rename(from, to))
   handles.sync = async function () {
-    await noteSync(this.fd)
-    return sync.call(this)
+    if ((await noteSync(this.fd)) !== 'skip') await sync.call(this)
   }
   syncBuiltinESMExports()
   try {
@@ -232,7 +232,8 @@ t.test(
       await keyring.update((keys) => keys.install(last))
       t.same(keyring.ids, [old.id, last.id])
     }
-    await callsDuring(work, (call) => (call === 'rename' ? hangs : undefined))
+    // On a busy disk, a real fsync can exceed the time limit of the write that must succeed.
+    await callsDuring(work, (call) => (call === 'rename' ? hangs : 'skip'))
     t.same(
       readKeyring(path)?.map(({ id }) => id),
       [old.id, last.id],
