@@ -81,7 +81,6 @@ const RELEASE_ONLY = [
   /^test\/network\/wire\/dissector\./,
   /^test\/released\/(dropped-messages|kept-tasks|logs|older-[\w-]+|task-rules)\./,
   /^test\/sim\/(command\/time-limit|exhaustive\/ownership-search)\./,
-  /^test\/system\/(broken-networks|histories)\./,
   /^test\/entities\/operations\/many-keys\./,
 ]
 
@@ -108,6 +107,7 @@ const filesOf = (suite) => testFiles.filter((file) => suiteOf(file) === suite)
  * @property {readonly string[]} files
  * @property {number} timeoutSeconds The time after which a process fails. Slow files get at least that of `slow`.
  * @property {boolean} [isCovered] Whether the suite counts towards `npm run coverage`.
+ * @property {boolean} [prefersNewestNode] Whether the slow files run on the Node.js of the extras, which is faster.
  * @property {Record<string, string>} [env]
  */
 
@@ -120,14 +120,14 @@ export const SUITES = {
   },
   consumers: { files: filesOf('consumers'), timeoutSeconds: 600 },
   // The CPU-bound files can wait for most of a run, because they have the lowest priority.
-  slow: { files: filesOf('slow'), timeoutSeconds: 2_400, isCovered: true },
+  slow: { files: filesOf('slow'), timeoutSeconds: 2_400, isCovered: true, prefersNewestNode: true },
   long: {
     files: filesOf('long'),
     timeoutSeconds: 600,
     env: { ONE_INSTALLATION: '1' },
   },
   released: { files: filesOf('released'), timeoutSeconds: 900 },
-  twins: { files: filesOf('twins'), timeoutSeconds: 2_400 },
+  twins: { files: filesOf('twins'), timeoutSeconds: 2_400, prefersNewestNode: true },
   'release-check': {
     // CI runs only the first installation of install.real.test.ts.
     files: [...filesOf('release-check'), 'test/package/install.real.test.ts', ...FOR_EACH_RELEASE],
@@ -139,6 +139,7 @@ export const SUITES = {
   rounds: {
     files: testFiles.filter((file) => hasRounds(file) && !hasOwnCheck(file)),
     timeoutSeconds: 3_600,
+    prefersNewestNode: true,
     env: { TEST_ROUNDS: 'all' },
   },
   networks: {

@@ -1,4 +1,4 @@
-# Runs the tests that CI omits and the whole benchmark gate every night, so that a release does not wait for their repair.
+# Runs the checks that CI omits every night, so that a release does not wait for their repair.
 name: release check
 on:
   schedule: [{ cron: '17 3 * * *' }]
@@ -16,3 +16,12 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run release
+  coverage:
+    runs-on: ubuntu-latest
+    container: { image: 'node:20-bookworm', options: --init }
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v7
+        with: { persist-credentials: false }
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: .ci/run coverage

@@ -1,0 +1,19 @@
+# Runs the linters and the tests, including those with real processes and with the previous release.
+name: ci
+on:
+  push: { branches: [main] }
+  pull_request:
+permissions: { contents: read }
+concurrency: { group: '${{ github.workflow }}-${{ github.ref }}', cancel-in-progress: true }
+jobs:
+  ci:
+    runs-on: ubuntu-latest
+    # The script installs Debian packages, and the tests create network namespaces.
+    container: { image: 'node:20-bookworm', options: --privileged --init }
+    timeout-minutes: 30
+    steps:
+      # The previous release is built from the history.
+      - uses: actions/checkout@v7
+        with: { persist-credentials: false, fetch-depth: 0 }
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: .ci/run
