@@ -89,6 +89,15 @@ export interface Outgoing {
    * can reach the successor of a process that has died.
    */
   readonly instance?: string | undefined
+  readonly progress?: SendProgress | undefined
+}
+
+/** Lets a caller withdraw a call that is still waiting for a connection or for capacity. */
+export interface SendProgress {
+  /** The channel sets this flag when it writes the call. */
+  isSent: boolean
+  /** If the caller sets this flag first, the call is never written. */
+  readonly isWithdrawn: boolean
 }
 
 /** Called once a second while links or resendable calls wait on an unresponsive connection. */
@@ -211,7 +220,7 @@ export class RpcChannel {
   call(outgoing: Outgoing): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
       const { topic, body, timeoutMs, signal, mayResend } = outgoing
-      if (this.closed) throw this.notSentError()
+      if (this.closed || outgoing.progress?.isWithdrawn) throw this.notSentError()
       const mayWait = topic.startsWith(ENVELOPE_TOPIC)
       const isSent = !this.isFull(outgoing) && !(mayWait && this.first !== undefined)
       if (!isSent && !mayWait) throw this.busyError()
@@ -264,7 +273,8 @@ export class RpcChannel {
     return this.sent >= maxCalls(kind) || this.bytes + body.length > maxBytes
   }
 
-  private send(id: number, { kind, topic, body, timeoutMs, trace }: Outgoing): void {
+  private send(id: number, { kind, topic, body, timeoutMs, trace, progress }: Outgoing): void {
+    if (progress !== undefined) progress.isSent = true
     this.sent++
     this.bytes += body.length
     this.stream.send(
@@ -289,7 +299,8 @@ export class RpcChannel {
       // generation would keep every later node alive.
       one.next = undefined
       if (this.first === undefined) this.last = undefined
-      if (call === undefined) continue
+      // A withdrawn call remains pending until its deadline.
+      if (call === undefined || one.outgoing.progress?.isWithdrawn) continue
       call.isSent = true
       const timeoutMs = Math.max(1, call.endsAt - this.runtime.now())
       this.send(one.id, { ...one.outgoing, timeoutMs })

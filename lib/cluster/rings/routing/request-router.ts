@@ -22,6 +22,8 @@ import type { RingInstance } from '../slots/ring-instance.js'
 import type { RingDeps } from '../slots/ring-deps.js'
 import { withEnclosingRuns, enclosingRunIds } from '../slots/in-flight-work-tracker.js'
 import type { KeyLocks } from '../slots/key-locks.js'
+import { AbandonedAttempts } from './abandoned-attempts.js'
+import { HungOwnerWatch } from './hung-owner-watch.js'
 import { RequestSequencer, type RequestQueueEntry } from './request-sequencer.js'
 import {
   type HedgedRequest,
@@ -74,6 +76,7 @@ interface OutboundRequest extends envelope.Forwarded, CallOptions {
   failure: GyreError | undefined
   /** The processes that stopped responding during an attempt. */
   crashes: CrashLimit | undefined
+  abandoned: AbandonedAttempts | undefined
 }
 
 interface RequestRouterDeps extends Pick<
@@ -102,6 +105,7 @@ export class RequestRouter {
   private readonly order: RequestSequencer
   private readonly waiters = new RoomWaiters<RequestQueueEntry>()
   private readonly overload: RouteOverload
+  private readonly hungOwners: HungOwnerWatch
   /** The most recently used route and its topic. Concatenating them for each request is slow. */
   private lastRoute: { readonly name: string; readonly topic: string } | undefined
   private closed = false
@@ -111,6 +115,7 @@ export class RequestRouter {
     this.deps = deps
     this.name = name
     this.order = new RequestSequencer(deps.runtime)
+    this.hungOwners = new HungOwnerWatch(deps)
     this.overload = new RouteOverload({
       ring: name,
       runtime: deps.runtime,
@@ -153,7 +158,7 @@ export class RequestRouter {
     given: Uint8Array,
     options: ForwardOptions,
   ): Promise<Uint8Array> {
-    const { peers, roster, runtime } = this.deps
+    const { roster, runtime } = this.deps
     checkOptionNames(FORWARD_NAMES, options, name)
     const { timeoutMs = TIMEOUT_MS, signal, idempotent } = options
     checkOption('idempotent', ROUTE_OPTION_SPECS.idempotent, idempotent ?? false)
@@ -179,6 +184,7 @@ export class RequestRouter {
       counted: false,
       failure: undefined,
       crashes: undefined,
+      abandoned: undefined,
     }
     const window = route?.window ?? Infinity
     const ticket = this.order.enter(hash, name)
@@ -192,10 +198,10 @@ export class RequestRouter {
     let waitedMs = 0
     let isInDoubt = false
     try {
-      for (; now < endsAt; now = runtime.now()) {
+      for (; now < endsAt && !request.abandoned?.response; now = runtime.now()) {
         to = this.pickTarget(request, hint)
         isInDoubt = to !== undefined && !this.mayReceive(to, request.crashes)
-        if (isInDoubt && !request.crashes?.isUndecided(peers)) throw this.crashError(request)
+        if (isInDoubt && !this.mayBeExcused(request)) throw this.crashError(request)
         if (isInDoubt) to = undefined
         request.timeoutMs = endsAt - now
         const isTooLate = to === rejectedBy && request.timeoutMs < reserveMs
@@ -221,6 +227,7 @@ export class RequestRouter {
         const delayMs = retries.nextDelayMs(hint !== to && roster.isLive(hint))
         if (delayMs > 0) hint = await this.order.pause(ticket, Math.min(delayMs, request.timeoutMs))
       }
+      if (request.abandoned?.response) return request.abandoned.response
       if (isInDoubt) throw this.crashError(request)
       // The owner never sees a request that has waited behind this member's own requests.
       if (route && waitedMs > 0 && request.failure === undefined)
@@ -237,6 +244,7 @@ export class RequestRouter {
   close(): void {
     this.closed = true
     this.overload.close()
+    this.hungOwners.stop()
     for (const stop of this.stops) stop()
     for (const ticket of this.waiters.all()) ticket.wake?.()
   }
@@ -262,14 +270,22 @@ export class RequestRouter {
 
   /** Picks the member for the next attempt. @throws GyreError `ABORTED`, `CLOSED` */
   private pickTarget(
-    { key, signal }: OutboundRequest,
+    { route, key, signal }: OutboundRequest,
     hint: string | undefined,
   ): string | undefined {
     const { ring, ownerLookup } = this.deps.currentGeneration()
     const slot = ring.slotOf(key)
     if (signal?.aborted) throw abortedError(`slot ${slot}`, signal)
     if (this.closed) throw new GyreError('CLOSED', `ring "${this.name}" is closed`)
-    return hint ?? ownerLookup.ownerOfSlot(slot)?.member.id
+    const to = hint ?? ownerLookup.ownerOfSlot(slot)?.member.id
+    if (to === undefined || !this.hungOwners.isVacating(to, slot)) return to
+    // The request waits for the next owner, unless a replica may serve it sooner.
+    return this.routes.get(route)?.options.hedge ? to : undefined
+  }
+
+  /** Returns whether an owner that counts towards the crash limit may yet prove to have survived. */
+  private mayBeExcused({ abandoned, crashes }: OutboundRequest): boolean {
+    return Boolean(abandoned?.pendingCount || crashes?.isUndecided(this.deps.peers))
   }
 
   private mayReceive(id: string, crashes: CrashLimit | undefined): boolean {
@@ -283,7 +299,8 @@ export class RequestRouter {
   /** Sends the request to one member. */
   private attempt(to: string, request: OutboundRequest): Promise<envelope.ForwardReply> {
     request.failure = undefined
-    return to === this.deps.id ? this.handleLocally(request) : this.sendToOwner(to, request)
+    const reply = to === this.deps.id ? this.handleLocally(request) : this.sendToOwner(to, request)
+    return request.abandoned?.race(reply) ?? reply
   }
 
   private async handleLocally(request: OutboundRequest): Promise<envelope.ForwardReply> {
@@ -331,23 +348,43 @@ export class RequestRouter {
     const receiver = this.processOf(member)
     // After a loss, a restarted process must not receive an attempt that was meant for its predecessor.
     const instance = request.crashes && receiver.instance
-    return messenger
-      .request(member, this.topic(route), bytes, request, { mayResend, instance })
-      .then(
-        (answer) => {
-          request.crashes?.responded(receiver)
-          const reply = envelope.decodeForwardReply(answer)
-          if (reply !== undefined) return reply
-          messenger.counters.messagesMalformed++
-          const problem = `member "${member}" sent a malformed response on route "${route}"; the request may have been handled`
-          throw new GyreError('CALL_LOST', problem)
-        },
-        (error: GyreError) => {
-          if (error.code === 'CALL_LOST')
-            (request.crashes ??= new CrashLimit()).lost(receiver, peers)
-          throw error
-        },
-      )
+    return new Promise((resolve, reject) => {
+      const fail = (error: GyreError): void => {
+        if (error.code === 'CALL_LOST') (request.crashes ??= new CrashLimit()).lost(receiver, peers)
+        reject(error)
+      }
+      const abandon = (error: GyreError): void => {
+        if (progress.isSent) void (request.abandoned ??= new AbandonedAttempts()).add(reply)
+        fail(error)
+      }
+      const progress = { member, request, isSent: false, isWithdrawn: false, abandon }
+      const reply = messenger
+        .request(member, this.topic(route), bytes, request, { mayResend, instance, progress })
+        .then(
+          (answer) => {
+            this.hungOwners.delete(watchId)
+            request.crashes?.responded(receiver)
+            const decoded = envelope.decodeForwardReply(answer)
+            if (decoded === undefined) reject(this.malformedError(member, route))
+            else resolve(decoded)
+            return decoded
+          },
+          (error: GyreError) => {
+            this.hungOwners.delete(watchId)
+            if (!progress.isWithdrawn) fail(error)
+            return undefined
+          },
+        )
+      // A replica never owns the slot, so its attempt has no slot to follow.
+      const watchId = hedged ? 0 : this.hungOwners.add(progress)
+    })
+  }
+
+  /** Counts a malformed response, and returns the error for the caller. */
+  private malformedError(member: string, route: string): GyreError {
+    this.deps.messenger.counters.messagesMalformed++
+    const problem = `member "${member}" sent a malformed response on route "${route}"; the request may have been handled`
+    return new GyreError('CALL_LOST', problem)
   }
 
   /**

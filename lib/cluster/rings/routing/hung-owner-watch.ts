@@ -1,0 +1,89 @@
+import { GyreError } from '../../../base/error.js'
+import { IntegerMap } from '../../../base/integer-map.js'
+import type { RingKey } from '../../../rings/placement/index.js'
+import { CoalescingTimer } from '../../../runtime/index.js'
+import type { SendProgress } from '../../messages/rpc-channel.js'
+import type { RingDeps } from '../slots/ring-deps.js'
+import type { RingInstance } from '../slots/ring-instance.js'
+
+const CHECK_INTERVAL_MS = 200
+
+/** One attempt to deliver a request to another member. */
+export interface RemoteAttempt extends SendProgress {
+  readonly member: string
+  readonly request: { readonly key: RingKey; readonly idempotent: boolean }
+  isWithdrawn: boolean
+  /** Called at most once, if the request should continue on the slot's new owner. */
+  readonly abandon: (error: GyreError) => void
+}
+
+interface HungOwnerWatchDeps extends Pick<RingDeps, 'id' | 'messenger' | 'roster' | 'runtime'> {
+  readonly currentGeneration: () => RingInstance
+  /** Name of the ring. */
+  readonly name: string
+}
+
+/**
+ * Lets requests follow the slots of an owner that has announced `hanging`. Such a member stays alive,
+ * so its connections stay open, and nothing else would end an attempt before the deadline.
+ *
+ * An attempt is abandoned only once its slot has another owner, because a member that resumes before
+ * then keeps its slots. After an ordinary handoff, the old owner responds or redirects by itself.
+ */
+export class HungOwnerWatch {
+  private readonly deps: HungOwnerWatchDeps
+  private readonly attempts = new IntegerMap<RemoteAttempt>()
+  private readonly timer: CoalescingTimer
+  private lastId = 0
+
+  constructor(deps: HungOwnerWatchDeps) {
+    this.deps = deps
+    this.timer = new CoalescingTimer(deps.runtime, () => this.check())
+  }
+
+  /** Returns whether another member has given up a slot that a successor is about to take. */
+  isVacating(member: string, slot: number): boolean {
+    const successor = this.deps.currentGeneration().ring.ownerOfSlot(slot) ?? member
+    return successor !== member && member !== this.deps.id && this.isHanging(member)
+  }
+
+  /** Watches an attempt until `delete` is called with the returned id. */
+  add(attempt: RemoteAttempt): number {
+    this.lastId = (this.lastId % 0xffffffff) + 1
+    this.attempts.add(this.lastId, attempt)
+    this.timer.schedule(CHECK_INTERVAL_MS)
+    return this.lastId
+  }
+
+  delete(id: number): void {
+    this.attempts.delete(id)
+  }
+
+  stop(): void {
+    this.timer.stop()
+  }
+
+  private check(): void {
+    const { ring, ownerLookup } = this.deps.currentGeneration()
+    for (const id of this.attempts.keys()) {
+      const attempt = this.attempts.get(id) as RemoteAttempt
+      const { member, request, isSent } = attempt
+      if ((isSent && !request.idempotent) || !this.isHanging(member)) continue
+      const owner = ownerLookup.ownerOfSlot(ring.slotOf(request.key))?.member.id ?? member
+      if (owner === member) continue
+      this.attempts.delete(id)
+      attempt.isWithdrawn = true
+      const code = isSent ? 'CALL_LOST' : 'UNREACHABLE'
+      attempt.abandon(new GyreError(code, `member "${member}" has given up its slots`))
+    }
+    if (this.attempts.size > 0) this.timer.schedule(CHECK_INTERVAL_MS)
+  }
+
+  private isHanging(member: string): boolean {
+    const { messenger, name, roster } = this.deps
+    const rings = roster.get(member)?.rings
+    // A blocked member whose ring list is too long for its metadata announces no rings instead.
+    if (rings?.length === 0) return messenger.isBlocked(member)
+    return rings?.some((part) => part.hanging && part.name === name) ?? false
+  }
+}
