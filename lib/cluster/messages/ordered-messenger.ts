@@ -2,6 +2,7 @@ import { GyreError, badOption } from '../../base/error.js'
 import { checkOption, checkOptionNames } from '../../base/option-validation.js'
 import { type EventNotifier, type Runtime, waitAtMost } from '../../runtime/index.js'
 import type { MemberRoster } from '../members/member-roster.js'
+import { FailedSessions } from './failed-sessions.js'
 import type { HandlerRegistry } from './handler-registry.js'
 import { type MessageCounters, checkTopic } from './message.js'
 import {
@@ -36,9 +37,11 @@ export class OrderedMessenger {
   private readonly deps: OrderedMessengerDeps
   /** Idle senders are not tracked, so that a sender that is never closed can be collected. */
   private readonly active = new Set<OrderedQueue>()
+  private readonly failedSessions: FailedSessions
 
   constructor(deps: OrderedMessengerDeps) {
     this.deps = deps
+    this.failedSessions = new FailedSessions((to, body) => deps.call(to, ORDERED_TOPIC, body))
     this.receiver = new OrderedReceiver(deps)
     deps.handlers.addInternal(ORDERED_TOPIC, (body, from) => this.receiver.answer(body, from))
   }
@@ -79,6 +82,7 @@ export class OrderedMessenger {
       counters,
       assertCanSend,
       active: this.active,
+      failedSessions: this.failedSessions,
       isLive: (id) => roster.isLive(id),
       call: (body) => call(to, ORDERED_TOPIC, body),
       push: (body) => this.push(to, body),
@@ -95,6 +99,7 @@ export class OrderedMessenger {
 
   forget(id: string): void {
     this.receiver.forget(id)
+    this.failedSessions.forget(id)
   }
 
   stop(): void {

@@ -8,6 +8,7 @@ import {
   decodeOrderedReply,
   encodeOrderedCall,
 } from '../../network/wire/index.js'
+import type { FailedSessions } from './failed-sessions.js'
 
 /** The memory that a queued message is assumed to need in addition to its body. */
 export const MESSAGE_OVERHEAD_BYTES = 128
@@ -32,6 +33,7 @@ export interface OrderedSessionDeps {
   readonly topic: string
   readonly timeoutMs: number
   readonly runtime: Runtime
+  readonly failedSessions: FailedSessions
   readonly isLive: (id: string) => boolean
   /** Sends an encoded `OrderedCall` to the receiver, and resolves with the encoded reply. */
   readonly call: (body: Uint8Array) => Promise<Uint8Array>
@@ -110,7 +112,9 @@ export class OrderedSession {
     this.messages.length = 0
     this.hurry()
     if (isClosed || session === 0) return
-    this.deps.call(encodeOrderedCall({ instance, session, close: true })).catch(() => {})
+    const body = encodeOrderedCall({ instance, session, close: true })
+    if (this.everSent > this.handled) this.deps.failedSessions.add(this.deps.to, body)
+    else this.deps.call(body).catch(() => {})
   }
 
   private readonly start = (): void => {
@@ -187,9 +191,10 @@ export class OrderedSession {
   private async requestProgress(): Promise<OrderedReply | undefined> {
     const { instance, session } = this
     const handled = distance(this.origin, this.handled)
-    const call = session === 0 ? { topic: this.deps.topic } : { instance, session, handled }
+    const { call, failedSessions, to, topic } = this.deps
+    const body = encodeOrderedCall(session === 0 ? { topic } : { instance, session, handled })
     try {
-      return decodeOrderedReply(await this.deps.call(encodeOrderedCall(call)))
+      return decodeOrderedReply(await (session === 0 ? failedSessions.open(to, body) : call(body)))
     } catch (error) {
       const { code } = error as GyreError
       if (code === 'HANDLER_FAILED') throw error

@@ -415,3 +415,34 @@ t.test('a typed topic sends ordered values', async (t) => {
     t.same([received, sender.handled], [['one', 'two'], 2])
   })
 })
+
+t.test('the messages of a failed sender never follow those of its replacement', async (t) => {
+  // The short timeout replaces the sender while the call that closes its session is still in flight.
+  for (const [cutMs, timeoutMs] of [
+    [2_000, 1_000],
+    [4_000, 1_000],
+    [8_000, 30_000],
+    [14_000, 30_000],
+  ]) {
+    await withMembers(async (world, a, b) => {
+      const received: number[] = []
+      b.handle('rows', (message) => void received.push(numberOf(message)))
+      let [sender, failures] = [undefined, 0]
+      const onError = (): void => void ([sender, failures] = [undefined, failures + 1])
+      for (let count = 0; count < 200; count++) {
+        if (count === 10) void world.sleep(cutMs).then(world.partition([[0], [1, 2]]))
+        if (a.members.some(({ id }) => id === b.id)) {
+          sender ??= a.orderedSender(b.id, 'rows', { timeoutMs, onError })
+          void sender.send(numbered(count))
+        }
+        await world.sleep(200)
+      }
+      const sorted = received.toSorted((one, other) => one - other)
+      t.same(
+        [failures > 0, received.at(-1), received.join()],
+        [true, 199, sorted.join()],
+        `${cutMs} ms`,
+      )
+    })
+  }
+})
