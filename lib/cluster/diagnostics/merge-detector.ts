@@ -121,8 +121,11 @@ export class MergeDetector {
     if (refusals.has(address) || refusals.size === MAX_REFUSED_ADDRESSES) return
     refusals.set(address, runtime.now())
     const what = `refusing to merge two clusters of the same name, which have met because "${by}" contacted ${address} (ID_CONFLICT)`
-    const why = `each cluster has a live member "${conflict}"; give each cluster its own name (${HELP})`
-    const error = new GyreError('JOIN_REFUSED', `${what}: ${why}`, { endpoint: address })
+    const why = `each cluster has a live member "${conflict}"; give each cluster its own name`
+    const ownMember =
+      'if this is one cluster, and that member was replaced while it was cut off, stop its old process instead'
+    const message = `${what}: ${why}; ${ownMember} (${HELP})`
+    const error = new GyreError('JOIN_REFUSED', message, { endpoint: address })
     // Listeners must not run while the engine handles the sync.
     notifier.enqueue(() => notifier.fault(error))
   }

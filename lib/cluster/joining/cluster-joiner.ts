@@ -66,7 +66,7 @@ export class ClusterJoiner {
    * the members may not have been discovered yet.
    */
   expectsOthers = false
-  /** Whether the first lookup has returned other addresses, or has failed. */
+  /** The value of `expectsOthers` after the first lookup. */
   startedWithSeeds: boolean | undefined
   /**
    * Whether this member is itself a seed, and all other seeds refused the latest connections. No other
@@ -135,8 +135,8 @@ export class ClusterJoiner {
     const seeds = this.withoutSelf(endpoints)
     this.remoteSeed = seeds.find((seed) => !this.isOnThisHost(seed))
     const isUnknown = this.deps.hasSources && endpoints.length === 0
-    this.startedWithSeeds ??= seeds.length + failures.length > 0
     this.expectsOthers = isUnknown || seeds.length + failures.length > 0
+    this.startedWithSeeds ??= this.expectsOthers
     // The cluster may have rotated its key since this member was configured, so try each configured
     // key in turn.
     const { transport } = this.deps.driver

@@ -120,7 +120,7 @@ export class SyncInitiator implements Initiator {
     }
     if (meeting === undefined) this.detectOtherCluster(answer)
     node.adoptGenesis(answer.genesis)
-    strangers?.adoptAge(now, answer.ageMs)
+    strangers?.agree(now, answer.genesis, answer.ageMs)
     const close = {
       ...node.syncClose(now, answer),
       ...(strangers && { ageMs: strangers.ageMs(now), meeting }),
@@ -230,6 +230,8 @@ export class SyncResponder implements Conversation {
   /** The initiator, and the time at which the last page was sent to it. */
   private peer: MemberRecord | undefined
   private sentAt = 0
+  /** The initiator's cluster id, which applies only once the initiator has accepted the sync. */
+  private peerGenesis = 0
 
   constructor(node: SwimNode, strangers?: StrangerCheck) {
     this.node = node
@@ -240,6 +242,7 @@ export class SyncResponder implements Conversation {
     if (message && 'offer' in message && this.pages++ < MAX_PAGES) {
       const answer = this.node.syncAnswer(now, message.offer)
       this.peer = message.offer.from
+      this.peerGenesis = message.offer.genesis
       this.sentAt = now
       const isAccepted = answer.refusal === ''
       const extras = isAccepted && this.strangers?.describe(now, message.offer, answer)
@@ -251,7 +254,7 @@ export class SyncResponder implements Conversation {
       const { meeting, ageMs } = message.close
       if (meeting) strangers?.accept(meeting, peer)
       if (meeting && meeting.conflict.length > 0) return connection.close()
-      strangers?.adoptAge(now, ageMs)
+      strangers?.agree(now, this.peerGenesis, ageMs)
       node.syncFinish(now, message.close)
       node.streamResponded(now, node.table.find(peer.id, 0, peer.id.length), this.sentAt)
     } else connection.close()
