@@ -21,6 +21,7 @@ export function outcomeLines(outcome: Outcome, recorder?: RunEventRecorder): str
   const { plan, seed, virtualMs, events, hash, figures, violations, met } = outcome
   const { name, nodes, profile } = plan
   const faults = formatFaultCount(outcome)
+  const width = Math.max(14, ...Object.keys(figures).map(({ length }) => length))
   return [
     `${name}: ${nodes} nodes, profile ${profile}, seed ${seed}, ${faults}, ${virtualMs / 1_000} s`,
     ...(outcome.preludeMs === undefined
@@ -30,7 +31,7 @@ export function outcomeLines(outcome: Outcome, recorder?: RunEventRecorder): str
       (sentence) => `  ${sentence}`,
     ),
     ...Object.keys(figures).map((figure) => {
-      return `  ${figure.padEnd(14)} ${formatMeasured(outcome, figure)}`
+      return `  ${figure.padEnd(width)} ${formatMeasured(outcome, figure)}`
     }),
     `  ${events} events, trace ${hash}${met.length > 0 ? `, ${met.length} situations covered` : ''}`,
     ...failureLines(violations),

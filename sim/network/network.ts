@@ -53,6 +53,8 @@ export class Network {
   readonly packet: Packet
   /** The number of packets dropped so far. */
   dropped = 0
+  /** @internal Increases whenever a rule is added or removed. */
+  changes = 0
   private readonly rules: Rule[] = []
   private latency: Latency
   private readonly siteLatency: Latency
@@ -78,9 +80,11 @@ export class Network {
    */
   add(rule: Rule): () => void {
     this.rules.push(rule)
+    this.changes++
     return () => {
       const at = this.rules.indexOf(rule)
       if (at >= 0) this.rules.splice(at, 1)
+      this.changes++
     }
   }
 
@@ -92,6 +96,7 @@ export class Network {
   /** Ends all network faults by removing every rule and stopping the baseline packet loss. */
   heal(): void {
     this.rules.length = 0
+    this.changes++
     this.loss = 0
   }
 

@@ -114,6 +114,12 @@ export const FIGURES: Readonly<Record<string, Figure>> = {
     label: 'longest time without an owner',
     unit: 'ms',
   },
+  unreachableMaxMs: {
+    needs: 'a ring',
+    says: 'the longest time from when a partition cut its largest side off from all owners of a slot, until that side had an owner or the partition healed; it is sampled every 100 ms',
+    label: 'longest time without a reachable owner',
+    unit: 'ms',
+  },
   dualMs: {
     needs: 'a ring',
     says: 'the total time that slots had two owners, summed over all slots',

@@ -11,6 +11,8 @@ export interface RingPlan {
   readonly replicas: number
   readonly stopAfterMs: number
   readonly takeAfterMs: number
+  /** How long a minority waits before it takes over slots in mode `available`. Defaults to 0. */
+  readonly minorityWaitMs?: number
   /**
    * The nodes that open the ring. The remaining nodes are only members of the cluster. Defaults to
    * all nodes.

@@ -36,6 +36,7 @@ export function summaryOf(outcome: Outcome, events: RunEventRecorder): string[] 
     ...describeDeaths(outcome),
     ...describeFalseDeaths(outcome, events, played),
     ...describeOwnership(outcome, played),
+    ...describeUnreachableOwners(outcome, played),
   ]
 }
 
@@ -210,6 +211,17 @@ function describeOwnership(
   return [
     `Slots ${without}, and ${two > 0 ? `have two owners for up to ${formatDuration(two)}` : 'never have two owners'}.`,
   ]
+}
+
+function describeUnreachableOwners(
+  { plan, figures: { unreachableMaxMs: ms = 0 } }: Outcome,
+  played: readonly AppliedFault[],
+): string[] {
+  if (ms === 0) return []
+  const cutOff = `The largest side cannot reach an owner of some slots for up to ${formatDuration(ms)}, so its requests for those slots wait or fail.`
+  const renews = plan.ring?.mode === 'lease' && played.every(({ fault }) => fault.kind !== 'store')
+  const reason = 'Owners that are cut off keep their leases, because they still reach the store.'
+  return renews ? [cutOff, reason] : [cutOff]
 }
 
 /** Formats the range of the given durations, such as `3 to 8 s`. */

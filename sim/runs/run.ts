@@ -296,7 +296,8 @@ class ScenarioRunner {
   private checkLiveness(): void {
     const { plan, world } = this
     const healedMs = world.now
-    const boundMs = plan.settleMs > 0 ? plan.settleMs : settleBoundMs(world)
+    const waitMs = plan.ring?.minorityWaitMs ?? 0
+    const boundMs = plan.settleMs > 0 ? plan.settleMs : settleBoundMs(world) + waitMs
     const restedMs: Record<SettleCondition, number> = {
       alive: -1,
       equal: -1,

@@ -168,6 +168,7 @@ const RING_FIELDS = [
   'replicas',
   'stopAfter',
   'takeAfter',
+  'minorityWait',
   'participants',
   'role',
   'voters',
@@ -182,14 +183,20 @@ function ringOf(value: YamlValue | undefined, nodes: number): RingPlan | undefin
   const fields = value.fields(...RING_FIELDS)
   const participants = fields.get('participants')
   const role = fields.get('role')?.text()
+  const mode = fields.get('mode')?.oneOf(['available', 'majority', 'lease']) ?? DEFAULT_RING.mode
+  const wait = fields.get('minorityWait')
+  if (wait && wait.ms() > 86_400_000) wait.fail('a time of at most one day')
+  if (mode !== 'available' && wait?.ms())
+    wait.refuse(`minorityWait: requires mode "available", but the mode is "${mode}"`)
   return {
-    mode: fields.get('mode')?.oneOf(['available', 'majority', 'lease']) ?? DEFAULT_RING.mode,
+    mode,
     slots: powerOfTwo(fields.get('slots')) ?? DEFAULT_RING.slots,
     replicas: fields.get('replicas')?.whole(1, 8) ?? DEFAULT_RING.replicas,
     stopAfterMs: fields.get('stopAfter')?.ms() ?? DEFAULT_RING.stopAfterMs,
     takeAfterMs: fields.get('takeAfter')?.ms() ?? DEFAULT_RING.takeAfterMs,
     prepareMs: fields.get('prepare')?.ms() ?? DEFAULT_RING.prepareMs,
     drainMs: fields.get('drain')?.ms() ?? DEFAULT_RING.drainMs,
+    ...(wait && { minorityWaitMs: Math.ceil(wait.ms()) }),
     ...(role !== undefined && { role }),
     ...(isOn(fields.get('balance')) && { balance: true }),
     ...(participants && { participants: nodeList(participants, { nodes }) }),

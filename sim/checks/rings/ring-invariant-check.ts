@@ -14,6 +14,7 @@ import {
   type OwnershipRecorders,
   type Report,
 } from './slot-ownership-check.js'
+import { UnreachableOwnerTimer } from './unreachable-owner-timer.js'
 
 /**
  * Runs the placement and ownership checks on a simulated ring throughout a run. Failures can cause
@@ -26,6 +27,7 @@ export class RingInvariantCheck implements RunningCheck, RingObserver {
   private readonly recorders: OwnershipRecorders
   private readonly placement: PlacementCheck
   private readonly slotOwnership: SlotOwnershipCheck
+  private readonly unreachable: UnreachableOwnerTimer
   /**
    * The longest time that any change of voters has taken, from the request until all members knew
    * the new voters.
@@ -49,6 +51,7 @@ export class RingInvariantCheck implements RunningCheck, RingObserver {
     this.report = report
     this.recorders = recorders
     this.placement = new PlacementCheck(simulatedRing, report)
+    this.unreachable = new UnreachableOwnerTimer(simulatedRing, recorders.limits)
     const isExclusive = plan.mode !== 'available'
     const checkedRing = {
       ...recorders,
@@ -57,7 +60,7 @@ export class RingInvariantCheck implements RunningCheck, RingObserver {
       isExclusive,
       isFaultFree: isFaultFree && !isInPrelude,
       isInPrelude,
-      ownedMs: keepsSlots ? ownedMs(plan.takeAfterMs) : Infinity,
+      ownedMs: keepsSlots ? ownedMs(plan.takeAfterMs) + (plan.minorityWaitMs ?? 0) : Infinity,
       members: () => simulatedRing.all(),
     }
     this.slotOwnership = new SlotOwnershipCheck(checkedRing, report)
@@ -98,6 +101,7 @@ export class RingInvariantCheck implements RunningCheck, RingObserver {
 
   sample(): void {
     this.slotOwnership.sample()
+    this.unreachable.sample()
   }
 
   second(): void {
@@ -108,7 +112,11 @@ export class RingInvariantCheck implements RunningCheck, RingObserver {
 
   get figures(): Record<string, number> {
     const { votersMs } = this
-    return { ...this.slotOwnership.figures, ...(votersMs !== undefined && { votersMs }) }
+    return {
+      ...this.slotOwnership.figures,
+      ...this.unreachable.figures,
+      ...(votersMs !== undefined && { votersMs }),
+    }
   }
 
   end(): void {

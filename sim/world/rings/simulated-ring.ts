@@ -163,7 +163,7 @@ export class SimulatedRing implements RingMemberEvents {
 
 /** Converts a plan into the settings that `cluster.ring()` would produce. */
 function settingsOf(world: World, plan: RingPlan): RingSettings {
-  const { mode, slots, replicas, stopAfterMs, takeAfterMs, balance } = plan
+  const { mode, slots, replicas, stopAfterMs, takeAfterMs, minorityWaitMs, balance } = plan
   const voters =
     plan.voters ?? plan.participants ?? Array.from({ length: world.nodes }, (_, i) => i)
   return ringSettings(RING_NAME, {
@@ -172,6 +172,7 @@ function settingsOf(world: World, plan: RingPlan): RingSettings {
     replicas,
     stopAfterMs,
     takeAfterMs,
+    minorityWaitMs,
     balance,
     voters: mode === 'majority' ? voters.map((index) => world.id(index)) : undefined,
     // This placeholder is never called, because each `SimulatedRingMember` sends its lease requests
