@@ -4,6 +4,7 @@ import { badOption, errorMessage } from '../../../base/error.js'
 import { formatValue } from '../../../base/option-validation.js'
 import { adaptIoRedis, type IoRedis } from './ioredis-client.js'
 import { adaptNodeRedis, type NodeRedis } from './node-redis-client.js'
+import { primaryId, shareWrites } from './primary-probes.js'
 import type { Client } from './redis-clients.js'
 import { respondsWithin, Spare } from './spare.js'
 
@@ -12,27 +13,13 @@ const MIN_SPARE_AGE_MS = 250
 const PROBE_INTERVAL_MS = 1_000
 /** A silent connection retains each probe, so the next probe waits this long for the previous one. */
 const MAX_PROBE_MS = 30_000
-/** A client that has led to a second primary is not used for this long, even if the spare fails. */
+/** A client that may lead to a second primary is not used for this long, even if the spare fails. */
 const DISTRUST_MS = 60_000
 
 /** Matches the replies of a server that is not a working primary, or that rejects the credentials. */
 const BAD_CONNECTION = /\b(READONLY|LOADING|MASTERDOWN|CLUSTERDOWN|NOAUTH|WRONGPASS)\b/
 /** Matches any error that a server has sent, as opposed to an error of the client. */
 const SERVER_REPLY = /^[A-Z]{3,} /
-
-/**
- * Fails unless the server is a primary, and returns its replication id. If the user may not call `INFO`,
- * the script deletes a field that cannot exist instead, which a replica rejects, and returns no id.
- */
-const PROBE = `
-local info = redis.pcall('INFO', 'replication')
-if type(info) == 'string' and string.find(info, 'role:') then
-  if not string.find(info, 'role:master') then return redis.error_reply('READONLY not a primary') end
-  return string.match(info, 'master_replid:(%x+)') or ''
-end
-local reply = redis.pcall('HDEL', KEYS[1], '"')
-if type(reply) == 'table' and not string.find(reply.err, 'WRONGTYPE') then return reply end
-return ''`
 
 /** The path of scripts that have left the user's client. */
 interface Fallback {
@@ -147,7 +134,7 @@ class ScriptRouter {
 
   /**
    * Returns to the user's client if it leads to a primary. A server that has hung through a failover still
-   * acts as a primary when it resumes, so the spare, whose connection is newer, must not lead to another one.
+   * acts as a primary when it resumes, so a working spare is left only with proof that it leads to the same server.
    */
   private async probe(
     route: string,
@@ -157,13 +144,23 @@ class ScriptRouter {
   ): Promise<void> {
     const isCurrent = (): boolean => this.fallbacks.get(route) === fallback
     fallback.probeAt = performance.now() + MAX_PROBE_MS
-    const clientId = await primaryId(() => this.client.evaluate(PROBE, [key], []))
+    const clientId = await primaryId(this.client.evaluate, key)
     if (clientId !== undefined && isCurrent()) {
-      const spareId = await primaryId(() => fallback.spare.evaluate(PROBE, [key], [], timeoutMs))
-      const now = performance.now()
-      if (spareId !== undefined) {
-        fallback.distrustsUntil = spareId === clientId ? -Infinity : now + DISTRUST_MS
+      const { spare } = fallback
+      const onClient: Evaluate = (...script) =>
+        respondsWithin(this.client.evaluate(...script), timeoutMs)
+      const onSpare: Evaluate = (...script) => {
+        // A script would open a closed spare again.
+        if (!isCurrent() || fallback.spare !== spare) throw new Error('the spare has been closed')
+        return spare.evaluate(...script, timeoutMs)
       }
+      const spareId = await primaryId(onSpare, key)
+      if (spareId !== undefined) {
+        const hasIds = clientId !== '' && spareId !== ''
+        const isSame = hasIds ? spareId === clientId : await shareWrites(onSpare, onClient, key)
+        fallback.distrustsUntil = isSame ? -Infinity : performance.now() + DISTRUST_MS
+      }
+      const now = performance.now()
       if (now >= fallback.distrustsUntil && isCurrent()) this.returnToClient(route, fallback.spare)
     }
     fallback.probeAt = performance.now() + PROBE_INTERVAL_MS
@@ -178,14 +175,5 @@ class ScriptRouter {
 
   private isUsed(spare: Spare): boolean {
     return [...this.fallbacks.values()].some((fallback) => fallback.spare === spare)
-  }
-}
-
-/** Resolves with the result of a probe, or with undefined if the probe fails. */
-async function primaryId(probe: () => Promise<unknown>): Promise<string | undefined> {
-  try {
-    return String(await probe())
-  } catch {
-    return undefined
   }
 }

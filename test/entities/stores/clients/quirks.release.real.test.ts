@@ -67,28 +67,10 @@ for (const library of REDIS_CLIENTS) {
       t.same((await admin.info('keyspace')).match(/db\d+/g), ['db0'])
     },
   )
-
-  t.test(
-    `${library}: scripts do not return to a hung primary that has been replaced`,
-    { ...options },
-    async (t) => {
-      const [old, next] = [await startServer(t), await startServer(t)]
-      let target = old
-      const { port } = await Endpoint.open(t, () => target.port)
-      const { write, writesOn } = await open(t, library, `redis://127.0.0.1:${port}`)
-      await writesOn('client')
-      old.hang(true)
-      target = next
-      await writesOn('duplicate').finally(() => old.hang(false))
-      const connections = new Set<string>()
-      for (let count = 0; count < 30; count++, await sleep(100)) connections.add(await write())
-      t.notOk(connections.has('client'))
-    },
-  )
 }
 
 t.test(
-  'without INFO, scripts return to the client only once it can write',
+  'without INFO, scripts return neither to a replica nor to a second primary',
   { ...options },
   async (t) => {
     const [old, next] = [await startServer(t), await startServer(t)]
@@ -104,7 +86,8 @@ t.test(
     for (let count = 0; count < 30; count++, await sleep(100)) connections.add(await write())
     t.notMatch([...connections].join(), /READONLY/)
     await old.admin.replicaof('NO', 'ONE')
-    await t.resolves(writesOn('client'))
+    for (let count = 0; count < 30; count++, await sleep(100)) connections.add(await write())
+    t.notOk(connections.has('client'))
   },
 )
 

@@ -22,6 +22,8 @@ function start(t: Test, library: (typeof LIBRARIES)[number], isCluster = false) 
   })[] = []
   const probes = { client: 'READONLY replica', duplicate: 'primary-a', count: 0 }
   const server = { connectError: '', infoError: '' }
+  /** The user's client leads to the `same` server as its duplicates, to an `other` one, or to a writable `replica`. */
+  const markers = { client: 'other', error: '', count: 0 }
   const create = (isUp: boolean, select = 0) => {
     const number = clients.length
     const close = (): void => void (isUp = false)
@@ -32,6 +34,14 @@ function start(t: Test, library: (typeof LIBRARIES)[number], isCluster = false) 
         if (script.includes('master_replid')) {
           script = number === 0 ? probes.client : probes.duplicate
           if (number === 0) probes.count++
+        }
+        if (script === 'no id') return ''
+        if (script.includes('KEYS[2]')) {
+          if (markers.error) throw new Error(markers.error)
+          if (number === 0 && markers.client !== 'same') return Number(markers.client === 'replica')
+          const { count } = markers
+          markers.count = Number(script.includes('SET'))
+          return count
         }
         if (script === 'silent') return new Promise(() => {})
         if (script === 'slow') return new Promise((resolve) => setTimeout(() => resolve(isUp), 500))
@@ -88,7 +98,7 @@ function start(t: Test, library: (typeof LIBRARIES)[number], isCluster = false) 
     return run('ok')
   }
   const open = (): number[] => clients.flatMap((one, at) => (one.isUp() ? at : []))
-  return { client, clients, probes, server, run, work, open, advance }
+  return { client, clients, probes, markers, server, run, work, open, advance }
 }
 
 for (const library of LIBRARIES) {
@@ -137,6 +147,33 @@ for (const library of LIBRARIES) {
     probes.duplicate = 'Socket closed unexpectedly'
     t.equal(await work(30), 1, 'a brief failure of the new primary changes nothing')
     t.equal(await work(31), 0)
+  })
+
+  t.test(
+    `${library}: without ids, scripts return only to a client that shares writes`,
+    async (t) => {
+      const { probes, markers, run, work } = start(t, library)
+      await run('READONLY replica')
+      probes.client = probes.duplicate = 'no id'
+      for (const [client, connection] of [
+        ['other', 1],
+        ['replica', 1],
+        ['same', 0],
+      ]) {
+        markers.client = client
+        t.same([await work(3), markers.count], [connection, 0], client)
+      }
+    },
+  )
+
+  t.test(`${library}: without any proof, scripts return only if the duplicate fails`, async (t) => {
+    const { probes, markers, run, work } = start(t, library)
+    await run('READONLY replica')
+    probes.client = probes.duplicate = 'no id'
+    Object.assign(markers, { client: 'same', error: 'NOPERM no access to this key' })
+    t.equal(await work(70), 1)
+    probes.duplicate = 'Socket closed unexpectedly'
+    t.equal(await work(61), 0)
   })
 
   t.test(`${library}: probes do not pile up on a silent client`, async (t) => {
