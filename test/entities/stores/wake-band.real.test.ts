@@ -10,6 +10,7 @@ import { hashKey } from '../../../lib/rings/placement/index.js'
 import { noPostgres, startPostgres } from '../../support/postgres.js'
 import { noRedis, startRedis } from '../../support/redis.js'
 import { rounds } from '../../support/rounds.js'
+import { partitionByType } from './postgres/partitions.js'
 
 // Tests the listing of due rows by slot and by range against real servers.
 
@@ -114,43 +115,55 @@ t.test('PostgreSQL', { skip: noPostgres }, async (t) => {
     t.equal(statements, 1)
   })
 
-  t.test('a listing reads no other rows, whatever the statistics are', async (t) => {
-    const size = rounds(100_000, 20_000)
-    const rowsIn = (plan: any): number => {
-      const rows = plan['Actual Rows'] + (plan['Rows Removed by Filter'] ?? 0)
-      const own = plan['Relation Name'] ? rows * plan['Actual Loops'] : 0
-      return own + (plan.Plans ?? []).reduce((sum: number, one: any) => sum + rowsIn(one), 0)
-    }
-    let [rowsRead, cost] = [0, 0]
-    const query = async (text: string, values: unknown[]) => {
-      const explain = `explain (analyze, timing off, format json) ${text}`
-      const { Plan } = (await pool.query(explain, values)).rows[0]['QUERY PLAN'][0]
-      rowsRead += rowsIn(Plan)
-      cost = Math.max(cost, Plan['Total Cost'])
-      return pool.query(text, values)
-    }
-    const store = postgresStore({ query, table: 'large', timeoutMs })
-    const times = { old: '0', coded: '1e11 + (hashint4(n) & 65535)', alarms: `${NOW} + n` }
-    const fill = Object.entries(times).map(([type, time]) => {
-      return `insert into large select '${type}', md5(n::text), null, 'e', repeat('x', 60), ${time}
+  for (const kind of ['plain', 'partitioned'])
+    t.test(
+      `a listing of a ${kind} table reads no other rows, whatever the statistics are`,
+      async (t) => {
+        const size = rounds(100_000, kind === 'plain' ? 20_000 : 5_000)
+        const rowsIn = (plan: any): number => {
+          const rows = plan['Actual Rows'] + (plan['Rows Removed by Filter'] ?? 0)
+          const own = plan['Relation Name'] ? rows * plan['Actual Loops'] : 0
+          return own + (plan.Plans ?? []).reduce((sum: number, one: any) => sum + rowsIn(one), 0)
+        }
+        let [rowsRead, cost] = [0, 0]
+        const query = async (text: string, values: unknown[]) => {
+          const explain = `explain (analyze, timing off, format json) ${text}`
+          const { Plan } = (await pool.query(explain, values)).rows[0]['QUERY PLAN'][0]
+          rowsRead += rowsIn(Plan)
+          cost = Math.max(cost, Plan['Total Cost'])
+          return pool.query(text, values)
+        }
+        const store = postgresStore({ query, table: 'large', timeoutMs })
+        const times = { old: '0', coded: '1e11 + (hashint4(n) & 65535)', alarms: `${NOW} + n` }
+        const fill = Object.entries(times).map(([type, time]) => {
+          return `insert into large select '${type}', md5(n::text), null, 'e', repeat('x', 60), ${time}
         from generate_series(1, ${size}) n`
-    })
-    const states = {
-      'without statistics': `${store.schema}; ${fill.join(';')}`,
-      'with statistics': 'analyze large',
-      'with the statistics of an empty table': `truncate large; vacuum analyze large;${fill.join(';')}`,
-    }
-    const slots = range(1_024).filter((slot) => slot % 12 === 0)
-    for (const [state, statements] of Object.entries(states)) {
-      const isSimple = !statements.startsWith('truncate')
-      for (const text of isSimple ? [statements] : statements.split(';')) await pool.query(text)
-      for (const type of Object.keys(times)) {
-        rowsRead = 0
-        const keys = await listAll(openDirectly(store, type), NOW + 9, { limit: 512, slots })
-        const label = `${type}, ${state}: ${rowsRead} rows were read for ${keys.length} keys`
-        t.ok(keys.length > 0 && rowsRead <= 1.1 * keys.length + 200, label)
-      }
-    }
-    t.ok(cost < 100_000, `the estimated cost of ${cost} is below the default of jit_above_cost`)
-  })
+        })
+        await pool.query(`drop table if exists large; ${store.schema}`)
+        if (kind === 'partitioned') await pool.query(partitionByType('large', ['alarms']))
+        const states = {
+          'without statistics': fill.join(';'),
+          'with statistics': 'analyze large',
+          'with the statistics of an empty table': `truncate large; vacuum analyze large;${fill.join(';')}`,
+          ...(kind === 'partitioned' && {
+            'with the statistics of another type, and a bloated index': `truncate large;
+        insert into large select 'other', n, null, 'e', '', n from generate_series(1, 5) n; analyze large;
+        ${fill.join(';')}; update large set wake_at = wake_at + 1; update large set wake_at = wake_at - 1;
+        reindex index large_others_pkey`,
+          }),
+        }
+        const slots = range(1_024).filter((slot) => slot % 12 === 0)
+        for (const [state, statements] of Object.entries(states)) {
+          const isSimple = !statements.startsWith('truncate')
+          for (const text of isSimple ? [statements] : statements.split(';')) await pool.query(text)
+          for (const type of Object.keys(times)) {
+            rowsRead = 0
+            const keys = await listAll(openDirectly(store, type), NOW + 9, { limit: 512, slots })
+            const label = `${type}, ${state}: ${rowsRead} rows were read for ${keys.length} keys`
+            t.ok(keys.length > 0 && rowsRead <= 1.1 * keys.length + 200, label)
+          }
+        }
+        t.ok(cost < 100_000, `the estimated cost of ${cost} is below the default of jit_above_cost`)
+      },
+    )
 })

@@ -10,8 +10,26 @@ export interface DueRequest {
   /** The page starts after this key, among the rows that have the first time of the first range. */
   readonly after: string
   readonly limit: number
-  /** Runs the statement of `dueStatement`, with `type` as its first parameter. */
+  /** Runs the `DueStatement`, with `type` as its first parameter. */
   readonly run: (values: readonly unknown[]) => Promise<ResultRows>
+}
+
+/**
+ * Chooses the form of the statement for one table. The form for partitions works on any table, but its
+ * time grows with the square of the number of types, so it is used only until the table proves to be plain.
+ */
+export class DueStatement {
+  text: string
+  private readonly plain: string
+
+  constructor(table: string, layout: string) {
+    this.text = buildStatement(table, layout, true)
+    this.plain = buildStatement(table, layout, false)
+  }
+
+  noteResult(rows: ResultRows): void {
+    if (rows[0].kind === 'r') this.text = this.plain
+  }
 }
 
 /**
@@ -21,9 +39,20 @@ export interface DueRequest {
  * limit, so it prefers a plan that starts quickly to a sort of the whole range. It cannot see the sizes
  * of the arrays either, and `$9` limits the rows that it expects, which keeps the estimated cost too low
  * for the server to compile the statement.
+ *
+ * The server locks every partition that the planner cannot exclude, so `mayHavePartitions` reveals the types.
+ * The planner may then expect a single row, for which a sort looks free. It expects ten rows from `unnest`,
+ * although that call returns one, and so it still prefers the plan that starts quickly.
  */
-export function dueStatement(table: string, layout: string): string {
-  return `select layout, page.* from (${layout}) as version$ left join (
+function buildStatement(table: string, layout: string, mayHavePartitions: boolean): string {
+  const [kind, multiplier, ownTypes] = mayHavePartitions
+    ? [
+        `(select relkind::text from pg_catalog.pg_class where oid = '${table}'::regclass) as kind,`,
+        ', unnest((select array[0]))',
+        'and type = any($1::text || $2::text[])',
+      ]
+    : ['', '', '']
+  return `select layout, ${kind} page.* from (${layout}) as version$ left join (
       select request$.number::int as request, found$.*
       from unnest((select $1::text || $2::text[]), (select $3::text[]), (select $4::int[]),
           (select $5::int[]), (select $6::int[]))
@@ -32,8 +61,8 @@ export function dueStatement(table: string, layout: string): string {
         select row$.*
         from unnest(($7::float8[])[head:tail], ($8::float8[])[head:tail])
           with ordinality as range$ (low, high, number),
-        lateral (select key, long_key, wake_at from ${table}
-          where type = request$.type and wake_at <= high
+        lateral (select key, long_key, wake_at${multiplier} from ${table}
+          where type = request$.type ${ownTypes} and wake_at <= high
             and (wake_at, key) > (low, case when range$.number = 1 then after else '' end)
           order by wake_at, key limit size) as row$
         order by range$.number limit size) as sized$ limit $9) as found$) as page on true

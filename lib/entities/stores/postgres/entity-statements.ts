@@ -1,6 +1,6 @@
 import { MAX_LOAD_BYTES } from '../batching/index.js'
 import { CommitStatements } from './commit-statements.js'
-import { dueStatement } from './due-listing.js'
+import { DueStatement } from './due-listing.js'
 import { quoteTableName } from './query.js'
 
 /** The version of the storage layout, which docs/reference/storage-layout.md describes. */
@@ -21,8 +21,7 @@ export interface EntityStatements {
   readonly restoreLayout: string
   readonly load: string
   readonly commits: CommitStatements
-  /** See `dueStatement`. */
-  readonly due: string
+  readonly due: DueStatement
   /** The rows whose indexed key is at least `$3`. */
   readonly keys: string
   /** The same rows. `is_match` is null unless a row has a wake time, and its data contains `$4`. */
@@ -81,7 +80,7 @@ end $$`,
         ) as stored on true
         order by position`,
     commits: new CommitStatements(table, storedLayout, LAYOUT),
-    due: dueStatement(table, layout),
+    due: new DueStatement(table, layout),
     keys: page(),
     search: page(`, ${isMatch}`),
   }

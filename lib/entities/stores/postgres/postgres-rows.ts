@@ -130,7 +130,11 @@ export class PostgresRows implements RowServer {
       ranges,
       after: isContinued ? String(key) : '',
       limit: Math.min(limit, MAX_INTEGER),
-      run: (values) => this.run(this.statements.due, values),
+      run: async (values) => {
+        const found = await this.run(this.statements.due.text, values)
+        this.statements.due.noteResult(found)
+        return found
+      },
     }
     const rows = await (this.listings?.list(request, from > 1) ??
       listDue([request]).then(([own]) => own))

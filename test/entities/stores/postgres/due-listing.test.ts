@@ -54,3 +54,16 @@ t.test('a later page starts after the last row', async (t) => {
   const [after, from] = [2, 6].map((at) => listings.map((values) => values[at][0]))
   t.same({ after, from }, { after: ['', 'a'], from: ['-Infinity', '50'] })
 })
+
+t.test('a listing reveals its types until the table proves to have no partitions', async (t) => {
+  for (const [kind, expected] of Object.entries({ r: [true, false], p: [true, true] })) {
+    const reveals: boolean[] = []
+    const query = async (text: string) => {
+      if (text.includes('wake_at <=')) reveals.push(text.includes('type = any('))
+      return { rows: [{ layout: '1', kind }] }
+    }
+    const store = postgresStore({ query })
+    for (const type of 'ab') await store.open(contextOf(type)).due(60, { limit: 1 })
+    t.same(reveals, expected)
+  }
+})
