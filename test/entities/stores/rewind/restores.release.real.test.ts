@@ -11,6 +11,7 @@ import { cluster } from '../../../support/real-cluster.js'
 import { noRedis, startRedis } from '../../../support/redis.js'
 import { runCommands, serveBackup } from '../../../support/runbook.js'
 import { until } from '../../../support/until.js'
+import { partitionByType } from '../postgres/partitions.js'
 import { Account, Books, TYPE } from './bank.js'
 
 // Real databases go back in time under three running hosts.
@@ -155,6 +156,20 @@ for (const isQuiet of [true, false]) {
       const backUp = () => runCommands('--file=entities.dump', cwd, env)
       const goBack = () => runCommands('pg_restore --clean', cwd, env)
       await check(t, { ...postgresAt(t, () => server), backUp, goBack }, isQuiet)
+    },
+  )
+
+  t.test(
+    `the runbook's restore of a partitioned table ${outcome}`,
+    { skip: noPostgres, timeout },
+    async (t) => {
+      const server = await startServer(t)
+      const { query, ...database } = postgresAt(t, () => server)
+      await query(`${postgresStore({ query }).schema}; ${partitionByType('gyre_entities', [TYPE])}`)
+      const [cwd, env] = [t.testdir(), { DATABASE_URL: server.url }]
+      const backUp = () => runCommands('entities.partial', cwd, env)
+      const goBack = () => runCommands('truncate', cwd, env)
+      await check(t, { ...database, backUp, goBack }, isQuiet)
     },
   )
 

@@ -1,0 +1,62 @@
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import pg from 'pg'
+import t from 'tap'
+import { postgresStore } from '../../../../lib/adapters/postgres/index.js'
+import { builtInOf } from '../../../../lib/entities/stores/built-in-store.js'
+import { noPostgres, startPostgres } from '../../../support/postgres.js'
+import { runCommands } from '../../../support/runbook.js'
+import { partitionByType } from './partitions.js'
+
+t.test('a partitioned table', { skip: noPostgres, timeout: 120_000 }, async (t) => {
+  const server = await startPostgres()
+  const pool = new pg.Pool({ connectionString: server.url })
+  t.teardown(() => pool.end().then(() => server.stop()))
+  const store = postgresStore({ pool, timeoutMs: 15_000 })
+  await pool.query(`${store.schema}; ${partitionByType('gyre_entities', ['carts', 'archive'])};
+    create view report as select key from gyre_entities`)
+  const open = (type) => builtInOf(store).open({ type, cluster: { log() {} } }, {})
+  const row = { etag: '1', data: '{"text":"ü\\n\\\\."}', wakeAt: 2e12 + 0.25 }
+  const cwd = t.testdir()
+  const file = join(cwd, 'entities.rows')
+  const backUp = (url = server.url) => runCommands('entities.partial', cwd, { DATABASE_URL: url })
+  const restore = () => runCommands('truncate', cwd, { DATABASE_URL: server.url })
+  const read = async () => (await pool.query('select * from gyre_entities order by 1, 2')).rows
+
+  await open('gyre:tokens').commit('mark', undefined, row)
+  await t.rejects(restore(), /entities.rows: No such file/)
+  await backUp()
+  const withoutEntities = readFileSync(file)
+  const tables = ['carts', 'users'].map(open)
+  const key = 'k'.repeat(300)
+  for (const table of tables) await table.commit(key, undefined, row)
+  const rows = await read()
+
+  await t.test("is restored by the runbook's commands, also after a failed backup", async (t) => {
+    await backUp()
+    await t.rejects(backUp(`${server.url}-missing`))
+    await tables[0].commit(key, '1', null)
+    await tables[1].commit('later', undefined, row)
+    await restore()
+    t.same(await read(), rows)
+  })
+
+  await t.test('is not changed by the restore of an empty or damaged backup', async (t) => {
+    for (const content of ['', withoutEntities, readFileSync(file).subarray(0, -20)]) {
+      writeFileSync(file, content)
+      await t.rejects(restore())
+      t.same(await read(), rows)
+    }
+  })
+
+  await t.test('is polled while the partition of another type is locked', async (t) => {
+    const locker = await pool.connect()
+    t.teardown(() => locker.release(true))
+    await locker.query('begin; lock gyre_entities_archive')
+    // The server would choose a generic plan, which locks all partitions, for the sixth run of a prepared statement.
+    for (let poll = 0; poll < 8; poll++) {
+      const pages = await Promise.all(tables.map((table) => table.due(3e12, { limit: 9 })))
+      t.same(pages, [{ keys: [key] }, { keys: [key] }])
+    }
+  })
+})
