@@ -21,6 +21,11 @@ const SHAPES = {
     range(2_500).map((id) => ({ [`a${id % 97}`]: id, [`b${id % 89}`]: [id, { id }] })),
   numbers: () => range(150).map((id) => range(100).map((at) => id * at + 0.25)),
   text: () => 'a long text '.repeat(8_500),
+  'numeric keys': () => range(3_500).map((id) => ({ 200: id, 404: 1, 500: 2 })),
+  'numeric ids': () => Object.fromEntries(range(6_500).map((id) => [id * KEY_STRIDE, id])),
+  'many keys': () =>
+    range(90).map(() => Object.fromEntries(range(120).map((id) => [`k${id}`, id]))),
+  'deep nesting': () => range(100).map(() => range(160).reduce((a) => ({ a }))),
 }
 
 /**

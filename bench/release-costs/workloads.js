@@ -17,6 +17,8 @@ export const BOUNDED_COSTS = {
 }
 
 const VARIED_SHAPES = ['dictionary', 'irregular', 'numbers', 'text']
+/** V8 copies these shapes more slowly than it parses them. */
+const UNCACHED_SHAPES = ['numeric keys', 'numeric ids', 'many keys']
 
 /** A service with large states, whose only compared cost is the CPU time. */
 function documents(title, service, load) {
@@ -61,8 +63,15 @@ export const SERVICES = [
     },
   },
   documents('Read of 500 kB', { shapes: ['rows'] }, { maxValues: { cpuPerBaseline: 1.1 } }),
-  ...VARIED_SHAPES.map((shape) =>
+  ...[...VARIED_SHAPES, 'deep nesting'].map((shape) =>
     documents(`Read of 100 kB, ${shape}`, { shapes: [shape] }, { count: 8 }),
+  ),
+  ...UNCACHED_SHAPES.map((shape) =>
+    documents(
+      `Read of 100 kB, ${shape}`,
+      { shapes: [shape] },
+      { maxValues: { cpuPerBaseline: 3 } },
+    ),
   ),
   documents(
     'Large states that change in every second call',

@@ -1,4 +1,5 @@
 import { type MemoryAccount, type Reclaimable, textBytes } from '../../base/memory-account.js'
+import { StateShape } from './state-shape.js'
 import { CODEC_MARK } from './value-codec.js'
 
 /** A shorter state is parsed faster than it is looked up and copied. */
@@ -11,8 +12,6 @@ const [MIN_READS, MAX_READS] = [3, 256]
 const MIN_USES = 4
 /** An entry that has not been used for this long expires within twice the time. */
 const IDLE_MS = 10_000
-/** Estimates of the heap that V8 needs, apart from the characters of strings. */
-const [OBJECT_BYTES, MEMBER_BYTES, VALUE_BYTES] = [56, 8, 16]
 
 /** A state's text and its value, which no method ever sees. */
 export interface ParsedState {
@@ -93,7 +92,7 @@ export class ParsedStates implements Reclaimable {
     this.shrink()
   }
 
-  /** Returns false if there is no room. */
+  /** Returns false if there is no room, or if a copy of the value would cost more than parsing. */
   private keep(entry: Entry, text: string): boolean {
     const { memory } = this
     if (this.isClosed) return false
@@ -101,7 +100,13 @@ export class ParsedStates implements Reclaimable {
     if (this.bytes + 4 * text.length > MAX_BYTES || !memory.hasRoomForDerived(4 * text.length))
       return false
     const value: unknown = JSON.parse(text)
-    const bytes = textBytes(text) + bytesOf(value)
+    const shape = new StateShape(value)
+    if (!shape.isCheapToCopy) {
+      // A state rarely changes its shape, and each measurement costs about as much as a read.
+      entry.neededReads = MAX_READS
+      return false
+    }
+    const bytes = textBytes(text) + shape.bytes
     if (!memory.hasRoomForDerived(bytes)) return false
     entry.parsed = { text, value, bytes }
     this.charge(bytes)
@@ -125,14 +130,6 @@ export class ParsedStates implements Reclaimable {
 function postpone(entry: Entry): void {
   entry.reads = 0
   entry.neededReads = Math.min(MAX_READS, 2 * entry.neededReads)
-}
-
-function bytesOf(value: unknown): number {
-  if (typeof value === 'string') return VALUE_BYTES + textBytes(value)
-  if (typeof value !== 'object' || value === null) return Number.isInteger(value) ? 0 : VALUE_BYTES
-  let bytes = OBJECT_BYTES
-  for (const child of Object.values(value)) bytes += MEMBER_BYTES + bytesOf(child)
-  return bytes
 }
 
 /** Returns a deep copy of a parsed value. */

@@ -132,3 +132,42 @@ t.test('kept values are charged, give way first, and expire', async (t) => {
   states.close()
   t.same([read(states, 'late', 3), memory.cacheBytes, memory.derived.size], [false, 0, 0])
 })
+
+const list = (length, item) => Array.from({ length }, (_, at) => item(at))
+const map = (length, key, value = (at) => at) =>
+  Object.fromEntries(list(length, (at) => [key(at), value(at)]))
+const row = (id) => ({ id, name: `item ${id}`, price: id + 0.5, tags: ['new', 'sale'] })
+
+t.test('only the shapes that are cheaper to copy than to parse are kept', async (t) => {
+  const shapes = [
+    ['sparse numeric keys', false, list(500, (at) => ({ 200: at, 404: 1, 500: 2 }))],
+    ['one numeric key in each row', false, list(200, (at) => ({ row: row(at), 900: 1 }))],
+    ['numeric ids', false, map(2_000, (at) => at)],
+    ['many keys', false, list(20, () => map(120, (at) => `k${at}`))],
+    ['distinct keys', false, list(100, (id) => map(20, (at) => `k${id}-${at}`))],
+    ['rows by name', true, map(500, (at) => `k${at}`, row)],
+    ['rows beside a small numeric map', true, [list(500, row), { 200: 1, 404: 2 }]],
+    ['deep nesting', true, list(9, () => list(490, Number).reduce((a) => ({ a })))],
+    ['a long string', true, 'x'.repeat(5_000)],
+  ]
+  for (const [name, isKept, state] of shapes)
+    t.equal(
+      read(new ParsedStates(new MemoryAccount()), 'a', 3, JSON.stringify(state)),
+      isKept,
+      name,
+    )
+})
+
+t.test('a state that is not worth keeping is rarely measured', async (t) => {
+  const text = JSON.stringify(map(2_000, (at) => at))
+  const parses = t.capture(JSON, 'parse', JSON.parse)
+  read(new ParsedStates(new MemoryAccount()), 'a', 200, text)
+  t.equal(parses().length, 1)
+})
+
+t.test('keys are charged in addition to the text', async (t) => {
+  const states = new ParsedStates(new MemoryAccount())
+  const text = JSON.stringify(map(20, (at) => `k${at}`.padEnd(1_000)))
+  t.ok(read(states, 'a', 3, text))
+  t.ok(states.bytes > 2 * text.length)
+})
