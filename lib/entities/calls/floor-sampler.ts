@@ -1,7 +1,7 @@
 /** A receiver keeps about this many receipts of a sender before a floor discards them. */
 const FLOOR_INTERVAL = 8
-/** The length of nested results that takes about as much space in a record as the receipts of one interval. */
-const MAX_RESULT_LENGTH = 2_048
+/** The results of a whole interval accumulate in the receiver, where they may take about 2 kB. */
+const MAX_RESULT_LENGTH = 2_048 / FLOOR_INTERVAL
 
 /** Returns whether the receipts of a turn's nested calls are too many or too large to be kept for long. */
 export function isBulky(nestedCalls: number, resultLength: number): boolean {

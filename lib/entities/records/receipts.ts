@@ -60,6 +60,13 @@ export function hasOtherArguments({ receipts }: EntityRecord, call: Call): boole
   return hash !== undefined && hash !== hashOf(call.args)
 }
 
+/** Returns whether the record holds receipts for the nested calls of another caller. */
+export function hasOtherNestedCallers({ receipts }: EntityRecord, { caller }: Call): boolean {
+  return receipts.some(
+    (entry) => entry.caller !== caller && entry.list.some(([, step]) => step !== ''),
+  )
+}
+
 function entryOf(receipts: readonly CallerReceipts[], caller: string): CallerReceipts | undefined {
   for (let at = 0; at < receipts.length; at++)
     if (receipts[at].caller === caller) return receipts[at]

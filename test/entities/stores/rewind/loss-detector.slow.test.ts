@@ -237,7 +237,7 @@ for (const kind of ['message', 'alarm', 'callback']) {
   })
 
   t.test(`every ${kind} with many or large nested results carries floors`, async (t) => {
-    for (const args of [[8, 1] as const, [1, 5_000] as const]) {
+    for (const args of [[8, 1] as const, [1, 300] as const, [1, 5_000] as const]) {
       await withService(1, async (service, world) => {
         const sizes: number[] = []
         for (let count = 0; count < 20; count++) {
@@ -248,6 +248,19 @@ for (const kind of ['message', 'alarm', 'callback']) {
         t.ok(Math.max(...sizes) < 1.1 * sizes[0], `${sizes}`)
       })
     }
+  })
+
+  t.test(`every ${kind} that reads a shared entity leaves one receipt for its host`, (t) => {
+    return withService(2, async (service, world) => {
+      const counts: number[] = []
+      for (let count = 0; count < 12; count++) {
+        for (const host of service.hosts) await host.get(keyOn(host)).fetchLater(kind, 1, 1)
+        await world.sleep(1_000)
+        const { receipts } = parseRecord(service.rows.get('target')!.data)
+        counts.push(receipts.flatMap(({ list }) => list).length)
+      }
+      t.same(counts.slice(2), Array(10).fill(2))
+    })
   })
 
   t.test(`every ${kind} carries floors if a deeper turn makes many calls`, (t) => {
