@@ -12,6 +12,8 @@ import { outsideTurn } from './turns/turn-context.js'
 export class StoreInContext implements EntityStore {
   private readonly store: EntityStore
   private readonly scope = outsideTurn(() => new AsyncResource('gyre'))
+  /** The type for which the store first returned each table. */
+  private readonly types = new WeakMap<EntityTable, string>()
 
   constructor(store: EntityStore) {
     this.store = store
@@ -29,9 +31,21 @@ export class StoreInContext implements EntityStore {
     const { store, scope } = this
     const builtIn = builtInOf(store)
     const table = scope.runInAsyncScope(() => builtIn?.open(context, use) ?? store.open(context))
-    if (typeof table?.load === 'function' && typeof table.commit === 'function') return table
-    const expected = 'store.open to return a table with the methods load and commit'
-    throw badOption(`entities "${context.ring.name}": expected ${expected}`)
+    if (typeof table?.load !== 'function' || typeof table.commit !== 'function') {
+      const expected = 'store.open to return a table with the methods load and commit'
+      throw badOption(`entities "${context.ring.name}": expected ${expected}`)
+    }
+    this.warnIfReused(table, context)
+    return table
+  }
+
+  /** Opening the first type again would be no repair, because it would hide the rows that the second type has received. */
+  private warnIfReused(table: EntityTable, { type, cluster, ring }: EntityStoreContext): void {
+    const first = this.types.get(table) ?? type
+    this.types.set(table, first)
+    if (first === type) return
+    const message = `the entities "${ring.name}" may be stored under the wrong type, because store.open has returned the same object for "${first}" and "${type}"; before you change the store, see docs/operations/entity-backups.md#recover-the-rows-of-a-reused-table`
+    cluster.log('warn', { event: 'entities-table-reused', type: ring.name }, message)
   }
 
   bind(table: EntityTable): EntityTable {

@@ -63,7 +63,15 @@ export class RuleRows {
   async mayBeRejected(error: unknown): Promise<boolean> {
     const { ring, table, isDatabase } = this.deps
     if (ring.closed || (isDatabase && !DENIED.test(errorMessage(error)))) return false
-    if (this.rules !== undefined && !this.isInMemory) await table.commit(PROBE_KEY, undefined)
+    if (this.rules === undefined || this.isInMemory) return true
+    try {
+      await table.commit(PROBE_KEY, undefined)
+    } catch (cause) {
+      // A table with restricted keys rejects the probe too, but accepts a key that it has listed.
+      const [key] = (await table.keys({ limit: 1 })).keys
+      if (key === undefined) throw cause
+      await table.load(key)
+    }
     return true
   }
 
