@@ -1,7 +1,7 @@
 // Bundles the code of the package into a few ES modules.
 import { build, transform } from 'esbuild'
 import { readFileSync } from 'node:fs'
-import { dirname, join, relative } from 'node:path'
+import { dirname, join, relative, resolve } from 'node:path'
 import { chunkRenamer } from './chunk-names.js'
 import { embedFiles } from './embedded-files.js'
 import { inlinePackages } from './inline-packages.js'
@@ -10,7 +10,7 @@ import { NEEDS_REQUIRE, REQUIRE_SHIM } from './require-shim.js'
 const TARGET = 'node20.19'
 
 /** Returns the relative URL by which the file `from` refers to the file or folder `to`. */
-export const relativeUrl = (from, to) => {
+const relativeUrl = (from, to) => {
   const path = relative(dirname(from), to).replaceAll('\\', '/') + (/[\\/]$/.test(to) ? '/' : '')
   return path.startsWith('.') ? path : `./${path}`
 }
@@ -31,6 +31,13 @@ const markRelativeUrls = {
       const pattern = /(?<=new URL\()'(\.[^']*)'(?=, import\.meta\.url\))/g
       return { contents: readFileSync(path, 'utf8').replaceAll(pattern, mark), loader: 'ts' }
     })
+  },
+}
+
+const exitOnViolation = {
+  name: 'exit-on-violation',
+  setup({ onResolve }) {
+    onResolve({ filter: /\/invariant\.js$/ }, () => ({ path: resolve('build/fatal-invariant.js') }))
   },
 }
 
@@ -77,9 +84,10 @@ async function removeComments(text) {
 
 /**
  * Bundles the given source files. Resolves with the output files as `modules`, which list their imports and still
- * contain placeholders, and with the `metafiles` of all builds that have contributed code.
+ * contain placeholders, and with the `metafiles` of all builds that have contributed code. If `isChecked` is true,
+ * the code keeps its invariants.
  */
-export async function bundle(entryPoints) {
+export async function bundle(entryPoints, isChecked = false) {
   const embedded = []
   const { outputFiles, metafile } = await build({
     entryPoints,
@@ -94,8 +102,13 @@ export async function bundle(entryPoints) {
     packages: 'external',
     legalComments: 'none',
     // See lib/base/invariant.ts.
-    dropLabels: ['DEV'],
-    plugins: [embedFiles(embedded), markRelativeUrls, inlinePackages],
+    dropLabels: isChecked ? [] : ['DEV'],
+    plugins: [
+      ...(isChecked ? [exitOnViolation] : []),
+      embedFiles(embedded),
+      markRelativeUrls,
+      inlinePackages,
+    ],
     metafile: true,
     write: false,
   })
@@ -105,7 +118,7 @@ export async function bundle(entryPoints) {
     const imports = metafile.outputs[path].imports.filter(({ external }) => !external)
     return {
       path: rename(path),
-      text: rename(await removeComments(text)),
+      text: rename(isChecked ? text : await removeComments(text)),
       imports: imports.map((one) => rename(one.path)),
     }
   })

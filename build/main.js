@@ -10,6 +10,7 @@ import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 import { bundle, placeIn, prepareForBundlers } from './bundle.js'
 import { commonJsCopy } from './commonjs.js'
+import { DATA_FOLDERS, entries, sources } from './contents.js'
 import { removeUnreachableDeclarations } from './declarations.js'
 import { licenceNotices, NOTICES_FILE } from './licence-notices.js'
 import { REQUIRE_SHIM, REQUIRE_SHIM_SOURCE } from './require-shim.js'
@@ -25,19 +26,6 @@ const compile = (project) => {
   if (status !== 0) process.exit(status ?? 1)
 }
 
-const { exports, bin } = JSON.parse(readFileSync('package.json', 'utf8'))
-/** The package's entry points, as pairs of subpath and file. */
-const entries = Object.entries(exports).flatMap(([subpath, entry]) => {
-  return entry.default === undefined ? [] : [[subpath, entry.default]]
-})
-/** The sources of the entry points, of the `gyre` command and of the simulator's worker threads. */
-const sources = [
-  ...entries.map(([, path]) => path),
-  bin.gyre,
-  'dist/sim/command/wall-worker.js',
-  'dist/sim/runs/sweep-worker.js',
-].map((path) => path.replace(/^(\.\/)?dist\/(.*)\.js$/, '$2.ts'))
-
 const write = (path, text) => {
   mkdirSync(dirname(path), { recursive: true })
   writeFileSync(path, text)
@@ -51,13 +39,13 @@ if (process.argv.includes('--check')) {
 } else {
   rmSync('dist', { recursive: true, force: true })
   compile('tsconfig.build.json')
-  removeUnreachableDeclarations(exports)
+  removeUnreachableDeclarations(JSON.parse(readFileSync('package.json', 'utf8')).exports)
   const { modules, metafiles } = await bundle(sources)
   for (const { path, text } of modules) write(path, prepareForBundlers(path, placeIn(path, text)))
   for (const [path, text] of await commonJsCopy(entries, modules)) write(path, text)
   write(NOTICES_FILE, licenceNotices(metafiles))
   write(REQUIRE_SHIM, REQUIRE_SHIM_SOURCE)
-  for (const files of ['sim/scenarios/files', 'sim/report/page']) {
+  for (const files of DATA_FOLDERS) {
     // The filter is a workaround. Without one, Node.js uses a native copy routine that fails on
     // Windows for non-ASCII paths such as C:\Users\é.
     cpSync(files, `dist/${files}`, { recursive: true, filter: () => true })

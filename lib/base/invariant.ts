@@ -2,8 +2,8 @@
 export const violations: Error[] = []
 
 /**
- * Checks an invariant in gyre's own tests, which run the source files. Write `DEV: invariant(…)`, because
- * the build removes each statement with that label. Use `assert` if production code must check too.
+ * Checks an invariant in gyre's own tests and sweeps. Write `DEV: invariant(…)`, because the package
+ * omits each statement with that label. Use `assert` if production code must check too.
  */
 export function invariant(condition: boolean, expected: string): asserts condition {
   if (condition) return

@@ -3,8 +3,9 @@
 //
 //     npm run test:soak -- built-ins -- [NAME...]
 import { execFileSync, spawnSync } from 'node:child_process'
+import { buildChecked, simCommandOf } from '../../build/checked.js'
 
-const SIM = ['dist/lib/cli/main.js', 'sim']
+const SIM = simCommandOf(await buildChecked())
 
 function listedNames() {
   const list = execFileSync(process.execPath, [...SIM, 'list', '--json'], { encoding: 'utf8' })

@@ -1,4 +1,4 @@
-// The checks of the soak. Each is a sweep of the simulator, or the arguments of a Node.js process.
+// The checks of the soak. Each is a sweep or a command of the simulator, or the arguments of a Node.js process.
 
 const sweep = (name, seeds, ...flags) => ({ name, seeds, flags })
 
@@ -101,7 +101,7 @@ export const CHECKS = {
     '--import=./test/typescript.mjs',
     'test/entities/turns/stray-program.real.test.ts',
   ],
-  replication: ['dist/lib/cli/main.js', 'sim', 'explore', 'replication', '--depth', '3'],
+  replication: { command: ['explore', 'replication', '--depth', '3'] },
   'slow-acquire': [
     '--import=./test/typescript.mjs',
     'test/cluster/rings/slow-acquire.real.test.ts',

@@ -5,13 +5,19 @@
 //     npm run test:soak -- --budget 30                       divides 30 minutes between the checks
 //     npm run test:soak -- --budget 30 --resume              continues with what has not passed yet
 //     npm run test:soak -- memory --hours 8                  passes the remaining arguments to the check
+import { buildChecked } from '../../build/checked.js'
 import { CHECKS } from './checks.js'
 import { parseSelection } from './selection.js'
 import { runSoak } from './soak.js'
 
 const selection = parseSelection(process.argv.slice(2), Object.keys(CHECKS))
 if (selection.error === undefined) {
-  const isPassed = await runSoak(CHECKS, selection, { folder: '.tap/soak', print: console.log })
+  const build = await buildChecked()
+  const isPassed = await runSoak(CHECKS, selection, {
+    folder: '.tap/soak',
+    build,
+    print: console.log,
+  })
   process.exitCode = isPassed ? 0 : 1
 } else {
   console.error(selection.error)

@@ -4,6 +4,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { simCommandOf } from '../../build/checked.js'
 
 const MAX_SHARDS = 20
 const MIN_SEEDS_PER_SHARD = 10
@@ -15,10 +16,11 @@ const env = { ...process.env, TEST_ROUNDS: 'all', TAP_FAIL_SKIP: '1', TAP_TIMEOU
  * Returns the arguments of each step. A sweep runs in shards, and its last step merges their results,
  * which checks the conditions that apply to the whole sweep.
  */
-function stepsOf(check, args, folder) {
+function stepsOf(check, args, folder, build) {
   if (Array.isArray(check)) return [[...check, ...args]]
+  const sim = simCommandOf(build)
+  if (check.command !== undefined) return [[...sim, ...check.command, ...args]]
   const { name, seeds, flags } = check
-  const sim = ['dist/lib/cli/main.js', 'sim']
   const sweep = [...sim, 'sweep', name, '--seeds', `1..${seeds}`, ...flags]
   // The arguments may select other seeds, or a shard.
   if (args.length > 0) return [[...sweep, ...args]]
@@ -84,10 +86,14 @@ async function runSteps({ progress, save }, shareMs) {
 }
 
 /** Returns whether no check has failed. Time that a check does not use goes to the later checks. */
-export async function runSoak(checks, { names, args, budgetMs, isResumed }, { folder, print }) {
+export async function runSoak(
+  checks,
+  { names, args, budgetMs, isResumed },
+  { folder, build, print },
+) {
   const endsAt = performance.now() + budgetMs
   const all = names.map((name) => {
-    const steps = stepsOf(checks[name], args, join(folder, name))
+    const steps = stepsOf(checks[name], args, join(folder, name), build)
     return Object.assign(openProgress(join(folder, name), steps, isResumed), { name })
   })
   const isComplete = ({ progress }) => progress.passed === progress.steps.length

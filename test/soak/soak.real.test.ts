@@ -14,7 +14,7 @@ async function soak(folder: string, checks: object, ...words: string[]) {
   const lines: string[] = []
   const print = (line: string): number => lines.push(line)
   const selection = parseSelection(words, Object.keys(checks))
-  const isPassed = await runSoak(checks, selection, { folder, print })
+  const isPassed = await runSoak(checks, selection, { folder, build: '.', print })
   return { isPassed, summary: lines.filter((line) => line.startsWith('==')) }
 }
 

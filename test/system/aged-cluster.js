@@ -6,7 +6,10 @@
 // Exits with 1 if the detection time, the healing time or the size of status() has grown by more
 // than 20 %.
 import { parseArgs } from 'node:util'
-import { simulate } from '../../dist/sim/index.js'
+import { loadBuild } from '../../bench/entities/build.js'
+import { buildChecked } from '../../build/checked.js'
+
+const { simulate } = await loadBuild(await buildChecked(), ['./sim'])
 
 const { values } = parseArgs({
   options: {

@@ -10,16 +10,18 @@
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
+import { buildChecked } from '../../build/checked.js'
 
 const { values } = parseArgs({
   options: {
     seed: { type: 'string', default: '1' },
     short: { type: 'boolean', default: false },
     only: { type: 'string', default: '' },
-    build: { type: 'string', default: '.' },
+    build: { type: 'string' },
   },
 })
-const { simulate } = await import(pathToFileURL(resolve(values.build, 'dist/sim/index.js')).href)
+const build = values.build ?? (await buildChecked())
+const { simulate } = await import(pathToFileURL(resolve(build, 'dist/sim/index.js')).href)
 
 const NODES = 5
 const SLOTS = 16

@@ -13,6 +13,7 @@ import { pathToFileURL } from 'node:url'
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads'
 import { baselineFolder } from '../../bench/baseline.js'
 import { cpuSeconds } from '../../bench/report.js'
+import { buildChecked, CHECKED_BUILD } from '../../build/checked.js'
 
 const FILES = new URL('../../sim/scenarios/files/', import.meta.url)
 /**
@@ -41,7 +42,7 @@ async function serve(folder) {
     try {
       scenario = sim.readScenario(readFileSync(new URL(file, FILES), 'utf8'), file)
     } catch (error) {
-      if (folder === '.') throw error
+      if (folder === resolve(CHECKED_BUILD)) throw error
       return parentPort.postMessage([], [])
     }
     const outcomes = seeds.map((seed) => sim.run(sim.planOf(scenario, seed), seed))
@@ -52,7 +53,7 @@ async function serve(folder) {
 
 async function compare(given = '-', ...names) {
   const { readScenario } = await import('gyre/sim')
-  const folders = ['.', given === '-' ? baselineFolder() : given]
+  const folders = [await buildChecked(), given === '-' ? baselineFolder() : given]
   const workers = folders.map(
     (folder) => new Worker(new URL(import.meta.url), { workerData: folder }),
   )

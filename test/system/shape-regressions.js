@@ -9,6 +9,7 @@ import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
 import { planOf, shippedScenarios } from 'gyre/sim'
+import { buildChecked } from '../../build/checked.js'
 import { folderOf, RELEASES } from '../released/releases.ts'
 import { compare, measure } from './shape-comparison.js'
 
@@ -16,10 +17,10 @@ const { values } = parseArgs({
   options: {
     seeds: { type: 'string', default: '500' },
     baseline: { type: 'string' },
-    build: { type: 'string', default: '.' },
+    build: { type: 'string' },
   },
 })
-const folders = [values.build, values.baseline ?? lastRelease()]
+const folders = [values.build ?? (await buildChecked()), values.baseline ?? lastRelease()]
 const builds = await Promise.all(
   folders.map((folder) => import(pathToFileURL(resolve(folder, 'dist/sim/index.js')).href)),
 )
