@@ -56,8 +56,11 @@ export class Build {
     if (this.#cache === undefined) return this.#run(program, seed)
     const file = join(this.#cache, `${id}.json`)
     if (!existsSync(file)) {
+      const figures = await this.#run(program, seed)
+      // A thread that has exited has printed the reason, which the next attempt must print again.
+      if (this.#thread === undefined) return figures
       // Several processes can share a cache, so none of them may see half a file.
-      writeFileSync(`${file}.${process.pid}`, JSON.stringify(await this.#run(program, seed)))
+      writeFileSync(`${file}.${process.pid}`, JSON.stringify(figures))
       renameSync(`${file}.${process.pid}`, file)
     }
     return JSON.parse(readFileSync(file, 'utf8'))
@@ -71,8 +74,10 @@ export class Build {
     })
     const before = process.cpuUsage()
     const limit = new AbortController()
+    const onExit = () => limit.abort('an invariant is violated, as stderr shows')
+    this.#thread.once('exit', onExit)
     const watchdog = setInterval(() => {
-      if (process.cpuUsage(before).user > 1e6 * MAX_CPU_SECONDS) limit.abort()
+      if (process.cpuUsage(before).user > 1e6 * MAX_CPU_SECONDS) limit.abort('the run does not end')
     }, 1_000)
     try {
       // oxlint-disable-next-line unicorn/require-post-message-target-origin
@@ -80,10 +85,12 @@ export class Build {
       const [figures] = await once(this.#thread, 'message', { signal: limit.signal })
       return figures
     } catch (error) {
+      const reason = error.name === 'AbortError' ? error.cause : error.message
       await this.close()
-      return { [`crash ${limit.signal.aborted ? 'the run does not end' : error.message}`]: 1 }
+      return { [`crash ${reason}`]: 1 }
     } finally {
       clearInterval(watchdog)
+      this.#thread?.off('exit', onExit)
     }
   }
 }

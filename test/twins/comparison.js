@@ -1,33 +1,73 @@
 import { simplify } from './programs/generator.js'
+import { range } from './programs/helpers.js'
 
 const SEEDS = [1, 2, 3, 4]
+/** A violation is new if the old build shows it on none of this many seeds. */
+const SEEDS_FOR_VIOLATION = 20
+/** A program is saturated if its typical request takes this long. */
+const SATURATED_MS = 1_000
+
+/** A broken guarantee. The tolerance applies only where the old build breaks the guarantee too. */
+const VIOLATION = { ratio: 1.5, difference: 0, isViolation: true }
 
 /**
  * For each kind of figure, the ratio and the difference that a change must both exceed. Never widen
  * a tolerance. List an intended difference in intended.js instead.
  */
 const TOLERANCES = {
+  missing: VIOLATION,
+  duplicated: VIOLATION,
+  wrong: VIOLATION,
+  reordered: VIOLATION,
+  stale: VIOLATION,
+  unacknowledged: { ratio: 1.25, difference: 5 },
   done: { ratio: 1.1, difference: 3, isMoreBetter: true },
   listed: { ratio: 1.1, difference: 1, isMoreBetter: true },
-  store: { ratio: 1.2, difference: 20 },
-  bytes: { ratio: 1.2, difference: 10_000 },
+  store: { ratio: 1.2, difference: 20, isCost: true },
+  bytes: { ratio: 1.2, difference: 10_000, isCost: true },
   failed: { ratio: 1.25, difference: 5 },
   starts: { ratio: 1.25, difference: 5 },
   faults: { ratio: 1.5, difference: 5 },
   repeats: { ratio: 1.5, difference: 5 },
   mostRuns: { ratio: 1.5, difference: 2 },
-  median: { ratio: 1.25, difference: 1, isLatency: true },
-  longest: { ratio: 1.5, difference: 250, isLatency: true },
+  median: { ratio: 1.25, difference: 1, isCost: true, isLatency: true },
+  longest: { ratio: 1.5, difference: 250, isCost: true, isLatency: true },
   problem: { ratio: 1, difference: 0 },
-  crash: { ratio: 1, difference: 0 },
 }
 
 const toleranceOf = (figure) => TOLERANCES[figure.split(' ')[0]]
 const valuesOf = (figure, runs) => runs.map((figures) => figures[figure] ?? 0)
-const crashOf = (figures) => Object.keys(figures).find((figure) => figure.startsWith('crash'))
+const figuresOf = (runs) => Object.keys(Object.assign({}, ...runs))
+const geometricMean = (values) =>
+  Math.exp(values.reduce((sum, value) => sum + Math.log(value), 0) / values.length)
 
-function crashFinding(runs, build) {
-  return { figure: `${crashOf(runs.at(-1))} (in the ${build} build)`, old: [1], new: [] }
+export const isCost = (figure) => toleranceOf(figure)?.isCost === true
+
+/** In a saturated program, any change shifts the costs from one kind of work to another. */
+export function isSaturated(program, oldRun) {
+  if (program.regression !== undefined) return false
+  return (
+    program.store === 'full' ||
+    Object.entries(oldRun).some(([figure, value]) => {
+      if (/^median (first|second|forward)$/.test(figure)) return value > SATURATED_MS
+      return /^failed \w+ BUSY$/.test(figure)
+    })
+  )
+}
+
+/** Returns the figures of one seed, for the old and the new build. */
+export async function measure(builds, program, seed) {
+  return [await builds.old.measure(program, seed), await builds.new.measure(program, seed)]
+}
+
+/** A crash of the old build counts too, because two runs that crash alike have tested nothing. */
+function crashesIn([old, current]) {
+  const crashes = figuresOf([old, current]).filter((figure) => figure.startsWith('crash'))
+  return crashes.map((figure) => findingOf(figure, [old], [current]))
+}
+
+function findingOf(figure, oldRuns, newRuns) {
+  return { figure, old: valuesOf(figure, oldRuns), new: valuesOf(figure, newRuns) }
 }
 
 /** Work that never finishes has no latency. The figure `done` reports such work. */
@@ -35,67 +75,108 @@ function lacksLatency(figure, runs) {
   return toleranceOf(figure).isLatency && !runs.every((figures) => figure in figures)
 }
 
+/** Returns the largest value that is intended instead of `value`, or 0 if no difference is intended. */
+function intendedLimit({ intended = [] }, program, figure, value) {
+  const entry = intended.find((one) => one.figure === figure && one.appliesTo(program))
+  return (entry?.maxRatio ?? 0) * (value || 1)
+}
+
 /** Returns whether the best run of the new build is worse than the worst run of the old build. */
-export function isWorse(figure, oldRuns, newRuns) {
+function isWorse(builds, program, figure, oldRuns, newRuns) {
   const { ratio, difference, isMoreBetter } = toleranceOf(figure)
   if (lacksLatency(figure, [...oldRuns, ...newRuns])) return false
   const [lower, higher] = isMoreBetter ? [newRuns, oldRuns] : [oldRuns, newRuns]
   const low = Math.max(...valuesOf(figure, lower))
   const high = Math.min(...valuesOf(figure, higher))
-  return high > ratio * low && high - low > difference
+  return high > Math.max(ratio * low, low + difference, intendedLimit(builds, program, figure, low))
+}
+
+async function isNewViolation(builds, program, figure) {
+  if (!toleranceOf(figure).isViolation) return false
+  for (const at of range(SEEDS_FOR_VIOLATION)) {
+    if (figure in (await builds.old.measure(program, at + 1))) return false
+  }
+  return true
 }
 
 /**
- * Returns a finding for each selected figure that is worse on all seeds. Most programs need only the
- * first seed, because a further seed can only clear a figure. With `builds.amended`, the figure must
- * also be worse than on that build. If the amended release is newer than the old one, `builds.unamended`
- * is its original, and only a figure that has become worse after that release can be explained.
+ * Returns a finding for each selected figure that is worse on all seeds, and for a crash or a new
+ * violation in any run. A further seed runs only while a figure is suspected. `builds` contains the
+ * builds `old` and `new`, and the differences that are `intended` between them.
  */
 export async function compare(builds, program, isSelected) {
   const oldRuns = []
   const newRuns = []
-  const amendedRuns = []
-  const unamendedRuns = []
-  let suspects
+  let worse
   for (const seed of SEEDS) {
-    oldRuns.push(await builds.old.measure(program, seed))
-    newRuns.push(await builds.new.measure(program, seed))
-    // Two runs that crash alike would otherwise pass without having tested anything.
-    if (crashOf(oldRuns.at(-1))) return [crashFinding(oldRuns, 'old')]
-    suspects ??= Object.keys({ ...oldRuns[0], ...newRuns[0] }).filter(isSelected)
-    suspects = suspects.filter((figure) => isWorse(figure, oldRuns, newRuns))
-    if (suspects.length > 0 && builds.amended !== undefined) {
-      amendedRuns.push(await builds.amended.measure(program, seed))
-      // A run that has crashed has done little work, and so would clear any figure.
-      if (crashOf(amendedRuns.at(-1))) return [crashFinding(amendedRuns, 'amended')]
-      unamendedRuns.push((await builds.unamended?.measure(program, seed)) ?? oldRuns.at(-1))
-      if (crashOf(unamendedRuns.at(-1))) return [crashFinding(unamendedRuns, 'unamended')]
-      suspects = suspects.filter((figure) => {
-        const isRecent =
-          isWorse(figure, unamendedRuns, newRuns) && !isWorse(figure, oldRuns, unamendedRuns)
-        if (!isRecent) return true
-        return lacksLatency(figure, amendedRuns) || isWorse(figure, amendedRuns, newRuns)
-      })
-    }
-    if (suspects.length === 0) break
+    const runs = await measure(builds, program, seed)
+    if (crashesIn(runs).length > 0) return crashesIn(runs)
+    oldRuns.push(runs[0])
+    newRuns.push(runs[1])
+    worse ??= figuresOf(runs).filter(isSelected)
+    worse = worse.filter((figure) => isWorse(builds, program, figure, oldRuns, newRuns))
+    if (worse.length === 0) break
   }
-  return suspects.map((figure) => {
-    const [old, amended] = [oldRuns, amendedRuns].map((runs) => valuesOf(figure, runs))
-    return { figure, old, amended, new: valuesOf(figure, newRuns) }
-  })
+  for (const figure of figuresOf(newRuns).filter(isSelected)) {
+    if (!worse.includes(figure) && (await isNewViolation(builds, program, figure)))
+      worse.push(figure)
+  }
+  return worse.map((figure) => findingOf(figure, oldRuns, newRuns))
 }
 
-/** Returns a simpler program in which the figure is still worse, and which `isAllowed` accepts. */
-export async function reduce(builds, program, figure, isAllowed) {
+/** Returns a finding for each selected cost whose geometric mean over the programs is worse on all seeds. */
+export async function compareTogether(builds, programs, isSelected) {
+  const samples = []
+  for (const program of programs)
+    samples.push({ program, first: await measure(builds, program, 1) })
+  const findings = []
+  for (const figure of figuresOf(samples.flatMap(({ first }) => first))
+    .filter(isCost)
+    .filter(isSelected)) {
+    const relevant = samples.filter(
+      ({ first }) => first.some((run) => figure in run) && !lacksLatency(figure, first),
+    )
+    if (relevant.length > 0) findings.push(...(await compareMeans(builds, relevant, figure)))
+  }
+  return findings
+}
+
+async function compareMeans(builds, samples, figure) {
+  const { ratio, difference } = toleranceOf(figure)
+  // A mean varies less than one program, so four or more programs get half of the tolerance.
+  const maxRatio = 1 + (ratio - 1) / Math.min(2, Math.sqrt(samples.length))
+  function costsOf(program, runs) {
+    const [old, current] = valuesOf(figure, runs)
+    const isIntended = current > old && current <= intendedLimit(builds, program, figure, old)
+    // Without the offset, a change from 0 to 1 would outweigh all other programs.
+    return [old, isIntended ? old : current].map((value) => Math.max(0, value) + difference)
+  }
+  const finding = { figure, old: [], new: [] }
+  for (const seed of SEEDS) {
+    const costs = []
+    for (const { program, first } of samples) {
+      // Saturated programs are slow, so only those that have raised the suspicion run again.
+      const [old, current] = costsOf(program, first)
+      const runs = current > maxRatio * old ? await measure(builds, program, seed) : first
+      if (crashesIn(runs).length > 0) return crashesIn(runs)
+      costs.push(costsOf(program, lacksLatency(figure, runs) ? first : runs))
+    }
+    finding.old.push(geometricMean(costs.map(([old]) => old)))
+    finding.new.push(geometricMean(costs.map(([, current]) => current)))
+    if (Math.min(...finding.new) <= maxRatio * Math.max(...finding.old)) return []
+  }
+  return [finding]
+}
+
+/** Returns a simpler program in which the figure is still worse. */
+export async function reduce(builds, program, figure) {
   // A removal that has failed once is not tried again, because each attempt takes up to eight runs.
   const needed = new Set()
   let smallest = program
   for (;;) {
     const [removed, candidate] = [...simplify(smallest)].find(([name]) => !needed.has(name)) ?? []
     if (candidate === undefined) return smallest
-    const isCompared = await isAllowed(candidate)
-    const isSelected = (other) => other === figure && isCompared
-    const findings = await compare(builds, candidate, isSelected)
+    const findings = await compare(builds, candidate, (other) => other === figure)
     if (findings.some((finding) => finding.figure === figure)) smallest = candidate
     else needed.add(removed)
   }

@@ -1,16 +1,12 @@
-import { readFileSync, rmSync } from 'node:fs'
 import t from 'tap'
-import { indexOf, PREVIOUS_RELEASE } from '../released/releases.js'
 // @ts-expect-error -- The twin runs have no type declarations.
-import { amendedCopy, AMENDMENTS } from './amendments.js'
+import { compare, compareTogether, isSaturated, reduce } from './comparison.js'
 // @ts-expect-error -- The twin runs have no type declarations.
-import { compare, reduce } from './comparison.js'
+import { INTENDED_DIFFERENCES } from './intended.js'
 // @ts-expect-error -- The twin runs have no type declarations.
-import { INTENDED_DIFFERENCES, isIntended } from './intended.js'
+import { INGREDIENTS, STEPS } from './programs/generator.js'
 // @ts-expect-error -- The twin runs have no type declarations.
-import { generate, INGREDIENTS, STEPS } from './programs/generator.js'
-// @ts-expect-error -- The twin runs have no type declarations.
-import { FIXED_PROGRAMS } from './twin-runs.js'
+import { CI_PROGRAMS } from './twin-runs.js'
 
 type Figures = Record<string, number>
 type Measure = (program: any, seed: number) => Figures
@@ -21,15 +17,23 @@ const buildsOf = (old: Measure, current: Measure) => ({
 })
 
 /** Returns the names of the figures that are worse. Each list has the figures of the four seeds, or one for all. */
-async function worse(old: Figures[], current: Figures[]): Promise<string[]> {
+async function worse(
+  old: Figures[],
+  current: Figures[],
+  intended: object[] = [],
+): Promise<string[]> {
   const measureFrom = (runs: Figures[]): Measure => {
     return (_, seed) => runs[(seed - 1) % runs.length]
   }
-  const findings = await compare(buildsOf(measureFrom(old), measureFrom(current)), {}, () => true)
+  const findings = await compare(
+    { ...buildsOf(measureFrom(old), measureFrom(current)), intended },
+    {},
+    () => true,
+  )
   return findings.map(({ figure }: { figure: string }) => figure)
 }
 
-const fixedPrograms = Array.from({ length: FIXED_PROGRAMS }, (_, at) => generate(at + 1))
+const fixedPrograms = CI_PROGRAMS.map(([, program]: any) => program)
 
 t.test('a figure is worse only if it exceeds both its ratio and its difference', async (t) => {
   const old = { 'store writes': 1_000, 'store reads': 10, 'store listings': 1_000 }
@@ -52,9 +56,7 @@ t.test('one seed that is not worse clears a figure', async (t) => {
 })
 
 t.test('a program that crashes on both builds does not pass', async (t) => {
-  t.same(await worse([{ 'crash typo': 1 }], [{ 'crash typo': 1 }]), [
-    'crash typo (in the old build)',
-  ])
+  t.same(await worse([{ 'crash typo': 1 }], [{ 'crash typo': 1 }]), ['crash typo'])
 })
 
 t.test('a program is reduced to the ingredients and steps that cause its finding', async (t) => {
@@ -65,12 +67,7 @@ t.test('a program is reduced to the ingredients and steps that cause its finding
     () => ({}),
     (program) => ({ 'failed in total': isAffected(program) ? 50 : 0 }),
   )
-  const smallest = await reduce(
-    builds,
-    fixedPrograms.find(isAffected),
-    'failed in total',
-    () => true,
-  )
+  const smallest = await reduce(builds, fixedPrograms.find(isAffected), 'failed in total')
   t.has(smallest, { store: 'full', load: 'sparse', event: 'none', nodes: 1 })
   t.same(Object.values(smallest.methods).flat(), ['nested'])
 })
@@ -88,85 +85,60 @@ t.test('the fixed programs use every value of every ingredient, and every step',
   t.same(new Set(steps), new Set(['read', 'write', ...STEPS]))
 })
 
-t.test('every intended difference is current, and is described on the upgrade page', async (t) => {
-  const page = readFileSync('docs/operations/upgrading.md', 'utf8').replaceAll(/\s+/g, ' ')
-  const entries = [...INTENDED_DIFFERENCES, ...AMENDMENTS]
-  const invalid = entries.filter(({ release, reason, upgradeNote }: any) => {
-    return (
-      indexOf(release) < indexOf(PREVIOUS_RELEASE) - 1 ||
-      !reason ||
-      !upgradeNote ||
-      !page.includes(upgradeNote)
-    )
-  })
-  t.same(invalid, [])
+t.test('a crash or a new violation counts even if only one seed shows it', async (t) => {
+  for (const figure of ['crash typo', 'missing writes']) {
+    t.same(await worse([{}], [{ [figure]: 1 }, {}]), [figure])
+    t.same(await worse([{}], [{ 'store reads': 99 }, { [figure]: 1 }]), [figure], 'on a later seed')
+  }
+})
+
+t.test('a violation that the old build shows too must be worse on all seeds', async (t) => {
+  const runsOf = (...counts: number[]) =>
+    counts.map((count) => (count ? { 'stale state': count } : {}))
+  t.same(await worse(runsOf(0, 0, 0, 0, 0, 1), runsOf(3, 0)), [])
+  t.same(await worse(runsOf(0, 1), runsOf(3)), ['stale state'])
+})
+
+t.test('an intended difference covers one figure of some programs, up to its ratio', async (t) => {
+  const old = [{ 'store reads': 100, 'store writes': 100 }]
+  const entry = { figure: 'store reads', maxRatio: 2, appliesTo: () => true }
+  t.same(await worse(old, [{ 'store reads': 200, 'store writes': 200 }], [entry]), ['store writes'])
+  t.same(await worse(old, [{ 'store reads': 201 }], [entry]), ['store reads'])
+  t.same(await worse(old, [{ 'store reads': 200 }], [{ ...entry, appliesTo: () => false }]), [
+    'store reads',
+  ])
+  for (const { figure, reason, maxRatio } of INTENDED_DIFFERENCES) {
+    t.ok(reason && Number.isFinite(maxRatio), `"${figure}" has a reason and a largest ratio`)
+  }
 })
 
 t.test(
-  'an intended difference is allowed only for its releases, and with its evidence',
+  'a program is saturated if its store is full, or its calls are slow or rejected',
   async (t) => {
-    const program = { store: 'full', methods: { first: ['nested', 'destroy'], second: ['grow'] } }
-    const allows = (release: string, figure: string, refusals = 0): boolean => {
-      return isIntended(release, program, figure, [{}, { 'failed first BUSY': refusals }])
-    }
-    t.ok(allows('752816d', 'done first', 20), 'calls are refused sooner')
-    t.notOk(allows('752816d', 'done first'), 'less work without such refusals is reported')
-    t.notOk(allows('2b62722', 'done first', 20), 'the entry of an older release does not apply')
-    t.ok(allows('752816d', 'bytes sent'), 'the entry of a later release applies')
-    t.notOk(allows('unknown', 'bytes sent'))
+    t.ok(isSaturated({ store: 'full' }, {}))
+    t.ok(isSaturated({}, { 'median first': 5_000 }))
+    t.ok(isSaturated({}, { 'failed first BUSY': 9 }))
+    t.notOk(isSaturated({ load: 'overload' }, { 'median first': 5, 'longest first': 5_000 }))
   },
 )
 
-t.test('an amended release explains only the figures in which it is equally bad', async (t) => {
-  const worseThan = async (amended: Figures): Promise<string[]> => {
+t.test('the costs of saturated programs are judged together', async (t) => {
+  async function isReported(
+    ratios: number[],
+    lastSeed = 4,
+    intended: object[] = [],
+  ): Promise<boolean> {
     const builds = buildsOf(
-      () => ({ 'done call': 100, 'median call': 10, 'store reads': 500 }),
-      () => ({ 'done call': 50, 'median call': 40, 'store reads': 500 }),
+      () => ({ 'store reads': 1_000 }),
+      (ratio, seed) => ({ 'store reads': 1_000 * (seed <= lastSeed ? ratio : 1) }),
     )
-    const findings = await compare(
-      { ...builds, amended: { measure: () => amended } },
-      {},
-      () => true,
-    )
-    return findings.map(({ figure }: { figure: string }) => figure)
+    return (await compareTogether({ ...builds, intended }, ratios, () => true)).length > 0
   }
-  t.same(await worseThan({ 'done call': 50, 'median call': 40, 'store reads': 100 }), [])
-  t.same(await worseThan({ 'done call': 50, 'median call': 20 }), ['median call'])
-  t.same(await worseThan({ 'crash typo': 1 }), ['crash typo (in the amended build)'])
-  t.same(
-    await worseThan({ 'done call': 50 }),
-    ['median call'],
-    'a missing latency explains nothing',
-  )
-})
-
-t.test('against an older release, an amendment explains only a later change', async (t) => {
-  const isReported = async (...reads: (number | 'crash')[]): Promise<boolean> => {
-    const [old, unamended, amended, current] = reads.map((count) => {
-      return { measure: () => (count === 'crash' ? { 'crash typo': 1 } : { 'store reads': count }) }
-    })
-    return (await compare({ old, unamended, amended, new: current }, {}, () => true)).length > 0
-  }
-  t.notOk(await isReported(100, 100, 200, 200), 'the amendment causes the difference')
-  t.ok(await isReported(100, 100, 100, 200), 'the amendment has no effect')
-  t.ok(await isReported(100, 150, 200, 200), 'the previous release was already worse')
-  t.ok(await isReported(100, 115, 115, 130), 'two small changes add up')
-  t.ok(await isReported(100, 'crash', 200, 200), 'the previous release crashes')
-})
-
-t.test('an amendment changes exactly one place in a copy of the release', async (t) => {
-  const folder = t.testdir({
-    'package.json': '{}',
-    node_modules: {},
-    dist: { 'a.js': 'one two two' },
-  })
-  const amend = (original: string): string => {
-    return amendedCopy(folder, [{ file: 'dist/a.js', replacements: [[original, 'new']] }])
-  }
-  const copy = amend('one')
-  t.teardown(() => rmSync(copy, { recursive: true }))
-  t.equal(readFileSync(`${copy}/dist/a.js`, 'utf8'), 'new two two')
-  t.equal(readFileSync(`${folder}/dist/a.js`, 'utf8'), 'one two two')
-  t.throws(() => amend('two'), /found it 2 times/)
-  t.throws(() => amend('three'), /found it 0 times/)
+  t.notOk(await isReported([1.5, 0.7, 1, 1]), 'costs may shift between programs')
+  t.ok(await isReported([1.15, 1.15, 1.15, 1.15]), 'all programs are slightly worse')
+  t.ok(await isReported([2, 1, 1, 1]), 'one program is much worse')
+  t.notOk(await isReported([2, 1, 1, 1], 3), 'the last seed clears the figure')
+  const intended = [{ figure: 'store reads', maxRatio: 2, appliesTo: () => true }]
+  t.notOk(await isReported([2, 2], 4, intended), 'the difference is intended')
+  t.ok(await isReported([3, 3], 4, intended), 'the difference exceeds its ratio')
 })

@@ -12,7 +12,9 @@ const known = JSON.parse(readFileSync('test/twins/known-findings.json', 'utf8'))
 for (const { findings, program } of known) {
   for (const [figure, change] of Object.entries(findings)) {
     t.test(`the twin runs report that ${change}`, async (t) => {
-      t.has(await twins.compare(program, (other: string) => other === figure), [{ figure }])
+      const isSelected = (other: string): boolean => other === figure
+      const own = await twins.compare(program, isSelected)
+      t.has([...own, ...(await twins.compareSaturated(isSelected))], [{ figure }])
     })
   }
 }

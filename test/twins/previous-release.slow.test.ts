@@ -1,14 +1,16 @@
 import t from 'tap'
+// @ts-expect-error -- The build has no type declarations.
+import { buildChecked } from '../../build/checked.js'
 import { built, nameOf, PREVIOUS_RELEASE } from '../released/releases.js'
 // @ts-expect-error -- The twin runs have no type declarations.
-import { generate } from './programs/generator.js'
+import { INTENDED_DIFFERENCES as intended } from './intended.js'
 // @ts-expect-error -- The twin runs have no type declarations.
 import { REGRESSIONS } from './programs/regressions.js'
 // @ts-expect-error -- The twin runs have no type declarations.
-import { FIXED_PROGRAMS, formatFinding, TwinRuns } from './twin-runs.js'
+import { CI_PROGRAMS, formatFinding, TwinRuns } from './twin-runs.js'
 
 const release = nameOf(PREVIOUS_RELEASE)
-const twins = new TwinRuns({ oldFolder: built(release), newFolder: process.cwd(), release })
+const twins = new TwinRuns({ oldFolder: built(release), newFolder: await buildChecked(), intended })
 t.teardown(() => twins.close())
 
 for (const [regression, { title, limits }] of Object.entries<any>(REGRESSIONS)) {
@@ -25,8 +27,12 @@ for (const [regression, { title, limits }] of Object.entries<any>(REGRESSIONS)) 
 }
 
 t.test(`no generated program is worse than on ${release}`, async (t) => {
-  for (let number = 1; number <= FIXED_PROGRAMS; number++) {
-    const findings = await twins.compare(generate(number))
-    t.same(findings.map(formatFinding), [], `npm run twins -- ${number} --strict --reduce`)
+  for (const [name, program] of CI_PROGRAMS) {
+    t.same(
+      (await twins.compare(program)).map(formatFinding),
+      [],
+      `npm run twins -- ${name} --reduce`,
+    )
   }
+  t.same((await twins.compareSaturated()).map(formatFinding), [], 'the saturated programs together')
 })

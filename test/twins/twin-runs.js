@@ -1,12 +1,16 @@
-import { rmSync } from 'node:fs'
-import { built, nameOf, PREVIOUS_RELEASE } from '../released/releases.js'
-import { amendedCopy, AMENDMENTS } from './amendments.js'
 import { Build } from './build.js'
-import { compare, reduce } from './comparison.js'
-import { isIntended } from './intended.js'
+import { compare, compareTogether, isCost, isSaturated, measure, reduce } from './comparison.js'
+import { COMPOSED, generate } from './programs/generator.js'
+import { range } from './programs/helpers.js'
 
-/** CI runs the programs from 1 to this number, which take about three minutes. `.ci/run release` continues from there. */
+/** CI runs the generated programs from 1 to this number. `.ci/run release` continues from there. */
 export const FIXED_PROGRAMS = 60
+
+/** The names and the programs that CI compares, apart from the regressions. */
+export const CI_PROGRAMS = [
+  ...Object.entries(COMPOSED),
+  ...range(FIXED_PROGRAMS).map((at) => [at + 1, generate(at + 1)]),
+]
 
 /** The seeds of a control differ from those of the old build by this number. */
 const CONTROL_SEED_OFFSET = 100
@@ -15,66 +19,50 @@ const CONTROL_SEED_OFFSET = 100
 export class TwinRuns {
   #all
   #builds
-  #amendedFolder
-  /** Selects the intended differences. It is undefined if none is allowed. */
-  #release
+  #saturated = []
 
   /**
    * @param {object} options
    * @param {string} options.oldFolder
    * @param {string} [options.newFolder] If omitted, the old build is compared with itself on other seeds.
-   * @param {string} [options.release] The name of the old build, which selects the intended differences.
-   * @param {boolean} [options.usesAmendments] Whether a figure must be worse than on the amended previous release too.
+   * @param {object[]} [options.intended] See intended.js.
    * @param {string} [options.cache] See `Build`.
    */
-  constructor({ oldFolder, newFolder, release, usesAmendments, cache }) {
-    const previous = nameOf(PREVIOUS_RELEASE)
-    const amendments = AMENDMENTS.filter((amendment) => amendment.release === previous)
-    const folders = [oldFolder, newFolder].filter(Boolean)
-    if (newFolder && usesAmendments && amendments.length > 0) {
-      this.#amendedFolder = amendedCopy(built(previous), amendments)
-      folders.push(this.#amendedFolder)
-      if (release !== previous) folders.push(built(previous))
-    }
-    this.#all = folders.map((folder) => new Build(folder, cache))
-    const [old, current, amended, unamended] = this.#all
+  constructor({ oldFolder, newFolder, intended, cache }) {
+    this.#all = [oldFolder, newFolder].filter(Boolean).map((folder) => new Build(folder, cache))
+    const [old, current] = this.#all
     const control = { measure: (program, seed) => old.measure(program, seed + CONTROL_SEED_OFFSET) }
-    this.#builds = { old, amended, unamended, new: current ?? control }
-    this.#release = current && release
+    this.#builds = current ? { old, new: current, intended } : { old, new: control }
   }
 
-  /** Returns the findings of a program, except for the intended differences. */
+  /** Returns the findings of a program. If it is saturated, its costs are left to `compareSaturated`. */
   async compare(program, isSelected = () => true) {
-    const runs = await this.measure(program)
-    return compare(this.#builds, program, (figure) => {
-      return isSelected(figure) && !this.#isIntended(program, figure, runs)
-    })
+    const [old] = await this.measure(program)
+    if (!isSaturated(program, old)) return compare(this.#builds, program, isSelected)
+    this.#saturated.push(program)
+    return compare(this.#builds, program, (figure) => isSelected(figure) && !isCost(figure))
+  }
+
+  /** Returns the findings about the costs of the saturated programs that have been compared since the last call. */
+  compareSaturated(isSelected = () => true) {
+    return compareTogether(this.#builds, this.#saturated.splice(0), isSelected)
   }
 
   reduce(program, figure) {
-    return reduce(this.#builds, program, figure, async (other) => {
-      return !this.#isIntended(other, figure, await this.measure(other))
-    })
+    return reduce(this.#builds, program, figure)
   }
 
-  /** Returns the figures of the first seed, for the old and the new build. */
-  async measure(program) {
-    return [await this.#builds.old.measure(program, 1), await this.#builds.new.measure(program, 1)]
+  measure(program) {
+    return measure(this.#builds, program, 1)
   }
 
   async close() {
     await Promise.all(this.#all.map((build) => build.close()))
-    if (this.#amendedFolder) rmSync(this.#amendedFolder, { recursive: true })
-  }
-
-  #isIntended(program, figure, runs) {
-    return this.#release !== undefined && isIntended(this.#release, program, figure, runs)
   }
 }
 
 const formatValues = (values) => values.map((value) => Number(value.toFixed(1))).join('/')
 
-export function formatFinding({ figure, old, amended = [], new: current }) {
-  const note = amended.length > 0 ? ` (amended: ${formatValues(amended)})` : ''
-  return `${figure}: ${formatValues(old)}${note} -> ${formatValues(current)}`
+export function formatFinding({ figure, old, new: current }) {
+  return `${figure}: ${formatValues(old)} -> ${formatValues(current)}`
 }

@@ -1,16 +1,24 @@
 import { draw } from './draw.js'
 import { HOUR_MS, range, sleep } from './helpers.js'
 import { storesOf } from './stores.js'
+import { EMPTY_VERSION, WriteLedger } from './write-ledger.js'
 
 const MAX_TEXT_BYTES = 30_000
 const WATCHED_KEYS = 4
+
+/** The contents of one further entity, which is mostly read, so that its host may cache its state. */
+const LARGE_STATES = {
+  records: () => range(300).map((id) => ({ id, name: `item ${id}`, isSold: false })),
+  numericKeys: () => range(300).map((minute) => ({ 200: minute, 404: 1, 500: 2 })),
+}
+const LARGE_STATE_METHODS = { lookUp: ['read'], update: ['write'] }
 
 const keyOf = (index) => `${index % 2 === 0 ? 'us' : 'eu'}/${index}`
 /** Ignores the time in the id of an alarm, so that a shift of a millisecond does not change the workload. */
 const drawFor = (id) => draw(id.replace(/@\d+/, ''))
 
 /** Returns the steps of the methods. The `id` of a step is the same whenever its work is repeated. */
-function stepsOf(program, world, recorder) {
+function stepsOf(program, world, recorder, ledger) {
   const keyFor = (id) => keyOf(Math.floor(drawFor(id) * program.keys))
   function alarmTime(id, method) {
     const hour = (Math.floor(Date.now() / HOUR_MS) + 1) * HOUR_MS
@@ -19,16 +27,18 @@ function stepsOf(program, world, recorder) {
   }
   return {
     read() {},
-    write: (self) => void self.state.count++,
+    write: (self, id, method) => ledger.write(self, id, method),
     destroy: (self) => void self.destroy(),
     wait: () => sleep(program.waitMs),
     effect: (_, id, method) => recorder.effect(method, id),
     log: (self, id) => void self.history.append(id),
-    nested: (self, id) => self.env.back.get(keyFor(id)).perform('nested', id),
+    nested: (self, id) =>
+      ledger.acknowledge(id, self.env.back.get(keyFor(id)).perform('nested', id)),
     send: (self, id) => self.send(self.env.front, keyFor(id)).receive(id, world.now),
     task: (self, id) => self.job.start(id, world.now),
     broadcast: (self, id) => void self.broadcast(JSON.stringify([id, world.now])),
-    grow({ state }) {
+    grow({ key, state }, id, method) {
+      ledger.write({ key, state }, id, method)
       state.text = (state.text + 'x'.repeat(program.growBytes)).slice(-MAX_TEXT_BYTES)
     },
     throw(_, id) {
@@ -42,8 +52,9 @@ function stepsOf(program, world, recorder) {
   }
 }
 
-function defineEntity({ Entity, EntityLog, EntityTask }, program, world, recorder) {
-  const steps = stepsOf(program, world, recorder)
+function defineEntity({ Entity, EntityLog, EntityTask }, program, world, recorder, ledger) {
+  const steps = stepsOf(program, world, recorder, ledger)
+  const methods = { ...program.methods, ...LARGE_STATE_METHODS }
   const { runOn, retries, taskTimeoutMs: timeoutMs } = program
   async function runTask(_, id, startedAt) {
     recorder.effect('task', id)
@@ -52,7 +63,7 @@ function defineEntity({ Entity, EntityLog, EntityTask }, program, world, recorde
     recorder.finish('task', id, world.now - startedAt)
   }
   return class Thing extends Entity {
-    state = { count: 0, text: '', alarms: 0, dueAt: 0 }
+    state = { count: 0, version: EMPTY_VERSION, text: '', alarms: 0, dueAt: 0 }
     history = new EntityLog(this, 'history')
     job = new EntityTask(
       this,
@@ -65,10 +76,11 @@ function defineEntity({ Entity, EntityLog, EntityTask }, program, world, recorde
     async perform(method, id) {
       // Any method can have an outside effect before its first step.
       recorder.effect(`${method} start`, id)
-      for (const [at, step] of program.methods[method].entries()) {
+      for (const [at, step] of methods[method].entries()) {
         const result = steps[step](this, `${id}.${at}`, method)
         if (result instanceof Promise) await result
       }
+      ledger.finish(this, id, methods[method].includes('destroy'))
       return this.state.count
     }
 
@@ -87,6 +99,17 @@ function defineEntity({ Entity, EntityLog, EntityTask }, program, world, recorde
       this.state.text = 'x'.repeat(10_000)
     }
 
+    enlarge() {
+      this.state.table = LARGE_STATES[program.largeState]()
+    }
+
+    summarise() {
+      const { count, version, table } = this.state
+      const expected = table && LARGE_STATES[program.largeState]()
+      if (JSON.stringify(table) !== JSON.stringify(expected)) recorder.add('wrong states')
+      return { count, version }
+    }
+
     async #work(method, id, lateMs) {
       await this.perform(method, `${id}${method[0]}`)
       recorder.finish(method, id, lateMs)
@@ -96,11 +119,20 @@ function defineEntity({ Entity, EntityLog, EntityTask }, program, world, recorde
 
 /** A service with two entity types, of which `front` calls `back`. */
 export function entityService(gyre, program, world, recorder) {
-  const Thing = defineEntity(gyre, program, world, recorder)
+  const ledger = new WriteLedger(recorder)
+  const Thing = defineEntity(gyre, program, world, recorder, ledger)
   const storeOf = storesOf(program, world, recorder)
   const { maxTurns, maxWaitMs, timeoutMs, idleMs, maxActive, maxAlarms, maxTasks } = program
   const limits = { maxTurns, maxWaitMs, idleMs, maxActive, maxAlarms, maxTasks }
+  if (program.taskLimit) limits.taskLimits = [program.taskLimit]
   const taskGroup = program.hasTaskGroups ? (key) => key.slice(0, 2) : undefined
+
+  function targetOf(index) {
+    if (program.largeState && index % 4 === 0)
+      return ['large', index % 40 === 36 ? 'update' : 'lookUp']
+    const key = keyOf(Math.floor(draw(`key ${index}`) * program.keys))
+    return [key, draw(`method ${index}`) < 0.5 ? 'first' : 'second']
+  }
 
   async function watch(front, key) {
     for await (const message of await front.watch(key)) {
@@ -124,6 +156,7 @@ export function entityService(gyre, program, world, recorder) {
     },
 
     async prepare({ front }, hosts) {
+      if (program.largeState) await front.get('large').enlarge()
       const isWatched = Object.values(program.methods).flat().includes('broadcast')
       for (const index of range(isWatched ? WATCHED_KEYS : 0)) {
         watch(front, keyOf(index)).catch((error) => recorder.fail('watch', error))
@@ -134,12 +167,14 @@ export function entityService(gyre, program, world, recorder) {
     },
 
     request({ front }, index) {
-      const method = draw(`method ${index}`) < 0.5 ? 'first' : 'second'
-      const key = keyOf(Math.floor(draw(`key ${index}`) * program.keys))
-      return [method, front.get(key).perform(method, `c${index}`)]
+      const [key, method] = targetOf(index)
+      const id = `c${index}`
+      return [method, ledger.acknowledge(id, front.get(key).perform(method, id))]
     },
 
-    async audit({ front }) {
+    audit: (env) => ledger.audit((type, key) => env[type].get(key).summarise()),
+
+    async list({ front }) {
       for (const prefix of ['', 'eu/']) {
         for await (const _ of front.keys({ prefix })) recorder.add(`listed ${prefix || 'all'}`)
       }

@@ -1,3 +1,4 @@
+import { draw } from './draw.js'
 import { entityService } from './entity-service.js'
 import { HOUR_MS, join, range } from './helpers.js'
 import { ringService } from './ring-service.js'
@@ -10,7 +11,7 @@ const LOAD_AT_MS = 15_000
 const EVENT_AT_MS = 5_000
 const HOUR_AT_MS = 10_000
 const AUDIT_AT_MS = 70_000
-const PARTITION_MS = 8_000
+const PUBLICATIONS = { count: 50, pauseMs: 400 }
 
 /** The seeds of a control repeat these orders, because both sides of a comparison get the same requests. */
 const ORDERS = 4
@@ -45,18 +46,21 @@ class GeneratedRun {
 
     const startedAt = world.now
     function judge(packet) {
-      recorder.add('bytes sent', packet.length)
+      recorder.charge('bytes sent', packet.length)
       return gyre.PASS
     }
     world.rule({ judge, cuts: () => false })
     world.at(startedAt + EVENT_AT_MS, () => void this.#track('event', '', () => this.#runEvent()))
-    await this.#offerLoad()
+    await Promise.all([this.#offerLoad(), service.publish && this.#publish()])
     await world.sleep(startedAt + AUDIT_AT_MS - world.now)
 
     await this.#on(0, async (member) => {
-      await service.audit?.(member).catch((error) => recorder.fail('listing', error))
+      await service.list?.(member).catch((error) => recorder.fail('listing', error))
       const { troubles } = world.node(0).cluster.status()
       for (const { code } of troubles) recorder.add(`problem ${code}`)
+      // The reads of the audit would dilute the costs of the program.
+      recorder.stopCosts()
+      await service.audit(member, this.#members.filter(Boolean))
     })
   }
 
@@ -86,17 +90,39 @@ class GeneratedRun {
   }
 
   async #runEvent() {
-    const { world } = this
+    const { gyre, world } = this
     const last = this.hosts - 1
     const others = range(nodesOf(this.program)).filter((index) => index !== last)
+    const endAfter = (ms, end) => void world.at(world.now + ms, end)
+    const isolate = (ms) => endAfter(ms, world.partition([others, [last]]))
+    // A reset discards the segment, whereas TCP would resend a segment that is merely dropped.
+    function resetSome({ source, stream, opens, time }) {
+      const isHit = source === last && stream && !opens && draw(`reset ${time}`) < 0.1
+      return isHit ? gyre.REJECT : gyre.PASS
+    }
     const events = {
       none() {},
       join: () => this.#start(last),
       leave: () => this.#on(last, () => world.node(last).cluster.leave()),
       kill: () => world.kill(last),
-      partition: () => world.at(world.now + PARTITION_MS, world.partition([others, [last]])),
+      partition: () => isolate(8_000),
+      outage: () => isolate(1_500),
+      outages: () =>
+        range(3).forEach((at) => world.at(world.now + 5_000 * at, () => isolate(2_500))),
+      packetLoss: () => endAfter(10_000, world.lose(0.05)),
+      lostResponses: () => endAfter(10_000, world.rule({ judge: resetSome })),
     }
+    if (['leave', 'kill'].includes(this.program.event)) this.#members[last] = undefined
     await events[this.program.event]()
+  }
+
+  async #publish() {
+    for (const at of range(PUBLICATIONS.count)) {
+      for (const [index, member] of this.#members.entries()) {
+        if (member) this.#on(index, () => this.service.publish(member, at + 1))
+      }
+      await this.world.sleep(PUBLICATIONS.pauseMs)
+    }
   }
 
   async #offerLoad() {

@@ -6,10 +6,17 @@ import { range } from './helpers.js'
 /** Returns choices in which the usual value has a probability of 80 %. */
 const rarely = (usual, ...others) => [...Array(4 * others.length).fill(usual), ...others]
 
+const NETWORK_FAULTS = ['lostResponses', 'outage', 'outages', 'packetLoss']
+const MEMBER_EVENTS = ['join', 'leave', 'kill', 'partition']
+
 /** The first value of an ingredient is the simplest, and a repeated value is more likely. */
 const COMMON = {
   load: ['sparse', 'steady', 'steady', 'burst', 'overload'],
-  event: ['none', 'none', 'none', 'none', 'join', 'leave', 'kill', 'partition'],
+  event: [
+    ...Array(8).fill('none'),
+    ...NETWORK_FAULTS,
+    ...MEMBER_EVENTS.flatMap((event) => [event, event, event]),
+  ],
   nodes: [1, 2, 3],
   keys: [100, 100, 4, 1_500],
   slots: [8, 32],
@@ -24,6 +31,7 @@ export const INGREDIENTS = {
     store: ['database', 'slow', 'slow', 'custom', 'wrapped', 'memory', 'full', 'full', 'full'],
     isShared: rarely(true, false),
     hasWebMember: rarely(false, true),
+    largeState: rarely(undefined, 'records', 'numericKeys'),
     growBytes: [200, 2_000],
     waitMs: [5, 200],
     alarmAt: ['random', 'round'],
@@ -34,6 +42,7 @@ export const INGREDIENTS = {
     maxActive: rarely(undefined, 50),
     maxAlarms: rarely(undefined, 20),
     maxTasks: rarely(undefined, 4),
+    taskLimit: rarely(undefined, { running: 2 }, { rate: 5 }),
     hasTaskGroups: rarely(false, true),
     runOn: rarely(undefined, 'any'),
     retries: rarely(undefined, 2),
@@ -49,6 +58,7 @@ export const INGREDIENTS = {
     usesCarry: [false, true],
     usesBroadcasts: [false, true],
     usesState: [false, true],
+    usesOrder: [false, true],
     usesCache: [false, true],
   },
 }
@@ -100,6 +110,42 @@ export function generate(number) {
   if (program.family === 'entities') program.methods = generateMethods(number, program.store)
   return program
 }
+
+function compose(family, choices) {
+  const simplest = Object.entries(INGREDIENTS[family]).map(([name, [value]]) => [name, value])
+  return { family, ...Object.fromEntries(simplest), load: 'steady', ...choices }
+}
+
+function composeWriter(second, choices) {
+  const methods = Object.fromEntries(Object.keys(BARRED_STEPS).map((name) => [name, ['write']]))
+  return compose('entities', { ...choices, methods: { ...methods, second } })
+}
+
+/** Combines each fault and limit with the work that it endangers, which a few dozen draws would rarely do. */
+export const COMPOSED = Object.fromEntries([
+  ...[...NETWORK_FAULTS, 'partition'].map((event) => [
+    `order-${event}`,
+    compose('ring', { event, nodes: 3, usesState: true, usesOrder: true }),
+  ]),
+  ...NETWORK_FAULTS.map((event, at) => [
+    `writes-${event}`,
+    composeWriter(['nested', 'send'], {
+      event,
+      store: at < 2 ? 'database' : 'memory',
+      largeState: at % 2 === 0 ? 'records' : 'numericKeys',
+    }),
+  ]),
+  [
+    'takeover',
+    composeWriter(['task'], { event: 'kill', load: 'sparse', waitMs: 200, maxTasks: 4 }),
+  ],
+  ...INGREDIENTS.entities.taskLimit
+    .filter(Boolean)
+    .map((taskLimit) => [
+      `limit-${Object.keys(taskLimit)}`,
+      composeWriter(['task'], { taskLimit, nodes: 3 }),
+    ]),
+])
 
 /** Returns the programs that are slightly simpler, each with a name for what has been removed. */
 export function* simplify(program) {

@@ -2,6 +2,9 @@ export const HOUR_MS = 3_600_000
 
 export const range = (length) => Array.from({ length }, (_, index) => index)
 
+export const encode = (value) => Buffer.from(JSON.stringify(value))
+export const decode = (bytes) => JSON.parse(Buffer.from(bytes))
+
 /** Waits in virtual time, because the simulator replaces the global timers. */
 export const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms))
 

@@ -6,9 +6,18 @@ export class Recorder {
   #figures = {}
   #latencies = {}
   #occurrences = new Map()
+  #countsCosts = true
 
   add(name, amount = 1) {
     this.#figures[name] = (this.#figures[name] ?? 0) + amount
+  }
+
+  charge(cost, amount) {
+    if (this.#countsCosts) this.add(cost, amount)
+  }
+
+  stopCosts() {
+    this.#countsCosts = false
   }
 
   /** Records that a piece of work has finished. Only its first completion counts. */

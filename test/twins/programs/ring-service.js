@@ -1,8 +1,6 @@
 import { draw } from './draw.js'
-import { range, sleep } from './helpers.js'
-
-const encode = (value) => Buffer.from(JSON.stringify(value))
-const decode = (bytes) => JSON.parse(Buffer.from(bytes))
+import { decode, encode, range, sleep } from './helpers.js'
+import { openSequences } from './sequences.js'
 
 /** A service without entities, which uses a plain ring, broadcasts, shared state and a cache. */
 export function ringService({ cacheOnRing }, program, world, recorder) {
@@ -59,7 +57,17 @@ export function ringService({ cacheOnRing }, program, world, recorder) {
       cluster.handle('news', ({ body }) => receive('broadcast', body))
       cluster.on('state', ({ key, value }) => key === 'news' && value && receive('state', value))
       const cache = program.usesCache && cacheOnRing(cluster.ring('cache', options), { load })
-      return { cluster, cache, ring: openRing(cluster, options) }
+      const sequences = openSequences(cluster, program, world, recorder)
+      return { cluster, cache, sequences, ring: openRing(cluster, options) }
+    },
+
+    publish: ({ sequences }, number) => sequences.publish(number),
+
+    audit(_, members) {
+      for (const receiver of members) {
+        for (const { cluster, sequences } of members)
+          receiver.sequences.audit(cluster.id, sequences)
+      }
     },
 
     request({ cluster, ring, cache }, index) {

@@ -61,9 +61,9 @@ export function storesOf(program, world, recorder) {
   }
   function meter(table, type) {
     async function serve(kind, operation) {
-      recorder.add(`store ${kind}`)
-      // An intended change to the write marks must not hide a change to the other rows.
-      if (type !== 'gyre:tokens') recorder.add(`store ${kind} without marks`)
+      recorder.charge(`store ${kind}`)
+      // The steady traffic of the write marks must not hide a change to the other rows.
+      if (type !== 'gyre:tokens') recorder.charge(`store ${kind} without marks`)
       await sleep(delayMsOf(kind))
       return operation()
     }
@@ -73,7 +73,7 @@ export function storesOf(program, world, recorder) {
       due: (...args) => serve('listings', () => table.due(...args)),
       keys: (...args) => serve('listings', () => table.keys(...args)),
       commit(key, etag, row, ...rest) {
-        recorder.add('bytes stored', row?.data.length ?? 0)
+        recorder.charge('bytes stored', row?.data.length ?? 0)
         const kind = row === undefined ? 'reads' : 'writes'
         return serve(kind, () => table.commit(key, etag, row, ...rest))
       },
