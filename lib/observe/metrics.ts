@@ -284,6 +284,19 @@ const ALL: readonly Family[] = [
     samples: downMemberSamples,
   },
   {
+    name: 'gyre_member_unreliable',
+    type: 'gauge',
+    help: `1 for each member that its healthy peers keep failing to reach (at most ${MAX_NAMED_MEMBERS} series). The evidence is "lost probes" or "outages", and the slots are "yielded" or "kept".`,
+    samples({ members }) {
+      const unreliable = members.filter(({ outlier }) => outlier).slice(0, MAX_NAMED_MEMBERS)
+      return unreliable.map(({ id: member, outlier, rings }) => {
+        const evidence = outlier?.outages ? 'outages' : 'lost probes'
+        const slots = rings.every(({ hanging }) => hanging) ? 'yielded' : 'kept'
+        return { value: 1, labels: { member, evidence, slots } }
+      })
+    },
+  },
+  {
     name: 'gyre_trouble',
     type: 'gauge',
     help: '1 for each kind of problem that this member currently detects. The label contains the problem code.',
@@ -461,6 +474,7 @@ const NOT_ADDITIVE: ReadonlySet<string> = new Set([
   'gyre_start_time_seconds',
   'gyre_members',
   'gyre_member_down',
+  'gyre_member_unreliable',
   'gyre_trouble',
   'gyre_health_score',
   'gyre_alone',

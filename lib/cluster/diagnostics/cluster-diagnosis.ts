@@ -9,6 +9,7 @@ import {
 import type { Runtime } from '../../runtime/index.js'
 import type { Member } from '../members/member.js'
 import type { MemberRoster } from '../members/member-roster.js'
+import { describeOutlier } from '../members/outlier-report.js'
 import { type Messenger, gatherReplies } from '../messages/messenger.js'
 import type { RingStatus } from '../rings/slots/ring-status.js'
 import type { AdapterProblem, AdapterStatus } from './adapter-reports.js'
@@ -270,7 +271,12 @@ export class ClusterDiagnosis {
    */
   troubles(seen: DiagnosedStatus): readonly Trouble[] {
     const now = this.deps.runtime.now()
-    const own = [...diagnose(seen, this.deps.roster), ...this.viewProblems(seen, now)]
+    const outliers = seen.phase === 'closed' ? [] : this.deps.roster.live().flatMap(outlierProblems)
+    // The problem of an outlier replaces the general problem with the same code.
+    const general = diagnose(seen, this.deps.roster).filter((one) => {
+      return !outliers.some((outlier) => keyOf(outlier) === keyOf(one))
+    })
+    const own = [...outliers, ...general, ...this.viewProblems(seen, now)]
     const all = urgentFirst(this.withRemoteProblems(own, now))
     const before = this.noticed
     this.noticed = new Map(all.map((one) => [keyOf(one), before.get(keyOf(one)) ?? now]))
@@ -328,6 +334,26 @@ export class ClusterDiagnosis {
 
 function keyOf({ code, ring, members }: Problem): string {
   return `${code} ${ring ?? members.join()}`
+}
+
+/** The code is `SLOW`, because an earlier `gyre status` fails on a code that it does not know. */
+function outlierProblems({ id, rings, outlier }: Member): Problem[] {
+  if (outlier === undefined) return []
+  const keepsSlots = rings.some(({ hanging }) => !hanging)
+  return [
+    {
+      ...PROBLEM_DEFAULTS,
+      code: 'SLOW',
+      urgent: false,
+      alert: 'GyreMemberUnreliable',
+      message: describeOutlier(id, rings, outlier),
+      effect: keepsSlots
+        ? 'requests for the slots of that member may be slow or fail'
+        : 'the other members do its work until it has been reachable for some time',
+      help: `check that member for packet loss, a flapping link or long pauses${keepsSlots ? ', and drain it if the fault persists' : ''}`,
+      members: [id],
+    },
+  ]
 }
 
 function viewsDiffer(message: string, sinceMs: number, members: readonly string[]): Problem {

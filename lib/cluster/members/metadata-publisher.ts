@@ -85,6 +85,19 @@ export class MetadataPublisher {
     this.publish({ ...this.traits, rings })
   }
 
+  /** Returns false if the incarnations are used up, in which case the call must be repeated. */
+  changeOutlier(outlier: Traits['outlier']): boolean {
+    if (JSON.stringify(outlier) === JSON.stringify(this.traits.outlier)) return true
+    try {
+      this.publish({ ...this.traits, outlier })
+      // The report may have had no room, in which case `publish` has seen no change.
+      this.traits = { ...this.traits, outlier }
+      return true
+    } catch {
+      return false
+    }
+  }
+
   /** Whether the ring list is too long for the metadata, which contains only its hash. */
   get hasSeparateRingList(): boolean {
     return this.deps.lists.has(this.id)

@@ -27,7 +27,8 @@ export class RingObjects<T> {
     this.max = max
     const evicted = (object: LiveObject<T>): void => this.retire(object, 'idle')
     this.table = new ActivationTable({ clock: ring.peers.clock, idleMs, max, evicted })
-    ring.finalize(({ slot }, { reason }) => this.finalize(slot, reason))
+    const register = deps.close === undefined ? 'finalizeStateless' : 'finalize'
+    ring[register](({ slot }, { reason }) => this.finalize(slot, reason))
     ring.on('release', ({ slots }) => {
       for (const object of this.inSlots(slots)) this.hold(object)
     })

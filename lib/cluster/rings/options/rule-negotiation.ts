@@ -55,7 +55,7 @@ export interface EffectiveRules {
 /** Caches each member's decoded ring entries by ring name. */
 const indexed = new WeakMap<readonly RingPart[], ReadonlyMap<string, ReadPart>>()
 
-function partOf({ rings }: Member, name: string): ReadPart | undefined {
+export function partOf({ rings }: Member, name: string): ReadPart | undefined {
   let byName = indexed.get(rings)
   if (byName === undefined) {
     byName = new Map(rings.map((part) => [part.name, readPart(part)]))

@@ -40,6 +40,7 @@ export class MemoryTable implements EntityTable, RowAccess {
     this.openReplica()
     this.removers = [
       ring.beforeLeave(({ signal }) => this.handOver(signal)),
+      ring.addYieldCheck((hasYielded) => this.health.yieldVeto(hasYielded)),
       cluster.addReadinessCheck(() => (this.isUnused ? undefined : this.health.readiness())),
       cluster.addStatus(() => this.health.status()),
       cluster.addStatus(() => this.losses.status()),

@@ -8,6 +8,8 @@ import type { TableSettings } from './table-settings.js'
 const LASTING_MS = 500
 /** How long the cluster's other members may take to open a new store before a warning is logged. */
 const OPENING_MS = 5_000
+/** Fewer voters could not tolerate the loss of one more host. */
+const MIN_VOTERS_AFTER_YIELD = 3
 const UNREACHABLE =
   'cannot be reached; restore the connection, or make sure that their processes have stopped, and then restart them or run `gyre forget`'
 
@@ -32,6 +34,26 @@ export class TableHealth {
     const { replica, directory } = this.driver
     if (!directory.namesOf(replica.view).includes(replica.name)) return true
     return !this.hasSuccessor && !(this.expectsSuccessor && this.countUnsharedRows() > 0)
+  }
+
+  /**
+   * Returns why this member must keep its slots although it is unreliable. The other replicas treat a
+   * member that yields as unreachable, so it loses its copies and its vote.
+   */
+  yieldVeto(hasYielded: boolean): 'lossAfter' | 'soleCopy' | 'fewVoters' | 'noRoom' | 'none' {
+    const { replica, membership, room } = this.driver
+    const { view, name } = replica
+    // This member's view may be stale, and a sole copy that it does not know of would be abandoned.
+    if (this.settings.lossAfterMs < Infinity) return 'lossAfter'
+    const others = membership.hosts.filter((one) => one !== name)
+    const isSoleCopy = ({ holders }: Assignment): boolean => {
+      return holders.includes(name) && !holders.some((one) => others.includes(one))
+    }
+    if (view?.slots.some(isSoleCopy)) return 'soleCopy'
+    const voters = view?.voters.filter((voter) => others.includes(voter.name)) ?? []
+    if (voters.length < MIN_VOTERS_AFTER_YIELD) return 'fewVoters'
+    const canHold = others.length > this.settings.backups && room.canSpare(others, hasYielded)
+    return canHold ? 'none' : 'noRoom'
   }
 
   /** Whether a host has stopped responding so recently that it may be merely paused or partitioned. */

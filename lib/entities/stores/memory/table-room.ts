@@ -10,6 +10,8 @@ import type { TableSettings } from './table-settings.js'
 const BACKUP_SHARE = 0.95
 /** A host is reported at this share of its limit, even if the other hosts have room. */
 const WARNING_SHARE = 0.9
+/** A yield may fill the other hosts to this share. The margin allows for uneven slots and stale notes. */
+const YIELD_SHARE = 0.8
 const HELP =
   'add members, raise their heap limit (--max-old-space-size or maxMemoryBytes), or delete entities'
 const COMMITTING: Shortage = {
@@ -67,6 +69,16 @@ export class TableRoom implements Room, Space {
 
   release(bytes: number): void {
     this.board.grantedBytes -= bytes
+  }
+
+  /** Returns whether the other hosts have room for this member's rows, or still have room after a yield. */
+  canSpare(others: readonly string[], hasYielded: boolean): boolean {
+    const addedBytes = hasYielded ? 0 : this.account.storedBytes / others.length
+    const share = hasYielded ? WARNING_SHARE : YIELD_SHARE
+    return others.every((name) => {
+      const note = this.board.noteOf(name)
+      return note !== undefined && note.storedBytes + addedBytes < share * note.limitBytes
+    })
   }
 
   status(): AdapterStatus {

@@ -176,7 +176,8 @@ export const EXPERIMENTS = {
    * then returns. After its second return within ten minutes, the minimum timeout is 4 times as
    * long, and after the third it is 8 times as long. The timeout returns to normal after ten
    * minutes without suspicion. This prevents an unreliable link from changing the membership over
-   * and over.
+   * and over. The option also makes a member give up its slots while its healthy peers keep failing
+   * to reach it.
    * @default true
    * @category For experiments
    */

@@ -1,0 +1,53 @@
+/** Why an outlier keeps its slots in a ring. The numbers are those of `OutlierReport` in proto/gyre.proto. */
+export const VETO = {
+  none: 0,
+  fewHosts: 1,
+  otherYield: 2,
+  slotState: 3,
+  soleCopy: 4,
+  fewVoters: 5,
+  noRoom: 6,
+  lossAfter: 7,
+} as const
+export type Veto = (typeof VETO)[keyof typeof VETO]
+
+const VETO_REASONS: Readonly<Record<number, string>> = {
+  [VETO.fewHosts]: 'too few other hosts can take them over',
+  [VETO.otherYield]: 'another host has already given up its slots',
+  [VETO.slotState]: 'a takeover would lose the state of a carry, finalize or close hook',
+  [VETO.soleCopy]: 'it has the only copy of some entities',
+  [VETO.fewVoters]: 'the memory store would have fewer than three voters',
+  [VETO.noRoom]: 'the other hosts have no room for its entities',
+  [VETO.lossAfter]: 'the memory store sets lossAfterMs',
+}
+
+/** The incidents that have made a member an outlier, and the number of peers that reported them. */
+export interface OutlierEvidence {
+  readonly lostProbes: number
+  readonly outages: number
+  readonly peers: number
+}
+
+/** What a member announces while its healthy peers keep failing to reach it. See `OutlierRule`. */
+export interface OutlierReport extends OutlierEvidence {
+  /** The veto of the first ring in which the member keeps its slots. A later release may add values. */
+  readonly veto: number
+}
+
+type Rings = readonly { readonly name: string; readonly hanging?: boolean | undefined }[]
+
+/** Describes an outlier for the log and the status. */
+export function describeOutlier(id: string, rings: Rings, report: OutlierReport): string {
+  const { lostProbes, outages, peers, veto } = report
+  const incidents = [count(lostProbes, 'lost probe'), count(outages, 'outage')].filter(Boolean)
+  const evidence = `${id} is unreliable (${peers} peers reported ${incidents.join(' and ')})`
+  const kept = rings.filter(({ hanging }) => !hanging)
+  if (kept.length === 0 || veto === VETO.none) return `${evidence}, and has given up its slots`
+  const more = kept.length > 1 ? ` and ${count(kept.length - 1, 'other ring')}` : ''
+  const reason = VETO_REASONS[veto] ?? 'moving them is not safe'
+  return `${evidence}, but keeps its slots in ring "${kept[0].name}"${more}, because ${reason}`
+}
+
+function count(amount: number, noun: string): string {
+  return amount === 0 ? '' : `${amount} ${noun}${amount > 1 ? 's' : ''}`
+}

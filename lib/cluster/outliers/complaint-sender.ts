@@ -1,0 +1,66 @@
+import { encodeUserPacket } from '../../network/wire/index.js'
+import type { SwimNetworkAdapter } from '../driver/swim-network-adapter.js'
+import type { Member } from '../members/member.js'
+import type { MemberRoster } from '../members/member-roster.js'
+import { complaintAbout } from './outlier-rule.js'
+
+/** A complaint is repeated, because its receiver may lose most of its input. */
+const REPEAT_PERIODS = 4
+
+export interface ComplaintSenderDeps {
+  readonly periodMs: number
+  readonly driver: Pick<SwimNetworkAdapter, 'journal' | 'loop' | 'node' | 'post'>
+  readonly roster: Pick<MemberRoster, 'get'>
+}
+
+/** Complains to a host that has failed a probe. It does no work while all probes succeed. */
+export class ComplaintSender {
+  private readonly deps: ComplaintSenderDeps
+  private polledAt = 0
+  private probesFailed = 0
+  /** The latest failed probe. One is enough, because a member that misses two peers does not complain. */
+  private failure: { readonly peer: Member; readonly at: number } | undefined
+  private sending:
+    | { readonly to: string; readonly packet: Uint8Array; readonly until: number }
+    | undefined
+
+  constructor(deps: ComplaintSenderDeps) {
+    this.deps = deps
+  }
+
+  poll(now: number): void {
+    const { driver } = this.deps
+    const { probesFailed } = driver.node.counters
+    if (probesFailed !== this.probesFailed) this.readFailure()
+    this.probesFailed = probesFailed
+    this.polledAt = now
+    if (this.failure) this.judge(now, this.failure.peer, this.failure.at)
+    if (this.sending && now <= this.sending.until) driver.post(this.sending.to, this.sending.packet)
+  }
+
+  private readFailure(): void {
+    const { driver, roster } = this.deps
+    const { table } = driver.node
+    const note = driver.journal
+      .since(this.polledAt)
+      .findLast(({ what }) => what === 'gave no answer')
+    const peer = note && table.has(note.member) && roster.get(table.id(note.member))
+    if (peer && peer.weight > 0 && peer.rings.length > 0) this.failure = { peer, at: note.at }
+  }
+
+  private judge(nowMs: number, { id, instance }: Member, failedAtMs: number): void {
+    const { driver, periodMs, roster } = this.deps
+    const { node, journal } = driver
+    const peer = roster.get(id)
+    // An absent peer could not receive the complaint.
+    if (peer?.state === 'suspect' || peer?.state === 'faulty') return
+    this.failure = undefined
+    if (peer?.state !== 'alive' || peer.instance !== instance) return
+    const index = node.table.findId(id)
+    const hasLostPing = (from: number, to: number): boolean => node.hasLostPing(index, from, to)
+    const complaint = complaintAbout(index, { nowMs, failedAtMs, periodMs, journal, hasLostPing })
+    if (complaint === undefined) return
+    const until = nowMs + REPEAT_PERIODS * periodMs
+    this.sending = { to: id, packet: encodeUserPacket({ complaint }), until }
+  }
+}

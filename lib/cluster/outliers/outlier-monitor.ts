@@ -1,0 +1,91 @@
+import type { EventNotifier } from '../../runtime/index.js'
+import type { Member } from '../members/member.js'
+import type { MemberRoster } from '../members/member-roster.js'
+import type { MetadataPublisher } from '../members/metadata-publisher.js'
+import { VETO, describeOutlier } from '../members/outlier-report.js'
+import type { RingRegistry } from '../rings/ring-registry.js'
+import { ComplaintSender, type ComplaintSenderDeps } from './complaint-sender.js'
+import { LOST_PROBE, OUTAGE, OutlierRule } from './outlier-rule.js'
+
+interface OutlierMonitorDeps extends ComplaintSenderDeps {
+  readonly id: string
+  /** The value of the `flapDamping` option. */
+  readonly isEnabled: boolean
+  readonly roster: Pick<MemberRoster, 'get' | 'version'>
+  readonly rings: Pick<RingRegistry, 'setOutlier'>
+  readonly traits: Pick<MetadataPublisher, 'changeOutlier'>
+  readonly notifier: Pick<EventNotifier, 'log'>
+}
+
+/** Connects the `OutlierRule` to the network, the rings and the log. */
+export class OutlierMonitor {
+  private readonly deps: OutlierMonitorDeps
+  private readonly rule = new OutlierRule()
+  private readonly sender: ComplaintSender
+  /** When the rule and the vetoes are next applied. Infinity while there is nothing to announce. */
+  private reviewAt = Infinity
+  private reviewedVersion = 0
+  private isReviewing = false
+  private logged: string | undefined
+
+  constructor(deps: OutlierMonitorDeps) {
+    this.deps = deps
+    this.sender = new ComplaintSender(deps)
+  }
+
+  /** Sends the complaints that are due. Call this method several times in a second. */
+  poll(): void {
+    if (this.deps.isEnabled) this.sender.poll(this.deps.driver.loop.latest)
+  }
+
+  /** Handles a peer's complaint about this member. Returns false if the complaint is invalid. */
+  receive(from: string, kind: number): boolean {
+    const { id, isEnabled, driver, periodMs } = this.deps
+    if (from === id || (kind !== LOST_PROBE && kind !== OUTAGE)) return false
+    if (!isEnabled) return true
+    this.rule.receive(driver.loop.now() / periodMs, from, kind)
+    if (this.reviewAt === Infinity) this.reviewAt = 0
+    return true
+  }
+
+  /**
+   * Restores the normal suspicion timeout of a peer that takes its slots back. A peer that has kept
+   * any slots keeps the longer timeout, which protects their state.
+   */
+  follow({ id, outlier }: Member, before: Member | undefined): void {
+    if (before?.outlier?.veto !== VETO.none || outlier?.veto === VETO.none) return
+    // A peer that returns from an outage took its slots back only because it was isolated.
+    if (outlier !== undefined && before.state !== 'alive') return
+    const { node } = this.deps.driver
+    node.forgetFlaps(node.table.findId(id))
+  }
+
+  /** Gives up the slots, or takes them back. Call this method after each input to the protocol engine. */
+  review(): void {
+    const { driver, periodMs, rings, roster, traits } = this.deps
+    const now = driver.loop.latest
+    // An announcement is itself an input to the engine.
+    if (this.reviewAt === Infinity || this.isReviewing) return
+    if (now < this.reviewAt && roster.version === this.reviewedVersion) return
+    this.isReviewing = true
+    const state = this.rule.advance(now / periodMs)
+    const veto = rings.setOutlier(state.name === 'outlier')
+    this.reviewAt = now + periodMs
+    if (veto !== undefined) {
+      const report = state.name === 'outlier' ? { ...state.evidence, veto } : undefined
+      if (traits.changeOutlier(report) && report === undefined) this.reviewAt = Infinity
+      this.log(report)
+    }
+    this.reviewedVersion = roster.version
+    this.isReviewing = false
+  }
+
+  private log(report: Member['outlier']): void {
+    const { id, notifier, roster } = this.deps
+    const message = report && describeOutlier(id, roster.get(id)?.rings ?? [], report)
+    if (message === this.logged) return
+    this.logged = message
+    if (message !== undefined) notifier.log('warn', { event: 'unreliable', member: id }, message)
+    else notifier.log('info', { event: 'reliable', member: id }, `${id} is reliable again`)
+  }
+}
