@@ -17,6 +17,7 @@ function everyName(value: unknown): object {
 const SAMPLE_CLUSTER = {
   id: 'a',
   stats: {},
+  members: [{ id: 'b', outlier: {}, rings: [] }],
   faults: [{ code: 'NO_STREAMS', member: 'b' }],
   metrics: {
     gauges: {},
