@@ -11,6 +11,10 @@ interface DescribedRule {
 /** The units of a rate, with their lengths in seconds. */
 export const RATE_UNITS: Readonly<Record<string, number>> = { s: 1, min: 60, h: 3_600 }
 
+/** The warning about a rule for the group `*`. */
+export const LITERAL_STAR =
+  'the group "*" is not a wildcard, and selects only a group with that name; omit the group to select all tasks together'
+
 /** Describes a rule for the status and the `gyre` command. A public text omits the group and the reason. */
 export function describeRule(rule: DescribedRule, isPublic: boolean = false): string {
   const { name, group, paused, running, rate, reason } = rule
@@ -22,7 +26,7 @@ export function describeRule(rule: DescribedRule, isPublic: boolean = false): st
   return `${tasks} are ${paused ? 'paused' : limited}${reason && !isPublic ? ` (${reason})` : ''}`
 }
 
-function describeRate(rate: number): string {
+export function describeRate(rate: number): string {
   const units = Object.entries(RATE_UNITS)
   const [unit, seconds] = units.find(([, length]) => rate * length >= 1) ?? units[units.length - 1]
   return `${Number((rate * seconds).toPrecision(6))}/${unit}`

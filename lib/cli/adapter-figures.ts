@@ -13,6 +13,7 @@ const PHRASES: Readonly<Record<string, string>> = {
   alarms: 'alarm runs',
   droppingReceivers: 'receivers with dropped messages',
   messages: 'messages delivered',
+  oldestLimitedSeconds: 'oldest task held by a limit for',
   oldestMessageSeconds: 'oldest message waiting for',
   oldestWaitingSeconds: 'oldest task waiting for',
   outboxMessages: 'undelivered messages',
@@ -79,6 +80,8 @@ function countFigures(reports: readonly AdapterStatus[]): string[] {
     }
   }
   const isLowerBound = isBuiltIn && totals.delete('waitingTasksIncomplete')
+  // Each pause has a line of its own.
+  if (isBuiltIn) for (const key of ['taskPauses', 'allTasksPaused']) totals.delete(key)
   // An entity type has about twenty figures, and most of them are 0 while it is healthy.
   const isShown = ([key, total]: [string, number]): boolean =>
     adapter !== 'entities' || key === 'active' || (total !== 0 && !key.startsWith('memory'))

@@ -81,7 +81,7 @@ export function entities<E extends Entity>(
   const watchers = new Watchers(definition, ring, new SocketTurns(handle))
   gate = (others, slots) => {
     type.sharing.update(others)
-    type.rules?.exchange.spread()
+    type.rules?.reviewHosts()
     return type.admission.decide(others, slots)
   }
   ring.reviewGate()

@@ -189,6 +189,24 @@ const ENTITIES: readonly Definition[] = [
   ],
   [
     'gauge',
+    'oldestLimitedSeconds',
+    'limited_task_wait_seconds',
+    'Age in seconds of the oldest task that a limit for the whole type or for a whole task name holds back. It omits tasks that wait for a pause or for the limit of their group, and is absent without rules.',
+  ],
+  [
+    'gauge',
+    'taskPauses',
+    'task_pauses',
+    'Number of pauses of tasks that this member obeys. It is absent if there are none.',
+  ],
+  [
+    'gauge',
+    'allTasksPaused',
+    'all_tasks_paused',
+    'Present with the value 1 while a pause selects all tasks of the type.',
+  ],
+  [
+    'gauge',
     'waitingTasksIncomplete',
     'waiting_tasks_incomplete',
     'Present with the value 1 while further tasks wait only in the store, so that the number of waiting tasks is a lower bound.',

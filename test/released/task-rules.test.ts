@@ -72,3 +72,51 @@ for (const kind of ['the memory store', 'a database']) {
     t.same(faults, [])
   })
 }
+
+t.test('hosts of 5b6cc5bc and of this build share their limits, and none starves', async (t) => {
+  const [store, hosts, faults] = [new SharedStore(), [] as any[], [] as unknown[]]
+  const starts = { paced: [] as number[], placed: [] as number[] }
+  let [running, peak] = [0, 0]
+  for (let host = 0; host < 4; host++) {
+    const gyre = await loadBuild(host % 2 ? built('5b6cc5b') : process.cwd())
+    class Job extends gyre.Entity {
+      state = {}
+      paced = new gyre.EntityTask(this, 'paced', () => void starts.paced.push(host))
+      placed = new gyre.EntityTask(this, 'placed', async () => {
+        starts.placed.push(host)
+        peak = Math.max(peak, ++running)
+        await sleep(100)
+        running--
+      })
+      submit(): void {
+        this.paced.start()
+        this.placed.start()
+      }
+    }
+    const seeds = hosts.map(({ cluster }) => cluster.self.endpoint)
+    const cluster = await gyre.joinCluster({ bind: '127.0.0.1:0', seeds })
+    cluster.on('fault', (error: unknown) => faults.push(error))
+    t.teardown(() => cluster.close())
+    const taskLimits = [
+      { name: 'paced', rate: 3 },
+      { name: 'placed', running: 2 },
+    ]
+    const options = { store, taskLimits, taskGroup: () => 'ann' }
+    hosts.push({ cluster, jobs: gyre.entities(cluster, 'jobs', Job, options) })
+  }
+  const [{ jobs }] = hosts
+  const keys = Array.from({ length: 300 }, (_, at) => `${at}`)
+  const ownersOf = (host: any) => keys.map((key) => host.jobs.ring.owner(key)?.member.id).join()
+  await until(() =>
+    hosts.every((one) => one.jobs.ring.owned.length > 0 && ownersOf(one) === ownersOf(hosts[0])),
+  )
+  const from = performance.now()
+  for (const key of keys) await jobs.get(key).submit()
+  const hasAllHosts = (list: number[]) =>
+    hosts.every((_, host) => list.filter((one) => one === host).length >= 4)
+  await until(() => Object.values(starts).every(hasAllHosts), 60_000)
+  const allowed = (3.3 * (performance.now() - from)) / 1_000 + hosts.length
+  t.ok(starts.paced.length <= allowed, `${starts.paced.length} starts, of at most ${allowed}`)
+  t.ok(starts.paced.length < 60, 'no host has waited for the backlog to end')
+  t.same([peak, faults], [2, []])
+})

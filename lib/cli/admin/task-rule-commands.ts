@@ -1,5 +1,5 @@
 import { printable } from '../../base/printable.js'
-import { RATE_UNITS, describeRule } from '../../base/task-rule-text.js'
+import { LITERAL_STAR, RATE_UNITS, describeRule } from '../../base/task-rule-text.js'
 import type { TaskRules } from '../../entities/index.js'
 import { UsageError, formatDuration } from '../../terminal/index.js'
 import type { Subcommand, SubcommandContext } from './subcommands.js'
@@ -48,6 +48,8 @@ async function change(
     return `${type}: ${ruleLine(describeRule(rule), sinceMs, rule)}`
   })
   print(result, lines.length > 0 ? lines : [`${type}: no rules`])
+  if (group === '*' && result.rules.some((rule) => rule.group === group))
+    terminal.err(`warning: ${LITERAL_STAR}`)
   const problems = result.unconfirmed.map(({ member, problem }) => {
     return `the change is stored, but member "${member}" ${problem}`
   })

@@ -11,6 +11,7 @@ import { type Awaited, OBEY_MS, RuleExchange } from './rules/rule-exchange.js'
 import { RuleKeeper } from './rules/rule-keeper.js'
 import type { RuleRows } from './rules/rule-rows.js'
 import { RuleTable } from './rules/rule-table.js'
+import { RuleWarnings, typesToPause } from './rules/rule-warnings.js'
 import { ShareLedger } from './rules/share-ledger.js'
 
 /** How often the store is checked for a lost book while there are rules, and after their removal. */
@@ -45,6 +46,7 @@ export class RuleEnforcer {
   private readonly definition: EntityDefinition
   private readonly clock: PeerClock
   private readonly ledger: ShareLedger
+  private readonly warnings: RuleWarnings
   private rules: readonly Rule[] = []
   /** Whether this host must store a pause before it starts any task. */
   private mustPause: boolean
@@ -61,11 +63,12 @@ export class RuleEnforcer {
     const table = new RuleTable({ clock, deadlines, open: () => rows.open() })
     const mayBeRejected = (cause: unknown): Promise<boolean> =>
       table.limit(rows.mayBeRejected(cause)).catch(() => false)
-    const paused = (process.env.GYRE_PAUSE ?? '').split(',').map((name) => name.trim())
+    const paused = typesToPause()
     this.deps = deps
     this.clock = clock
     this.definition = dispatcher.context.host.definition
     this.mustPause = paused.includes('*') || paused.includes(ring.name)
+    this.warnings = new RuleWarnings(cluster, ring)
     this.keeper = new RuleKeeper({ clock, table, mayBeRejected, changed: () => this.apply() })
     this.ledger = new ShareLedger({ cluster, clock, table, holder: throttles, finished: this.note })
     this.exchange = new RuleExchange({
@@ -87,11 +90,18 @@ export class RuleEnforcer {
   tick(): void {
     const { ring, rows } = this.deps
     const { self } = ring.peers
-    this.exchange.spread()
+    this.reviewHosts()
+    this.warnings.checkPausedTypes()
     if (this.clock.now() - this.latestRead.at < this.readIntervalMs()) return
     // A member that cannot own slots may not be meant to have access to the store.
     const mayOwn = self.weight > 0 && self.rings.some(({ name }) => name === ring.name)
     if (rows.isReady && (mayOwn || ring.owned.length > 0)) void this.read()
+  }
+
+  /** Must be called after each change of the ring's members. */
+  reviewHosts(): void {
+    this.exchange.spread()
+    this.countHosts()
   }
 
   /** Reads the stored rules, and writes them back if the store has lost them. Never rejects. */
@@ -121,7 +131,15 @@ export class RuleEnforcer {
       runningTasks,
       waitingTasks,
     }))
-    const gauges = { taskRules: rules.length, heldTasks: this.heldTasks }
+    const { limitedSince } = this.deps.dispatcher.backlog.throttles
+    const pauses = this.rules.filter(({ paused }) => paused)
+    const gauges = {
+      taskRules: rules.length,
+      heldTasks: this.heldTasks,
+      oldestLimitedSeconds: Math.max(0, Math.floor((wallMs - limitedSince) / 1_000)),
+      ...(pauses.length > 0 && { taskPauses: pauses.length }),
+      ...(pauses.some(({ name, group }) => (name ?? group) === undefined) && { allTasksPaused: 1 }),
+    }
     return rules.length > 0 ? { gauges, rules } : {}
   }
 
@@ -184,7 +202,14 @@ export class RuleEnforcer {
     const { book, state } = this.keeper
     const isUnsupported = state === 'rejected' && book.revision === 0 && !this.deps.rows.isInMemory
     this.rules = isUnsupported ? [] : rulesInForce(this.definition.taskLimits, book)
+    this.warnings.checkRules(this.rules)
+    this.countHosts()
     this.deps.dispatcher.backlog.setRules(this.isWaiting ? [{ paused: true }] : this.rules)
+  }
+
+  private countHosts(): void {
+    const { ring, dispatcher } = this.deps
+    if (this.rules.length > 0) dispatcher.backlog.throttles.hosts = ring.peers.members.length + 1
   }
 
   private async settle(awaited: Awaited): Promise<boolean> {

@@ -1,7 +1,8 @@
 import type { WorkerContext } from '../../work/worker.js'
 import { Allowance } from '../rules/allowance.js'
+import { HANDOVER_MS } from '../rules/ledger-reader.js'
 import { type Rule, ruleId } from '../rules/rule-book.js'
-import { HANDOVER_MS, type ShareHolder, type ShareLedger } from '../rules/share-ledger.js'
+import type { ShareHolder, ShareLedger } from '../rules/share-ledger.js'
 import type { Demand } from '../rules/shares.js'
 import type { TaskGroups } from './task-groups.js'
 import { TaskQueue } from './task-queue.js'
@@ -22,6 +23,8 @@ export class TaskThrottles implements ShareHolder {
   attempts = 0
   /** Receives the events that concern the shares. A type without a cluster has no rules. */
   listener: ShareLedger['request'] = () => {}
+  /** The number of members that host the type. */
+  hosts = 1
   private readonly context: WorkerContext
   private readonly groups: TaskGroups
   private readonly reviewSoon: () => void
@@ -43,12 +46,22 @@ export class TaskThrottles implements ShareHolder {
     return this.index.size > 0
   }
 
+  get hasGroups(): boolean {
+    return this.groups.isUsed
+  }
+
   get all(): Throttle[] {
     return [...this.throttles.values()]
   }
 
   get heldTasks(): number {
     return this.all.reduce((sum, { held }) => sum + held.size, 0)
+  }
+
+  /** Since when a limit of the whole type or of a whole name has held a task, on the wall clock. */
+  get limitedSince(): number {
+    const limited = this.all.filter(({ lacksCapacity }) => lacksCapacity)
+    return limited.reduce((since, { held }) => Math.min(since, held.waitingSince), Infinity)
   }
 
   /** Replaces the rules. The caller must then requeue the tasks that have a different throttle. */
@@ -62,6 +75,7 @@ export class TaskThrottles implements ShareHolder {
       this.index.set(name, byGroup.set(group, [...(byGroup.get(group) ?? []), id]))
       if (rule.paused) continue
       const allowance = this.allowances.get(id) ?? new Allowance(id, () => this.context.host.now())
+      allowance.isForGroup = group !== undefined
       allowances.set(id, Object.assign(allowance, { total: { running, rate } }))
     }
     this.allowances = allowances
@@ -141,6 +155,7 @@ export class TaskThrottles implements ShareHolder {
   review(): void {
     const { all, context, hasArrivals } = this
     for (const { admitted, allowances } of all) {
+      for (const allowance of allowances) allowance.adaptTo(this.hosts)
       const isOver = (): boolean => allowances.some(({ free }) => free < 0)
       for (const task of isOver() ? [...admitted].toReversed() : []) if (isOver()) task.requeue()
     }
@@ -154,6 +169,11 @@ export class TaskThrottles implements ShareHolder {
     this.cancelWait?.()
     this.cancelWait = waitMs < Infinity ? context.after(waitMs, this.reviewSoon) : undefined
     this.hasArrivals = false
-    if (all.length > 0) this.listener(hasArrivals && blocked.length > 0 ? 'lacking' : 'used')
+    if (all.length === 0) return
+    if (!hasArrivals || blocked.length === 0) return this.listener('used')
+    const needsOnlyBooking = ({ allowances }: Throttle): boolean =>
+      allowances.some(({ lacksBooking }) => lacksBooking) &&
+      allowances.every((one) => one.startsWithin(0) > 0)
+    this.listener(blocked.some(needsOnlyBooking) ? 'unbooked' : 'lacking')
   }
 }

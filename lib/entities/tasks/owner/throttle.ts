@@ -1,5 +1,5 @@
 import type { Allowance } from '../rules/allowance.js'
-import type { Demand } from '../rules/shares.js'
+import { type Demand, NOT_WAITING } from '../rules/shares.js'
 import type { Queued, TaskQueue } from './task-queue.js'
 
 /** A host requests places only for the tasks that their rates let start within this time. */
@@ -44,6 +44,15 @@ export class Throttle {
     return !this.isPaused && this.held.size > 0 && this.allowances.every(({ free }) => free > 0)
   }
 
+  /** Whether the held tasks wait for a limit of their type or name, and not for a rule of their group. */
+  get lacksCapacity(): boolean {
+    if (this.isPaused) return false
+    const { allowances } = this
+    const hasGroupLimit = allowances.some(({ isForGroup }) => isForGroup)
+    const causes = hasGroupLimit ? allowances.filter(({ isExhausted }) => isExhausted) : allowances
+    return causes.length > 0 && !causes.some(({ isForGroup }) => isForGroup)
+  }
+
   admitNext(now: number): void {
     const task = this.held.first as Throttled
     this.movedAt = now
@@ -78,7 +87,9 @@ export class Throttle {
     const waiting = this.isPaused ? 0 : held.size + admitted.size
     // If admitted tasks are waiting for places, a larger share would only be missing elsewhere.
     const placeable = admitted.size > 0 ? Math.min(waiting, 1 + starts) : waiting
-    const startable = allowances.map((one) => one.startsWithin(HORIZON_SECONDS))
+    const startable = allowances.map((one) =>
+      one.bookedInMs > 1_000 * HORIZON_SECONDS ? 0 : one.startsWithin(HORIZON_SECONDS),
+    )
     const running = this.running + Math.min(placeable, ...startable)
     // An idle host keeps a share of the rate until it has earned its next start.
     const lacksRate =
@@ -87,9 +98,10 @@ export class Throttle {
     this.starts = 0
     this.measuredAt = now
     if (allowances.length === 0 || running + rate + waiting === 0) return undefined
-    const isStalled = waiting === 0 || (admitted.size > 0 && now - this.movedAt >= STALL_MS)
+    const isStalled = admitted.size > 0 && now - this.movedAt >= STALL_MS
     const [first] = admitted
     const since = isStalled ? wallMs : Math.min(held.waitingSince, first?.rank ?? Infinity)
-    return { limits: allowances.map(({ id }) => id), running, rate, since }
+    const limits = allowances.map(({ id }) => id)
+    return { limits, running, rate, since: waiting > 0 ? since : NOT_WAITING }
   }
 }

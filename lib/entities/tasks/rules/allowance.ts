@@ -1,4 +1,5 @@
 import type { Quantity } from '../../definition/task-limits.js'
+import { Pacer } from './pacer.js'
 
 /** For how long unused starts accumulate beyond the first, which makes up for late timers and offers. */
 const BURST_SECONDS = 0.1
@@ -18,6 +19,12 @@ export class Allowance {
   running = 0
   /** The number of tasks that may start as soon as they get a place. */
   admitted = 0
+  /** Whether the limit selects a single group. */
+  isForGroup = false
+  /** Whether the hosts wanted all of the limit in the latest round of the ledger. */
+  isExhausted = false
+  /** Present if the rate is low. */
+  pacer: Pacer | undefined
   /** The starts that the share of the rate has earned, as in a token bucket. */
   private tokens = 1
   private refilledAt: number
@@ -32,11 +39,23 @@ export class Allowance {
   /** The number of further tasks that may be admitted. It is negative if too many have been. */
   get free(): number {
     const places = this.total.running < Infinity ? this.share.running - this.running : Infinity
-    return Math.min(Math.max(0, places), this.startsWithin(0)) - this.admitted
+    const starts = this.lacksBooking || this.bookedInMs > 0 ? 0 : this.startsWithin(0)
+    return Math.min(Math.max(0, places), starts) - this.admitted
+  }
+
+  get lacksBooking(): boolean {
+    return this.pacer !== undefined && this.pacer.opensAt === undefined
+  }
+
+  /** The time until the booked start, or 0 if there is none. */
+  get bookedInMs(): number {
+    return this.pacer?.opensAt === undefined ? 0 : this.pacer.opensAt - this.now()
   }
 
   /** When to check again whether the rate admits a further task. It is infinite if waiting would not help. */
   get waitMs(): number {
+    const { bookedInMs } = this
+    if (bookedInMs > 0) return Math.min(MAX_WAIT_MS, bookedInMs)
     const missing = this.admitted + 1 - this.refill()
     const isAwaited = missing > 0 && this.admitted + 1 <= this.capacity
     return isAwaited ? Math.min(MAX_WAIT_MS, (1_000 * missing) / this.share.rate) : Infinity
@@ -47,6 +66,16 @@ export class Allowance {
     return Math.floor(this.refill() + seconds * this.share.rate)
   }
 
+  /**
+   * Paces the starts if one start on each host would exceed the starts of a second. Pacing continues
+   * when hosts leave, because a deploy would otherwise discard the bookings.
+   */
+  adaptTo(hosts: number): void {
+    const { rate } = this.total
+    if (this.pacer?.rate !== rate)
+      this.pacer = hosts > Math.max(1, rate) ? new Pacer(rate) : undefined
+  }
+
   setShare(share: Amounts): void {
     this.refill()
     this.share = share
@@ -54,6 +83,7 @@ export class Allowance {
 
   /** Charges the rate for one start. */
   spend(): void {
+    this.pacer?.spend(this.now())
     if (this.total.rate < Infinity) this.tokens = Math.max(0, this.refill() - 1)
   }
 

@@ -1,38 +1,29 @@
 import type { Cluster, PeerClock } from '../../../index.js'
-import { isString, isStrings } from '../../calls/call.js'
 import { QUANTITIES, type Quantity } from '../../definition/task-limits.js'
 import type { Allowance, Amounts } from './allowance.js'
+import { type Entry, LedgerReader, RENEWAL_MS, type Sighting, isEntry } from './ledger-reader.js'
+import { type Booking, type PlannedBooking, shiftBooking } from './pacer.js'
+import { PlaceRotation, inRotation } from './place-rotation.js'
 import type { RuleTable } from './rule-table.js'
-import { type Demand, divide } from './shares.js'
+import { type Demand, EPSILON, divide, isWaiting } from './shares.js'
 
 const KEY = 'gyre:shares'
 /** How often a host with limited tasks reads the ledger. Many hosts take longer, to avoid conflicts. */
 const [MIN_INTERVAL_MS, INTERVAL_MS_PER_HOST, MAX_INTERVAL_MS] = [200, 25, 1_500]
 /** The part of the interval after which a host takes or returns a share that tasks are waiting for. */
 const URGENT_FRACTION = 0.1
-/** How often an entry is written although it has not changed. */
-const RENEWAL_MS = 1_500
+/** The part of its grace period after which an idle host checks whether others need its share. */
+const IDLE_FRACTION = 0.1
+/** A host books one start per round, so bookings would slow down hosts that start tasks more often. */
+const MIN_ROUNDS_PER_BOOKING = 2
 /** How long a host uses its shares after it has sent its entry. */
 const LEASE_MS = 6_000
-/** How long an entry must stay unchanged before other hosts remove it. */
-const EXPIRY_MS = 10_000
-/** How long a run may take to be counted by its next owner. */
-export const HANDOVER_MS = 3_000
 const NOTHING: Amounts = { running: 0, rate: 0 }
-
-/** The shares and the demand of one process. */
-interface Entry {
-  readonly id: string
-  readonly instance: string
-  /** Changes with every write of the entry. */
-  readonly stamp: number
-  readonly shares: readonly (Amounts & { readonly limit: string })[]
-  readonly demands: readonly Demand[]
-}
 
 /** The tasks of this host, as the ledger sees them. */
 export interface ShareHolder {
   readonly allowances: ReadonlyMap<string, Allowance>
+  readonly hasGroups: boolean
   measure(): Demand[]
   /** Must withdraw the admissions that the shares no longer cover before it returns. */
   review(): void
@@ -51,12 +42,15 @@ interface ShareLedgerDeps {
  * Reserves this host's shares of the limits in one row, which all hosts with limited tasks update by
  * compare-and-set. Every host computes the same division from the demands in that row, but takes only
  * what the others do not hold. A host gives up a share before its write, and uses a share after it.
- * No clocks are compared, because an entry expires when its readers have seen no change for a while.
  */
 export class ShareLedger {
   private readonly deps: ShareLedgerDeps
-  /** The stamp of each other process, and since when that process has been silent or has ended. */
-  private seen = new Map<string, { stamp: number; at: number; endedAt?: number }>()
+  private readonly reader: LedgerReader
+  private readonly rotation = new PlaceRotation()
+  /** By how much the next renewal may be delayed, because this host is idle. */
+  private graceMs = 0
+  /** The moving average of the time that a round takes. */
+  private durationMs = 0
   private stamp = 0
   private writtenAt = -Infinity
   private startedAt = -Infinity
@@ -71,14 +65,15 @@ export class ShareLedger {
 
   constructor(deps: ShareLedgerDeps) {
     this.deps = deps
+    this.reader = new LedgerReader(deps.cluster, deps.clock)
   }
 
-  /** Reports that tasks use a limit, lack a share, or have freed a share that other hosts want. */
-  request(reason: 'used' | 'lacking' | 'freed'): void {
+  /** Reports that tasks use a limit, lack a share or a booking, or have freed a share that others want. */
+  request(reason: 'used' | 'lacking' | 'unbooked' | 'freed'): void {
     const { clock } = this.deps
-    const isUrgent = reason === 'freed' || (reason === 'lacking' && !this.isShort)
-    const forHosts = Math.min(MAX_INTERVAL_MS, INTERVAL_MS_PER_HOST * (this.seen.size + 1))
-    const intervalMs = Math.max(MIN_INTERVAL_MS, forHosts) * (isUrgent ? URGENT_FRACTION : 1)
+    const isUrgent = reason === 'lacking' ? !this.isShort : reason !== 'used'
+    const idleMs = reason === 'used' ? Math.min(MAX_INTERVAL_MS, IDLE_FRACTION * this.graceMs) : 0
+    const intervalMs = Math.max(idleMs, this.intervalMs) * (isUrgent ? URGENT_FRACTION : 1)
     const at = this.startedAt + intervalMs
     if (this.isClosed || at >= (this.next?.at ?? Infinity)) return
     this.next?.cancel()
@@ -101,31 +96,57 @@ export class ShareLedger {
     this.cancelLapse?.()
   }
 
+  private get intervalMs(): number {
+    const forHosts = Math.min(MAX_INTERVAL_MS, INTERVAL_MS_PER_HOST * (this.reader.size + 1))
+    return Math.max(MIN_INTERVAL_MS, forHosts)
+  }
+
+  /** How long a change may take to reach the ledger. */
+  private get roundMs(): number {
+    return this.intervalMs + this.durationMs
+  }
+
   private async run(): Promise<void> {
-    const { clock, table, holder, finished } = this.deps
-    const demands = holder.measure()
+    const { cluster, clock, table, holder, finished } = this.deps
+    const measured = holder.measure()
     this.next = void this.next?.cancel()
-    if (demands.length === 0 && !this.isActive) return
+    if (measured.length === 0 && !this.isActive) return
     const startedAt = (this.startedAt = clock.now())
     let [shares, isWritten, isNeeded] = [new Map<string, Amounts>(), false, true]
+    let bookings = new Map<string, PlannedBooking>()
     this.isActive = true
     try {
       await table.update(KEY, (value) => {
         const entries = Array.isArray(value) ? value.filter(isEntry) : []
-        const stored = entries.find(({ instance }) => instance === this.deps.cluster.self.instance)
-        const others = this.withoutExpired(entries.filter((entry) => entry !== stored))
+        const stored = entries.find(({ instance }) => instance === cluster.self.instance)
+        const foreign = entries.filter((entry) => entry !== stored)
+        const sightings = this.reader.read(foreign, this.graceOf)
+        const others = sightings.filter(({ isExpired }) => !isExpired).map(({ entry }) => entry)
+        const rivals = others.flatMap((entry) => entry.demands)
+        const demands = holder.hasGroups
+          ? this.rotation.draw(measured, rivals, clock.now(), this.roundMs)
+          : measured
         shares = this.plan(others, demands)
         this.grant((id, share) => smaller(share, shares.get(id) ?? NOTHING))
-        const own = this.entryOf(shares, demands)
-        const isFresh = startedAt - this.writtenAt < RENEWAL_MS
+        bookings = this.book(sightings, demands)
+        const own = this.entryOf(shares, bookings, demands)
+        // An earlier release removes an idle entry as soon as any other.
+        this.graceMs = others.every(({ isIdle }) => isIdle !== undefined) ? this.graceOf(own) : 0
+        const isFresh = startedAt - this.writtenAt < RENEWAL_MS + this.graceMs
         isWritten = !isFresh || JSON.stringify(own) !== JSON.stringify(stored)
         if (!isWritten) return undefined
         isNeeded = own.shares.length > 0
-        return isNeeded ? [...others, { ...own, stamp: ++this.stamp }] : others
+        this.stamp = Math.max(this.stamp + 1, Math.floor(clock.now() + this.reader.epochMs))
+        return isNeeded ? [...others, { ...own, stamp: this.stamp }] : others
       })
-      if (isWritten) this.renew(startedAt)
+      this.durationMs += (clock.now() - startedAt - this.durationMs) / 4
+      if (isWritten) this.writtenAt = startedAt
+      // During the grace period, a read that finds the entry unchanged extends the lease.
+      const lapsesAt = Math.min(startedAt, this.writtenAt + this.graceMs) + LEASE_MS
+      this.renew(lapsesAt)
       this.isActive = isNeeded
-      if (clock.now() < this.writtenAt + LEASE_MS) this.grant((id) => shares.get(id) ?? NOTHING)
+      for (const booking of bookings.values()) booking.confirm()
+      if (clock.now() < lapsesAt) this.grant((id) => shares.get(id) ?? NOTHING)
       finished(undefined)
     } catch (error) {
       this.isShort = true
@@ -139,7 +160,7 @@ export class ShareLedger {
 
   /** Returns the shares that this host may use, by the ids of their limits. */
   private plan(others: readonly Entry[], demands: readonly Demand[]): Map<string, Amounts> {
-    const { cluster, holder } = this.deps
+    const { cluster, clock, holder } = this.deps
     const own = { instance: cluster.self.instance as string, demands }
     // The order decides ties, so it must be the same on all hosts.
     const hosts = [...others, own].sort((one, other) => (one.instance < other.instance ? -1 : 1))
@@ -147,58 +168,105 @@ export class ShareLedger {
     const shares = new Map(
       demands.flatMap(({ limits }) => limits).map((id) => [id, { ...NOTHING }]),
     )
+    const ordered = inRotation(all, holder.allowances)
+    const exhausted = new Set<string>()
     this.isShort = false
     for (const quantity of QUANTITIES) {
       const totalOf = (id: string): number => holder.allowances.get(id)?.total[quantity] ?? Infinity
-      const amounts = divide(all, quantity, totalOf)
+      const amounts = divide(ordered, quantity, totalOf)
       const held = heldBy(others, quantity)
+      for (const [id, used] of usedBy(all, amounts, quantity))
+        if (used + EPSILON >= totalOf(id)) exhausted.add(id)
       for (const demand of demands) {
         const amount = amounts[all.indexOf(demand)]
+        let granted = amount
         for (const id of demand.limits.filter((one) => totalOf(one) < Infinity)) {
           const share = shares.get(id) as Amounts
           const free = Math.max(0, totalOf(id) - (held.get(id) ?? 0) - share[quantity])
           share[quantity] += Math.min(amount, free)
           this.isShort ||= Math.min(amount, free) < demand[quantity]
+          granted = Math.min(granted, free)
         }
+        if (quantity === 'running' && granted > 0) this.rotation.served(demand, clock.now())
       }
     }
+    for (const [id, allowance] of holder.allowances) allowance.isExhausted = exhausted.has(id)
     return shares
   }
 
+  /** Plans the next start under each low rate, by the ids of the limits. */
+  private book(
+    sightings: readonly Sighting[],
+    demands: readonly Demand[],
+  ): Map<string, PlannedBooking> {
+    const { clock, holder } = this.deps
+    const rivals = new Map<string, { readonly bookings: Booking[]; waiting: number }>()
+    for (const { entry, offsetMs, endedAt, isExpired } of sightings) {
+      const awaited = awaitedLimits(entry.demands)
+      for (const share of entry.shares) {
+        const pacer = holder.allowances.get(share.limit)?.pacer
+        if (pacer === undefined) continue
+        const booking = shiftBooking(share, offsetMs)
+        if (isExpired || endedAt !== undefined) {
+          pacer.remember(Math.min(clock.now(), booking.last ?? -Infinity))
+          continue
+        }
+        const known = rivals.get(share.limit) ?? { bookings: [], waiting: 0 }
+        known.bookings.push(booking)
+        known.waiting += Number(awaited.has(share.limit))
+        rivals.set(share.limit, known)
+      }
+    }
+    const awaited = awaitedLimits(demands)
+    const plans = new Map<string, PlannedBooking>()
+    for (const [id, { pacer }] of holder.allowances) {
+      if (pacer === undefined) continue
+      const { bookings = [], waiting = 0 } = rivals.get(id) ?? {}
+      const canBook = (1_000 * (waiting + 1)) / pacer.rate >= MIN_ROUNDS_PER_BOOKING * this.roundMs
+      if (!awaited.has(id)) plans.set(id, pacer.plan(undefined))
+      else plans.set(id, pacer.plan(canBook ? pacer.findGap(bookings, clock.now()) : -Infinity))
+    }
+    return plans
+  }
+
+  /**
+   * An idle host may delay its renewal by the time in which it could earn one start. If it loses the
+   * store meanwhile, the other hosts therefore lose at most that start.
+   */
+  private readonly graceOf = ({ isIdle, demands }: Entry): number => {
+    if (isIdle !== true || demands.length === 0) return 0
+    const rateOf = (id: string): number =>
+      this.deps.holder.allowances.get(id)?.total.rate ?? Infinity
+    const rates = demands.map(({ limits }) => Math.min(...limits.map(rateOf)))
+    return 1_000 / rates.reduce((one, other) => Math.max(one, other))
+  }
+
   /** Tasks that run beyond the share keep their part of the limit until they end. */
-  private entryOf(planned: ReadonlyMap<string, Amounts>, demands: readonly Demand[]): Entry {
+  private entryOf(
+    planned: ReadonlyMap<string, Amounts>,
+    bookings: ReadonlyMap<string, Booking>,
+    demands: readonly Demand[],
+  ): Entry {
     const { cluster, holder } = this.deps
     const used = [...holder.allowances.values()].filter(
       (one) => one.running > 0 || planned.has(one.id),
     )
     const shares = used.map(({ id, running }) => {
       const share = planned.get(id) ?? NOTHING
-      return { limit: id, running: Math.max(running, share.running), rate: share.rate }
+      const { last, next } = shiftBooking(bookings.get(id) ?? {}, this.reader.epochMs)
+      return { limit: id, running: Math.max(running, share.running), rate: share.rate, last, next }
     })
     const instance = cluster.self.instance as string
-    return { id: cluster.id, instance, stamp: this.stamp, shares, demands }
+    const isIdle =
+      !demands.some(isWaiting) && [...shares, ...demands].every((one) => one.running === 0)
+    return { id: cluster.id, instance, stamp: this.stamp, isIdle, shares, demands }
   }
 
-  private withoutExpired(entries: readonly Entry[]): Entry[] {
-    const { cluster, clock } = this.deps
-    const [before, now] = [this.seen, clock.now()]
-    this.seen = new Map()
-    return entries.filter(({ id, instance, stamp }) => {
-      const known = before.get(instance)
-      const seen = known?.stamp === stamp ? known : { stamp, at: now }
-      const state = cluster.processState(id, instance)
-      if (state !== 'live' && state !== 'unknown') seen.endedAt ??= now
-      this.seen.set(instance, seen)
-      return now < Math.min(seen.at + EXPIRY_MS, (seen.endedAt ?? Infinity) + HANDOVER_MS)
-    })
-  }
-
-  private renew(sentAt: number): void {
+  private renew(lapsesAt: number): void {
     const { clock } = this.deps
-    this.writtenAt = sentAt
     this.cancelLapse?.()
     if (this.isClosed) return
-    const leftMs = Math.max(0, Math.ceil(sentAt + LEASE_MS - clock.now()))
+    const leftMs = Math.max(0, Math.ceil(lapsesAt - clock.now()))
     this.cancelLapse = clock.after(leftMs, () => this.grant(() => NOTHING))
   }
 
@@ -221,13 +289,19 @@ function heldBy(entries: readonly Entry[], quantity: Quantity): Map<string, numb
   return held
 }
 
-function isEntry(value: unknown): value is Entry {
-  const { id, instance, shares, demands } = Object(value)
-  const hasAmounts = (one: Amounts): boolean =>
-    QUANTITIES.every((quantity) => Number.isFinite(one?.[quantity]) && one[quantity] >= 0)
-  if (![id, instance].every(isString) || ![shares, demands].every(Array.isArray)) return false
-  return (
-    [...shares, ...demands].every(hasAmounts) &&
-    demands.every(({ limits }: Demand) => isStrings(limits))
-  )
+/** Adds up the divided amounts of each limit, without the spare amounts that no task needs yet. */
+function usedBy(
+  demands: readonly Demand[],
+  amounts: readonly number[],
+  quantity: Quantity,
+): Map<string, number> {
+  const used = new Map<string, number>()
+  for (const [at, demand] of demands.entries())
+    for (const id of demand.limits)
+      used.set(id, (used.get(id) ?? 0) + Math.min(amounts[at], demand[quantity]))
+  return used
+}
+
+function awaitedLimits(demands: readonly Demand[]): Set<string> {
+  return new Set(demands.filter(isWaiting).flatMap(({ limits }) => limits))
 }

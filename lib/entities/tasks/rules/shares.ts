@@ -2,7 +2,9 @@ import type { Quantity } from '../../definition/task-limits.js'
 import type { Amounts } from './allowance.js'
 
 /** Absorbs the rounding errors of a division. */
-const EPSILON = 1e-9
+export const EPSILON = 1e-9
+/** The `since` of a demand without waiting tasks. It is constant, so that it causes no writes. */
+export const NOT_WAITING: number = Number.MAX_SAFE_INTEGER
 
 /** The demand of one host for its tasks to which the same limits apply. */
 export interface Demand extends Readonly<Amounts> {
@@ -10,6 +12,12 @@ export interface Demand extends Readonly<Amounts> {
   readonly limits: readonly string[]
   /** Since when the next of these tasks has been waiting, in milliseconds since the Unix epoch. */
   readonly since: number
+  /** The position of the demand in the `PlaceRotation`. */
+  readonly ticket?: number
+}
+
+export function isWaiting({ since }: Demand): boolean {
+  return since !== NOT_WAITING
 }
 
 /**

@@ -145,3 +145,30 @@ t.test('an idle limit causes no writes', async (t) => {
     t.same([depot.finished.size, row?.data, rows.get('gyre:shares')], [6, '[]', row])
   })
 })
+
+for (const [isReported, ...taskLimits] of [
+  [true, { running: 2 }],
+  [true, { name: 'shared', rate: 0.2 }],
+  [true, { running: 2 }, { group: 'ann', running: 5 }],
+  [true, { rate: 0.3 }, { group: 'ann', running: 5 }],
+  [false, { group: 'ann', running: 2 }],
+  [false, { running: 5 }, { group: 'ann', running: 2 }],
+  [false, { running: 5 }, { group: 'ann', rate: 0.1 }],
+] as const) {
+  const title = `${isReported ? 'covers' : 'omits'} a backlog under ${JSON.stringify(taskLimits)}`
+  t.test(`the age of limited tasks ${title}`, async (t) => {
+    await withDepot({ nodes: 2, taskLimits }, async (depot) => {
+      const gauges = () =>
+        depot.world
+          .node(0)
+          .cluster!.status()
+          .adapters!.find(({ name }) => name === 'jobs')!.gauges
+      await depot.submit('ann', 20, 60_000)
+      await depot.world.sleep(8_500)
+      const oldestLimitedSeconds = isReported ? 8 : 0
+      t.has(gauges(), { oldestLimitedSeconds, waitingTasks: 0, oldestWaitingSeconds: 0 })
+      await depot.tasks.pause()
+      t.has(gauges(), { oldestLimitedSeconds: 0, taskPauses: 1, allTasksPaused: 1 })
+    })
+  })
+}

@@ -1,0 +1,61 @@
+import t from 'tap'
+import { rounds } from '../../../support/rounds.js'
+import { type Depot, withDepot } from './depot.js'
+
+/** Counts the starts that an API with this rate and a burst of three would refuse. */
+function refusals({ starts }: Depot, rate: number): number {
+  let [tokens, previous, refused] = [3, 0, 0]
+  for (const { at } of starts) {
+    tokens = Math.min(3, tokens + (rate * (at - previous)) / 1_000)
+    previous = at
+    if (tokens >= 1) tokens--
+    else refused++
+  }
+  return refused
+}
+
+async function restart(depot: Depot, host: number): Promise<void> {
+  await depot.world.node(host).cluster!.leave()
+  depot.world.kill(host)
+  await depot.start(host)
+}
+
+t.test('a low rate spreads its starts during a deploy, and with skewed clocks', async (t) => {
+  for (let seed = 1; seed <= rounds(30, 1); seed++) {
+    const rate = seed % 2 ? 1 : 0.2
+    await withDepot({ seed, nodes: 6, taskLimits: [{ rate }] }, async (depot) => {
+      const { world, starts } = depot
+      const [from, skewSeconds] = [world.now, [0, 3_600, 1][seed % 3]]
+      for (const host of depot.live) world.stepClock(host, skewSeconds * ((host + 3) % 6))
+      depot.database.maxLatencyMs = 5
+      await depot.submit('ann', 90, 50)
+      for (let host = 0; host < 6; host++) {
+        await world.sleep(3_000)
+        await restart(depot, host)
+      }
+      await world.sleep(15_000)
+      const allowed = (rate * (world.now - from)) / 1_000
+      t.equal(refusals(depot, rate), 0, `seed ${seed}`)
+      t.ok(starts.length >= 0.7 * allowed, `${starts.length} of ${allowed} starts`)
+    })
+  }
+})
+
+t.test('a deploy neither adds starts to a very low rate nor delays the next one', async (t) => {
+  await withDepot({ taskLimits: [{ rate: 1 / 60 }] }, async (depot) => {
+    const { world, starts } = depot
+    await depot.submit('ann', 20, 50)
+    for (let host = 0; host < 3; host++) await world.sleep(5_000).then(() => restart(depot, host))
+    await world.until(() => starts.length > 1, 60_000)
+    t.equal(Math.round((starts[1].at - starts[0].at) / 5_000), 12)
+  })
+})
+
+t.test('bookings do not slow down the only busy owner, even on a slow store', async (t) => {
+  await withDepot({ nodes: 5, ring: { slots: 1 }, taskLimits: [{ rate: 4 }] }, async (depot) => {
+    await depot.submit('ann', 60, 50)
+    depot.database.maxLatencyMs = 200
+    await depot.world.sleep(10_000)
+    t.ok(depot.starts.length >= 36, `${depot.starts.length} starts`)
+  })
+})

@@ -1,0 +1,29 @@
+import t from 'tap'
+import { rounds } from '../../../support/rounds.js'
+import { withDepot } from './depot.js'
+
+t.test('with fewer places than hosts, a flood does not block other groups', async (t) => {
+  for (let seed = 1; seed <= rounds(30, 1); seed++) {
+    await withDepot({ seed, nodes: 5, taskLimits: [{ running: 2 }] }, async (depot) => {
+      const { world, starts } = depot
+      depot.database.maxLatencyMs = 0
+      await depot.submit('flood', 150)
+      await world.sleep(1_000)
+      for (let tenant = 0; tenant < 6; tenant++) await depot.submit(`tenant-${tenant}`, 1)
+      await world.sleep(25_000)
+      const served = starts.filter(({ group }) => group !== 'flood')
+      t.same([served.length, depot.peak()], [6, 2], `seed ${seed}`)
+    })
+  }
+})
+
+t.test('short tasks keep 90 % of the throughput of a place that never moves', async (t) => {
+  const measure = (slots: number): Promise<number> =>
+    withDepot({ ring: { slots }, taskLimits: [{ running: 1 }] }, async (depot) => {
+      await depot.submit('ann', 300, 50, 'local')
+      await depot.world.sleep(10_000)
+      return depot.starts.length
+    })
+  const [fixed, rotating] = [await measure(1), await measure(32)]
+  t.ok(rotating >= 0.9 * fixed, `${rotating} and ${fixed} starts`)
+})
