@@ -395,6 +395,18 @@ groups:
             The members that may run these tasks have reached maxTasks. Add members, or increase
             maxTasks.
           runbook: docs/operations/runbooks.md#gyretaskswaiting
+      - alert: GyreTasksLimited
+        # The gauge drops briefly whenever a group reaches a limit of its own.
+        expr: >
+          max by (namespace, job, cluster, exported_cluster, type) (max_over_time(gyre_entities_limited_task_wait_seconds[2m])) > 60
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'A limit holds tasks of entities of type "{{ $labels.type }}" for more than a minute'
+          description: >-
+            A limit for the whole type or for a task name lets too few tasks start, so more members
+            would not help. Run gyre status --all to see the limits and their backlogs.
+          runbook: docs/operations/runbooks.md#gyretaskslimited
       - alert: GyreLogsStuck
         expr: >
           sum by (namespace, job, cluster, exported_cluster, type) (gyre_entities_stuck_logs) > 0

@@ -485,6 +485,30 @@ t.test('a waiting task and a withheld host fire their alerts', { skip }, async (
   })
 })
 
+t.test('a backlog behind a limit fires an alert, unless it is paused', { skip }, async (t) => {
+  class Render extends Entity {
+    state = {}
+    job = new EntityTask(this, 'job', () => new Promise(() => {}))
+    start(): void {
+      this.job.start()
+    }
+  }
+  await tell(t, 3, async (shop) => {
+    await shop.startAll(3)
+    const options = { store: new SharedStore(), taskLimits: [{ running: 1 }], ring: { slots: 16 } }
+    const carts = shop.world
+      .node(0)
+      .run(() => entities(shop.running.get(0) as Cluster, 'carts', Render, options))
+    await shop.run(MINUTE, [])
+    for (const key of 'abc') await carts.get(key).start()
+    await shop.run(4 * MINUTE, [])
+    await shop.run(3 * MINUTE, [['GyreTasksLimited', { type: 'carts' }]])
+    await shop.run(10_000)
+    await carts.tasks.pause()
+    await shop.run(3 * MINUTE, [])
+  })
+})
+
 t.test('a lasting overload fires an alert until it ends', { skip }, async (t) => {
   class Desk extends Entity {
     state = {}
