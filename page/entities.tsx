@@ -109,6 +109,7 @@ const COLUMNS: readonly (readonly [title: string, format: (of: TypeSummary) => s
   ['Alarms/s', (of) => formatRate(of.rate('alarms'))],
   ['Messages/s', (of) => formatRate(of.rate('messages'))],
   ['Waiting tasks', formatWaitingTasks],
+  ['Held tasks', formatHeldTasks],
   ['Active', (of) => of.total('active').toLocaleString()],
 ]
 
@@ -118,15 +119,29 @@ function formatWaitingTasks(summary: TypeSummary): string {
   return bound + summary.total('waitingTasks').toLocaleString()
 }
 
+function formatHeldTasks(summary: TypeSummary): string {
+  const held = summary.total('heldTasks')
+  const bound = held > 0 && summary.total('waitingTasksIncomplete') > 0 ? '≥ ' : ''
+  return bound + held.toLocaleString()
+}
+
 function Health({ summary, status }: { readonly summary: TypeSummary; readonly status: Status }) {
+  const [style, text] = healthOf(summary, status)
+  if (summary.total('taskPauses') === 0) return <td class={style}>{text}</td>
+  const pause = summary.total('allTasksPaused') > 0 ? 'paused' : 'partly paused'
+  if (style === 'fine') return <td class="busy">◐ {pause}</td>
+  return <td class={style}>{`${text}, ${pause}`}</td>
+}
+
+function healthOf(summary: TypeSummary, status: Status): [style: string, text: string] {
   const { type, silent, error } = summary.figures
   const failing = Object.values(FAILURE_GAUGES).reduce((sum, name) => sum + summary.total(name), 0)
   const trouble = status.troubles.find(({ ring }) => ring === type)
-  if (failing > 0) return <td class="bad">✕ {failing.toLocaleString()} failing</td>
-  if (trouble?.urgent) return <td class="bad">✕ problem</td>
-  if (trouble !== undefined) return <td class="busy">◐ degraded</td>
-  if (silent.length > 0 || error !== undefined) return <td class="busy">◐ incomplete</td>
-  return <td class="fine">✓ healthy</td>
+  if (failing > 0) return ['bad', `✕ ${failing.toLocaleString()} failing`]
+  if (trouble?.urgent) return ['bad', '✕ problem']
+  if (trouble !== undefined) return ['busy', '◐ degraded']
+  if (silent.length > 0 || error !== undefined) return ['busy', '◐ incomplete']
+  return ['fine', '✓ healthy']
 }
 
 /** Lists the figures that the table lacks. A warning or a total is listed only if it is not 0. */
@@ -138,6 +153,7 @@ function figuresOf(summary: TypeSummary): Parameters<typeof Figures>[0]['figures
   const waiting = summary.total('outboxMessages')
   const oldest = formatDuration(1_000 * summary.max('oldestMessageSeconds'))
   const longestWait = formatDuration(1_000 * summary.max('oldestWaitingSeconds'))
+  const limitedMs = 1_000 * summary.max('oldestLimitedSeconds')
   const totals = ['alarmsFailed', 'messagesRetried', 'messagesDropped', 'commitsFailed']
   return [
     ...WARNINGS.flatMap((name) => unlessZero(name, '', true)),
@@ -151,7 +167,7 @@ function figuresOf(summary: TypeSummary): Parameters<typeof Figures>[0]['figures
     { name: 'undeliveredMessages', text: waiting.toLocaleString() },
     ...(waiting > 0 ? [{ name: 'oldestMessage', text: oldest }] : []),
     ...unlessZero('runningTasks'),
-    ...unlessZero('heldTasks'),
+    ...(limitedMs > 0 ? [{ name: 'oldestLimitedTask', text: formatDuration(limitedMs) }] : []),
     ...(summary.total('taskRules') > 0
       ? [{ name: 'taskRules', text: summary.max('taskRules').toLocaleString() }]
       : []),

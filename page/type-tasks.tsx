@@ -1,5 +1,6 @@
 import type { ComponentChild } from 'preact'
 import { useContext, useEffect, useState } from 'preact/hooks'
+import { describeRate } from '../lib/base/task-rule-text.ts'
 import { AdminToken } from './admin-token.ts'
 import { ConfirmDialog } from './confirm-dialog.tsx'
 import { formatDuration } from './data.ts'
@@ -188,7 +189,7 @@ function limitsOf({ paused, running, rate }: Rule): string {
   const limits = [
     paused && 'paused',
     running !== undefined && `≤ ${running} running`,
-    rate !== undefined && `≤ ${Number(rate.toPrecision(3))} starts/s`,
+    rate !== undefined && `≤ ${describeRate(rate)}`,
   ]
   return limits.filter(Boolean).join(', ') || 'unlimited'
 }

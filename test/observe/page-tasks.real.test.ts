@@ -47,12 +47,17 @@ t.test('tasks are paused, retried and resumed on the status page', { skip }, asy
   const keys = [...Array.from({ length: 120 }, (_, at) => `acme/${at}`), `${MARKUP}/1`, 'beta/1']
   await Promise.all(keys.map((key) => jobs.get(key).submit()))
   await until(() => site.callbacks.length === keys.length)
-  await jobs.tasks.limit({ group: 'beta', running: 4, rate: 10, reason: 'their API is slow' })
+  await jobs.tasks.limit({
+    group: 'beta',
+    running: 4,
+    rate: 1 / 3_600,
+    reason: 'their API is slow',
+  })
   await page.goto(url)
   await page.getByRole('region', { name: 'Entities' }).getByLabel('admin token').fill(TOKEN)
   await page.keyboard.press('Enter')
   await view.getByText('This list is incomplete').waitFor()
-  await rowOf('Rules', '≤ 4 running, ≤ 10 starts/s').waitFor()
+  await rowOf('Rules', '≤ 4 running, ≤ 1/h').waitFor()
 
   await view.getByLabel('Group').fill('acme')
   await click('Pause…')
@@ -65,6 +70,8 @@ t.test('tasks are paused, retried and resumed on the status page', { skip }, asy
   t.equal(site.runs.length, keys.length, 'the retried tasks wait for the end of the pause')
   t.same(await keysOf(jobs.tasks.list({ status: 'failed' })), [`${MARKUP}/1`, 'beta/1'])
   await rowOf('Failed tasks', 'beta/1').waitFor()
+  const typeRow = page.getByRole('row').filter({ hasText: 'partly paused' })
+  await typeRow.getByRole('cell', { name: '120', exact: true }).first().waitFor()
   await saveScreenshot(page.getByRole('region', { name: 'Entities' }), 'tasks')
   await page.setViewportSize({ width: 360, height: 900 })
   t.ok((await page.evaluate<number>('document.documentElement.scrollWidth')) <= 360)
@@ -85,4 +92,9 @@ t.test('tasks are paused, retried and resumed on the status page', { skip }, asy
   await click('Pause…')
   await dialog.locator('.confirm').click()
   t.match(await dialog.getByRole('alert').textContent(), 'have not confirmed it: m9 (it runs')
+
+  await jobs.tasks.pause()
+  const withoutToken = await browser.newPage()
+  await withoutToken.goto(url)
+  await withoutToken.getByRole('cell', { name: /[◐,] paused$/ }).waitFor()
 })
