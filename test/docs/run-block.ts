@@ -35,7 +35,6 @@ const READERS: Readonly<Record<string, unknown>> = {
   follow: async () => {},
   book: () => ({ paid: true }),
   bytes,
-  everythingIsDone: () => true,
   free: nothing,
   importPage: nothing,
   IoAdapter: Object,

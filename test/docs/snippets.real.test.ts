@@ -19,7 +19,11 @@ import { BETTER_SQLITE, NODE_WITH_SQLITE, noSqlite } from '../support/runtimes.j
 const blocks = BLOCKS.filter(({ where, notRun }) => {
   // test/examples/examples.real.test.ts runs the README's program, and test/docs/tutorial.real.test.ts runs the tutorial.
   // test/deploy/node-cluster.real.test.ts runs the files of the PM2 page, and test/docs/web.real.test.ts the web guide.
-  return notRun === undefined && !/^(README|docs\/tutorial)|\/(pm2|web)\.md/.test(where)
+  // test/docs/simulator-guide.slow.test.ts runs the simulator guide.
+  return (
+    notRun === undefined &&
+    !/^(README|docs\/tutorial)|\/(pm2|web|guides\/simulator)\.md/.test(where)
+  )
 })
 
 /** Runs a program until it exits, and returns its exit code and output. */

@@ -6,6 +6,9 @@ import { type StrayVerdict, turns } from './turn-context.js'
 // changes what Node.js does with such an error. The monitor sees the error first, and adds a listener
 // for that one error if it comes from a turn. Bun needs an exception to that rule.
 
+/** The state below belongs to the real process, whereas the global may refer to a simulated one. */
+const { process } = globalThis
+
 /** Identifies the listeners of all copies of gyre, which are not the application's. */
 const OWN_LISTENER = Symbol.for('gyre.strayErrors')
 

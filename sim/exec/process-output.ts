@@ -1,0 +1,41 @@
+/** The limits apply to each node, so that a noisy node cannot displace the output of the others. */
+export const MAX_LINES = 1_000
+const MAX_LINE_LENGTH = 4_000
+
+/** A line that a simulated process has written to its standard output or standard error. */
+export interface OutputLine {
+  readonly atMs: number
+  readonly node: number
+  /** Distinguishes the processes that have run on the node. */
+  readonly pid: number
+  readonly text: string
+}
+
+/** Retains the most recent output of each node, across restarts. */
+export class ProcessOutput {
+  /** The number of lines that have been discarded because of the limit. */
+  dropped = 0
+  private readonly byNode: OutputLine[][] = []
+
+  /** The retained lines of all nodes, in the order of virtual time. */
+  get lines(): OutputLine[] {
+    return this.byNode.flat().sort((a, b) => a.atMs - b.atMs)
+  }
+
+  of(node: number): readonly OutputLine[] {
+    return this.byNode[node] ?? []
+  }
+
+  add(line: OutputLine): void {
+    const lines = (this.byNode[line.node] ??= [])
+    // A slice would keep the whole string in memory, so the text is copied.
+    const text = Buffer.from(shortened(line.text)).toString()
+    if (lines.push({ ...line, text }) <= MAX_LINES) return
+    lines.shift()
+    this.dropped++
+  }
+}
+
+export function shortened(text: string): string {
+  return text.length > MAX_LINE_LENGTH ? `${text.slice(0, MAX_LINE_LENGTH - 1)}…` : text
+}
