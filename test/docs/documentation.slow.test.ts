@@ -6,6 +6,7 @@ import t from 'tap'
 // @ts-expect-error -- rules.js is plain JavaScript, because the linter's configuration imports it too.
 import * as untypedRules from '../../rules.js'
 import '../support/children.js'
+import { isDead } from './links.js'
 
 // These tests check that the documentation matches the code, and that the npm package contains the
 // right files. Each test collects the violations of one rule and expects the list to be empty.
@@ -48,27 +49,6 @@ function linksOf(file: string): string[] {
   })
 }
 
-/** Returns the anchors that GitHub generates for the headings of a Markdown file. */
-function anchorsOf(file: string): string[] {
-  const prose = read(file).replaceAll(/^(`{3,})[^]*?^\1$/gm, '')
-  return [...prose.matchAll(/^#+ (.+)$/gm)].map(([, heading]) => {
-    return heading
-      .toLowerCase()
-      .replaceAll(/[^\p{L}\p{N} _-]/gu, '')
-      .replaceAll(' ', '-')
-  })
-}
-
-/**
- * Whether a reference of the form `path` or `path#anchor` points to a file or heading that does not
- * exist.
- */
-function isDead(reference: string): boolean {
-  const [path, anchor] = reference.split('#')
-  if (!existsSync(path)) return true
-  return anchor !== undefined && !(path.endsWith('.md') && anchorsOf(path).includes(anchor))
-}
-
 /** Matches a path into one of the repository's folders, with an optional anchor. */
 const REPOSITORY_PATH =
   /(?<![\w./-])(?:lib|sim|test|docs|bench|examples|proto)\/[\w./-]*[\w-](?:(?<=\.md)#[\w-]+)?/g
@@ -106,7 +86,10 @@ function pagesListedIn(file: string): string[] {
 t.test("the two indexes, which are also the site's sidebar, list every page", async (t) => {
   const listed = ['docs/README.md', 'CONTRIBUTING.md'].flatMap(pagesListedIn)
   const pages = documents.filter((file) => file.startsWith('docs/') && file !== 'docs/README.md')
-  const offenders = pages.filter((file) => !listed.includes(file))
+  // A moved page only forwards a path that an earlier release names.
+  const offenders = pages.filter(
+    (file) => !listed.includes(file) && !read(file).startsWith('# Moved\n'),
+  )
   t.same(offenders, [])
 })
 
