@@ -120,7 +120,7 @@ export function adapterApiPage(): string {
   return blocks(
     '# API for adapter authors',
     `You need the names on this page only if you [write an adapter](../guides/adapters.md), or your own
-[store, discovery source or transport](extensions.md). They are as stable as the [API for applications](api.md).`,
+[store, discovery source or transport](../guides/adapters.md). They are as stable as the [API for applications](api.md).`,
     ...sections,
   )
 }
