@@ -12,7 +12,14 @@ const MAX_DENSE_INDEX = 5_000
 const INTEGER_KEY = /^(0|[1-9]\d{0,9})$/
 
 /** The time that a copy saves or loses, relative to the saving for one object, string or fraction. */
-const GAIN = { value: 1, character: 1 / 200, slowKey: -5, elements: -8, hole: -0.5 }
+const GAIN = {
+  value: 1,
+  character: 1 / 200,
+  slowKey: -3.5,
+  integerKey: -2,
+  elements: -8,
+  hole: -0.5,
+}
 
 /**
  * Estimates the heap of a parsed state, and whether copying the state is cheaper than parsing its text.
@@ -53,7 +60,7 @@ export class StateShape {
     if (integers > 0) {
       const holes = Math.max(0, Math.min(Number(keys[integers - 1]), MAX_DENSE_INDEX) - integers)
       this.bytes += ELEMENTS_BYTES
-      this.gain += GAIN.elements + GAIN.hole * holes
+      this.gain += GAIN.elements + GAIN.integerKey * integers + GAIN.hole * holes
     }
     // A single integer key slows down the copy of all keys.
     const isSlow = integers > 0 || keys.length > MAX_FAST_KEYS

@@ -146,6 +146,15 @@ t.test('only the shapes that are cheaper to copy than to parse are kept', async 
     ['many keys', false, list(20, () => map(120, (at) => `k${at}`))],
     ['distinct keys', false, list(100, (id) => map(20, (at) => `k${id}-${at}`))],
     ['rows by name', true, map(500, (at) => `k${at}`, row)],
+    [
+      'short rows by name',
+      true,
+      map(
+        500,
+        (at) => `k${at}`,
+        () => ({ name: 'a', zone: 'b', isOn: true }),
+      ),
+    ],
     ['rows beside a small numeric map', true, [list(500, row), { 200: 1, 404: 2 }]],
     ['deep nesting', true, list(9, () => list(490, Number).reduce((a) => ({ a })))],
     ['a long string', true, 'x'.repeat(5_000)],
