@@ -92,8 +92,10 @@ for (const [name, argsFor] of Object.entries(PROGRAMS)) {
   )
 }
 
+const tutorial = Object.keys(PROGRAMS).find((name) => name.includes('tutorial.md'))!
+
 /** Each program is given a seed that never responds, so the signal arrives during its join. */
-for (const name of ['gyre agent', 'an example', 'examples/worker.js']) {
+for (const name of ['gyre agent', 'an example', 'examples/worker.js', tutorial]) {
   t.test(`${name} exits on a signal during its start`, { buffered: true }, async (t) => {
     const seed = await silentSeed(t)
     const child = spawn(process.execPath, PROGRAMS[name](seed.endpoint, t))

@@ -85,7 +85,7 @@ t.test('every code block runs on four simulated members', async (t) => {
     // test/docs/web.real.test.ts runs the web guide on the real frameworks.
     if (where.includes('/web.md')) continue
     // test/package/next.real.test.ts runs this file in Next.js.
-    if (where.includes('/bundlers.md')) continue
+    if (where.includes('/installation.md')) continue
     // test/docs/job-recipes.slow.test.ts runs the files of this page together.
     if (where.includes('/job-recipes.md')) continue
     // test/docs/entity-queries.real.test.ts runs the recipes of this page on PostgreSQL.

@@ -13,7 +13,7 @@ import { freePort } from '../support/free-port.js'
 import { until } from '../support/until.js'
 import { run } from './bundlers/bundlers.js'
 
-// Follows the Next.js instructions of docs/guides/bundlers.md, with the real package.
+// Follows the Next.js instructions of docs/installation.md, with the real package.
 
 const app = mkdtempSync(join(tmpdir(), 'gyre-next-'))
 t.teardown(() => rmSync(app, { recursive: true }))
@@ -21,7 +21,7 @@ t.setTimeout(900_000)
 
 const NEXT = 'node_modules/next/dist/bin/next'
 const { code: service } = BLOCKS.find(({ where, savedAs }) => {
-  return where.includes('/bundlers.md') && savedAs === 'service.js'
+  return where.includes('/installation.md') && savedAs === 'service.js'
 })!
 
 const routeOf = (edition: string): string => `import { service } from '../../service.js'
