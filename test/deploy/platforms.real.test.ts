@@ -8,7 +8,7 @@ import { type HostOptions, type HostProcess, NamedHosts } from '../support/named
 import { withoutNamespaces } from '../support/namespace.js'
 import { isSoak } from '../support/soak.js'
 import { until } from '../support/until.js'
-import { blocksIn, documentsIn } from './platforms/files.js'
+import { blocksIn, documentsIn, sectionOf } from './platforms/files.js'
 import { compileService } from './platforms/new-service.js'
 
 // Models the network of each platform with namespaces and a DNS server, and runs two replicas with
@@ -41,14 +41,13 @@ const dir = t.testdir({ key })
 const KEY_FILE = join(dir, 'key')
 compileService(dir)
 
-const page = (name: string): string => `docs/operations/platforms/${name}.md`
 const ipv4 = (n: number): HostOptions => ({ addresses: [`10.77.0.${n}/24`] })
 const ipv6 = (n: number): HostOptions => ({ addresses: [`fdaa::${n}/64`] })
 const ipOf = (address: string): string => address.split('/')[0]
 
-/** Reads the `NAME=value` lines of a page's first block in the given language. */
+/** Reads the `NAME=value` lines of a section's first block in the given language. */
 function assignmentsIn(name: string, language: string): Variables {
-  const lines = blocksIn(page(name), language)[0].matchAll(/^([A-Z_]+) ?= ?"?(.*?)"?$/gm)
+  const lines = blocksIn(sectionOf(name), language)[0].matchAll(/^([A-Z_]+) ?= ?"?(.*?)"?$/gm)
   return Object.fromEntries([...lines].map(([, variable, value]) => [variable, value]))
 }
 
@@ -93,12 +92,15 @@ const MANIFESTS = {
   'deploy/kubernetes-sidecar.yaml': 'web-members',
   'examples/new-service/kubernetes.yaml': 'new-service-members',
 }
-const [compose, swarm] = documentsIn(page('docker')).map(({ services }) => {
-  return { env: { ...services.shop.environment, KEY_FILE } }
-})
+const [compose, swarm] = ['Compose', 'Swarm']
+  .map(sectionOf)
+  .flatMap(documentsIn)
+  .map(({ services }) => {
+    return { env: { ...services.shop.environment, KEY_FILE } }
+  })
 const dockerfile = readFileSync('examples/new-service/Dockerfile', 'utf8')
-const ecs = JSON.parse(blocksIn(page('ecs'), 'json')[0])
-const railway = (): Replica => ({ env: assignmentsIn('railway', 'ini') })
+const ecs = JSON.parse(blocksIn(sectionOf('Amazon ECS'), 'json')[0])
+const railway = (): Replica => ({ env: assignmentsIn('Railway', 'ini') })
 
 const MODELS: Record<string, Model> = {
   'deploy/compose.yaml': {
@@ -117,7 +119,7 @@ const MODELS: Record<string, Model> = {
   },
   'Docker Swarm': {
     name: 'tasks.shop',
-    healthCheck: documentsIn(page('docker'))[1].services.shop.healthcheck.test.slice(1),
+    healthCheck: documentsIn(sectionOf('Swarm'))[0].services.shop.healthcheck.test.slice(1),
     isLate: true,
     host: (n) => ({ ...ipv4(n), decoy: '172.18.0.3/16' }),
     replica: () => swarm,
@@ -132,14 +134,14 @@ const MODELS: Record<string, Model> = {
   'Fly.io': {
     name: 'shop.internal',
     host: (n) => ({ ...ipv6(n), decoy: '172.19.0.2/29', hostsFile: `fdaa::${n} fly-local-6pn` }),
-    replica: () => ({ env: assignmentsIn('fly', 'toml') }),
+    replica: () => ({ env: assignmentsIn('Fly.io', 'toml') }),
   },
   Render: {
     name: 'shop-discovery',
     isLate: true,
     host: ipv4,
     replica() {
-      const [{ envVars, startCommand }] = documentsIn(page('render'))[0].services
+      const [{ envVars, startCommand }] = documentsIn(sectionOf('Render'))[0].services
       const env = { ...variablesOf(envVars), RENDER_DISCOVERY_SERVICE: 'shop-discovery' }
       const print = startCommand.replace(/node .*/, 'printenv SEEDS')
       const SEEDS = execFileSync('/bin/sh', ['-c', print], { env, encoding: 'utf8' }).trim()

@@ -80,6 +80,8 @@ t.test('every code block runs on four simulated members', async (t) => {
     if (notRun !== undefined || needsSockets || /^(README|docs\/tutorial)/.test(where)) continue
     // test/deploy/node-cluster.real.test.ts runs the files of the PM2 page together.
     if (where.includes('/pm2.md')) continue
+    // test/docs/deployment.real.test.ts runs this page's program with its files.
+    if (where.includes('/deployment.md')) continue
     // test/examples/swarm.real.test.ts runs this page's program on a private DHT.
     if (where.includes('/swarm.md')) continue
     // test/docs/web.real.test.ts runs the web guide on the real frameworks.

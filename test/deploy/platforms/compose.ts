@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import t from 'tap'
-import { documentsIn, programNamed } from './files.js'
+import { documentsIn, programNamed, sectionOf } from './files.js'
 
 // Validates the Compose files with Docker Compose, which needs no container engine for this. To run
 // this file, use `npm run test:soak compose`.
@@ -14,7 +14,9 @@ function resolved(file: unknown): any {
 }
 
 t.test('every Compose file is valid, and has no setting that prevents scaling', async (t) => {
-  const files = ['deploy/compose.yaml', 'docs/operations/platforms/docker.md'].flatMap(documentsIn)
+  const files = ['deploy/compose.yaml', sectionOf('Compose'), sectionOf('Swarm')].flatMap(
+    documentsIn,
+  )
   t.equal(files.length, 3)
   for (const file of files) {
     for (const [name, service] of Object.entries<any>(resolved(file).services)) {
