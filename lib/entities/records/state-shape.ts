@@ -16,7 +16,8 @@ const GAIN = {
   value: 1,
   character: 1 / 200,
   slowKey: -3.5,
-  integerKey: -2,
+  denseKey: -2,
+  sparseKey: -8,
   elements: -8,
   hole: -0.5,
 }
@@ -58,9 +59,11 @@ export class StateShape {
     let integers = 0
     while (integers < keys.length && INTEGER_KEY.test(keys[integers])) integers++
     if (integers > 0) {
-      const holes = Math.max(0, Math.min(Number(keys[integers - 1]), MAX_DENSE_INDEX) - integers)
+      const highest = Number(keys[integers - 1])
+      const perKey = highest > 2 * integers ? GAIN.sparseKey : GAIN.denseKey
+      const holes = Math.max(0, Math.min(highest, MAX_DENSE_INDEX) - integers)
       this.bytes += ELEMENTS_BYTES
-      this.gain += GAIN.elements + GAIN.integerKey * integers + GAIN.hole * holes
+      this.gain += GAIN.elements + perKey * integers + GAIN.hole * holes
     }
     // A single integer key slows down the copy of all keys.
     const isSlow = integers > 0 || keys.length > MAX_FAST_KEYS
