@@ -102,6 +102,12 @@ export class Throttle {
     const [first] = admitted
     const since = isStalled ? wallMs : Math.min(held.waitingSince, first?.rank ?? Infinity)
     const limits = allowances.map(({ id }) => id)
-    return { limits, running, rate, since: waiting > 0 ? since : NOT_WAITING }
+    return {
+      limits,
+      running,
+      rate,
+      since: waiting > 0 ? since : NOT_WAITING,
+      ...(isStalled && { isStalled }),
+    }
   }
 }

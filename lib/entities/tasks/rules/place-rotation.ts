@@ -3,6 +3,17 @@ import { type Demand, NOT_WAITING, isWaiting } from './shares.js'
 
 /** For how many rounds of the ledger a host keeps a place. Moving a place wastes up to one round. */
 const ROUNDS_PER_TURN = 15
+/** For how many turns a host goes last after it has wasted a place for a second. */
+const STALLED_TURNS = 8
+/** Sorts a ticket behind those of all hosts that can use their places. */
+const STALLED_OFFSET = 2 ** 50
+
+interface Turn {
+  readonly ticket: number
+  readonly stalledUntil: number
+  /** When the ticket first got a place. */
+  servedAt?: number
+}
 
 type Allowances = ReadonlyMap<string, Allowance>
 
@@ -12,12 +23,13 @@ type Allowances = ReadonlyMap<string, Allowance>
  * As in the bakery algorithm, a demand queues by drawing a ticket above all others.
  */
 export class PlaceRotation {
-  /** The ticket of each waiting demand of this host, and when that ticket first got a place. */
-  private turns = new Map<string, { readonly ticket: number; servedAt?: number }>()
+  /** The turn of each waiting demand of this host. */
+  private turns = new Map<string, Turn>()
 
   /** Returns this host's demands with their tickets. */
   draw(own: readonly Demand[], others: readonly Demand[], now: number, roundMs: number): Demand[] {
     const before = this.turns
+    const turnMs = ROUNDS_PER_TURN * roundMs
     let highest = [...others, ...before.values()].reduce(
       (most, { ticket = 0 }) => Math.max(most, ticket),
       0,
@@ -26,17 +38,18 @@ export class PlaceRotation {
     return own.map((demand) => {
       if (!isWaiting(demand)) return demand
       const known = before.get(demand.limits.join())
-      const lasts = known !== undefined && now - (known.servedAt ?? now) < ROUNDS_PER_TURN * roundMs
-      const turn = lasts ? known : { ticket: ++highest }
+      const lasts = known !== undefined && now - (known.servedAt ?? now) < turnMs
+      const stalledUntil = demand.isStalled ? now + STALLED_TURNS * turnMs : -Infinity
+      const turn = lasts && !demand.isStalled ? known : { ticket: ++highest, stalledUntil }
       this.turns.set(demand.limits.join(), turn)
-      return { ...demand, ticket: turn.ticket }
+      return { ...demand, ticket: turn.ticket, ...(now < turn.stalledUntil && { isStalled: true }) }
     })
   }
 
   /** Reports that a demand has a place. */
-  served({ limits }: Demand, now: number): void {
+  served({ limits, isStalled }: Demand, now: number): void {
     const turn = this.turns.get(limits.join())
-    if (turn !== undefined) turn.servedAt ??= now
+    if (turn !== undefined && !isStalled) turn.servedAt ??= now
   }
 }
 
@@ -51,5 +64,7 @@ export function inRotation(demands: readonly Demand[], allowances: Allowances): 
       total.running
   const hasTickets = demands.every((demand) => demand.ticket !== undefined || !isWaiting(demand))
   if (!hasTickets || ![...allowances.values()].some(isScarce)) return demands
-  return demands.map((demand) => ({ ...demand, since: demand.ticket ?? NOT_WAITING }))
+  const positionOf = ({ ticket, isStalled }: Demand): number =>
+    ticket === undefined ? NOT_WAITING : ticket + (isStalled ? STALLED_OFFSET : 0)
+  return demands.map((demand) => ({ ...demand, since: positionOf(demand) }))
 }

@@ -12,6 +12,8 @@ export interface Demand extends Readonly<Amounts> {
   readonly limits: readonly string[]
   /** Since when the next of these tasks has been waiting, in milliseconds since the Unix epoch. */
   readonly since: number
+  /** Present if the host has recently left a place unused, as when it has reached `maxTasks`. */
+  readonly isStalled?: true
   /** The position of the demand in the `PlaceRotation`. */
   readonly ticket?: number
 }

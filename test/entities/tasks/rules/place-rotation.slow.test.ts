@@ -27,3 +27,14 @@ t.test('short tasks keep 90 % of the throughput of a place that never moves', as
   const [fixed, rotating] = [await measure(1), await measure(32)]
   t.ok(rotating >= 0.9 * fixed, `${rotating} and ${fixed} starts`)
 })
+
+t.test('an owner that has reached maxTasks leaves its turns to other owners', async (t) => {
+  const taskLimits = [{ name: 'local', running: 1 }]
+  await withDepot({ nodes: 2, maxTasks: 1, taskLimits }, async (depot) => {
+    await depot.submit('bob', 1, 60_000)
+    await depot.submit('ann', 120, 500, 'local')
+    await depot.world.sleep(20_000)
+    const { length } = depot.startsOf({ group: 'ann' })
+    t.ok(length >= 0.9 * 40, `${length} of 40 starts`)
+  })
+})
