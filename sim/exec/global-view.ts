@@ -23,7 +23,8 @@ export function globalView(own: Globals, publish: (key: string | symbol) => void
     },
     getOwnPropertyDescriptor(_, key) {
       if (!isInherited(key)) return Reflect.getOwnPropertyDescriptor(own, key)
-      return { value: view[key], writable: true, configurable: true }
+      const enumerable = Object.prototype.propertyIsEnumerable.call(globalThis, key)
+      return { value: view[key], writable: true, configurable: true, enumerable }
     },
     ownKeys: () => [...Reflect.ownKeys(globalThis).filter(isInherited), ...Reflect.ownKeys(own)],
   })

@@ -1,0 +1,127 @@
+import { execFileSync } from 'node:child_process'
+import { writeFileSync } from 'node:fs'
+import t from 'tap'
+import { entryOf, running } from './programs.js'
+
+const PACKAGES = {
+  'node_modules/old/index.js': 'let count = 0; exports.next = () => ++count',
+  'node_modules/new/package.json': '{ "type": "module", "exports": "./index.js" }',
+  'node_modules/new/index.js': 'let count = 0; export const next = () => ++count',
+}
+
+const PROGRAMS = {
+  'an ES module with both kinds of packages': {
+    'main.mjs': `#!/usr/bin/env node
+      import { createRequire } from 'node:module'
+      import { argv } from 'node:process'
+      import old, { next } from 'old'
+      import data from './data.json' with { type: 'json' }
+      const require = createRequire(import.meta.url)
+      console.log(next(), old.next(), require('old').next(), (await import('new')).next(), data.a++)
+      console.log(argv[1] === import.meta.filename, (await import('./sub/meta.mjs')).urls.join())
+      console.log(await import('absent').catch((error) => error.code), typeof __dirname)`,
+    'sub/meta.mjs': `export const urls = [import.meta.url, ...['./x.js', 'old'].map((name) => import.meta.resolve(name))]`,
+    'data.json': '{ "a": 1 }',
+  },
+  'CommonJS that loads ES modules': {
+    'main.cjs': `console.log(require.main === module, require('new').next()); require('./sub/load.cjs')`,
+    'sub/load.cjs': `const tool = { import(name) { return "import('./text.js') " + name } }
+      import('./late.mjs').then(async ({ value }) => {
+        console.log(value, tool.import('x'), (await import('old')).next(), (await import('node:path')).sep)
+      })`,
+    'sub/late.mjs': `import { next } from 'new'; export const value = await next()`,
+  },
+  'CommonJS with a cycle, a computed name and a module that throws': {
+    'main.js': `exports.early = 1
+      for (const name of ['a', 'bad', 'bad', 'absent']) {
+        try { console.log(require('./' + name)) } catch (error) { console.log(error.code) }
+      }
+      console.log(require.resolve('old'))`,
+    'a.js': `module.exports = [require('./main').early, Boolean(module.parent)]`,
+    'bad.js': `throw { code: require('old').next() }`,
+  },
+  'a program that adds and replaces globals': {
+    'main.mjs': `console.log(typeof added, 'added' in globalThis, Reflect.added)
+      const key = Symbol.for('singleton')
+      globalThis.added = global[key] = Reflect.added = (globalThis[key] ?? 0) + 1
+      const real = btoa
+      Object.defineProperty(globalThis, 'btoa', { value: (text) => real(text) + '!' })
+      console.log(added++, globalThis.added, btoa('a'), Object.keys(globalThis).includes('fetch'))`,
+  },
+}
+
+for (const [name, files] of Object.entries(PROGRAMS)) {
+  t.test(`${name} prints the same as in Node.js, on each node and after a restart`, async (t) => {
+    const entry = entryOf(t, { ...files, ...PACKAGES })
+    const real = execFileSync(process.execPath, [entry], { encoding: 'utf8', env: {} }).trimEnd()
+    const compare = async (world) => {
+      world.start(0)
+      await world.sleep(1_000)
+      for (const index of [0, 1]) t.equal(world.node(index).output.join('\n'), real)
+      t.same([globalThis.added, btoa('a')], [undefined, 'YQ=='])
+    }
+    await running(t, entry, compare, { nodes: 2 })
+    t.notOk('added' in globalThis)
+  })
+}
+
+t.test('TypeScript follows tsconfig.json, and stacks refer to the sources', async (t) => {
+  const files = {
+    'main.ts': `import { fail } from '@app/fail'
+      const mark = (_: object, key: string) => { process.env.KEY = key }
+      class Service { @mark start() { fail(process.env.KEY + typeof __dirname) } }
+      if (require.main === module) new Service().start()`,
+    'src/fail.ts': `enum Unused { A }\n\nexport function fail(text: string) { throw new Error(text) }`,
+    'tsconfig.json': `{ "compilerOptions": { "experimentalDecorators": true, "paths": { "@app/*": ["./src/*"] } } }`,
+  }
+  await t.rejects(running(t, files), { stack: /startstring[^]*fail\.ts:3:[^]*main\.ts:3:/ })
+})
+
+t.test('a file that has changed is compiled again', async (t) => {
+  for (const name of ['main.cjs', 'main.mjs']) {
+    const entry = entryOf(t, { [name]: 'console.log(' })
+    await t.rejects(running(t, entry), { stack: /main\.[cm]js/ })
+    for (const value of ['1', '22']) {
+      writeFileSync(entry, `console.log(${value})`)
+      t.same(await running(t, entry), [value])
+    }
+  }
+})
+
+t.test('an unsuitable esbuild is reported, and CommonJS does not need it', async (t) => {
+  const versions = [
+    [`exports.version = '0.14.2'`, /version 0\.14\.2 is installed; run: npm install/],
+    [`throw new Error('wrong platform')`, /cannot be loaded \(wrong platform\)/],
+  ]
+  for (const [code, message] of versions) {
+    const esbuild = { 'node_modules/esbuild/index.js': code }
+    await t.rejects(running(t, { 'main.mjs': '', ...esbuild }), { code: 'USAGE', message })
+    t.same(await running(t, { 'main.cjs': 'console.log(1)', ...esbuild }), ['1'])
+  }
+})
+
+t.test('a service on httpOnRing repeats its responses and its trace under faults', async (t) => {
+  const entry = entryOf(t, {
+    'main.mjs': `import { createServer } from 'node:http'
+      import { joinCluster } from 'gyre'
+      import { httpOnRing, pathPart } from 'gyre/http'
+      const cluster = await joinCluster()
+      const app = (_, response) => response.end(cluster.id + Math.random())
+      const ring = cluster.ring('users', { slots: 32 })
+      const server = createServer(httpOnRing(ring, { keyOf: pathPart(1) }, app)).listen(80)
+      process.on('SIGTERM', () => server.close(() => cluster.leave()))`,
+  })
+  const main = async (world) => {
+    const seen = []
+    for (const fault of [() => {}, () => world.crash(2), () => world.start(2)]) {
+      await world.sleep(3_000)
+      fault()
+      for (const key of 'abcdefgh') seen.push(await (await fetch(`http://node-0/${key}`)).text())
+    }
+    t.equal(await world.stop(0), 0)
+    return `${seen} ${world.trace.hash}`
+  }
+  const first = await running(t, entry, main, { nodes: 3 })
+  t.match(first, /node-2/)
+  t.equal(await running(t, entry, main, { nodes: 3 }), first)
+})
