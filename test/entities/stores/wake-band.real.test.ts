@@ -10,7 +10,7 @@ import { hashKey } from '../../../lib/rings/placement/index.js'
 import { noPostgres, startPostgres } from '../../support/postgres.js'
 import { noRedis, startRedis } from '../../support/redis.js'
 import { rounds } from '../../support/rounds.js'
-import { partitionByType } from './postgres/partitions.js'
+import { partitionByType } from '../../support/table-partitions.js'
 
 // Tests the listing of due rows by slot and by range against real servers.
 

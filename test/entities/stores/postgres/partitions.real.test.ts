@@ -6,7 +6,7 @@ import { postgresStore } from '../../../../lib/adapters/postgres/index.js'
 import { builtInOf } from '../../../../lib/entities/stores/built-in-store.js'
 import { noPostgres, startPostgres } from '../../../support/postgres.js'
 import { runCommands } from '../../../support/runbook.js'
-import { partitionByType } from './partitions.js'
+import { partitionByType } from '../../../support/table-partitions.js'
 
 t.test('a partitioned table', { skip: noPostgres, timeout: 120_000 }, async (t) => {
   const server = await startPostgres()

@@ -11,7 +11,7 @@ import { cluster } from '../../../support/real-cluster.js'
 import { noRedis, startRedis } from '../../../support/redis.js'
 import { runCommands, serveBackup } from '../../../support/runbook.js'
 import { until } from '../../../support/until.js'
-import { partitionByType } from '../postgres/partitions.js'
+import { partitionByType } from '../../../support/table-partitions.js'
 import { Account, Books, TYPE } from './bank.js'
 
 // Real databases go back in time under three running hosts.
