@@ -45,7 +45,7 @@ const LEASE_RATIOS = {
     rounds: 1,
   },
 }
-/** The limit in docs/guides/lease-stores.md. Timeouts determine the recovery, not the CPU. */
+/** The limit in docs/guides/partitions.md. Timeouts determine the recovery, not the CPU. */
 const MAX_LEASE_RECOVERY_MS = 5_000
 const ROUNDS = 4
 const MANY_TYPES = 25

@@ -14,7 +14,7 @@ import { noBouncer, noPostgres, startBouncer, startPostgres } from '../support/p
 import { noRedis, startRedis } from '../support/redis.js'
 import { until } from '../support/until.js'
 
-// Runs the code from docs/guides/lease-stores.md unchanged. Meanwhile, the store restarts, fails
+// Runs the code from docs/guides/partitions.md unchanged. Meanwhile, the store restarts, fails
 // over, stops responding and rejects writes.
 
 /**
@@ -72,7 +72,7 @@ class Member {
 import { redisGuard, sqlGuard } from 'gyre/guards'
 const cluster = await joinCluster({ id: 'a' })
 cluster.on('fault', (error) => console.log(error.message))
-${recipe('docs/guides/lease-stores.md', `from '${driver}'`)}
+${recipe('docs/guides/partitions.md', `from '${driver}'`)}
 const told = ({ reason }) => console.log('acquired:', reason)
 ring.settled().then(() => ring.on('acquire', told))
 ${driver === 'pg' ? '' : evaluateOf(driver)}

@@ -124,7 +124,7 @@ export const noBouncer: string | undefined = existsSync(BOUNCER) ? undefined : `
 
 /**
  * Starts PgBouncer in transaction mode in front of the local server on port `to`, with the settings
- * from docs/guides/lease-stores.md. Returns its port and a function that stops it.
+ * from docs/guides/partitions.md. Returns its port and a function that stops it.
  */
 export async function startBouncer(
   to: number,
@@ -133,7 +133,7 @@ export async function startBouncer(
   const dir = mkdtempSync(join(tmpdir(), 'gyre-pgbouncer-'))
   const port = await freePort()
   const [, settings] = /`(server_login_retry[^`]+)`/.exec(
-    readFileSync('docs/guides/lease-stores.md', 'utf8'),
+    readFileSync('docs/guides/partitions.md', 'utf8'),
   ) as unknown as [string, string]
   const lines = [
     '[databases]',

@@ -64,7 +64,7 @@ export function slotVotersOf(ids: readonly string[], slots: number): (slot: numb
 
 /**
  * The consistency mode of a ring, which determines whether a slot can have two owners during a
- * partition. See docs/concepts/ownership-modes.md.
+ * partition. See docs/guides/partitions.md.
  */
 export type Mode = 'available' | 'majority' | 'lease'
 
