@@ -108,8 +108,7 @@ const COLUMNS: readonly (readonly [title: string, format: (of: TypeSummary) => s
   ['Commits/s', (of) => formatRate(of.rate('commits'))],
   ['Alarms/s', (of) => formatRate(of.rate('alarms'))],
   ['Messages/s', (of) => formatRate(of.rate('messages'))],
-  ['Waiting tasks', formatWaitingTasks],
-  ['Held tasks', formatHeldTasks],
+  ['Waiting tasks', formatBacklog],
   ['Active', (of) => of.total('active').toLocaleString()],
 ]
 
@@ -119,18 +118,21 @@ function formatWaitingTasks(summary: TypeSummary): string {
   return bound + summary.total('waitingTasks').toLocaleString()
 }
 
-function formatHeldTasks(summary: TypeSummary): string {
+function formatBacklog(summary: TypeSummary): string {
   const held = summary.total('heldTasks')
-  const bound = held > 0 && summary.total('waitingTasksIncomplete') > 0 ? '≥ ' : ''
-  return bound + held.toLocaleString()
+  return formatWaitingTasks(summary) + (held > 0 ? ` + ${held.toLocaleString()} held` : '')
 }
 
 function Health({ summary, status }: { readonly summary: TypeSummary; readonly status: Status }) {
   const [style, text] = healthOf(summary, status)
-  if (summary.total('taskPauses') === 0) return <td class={style}>{text}</td>
+  const hasPause = summary.total('taskPauses') > 0
   const pause = summary.total('allTasksPaused') > 0 ? 'paused' : 'partly paused'
-  if (style === 'fine') return <td class="busy">◐ {pause}</td>
-  return <td class={style}>{`${text}, ${pause}`}</td>
+  return (
+    <td class={style}>
+      {!(hasPause && style === 'fine') && text}
+      {hasPause && <div class="busy">◐ {pause}</div>}
+    </td>
+  )
 }
 
 function healthOf(summary: TypeSummary, status: Status): [style: string, text: string] {
@@ -167,6 +169,7 @@ function figuresOf(summary: TypeSummary): Parameters<typeof Figures>[0]['figures
     { name: 'undeliveredMessages', text: waiting.toLocaleString() },
     ...(waiting > 0 ? [{ name: 'oldestMessage', text: oldest }] : []),
     ...unlessZero('runningTasks'),
+    ...unlessZero('heldTasks'),
     ...(limitedMs > 0 ? [{ name: 'oldestLimitedTask', text: formatDuration(limitedMs) }] : []),
     ...(summary.total('taskRules') > 0
       ? [{ name: 'taskRules', text: summary.max('taskRules').toLocaleString() }]
