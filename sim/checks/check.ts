@@ -25,6 +25,8 @@ export interface Violation {
   /** The index of the member that the violation concerns, or -1 if no single member is involved. */
   readonly subject: number
   readonly what: string
+  /** The stack frames and causes of an error that the code of a simulation has thrown. */
+  readonly stack?: string
 }
 
 /**

@@ -1,5 +1,6 @@
 import { printable } from '../../lib/base/printable.js'
 import type { RunEventRecorder } from '../report/run-event-recorder.js'
+import { logExcerpt } from '../simulate/run-log.js'
 import { summaryOf } from '../report/summary.js'
 import { failuresOf, formatFinding } from '../runs/failures.js'
 import { formatFaultCount, formatMeasured, tokenOf, type Outcome } from '../runs/outcome.js'
@@ -18,9 +19,10 @@ export function exitCodeOf({ verdict }: Pick<Outcome, 'verdict'>): number {
  * includes a prose summary.
  */
 export function outcomeLines(outcome: Outcome, recorder?: RunEventRecorder): string[] {
-  const { plan, seed, virtualMs, events, hash, figures, violations, met } = outcome
+  const { plan, seed, virtualMs, events, hash, figures, violations, met, log } = outcome
   const { name, nodes, profile } = plan
   const faults = formatFaultCount(outcome)
+  const excerpt = log && violations.length > 0 ? logExcerpt(log, violations[0].observer) : []
   const width = Math.max(14, ...Object.keys(figures).map(({ length }) => length))
   return [
     `${name}: ${nodes} nodes, profile ${profile}, seed ${seed}, ${faults}, ${virtualMs / 1_000} s`,
@@ -34,6 +36,7 @@ export function outcomeLines(outcome: Outcome, recorder?: RunEventRecorder): str
       return `  ${figure.padEnd(width)} ${formatMeasured(outcome, figure)}`
     }),
     `  ${events} events, trace ${hash}${met.length > 0 ? `, ${met.length} situations covered` : ''}`,
+    ...excerpt.map((line) => `  ${line}`),
     ...failureLines(violations),
     ...(violations.length > 0
       ? [`  to reproduce: gyre sim replay ${tokenOf(outcome)}`]

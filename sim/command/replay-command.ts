@@ -30,7 +30,7 @@ export async function replayCommand(
   const outputs = prepareOutputs(flags)
   const { observers, recordsRings } = outputs
   const first = await perform(plan, seed, { observers, recordsRings, expect })
-  const outcome = comparesRuns(check) ? withTwins(first) : first
+  const outcome = comparesRuns(check) ? await withTwins(first) : first
   writeAll(outputs, outcome)
   printOutcome(outcome, flags, terminal, outputs.events)
   // The token has no trace hash if the original run was terminated, for example by `--wall`.

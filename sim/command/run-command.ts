@@ -33,19 +33,14 @@ async function runTarget(
   terminal: Terminal,
 ): Promise<number> {
   const plan = target.planFor(seed)
-  if (flags.twins && plan.module !== undefined) {
-    throw new SimError(
-      'USAGE',
-      '--twins applies only to scenarios and cannot be used with a simulation',
-    )
-  }
   const outputs = prepareOutputs(flags, target)
   const { observers, recordsRings } = outputs
   const first = await perform(plan, seed, { observers, recordsRings, expect: target.expect })
-  const outcome = flags.twins ? withTwins(first) : first
+  const outcome = flags.twins ? await withTwins(first) : first
   writeAll(outputs, outcome)
   printOutcome(outcome, flags, terminal, outputs.events)
-  if (outcome.violations.some(({ check }) => check === 'S21')) return EXIT.chance
+  if (outcome.violations.some(({ check }) => check === 'S21' || check === 'repeat'))
+    return EXIT.chance
   return exitCodeOf(outcome)
 }
 

@@ -71,6 +71,7 @@ function runLines({ seed, first, token }: FailedRun): string[] {
   const [what] = first.what.split('\n', 1)
   return [
     `    seed ${seed}, ${formatLocation(first)}: ${printable(what)}`,
+    ...(first.stack?.split('\n', 1) ?? []).map((frame) => `      ${printable(frame)}`),
     `      to reproduce: gyre sim replay ${token}`,
   ]
 }

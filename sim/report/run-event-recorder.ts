@@ -1,20 +1,7 @@
 import * as core from '../../lib/membership/core/index.js'
+import { FaultRecorder } from '../simulate/fault-recorder.js'
 import type { Observer } from '../world/observer.js'
 import { isGone, type MeasuredWorld } from '../runs/run-measurements.js'
-
-/** The time span in which a fault was active. */
-export interface FaultSpan {
-  readonly name: string
-  readonly nodes: readonly number[]
-  readonly fromMs: number
-  untilMs: number
-  /**
-   * The target nodes that were running just before the fault. `ended` lists the nodes whose
-   * processes the fault terminated.
-   */
-  readonly up: readonly number[]
-  readonly ended: number[]
-}
 
 /** Records that `observer` changed its view of member `subject` from state `from` to state `to`. */
 export interface StateChange {
@@ -49,9 +36,7 @@ export interface FalseDeath {
  * Records the events of a run for its summary: faults, process starts and exits, and changes in the
  * members' views.
  */
-export class RunEventRecorder implements Observer {
-  readonly world: MeasuredWorld
-  readonly faultSpans: FaultSpan[] = []
+export class RunEventRecorder extends FaultRecorder<MeasuredWorld> implements Observer {
   readonly stateChanges: StateChange[] = []
   /** The times at which processes started or exited. */
   readonly processEvents: ProcessEvent[] = []
@@ -66,10 +51,6 @@ export class RunEventRecorder implements Observer {
   >()
   /** The most recent time at which an entry was removed from `heldFaulty`. */
   lastCorrectedMs = 0
-
-  constructor(world: MeasuredWorld) {
-    this.world = world
-  }
 
   changed(observer: number, subject: number, from: core.Standing, to: core.Standing): void {
     const { world, heldFaulty } = this
@@ -104,22 +85,6 @@ export class RunEventRecorder implements Observer {
       return Math.floor(pair / nodes) === node || pair % nodes === node
     }
     this.markCorrected([...this.heldFaulty.keys()].filter(isAbout))
-  }
-
-  fault(name: string, nodes: readonly number[], begins: boolean): void {
-    const atMs = this.world.now
-    if (begins) {
-      const up = nodes.filter((node) => this.world.up(node))
-      this.faultSpans.push({ name, nodes, fromMs: atMs, untilMs: Infinity, up, ended: [] })
-    } else {
-      const open = (faultSpan: FaultSpan): boolean => {
-        return (
-          faultSpan.name === name && faultSpan.untilMs === Infinity && faultSpan.nodes === nodes
-        )
-      }
-      const faultSpan = this.faultSpans.find(open) as FaultSpan
-      faultSpan.untilMs = atMs
-    }
   }
 
   private markCorrected(pairs: readonly number[]): void {

@@ -5,6 +5,7 @@ import { formatMeasured, formatFaultCount, tokenOf, type Outcome } from '../runs
 import { causalDiagram } from './causal-diagram.js'
 import { chartsOf } from './charts.js'
 import { escapeXml } from './escape-xml.js'
+import { logTable } from './log-table.js'
 import { commandOf, failedChecks, pageOf, scriptOf } from './page.js'
 import type { MessageRecorder } from './message-recorder.js'
 import { ringTimeline } from './ring-timeline.js'
@@ -41,12 +42,13 @@ export function runPage(
   recorder: MessageRecorder,
   { about = {}, other }: { readonly about?: ScenarioInfo; readonly other?: ComparedRun },
 ): string {
-  const { plan, seed, violations, verdict, virtualMs } = outcome
+  const { plan, seed, violations, verdict, virtualMs, log } = outcome
   const isWell = violations.length === 0
   const charts = chartsOf(outcome)
   const first: readonly Section[] = [
     ['faults', 'Injected faults', faultTimeline(outcome, recorder)],
     ...ringSections(outcome, recorder),
+    ...(log ? [['output', 'Faults and output of the processes', logTable(log)] as const] : []),
     [
       'states',
       'Nodes that were suspected or declared dead',

@@ -31,6 +31,12 @@ button { font: inherit; font-size: .85rem; padding: .15rem .6rem; }
 .alarm h2 { margin-top: .6rem; color: var(--faulty); } .alarm p { margin: .4rem 0; }
 .alarm li { overflow-wrap: anywhere; white-space: pre-wrap; } .alarm ul { margin: 0; padding-left: 1.2rem; }
 .alarm summary { overflow-wrap: anywhere; } .alarm details details { margin-left: 1rem; }
+.log { display: flex; flex-direction: column-reverse; max-height: 26rem; overflow: auto;
+  border: 1px solid var(--line); } .log table { font: .8rem/1.4 ui-monospace, monospace; }
+.log td { border: 0; padding: 0 .5rem; } .log td:first-child { text-align: right; white-space: nowrap; }
+.log td:last-child { width: 100%; white-space: pre-wrap; overflow-wrap: anywhere; }
+.log .event { background: var(--lane); font-weight: 600; } .log td:nth-child(2) { color: var(--node); }
+.n0 { --node: var(--c0); } .n1 { --node: var(--c1); } .n2 { --node: var(--c2); } .n3 { --node: var(--c3); }
 .bad { color: var(--faulty); }
 .figure { display: grid; grid-template-columns: minmax(0, 18rem) minmax(0, 1fr); gap: .2rem 1.5rem;
   padding: .7rem 0; border-bottom: 1px solid var(--line); font-size: .9rem; }

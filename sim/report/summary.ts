@@ -7,7 +7,7 @@ import {
   sentence,
   sidesOf,
   type AppliedFault,
-} from './fault-descriptions.js'
+} from '../simulate/fault-descriptions.js'
 import type { RunEventRecorder, FalseDeath } from './run-event-recorder.js'
 
 /** The kinds of fault that pause a process temporarily. */

@@ -1,7 +1,12 @@
 import { FAULTY, STATE_NAMES, SUSPECT } from '../../lib/membership/core/index.js'
 import { type StepCounter, counterOf } from '../checks/step-counter.js'
 import type { Outcome } from '../runs/outcome.js'
-import { formatNodeList, appliedFaults, lasts, type AppliedFault } from './fault-descriptions.js'
+import {
+  formatNodeList,
+  appliedFaults,
+  lasts,
+  type AppliedFault,
+} from '../simulate/fault-descriptions.js'
 import type { MessageRecorder } from './message-recorder.js'
 import { type Bar, coarsen, during, lane, nodeRows, row, scale } from './timeline-rows.js'
 

@@ -5,7 +5,8 @@ import { CHECK_DESCRIPTIONS, type Violation } from '../checks/index.js'
  */
 const OTHER_RULES: Readonly<Record<string, string>> = {
   gate: 'every measurement stays within the limit that the scenario sets',
-  test: 'the simulation code does not throw an exception',
+  repeat: 'the same seed gave different runs',
+  test: 'the test or one of its processes threw an error',
   wall: 'each run finishes within its time limit',
 }
 
@@ -52,7 +53,8 @@ export function formatLocation({ atMs, observer, subject }: Violation): string {
   return `at ${atMs / 1_000} s${names && `, ${names}`}`
 }
 
-/** Formats a finding with its time, its nodes and, if it was repeated, its count. */
+/** Formats a finding with its time, its nodes, its count if it was repeated, and its stack. */
 export function formatFinding({ first, count }: Finding): string {
-  return `${formatLocation(first)}: ${first.what}${count > 1 ? ` (${count} times)` : ''}`
+  const finding = `${formatLocation(first)}: ${first.what}${count > 1 ? ` (${count} times)` : ''}`
+  return [finding, ...(first.stack?.split('\n') ?? [])].join('\n    ')
 }

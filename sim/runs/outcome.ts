@@ -2,6 +2,7 @@ import type { Violation } from '../checks/index.js'
 import type { LimitTimer } from '../checks/limit-timer.js'
 import { FIGURES, formatFigure, isWithinLimit, NEVER_MS } from '../plans/figures.js'
 import type { InjectedFault } from '../simulate/injected-faults.js'
+import type { RunLog } from '../simulate/run-log.js'
 import type { Plan } from '../plans/plan.js'
 import type { RunMeasurements } from './run-measurements.js'
 import { encodeToken } from './token.js'
@@ -41,6 +42,8 @@ export interface Outcome {
   readonly measures: RunMeasurements
   /** @internal The faults that the code of a simulation has injected in addition to its plan. */
   readonly injected?: readonly InjectedFault[]
+  /** @internal Only a simulation that runs entry files has a log. */
+  readonly log?: RunLog | undefined
 }
 
 /** Formats the number of faults in a run, such as `1 fault`. */
@@ -90,7 +93,7 @@ export function tokenOf({ plan, seed, violations, hash, expect }: Outcome): stri
 
 /** Converts an outcome to the JSON format described by docs/result.schema.json. */
 export function outcomeJson(outcome: Outcome): Record<string, unknown> {
-  const { measures: _, expect: __, ...plain } = outcome
+  const { measures: _, expect: __, log: ___, ...plain } = outcome
   const failed = outcome.violations.length > 0
   return { ...plain, ...(failed && { token: tokenOf(outcome) }) }
 }

@@ -2,7 +2,7 @@ import type { Violation } from '../checks/index.js'
 import type { Fault, Plan } from '../plans/plan.js'
 import { TEST } from './module-run.js'
 import { perform } from './perform.js'
-import { runJobs } from './worker-pool.js'
+import { runIsolated } from './worker-pool.js'
 
 /** Maximum number of candidate plans to run while shrinking. */
 const MAX_RUNS = 400
@@ -113,18 +113,9 @@ class PlanShrinker {
    * the user's modules are loaded afresh.
    */
   private async violationsInFreshWorker(plan: Plan): Promise<readonly Violation[]> {
-    const found: Violation[] = []
     const { seed, expect = {} } = this
-    const options = {
-      jobs: 1,
-      wallMs: Infinity,
-      stop: new AbortController().signal,
-      isolated: true,
-    }
-    await runJobs([{ plan, seed, expect }], options, ({ first }) => {
-      if (first !== undefined) found.push(first)
-    })
-    return found
+    const { first } = await runIsolated({ plan, seed, expect })
+    return first === undefined ? [] : [first]
   }
 }
 

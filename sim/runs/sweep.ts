@@ -1,3 +1,4 @@
+import { hash32String } from '../../lib/base/hash.js'
 import type { Violation } from '../checks/index.js'
 import type { Plan } from '../plans/plan.js'
 import type { Budget } from '../scenarios/scenario.js'
@@ -14,6 +15,8 @@ export interface RunSummary {
   readonly seed: number
   readonly verdict: Verdict
   readonly hash: string
+  /** A hash of the retained output, if the run has processes that run entry files. */
+  readonly outputHash?: number
   readonly virtualMs: number
   readonly events: number
   readonly met: readonly string[]
@@ -81,12 +84,13 @@ export async function sweepOne(
   expect: Readonly<Record<string, number>>,
 ): Promise<RunSummary> {
   const outcome = await perform(plan, seed, { expect })
-  const { verdict, hash, virtualMs, events, met, figures, violations } = outcome
+  const { verdict, hash, virtualMs, events, met, figures, violations, log } = outcome
   const [first] = violations
   return {
     seed,
     verdict,
     hash,
+    ...(log && { outputHash: hash32String(JSON.stringify(log), 0) }),
     virtualMs,
     events,
     met,

@@ -2,6 +2,7 @@ import type { Violation } from '../checks/index.js'
 import type { Fault, Plan } from '../plans/plan.js'
 import type { Outcome } from './outcome.js'
 import { run } from './run.js'
+import { runIsolated } from './worker-pool.js'
 
 /** The result of repeating a run with variations that must not affect its outcome. */
 export interface Twins {
@@ -55,7 +56,35 @@ export function compareTwins(outcome: Outcome): Twins {
   return { violations, runs: runs + 1 }
 }
 
-const COMPARING: ReadonlySet<string> = new Set(['S21', 'S23', 'S24'])
+/**
+ * Repeats a user's simulation twice with fresh modules. The trace omits the bytes of the user's own
+ * sockets, so the output is compared too, but only between the threads, whose stacks are alike.
+ */
+async function compareRepeats({
+  plan,
+  seed,
+  expect,
+  hash,
+  virtualMs,
+  violations,
+}: Outcome): Promise<Violation[]> {
+  const job = { plan, seed, expect }
+  const runs = [await runIsolated(job), await runIsolated(job)]
+  const aspects = {
+    trace: [hash, ...runs.map((one) => one.hash)],
+    duration: [virtualMs, ...runs.map((one) => one.virtualMs)],
+    output: runs.map((one) => one.outputHash),
+    result: [violations[0], ...runs.map((one) => one.first)].map((one) => one?.what.split('\n')[0]),
+  }
+  const differing = Object.entries(aspects).filter(
+    ([, values]) => new Set<unknown>(values).size > 1,
+  )
+  if (differing.length === 0) return []
+  const what = `the runs differ in their ${differing.map(([name]) => name).join(', ')}; look for real timers, asynchronous file, zlib or crypto work, and files that outlive a run`
+  return [{ check: 'repeat', atMs: virtualMs, observer: -1, subject: -1, what }]
+}
+
+const COMPARING: ReadonlySet<string> = new Set(['S21', 'S23', 'S24', 'repeat'])
 
 /** Whether a check compares several runs, and therefore cannot be evaluated from a single run. */
 export function comparesRuns(check: string): boolean {
@@ -63,8 +92,9 @@ export function comparesRuns(check: string): boolean {
 }
 
 /** Runs the differential tests, and returns the outcome with their violations added. */
-export function withTwins(outcome: Outcome): Outcome {
-  const { violations } = compareTwins(outcome)
+export async function withTwins(outcome: Outcome): Promise<Outcome> {
+  const isScenario = outcome.plan.module === undefined
+  const violations = isScenario ? compareTwins(outcome).violations : await compareRepeats(outcome)
   const verdict = violations.length > 0 ? 'safety' : outcome.verdict
   return { ...outcome, verdict, violations: [...outcome.violations, ...violations] }
 }

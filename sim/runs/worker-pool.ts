@@ -53,6 +53,14 @@ export async function runJobs(
   await Promise.all(Array.from({ length: jobs }, () => runWorker(queue, options, done)))
 }
 
+/** Executes one run in a new thread, so that the user's modules are loaded afresh. */
+export async function runIsolated(job: SweepJob): Promise<RunSummary> {
+  const results: RunSummary[] = []
+  const options = { jobs: 1, wallMs: Infinity, stop: new AbortController().signal, isolated: true }
+  await runJobs([job], options, (result) => results.push(result))
+  return results[0]
+}
+
 /**
  * Executes runs from the queue in a worker thread. The thread is replaced after a timeout, and
  * after every run if runs must be isolated. Processes replace the threads if a thread cannot load the
@@ -64,9 +72,13 @@ async function runWorker(
   done: (swept: RunSummary) => void,
 ): Promise<void> {
   let kind: SubordinateKind = 'thread'
-  /** The run that a thread could not load. */
+  /** The run that the next thread starts with. */
   const returned: SweepJob[] = []
   for (let hasMoreWork = true; hasMoreWork;) {
+    // Starting a thread is costly, so none is started for an empty queue.
+    const upcoming = returned.pop() ?? queue.next().value
+    if (upcoming === undefined) return
+    returned.push(upcoming)
     const worker = startSubordinate(kind, new URL('./sweep-worker.js', import.meta.url))
     hasMoreWork = await new Promise<boolean>((resolve, reject) => {
       let timer: NodeJS.Timeout | undefined

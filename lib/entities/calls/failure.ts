@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { GyreError, type GyreErrorCode, errorMessage } from '../../base/error.js'
+import { packStack, unpackStack } from '../../base/portable-stack.js'
 import { truncate } from '../../base/truncate.js'
 
 const MAX_TEXT_LENGTH = 8_192
@@ -28,14 +29,14 @@ export function failureOf(thrown: unknown, causes: number = MAX_CAUSES): Failure
     const value = read(thrown, property)
     return typeof value === 'string' ? truncate(value, MAX_TEXT_LENGTH) : undefined
   }
-  const [code, cause] = [read(thrown, 'code'), read(thrown, 'cause')]
+  const [code, cause, stack] = [read(thrown, 'code'), read(thrown, 'cause'), read(thrown, 'stack')]
   const isCausedByError = typeof read(cause, 'stack') === 'string'
   const properties = propertiesOf(thrown, isCausedByError)
   return {
     name: text('name') ?? 'Error',
     message: text('message') ?? truncate(describe(thrown), MAX_TEXT_LENGTH),
     code: Number.isFinite(code) ? (code as number) : text('code'),
-    stack: text('stack'),
+    stack: typeof stack === 'string' ? truncate(packStack(stack), MAX_TEXT_LENGTH) : undefined,
     ...(isCausedByError && causes > 0 && { cause: failureOf(cause, causes - 1) }),
     ...(properties !== undefined && { properties }),
   }
@@ -51,7 +52,7 @@ export function errorOf(failure: Failure): Error {
       : new Error(message, options)
   const field = { writable: true, configurable: true }
   Object.defineProperty(error, 'name', { ...field, value: name })
-  if (stack !== undefined) error.stack = stack
+  if (stack !== undefined) error.stack = unpackStack(stack)
   // The copy keeps a local caller from changing the receipt.
   for (const [key, value] of Object.entries(structuredClone(properties ?? {}))) {
     Object.defineProperty(error, key, { ...field, value, enumerable: true })

@@ -1,4 +1,5 @@
 import { GyreError, badOption, errorMessage } from '../../base/error.js'
+import { unpackStack } from '../../base/portable-stack.js'
 import type { Cluster, ClusterRing } from '../../index.js'
 import { type RowLocation, addOperations, limitStoreTime } from '../backups/index.js'
 import { checkKey, entityName } from '../calls/call.js'
@@ -61,7 +62,12 @@ export class EntityOperations {
   async inspect(key: string, logEnds?: boolean): Promise<EntityDetails> {
     const { name } = this.ring
     checkKey(name, key)
-    return this.inspections.send({ key, logEnds }, () => `cannot inspect ${entityName(name, key)}`)
+    const problem = (): string => `cannot inspect ${entityName(name, key)}`
+    const details = await this.inspections.send({ key, logEnds }, problem)
+    for (const error of details.lastErrors) {
+      if (error.stack) Object.assign(error, { stack: unpackStack(error.stack) })
+    }
+    return details
   }
 
   async repair(key: string, request: EntityRepair): Promise<EntityRepairResult> {

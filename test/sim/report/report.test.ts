@@ -2,7 +2,7 @@ import t from 'tap'
 import { EMPTY_PLAN, run, type Plan } from '../../../sim/index.js'
 import { runPage } from '../../../sim/report/run-page.js'
 import { MessageRecorder } from '../../../sim/report/message-recorder.js'
-import { formatNodeList } from '../../../sim/report/fault-descriptions.js'
+import { formatNodeList } from '../../../sim/simulate/fault-descriptions.js'
 import { TimeSeries } from '../../../sim/runs/time-series.js'
 
 function recorded(plan: Partial<Plan>, kept?: number) {

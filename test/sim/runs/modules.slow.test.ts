@@ -49,7 +49,7 @@ t.test('a user’s simulation is swept, replayed and shrunk like a scenario', as
   const thrown = await call(['run', module('endless'), '--seed', '4'])
   t.match(
     thrown.out.join('\n'),
-    /FAILED test: the simulation code does not throw an exception\n.*at 0\.02 s: a text/,
+    /FAILED test: the test or one of its processes threw an error\n.*at 0\.02 s: a text/,
   )
   // Remove the test runner's listeners, which would otherwise treat the rejection as a test
   // failure.
@@ -102,7 +102,6 @@ t.test('invalid simulation files and flags are rejected', async (t) => {
       ['run', module('endless'), '--set', 'protocol.relays=1'],
       /pass the option in the call that joins the cluster/,
     ],
-    [['run', module('endless'), '--twins'], /--twins applies only to scenarios/],
     [['run', 'crash', '--wall', '5'], /--wall: expected a duration with a unit/],
     [['sweep', 'crash', '--shard', '3/2'], /--shard: expected I\/N/],
     [['sweep', 'crash', '--shard', 'x'], /--shard: expected I\/N/],

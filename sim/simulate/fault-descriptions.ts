@@ -1,9 +1,8 @@
-import type { Outcome } from '../runs/outcome.js'
 import { others, type Plan } from '../plans/plan.js'
 import { FAULTS } from '../scenarios/faults.js'
 import { withDefaults } from '../scenarios/fault-spec.js'
-import type { DescribedFault as Fault } from '../simulate/injected-faults.js'
-import type { FaultSpan } from './run-event-recorder.js'
+import type { DescribedFault as Fault, InjectedFault } from './injected-faults.js'
+import type { FaultSpan } from './fault-recorder.js'
 
 /**
  * Maximum number of sentences that describe the faults in a run's summary. If more would be needed,
@@ -88,7 +87,11 @@ export function lasts({ kind }: Fault): boolean {
  */
 export function appliedFaults(
   faultSpans: readonly FaultSpan[],
-  { plan, preludeMs = 0, injected = [] }: Pick<Outcome, 'plan' | 'preludeMs' | 'injected'>,
+  {
+    plan,
+    preludeMs = 0,
+    injected = [],
+  }: { plan: Plan; preludeMs?: number; injected?: readonly InjectedFault[] },
 ): AppliedFault[] {
   const left = [...plan.faults]
   const planned = faultSpans.map((faultSpan) => {
@@ -157,6 +160,17 @@ function affectedNodes({ faultSpan, fault: { kind } }: AppliedFault): readonly n
   if (kind === 'join') return faultSpan.nodes.filter((node) => !faultSpan.up.includes(node))
   const starts = kind === 'restart' || kind === 'port' || kind === 'takeover'
   return starts || kind === 'voters' ? faultSpan.nodes : faultSpan.up
+}
+
+/** Describes one fault without its timing, and names every node that it affects. */
+export function describeFault(fault: Fault, plan: Plan): string {
+  const { kind, nodes = [], groups = [] } = fault
+  if (kind === 'partition') {
+    return `a partition separates ${groups.map((side) => describeNodes(side, plan.nodes)).join(' from ')}`
+  }
+  const text = phrase(fault, nodes, plan)
+  if (kind !== 'store') return text
+  return `${text.replace('lease store is', 'store and external hosts are')} for ${describeNodes(nodes, plan.nodes)}`
 }
 
 /** Fills in a fault's sentence template for the given nodes. */
