@@ -12,7 +12,7 @@ import '../support/children.js'
 import { until } from '../support/until.js'
 import { SavedPage } from './saved-page.js'
 
-// Runs the code blocks of docs/guides/web.md and docs/reference/web.md on the real frameworks.
+// Runs the code blocks of docs/guides/web.md on the real frameworks.
 // test/docs/event-streams.real.test.ts runs the browser's blocks.
 
 /** Each function completes a recipe to a module that exports a request listener. */
@@ -42,7 +42,7 @@ const FRAMEWORKS: Record<string, (recipe: string) => string> = {
 const folder = t.testdir()
 const seed = `local:auctions-${process.pid}`
 const guide = new SavedPage(folder, 'docs/guides/web.md', { 'local:auctions': seed })
-const recipes = new SavedPage(folder, 'docs/reference/web.md').fragments
+const recipes = guide.fragments.filter((code) => code.includes('translator('))
 
 const { Auction } = await guide.load('auction.js')
 let closedSockets = 0

@@ -3,7 +3,7 @@ import { Entity, EntityTask, SocketTurns } from '../../../lib/entities/index.js'
 import { BLOCKS } from '../../docs/blocks.js'
 import { withMembers } from '../members.js'
 
-/** Evaluates a class exactly as docs/guides/entity-recipes.md prints it. */
+/** Evaluates a class exactly as docs/guides/entities.md prints it. */
 function classFromGuide(name: string): new () => any {
   const { code } = BLOCKS.find((block) => block.code.includes(`class ${name} extends`))!
   const source = code.slice(code.indexOf('\n'), code.lastIndexOf('\n}\n') + 2)
