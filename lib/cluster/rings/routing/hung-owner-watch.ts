@@ -34,6 +34,8 @@ export class HungOwnerWatch {
   private readonly deps: HungOwnerWatchDeps
   private readonly attempts = new IntegerMap<RemoteAttempt>()
   private readonly timer: CoalescingTimer
+  /** The `hanging` flag in each ring list, which may be too long to search for every request. */
+  private readonly flags = new WeakMap<object, boolean>()
   private lastId = 0
 
   constructor(deps: HungOwnerWatchDeps) {
@@ -43,8 +45,8 @@ export class HungOwnerWatch {
 
   /** Returns whether another member has given up a slot that a successor is about to take. */
   isVacating(member: string, slot: number): boolean {
-    const successor = this.deps.currentGeneration().ring.ownerOfSlot(slot) ?? member
-    return successor !== member && member !== this.deps.id && this.isHanging(member)
+    if (member === this.deps.id || !this.isHanging(member)) return false
+    return this.deps.currentGeneration().ring.ownerOfSlot(slot) !== undefined
   }
 
   /** Watches an attempt until `delete` is called with the returned id. */
@@ -82,8 +84,14 @@ export class HungOwnerWatch {
   private isHanging(member: string): boolean {
     const { messenger, name, roster } = this.deps
     const rings = roster.get(member)?.rings
+    if (rings === undefined) return false
     // A blocked member whose ring list is too long for its metadata announces no rings instead.
-    if (rings?.length === 0) return messenger.isBlocked(member)
-    return rings?.some((part) => part.hanging && part.name === name) ?? false
+    if (rings.length === 0) return messenger.isBlocked(member)
+    let isHanging = this.flags.get(rings)
+    if (isHanging === undefined) {
+      isHanging = rings.some((part) => part.hanging && part.name === name)
+      this.flags.set(rings, isHanging)
+    }
+    return isHanging
   }
 }
