@@ -135,7 +135,7 @@ export class SwimNetworkAdapter implements Outbox {
     this.node = engineOf({ ...record, protocol, outbox: this, journal: this.journal })
     this.node.adoptGenesis(past.genesis)
     const settled = (): void => this.listener.settled()
-    const ticked = (now: number): void => this.conversations.watches.tick(now)
+    const ticked = (now: number): void => this.conversations.tick(now)
     const failed = (error: unknown): void => this.listener.failed(error)
     this.loop = new SwimEventLoop({ node: this.node, runtime, protocol, settled, ticked, failed })
     const fromStandby = (member: string) => this.listener.fromStandby(member)

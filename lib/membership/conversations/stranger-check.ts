@@ -10,6 +10,7 @@ import {
   type SyncAnswer,
   type SyncOffer,
 } from '../core/index.js'
+import { ClusterIdAgreement } from './cluster-id-agreement.js'
 import { NO_BYTES } from './conversation.js'
 import type { AnswerExtras, Meeting } from './messages.js'
 
@@ -50,20 +51,19 @@ export interface SeedCluster {
  *
  * The two sides of a partition must always merge. They still list each other's members at the same
  * addresses, if only as departed, or they have the same cluster id. Different cluster ids prove
- * nothing, because members that start together can keep different ids.
+ * nothing, because members that meet late keep different ids.
  */
 export class StrangerCheck {
   /** When the cluster started, on the engine's clock, which starts with this member. */
   private foundedAt = 0
-  /** Whether the cluster id comes from a snapshot, which does not record the cluster's age. */
-  private readonly isIdRestored: boolean
+  readonly ids: ClusterIdAgreement
   private readonly node: SwimNode
   private readonly observer: StrangerObserver
 
   constructor(node: SwimNode, observer: StrangerObserver) {
     this.node = node
     this.observer = observer
-    this.isIdRestored = node.genesis !== 0
+    this.ids = new ClusterIdAgreement(node)
   }
 
   /** Returns the cluster's age, up to the age at which a cluster is established. */
@@ -72,17 +72,15 @@ export class StrangerCheck {
   }
 
   /**
-   * Agrees with a peer on the cluster's id and age after a sync. A young cluster takes the id of an
-   * established peer, or else the lower id. An established cluster keeps its id, because a visitor's
-   * snapshot can contain the id of another cluster.
+   * Agrees with a peer on the cluster's id and age after a sync. An established cluster keeps its id,
+   * because a visitor's snapshot can contain the id of another cluster.
    *
    * Incarnations would not show the age, because they depend on the peer's clock, and rise with each
    * change of the metadata.
    */
-  agree(now: number, genesis: number, ageMs: number = 0): void {
-    const isYoung = !this.isIdRestored && this.ageMs(now) < ESTABLISHED_MS
-    const isPreferred = ageMs >= ESTABLISHED_MS || genesis < this.node.genesis
-    if (isYoung && isPreferred && genesis !== 0) this.node.replaceGenesis(genesis)
+  agree(now: number, peer: MemberRecord, genesis: number, ageMs: number = 0): void {
+    if (this.ageMs(now) < ESTABLISHED_MS)
+      this.ids.synced(now, textOf(peer.id), genesis, ageMs >= ESTABLISHED_MS)
     this.foundedAt = Math.min(this.foundedAt, now - ageMs)
   }
 

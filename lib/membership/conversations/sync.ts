@@ -50,6 +50,8 @@ interface SyncOptions extends SyncPolicy {
    * cluster.
    */
   readonly expectedIds?: readonly string[] | undefined
+  /** Whether a verified peer receives this member's cluster id even if it has an id already. */
+  readonly offersId?: boolean | undefined
   /** Called just before this cluster merges with a separate cluster of the same name. */
   readonly onOtherCluster?: ((at: Endpoint, oldest: string) => void) | undefined
 }
@@ -108,7 +110,8 @@ export class SyncInitiator implements Initiator {
     // A seed address may turn out to be another address of this process, so check whether we have
     // connected to ourselves.
     if (isOver || node.isOwn(answer.from) || this.isStranger(answer)) return this.end(connection)
-    const owesGenesis = this.expectedIds !== undefined && answer.genesis === 0 && node.genesis !== 0
+    const lacksGenesis = this.options.offersId ? answer.genesis !== node.genesis : !answer.genesis
+    const owesGenesis = this.expectedIds !== undefined && lacksGenesis && node.genesis !== 0
     this.expectedIds = undefined
     const { strangers, postpone, isExplicit, isExpected } = this.options
     const cluster = postpone && strangers?.seedCluster(now, answer)
@@ -120,7 +123,7 @@ export class SyncInitiator implements Initiator {
     }
     if (meeting === undefined) this.detectOtherCluster(answer)
     node.adoptGenesis(answer.genesis)
-    strangers?.agree(now, answer.genesis, answer.ageMs)
+    strangers?.agree(now, answer.from, answer.genesis, answer.ageMs)
     const close = {
       ...node.syncClose(now, answer),
       ...(strangers && { ageMs: strangers.ageMs(now), meeting }),
@@ -254,7 +257,7 @@ export class SyncResponder implements Conversation {
       const { meeting, ageMs } = message.close
       if (meeting) strangers?.accept(meeting, peer)
       if (meeting && meeting.conflict.length > 0) return connection.close()
-      strangers?.agree(now, this.peerGenesis, ageMs)
+      strangers?.agree(now, peer, this.peerGenesis, ageMs)
       node.syncFinish(now, message.close)
       node.streamResponded(now, node.table.find(peer.id, 0, peer.id.length), this.sentAt)
     } else connection.close()

@@ -1,6 +1,6 @@
 import type { Endpoint } from '../../base/endpoint.js'
 import { utf8Bytes } from '../../base/utf8.js'
-import type { MemberIndex, ProtocolOptions, SwimNode } from '../core/index.js'
+import { NO_MEMBER, type MemberIndex, type ProtocolOptions, type SwimNode } from '../core/index.js'
 import { isAddressedToUs, type Conversation, type Dialer } from './conversation.js'
 import { ConnectionCrashDetector, CrashWatchResponder } from './connection-crash-detector.js'
 import type { ExitObserver } from './exit-verifier.js'
@@ -74,20 +74,36 @@ export class TcpExchangeManager {
    * `Outbox.sync`.
    */
   repair(member: MemberIndex): void {
-    if (this.repairing?.isDone === false) return
+    if (this.repairing?.isDone !== false) this.repairing = this.sync(member, false)
+  }
+
+  /** Starts the exchanges that are due. */
+  tick(now: number): void {
+    this.watches.tick(now)
+    const { node, strangers } = this.deps
+    if (strangers === undefined || now < strangers.ids.dueAt) return
+    for (const id of strangers.ids.takeOutdatedPeers(now)) {
+      const member = node.table.findId(id)
+      if (member !== NO_MEMBER) this.sync(member, true)
+    }
+  }
+
+  private sync(member: MemberIndex, offersId: boolean): SyncInitiator {
     const { table } = this.deps.node
     const to = table.endpoint(member)
     const connectTimeoutMs = 2 * (this.protocol.periodMs + this.deps.node.roundTripMs(member))
     const id = table.id(member)
-    this.repairing = new SyncInitiator(this.deps.node, {
+    const initiator = new SyncInitiator(this.deps.node, {
       onOtherCluster: this.deps.onOtherCluster,
       strangers: this.deps.strangers,
       to,
       joining: false,
       connectTimeoutMs,
       expectedIds: [id],
+      offersId,
     })
-    this.deps.dialer.dial(to, this.repairing, id)
+    this.deps.dialer.dial(to, initiator, id)
+    return initiator
   }
 
   /**

@@ -204,3 +204,97 @@ for (const hasEqualIds of [true, false]) {
     )
   })
 }
+
+const clusterIdOf = ({ cluster }): number => componentsOf(cluster).driver.node.genesis
+
+/** Starts three pods whose discovery source lists nothing for `emptyMs`, so each founds a cluster. */
+async function startApart(world: World, emptyMs: number): Promise<Deployment> {
+  const side = new Deployment(world, 'api', [])
+  await Promise.all([0, 1, 2].map((node) => side.start(node, node)))
+  await world.sleep(emptyMs)
+  side.listed = [0, 1, 2]
+  await world.sleep(40_000)
+  return side
+}
+
+/** Cuts off `api-2` while all pods move to new addresses, and returns its old process. */
+async function deployDuringCut(world: World, side: Deployment) {
+  const { cluster } = side.pods[2]
+  const heal = world.partition([[2], [0, 1, 3, 4, 5]])
+  await world.sleep(40_000)
+  for (const ordinal of [2, 1, 0]) {
+    if (ordinal < 2) await side.pods[ordinal].cluster.leave()
+    side.listed[ordinal] = 3 + ordinal
+    await side.start(ordinal, 3 + ordinal)
+    await world.sleep(10_000)
+  }
+  heal()
+  await world.sleep(40_000)
+  return cluster
+}
+
+t.test('members that start together recognise a member that has missed a deploy', async (t) => {
+  for (let seed = 1; seed <= rounds(30, 2); seed++) {
+    await simulate({ ...SETTINGS, seed }, async (world) => {
+      const side = await startApart(world, 2_000)
+      const { closed } = await deployDuringCut(world, side)
+      const alarms = side.count('JOIN_REFUSED') + side.count('CLUSTERS_MERGED')
+      t.same([closed, side.sizes, alarms], [true, [3, 3, 3], 0], `seed ${seed}`)
+    })
+  }
+})
+
+t.test('members that each found a cluster at the same time agree on one id', async (t) => {
+  for (let seed = 1; seed <= rounds(30, 3); seed++) {
+    await simulate({ ...SETTINGS, seed }, async (world) => {
+      const side = new Deployment(world, 'api', [])
+      const nodes = Array.from({ length: NODES }, (_, node) => node)
+      await Promise.all(nodes.map((node) => side.start(node, node)))
+      t.equal(new Set(side.pods.map(clusterIdOf)).size, NODES)
+      side.listed = nodes.slice(0, 1 + ((3 * seed) % NODES))
+      await world.sleep(15_000)
+      t.equal(new Set(side.pods.map(clusterIdOf)).size, 1, `seed ${seed}`)
+    })
+  }
+})
+
+t.test('members that meet late report no merge, and a refusal names the remedy', async (t) => {
+  await simulate(SETTINGS, async (world) => {
+    const side = await startApart(world, 40_000)
+    t.same([side.sizes, side.count('CLUSTERS_MERGED')], [[3, 3, 3], 0])
+    await deployDuringCut(world, side)
+    const refusal = side.faults.find(({ code }) => code === 'JOIN_REFUSED')
+    t.match(refusal?.message, /"api-2".*replaced while it was cut off, stop its old process/)
+  })
+})
+
+t.test('an established cluster keeps its id, and passes it to a young member', async (t) => {
+  await simulate(SETTINGS, async (world) => {
+    const sides = await establish(world, ['api', 'web'])
+    const ids = () => sides.map(({ pods }) => pods.map(clusterIdOf))
+    const before = ids()
+    for (const [at, { pods }] of sides.entries()) {
+      const cluster = await world.join(6 + at, { seeds: [] })
+      await cluster.join(pods[0].cluster.self.endpoint)
+      t.equal(clusterIdOf({ cluster }), before[at][0])
+    }
+    await sides[0].pods[0].cluster.join(world.node(3).endpoint)
+    await world.sleep(5_000)
+    t.same(ids(), before)
+  })
+})
+
+t.test('a cluster that has restarted from snapshots is not treated as young', async (t) => {
+  await simulate(SETTINGS, async (world) => {
+    const start = async (node: number) => ({
+      cluster: await world.join(node, { seeds: [], snapshot: 'snapshot' }),
+    })
+    const before = await Promise.all([0, 1].map(start))
+    await world.sleep(31_000)
+    for (const { cluster } of before) await cluster.leave()
+    const after = await Promise.all([0, 1].map(start))
+    await after[0].cluster.join(world.node(1).endpoint)
+    await world.sleep(1_000)
+    t.same(after.map(clusterIdOf), before.map(clusterIdOf))
+  })
+})
