@@ -13,6 +13,8 @@ const STATE_HASH_MS = 10_000
  * shorter because updates are more likely to be missed then.
  */
 const BUSY_HASH_MS = 2_000
+/** An update that is still spreading normally arrives within this time. */
+const SPREAD_MS = 1_000
 /** The delay between fetching two pages of shared state. */
 const PAGE_MS = 100
 const PAGE_BYTES = 65_536
@@ -32,6 +34,11 @@ interface SharedStateSyncDeps {
 /**
  * Performs anti-entropy for shared state. It compares hashes with random peers to detect missed
  * updates, and fetches those updates page by page.
+ *
+ * Gossip can reach nobody during an outage, so that a single member is ahead or behind. One
+ * comparison by that member must then be enough, because few other comparisons involve it:
+ *
+ *     hash differs ─► the peer requests a page, and sends its versions ─► either side fetches what it lacks
  */
 export class SharedStateSync {
   private readonly deps: SharedStateSyncDeps
@@ -44,7 +51,11 @@ export class SharedStateSync {
   private changedAt = -Infinity
   /** Whether the hashes differed in the last comparison. */
   private different = false
-  private readonly jobs: Readonly<Record<'page' | 'hash' | 'fetch', CoalescingTimer>>
+  /** A peer whose state has differed, unless an update has arrived since then. */
+  private unexplained: string | undefined
+  /** The receiver of the latest hash, until its request has arrived. */
+  private comparedWith: string | undefined
+  private readonly jobs: Readonly<Record<'page' | 'hash' | 'fetch' | 'confirm', CoalescingTimer>>
   /** The peer from which to fetch the next page, if any. */
   private fetchFrom: string | undefined
   /** Whether a request to fill a gap is in flight. */
@@ -57,8 +68,9 @@ export class SharedStateSync {
       page: new CoalescingTimer(runtime, () => this.fillGap()),
       hash: new CoalescingTimer(runtime, () => this.sendHash()),
       fetch: new CoalescingTimer(runtime, () => this.fetchNext()),
+      confirm: new CoalescingTimer(runtime, () => this.fetchUnexplained()),
     }
-    messenger.handlers.addInternal(STATE_TOPIC, (page) => this.handlePageRequest(page))
+    messenger.handlers.addInternal(STATE_TOPIC, (page, from) => this.handlePageRequest(page, from))
   }
 
   start(): void {
@@ -78,6 +90,7 @@ export class SharedStateSync {
    */
   changed(): void {
     this.changedAt = this.deps.runtime.now()
+    this.unexplained = undefined
   }
 
   /**
@@ -97,13 +110,30 @@ export class SharedStateSync {
     if (this.gaps.size > 0 && !this.filling) this.jobs.page.schedule(PAGE_MS)
   }
 
-  private handlePageRequest(page: Uint8Array): Uint8Array {
+  private handlePageRequest(page: Uint8Array, from: string): Uint8Array {
     const { facts: digest, all } = codec.decodeFactsPage(page)
+    if (all) this.compareVersions(digest, from)
     // Omit the state of departed members. A new member does not know them, so it would discard
     // their state and request it again forever.
     const others = (owner: string): boolean => all && this.deps.roster.isLive(owner)
     const facts = this.deps.states.missing(digest, others, PAGE_BYTES)
     return codec.encodeFactsPage({ facts, all })
+  }
+
+  /** Looks for missed updates in the versions that a peer has sent with its request. */
+  private compareVersions(digest: readonly Facts[], from: string): void {
+    const { roster, states } = this.deps
+    const isAhead = ({ owner, run, upto }: Facts): boolean => {
+      const known = states.known(owner)
+      if (run === known.run) return upto > known.upto
+      return run > known.run && upto + known.upto > 0
+    }
+    if (digest.some((one) => one.owner === from && isAhead(one))) this.lacks(from, from)
+    // Each hash causes at most one fetch in return, so that two members cannot keep each other busy.
+    if (from !== this.comparedWith) return
+    this.comparedWith = undefined
+    if (digest.some((one) => roster.isLive(one.owner) && isAhead(one)))
+      this.fetchUnlessUpdated(from)
   }
 
   /** Fetches one page of missing shared state from a peer that is known to have it. */
@@ -132,8 +162,8 @@ export class SharedStateSync {
     const page = codec.decodeFactsPage(await asked.catch(() => NO_BYTES))
     if (page.facts.length > 0) messenger.counters.statePages++
     // Do not gossip the result of a full fetch (`all`), because most members already have that
-    // state.
-    return page.facts.filter((one) => this.deps.learn(one, to, !all)).length > 0
+    // state. The peer's own state is the exception, because its gossip may have reached nobody.
+    return page.facts.filter((one) => this.deps.learn(one, to, !all || one.owner === to)).length > 0
   }
 
   private sendHash(): void {
@@ -141,6 +171,7 @@ export class SharedStateSync {
       const [stateLow, stateHigh] = this.hash()
       const { messenger, roster } = this.deps
       for (const to of roster.sample(1)) {
+        this.comparedWith = to
         messenger.post(to, codec.encodeUserPacket({ stateLow, stateHigh }))
       }
     }
@@ -156,13 +187,26 @@ export class SharedStateSync {
 
   /**
    * Compares a peer's hash of all shared state with the local hash. A single mismatch may be an
-   * update that is still spreading, so the state is fetched only after two mismatches in a row.
+   * update that is still spreading, so the state is fetched after two mismatches in a row, or if no
+   * update arrives.
    */
   compare(from: string, low: number, high: number): void {
     const [ownLow, ownHigh] = this.hash()
     const different = low !== ownLow || high !== ownHigh
     if (different && this.different) this.fetchFirst(from)
+    else if (different) this.fetchUnlessUpdated(from)
     this.different = different
+  }
+
+  private fetchUnlessUpdated(from: string): void {
+    // After a recent update, it is probably the peer that is behind.
+    if (this.deps.runtime.now() - this.changedAt < SPREAD_MS) return
+    this.unexplained = from
+    this.jobs.confirm.schedule(SPREAD_MS)
+  }
+
+  private fetchUnexplained(): void {
+    if (this.unexplained !== undefined) this.fetchFirst(this.unexplained)
   }
 
   private fetchFirst(from: string): void {
