@@ -19,9 +19,10 @@ interface OrderedSender {
   /** The highest sequence number that has been delivered or skipped. */
   last: number
   /**
-   * The sender's sequence number when this member joined. Broadcasts up to this number are skipped.
+   * Whether broadcasts were skipped without a report, on the assumption that they were sent before
+   * this member joined. If one of them arrives after all, the loss must be reported.
    */
-  before: number
+  hasUnreportedGap: boolean
   /**
    * Whether the sender has joined or rejoined since this member last delivered one of its
    * broadcasts. If so, the missing broadcasts may never arrive.
@@ -62,8 +63,10 @@ export class OrderedDelivery {
     const { after = 0, sequence } = broadcast
     if (after === 0) return this.deps.handOn(broadcast)
     const sender = this.senderOf(broadcast)
-    if (sequence <= sender.before) return
-    if (after <= sender.last || after === sequence) this.advance(sender, broadcast)
+    if (sequence <= sender.last) {
+      // A skipped broadcast stays skipped, because its successors have been delivered.
+      if (sender.hasUnreportedGap) this.reportLoss(sender)
+    } else if (after <= sender.last || after === sequence) this.advance(sender, broadcast)
     else this.wait(sender, after, broadcast)
   }
 
@@ -98,8 +101,7 @@ export class OrderedDelivery {
     const isNewcomer = this.isNewcomer(origin)
     sender.hasMet = false
     sender.last = sequence
-    if (isNewcomer) sender.before = sequence
-    else this.deps.skipped(origin)
+    if (!isNewcomer) this.reportLoss(sender)
     for (const broadcast of this.drainHeld(sender)) {
       if (broadcast.sequence > sequence) this.take(broadcast)
       else if (!isNewcomer) this.deps.handOn(broadcast)
@@ -127,7 +129,7 @@ export class OrderedDelivery {
       origin,
       run,
       last: 0,
-      before: 0,
+      hasUnreportedGap: false,
       hasMet: true,
       waiting: new Map(),
       bytes: 0,
@@ -172,8 +174,18 @@ export class OrderedDelivery {
    * back.
    */
   private skipMissing(sender: OrderedSender): void {
-    if (sender.waiting.size > 0 && !this.isNewcomer(sender.origin)) this.deps.skipped(sender.origin)
-    for (const broadcast of this.drainHeld(sender)) this.advance(sender, broadcast)
+    if (sender.waiting.size === 0) return
+    const held = this.drainHeld(sender)
+    // A new member expects to miss the start of the sequence, but nothing in between.
+    const isContiguous = held.every(({ after }, at) => at === 0 || after === held[at - 1].sequence)
+    if (this.isNewcomer(sender.origin) && isContiguous) sender.hasUnreportedGap = true
+    else this.reportLoss(sender)
+    for (const broadcast of held) this.advance(sender, broadcast)
+  }
+
+  private reportLoss(sender: OrderedSender): void {
+    sender.hasUnreportedGap = false
+    this.deps.skipped(sender.origin)
   }
 
   /** Removes all held broadcasts and returns them in sequence order. */

@@ -170,7 +170,7 @@ t.test(
       ['1:10', '1:12'],
       'waiting broadcasts are delivered when the missing one times out',
     )
-    t.same(take(9, 7), ['1:9'], 'the missing broadcast is still delivered if it arrives late')
+    t.same(take(9, 7), [], 'a skipped broadcast is dropped if it arrives late')
     t.same(take(15, 14), [])
     t.same(take(18, 17), [])
     const [timer] = timers
@@ -259,3 +259,34 @@ for (const [before, cutMs] of [
     })
   })
 }
+
+t.test('one report covers the broadcasts that are skipped or dropped', async (t) => {
+  // A number is the arrival of that broadcast, and 0 is the timeout for the missing ones.
+  const cases = [
+    [[1, 4, 0, 2, 3, 5], '1 lost 4 5'],
+    [[3, 4, 0, 5], '3 4 5'],
+    [[3, 4, 0, 1, 2, 5], '3 4 lost 5'],
+    [[3, 5, 0, 4], 'lost 3 5'],
+  ] as const
+  for (const [arrivals, expected] of cases) {
+    const events: unknown[] = []
+    let expire!: () => void
+    const delivery = new OrderedDelivery({
+      runtime: {
+        after(_ms, callback) {
+          expire = callback
+          return () => {}
+        },
+      },
+      handOn: ({ sequence }) => void events.push(sequence),
+      ask: () => {},
+      skipped: () => void events.push('lost'),
+    })
+    const common = { origin: 'a', run: 1, topic: 't', body: Buffer.of() }
+    for (const sequence of arrivals) {
+      if (sequence === 0) expire()
+      else delivery.take({ ...common, sequence, after: Math.max(1, sequence - 1) })
+    }
+    t.equal(events.join(' '), expected)
+  }
+})
