@@ -1,7 +1,7 @@
 import { type IncomingMessage, type Server, type ServerResponse, createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import { type AddressInfo, Server as TcpServer } from 'node:net'
 import type { Duplex } from 'node:stream'
-import { clearInterval, setInterval } from 'node:timers'
+import { setTimeout } from 'node:timers'
 import { splitEndpoint } from '../../base/endpoint.js'
 import { GyreError, errorMessage } from '../../base/error.js'
 import type { ClusterRing } from '../../index.js'
@@ -14,8 +14,8 @@ import { endUnread, writeResponseHead } from './upgrade-router.js'
  * limits of the application's server.
  */
 const LIMITS = { maxHeaderSize: 131_072, headersTimeout: 60_000, requestTimeout: 0 }
-/** The interval for checking whether the ring has closed. */
-const POLL_MS = 250
+/** How long idle connections stay open after the ring has closed. */
+const LINGER_MS = 250
 /**
  * The headers of the response to a request without this member's token. A member that has an
  * outdated address treats the response as a rejection, and retries.
@@ -57,11 +57,9 @@ export class PeerServer {
       endUnread(socket)
     })
     this.server.on('error', (cause) => this.report(cause))
-    const timer = setInterval(() => {
-      if (!ring.closed) return
-      clearInterval(timer)
-      this.server.close()
-    }, POLL_MS).unref()
+    // The ring can close while the port is still being opened.
+    this.server.on('listening', () => this.closeWithRing())
+    ring.once('closed', () => this.closeWithRing())
     void this.port()
   }
 
@@ -79,6 +77,17 @@ export class PeerServer {
       server.on('listening', settle).on('error', settle)
       server.listen({ host, port: this.wantedPort, exclusive: true }).unref()
     }))
+  }
+
+  /**
+   * Frees the port immediately. The HTTP server's own `close` comes later, because it also destroys
+   * connections whose response has ended but is not yet written, or whose request is in transit.
+   */
+  private closeWithRing(): void {
+    const { ring, server } = this
+    if (!ring.closed || !server.listening) return
+    TcpServer.prototype.close.call(server)
+    setTimeout(() => server.close(), LINGER_MS).unref()
   }
 
   private report(cause: unknown): void {

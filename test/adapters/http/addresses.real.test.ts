@@ -2,11 +2,13 @@ import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer, type Server } from 'node:http'
 import { connect, type AddressInfo } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import t, { type Test } from 'tap'
 import { type HttpOnRingOptions, httpOnRing } from '../../../lib/adapters/http/index.js'
 import { type Cluster, type ClusterRing, type GyreError, joinCluster } from '../../../lib/index.js'
+import { freePort } from '../../support/free-port.js'
 import { raw } from '../../support/raw.js'
 import { until } from '../../support/until.js'
 import { pathOf } from '../../support/web-nodes.js'
@@ -213,4 +215,32 @@ t.test('workers of node:cluster that share a port route each key to its owner', 
   const program = new URL('./shared-port.js', import.meta.url)
   const { stdout } = await promisify(execFile)(process.execPath, [fileURLToPath(program)])
   t.same(JSON.parse(stdout), { entries: 3, owners: 3, misrouted: 0 })
+})
+
+for (const stop of ['leave', 'close'] as const) {
+  t.test(`the peer port is free once ${stop}() has resolved`, async (t) => {
+    for (const isOpening of [false, true]) {
+      const [node] = await nodes(t, 1)
+      const peerPort = await freePort()
+      serve(node, { peerPort })
+      if (!isOpening) await until(() => isOpen(peerPort, '127.0.0.1'))
+      await node.cluster[stop]()
+      const next = createServer().listen(peerPort, '127.0.0.1')
+      await t.resolves(once(next, 'listening'))
+      next.close()
+    }
+  })
+}
+
+t.test('a forwarded request can finish after its owner has freed the peer port', async (t) => {
+  const [a, b] = await nodes(t, 2)
+  httpOnRing(b.ring, { keyOf }, async (_request, response) => {
+    await b.cluster.close()
+    await sleep(500)
+    response.end('late')
+  })
+  const port = await peerPortOf(a, 'm1')
+  const headers = { 'gyre-peer': b.ring.peers.tokens.own }
+  const response = await fetch(`http://127.0.0.1:${port}${pathOf(a.ring, 'm1')}`, { headers })
+  t.equal(await response.text(), 'late')
 })
