@@ -432,6 +432,7 @@ export class PeerDialer {
   /** Asks a member to connect to this member, and resolves with the connection. */
   private requestConnection(id: string, ask: (number: number) => void): Promise<Stream> {
     return new Promise((resolve, reject) => {
+      if (this.stopped) throw REVERSE_FAILED
       const { driver, roster } = this.deps
       const peers = () => [roster.endpointOf(id)]
       const stopTimer = driver.timeouts.after(this.timeoutFor(id, HOP_TIMEOUT_MS), peers, () => {
@@ -461,9 +462,10 @@ export class PeerDialer {
     return { number, stopExpecting: () => void this.awaited.delete(number) }
   }
 
-  /** Prevents further connection attempts. */
+  /** Prevents further connection attempts, and stops waiting for peers to connect back. */
   stop(): void {
     this.stopped = true
+    for (const { take } of this.awaited.values()) take(undefined)
   }
 
   /** Opens a connection to a member through a relay. */

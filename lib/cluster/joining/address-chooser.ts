@@ -1,3 +1,4 @@
+import { onAbort } from '../../base/abort-listeners.js'
 import { Backoff } from '../../base/backoff.js'
 import {
   type Endpoint,
@@ -8,7 +9,7 @@ import {
 } from '../../base/endpoint.js'
 import { OptionError, describeSystemError } from '../../base/error.js'
 import type { Found } from '../../membership/discovery/index.js'
-import { type Runtime, sleep } from '../../runtime/index.js'
+import { type Runtime, waitAtMost } from '../../runtime/index.js'
 import { NetworkAllowlist } from '../../network/transport/index.js'
 import type { AddressOption } from './address-option.js'
 import type { Settings } from './cluster-options.js'
@@ -100,12 +101,24 @@ export class AddressChooser {
       const error = new OptionError(wanted.option, result.problem)
       const remainingMs = this.endsAt - this.runtime.now()
       if (!result.isTemporary || remainingMs <= 0) throw error
-      if (isFirst) this.warn?.(`retrying for up to ${remainingMs} ms: ${error.message}`)
-      await sleep(this.runtime, Math.min(backoff.next(), remainingMs))
       this.settings.signal?.throwIfAborted()
+      if (isFirst) this.warn?.(`retrying for up to ${remainingMs} ms: ${error.message}`)
+      await this.pause(Math.min(backoff.next(), remainingMs))
       result = await attempt()
     }
     return result
+  }
+
+  /** Waits between two attempts, and throws as soon as the join is aborted. */
+  private async pause(ms: number): Promise<void> {
+    const { signal } = this.settings
+    let stopListening: (() => void) | undefined
+    const aborted = new Promise<void>(
+      (resolve) => (stopListening = signal && onAbort(signal, resolve)),
+    )
+    await waitAtMost(this.runtime, ms, aborted)
+    stopListening?.()
+    signal?.throwIfAborted()
   }
 
   private async forWildcard(families: readonly Family[]): Promise<string | Undecided> {

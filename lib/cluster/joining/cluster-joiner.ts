@@ -131,6 +131,7 @@ export class ClusterJoiner {
     this.withdraw ??=
       this.deps.discovery.announce?.(table.endpoint(self), table.id(self)) ?? (() => {})
     const { endpoints, failures } = await this.findSeeds()
+    if (this.stopped) return false
     for (const failure of failures) this.deps.notifier.fault(failure)
     const seeds = this.withoutSelf(endpoints)
     this.remoteSeed = seeds.find((seed) => !this.isOnThisHost(seed))
@@ -227,7 +228,7 @@ export class ClusterJoiner {
    * @throws GyreError the same errors as `Cluster.join`
    */
   async joinVia(seed: Seed): Promise<void> {
-    const found = await seedsOf([seed]).find()
+    const found = await seedsOf([seed], this.deps.given.lookupControl).find()
     const { endpoints, failures } = found
     const others = this.withoutSelf(endpoints)
     const result = await this.tryAll(others, undefined, found)
@@ -283,6 +284,7 @@ export class ClusterJoiner {
 
   stop(): void {
     this.stopped = true
+    this.deps.given.lookupControl?.abort()
     this.deps.mergeDetector.stop()
     this.cancelRetry()
     this.cancelWatch()

@@ -1,5 +1,6 @@
 import { performance } from 'node:perf_hooks'
 import { clearTimeout, setTimeout } from 'node:timers'
+import { onAbort } from '../../base/abort-listeners.js'
 import type { Endpoint } from '../../base/endpoint.js'
 import { GyreError, errorMessage } from '../../base/error.js'
 
@@ -33,6 +34,8 @@ export interface Discovery {
   announce?(self: Endpoint, id?: string): () => void
   /** @internal Returns the latest lookup of each source that this source combines. */
   lookups?(): readonly Lookup[]
+  /** @internal Cancels the lookups of the combined sources, so that the process can exit. */
+  readonly lookupControl?: AbortController
 }
 
 /** The latest finished lookup of one source. */
@@ -70,12 +73,14 @@ const MAX_MICROTASK_TURNS = 20
 /**
  * Combines several discovery sources into one. A slow source does not block the others. Shortly
  * after any source has found an endpoint, `find` returns, and later results are saved for the next
- * call. `names` identifies the sources in error messages.
+ * call. `names` identifies the sources in error messages. Once `stopped` is aborted, `find` no longer
+ * waits for any source.
  */
 export function combineSources(
   sources: readonly Discovery[],
   names: readonly string[] = [],
-): Required<Discovery> {
+  stopped?: AbortSignal,
+): Required<Omit<Discovery, 'lookupControl'>> {
   const wrapped = sources.map(
     (source, i) => new DiscoverySource(source, names[i] ?? 'a discovery source'),
   )
@@ -88,7 +93,8 @@ export function combineSources(
         turn++
       )
         await undefined
-      if (wrapped.some(({ isPending: waits }) => waits)) await waitForLookups(wrapped, lookups)
+      if (wrapped.some(({ isPending: waits }) => waits))
+        await waitForLookups(wrapped, lookups, stopped)
       const found = wrapped.map((one) => one.takeResult())
       const ids = combineIds(found)
       return {
@@ -119,24 +125,30 @@ function combineIds(results: readonly Found[]): Map<Endpoint, readonly string[]>
 }
 
 /**
- * Resolves when all lookups have finished, shortly after the first endpoints are found, or when the
- * lookup timeout expires, whichever comes first.
+ * Resolves when all lookups have finished, shortly after the first endpoints are found, when the
+ * lookup timeout expires or when `stopped` is aborted, whichever comes first.
  */
 function waitForLookups(
   sources: readonly DiscoverySource[],
   lookups: readonly Promise<void>[],
+  stopped: AbortSignal | undefined,
 ): Promise<void> {
   return new Promise((resolve) => {
-    const timers = [setTimeout(resolve, LOOKUP_TIMEOUT_MS)]
+    const finish = (): void => {
+      timers.splice(0).forEach(clearTimeout)
+      stopListening?.()
+      resolve()
+    }
+    const timers = [setTimeout(finish, LOOKUP_TIMEOUT_MS)]
+    const stopListening = stopped && onAbort(stopped, finish)
     const check = (): void => {
-      if (!sources.some(({ isPending: waits }) => waits)) resolve()
+      if (stopped?.aborted || !sources.some(({ isPending: waits }) => waits)) finish()
       else if (sources.some(({ hasFound }) => hasFound) && timers.length === 1) {
-        timers.push(setTimeout(resolve, STRAGGLER_WAIT_MS))
+        timers.push(setTimeout(finish, STRAGGLER_WAIT_MS))
       }
     }
     for (const answer of lookups) void answer.then(check)
     check()
-    void Promise.all(lookups).then(() => timers.forEach(clearTimeout))
   })
 }
 

@@ -3,6 +3,7 @@ import { Resolver, lookup } from 'node:dns/promises'
 import { readFileSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { onAbort } from '../../base/abort-listeners.js'
 import { type Endpoint, endpointOf, parseEndpoint, splitEndpoint } from '../../base/endpoint.js'
 import { GyreError, describeSystemError } from '../../base/error.js'
 import { type Discovery, type Found, emptyAnswer } from './discovery.js'
@@ -143,7 +144,11 @@ const RESOLVER_OPTIONS = { timeout: 2_000, tries: 2 }
  * Creates a discovery source that looks up DNS SRV records (RFC 2782) on every `find`.
  * @throws GyreError `BAD_ENDPOINT` if the domain name is invalid
  */
-export function srvSeeds(name: string, ResolverClass: typeof Resolver = Resolver): Discovery {
+export function srvSeeds(
+  name: string,
+  ResolverClass: typeof Resolver = Resolver,
+  stopped?: AbortSignal,
+): Discovery {
   if (!/^[a-z0-9_](?:[a-z0-9_.-]*[a-z0-9_])?\.?$/i.test(name)) {
     throw new GyreError('BAD_ENDPOINT', `expected srv:NAME, got ${JSON.stringify(`srv:${name}`)}`)
   }
@@ -152,7 +157,10 @@ export function srvSeeds(name: string, ResolverClass: typeof Resolver = Resolver
       try {
         // Create a resolver for each lookup, so that it uses the current DNS servers even if the
         // process started before the network was configured.
-        const records = await new ResolverClass(RESOLVER_OPTIONS).resolveSrv(name)
+        const resolver = new ResolverClass(RESOLVER_OPTIONS)
+        stopped?.throwIfAborted()
+        const stopListening = stopped && onAbort(stopped, () => resolver.cancel())
+        const records = await resolver.resolveSrv(name).finally(stopListening)
         // A target of `.` means that the service is not available (RFC 2782). Node reports that
         // target as an empty name.
         const services = records.filter(({ name: host, port }) => /[^.]/.test(host) && port > 0)

@@ -20,13 +20,18 @@ export type Seed = string | Discovery
  * Combines seeds of any kind into one discovery source.
  * @throws GyreError `BAD_ENDPOINT` if a string is not a valid seed
  */
-export function seedsOf(seeds: readonly Seed[]): Discovery {
-  const sources = seeds.map((seed) => (typeof seed === 'string' ? sourceOf(seed) : seed))
+export function seedsOf(
+  seeds: readonly Seed[],
+  lookupControl: AbortController = new AbortController(),
+): Discovery {
+  const stopped = lookupControl.signal
+  const sources = seeds.map((seed) => (typeof seed === 'string' ? sourceOf(seed, stopped) : seed))
   const names = seeds.map((seed, i) => (typeof seed === 'string' ? seed : `seeds[${i}]`))
-  const combined = combineSources(sources, names)
+  const combined = combineSources(sources, names, stopped)
   const isList = seeds.filter(isHost).length > 1
   return {
     ...combined,
+    lookupControl,
     lookups: () => {
       return combined.lookups().map(({ name, endpoints, isAnswered }, i) => {
         return { name, endpoints, isAnswered, isFixed: isFixed(seeds[i], endpoints, isList) }
@@ -65,10 +70,11 @@ export function canBeStale(seed: Seed): boolean {
   return /^(srv|k8s|local):/.test(seed) || isIP(parseHost(seed).host) === 0
 }
 
-function sourceOf(text: string): Discovery {
+function sourceOf(text: string, stopped: AbortSignal): Discovery {
   if (text.startsWith('file:')) return fileSeeds(text.slice('file:'.length))
-  if (text.startsWith('srv:')) return srvSeeds(text.slice('srv:'.length))
-  if (text.startsWith('k8s:')) return kubernetesSeeds(text.slice('k8s:'.length))
+  if (text.startsWith('srv:')) return srvSeeds(text.slice('srv:'.length), undefined, stopped)
+  if (text.startsWith('k8s:'))
+    return kubernetesSeeds(text.slice('k8s:'.length), undefined, undefined, stopped)
   if (text.startsWith('mdns:')) return mdnsSeeds(text.slice('mdns:'.length))
   if (isLocal(text)) return localSeeds(text.slice('local:'.length))
   return staticSeeds([parseHost(text)])

@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises'
 import type { IncomingMessage } from 'node:http'
 import { isIP } from 'node:net'
 import { text } from 'node:stream/consumers'
+import { onAbort } from '../../base/abort-listeners.js'
 import { endpointOf, type Endpoint } from '../../base/endpoint.js'
 import { GyreError } from '../../base/error.js'
 import { truncate } from '../../base/truncate.js'
@@ -28,12 +29,14 @@ interface EndpointSlice {
  * pod.
  * @param account The folder that contains the pod's token, certificate and namespace.
  * @param timeoutMs How long to wait for the complete response.
+ * @param stopped Cancels the request in flight.
  * @throws GyreError `BAD_ENDPOINT`
  */
 export function kubernetesSeeds(
   service: string,
   account: string = SERVICE_ACCOUNT_DIR,
   timeoutMs: number = REQUEST_TIMEOUT_MS,
+  stopped?: AbortSignal,
 ): Discovery {
   const [, namespace, name, digits] =
     /^(?:([a-z0-9-]+)\/)?([a-z0-9-]+):(\d{1,5})$/.exec(service) ?? []
@@ -57,6 +60,7 @@ export function kubernetesSeeds(
           `${path}?labelSelector=kubernetes.io%2Fservice-name%3D${name}`,
           account,
           signal,
+          stopped,
         )
         const endpoints = endpointsIn(slices, port)
         if (endpoints.length > 0) return { endpoints, failures: [] }
@@ -84,6 +88,7 @@ async function fetchSlices(
   path: string,
   account: string,
   signal: AbortSignal,
+  stopped: AbortSignal | undefined,
 ): Promise<readonly EndpointSlice[]> {
   const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = process.env
   const [token, ca] = await Promise.all([
@@ -95,7 +100,15 @@ async function fetchSlices(
   const { request } = await import('node:https')
   const headers = { authorization: `Bearer ${token.trim()}`, accept: 'application/json' }
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    request({ host, port, path, ca, headers, signal }, resolve).on('error', reject).end()
+    stopped?.throwIfAborted()
+    const sent = request({ host, port, path, ca, headers, signal }, resolve)
+      .on('error', reject)
+      .end()
+    if (stopped)
+      sent.once(
+        'close',
+        onAbort(stopped, () => sent.destroy()),
+      )
   })
   const body = await text(response)
   const { statusCode } = response
