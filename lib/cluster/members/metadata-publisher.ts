@@ -62,7 +62,7 @@ export class MetadataPublisher {
    * Publishes a change that the application has requested.
    * @throws GyreError `BAD_OPTION`, `META_TOO_OFTEN`
    */
-  change(traits: OwnTraitsChange): void {
+  change(traits: Omit<OwnTraitsChange, 'outlier'>): void {
     checkOptionNames(TRAIT_NAMES, traits)
     const changed = { ...this.traits, ...traits, rings: this.traits.rings }
     if (!this.changesOnlyMeta(changed)) this.publish(changed)
