@@ -46,14 +46,17 @@ export function complaintAbout(peer: MemberIndex, seen: Observations): Complaint
   return seen.hasLostPing(failedAtMs - INCIDENT * periodMs, failedAtMs) ? LOST_PROBE : undefined
 }
 
+/** A slow ack is still direct. Otherwise, every garbage collection would silence the member for a while. */
 function reachesAllBut(peer: MemberIndex, { nowMs, periodMs, journal }: Observations): boolean {
-  let directAcks = 0
+  let [directAcks, isOverdue] = [0, false]
   for (const { what, member } of journal.since(nowMs - CLEAN_PROBES.within * periodMs)) {
     if (member === peer) continue
     if (what === 'answered') directAcks++
-    else if (what === 'asked a relay') directAcks = 0
+    else if (what === 'probed' && isOverdue) directAcks = 0
+    if (what === 'answered' || what === 'probed') isOverdue = false
+    else if (what === 'asked a relay') isOverdue = true
   }
-  return directAcks >= CLEAN_PROBES.count
+  return !isOverdue && directAcks >= CLEAN_PROBES.count
 }
 
 /** Returns when the latest outage of each member ended. An outage that continues ends at Infinity. */

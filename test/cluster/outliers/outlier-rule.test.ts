@@ -74,7 +74,14 @@ function judge(events, { acks = 20, isLost = true } = {}) {
 
 t.test('a member complains only if it reaches all other members', async (t) => {
   t.equal(judge([[1_994, 'asked a relay', 1]]), LOST_PROBE)
-  t.equal(judge([[1_905, 'asked a relay', 3]]), undefined)
+  const overdue = [1_930, 'asked a relay', 3]
+  const next = [
+    [1_940, 'probed', 2],
+    [1_941, 'answered', 2],
+  ]
+  t.equal(judge([overdue]), undefined)
+  t.equal(judge([overdue, ...next]), undefined)
+  t.equal(judge([overdue, [1_931, 'answered', 3], ...next]), LOST_PROBE, 'a slow ack is direct')
   t.equal(judge([], { acks: 19 }), undefined)
 })
 
