@@ -77,6 +77,18 @@ groups:
             The member is isolated from the cluster. Run gyre doctor on its host to check its
             seeds, ports, cluster name and encryption key.
           runbook: docs/operations/runbooks.md#gyrealone
+      - alert: GyreMemberUnreliable
+        # The window bridges the outages of the member, during which its peers do not report it.
+        expr: >
+          max by (namespace, job, cluster, exported_cluster, member, evidence, slots) (max_over_time(gyre_member_unreliable[1m])) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Member "{{ $labels.member }}" is unreliable ({{ $labels.evidence }}), and has {{ $labels.slots }} its slots'
+          description: >-
+            Its healthy peers keep failing to reach the member. Check it for packet loss, a flapping
+            link and long pauses. If it has kept its slots, run gyre status to find out why.
+          runbook: docs/operations/runbooks.md#gyrememberunreliable
       - alert: GyreSlow
         expr: >
           (gyre_health_score > 2) * ignoring (member, id, version) group_left (member) label_replace(gyre_info, "member", "$1", "id", "(.+)")

@@ -221,6 +221,22 @@ t.test('GyreFlapping fires for a member that stalls repeatedly', { skip }, async
   })
 })
 
+t.test('GyreMemberUnreliable fires even if the member is not scraped', { skip }, async (t) => {
+  await tell(t, 3, async (shop) => {
+    await shop.startAll(3)
+    for (const _ of upTo(2)) {
+      await shop.run(2 * MINUTE, [])
+      shop.world.stall(2, 25_000)
+    }
+    await shop.run(MINUTE)
+    shop.targets.delete(2)
+    const labels = { member: 'shop-2', evidence: 'outages', slots: 'yielded' }
+    await shop.run(3 * MINUTE, [['GyreMemberUnreliable', labels]])
+    shop.targets.add(2)
+    await shop.run(5 * MINUTE, [])
+  })
+})
+
 t.test('GyreViewsDiffer fires even if only a few members are scraped', { skip }, async (t) => {
   await tell(t, 6, async (shop) => {
     await shop.startAll(6)
