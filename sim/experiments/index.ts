@@ -40,6 +40,7 @@ export const EXPERIMENTS: readonly Experiment[] = [
   Rapid.crash,
   Rapid.bandwidth,
   Rapid.flipFlop,
+  Rapid.heavyLoss,
   partitionFamily,
   Owning.failover,
   Owning.fencing,

@@ -3,6 +3,7 @@ import * as Rules from '../network/rules.js'
 import { World } from '../world/world.js'
 import * as E from './experiment.js'
 import { DetectionRecorder } from './detection-recorder.js'
+import { measureRequestCosts } from './request-costs.js'
 
 // Uses the `lan` profile to repeat the experiments of the Rapid paper (Suresh et al., USENIX ATC
 // 2018).
@@ -123,15 +124,15 @@ function rates(world: World, seconds: number): number[] {
 
 export const flipFlop: E.Experiment = {
   name: 'rapid-flip-flop',
-  says: 'checks whether membership views flap when 10 of 1,000 members receive no packets for 20 s out of every 40 s',
+  says: 'checks whether membership views flap when 10 of 1,000 members receive no packets for 20 s out of every 40 s, and counts the failed requests and moved slots of a ring with one such host',
   source: `${PAPER}, §7.2`,
   expected:
     'gyre damps the flapping and removes no healthy member; in the paper, memberlist oscillates between 991 and 1,000 members',
   // Changes in the first `settling` minutes are not counted, because flap damping needs time to
   // take effect.
-  takes: { nodes: 1_000, faulty: 10, minutes: 15, settling: 5 },
-  tiny: { nodes: 40, faulty: 1, minutes: 8, settling: 5 },
-  measure({ nodes, faulty, minutes, settling }, seed) {
+  takes: { nodes: 1_000, faulty: 10, minutes: 15, settling: 5, hosts: 10, seconds: 200 },
+  tiny: { nodes: 40, faulty: 1, minutes: 8, settling: 5, hosts: 5, seconds: 160 },
+  async measure({ nodes, faulty, minutes, settling, hosts, seconds }, seed) {
     const recorder = new DetectionRecorder({ nodes, seed })
     const { world, anomalous } = recorder
     for (let i = 0; i < faulty; i++) anomalous.add(i * 7)
@@ -153,6 +154,16 @@ export const flipFlop: E.Experiment = {
     }
     const late = swings.filter((at) => at >= settling * 60_000).length
     const each = late / faulty / ((minutes - settling) / 5)
+    // A host that receives nothing cannot know that its peers still run, so it may reclaim its slots in each round.
+    const limits = { maxFailed: 0.05, maxMovesPerSlot: seconds / 40 }
+    const costs = await measureRequestCosts({ hosts, seconds }, seed, limits, async (service) => {
+      for (let at = 0; at < seconds; at += 40) {
+        const heal = service.rule(Rules.cut({ to: [0] }))
+        await service.sleep(20_000)
+        heal()
+        await service.sleep(20_000)
+      }
+    })
     return [
       E.atMost('healthy members removed', 0, recorder.falseDeathsSeenByHealthy),
       E.atMost(
@@ -160,6 +171,24 @@ export const flipFlop: E.Experiment = {
         1,
         each,
       ),
+      ...costs,
     ]
+  },
+}
+
+export const heavyLoss: E.Experiment = {
+  name: 'rapid-heavy-loss',
+  says: 'counts the failed requests and moved slots when one host of a ring loses 80 % of the packets that it sends',
+  source: `${PAPER}, §7.2`,
+  expected:
+    'the host gives up its slots once and stays a member; in the paper, Rapid removes such members, and memberlist does not do so reliably',
+  takes: { hosts: 10, seconds: 240, percent: 80 },
+  tiny: { hosts: 5, seconds: 120 },
+  measure(parameters, seed) {
+    // Requests may fail for 30 s, until the host has given up its slots.
+    const limits = { maxFailed: 30 / parameters.seconds, maxMovesPerSlot: 2 }
+    return measureRequestCosts(parameters, seed, limits, (world) => {
+      world.rule(Rules.lose(parameters.percent / 100, { from: [0] }))
+    })
   },
 }
