@@ -300,6 +300,11 @@ one byte per byte received, it cannot be used to amplify traffic.`,
     method:
       'Chromium displays the status page of a large mock cluster, whose slots move every second, for 20 seconds.',
   },
+  'simulated-service': {
+    heading: 'Speed of a simulated service',
+    method: `Three nodes run an Express service on \`httpOnRing\` for one simulated minute, either through \`node.exec\` or as a function with shared modules. The figures
+are the medians of five seeds. They include the start of the processes, but not the compilation, which happens once per real process.`,
+  },
   simulator: {
     heading: 'Simulator speed',
     method: `The simulator runs the real protocol code with all safety checks enabled, in one trial for each cluster size. A speed of 60
