@@ -611,6 +611,12 @@ t.test('the dashboard shows one cluster and labels members by id', { skip }, asy
     shop.reader += text
     shop.hasEntities = true
     await shop.startAll(3)
+    class Hook extends Entity {
+      state = {}
+      send(): void {}
+    }
+    const options = { store: new SharedStore(), taskLimits: [{ running: 1 }], ring: { slots: 16 } }
+    shop.world.node(0).run(() => entities(shop.running.get(0) as Cluster, 'hooks', Hook, options))
     await shop.run(2 * MINUTE)
     shop.kill(2)
     await shop.run(2 * MINUTE, [])
