@@ -53,8 +53,10 @@ export class Pacer {
       if (at < gap + (1 - TOLERANCE) * intervalMs) gap = Math.max(gap, at + intervalMs)
     const { opensAt } = this
     if (!isTime(opensAt) || opensAt >= gap + intervalMs / 2) return gap
-    // Starts collide if a new host has misjudged a skewed clock, or if a booking is used late.
-    const collides = times.some((at) => Math.abs(at - Math.max(now, opensAt)) < intervalMs / 2)
+    // A booking that is due must stay valid, because its task may also need that of another limit.
+    if (opensAt <= now) return opensAt
+    // Bookings collide if a new host has misjudged a skewed clock.
+    const collides = others.some(({ next = NaN }) => Math.abs(next - opensAt) < intervalMs / 2)
     return collides && !this.wasPostponed ? gap : opensAt
   }
 

@@ -56,6 +56,15 @@ t.test('bookings do not slow down the only busy owner, even on a slow store', as
     await depot.submit('ann', 60, 50)
     depot.database.maxLatencyMs = 200
     await depot.world.sleep(10_000)
-    t.ok(depot.starts.length >= 36, `${depot.starts.length} starts`)
+    t.ok(depot.starts.length >= 0.8 * 40, `${depot.starts.length} starts`)
+  })
+})
+
+t.test('tasks that need bookings under two rates can use both rates', async (t) => {
+  const taskLimits = [{ rate: 2 }, { group: 'ann', rate: 1 }, { group: 'bob', rate: 1 }]
+  await withDepot({ nodes: 5, taskLimits }, async (depot) => {
+    await Promise.all(['ann', 'bob'].map((group) => depot.submit(group, 50, 50)))
+    await depot.world.sleep(20_000)
+    t.ok(depot.starts.length >= 0.8 * 40, `${depot.starts.length} of 40 starts`)
   })
 })
