@@ -78,8 +78,8 @@ function counterOf({ Entity, EntityTask }, { runOn }, figures) {
   }
 }
 
-function openService(gyre, node, cluster, { service, nodes, balance }, Counter) {
-  const options = { slots: nodes > 10 ? 128 : 32, balance }
+function openService(gyre, node, cluster, { service, nodes, balance, slots }, Counter) {
+  const options = { slots: slots ?? (nodes > 10 ? 128 : 32), balance }
   if (service === 'memory' || service === 'database') {
     const store = service === 'memory' ? undefined : { ...node.store.entities, shared: true }
     const type = gyre.entities(cluster, 'work', Counter, { store, ring: options })

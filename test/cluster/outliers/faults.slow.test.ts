@@ -10,13 +10,13 @@ const LONG = { seed: 1, limitMs: 1e9, durationMs: 1e9, checks: false }
 const open = (cluster, name = 'work') => cluster.on('fault', () => {}).ring(name, { slots: 32 })
 
 t.test('a member with heavy loss yields, unless flapDamping is off', async (t) => {
-  const on = await run({ faults: { output: [80] } })
-  const off = await run({ faults: { output: [80] }, protocol: { flapDamping: false } })
+  const on = await run({ faults: { output: [80] }, seconds: 60 })
+  const off = await run({ faults: { output: [80] }, seconds: 60, protocol: { flapDamping: false } })
   t.same([on.yielders, off.yielders], [1, 0])
   t.ok(2 * on.failed < off.failed, `${on.failed} requests fail instead of ${off.failed}`)
 })
 
-for (const service of ['memory', 'database']) {
+for (const service of ['database', 'memory'].slice(0, rounds(2, 1))) {
   t.test(
     `a yield and a return lose no write, and use no retry of a task (${service})`,
     async (t) => {
@@ -36,7 +36,7 @@ t.test(
   'no member yields if all members suffer, or if a key blocks its owner briefly',
   async (t) => {
     for (const faults of [{ uniform: [30] }, { allPause: [6, 30] }, { hotKey: [1, 2] }])
-      t.match(await run({ faults, seconds: 90 }), { yielders: 0 })
+      t.match(await run({ faults, seconds: rounds(600, 60) }), { yielders: 0 })
   },
 )
 

@@ -1,0 +1,32 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import t from 'tap'
+// @ts-expect-error -- The benchmarks have no type declarations.
+import { loadBuild } from '../../bench/entities/build.js'
+import { OUTAGE } from '../../lib/cluster/outliers/outlier-rule.js'
+import { encodeUserPacket } from '../../lib/network/wire/index.js'
+import { componentsOf } from '../support/components.js'
+import { until } from '../support/until.js'
+import { built } from './releases.js'
+
+t.test('a member of 5b6cc5b obeys a yield, and ignores complaints silently', async (t) => {
+  const [clusters, rings, faults] = [[], [], []]
+  for (const folder of [built('5b6cc5b'), ...Array(3).fill(process.cwd())]) {
+    const seeds = clusters.map(({ self }) => self.endpoint)
+    const cluster = await (await loadBuild(folder)).joinCluster({ bind: '127.0.0.1:0', seeds })
+    t.teardown(() => cluster.close())
+    clusters.push(cluster.on('fault', ({ message }) => faults.push(message)))
+    rings.push(cluster.ring('work', { slots: 64 }))
+  }
+  await until(() => rings.every(({ owned }) => owned.length > 0))
+  const [older, outlier, ...peers] = clusters
+  const packet = encodeUserPacket({ complaint: OUTAGE })
+  while (rings[1].owned.length > 0) {
+    for (const peer of peers)
+      for (const { id } of [older, outlier]) componentsOf(peer).driver.post(id, packet)
+    await sleep(500)
+  }
+  await until(() => rings[0].status.settled && !rings[0].slotOwners.includes(outlier.id))
+  t.ok(rings[0].owned.length > 0)
+  t.match(older.stats, { messagesMalformed: 0, messagesUnhandled: 0, droppedMalformed: 0 })
+  t.same([older.status().troubles, faults], [[], []])
+})
