@@ -52,6 +52,11 @@ export class Allowance {
     return this.pacer?.opensAt === undefined ? 0 : this.pacer.opensAt - this.now()
   }
 
+  /** Whether other hosts have booked starts before that of this host. */
+  get isBehindOthers(): boolean {
+    return this.bookedInMs > 1_000 / this.total.rate
+  }
+
   /** When to check again whether the rate admits a further task. It is infinite if waiting would not help. */
   get waitMs(): number {
     const { bookedInMs } = this

@@ -46,6 +46,11 @@ export class PlaceRotation {
     })
   }
 
+  /** Ends the turn of a demand that has had a place, and will not need it again soon. */
+  pass({ limits }: Demand): void {
+    if (this.turns.get(limits.join())?.servedAt !== undefined) this.turns.delete(limits.join())
+  }
+
   /** Reports that a demand has a place. */
   served({ limits, isStalled }: Demand, now: number): void {
     const turn = this.turns.get(limits.join())

@@ -114,6 +114,9 @@ export class ShareLedger {
     const startedAt = (this.startedAt = clock.now())
     let [shares, isWritten, isNeeded] = [new Map<string, Amounts>(), false, true]
     let bookings = new Map<string, PlannedBooking>()
+    for (const demand of measured)
+      if (demand.limits.some((id) => holder.allowances.get(id)?.isBehindOthers))
+        this.rotation.pass(demand)
     this.isActive = true
     try {
       await table.update(KEY, (value) => {

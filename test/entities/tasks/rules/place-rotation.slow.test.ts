@@ -38,3 +38,11 @@ t.test('an owner that has reached maxTasks leaves its turns to other owners', as
     t.ok(length >= 0.9 * 40, `${length} of 40 starts`)
   })
 })
+
+t.test('a single place follows the bookings of a low rate', async (t) => {
+  await withDepot({ nodes: 5, taskLimits: [{ running: 1, rate: 1 }] }, async (depot) => {
+    await depot.submit('ann', 80, 900)
+    await depot.world.sleep(40_000)
+    t.ok(depot.starts.length > 0.9 * 40, `${depot.starts.length} of 40 starts`)
+  })
+})
