@@ -57,5 +57,7 @@ export function diverted(
 }
 
 export function divert(of: object, key: string, simulated: (call: SimulatedCall) => unknown): void {
+  // Bun and Deno lack some of the functions of Node.js.
+  if (typeof Reflect.get(of, key) !== 'function') return
   replace(of as Record<string, AnyFunction>, key, (real) => diverted(real, simulated))
 }

@@ -10,6 +10,7 @@ import { promisify } from 'node:util'
 import zlib from 'node:zlib'
 import t from 'tap'
 import { simulate } from '../../../sim/simulate/simulate.js'
+import { BUN } from '../../support/runtimes.js'
 import { entryOf, running } from './programs.js'
 
 const realSleep = promisify(setTimeout)
@@ -81,6 +82,8 @@ t.test('asynchronous real work causes one warning, and synchronous work none', a
     () => zlib.gzipSync('text'),
     () => crypto.pbkdf2Sync('secret', 'salt', 1, 8, 'sha256'),
     () => crypto.randomBytes(8),
+    zlib.gzipSync.bind(zlib, 'saved before the simulation'),
+    crypto.pbkdf2Sync.bind(crypto, 'secret', 'salt', 1, 8, 'sha256'),
     // Node.js caches the `Date` header with a real timer.
     () => new ServerResponse({ method: 'GET' }).writeHead(200),
   ]) {
@@ -167,3 +170,15 @@ t.test('exec reports a missing esbuild', async (t) => {
   const { stderr } = spawnSync(process.execPath, [test], { encoding: 'utf8', env: {} })
   t.match(stderr, /it is not installed; run: npm install --save-dev esbuild/)
 })
+
+t.test(
+  'on Bun, a simulation runs, and refuses sockets',
+  { skip: !BUN && 'Bun is not installed' },
+  async (t) => {
+    const code = `import { createServer } from 'node:net'
+    import { simulate } from './dist/sim/index.js'
+    const main = (world) => world.joinAll().then(() => createServer().listen(0, '127.0.0.1').close())
+    await simulate({ nodes: 2 }, main).catch((error) => console.log(error.message))`
+    t.match(spawnSync(BUN, ['-e', code], { encoding: 'utf8' }).stdout, /run the test on Node\.js/)
+  },
+)
