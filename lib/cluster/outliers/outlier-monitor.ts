@@ -12,7 +12,7 @@ interface OutlierMonitorDeps extends ComplaintSenderDeps {
   /** The value of the `flapDamping` option. */
   readonly isEnabled: boolean
   readonly roster: Pick<MemberRoster, 'get' | 'version'>
-  readonly rings: Pick<RingRegistry, 'setOutlier'>
+  readonly rings: Pick<RingRegistry, 'yieldAsOutlier' | 'yieldVetoes' | 'closed'>
   readonly traits: Pick<MetadataPublisher, 'changeOutlier'>
   readonly notifier: Pick<EventNotifier, 'log'>
 }
@@ -62,20 +62,22 @@ export class OutlierMonitor {
 
   /** Gives up the slots, or takes them back. Call this method after each input to the protocol engine. */
   review(): void {
-    const { driver, periodMs, rings, roster, traits } = this.deps
+    const { id, driver, periodMs, rings, roster, traits } = this.deps
     const now = driver.loop.latest
     // An announcement is itself an input to the engine.
-    if (this.reviewAt === Infinity || this.isReviewing) return
+    if (this.reviewAt === Infinity || this.isReviewing || rings.closed) return
     if (now < this.reviewAt && roster.version === this.reviewedVersion) return
     this.isReviewing = true
     const state = this.rule.advance(now / periodMs)
-    const veto = rings.setOutlier(state.name === 'outlier')
-    this.reviewAt = now + periodMs
-    if (veto !== undefined) {
-      const report = state.name === 'outlier' ? { ...state.evidence, veto } : undefined
-      if (traits.changeOutlier(report) && report === undefined) this.reviewAt = Infinity
-      this.log(report)
-    }
+    const evidence = state.name === 'outlier' ? state.evidence : undefined
+    const names = evidence ? (roster.get(id) as Member).rings.map(({ name }) => name) : []
+    const vetoes = rings.yieldVetoes(names)
+    const report = evidence && { ...evidence, veto: vetoes.find(Boolean) ?? VETO.none }
+    const spared = names.filter((_, index) => vetoes[index] === VETO.none)
+    // The report comes first, because it makes the memory store replace this member's copies safely.
+    const isAnnounced = traits.changeOutlier(report) && rings.yieldAsOutlier(spared)
+    if (isAnnounced) this.log(report)
+    this.reviewAt = isAnnounced && report === undefined ? Infinity : now + periodMs
     this.reviewedVersion = roster.version
     this.isReviewing = false
   }

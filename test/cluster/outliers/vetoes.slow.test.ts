@@ -5,6 +5,7 @@ import { encodeUserPacket } from '../../../lib/network/wire/index.js'
 import { exportMetrics } from '../../../lib/observe/index.js'
 import { objectsOnRing } from '../../../lib/rings/objects/index.js'
 import { simulate } from '../../../sim/index.js'
+import { slowDown } from '../../../sim/network/rules.js'
 import { componentsOf } from '../../support/components.js'
 
 // These tests send the complaints themselves, so that the network stays healthy.
@@ -158,6 +159,21 @@ t.test(
     })
   },
 )
+
+t.test('a crash loses no entity while the copies of a yielding member are being replaced', (t) => {
+  return withCluster({ nodes: 5, open: notes() }, async ({ world, clusters, accuse, writeAll }) => {
+    await writeAll('x'.repeat(40_000))
+    world.rule(slowDown({ kind: 'uniform', minMs: 20, maxMs: 21 }))
+    const accusing = accuse()
+    await world.until(() => clusters[3].member('node-0').rings[0].hanging, 6_000)
+    await world.sleep(120)
+    t.match(problemsOf(clusters[3]), /fewer backups/)
+    world.kill(3)
+    await accusing
+    await world.sleep(5_000)
+    t.same([...new Set(await writeAll(''))], [40_000])
+  })
+})
 
 t.test('a yield shows in the log, and in the status and metrics of every member', (t) => {
   const lines = []

@@ -129,11 +129,17 @@ export class ReplicaDirectory {
     const states = names.map((name) => this.stateOf(name))
     const live = names.filter((_, at) => states[at] === 'live')
     const ended = names.filter((_, at) => states[at] === 'ended')
-    const abandoned = this.abandoned(names.filter((_, at) => states[at] === 'unreachable'))
+    const unreachable = names.filter((_, at) => states[at] === 'unreachable')
+    const abandoned = this.abandoned(unreachable)
+    const yielded = unreachable.filter((name) => {
+      const { id, instance } = parseName(name)
+      const member = ring.peers.live(id)
+      return member?.instance === instance && member.outlier !== undefined
+    })
     const leaving = live.filter((name) => this.partOf(parseName(name).id)?.leaving)
     const strangers = this.strangers.map(({ id }) => id)
     const doubts = this.history.doubts(view, live, ended)
-    const facts = { live, leaving, ended, abandoned, strangers, stalled, ...doubts }
+    const facts = { live, leaving, yielded, ended, abandoned, strangers, stalled, ...doubts }
     const isPlacementNew = this.updatePlacement(live)
     const hosts = this.hostsAmong(live, leaving, view)
     const summary = JSON.stringify([facts, hosts])

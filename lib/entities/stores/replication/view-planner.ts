@@ -179,9 +179,12 @@ export class ViewPlanner {
     const avoided = [...followersOf(stalls, available[0]), ...detour.crowded]
     const hosts = detour.hosts.filter((name) => !avoided.includes(name))
     const targets = replaceAvoided(preferred, avoided, complete, hosts)
-    const holders = this.chooseHolders(available, targets, membership.leaving)
+    let holders = this.chooseHolders(available, targets, membership.leaving)
     if (!this.hasSurvivor(holders, responders)) return old
     const learners = this.chooseLearners(holders, targets, hosts)
+    // A yield must not expose a slot to a single crash, so the copy stays until it has been replaced.
+    if (learners.length > 0 && holders.length < this.copies)
+      holders = [...holders, ...old.holders.filter((name) => membership.yielded?.includes(name))]
     if (isSameList(holders, old.holders) && isSameList(learners, old.learners)) return old
     return { holders, learners, changedIn: number, emptiedIn: old.emptiedIn }
   }

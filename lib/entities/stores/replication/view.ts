@@ -75,6 +75,8 @@ export interface Membership {
   readonly hosts: readonly string[]
   /** The live replicas that want to give up their copies. */
   readonly leaving: readonly string[]
+  /** The replicas that are running, but are not `live`, because they have yielded as outliers. */
+  readonly yielded?: readonly string[]
   /** The replicas that are known to have exited, left or restarted. */
   readonly ended: readonly string[]
   /** The ended replicas that had been out of contact for long enough to evict the local replica. */
