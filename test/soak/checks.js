@@ -110,6 +110,11 @@ export const CHECKS = {
   bundlers: ['--import=./test/typescript.mjs', 'test/package/bundlers.real.test.ts'],
   install: ['--import=./test/typescript.mjs', 'test/package/install.real.test.ts'],
   'new-service': ['--import=./test/typescript.mjs', 'test/package/new-service.real.test.ts'],
+  'simulated-services': ['--import=./test/typescript.mjs', 'test/sim/services/sweep.js'],
+  'installed-simulator': [
+    '--import=./test/typescript.mjs',
+    'test/sim/services/installed.release.real.test.ts',
+  ],
   runtimes: ['--import=./test/typescript.mjs', 'test/package/runtimes.real.test.ts'],
   consumers: ['--import=./test/typescript.mjs', 'test/package/consumers.slow.test.ts'],
   site: ['--import=./test/typescript.mjs', 'test/site/site.slow.test.ts'],
