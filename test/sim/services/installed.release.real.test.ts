@@ -8,8 +8,8 @@ import { installedProject } from './installed-project.js'
 
 // Simulates services in a project that has installed gyre from a tarball.
 
-const LONG = { timeout: 1_800_000 }
-t.setTimeout(LONG.timeout)
+const timeout = 1_800_000
+t.setTimeout(timeout)
 const project = await installedProject(t)
 const tool = (path: string) => join(project, 'node_modules', path)
 const SIM = [tool('gyre/dist/lib/cli/main.js'), 'sim']
@@ -52,24 +52,28 @@ for (const [version, node] of [
   [process.version, process.execPath],
   ['newest', newest],
 ]) {
-  t.test(`every runner runs a service and explains its failure (${version})`, LONG, async (t) => {
-    const traces = new Set()
-    for (const [name, args] of Object.entries(RUNNERS)) {
-      const { text } = await inRunners(node, args)
-      t.match(text, /pass 1\n.*fail 1|1 failed(,| \|) 1 passed/, `${name} passes one test`)
-      t.match(
-        text,
-        /a partition separates[^]*owns 8 slots[^]*thrown on node-2[^]*shop\.ts:10/,
-        `${name} prints the details`,
-      )
-      traces.add(/trace (\w{16})/.exec(text)?.[1])
-    }
-    t.equal(traces.size, 1)
-  })
+  t.test(
+    `every runner runs a service and explains its failure (${version})`,
+    { timeout },
+    async (t) => {
+      const traces = new Set()
+      for (const [name, args] of Object.entries(RUNNERS)) {
+        const { text } = await inRunners(node, args)
+        t.match(text, /pass 1\n.*fail 1|1 failed(,| \|) 1 passed/, `${name} passes one test`)
+        t.match(
+          text,
+          /a partition separates[^]*owns 8 slots[^]*thrown on node-2[^]*shop\.ts:10/,
+          `${name} prints the details`,
+        )
+        traces.add(/trace (\w{16})/.exec(text)?.[1])
+      }
+      t.equal(traces.size, 1)
+    },
+  )
 
   t.test(
     `a sweep's failure replays and shrinks in another folder (${version})`,
-    LONG,
+    { timeout },
     async (t) => {
       const swept = await inRunners(node, [...SIM, 'sweep', 'shop.sim.js', '--seeds=1..2'])
       t.match(swept, { code: 1, text: /node 0: this member is alone\n.*\(shop\.ts:10/ })
@@ -83,7 +87,7 @@ for (const [version, node] of [
   )
 }
 
-t.test('the PostgreSQL recipe of the guide passes and repeats', LONG, async (t) => {
+t.test('the PostgreSQL recipe of the guide passes and repeats', { timeout }, async (t) => {
   const inShop = folder('shop', tool('gyre/examples/simulated-postgres'))
   const result = await inShop(newest, [...SIM, 'run', 'postgres.sim.js', '--twins'])
   t.equal(result.code, 0, 'the runs pass', result)
@@ -99,7 +103,7 @@ const BUGS = {
 
 // The remaining tests take minutes.
 for (const [BUG, symptom] of isSoak ? Object.entries(BUGS) : []) {
-  t.test(`a sweep finds and shrinks the planted bug "${BUG}"`, LONG, async (t) => {
+  t.test(`a sweep finds and shrinks the planted bug "${BUG}"`, { timeout }, async (t) => {
     const seed = parseInt((await inMonitor(newest, [SEARCH, 'monitor.sim.js'], { BUG })).text)
     const sim = (...args: string[]) => inMonitor(newest, [...SIM, ...args], { BUG })
     const swept = await sim('sweep', 'monitor.sim.js', `--seeds=${seed}..${seed}`)
@@ -113,13 +117,17 @@ for (const [BUG, symptom] of isSoak ? Object.entries(BUGS) : []) {
 }
 
 if (isSoak) {
-  t.test('every job of the PostgreSQL example takes effect once, at 100 seeds', LONG, async (t) => {
-    const inExamples = folder('examples', 'examples')
-    cpSync('test/sim/services/jobs.sim.js', join(project, 'examples/jobs.sim.js'))
-    t.same(await inExamples(newest, [SEARCH, 'jobs.sim.js']), { code: 0, text: 'none\n' })
-  })
+  t.test(
+    'every job of the PostgreSQL example takes effect once, at 100 seeds',
+    { timeout },
+    async (t) => {
+      const inExamples = folder('examples', 'examples')
+      cpSync('test/sim/services/jobs.sim.js', join(project, 'examples/jobs.sim.js'))
+      t.same(await inExamples(newest, [SEARCH, 'jobs.sim.js']), { code: 0, text: 'none\n' })
+    },
+  )
 
-  t.test('the correct monitor passes 100 seeds', LONG, async (t) => {
+  t.test('the correct monitor passes 100 seeds', { timeout }, async (t) => {
     t.same(await inMonitor(newest, [SEARCH, 'monitor.sim.js']), { code: 0, text: 'none\n' })
   })
 }
