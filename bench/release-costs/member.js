@@ -24,7 +24,7 @@ const SHAPES = {
   'numeric keys': () => range(3_500).map((id) => ({ 200: id, 404: 1, 500: 2 })),
   'numeric ids': () => Object.fromEntries(range(6_500).map((id) => [id * KEY_STRIDE, id])),
   'many keys': () =>
-    range(90).map(() => Object.fromEntries(range(120).map((id) => [`k${id}`, id]))),
+    range(20).map(() => Object.fromEntries(range(500).map((id) => [`k${id}`, id]))),
   'deep nesting': () => range(100).map(() => range(160).reduce((a) => ({ a }))),
 }
 

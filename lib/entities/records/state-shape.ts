@@ -6,7 +6,7 @@ const [OBJECT_BYTES, MEMBER_BYTES, VALUE_BYTES] = [56, 8, 16]
 const [KEY_BYTES, ENTRY_BYTES, ELEMENTS_BYTES] = [96, 48, 96]
 
 /** V8 copies an object slowly if it has more keys, or if the state has more distinct keys. */
-const [MAX_FAST_KEYS, MAX_DISTINCT_KEYS] = [32, 256]
+const [MAX_FAST_KEYS, MAX_DISTINCT_KEYS] = [127, 256]
 /** Up to this integer key, a copy can allocate an element for every lower integer, unlike `JSON.parse`. */
 const MAX_DENSE_INDEX = 5_000
 const INTEGER_KEY = /^(0|[1-9]\d{0,9})$/

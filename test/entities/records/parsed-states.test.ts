@@ -144,7 +144,7 @@ t.test('only the shapes that are cheaper to copy than to parse are kept', async 
     ['one numeric key in each row', false, list(200, (at) => ({ row: row(at), 900: 1 }))],
     ['rows by sparse ids', false, map(6_000, (at) => at * 7_919, row)],
     ['numeric ids', false, map(2_000, (at) => at)],
-    ['many keys', false, list(20, () => map(120, (at) => `k${at}`))],
+    ['many keys', false, list(20, () => map(128, (at) => `k${at}`))],
     ['distinct keys', false, list(100, (id) => map(20, (at) => `k${id}-${at}`))],
     ['rows by name', true, map(500, (at) => `k${at}`, row)],
     [
