@@ -13,6 +13,8 @@ const START_MS = 3_000
 const FAULTS_END_MS = 26_000
 /** TCP's backoff can outlast a fault by as long again, and a call may then need its whole timeout. */
 export const RECOVERY_MS = 60_000
+/** Only TCP keep-alive, after 60 s, reveals that an owner's host has rebooted unnoticed. */
+const HANG_MS = 65_000
 const EXITS = ['kill', 'crash', 'leave', 'restart']
 
 /** Returns the time at which a process exits. */
@@ -61,7 +63,7 @@ export function runService(service, seed) {
 export async function request(world, node, path, init) {
   const host = world.processAt(node)
   const abandoned = new AbortController()
-  const timeout = AbortSignal.timeout(RECOVERY_MS)
+  const timeout = AbortSignal.timeout(HANG_MS)
   // A crashed host sends nothing, so waiting for the timeout would only prolong the run.
   const watch = setInterval(() => host.alive || abandoned.abort(), 2_000)
   try {

@@ -43,6 +43,7 @@ export const SOCKET_SERVICES = {
       return {
         async act(n) {
           const client = clients[n % NODES]
+          if (!client.connected) return false
           client.volatile.emit('say', { n, from: client.id })
           await world.sleep(DELIVERY_MS)
           return seen.every((events) => events.some((said) => said.n === n))
