@@ -228,12 +228,12 @@ export const OPTION_GROUPS: readonly OptionGroup[] = [
   storeGroup(
     'PostgreSQL entity store',
     ['gyre/postgres', 'PostgresPoolStoreOptions', 'PostgresStoreOptions'],
-    'Pass these options to `postgresStore` from `gyre/postgres`, with either `pool` or [`query`](database-clients.md#query).',
+    'Pass these options to `postgresStore` from `gyre/postgres`, with either `pool` or [`query`](../guides/entity-stores.md#query).',
   ),
   storeGroup(
     'Redis entity store',
     ['gyre/redis', 'RedisClientStoreOptions', 'RedisStoreOptions'],
-    'Pass these options to `redisStore` from `gyre/redis`, with either `client` or [`evaluate`](database-clients.md#evaluate).',
+    'Pass these options to `redisStore` from `gyre/redis`, with either `client` or [`evaluate`](../guides/entity-stores.md#evaluate).',
   ),
   group(
     'Entity store tests',
@@ -243,12 +243,12 @@ export const OPTION_GROUPS: readonly OptionGroup[] = [
   storeGroup(
     'PostgreSQL leases',
     ['gyre/postgres', 'PostgresPoolLeasesOptions', 'PostgresLeasesOptions'],
-    'Pass these options to `postgresLeases` from `gyre/postgres`, with either `pool` or [`query`](database-clients.md#query).',
+    'Pass these options to `postgresLeases` from `gyre/postgres`, with either `pool` or [`query`](../guides/entity-stores.md#query).',
   ),
   storeGroup(
     'Redis leases',
     ['gyre/redis', 'RedisClientLeasesOptions', 'RedisLeasesOptions'],
-    'Pass these options to `redisLeases` from `gyre/redis`, with either `client` or [`evaluate`](database-clients.md#evaluate).',
+    'Pass these options to `redisLeases` from `gyre/redis`, with either `client` or [`evaluate`](../guides/entity-stores.md#evaluate).',
   ),
   group(
     'SQL guard',

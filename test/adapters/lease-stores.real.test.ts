@@ -25,9 +25,11 @@ const LEASE_MS = 2_000
 /** Duration of an outage, which is long enough for all earlier leases to expire. */
 const TROUBLE_MS = 3_000
 
-/** Returns the code block of `document` that contains `mark`. */
-function recipe(document: string, mark: string): string {
-  const found = BLOCKS.find(({ where, code }) => where.startsWith(document) && code.includes(mark))
+/** Returns the code block of `document` that contains all `marks`. */
+function recipe(document: string, ...marks: string[]): string {
+  const found = BLOCKS.find(
+    ({ where, code }) => where.startsWith(document) && marks.every((mark) => code.includes(mark)),
+  )
   return (found as Block).code
 }
 
@@ -38,11 +40,11 @@ function recipe(document: string, mark: string): string {
 const IMPORTS = /^import .*\n/gm
 
 /**
- * Returns the code that defines the guard's `evaluate` as the reference shows it. It adds the commands
+ * Returns the code that defines the guard's `evaluate` as the manual shows it. It adds the commands
  * of a busy service, which keep a dead Redis connection from becoming idle.
  */
 function evaluateOf(driver: string): string {
-  const code = recipe('docs/reference/database-clients.md', `from '${driver}'`)
+  const code = recipe('docs/guides/entity-stores.md', `from '${driver}'`, 'const evaluate')
   return `const evaluate = await (async () => {
 ${code.replaceAll(IMPORTS, '')}
 return evaluate

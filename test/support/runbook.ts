@@ -8,9 +8,9 @@ import { until } from './until.js'
 
 const run = promisify(execFile)
 
-/** Runs the shell block of docs/operations/databases.md that contains `text`, and rejects if it fails. */
+/** Runs the shell block of docs/operations/entity-backups.md that contains `text`, and rejects if it fails. */
 export function runCommands(text: string, cwd: string, variables: object): Promise<unknown> {
-  const page = readFileSync('docs/operations/databases.md', 'utf8')
+  const page = readFileSync('docs/operations/entity-backups.md', 'utf8')
   const blocks = page.match(/(?<=^```bash\n)[^]*?(?=^```)/gm)!.filter((one) => one.includes(text))
   if (blocks.length !== 1) throw new Error(`${blocks.length} shell blocks contain "${text}"`)
   const env = { PATH: process.env.PATH, ...variables }

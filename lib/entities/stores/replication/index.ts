@@ -3,7 +3,7 @@
  *
  * The replicas agree on a sequence of views with Paxos. A view assigns a primary and backups to
  * every slot, and an operation finishes when all of them have confirmed it. See
- * docs/concepts/replication.md.
+ * docs/guides/memory-store.md.
  */
 export { needsLastCopy, type Space } from './copy-budget.js'
 export type { Ballot, Body, Entry, Message, Row } from './messages.js'

@@ -14,7 +14,7 @@ import { runCommands, serveBackup } from '../../../support/runbook.js'
 import { until } from '../../../support/until.js'
 import { checkResumed, CounterLoad } from '../counter-load.js'
 
-// Runs the commands of docs/operations/databases.md under load. rewind/restores.release.real.test.ts runs its restores.
+// Runs the commands of docs/operations/entity-backups.md under load. rewind/restores.release.real.test.ts runs its restores.
 
 /** Starts two hosts under load. Each host has a client of its own. */
 async function startLoad(t: Test, connect: () => Promise<EntityStore>) {
