@@ -21,7 +21,7 @@ const DOCUMENTED_ELSEWHERE = new Set([
 const MAIN_SECTIONS: readonly (readonly [title: string, introduction: string, names: string])[] = [
   [
     'Cluster membership',
-    'See [Membership and failure detection](../concepts/membership.md) for an introduction.',
+    'See [Discovery and membership](../guides/discovery.md) for an introduction.',
     'joinCluster Cluster ClusterEvents Member',
   ],
   [
