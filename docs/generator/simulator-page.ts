@@ -26,7 +26,7 @@ export function simulatorApiPage(): string {
     '# Simulator API',
     `This page lists the names from \`gyre/sim\` with which you [test your service](../guides/simulator.md). The options
 of \`simulate\` are described in [Configuration](configuration.md). The remaining exports run gyre's own
-[scenarios and experiments](simulator.md), and are documented in their type declarations.`,
+[scenarios and experiments](../guides/simulator.md#scenario-files), and are documented in their type declarations.`,
     SECTIONS.map(([title]) => `- ${headingLink(title)}`).join('\n'),
     ...SECTIONS.map(([title, names]) => {
       const items = names.split(' ').map((name) => exportNamed('gyre/sim', name))
