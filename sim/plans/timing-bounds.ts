@@ -1,4 +1,4 @@
-// The formulas of the timing guarantees in docs/reference/guarantees.md. All times are in milliseconds.
+// The formulas of the timing guarantees in docs/internals/protocol.md. All times are in milliseconds.
 import { protocolOptions, type ProtocolOptions } from '../../lib/membership/core/index.js'
 import { SITE_LATENCY, type Latency } from '../network/latency.js'
 import { DEFAULT_DELAY_MS, type Plan } from './plan.js'
