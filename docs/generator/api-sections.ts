@@ -26,7 +26,7 @@ const MAIN_SECTIONS: readonly (readonly [title: string, introduction: string, na
   ],
   [
     'Rings',
-    'See [How gyre works](../concepts/how-gyre-works.md) for an introduction.',
+    'See [How gyre works](../README.md#how-gyre-works) for an introduction.',
     'ClusterRing ClusterRingEvents SlotContext Owner Share Reason',
   ],
   [
