@@ -8,6 +8,7 @@ export const VETO = {
   fewVoters: 5,
   noRoom: 6,
   lossAfter: 7,
+  domain: 8,
 } as const
 export type Veto = (typeof VETO)[keyof typeof VETO]
 
@@ -19,6 +20,7 @@ const VETO_REASONS: Readonly<Record<number, string>> = {
   [VETO.fewVoters]: 'the memory store would have fewer than three voters',
   [VETO.noRoom]: 'the other hosts have no room for its entities',
   [VETO.lossAfter]: 'the memory store sets lossAfterMs',
+  [VETO.domain]: 'the memory store would no longer tolerate the loss of one zone or machine',
 }
 
 /** The incidents that have made a member an outlier, and the number of peers that reported them. */

@@ -1,5 +1,5 @@
 import type { AdapterProblem, AdapterStatus, Member } from '../../../index.js'
-import type { Assignment, View } from '../replication/index.js'
+import { type Assignment, isMajority, type View } from '../replication/index.js'
 import type { ReplicaDriver } from './replica-driver.js'
 import { listIds, parseName, quoteIds } from './replica-name.js'
 import type { TableSettings } from './table-settings.js'
@@ -40,7 +40,9 @@ export class TableHealth {
    * Returns why this member must keep its slots although it is unreliable. The other replicas treat a
    * member that yields as unreachable, so it loses its copies and its vote.
    */
-  yieldVeto(hasYielded: boolean): 'lossAfter' | 'soleCopy' | 'fewVoters' | 'noRoom' | 'none' {
+  yieldVeto(
+    hasYielded: boolean,
+  ): 'lossAfter' | 'soleCopy' | 'fewVoters' | 'domain' | 'noRoom' | 'none' {
     const { replica, membership, room } = this.driver
     const { view, name } = replica
     // This member's view may be stale, and a sole copy that it does not know of would be abandoned.
@@ -52,8 +54,26 @@ export class TableHealth {
     if (view?.slots.some(isSoleCopy)) return 'soleCopy'
     const voters = view?.voters.filter((voter) => others.includes(voter.name)) ?? []
     if (voters.length < MIN_VOTERS_AFTER_YIELD) return 'fewVoters'
+    if (this.guardsAgainstDomainLoss({ ...(view as View), voters })) return 'domain'
     const canHold = others.length > this.settings.backups && room.canSpare(others, hasYielded)
     return canHold ? 'none' : 'noRoom'
+  }
+
+  /** Returns whether some zone or machine can be lost only while this member has copies and a vote. */
+  private guardsAgainstDomainLoss(without: View): boolean {
+    const { cluster } = this.settings
+    const self = { name: this.driver.replica.name, addedIn: 0 }
+    const including = { ...without, voters: [...without.voters, self] }
+    const names = without.voters.map(({ name }) => name)
+    return (['zone', 'host'] as const).some((kind) => {
+      const domains = names.map((name) => cluster.member(parseName(name).id)?.[kind])
+      return [...new Set(domains)].some((lost) => {
+        if (!lost || lost === cluster.self[kind]) return false
+        const survivors = names.filter((_, at) => domains[at] !== lost)
+        if (survivors.length === 0) return true
+        return !isMajority(without, survivors) && isMajority(including, [...survivors, self.name])
+      })
+    })
   }
 
   /** Whether a host has stopped responding so recently that it may be merely paused or partitioned. */
