@@ -301,7 +301,10 @@ export class OwnershipProtocol {
 
   private askVoters(now: number, leases: LeaseManager): void {
     leases.raiseRefusedTerms(now)
-    for (const { voter, ask } of leases.dueRequests(now)) this.components.host.send(voter, ask)
+    const { id, host, view } = this.components
+    // Over a bad link, the requests would keep the leases from the successors without winning a quorum.
+    const isSilent = view.hasYielded?.(now, id)
+    for (const { voter, ask } of leases.dueRequests(now)) if (!isSilent) host.send(voter, ask)
   }
 
   /** Starts changing the voters in `majority` mode. Passing undefined withdraws the request. */
@@ -479,6 +482,7 @@ function createComponents(config: OwnershipConfig) {
     options,
     host,
     work,
+    id,
     view,
     held,
     claims,

@@ -20,6 +20,8 @@ export interface Participant extends RingMember {
   readonly balanceId?: number | undefined
   /** The highest version of the ring's data that the member can run, if it announces one. */
   readonly version?: number | undefined
+  /** Whether the member's peers keep failing to reach it. */
+  readonly isOutlier?: boolean | undefined
 }
 
 export interface RingMembersOptions {
@@ -206,6 +208,10 @@ export class RingMembers implements RingView {
       nextExpiry(this.missingSince, this.options.graceMs, now),
       nextExpiry(this.goneSince, this.successionMs, now),
     )
+  }
+
+  hasYielded(now: number, id: string): boolean {
+    return this.known.get(id)?.isOutlier === true && this.isGone(now, id)
   }
 
   hasLeft(id: string): boolean {

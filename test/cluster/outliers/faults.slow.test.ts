@@ -56,6 +56,22 @@ t.test('a member with a long ring list yields, although its peers cannot fetch t
   })
 })
 
+t.test('a member that has yielded does not keep its leases from its successors', async (t) => {
+  for (let seed = 1; seed <= rounds(30, 4); seed++) {
+    await sim.simulate({ ...LONG, nodes: 3, seed }, async (world) => {
+      const clusters = await world.joinAll()
+      const options = { slots: 32, mode: 'majority', voters: clusters.map(({ id }) => id) }
+      const rings = clusters.map((one) => one.on('fault', () => {}).ring('work', options))
+      await world.sleep(25_000)
+      world.rule(lose(0.8, { to: [0] }))
+      await world.until(() => clusters[1].member('node-0').rings[0].hanging, 60_000)
+      await t.resolves(
+        world.until(() => rings[1].owned.length + rings[2].owned.length === 32, 10_000),
+      )
+    })
+  }
+})
+
 /** Returns the time in which a host is replaced, some minutes after it has had three outages. */
 function failoverMs(prepare) {
   return sim.simulate({ ...LONG, nodes: 3 }, async (world) => {

@@ -162,7 +162,19 @@ export function toParticipant(
   const isIn = part !== undefined && !part.hanging && holds(part)
   const role = part?.leaving ? 'leaving' : 'in'
   const { since, balanceId, version } = part ?? {}
-  return { id, state, weight, zone, host, since, balanceId, version, part: isIn ? role : 'out' }
+  const isOutlier = member.outlier !== undefined
+  return {
+    id,
+    state,
+    weight,
+    zone,
+    host,
+    since,
+    balanceId,
+    version,
+    isOutlier,
+    part: isIn ? role : 'out',
+  }
 }
 
 export function mismatchError(

@@ -47,6 +47,8 @@ export interface RingView {
    * results of `isGone` and `successor` may change at that time.
    */
   dueAt(now: number): number
+  /** Whether a member has yielded as an outlier, and its time for handoffs is over. */
+  hasYielded?(now: number, id: string): boolean
   /** Whether a member has left the cluster gracefully, as opposed to having failed. */
   hasLeft(id: string): boolean
   /** Whether the member `id` is known to have opened the ring before the member `than`. */
