@@ -2,10 +2,11 @@
 // kind of fault than the spread of the seeds explains, or if data or tasks are lost that the release keeps.
 //
 //     node test/cluster/outliers/sweep.js RELEASE_FOLDER [SEEDS] [KIND...]
-import { execFileSync } from 'node:child_process'
+import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { promisify } from 'node:util'
 import { runFaults } from './fault-run.js'
 
 const KINDS = {
@@ -47,9 +48,9 @@ function planOf(kind, seed) {
 }
 
 /** Each build runs in a process of its own, because a simulator replaces the global timers. */
-function measure(folder, plans) {
+async function measure(folder, plans) {
   const args = [process.argv[1], '--run', folder, JSON.stringify(plans)]
-  return JSON.parse(execFileSync(process.execPath, args))
+  return JSON.parse((await promisify(execFile)(process.execPath, args)).stdout)
 }
 
 async function runAll(folder, plans) {
@@ -62,9 +63,9 @@ async function runAll(folder, plans) {
 
 const sum = (values) => values.reduce((total, value) => total + value, 0)
 
-function compare(release, kind, seeds) {
+async function compare(release, kind, seeds) {
   const plans = Array.from({ length: seeds }, (_, index) => planOf(kind, index + 1))
-  const [before, after] = [release, '.'].map((folder) => measure(folder, plans))
+  const [before, after] = await Promise.all([release, '.'].map((folder) => measure(folder, plans)))
   const rises = (name) => after.map((figures, index) => figures[name] - before[index][name])
   const total = sum(rises('failed'))
   const spread = 2 * Math.sqrt(sum(rises('failed').map((rise) => (rise - total / seeds) ** 2)))
@@ -90,4 +91,4 @@ const [first, second = 30, ...rest] = process.argv.slice(2)
 if (first === '--run') await runAll(second, JSON.parse(rest[0]))
 else
   for (const kind of rest.length > 0 ? rest : Object.keys(KINDS))
-    compare(first, kind, Number(second))
+    await compare(first, kind, Number(second))
