@@ -5,7 +5,7 @@ import type { MetadataPublisher } from '../members/metadata-publisher.js'
 import { VETO, describeOutlier } from '../members/outlier-report.js'
 import type { RingRegistry } from '../rings/ring-registry.js'
 import { ComplaintSender, type ComplaintSenderDeps } from './complaint-sender.js'
-import { LOST_PROBE, OUTAGE, OutlierRule } from './outlier-rule.js'
+import { LOST_PROBE, OUTAGE, OutlierRule, isPlausible } from './outlier-rule.js'
 
 interface OutlierMonitorDeps extends ComplaintSenderDeps {
   readonly id: string
@@ -42,8 +42,9 @@ export class OutlierMonitor {
   receive(from: string, kind: number): boolean {
     const { id, isEnabled, driver, periodMs } = this.deps
     if (from === id || (kind !== LOST_PROBE && kind !== OUTAGE)) return false
-    if (!isEnabled) return true
-    this.rule.receive(driver.loop.now() / periodMs, from, kind)
+    const nowMs = driver.loop.now()
+    if (!isEnabled || !isPlausible(kind, { nowMs, periodMs, journal: driver.journal })) return true
+    this.rule.receive(nowMs / periodMs, from, kind)
     if (this.reviewAt === Infinity) this.reviewAt = 0
     return true
   }

@@ -17,18 +17,29 @@ const MIN_WEIGHT = 4
 /** The shortest absence that is an outage. Complaints within this time describe one incident. */
 const INCIDENT = 8
 /** The direct acks in a row that a complaint requires. Loss slows the probes, so a time would not do. */
-const CLEAN_PROBES = { count: 20, within: 240 }
+const CLEAN_PROBES = 20
+/** How many of a member's latest probes must have had no direct ack before it accepts `LOST_PROBE`. */
+const OWN_PROBES = { minLost: 2, count: 6 }
+const PROBE_HISTORY = 240
 /** How long an outlier must be free of complaints. The time doubles with each relapse. */
 const QUIET = { min: 180, max: 1_920 }
 const PROBATION = 3_600
 const MAX_PEERS = 16
 
-/** What a member has observed about a peer that failed a probe, and that is now alive again. */
-interface Observations {
+interface History {
   readonly nowMs: number
-  readonly failedAtMs: number
   readonly periodMs: number
   readonly journal: Pick<ProtocolEventLog, 'since'>
+}
+
+interface Probe {
+  readonly member: MemberIndex
+  isDirect: boolean
+}
+
+/** What a member has observed about a peer that failed a probe, and that is now alive again. */
+interface Observations extends History {
+  readonly failedAtMs: number
   hasLostPing(fromMs: number, toMs: number): boolean
 }
 
@@ -46,21 +57,36 @@ export function complaintAbout(peer: MemberIndex, seen: Observations): Complaint
   return seen.hasLostPing(failedAtMs - INCIDENT * periodMs, failedAtMs) ? LOST_PROBE : undefined
 }
 
-/** A slow ack is still direct. Otherwise, every garbage collection would silence the member for a while. */
-function reachesAllBut(peer: MemberIndex, { nowMs, periodMs, journal }: Observations): boolean {
-  let [directAcks, isOverdue] = [0, false]
-  for (const { what, member } of journal.since(nowMs - CLEAN_PROBES.within * periodMs)) {
-    if (member === peer) continue
-    if (what === 'answered') directAcks++
-    else if (what === 'probed' && isOverdue) directAcks = 0
-    if (what === 'answered' || what === 'probed') isOverdue = false
-    else if (what === 'asked a relay') isOverdue = true
+function reachesAllBut(peer: MemberIndex, history: History): boolean {
+  const probes = recentProbes(history).filter(({ member }) => member !== peer)
+  return probes.slice(-CLEAN_PROBES).filter(({ isDirect }) => isDirect).length === CLEAN_PROBES
+}
+
+/**
+ * Returns whether a complaint about this member agrees with its own probes, which a bad link loses too.
+ * Otherwise, the peer's ping was lost by chance during a short pause.
+ */
+export function isPlausible(kind: Complaint, history: History): boolean {
+  if (kind === OUTAGE) return true
+  const probes = recentProbes(history).slice(-OWN_PROBES.count)
+  return probes.filter(({ isDirect }) => !isDirect).length >= OWN_PROBES.minLost
+}
+
+/** A slow ack is still direct. Otherwise, every garbage collection would look like packet loss. */
+function recentProbes({ nowMs, periodMs, journal }: History): Probe[] {
+  const probes: Probe[] = []
+  let current: Probe | undefined
+  for (const { what, member } of journal.since(nowMs - PROBE_HISTORY * periodMs)) {
+    if (what === 'probed') current = undefined
+    if (what !== 'answered' && what !== 'asked a relay') continue
+    if (current === undefined) probes.push((current = { member, isDirect: false }))
+    current.isDirect = what === 'answered'
   }
-  return !isOverdue && directAcks >= CLEAN_PROBES.count
+  return probes
 }
 
 /** Returns when the latest outage of each member ended. An outage that continues ends at Infinity. */
-function latestOutages({ nowMs, periodMs, journal }: Observations): Map<MemberIndex, number> {
+function latestOutages({ nowMs, periodMs, journal }: History): Map<MemberIndex, number> {
   const absentSince = new Map<MemberIndex, number>()
   const outages = new Map<MemberIndex, number>()
   for (const { at, what, member } of journal.since(nowMs - LIFETIME[OUTAGE] * periodMs)) {

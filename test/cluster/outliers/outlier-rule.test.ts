@@ -56,7 +56,10 @@ const absence = (member, from, to, end = 'refuted') => [
 
 function judge(events, { acks = 20, isLost = true } = {}) {
   const all = [
-    ...Array.from({ length: acks }, (_, index) => [1_900 + index, 'answered', 2]),
+    ...Array.from({ length: acks }, (_, index) => [
+      [1_900 + index, 'answered', 2],
+      [1_900 + index, 'probed', 2],
+    ]).flat(),
     ...events,
   ]
   const notes = all

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { OUTAGE } from '../../../lib/cluster/outliers/outlier-rule.js'
+import { LOST_PROBE, OUTAGE } from '../../../lib/cluster/outliers/outlier-rule.js'
 import { Entity, entities, memoryStore } from '../../../lib/entities/index.js'
 import { encodeUserPacket } from '../../../lib/network/wire/index.js'
 import { exportMetrics } from '../../../lib/observe/index.js'
@@ -223,6 +223,13 @@ t.test('a member that has yielded receives the entities when all other hosts lea
     const read = (_, key) => opened[0].get(`key-${key}`).write('')
     const lengths = await world.node(0).run(() => Promise.all(Array.from({ length: 100 }, read)))
     t.same([...new Set(lengths)], [1])
+  })
+})
+
+t.test('complaints about lost probes do not count while the own probes succeed', (t) => {
+  return withCluster({}, async ({ clusters, accuse }) => {
+    for (let round = 0; round < 3; round++) await accuse(0, LOST_PROBE)
+    t.ok(ownsSlots(clusters[0]))
   })
 })
 
