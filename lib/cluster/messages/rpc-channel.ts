@@ -48,7 +48,7 @@ const PEER_WAIT_MS = 3 * QUIET_MS
  * The topic of the liveness ping. The topic needs no handler, because even an error reply proves
  * that the connection works.
  */
-const PING_TOPIC = 'alive'
+export const PING_TOPIC = 'alive'
 const NO_BYTES = new Uint8Array(0)
 
 /** A call that is waiting for its reply. */

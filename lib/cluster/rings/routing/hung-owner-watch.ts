@@ -36,6 +36,8 @@ export class HungOwnerWatch {
   private readonly timer: CoalescingTimer
   /** The `hanging` flag in each ring list, which may be too long to search for every request. */
   private readonly flags = new WeakMap<object, boolean>()
+  /** Whether a member has responded to a ping since it announced each ring list. */
+  private readonly responses = new WeakMap<object, boolean>()
   private lastId = 0
 
   constructor(deps: HungOwnerWatchDeps) {
@@ -43,9 +45,9 @@ export class HungOwnerWatch {
     this.timer = new CoalescingTimer(deps.runtime, () => this.check())
   }
 
-  /** Returns whether another member has given up a slot that a successor is about to take. */
+  /** Returns whether a silent member has given up a slot that a successor is about to take. */
   isVacating(member: string, slot: number): boolean {
-    if (member === this.deps.id || !this.isHanging(member)) return false
+    if (member === this.deps.id || !this.isHanging(member) || this.responds(member)) return false
     return this.deps.currentGeneration().ring.ownerOfSlot(slot) !== undefined
   }
 
@@ -79,6 +81,17 @@ export class HungOwnerWatch {
       attempt.abandon(new GyreError(code, `member "${member}" has given up its slots`))
     }
     if (this.attempts.size > 0) this.timer.schedule(CHECK_INTERVAL_MS)
+  }
+
+  /** A member that still runs keeps serving a slot while its workers stop, which can take `drainMs`. */
+  private responds(member: string): boolean {
+    const { messenger, roster } = this.deps
+    const rings = roster.get(member)?.rings ?? []
+    if (rings.length > 0 && !this.responses.has(rings)) {
+      this.responses.set(rings, false)
+      void messenger.isResponsive(member).then((result) => this.responses.set(rings, result))
+    }
+    return this.responses.get(rings) === true
   }
 
   private isHanging(member: string): boolean {
