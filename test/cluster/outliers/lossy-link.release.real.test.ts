@@ -10,15 +10,17 @@ t.jobs = 2
 t.setTimeout(OPTIONS.timeout)
 
 for (const thread of [false, true]) {
-  t.test(`a member with 80 % loss yields, and returns (thread: ${thread})`, OPTIONS, async (t) => {
+  // tap stores the output of a test in its options, so the tests must not share them.
+  const options = { ...OPTIONS }
+  t.test(`a member with 80 % loss yields, and returns (thread: ${thread})`, options, async (t) => {
     const [healthy, lossy] = [new NetworkNamespace(t), new NetworkNamespace(t)]
     healthy.connect(lossy)
     healthy.run('ip', 'address', 'add', '10.9.0.1/24', 'dev', 'wire')
     lossy.run('ip', 'address', 'add', '10.9.0.2/24', 'dev', 'wire')
     const keys = randomBytes(32).toString('base64')
     function start({ name }, id, bind) {
-      const options = JSON.stringify({ id, bind, keys, thread, seeds: ['10.9.0.1:7000'] })
-      const command = [process.execPath, 'test/cluster/outliers/member.js', options]
+      const settings = JSON.stringify({ id, bind, keys, thread, seeds: ['10.9.0.1:7000'] })
+      const command = [process.execPath, 'test/cluster/outliers/member.js', settings]
       const stdio = ['ignore', 'ignore', 'ignore', 'ipc']
       const child = spawn('ip', ['netns', 'exec', name, ...command], { stdio })
       t.teardown(() => child.kill('SIGKILL'))
