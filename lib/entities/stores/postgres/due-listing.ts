@@ -3,6 +3,9 @@ import type { Query } from './query.js'
 
 type ResultRows = Awaited<ReturnType<Query>>['rows']
 
+/** Before version 17, PostgreSQL examines every revealed type for each range. This many pairs take about 2 ms. */
+const MAX_TYPE_RANGE_PAIRS = 5_000
+
 /** Requests one page of the due rows of a type. */
 export interface DueRequest {
   readonly type: string
@@ -10,7 +13,8 @@ export interface DueRequest {
   /** The page starts after this key, among the rows that have the first time of the first range. */
   readonly after: string
   readonly limit: number
-  /** Runs the `DueStatement`, with `type` as its first parameter. */
+  readonly statement: DueStatement
+  /** Runs the statement, with `type` as its first parameter. */
   readonly run: (values: readonly unknown[]) => Promise<ResultRows>
 }
 
@@ -25,6 +29,10 @@ export class DueStatement {
   constructor(table: string, layout: string) {
     this.text = buildStatement(table, layout, true)
     this.plain = buildStatement(table, layout, false)
+  }
+
+  get revealsTypes(): boolean {
+    return this.text !== this.plain
   }
 
   noteResult(rows: ResultRows): void {
@@ -72,6 +80,13 @@ function buildStatement(table: string, layout: string, mayHavePartitions: boolea
 /** Resolves with the rows of each request. */
 export async function listDue(requests: readonly DueRequest[]): Promise<ResultRows[]> {
   const ranges = requests.flatMap((request) => request.ranges)
+  if (
+    requests[0].statement.revealsTypes &&
+    (requests.length - 1) * ranges.length > MAX_TYPE_RANGE_PAIRS
+  ) {
+    const half = Math.floor(requests.length / 2)
+    return [...(await listDue(requests.slice(0, half))), ...(await listDue(requests.slice(half)))]
+  }
   const limits = requests.map(({ limit }) => limit)
   let count = 0
   const tails = requests.map((request) => (count += request.ranges.length))

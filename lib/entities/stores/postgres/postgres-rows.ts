@@ -130,6 +130,7 @@ export class PostgresRows implements RowServer {
       ranges,
       after: isContinued ? String(key) : '',
       limit: Math.min(limit, MAX_INTEGER),
+      statement: this.statements.due,
       run: async (values) => {
         const found = await this.run(this.statements.due.text, values)
         this.statements.due.noteResult(found)

@@ -6,13 +6,13 @@ import { builtInOf } from '../../../../lib/entities/stores/built-in-store.js'
 // These tests use a fake pool. test/entities/stores/wake-band.real.test.ts runs the statement.
 
 /** Each request of a listing finds one row, whose key is the request's type. */
-function fakeStore() {
+function fakeStore(kind = 'r') {
   const listings: any[][] = []
   const query = async (text: string, values: any[]) => {
     if (!text.includes('wake_at <=')) return { rows: [] }
     listings.push(values)
     const rows = [values[0], ...values[1]].map((key, at) => {
-      return { layout: '1', request: at + 1, key, long_key: null, wake_at: 50 }
+      return { layout: '1', kind, request: at + 1, key, long_key: null, wake_at: 50 }
     })
     return { rows }
   }
@@ -65,5 +65,21 @@ t.test('a listing reveals its types until the table proves to have no partitions
     const store = postgresStore({ query })
     for (const type of 'ab') await store.open(contextOf(type)).due(60, { limit: 1 })
     t.same(reveals, expected)
+  }
+})
+
+t.test('only a partitioned table splits a listing of many types', async (t) => {
+  const types = Array.from({ length: 100 }, (_, at) => `type-${at}`)
+  for (const [kind, statements] of Object.entries({ r: 1, p: 2 })) {
+    const { store, listings } = fakeStore(kind)
+    const tables = types.map((type) => builtInOf(store)!.open(contextOf(type), {}))
+    const poll = () => Promise.all(tables.map((table) => table.due(60, { limit: 9, from: 40 })))
+    await poll()
+    listings.length = 0
+    t.same(
+      (await poll()).flatMap(({ keys }) => keys),
+      types,
+    )
+    t.equal(listings.length, statements)
   }
 })
