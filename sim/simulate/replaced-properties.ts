@@ -22,11 +22,17 @@ export function replace<T extends object, K extends keyof T>(
   redefine(of, key, { value: make(of[key] as NonNullable<T[K]>), writable: true })
 }
 
-export function redefine(of: object, key: PropertyKey, descriptor: PropertyDescriptor): void {
+export function redefine(
+  of: object,
+  key: PropertyKey,
+  descriptor: PropertyDescriptor,
+  shouldRestore: () => boolean = () => true,
+): void {
   const had = Object.getOwnPropertyDescriptor(of, key)
   const enumerable = had?.enumerable ?? true
   Object.defineProperty(of, key, { ...descriptor, configurable: true, enumerable })
   onRestore(() => {
+    if (!shouldRestore()) return
     if (had === undefined) Reflect.deleteProperty(of, key)
     else Reflect.defineProperty(of, key, had)
   })
@@ -56,8 +62,11 @@ export function diverted(
   })
 }
 
+/** If other code replaces the function in turn, as a stub does, its version stays after the run. */
 export function divert(of: object, key: string, simulated: (call: SimulatedCall) => unknown): void {
   // Bun and Deno lack some of the functions of Node.js.
-  if (typeof Reflect.get(of, key) !== 'function') return
-  replace(of as Record<string, AnyFunction>, key, (real) => diverted(real, simulated))
+  const real = Reflect.get(of, key)
+  if (typeof real !== 'function') return
+  const value = diverted(real, simulated)
+  redefine(of, key, { value, writable: true }, () => Reflect.get(of, key) === value)
 }

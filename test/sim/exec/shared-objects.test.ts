@@ -1,0 +1,43 @@
+import dns from 'node:dns'
+import http from 'node:http'
+import t from 'tap'
+import { simulate } from '../../../sim/simulate/simulate.js'
+import { running } from './programs.js'
+
+t.test('the patches of an entry file end with its simulation', async (t) => {
+  const code = `const http = require('http')
+    console.log(http.get.name, 'toJSON' in BigInt.prototype)
+    http.get = function patched() {}
+    http.globalAgent = new http.Agent({ maxSockets: 1 })
+    http.Server.prototype.emit = require('dns').lookup = BigInt.prototype.toJSON = () => {}
+    Error.stackTraceLimit = 3`
+  const read = () => ({
+    globalAgent: http.globalAgent,
+    emit: http.Server.prototype.emit,
+    lookup: dns.lookup,
+    stackTraceLimit: Error.stackTraceLimit,
+  })
+  const before = read()
+  for (const run of ['first', 'second']) {
+    t.same(await running(t, { 'main.cjs': code }), ['get false'], `the ${run} run starts afresh`)
+  }
+  for (const [name, value] of Object.entries(read())) t.ok(value === before[name], name)
+})
+
+t.test('a stub or a polyfill that the test installs outlives the simulation', async (t) => {
+  const { lookup } = dns
+  t.teardown(() => Object.assign(dns, { lookup }))
+  // Node.js 20 has no global WebSocket.
+  globalThis.WebSocket ??= EventTarget
+  const stub = () => {}
+  await simulate({ nodes: 1 }, async () => {
+    dns.lookup = globalThis.WebSocket = stub
+  })
+  t.equal(dns.lookup, stub)
+  t.equal(globalThis.WebSocket, stub)
+})
+
+t.test('an entry file can fetch a data URL', async (t) => {
+  const code = `fetch('data:,hello').then((reply) => reply.text()).then(console.log, console.log)`
+  t.same(await running(t, { 'main.cjs': code }), ['hello'])
+})
