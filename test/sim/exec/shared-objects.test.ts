@@ -1,3 +1,4 @@
+import { channel } from 'node:diagnostics_channel'
 import dns from 'node:dns'
 import http from 'node:http'
 import t from 'tap'
@@ -40,4 +41,14 @@ t.test('a stub or a polyfill that the test installs outlives the simulation', as
 t.test('an entry file can fetch a data URL', async (t) => {
   const code = `fetch('data:,hello').then((reply) => reply.text()).then(console.log, console.log)`
   t.same(await running(t, { 'main.cjs': code }), ['hello'])
+})
+
+t.test('the diagnostics subscriptions of an entry file end with its simulation', async (t) => {
+  const code = `const channels = require('diagnostics_channel')
+    channels.subscribe('orders', () => console.log('by name'))
+    channels.channel('orders').subscribe(() => console.log('by channel'))
+    channels.channel('orders').publish({})`
+  const orders = channel('orders')
+  t.same(await running(t, { 'main.cjs': code }), ['by name', 'by channel'])
+  t.notOk(orders.hasSubscribers)
 })
