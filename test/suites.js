@@ -43,7 +43,7 @@ function slowProcessOf(file) {
   if (file.startsWith('test/sim/entities/')) return 'slow/entity-sweeps'
   if (file.startsWith('test/sim/exhaustive/')) return 'slow/searches'
   if (isIn(file, 'entities')) return 'slow/entities'
-  if (isIn(file, 'cluster', 'membership', 'rings', 'system')) return 'slow/cluster'
+  if (isIn(file, 'cache', 'cluster', 'membership', 'rings', 'system')) return 'slow/cluster'
   return file.split('/', 2).join('/')
 }
 

@@ -1,4 +1,4 @@
-import { OBJECT_OPTION_SPECS } from '../../lib/rings/objects/object-options.js'
+import { OBJECT_OPTION_SPECS } from '../../lib/objects/object-options.js'
 import { HTTP_OPTION_SPECS } from '../../lib/adapters/http/listener-options.js'
 import type { ChoiceOptionSpec, NumberOptionSpec } from '../../lib/base/option-validation.js'
 import { JOIN_ROWS } from '../../lib/cluster/joining/cluster-options.js'

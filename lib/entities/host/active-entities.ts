@@ -1,7 +1,7 @@
 import { type MemoryAccount, type Reclaimable, textBytes } from '../../base/memory-account.js'
 import { TransientMap } from '../../base/transient-map.js'
 import type { RingClock, Term } from '../../index.js'
-import { Activation, ActivationTable } from '../../rings/activation/index.js'
+import { Activation, ActivationTable } from '../../activation/index.js'
 import type { EntityRow } from '../stores/entity-store.js'
 import type { EntityLane } from './entity-lane.js'
 import type { CachedEntity } from './lane-host.js'

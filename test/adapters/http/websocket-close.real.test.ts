@@ -6,7 +6,7 @@ import { promisify } from 'node:util'
 import t, { type Test } from 'tap'
 import { WebSocket, WebSocketServer } from 'ws'
 import type { UpgradeHandler } from '../../../lib/adapters/http/index.js'
-import { type RingObjects, objectsOnRing } from '../../../lib/rings/objects/index.js'
+import { type RingObjects, objectsOnRing } from '../../../lib/objects/index.js'
 import { until } from '../../support/until.js'
 import { pathOf, webNode, type WebNode } from '../../support/web-nodes.js'
 

@@ -3,7 +3,7 @@ import { LOST_PROBE, OUTAGE } from '../../../lib/cluster/outliers/outlier-rule.j
 import { Entity, entities, memoryStore } from '../../../lib/entities/index.js'
 import { encodeUserPacket } from '../../../lib/network/wire/index.js'
 import { exportMetrics } from '../../../lib/observe/index.js'
-import { objectsOnRing } from '../../../lib/rings/objects/index.js'
+import { objectsOnRing } from '../../../lib/objects/index.js'
 import { simulate } from '../../../sim/index.js'
 import { slowDown } from '../../../sim/network/rules.js'
 import { componentsOf } from '../../support/components.js'

@@ -1,7 +1,7 @@
-import { GyreError } from '../base/error.js'
-import type { MemoryAccount, Reclaimable } from '../base/memory-account.js'
-import { type OptionSpecs, checkOptionNames, resolveOptions } from '../base/option-validation.js'
-import { registerAll } from '../base/register-all.js'
+import { GyreError } from './base/error.js'
+import type { MemoryAccount, Reclaimable } from './base/memory-account.js'
+import { type OptionSpecs, checkOptionNames, resolveOptions } from './base/option-validation.js'
+import { registerAll } from './base/register-all.js'
 import {
   type ClusterRing,
   type Codec,
@@ -10,7 +10,7 @@ import {
   type RouteHandler,
   type RoutedRequest,
   json,
-} from '../index.js'
+} from './index.js'
 import { LRU } from 'tiny-lru'
 
 export interface CacheOptions<T> {

@@ -4,10 +4,10 @@ import {
   type ObjectContext,
   type ObjectsOnRingOptions,
   objectsOnRing,
-} from '../../../lib/rings/objects/index.js'
-import type { Cluster, ClusterRing, GyreError } from '../../../lib/index.js'
-import type { SimulatedWorld } from '../../../sim/index.js'
-import { withRings } from '../../cluster/rings/with-rings.js'
+} from '../../lib/objects/index.js'
+import type { Cluster, ClusterRing, GyreError } from '../../lib/index.js'
+import type { SimulatedWorld } from '../../sim/index.js'
+import { withRings } from '../cluster/rings/with-rings.js'
 
 // Tests the life cycle of the objects of `objectsOnRing`.
 

@@ -1,6 +1,6 @@
 import type { Duplex } from 'node:stream'
-import { GyreError, errorMessage } from '../../base/error.js'
-import type { ClusterRing, SlotContext } from '../../index.js'
+import { GyreError, errorMessage } from '../base/error.js'
+import type { ClusterRing, SlotContext } from '../index.js'
 import { Activation } from '../activation/index.js'
 import type { CloseReason, ObjectContext, ObjectsOnRingOptions } from './object-options.js'
 

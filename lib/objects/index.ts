@@ -1,7 +1,7 @@
 /** `gyre/objects` keeps one live object for each key, on the member that owns the key. */
-import { GyreError } from '../../base/error.js'
-import { checkOptionNames, resolveOptions } from '../../base/option-validation.js'
-import type { ClusterRing } from '../../index.js'
+import { GyreError } from '../base/error.js'
+import { checkOptionNames, resolveOptions } from '../base/option-validation.js'
+import type { ClusterRing } from '../index.js'
 import {
   OBJECT_OPTION_NAMES,
   OBJECT_OPTION_SPECS,

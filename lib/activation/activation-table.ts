@@ -1,4 +1,4 @@
-import type { RingClock } from '../../index.js'
+import type { RingClock } from '../index.js'
 
 /** The most activations that one timer callback evicts, so that the event loop stays responsive. */
 const MAX_EVICTIONS_PER_TICK = 2_000

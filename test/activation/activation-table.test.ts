@@ -1,5 +1,5 @@
 import t from 'tap'
-import { Activation, ActivationTable } from '../../../lib/rings/activation/index.js'
+import { Activation, ActivationTable } from '../../lib/activation/index.js'
 
 /** Creates a table with a manual clock. `pass` advances the clock and fires the due timer. */
 function tableOf(max: number) {

@@ -1,4 +1,4 @@
-import type { NamesOf, OptionSpecs } from '../../base/option-validation.js'
+import type { NamesOf, OptionSpecs } from '../base/option-validation.js'
 
 /** Describes one live object. It is passed to `open` and `close`, and the object may keep it. */
 export interface ObjectContext {
