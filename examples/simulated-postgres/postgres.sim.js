@@ -1,7 +1,8 @@
 // Takes the service of `gyre init` through random faults, with its real `pg` client. Copy both files of
 // this folder into that project, and run:
 //
-//     npm install pg && npm install --save-dev @electric-sql/pglite
+//     npm install pg
+//     npm install --save-dev @electric-sql/pglite
 //     npx gyre sim sweep postgres.sim.js --seeds 1..20
 import assert from 'node:assert/strict'
 import { PGlite } from '@electric-sql/pglite'
