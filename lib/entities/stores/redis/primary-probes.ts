@@ -39,8 +39,8 @@ export async function shareWrites(
   suspect: Evaluate,
   key: string,
 ): Promise<boolean> {
-  // With both keys, a cluster rejects a marker that would test another shard.
-  const keys = [key, `${key}:probe:${randomUUID()}`]
+  // If `key` has no hash tag, the final tag selects its shard. With both keys, a cluster rejects any other shard.
+  const keys = [key, `${key}:probe:${randomUUID()}{${key}}`]
   try {
     await trusted(SET_MARKER, keys, [])
     const deleted = Number(await suspect(DELETE_MARKER, keys, []))

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Redis } from 'ioredis'
 import t from 'tap'
 import { redisLeases, redisStore } from '../../../../lib/adapters/redis/index.js'
+import { shareWrites } from '../../../../lib/entities/stores/redis/primary-probes.js'
 import { Endpoint } from '../../../support/endpoint.js'
 import { freePort } from '../../../support/free-port.js'
 import { loadClient, REDIS_CLIENTS } from '../../../support/guide-clients.js'
@@ -25,9 +26,9 @@ const STORES = {
   },
 }
 
-async function startServer(t, acl) {
+async function startServer(t, acl, flags = []) {
   const port = await freePort()
-  const server = await startRedis(port, ['--repl-diskless-sync-delay', '0'])
+  const server = await startRedis(port, ['--repl-diskless-sync-delay', '0', ...flags])
   const admin = new Redis(server.path).on('error', () => {})
   t.teardown(() => (admin.disconnect(), server.hang(false), server.stop()))
   await admin.acl('SETUSER', 'app', 'on', '>secret', '~gyre:*', ...acl)
@@ -104,3 +105,17 @@ for (const [name, acl] of Object.entries(ACLS)) {
     t.ok((await accepted()) > before, 'duplicates have been opened and closed')
   })
 }
+
+t.test(
+  'a cluster accepts the temporary key, with or without a hash tag',
+  { ...options },
+  async (t) => {
+    const flags = ['--cluster-enabled', 'yes', '--cluster-port', String(await freePort())]
+    const { admin } = await startServer(t, [], flags)
+    await admin.cluster('ADDSLOTSRANGE', 0, 16_383)
+    await until(async () => /cluster_state:ok/.test(await admin.cluster('INFO')), 30_000)
+    const evaluate = (script, keys) => admin.eval(script, keys.length, ...keys)
+    for (const key of ['gyre:leases:jobs', 'gyre:entities:{jobs}:heads'])
+      t.ok(await shareWrites(evaluate, evaluate, key), key)
+  },
+)
