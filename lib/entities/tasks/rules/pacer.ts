@@ -14,14 +14,16 @@ export interface PlannedBooking extends Booking {
 
 /**
  * Spaces the starts of different hosts under a low rate, which would otherwise earn their starts in
- * step. It only delays starts that the shares allow, so a wrong time cannot raise a limit. A booking
- * is postponed at most once, so no host starves. All times are on this host's monotonic clock.
+ * step. It only delays starts that the shares allow, so a wrong time cannot raise a limit. An earned
+ * start is postponed at most once, so no host starves. All times are on this host's monotonic clock.
  */
 export class Pacer {
   /** When this host may start a task. It is undefined until a start has been booked. */
   opensAt: number | undefined
   readonly rate: number
   private last = -Infinity
+  /** The bookings of other hosts in the latest read, and the latest such booking that has become due. */
+  private foreign: readonly number[] = []
   private starts = 0
   private wasPostponed = false
 
@@ -44,17 +46,24 @@ export class Pacer {
     if (at > this.last) this.last = at
   }
 
-  /** Returns the first free time between the starts of all hosts, or an earlier booking of this host. */
-  findGap(others: readonly Booking[], now: number): number {
+  /**
+   * Returns the first free time between the starts of all hosts, or an earlier booking of this host.
+   * A host that has not yet earned its start goes last, because it would miss a gap and then start late.
+   */
+  findGap(others: readonly Booking[], now: number, hasEarned: boolean): number {
     const intervalMs = 1_000 / this.rate
-    const times = [this.last, ...others.flatMap(({ last, next }) => [last, next])].filter(isTime)
+    // A host that shuts down can use its booking and remove its entry between two reads.
+    const due = Math.max(...this.foreign.filter((at) => at <= now))
+    this.foreign = [due, ...others.map(({ next }) => next)].filter(isTime)
+    const times = [this.last, ...this.foreign, ...others.map(({ last }) => last)].filter(isTime)
     let gap = now
     for (const at of times.sort((one, other) => one - other))
-      if (at < gap + (1 - TOLERANCE) * intervalMs) gap = Math.max(gap, at + intervalMs)
+      if (!hasEarned || at < gap + (1 - TOLERANCE) * intervalMs)
+        gap = Math.max(gap, at + intervalMs)
     const { opensAt } = this
     if (!isTime(opensAt) || opensAt >= gap + intervalMs / 2) return gap
-    // A booking that is due must stay valid, because its task may also need that of another limit.
-    if (opensAt <= now) return opensAt
+    // An earned booking that is due stays valid, because its task may also need that of another limit.
+    if (opensAt <= now) return hasEarned ? opensAt : gap
     // Bookings collide if a new host has misjudged a skewed clock.
     const collides = others.some(({ next = NaN }) => Math.abs(next - opensAt) < intervalMs / 2)
     return collides && !this.wasPostponed ? gap : opensAt

@@ -3,6 +3,8 @@ import { type Demand, NOT_WAITING, isWaiting } from './shares.js'
 
 /** For how many rounds of the ledger a host keeps a place. Moving a place wastes up to one round. */
 const ROUNDS_PER_TURN = 15
+/** The same if the groups also share a rate, whose share takes further rounds to follow the place. */
+const ROUNDS_PER_TURN_WITH_RATE = 45
 /** For how many turns a host goes last after it has wasted a place for a second. */
 const STALLED_TURNS = 8
 /** Sorts a ticket behind those of all hosts that can use their places. */
@@ -27,9 +29,8 @@ export class PlaceRotation {
   private turns = new Map<string, Turn>()
 
   /** Returns this host's demands with their tickets. */
-  draw(own: readonly Demand[], others: readonly Demand[], now: number, roundMs: number): Demand[] {
+  draw(own: readonly Demand[], others: readonly Demand[], now: number, turnMs: number): Demand[] {
     const before = this.turns
-    const turnMs = ROUNDS_PER_TURN * roundMs
     let highest = [...others, ...before.values()].reduce(
       (most, { ticket = 0 }) => Math.max(most, ticket),
       0,
@@ -56,6 +57,13 @@ export class PlaceRotation {
     const turn = this.turns.get(limits.join())
     if (turn !== undefined && !isStalled) turn.servedAt ??= now
   }
+}
+
+export function roundsPerTurn(allowances: Allowances): number {
+  const hasRate = [...allowances.values()].some(
+    (one) => !one.isForGroup && one.total.rate < Infinity,
+  )
+  return hasRate ? ROUNDS_PER_TURN_WITH_RATE : ROUNDS_PER_TURN
 }
 
 /**

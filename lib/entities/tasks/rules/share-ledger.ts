@@ -3,7 +3,7 @@ import { QUANTITIES, type Quantity } from '../../definition/task-limits.js'
 import type { Allowance, Amounts } from './allowance.js'
 import { type Entry, LedgerReader, RENEWAL_MS, type Sighting, isEntry } from './ledger-reader.js'
 import { type Booking, type PlannedBooking, shiftBooking } from './pacer.js'
-import { PlaceRotation, inRotation } from './place-rotation.js'
+import { PlaceRotation, inRotation, roundsPerTurn } from './place-rotation.js'
 import type { RuleTable } from './rule-table.js'
 import { type Demand, EPSILON, divide, isWaiting } from './shares.js'
 
@@ -14,7 +14,7 @@ const [MIN_INTERVAL_MS, INTERVAL_MS_PER_HOST, MAX_INTERVAL_MS] = [200, 25, 1_500
 const URGENT_FRACTION = 0.1
 /** The part of its grace period after which an idle host checks whether others need its share. */
 const IDLE_FRACTION = 0.1
-/** A host books one start per round, so bookings would slow down hosts that start tasks more often. */
+/** Booking a start and moving a place each take a round, which would slow down busier hosts and places. */
 const MIN_ROUNDS_PER_BOOKING = 2
 /** How long a host uses its shares after it has sent its entry. */
 const LEASE_MS = 6_000
@@ -126,8 +126,9 @@ export class ShareLedger {
         const sightings = this.reader.read(foreign, this.graceOf)
         const others = sightings.filter(({ isExpired }) => !isExpired).map(({ entry }) => entry)
         const rivals = others.flatMap((entry) => entry.demands)
+        const turnMs = roundsPerTurn(holder.allowances) * this.roundMs
         const demands = holder.hasGroups
-          ? this.rotation.draw(measured, rivals, clock.now(), this.roundMs)
+          ? this.rotation.draw(measured, rivals, clock.now(), turnMs)
           : measured
         shares = this.plan(others, demands)
         this.grant((id, share) => smaller(share, shares.get(id) ?? NOTHING))
@@ -221,15 +222,33 @@ export class ShareLedger {
       }
     }
     const awaited = awaitedLimits(demands)
+    const paced = demands.map(({ limits }) =>
+      limits.filter((id) => holder.allowances.get(id)?.pacer),
+    )
+    const combined = new Set(paced.filter((ids) => ids.length > 1).flat())
     const plans = new Map<string, PlannedBooking>()
-    for (const [id, { pacer }] of holder.allowances) {
+    for (const [id, allowance] of holder.allowances) {
+      const { pacer } = allowance
       if (pacer === undefined) continue
       const { bookings = [], waiting = 0 } = rivals.get(id) ?? {}
-      const canBook = (1_000 * (waiting + 1)) / pacer.rate >= MIN_ROUNDS_PER_BOOKING * this.roundMs
-      if (!awaited.has(id)) plans.set(id, pacer.plan(undefined))
-      else plans.set(id, pacer.plan(canBook ? pacer.findGap(bookings, clock.now()) : -Infinity))
+      const takers = Math.min(waiting + 1, this.placesUnder(allowance, demands))
+      const canBook = (1_000 * takers) / pacer.rate >= MIN_ROUNDS_PER_BOOKING * this.roundMs
+      // Tasks that need two bookings would lose starts if they went last under both limits.
+      const hasEarned = combined.has(id) || allowance.startsWithin(this.roundMs / 1_000) > 0
+      const next = canBook ? pacer.findGap(bookings, clock.now(), hasEarned) : -Infinity
+      plans.set(id, pacer.plan(awaited.has(id) ? next : undefined))
     }
     return plans
+  }
+
+  /** Estimates how many tasks under a limit may run in the cluster, given their other limits. */
+  private placesUnder({ id, total }: Allowance, demands: readonly Demand[]): number {
+    const placesOf = (limit: string): number =>
+      this.deps.holder.allowances.get(limit)?.total.running ?? Infinity
+    let places = 0
+    for (const { limits } of demands)
+      if (limits.includes(id)) places += Math.min(...limits.map(placesOf))
+    return Math.min(total.running, places)
   }
 
   /**

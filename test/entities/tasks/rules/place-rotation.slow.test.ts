@@ -46,3 +46,12 @@ t.test('a single place follows the bookings of a low rate', async (t) => {
     t.ok(depot.starts.length > 0.9 * 40, `${depot.starts.length} of 40 starts`)
   })
 })
+
+t.test('a single place keeps 90 % of a rate whose bookings it could not follow', async (t) => {
+  await withDepot({ nodes: 5, taskLimits: [{ running: 1, rate: 4 }] }, async (depot) => {
+    depot.database.maxLatencyMs = 4
+    await depot.submit('ann', 200, 200, 'local')
+    await depot.world.sleep(20_000)
+    t.ok(depot.starts.length >= 0.9 * 80, `${depot.starts.length} of 80 starts`)
+  })
+})
