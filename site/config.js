@@ -34,7 +34,7 @@ export default defineConfig({
   // These files are served unchanged, so VitePress does not know them as pages. A partial build
   // also lacks most pages.
   ignoreDeadLinks: process.env.SITE_IS_PARTIAL === '1' || [
-    /proto\/gyre\.proto$/,
+    /proto\/[\w-]+\.proto$/,
     /LICENSE$/,
     /deploy\/(Dockerfile|gyre\.(service|lua))$/,
   ],
