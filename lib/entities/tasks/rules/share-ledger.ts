@@ -233,8 +233,10 @@ export class ShareLedger {
       const { bookings = [], waiting = 0 } = rivals.get(id) ?? {}
       const takers = Math.min(waiting + 1, this.placesUnder(allowance, demands))
       const canBook = (1_000 * takers) / pacer.rate >= MIN_ROUNDS_PER_BOOKING * this.roundMs
-      // Tasks that need two bookings would lose starts if they went last under both limits.
-      const hasEarned = combined.has(id) || allowance.startsWithin(this.roundMs / 1_000) > 0
+      // Going last would lose starts if tasks need two bookings, or if no host could fill the gap in time.
+      const keepsGap =
+        combined.has(id) || 1_000 / pacer.rate < MIN_ROUNDS_PER_BOOKING * this.roundMs
+      const hasEarned = keepsGap || allowance.startsWithin(this.roundMs / 1_000) > 0
       const next = canBook ? pacer.findGap(bookings, clock.now(), hasEarned) : -Infinity
       plans.set(id, pacer.plan(awaited.has(id) ? next : undefined))
     }
