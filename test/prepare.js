@@ -5,7 +5,8 @@ import { load } from './typescript-hooks.mjs'
 
 for (const folder of ['lib', 'sim', 'test', 'docs']) {
   for (const path of readdirSync(folder, { recursive: true })) {
-    if (/(?<!\.d)\.ts$/.test(path))
+    // The NestJS service has decorators, so its test compiles it with tsc.
+    if (!path.endsWith('nest.ts') && /(?<!\.d)\.ts$/.test(path))
       await load(new URL(`../${folder}/${path}`, import.meta.url).href)
   }
 }
