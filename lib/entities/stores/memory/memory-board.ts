@@ -24,6 +24,8 @@ export interface BoardEntry {
   /** The number of this member's latest note that the process has received. */
   told: number
   isBeingTold: boolean
+  /** Whether the process has ever sent `Envelope.keepsCopies`. */
+  keepsCopies?: boolean
 }
 
 /** A table of the memory store, as the board sees it. */
@@ -103,8 +105,9 @@ export class MemoryBoard {
   }
 
   /** Records the note that a message of a replica has carried. */
-  receive(name: string, note: MemoryNote): void {
+  receive(name: string, note: MemoryNote, keepsCopies?: boolean): void {
     const entry = this.entryOf(name)
+    if (entry && keepsCopies) entry.keepsCopies = true
     if (entry === undefined || note.number <= (entry.note?.number ?? -1)) return
     entry.note = note
     this.summarise()
@@ -118,6 +121,12 @@ export class MemoryBoard {
     if (instance === this.cluster.instance) return this.own
     const entry = this.entries.get(id)
     return entry?.instance === instance ? entry.note : undefined
+  }
+
+  /** Returns whether a replica of another process may drop the copies of a member that yields. */
+  mayDropCopies(name: string): boolean {
+    const entry = this.entryOf(name)
+    return entry !== undefined && !entry.keepsCopies
   }
 
   /** Returns undefined if the replica belongs to this process, or to one that has been replaced. */

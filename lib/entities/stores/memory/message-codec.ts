@@ -35,15 +35,18 @@ export interface Envelope {
   readonly note?: MemoryNote | undefined
   /** Whether the sender had a weight above 0 when it opened the table. Omitted once it has a view. */
   readonly wasHost?: boolean | undefined
+  /** Whether the sender's plans keep a yielding member's copies. Omitted while the table is settled. */
+  readonly keepsCopies?: boolean | undefined
 }
 
 /** Batches and their confirmations travel on links, and have their own codec. */
 export function encodeEnvelope(envelope: Envelope): Uint8Array {
   const { from, to, message, isIdle, note } = envelope
   const wasHost = envelope.wasHost || undefined
+  const keepsCopies = envelope.keepsCopies || undefined
   const writer = new FrameWriter()
   const memory = note && encodeNote(note)
-  if (message === undefined) return writer.finish({ from, memory, wasHost })
+  if (message === undefined) return writer.finish({ from, memory, wasHost, keepsCopies })
   const { viewId, viewNumber, body } = message
   const idle = isIdle || undefined
   return writer.finish({
@@ -55,15 +58,17 @@ export function encodeEnvelope(envelope: Envelope): Uint8Array {
     idle,
     memory,
     wasHost,
+    keepsCopies,
   })
 }
 
 export function decodeEnvelope(reader: FrameReader): Envelope {
-  const { from, to, viewId, viewNumber, body, idle, memory, wasHost } = reader.header
+  const { from, to, viewId, viewNumber, body, idle, memory, wasHost, keepsCopies } = reader.header
   const sender = {
     from: name(from),
     ...(memory !== undefined && { note: decodeNote(memory) }),
     ...(wasHost === true && { wasHost }),
+    ...(keepsCopies === true && { keepsCopies }),
   }
   if (body === undefined) return sender
   const message = {
