@@ -1,4 +1,5 @@
 import t from 'tap'
+import { VERSION } from '../../lib/base/version.js'
 import { AgentLog } from '../../lib/cli/agent-log.js'
 import { run } from '../../lib/cli/dispatch.js'
 import { FakeTerminal } from './terminal.js'
@@ -11,8 +12,8 @@ t.test('gyre', async (t) => {
       [['help'], /gyre agent/],
       [['--help'], /gyre sim/],
       [['version'], /^\d+\.\d+\.\d+$/],
-      [['--version'], /^0\.1\.0$/],
-      [['-v'], /^0\.1\.0$/],
+      [['--version'], new RegExp(`^${VERSION}$`)],
+      [['-v'], new RegExp(`^${VERSION}$`)],
       [['agent', '--help'], /--ring NAME\[:SLOTS\]/],
       [['demo', '--help'], /--nodes N/],
       [['help', 'agent'], /^gyre agent — [^]*--ring NAME/],
