@@ -28,6 +28,11 @@ t.test('the patches of an entry file end with its simulation', async (t) => {
 t.test('a stub or a polyfill that the test installs outlives the simulation', async (t) => {
   const { lookup } = dns
   t.teardown(() => Object.assign(dns, { lookup }))
+  const original = Object.getOwnPropertyDescriptor(globalThis, 'WebSocket')
+  t.teardown(() => {
+    if (original === undefined) delete globalThis.WebSocket
+    else Object.defineProperty(globalThis, 'WebSocket', original)
+  })
   // Node.js 20 has no global WebSocket.
   globalThis.WebSocket ??= EventTarget
   const stub = () => {}
