@@ -6,6 +6,8 @@ import { complaintAbout } from './outlier-rule.js'
 
 /** A complaint is repeated, because its receiver may lose most of its input. */
 const REPEAT_PERIODS = 4
+/** A longer gap between two polls shows that this member has been paused. */
+const MAX_POLL_GAP = { periods: 2, extraMs: 250 }
 
 export interface ComplaintSenderDeps {
   readonly periodMs: number
@@ -29,9 +31,12 @@ export class ComplaintSender {
   }
 
   poll(now: number): void {
-    const { driver } = this.deps
+    const { driver, periodMs } = this.deps
     const { probesFailed } = driver.node.counters
     if (probesFailed !== this.probesFailed) this.readFailure()
+    // After a pause, the complaint would arrive long after those of other peers, and count as a new incident.
+    if (now - this.polledAt > MAX_POLL_GAP.periods * periodMs + MAX_POLL_GAP.extraMs)
+      this.failure = undefined
     this.probesFailed = probesFailed
     this.polledAt = now
     if (this.failure) this.judge(now, this.failure.peer, this.failure.at)

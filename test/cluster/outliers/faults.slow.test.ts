@@ -40,6 +40,21 @@ t.test(
   },
 )
 
+t.test('one outage counts once, even if a peer is paused when it ends', async (t) => {
+  for (let seed = 1; seed <= rounds(30, 1); seed++) {
+    await sim.simulate({ ...LONG, nodes: 5, seed }, async (world) => {
+      const clusters = await world.joinAll()
+      for (const cluster of clusters) open(cluster)
+      await world.sleep(25_000)
+      world.stall(0, 6_000)
+      await world.sleep(5_500)
+      world.stall(1, 5_000)
+      await world.sleep(15_000)
+      t.equal(clusters[0].self.outlier, undefined)
+    })
+  }
+})
+
 t.test('a key that keeps blocking its owner makes one member yield at a time', async (t) => {
   const plan = { nodes: 5, faults: { hotKey: [6, 15] }, seconds: rounds(3_600, 150) }
   t.match(await run(plan), { yielders: 1 })
