@@ -14,8 +14,10 @@ const [MIN_INTERVAL_MS, INTERVAL_MS_PER_HOST, MAX_INTERVAL_MS] = [200, 25, 1_500
 const URGENT_FRACTION = 0.1
 /** The part of its grace period after which an idle host checks whether others need its share. */
 const IDLE_FRACTION = 0.1
-/** Booking a start and moving a place each take a round, which would slow down busier hosts and places. */
+/** A host books one start per round, so bookings would slow down hosts that start tasks more often. */
 const MIN_ROUNDS_PER_BOOKING = 2
+/** A scarce place moves for each booked start and is unused meanwhile, which would slow down busier places. */
+const MIN_ROUNDS_PER_MOVE = 7
 /** How long a host uses its shares after it has sent its entry. */
 const LEASE_MS = 6_000
 const NOTHING: Amounts = { running: 0, rate: 0 }
@@ -231,11 +233,14 @@ export class ShareLedger {
       const { pacer } = allowance
       if (pacer === undefined) continue
       const { bookings = [], waiting = 0 } = rivals.get(id) ?? {}
-      const takers = Math.min(waiting + 1, this.placesUnder(allowance, demands))
-      const canBook = (1_000 * takers) / pacer.rate >= MIN_ROUNDS_PER_BOOKING * this.roundMs
+      const roundsPerStart = 1_000 / pacer.rate / this.roundMs
+      const places = this.placesUnder(allowance, demands)
+      const canBook =
+        places > waiting
+          ? (waiting + 1) * roundsPerStart >= MIN_ROUNDS_PER_BOOKING
+          : places * roundsPerStart >= MIN_ROUNDS_PER_MOVE
       // Going last would lose starts if tasks need two bookings, or if no host could fill the gap in time.
-      const keepsGap =
-        combined.has(id) || 1_000 / pacer.rate < MIN_ROUNDS_PER_BOOKING * this.roundMs
+      const keepsGap = combined.has(id) || roundsPerStart < MIN_ROUNDS_PER_BOOKING
       const hasEarned = keepsGap || allowance.startsWithin(this.roundMs / 1_000) > 0
       const next = canBook ? pacer.findGap(bookings, clock.now(), hasEarned) : -Infinity
       plans.set(id, pacer.plan(awaited.has(id) ? next : undefined))

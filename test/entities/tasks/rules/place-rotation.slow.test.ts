@@ -39,7 +39,7 @@ t.test('an owner that has reached maxTasks leaves its turns to other owners', as
   })
 })
 
-t.test('a single place follows the bookings of a low rate', async (t) => {
+t.test('a single place keeps up with a low rate if tasks may run on any host', async (t) => {
   await withDepot({ nodes: 5, taskLimits: [{ running: 1, rate: 1 }] }, async (depot) => {
     await depot.submit('ann', 80, 900)
     await depot.world.sleep(40_000)
@@ -47,11 +47,19 @@ t.test('a single place follows the bookings of a low rate', async (t) => {
   })
 })
 
-t.test('a single place keeps 90 % of a rate whose bookings it could not follow', async (t) => {
-  await withDepot({ nodes: 5, taskLimits: [{ running: 1, rate: 4 }] }, async (depot) => {
-    depot.database.maxLatencyMs = 4
-    await depot.submit('ann', 200, 200, 'local')
-    await depot.world.sleep(20_000)
-    t.ok(depot.starts.length >= 0.9 * 80, `${depot.starts.length} of 80 starts`)
+for (const { rate, taskMs, seconds } of [
+  // Only the first of these rates is low enough for its place to follow bookings.
+  { rate: 0.5, taskMs: 1_800, seconds: 40 },
+  { rate: 2, taskMs: 450, seconds: 20 },
+  { rate: 4, taskMs: 200, seconds: 20 },
+]) {
+  t.test(`a single place keeps 90 % of a rate of ${rate}/s`, async (t) => {
+    await withDepot({ nodes: 5, taskLimits: [{ running: 1, rate }] }, async (depot) => {
+      const allowed = rate * seconds
+      depot.database.maxLatencyMs = 4
+      await depot.submit('ann', 2.5 * allowed, taskMs, 'local')
+      await depot.world.sleep(1_000 * seconds)
+      t.ok(depot.starts.length >= 0.9 * allowed, `${depot.starts.length} of ${allowed} starts`)
+    })
   })
-})
+}
