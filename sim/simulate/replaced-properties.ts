@@ -64,9 +64,10 @@ export function diverted(
 
 /** If other code replaces the function in turn, as a stub does, its version stays after the run. */
 export function divert(of: object, key: string, simulated: (call: SimulatedCall) => unknown): void {
-  // Bun and Deno lack some of the functions of Node.js.
+  // Bun and Deno lack some of the functions of Node.js, and Deno freezes those of zlib.
   const real = Reflect.get(of, key)
-  if (typeof real !== 'function') return
+  const isFrozen = Object.getOwnPropertyDescriptor(of, key)?.configurable === false
+  if (typeof real !== 'function' || isFrozen) return
   const value = diverted(real, simulated)
   redefine(of, key, { value, writable: true }, () => Reflect.get(of, key) === value)
 }
