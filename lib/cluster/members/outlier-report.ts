@@ -32,7 +32,7 @@ export interface OutlierEvidence {
   readonly peers: number
 }
 
-/** What a member announces while its healthy peers keep failing to reach it. See `OutlierRule`. */
+/** The report that a member announces while its healthy peers keep failing to reach it. See `OutlierRule`. */
 export interface OutlierReport extends OutlierEvidence {
   /** The veto of the first ring in which the member keeps its slots. A later release may add values. */
   readonly veto: number

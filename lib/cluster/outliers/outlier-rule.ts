@@ -37,7 +37,7 @@ interface Probe {
   isDirect: boolean
 }
 
-/** What a member has observed about a peer that failed a probe, and that is now alive again. */
+/** A member's observations of a peer that failed a probe, and that is now alive again. */
 interface Observations extends History {
   readonly failedAtMs: number
   hasLostPing(fromMs: number, toMs: number): boolean

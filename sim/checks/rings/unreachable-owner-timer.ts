@@ -8,7 +8,7 @@ import type { LimitTimer } from '../limit-timer.js'
  */
 export class UnreachableOwnerTimer {
   private longestMs = 0
-  /** The time at which each slot was cut off. An entry outlasts an owner whose lease expires. */
+  /** The time at which each slot was cut off. An entry remains after its owner's lease expires. */
   private readonly since = new Map<number, number>()
   /** The search for sides takes quadratic time, so it is repeated only after a change. */
   private known = { state: '', sides: [] as number[][] }

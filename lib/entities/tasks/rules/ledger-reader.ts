@@ -24,14 +24,14 @@ export interface Entry {
   readonly demands: readonly Demand[]
 }
 
-/** What this host has observed about the entry of another process. */
+/** This host's observations of the entry of another process. */
 export interface Sighting {
   readonly entry: Entry
   /** When the entry's stamp was first read. */
   readonly at: number
   /** When the process was first known to have ended. */
   readonly endedAt: number | undefined
-  /** What must be added to the entry's times to get times on this host's monotonic clock. */
+  /** The offset that converts the entry's times to this host's monotonic clock. */
   readonly offsetMs: number
   readonly isExpired: boolean
 }
