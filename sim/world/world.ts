@@ -140,7 +140,7 @@ export class World extends ProcessScheduler implements FaultableEngines {
   boot(index: number, seed?: number, memory: Memory = 'lost'): void {
     const process = this.processes[index]
     const saved = process.loadSavedState(memory)
-    this.create(process, saved?.incarnation ?? process.wallSeconds(this.time))
+    this.create(process, saved?.incarnation ?? Math.floor(process.wallSeconds(this.time)))
     process.running.learn(process.localMs(this.time), saved?.records ?? [])
     if (seed === undefined)
       this.schedule(process.index, process.running.start(process.localMs(this.time)))

@@ -50,3 +50,21 @@ t.test(
     })
   },
 )
+
+t.test('a member restarts after its clock has moved by a fraction of a second', async (t) => {
+  const text = `nodes: 3
+for: 10s
+timeline:
+  - { at: 1s, step: { nodes: 1, seconds: 0.5 } }
+  - { at: 5s, restart: { nodes: 1, memory: lost } }`
+  t.same(run(planOf(readScenario(text, 'x.yaml'), 1), 1).violations, [])
+  const restart = simulate({ nodes: 2 }, async (world) => {
+    await world.joinAll()
+    world.stepClock(1, 0.5)
+    await world.sleep(5_000)
+    world.kill(1)
+    await world.join(1)
+    await world.sleep(1_000)
+  })
+  await t.resolves(restart)
+})
