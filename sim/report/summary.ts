@@ -10,6 +10,8 @@ import {
 } from '../simulate/fault-descriptions.js'
 import type { RunEventRecorder, FalseDeath } from './run-event-recorder.js'
 
+type Death = Outcome['measures']['deaths'][number]
+
 /** The kinds of fault that pause a process temporarily. */
 const PAUSES: ReadonlySet<string> = new Set(['stall', 'suspend', 'freeze'])
 /**
@@ -24,6 +26,7 @@ const LATE_MS = 1_000
  */
 export function summaryOf(outcome: Outcome, events: RunEventRecorder): string[] {
   const { plan, virtualMs } = outcome
+  const { deaths } = outcome.measures
   const played = appliedFaults(events.faultSpans, outcome)
   const faults = describeFaults(played, plan, virtualMs)
   // The code of a user's simulation can cause faults of its own, for example in its store.
@@ -33,15 +36,30 @@ export function summaryOf(outcome: Outcome, events: RunEventRecorder): string[] 
       : []
   return [
     ...(faults.length > 0 ? faults : calm),
-    ...describeDeaths(outcome),
+    ...describeQuickRestarts(deaths.filter((death) => isQuickRestart(death, events))),
+    ...describeDeaths(deaths.filter((death) => !isQuickRestart(death, events))),
     ...describeFalseDeaths(outcome, events, played),
     ...describeOwnership(outcome, played),
     ...describeUnreachableOwners(outcome, played),
   ]
 }
 
+/** A process may restart before its death can be detected, which is not a missed detection. */
+function isQuickRestart({ node, atMs, seenMs }: Death, events: RunEventRecorder): boolean {
+  if (seenMs.length > 0) return false
+  const last = events.processEvents.findLast((event) => event.node === node)
+  return last !== undefined && (last.up || last.atMs > atMs)
+}
+
+function describeQuickRestarts(deaths: readonly Death[]): string[] {
+  if (deaths.length === 0) return []
+  return deaths.length === 1
+    ? [`Node ${deaths[0].node} is running again before any member detects its exit.`]
+    : [`${deaths.length} processes are replaced before any member detects their exit.`]
+}
+
 /** Describes how quickly the surviving members detected process deaths. */
-function describeDeaths({ measures: { deaths } }: Outcome): string[] {
+function describeDeaths(deaths: readonly Death[]): string[] {
   if (deaths.length === 0) return []
   const [{ node }] = deaths
   const whose = deaths.length === 1 ? `the death of node ${node}` : `the ${deaths.length} deaths`

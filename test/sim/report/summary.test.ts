@@ -267,6 +267,20 @@ t.test('the summary states how many deaths were detected', async (t) => {
   )
 })
 
+t.test('the summary does not count an immediate restart as an undetected death', async (t) => {
+  const restart: Fault = { kind: 'restart', atMs: 2_000, nodes: [1] }
+  const one = told({ faults: [restart] })
+  t.match(one, 'Node 1 is running again before any member detects its exit.')
+  t.notMatch(one, 'death')
+  const kill: Fault = { kind: 'kill', atMs: 9_000, nodes: [1] }
+  t.match(
+    told({ faults: [restart, { ...restart, atMs: 5_000 }, kill] }),
+    /2 processes are replaced before any member detects their exit\. The other members detect the death of node 1 /,
+  )
+  const last = told({ nodes: 1, faults: [{ ...kill, nodes: [0] }] })
+  t.match(last, 'No member detects the death of node 0.')
+})
+
 t.test('the summary states how long slots had no owner or two owners', async (t) => {
   const slots = (mode: string, figures: Partial<Record<string, number>>, more: Happened = {}) => {
     const spans = { unownedMaxMs: 0, dualMaxMs: 0, inFlightMaxMs: 0, ...figures }
