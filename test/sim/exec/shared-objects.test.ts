@@ -11,11 +11,16 @@ t.test('the patches of an entry file end with its simulation', async (t) => {
     http.get = function patched() {}
     http.globalAgent = new http.Agent({ maxSockets: 1 })
     http.Server.prototype.emit = require('dns').lookup = BigInt.prototype.toJSON = () => {}
+    Object.mixin = RegExp.quote = Function.prototype.once = Buffer.prototype.toJSON = () => {}
     Error.stackTraceLimit = 3`
   const read = () => ({
     globalAgent: http.globalAgent,
     emit: http.Server.prototype.emit,
     lookup: dns.lookup,
+    mixin: Object.mixin,
+    quote: RegExp.quote,
+    once: Function.prototype.once,
+    toJSON: Buffer.prototype.toJSON,
     stackTraceLimit: Error.stackTraceLimit,
   })
   const before = read()
@@ -44,8 +49,9 @@ t.test('a stub or a polyfill that the test installs outlives the simulation', as
 })
 
 t.test('an entry file can fetch a data URL', async (t) => {
-  const code = `fetch('data:,hello').then((reply) => reply.text()).then(console.log, console.log)`
-  t.same(await running(t, { 'main.cjs': code }), ['hello'])
+  const code = `for (const input of ['data:,hello', new Request('data:,hello')])
+    fetch(input).then((reply) => reply.text()).then(console.log, console.log)`
+  t.same(await running(t, { 'main.cjs': code }), ['hello', 'hello'])
 })
 
 t.test('the diagnostics subscriptions of an entry file end with its simulation', async (t) => {
