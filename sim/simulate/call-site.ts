@@ -22,7 +22,9 @@ export function userFrames(context: ProcessContext, frames: readonly string[]): 
   const roots = root.startsWith('file:') ? [root, fileURLToPath(root)] : [root]
   const folders = folder === 'sim' ? ['sim', 'lib'] : [folder]
   const own = roots.flatMap((one) => folders.map((name) => one + name))
-  const foreign = frames
+  // The frames below the simulator's event loop belong to the test that awaits the simulation.
+  const loop = frames.findIndex((frame) => frame.includes('SimulatedWorld.play '))
+  const foreign = (loop < 0 ? frames : frames.slice(0, loop))
     .map((frame) => context.entry?.locate(frame) ?? frame)
     .filter((frame) => /:\d+\)?$/.test(frame) && !/[( ]node:|\.bundle:/.test(frame))
     .filter((frame) => !own.some((prefix) => frame.includes(prefix)))
