@@ -117,6 +117,25 @@ export const SOCKET_CASES = {
     const codes = await Promise.all(calls.map((call) => call().catch((error) => error.code)))
     return [code, syscall, codes, server.close().address()]
   },
+  async 'a server with a callback and a signal, and a client with a local address'() {
+    const control = new AbortController()
+    const server = net.createServer((socket) => socket.end('hello'))
+    const { signal } = control
+    await new Promise((resolve) => server.listen({ host, port: undefined, signal }, resolve))
+    const { port } = server.address()
+    const events = await eventsOf(net.connect({ host, port, localAddress: host }))
+    control.abort()
+    return [events, server.listening]
+  },
+  'a cancelled response body': () =>
+    serving(
+      (request, response) => response.write('part'),
+      async (url, server) => {
+        const [[, response], { body }] = await Promise.all([once(server, 'request'), fetch(url)])
+        await Promise.all([once(response, 'close'), body.cancel()])
+        return response.writableEnded
+      },
+    ),
   async 'an idle timeout'() {
     const [client] = await pair()
     return eventsOf(client.setTimeout(10, () => client.destroy()))

@@ -1,0 +1,164 @@
+import dns from 'node:dns/promises'
+import { once } from 'node:events'
+import http from 'node:http'
+import net from 'node:net'
+import tls from 'node:tls'
+import t from 'tap'
+import { WebSocketServer } from 'ws'
+import { simulate } from '../../../sim/simulate/simulate.js'
+
+const codeOf = async (socket) => (await once(socket, 'error'))[0].code
+
+/** Runs `main` with a server on node 1, and a client on node 0 that is still connecting. */
+function connecting(main) {
+  return simulate({ nodes: 2, limitMs: 1e8 }, async (world) => {
+    const server = await world.node(1).run(() => net.createServer().listen(80))
+    const client = await world.node(0).run(() => net.connect(80, 'node-1'))
+    await main({ world, server, client })
+  })
+}
+
+t.test('activity postpones an idle timeout', (t) =>
+  connecting(async ({ world, client }) => {
+    client.setTimeout(1_000)
+    await world.sleep(600)
+    client.write('x')
+    await once(client, 'timeout')
+    t.equal(world.now, 1_600)
+  }),
+)
+
+t.test('by default, keep-alive probes start two hours after the last data', (t) =>
+  connecting(async ({ world, server, client }) => {
+    const [peer] = await once(server, 'connection')
+    client.setKeepAlive(true).resume()
+    await world.sleep(60_000)
+    peer.write('x')
+    await once(client, 'data')
+    world.crash(1)
+    t.equal(await codeOf(client), 'ETIMEDOUT')
+    t.equal(Math.round(world.now / 1_000), 60 + 7_200 + 10)
+  }),
+)
+
+for (const [name, act] of Object.entries({
+  'it has been disabled': (client) => client.setKeepAlive(false),
+  'data is being retransmitted': (client) => client.write('x'),
+})) {
+  t.test(`keep-alive does not close a connection if ${name}`, (t) =>
+    connecting(async ({ world, server, client }) => {
+      await once(server, 'connection')
+      world.crash(1)
+      act(client.setKeepAlive(true, 1_000))
+      await world.sleep(60_000)
+      t.equal(client.readyState, 'open')
+    }),
+  )
+}
+
+t.test('a reset waits until the connection is open', (t) =>
+  connecting(async ({ server, client }) => {
+    client.resetAndDestroy()
+    const [peer] = await once(server, 'connection')
+    t.equal(await codeOf(peer), 'ECONNRESET')
+  }),
+)
+
+for (const [name, act] of Object.entries({
+  closes: ({ server }) => server.close(),
+  'is killed': ({ world }) => world.kill(1),
+})) {
+  t.test(`a server that ${name} during the handshake resets the connection`, (t) =>
+    connecting(async (parts) => {
+      await once(parts.client, 'connect')
+      act(parts)
+      t.equal(await codeOf(parts.client), 'ECONNRESET')
+    }),
+  )
+}
+
+t.test('a connection attempt outlasts a crash that has lost its first packet', (t) =>
+  connecting(async ({ world, client }) => {
+    await world.sleep(0.01)
+    world.crash(1)
+    await world.sleep(500)
+    world.start(1)
+    await world.node(1).run(() => net.createServer().listen(80))
+    await once(client, 'connect')
+    t.equal(Math.round(world.now / 1_000), 1)
+  }),
+)
+
+t.test('a socket that does not read notices a reset when it writes', (t) =>
+  connecting(async ({ world, server, client }) => {
+    server.pauseOnConnect = true
+    const [peer] = await once(server, 'connection')
+    client.resetAndDestroy()
+    await world.sleep(100)
+    peer.write('x')
+    t.match(await once(peer, 'error'), [{ code: 'ECONNRESET', syscall: 'write' }])
+  }),
+)
+
+t.test('an address beyond the last node is unreachable', (t) =>
+  connecting(async () => t.equal(await codeOf(net.connect(80, '10.0.0.9')), 'EHOSTUNREACH')),
+)
+
+t.test('the onread option is rejected', (t) =>
+  connecting(async () => {
+    const onread = { buffer: Buffer.alloc(1), callback: () => true }
+    t.throws(() => net.connect({ host: 'node-1', port: 80, onread }), /without the onread option/)
+  }),
+)
+
+t.test('an automatic port is never one that is in use', (t) =>
+  simulate({ nodes: 1 }, async () => {
+    const listen = (port) => net.createServer().listen(port, 'db.test').address().port
+    const taken = listen(listen(0) + 1)
+    t.equal(listen(0), taken + 1)
+  }),
+)
+
+t.test('lookups return addresses before and after the first server starts', (t) =>
+  simulate({ nodes: 2 }, async () => {
+    t.same(await dns.lookup('::1'), { address: '::1', family: 6 })
+    net.createServer().listen(80, 'db.test')
+    t.same(await dns.lookup('node-1', { all: true }), [{ address: '10.0.0.1', family: 4 }])
+  }),
+)
+
+t.test('an HTTPS server has no certificate, and fetch waits five minutes for it', (t) =>
+  simulate({ nodes: 1 }, async (world) => {
+    net.createServer().listen(443, 'silent.test')
+    t.same(tls.connect(443, 'silent.test').getPeerCertificate(), {})
+    const { cause } = await fetch('https://silent.test/').catch(Object)
+    t.same([cause.code, Math.round(world.now / 1_000)], ['UND_ERR_HEADERS_TIMEOUT', 300])
+  }),
+)
+
+t.test('the global WebSocket uses the simulated network once a server listens', async (t) => {
+  // Node.js 20 has no global WebSocket.
+  if (!('WebSocket' in globalThis)) {
+    globalThis.WebSocket = EventTarget
+    t.teardown(() => delete globalThis.WebSocket)
+  }
+  const original = WebSocket
+  await simulate({ nodes: 1 }, async () => {
+    t.equal(WebSocket, original)
+    const server = http.createServer().listen(80, 'feed.test')
+    new WebSocketServer({ server }).on('connection', (socket) => socket.send('hello'))
+    const [{ data }] = await once(new WebSocket('ws://feed.test'), 'message')
+    t.equal(data, 'hello')
+  })
+  t.equal(WebSocket, original)
+})
+
+t.test('the nodes do not affect the random numbers of a test with its own host', async (t) => {
+  const drawAfter = (code) =>
+    simulate({ nodes: 1, seed: 1 }, async (world) => {
+      net.createServer().listen(80, 'db.test')
+      await world.node(0).run(code)
+      return Math.random()
+    })
+  t.equal(await drawAfter(() => Math.random()), await drawAfter(() => {}))
+})
