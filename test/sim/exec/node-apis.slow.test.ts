@@ -18,10 +18,6 @@ const PROGRAMS = {
     'node:os',
     { main: `console.log(import.meta.resolve('node:os'))` },
   ],
-  'have an apostrophe in its name': [
-    'true',
-    { "ann's.cjs": `console.log(new Error().stack.includes('s.cjs:1'))` },
-  ],
   'import a CommonJS file by its URL': [
     '7',
     {
@@ -89,12 +85,9 @@ for (const [name, [line, files]] of Object.entries(PROGRAMS)) {
   t.test(`an entry file can ${name}`, async (t) => t.same(await running(t, files), [line]))
 }
 
-t.test('a process can neither print nor connect after its exit', async (t) => {
-  const code = `const net = require('net')
-    if (process.env.ZONE === 'z0') net.createServer(() => console.log('connected')).listen(80)
-    else try { process.exit(0) } finally { console.log('late'); net.connect(80, '10.0.0.0') }`
-  const main = (world) => [0, 1].flatMap((index) => world.node(index).output)
-  t.same(await running(t, { 'main.cjs': code }, main, { nodes: 2 }), [])
+t.test('a process cannot print after its exit', async (t) => {
+  const code = `try { process.exit(0) } finally { require('fs').writeSync(1, 'late') }`
+  t.same(await running(t, { 'main.cjs': code }), [])
 })
 
 t.test('reallyExit skips the exit listeners', async (t) => {

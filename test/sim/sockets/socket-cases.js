@@ -132,7 +132,8 @@ export const SOCKET_CASES = {
       (request, response) => response.write('part'),
       async (url, server) => {
         const [[, response], { body }] = await Promise.all([once(server, 'request'), fetch(url)])
-        await Promise.all([once(response, 'close'), body.cancel()])
+        const signal = AbortSignal.timeout(20_000)
+        await Promise.all([once(response, 'close', { signal }), body.cancel()])
         return response.writableEnded
       },
     ),
