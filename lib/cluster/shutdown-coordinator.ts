@@ -209,7 +209,7 @@ export class ShutdownCoordinator {
   private async closeEach(): Promise<void> {
     const { joiner, messenger, disseminator, ringListFetcher, rings, driver, snapshot } = this.deps
     const { notifier, operatorLog, reachability } = this.deps
-    joiner.stop()
+    joiner.close()
     reachability.stop()
     messenger.stop()
     disseminator.stop()

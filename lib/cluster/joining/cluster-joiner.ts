@@ -284,13 +284,18 @@ export class ClusterJoiner {
 
   stop(): void {
     this.stopped = true
-    this.deps.given.lookupControl?.abort()
     this.deps.mergeDetector.stop()
     this.cancelRetry()
     this.cancelWatch()
     this.cancelRefresh()
     for (const runCleanup of [this.stopDiscovery, this.withdraw]) this.runCleanup(runCleanup)
     this.stopDiscovery = this.withdraw = () => {}
+  }
+
+  /** Also cancels the lookups, which `stop` spares so that `joinVia` can finish during a leave. */
+  close(): void {
+    this.stop()
+    this.deps.given.lookupControl?.abort()
   }
 
   /**

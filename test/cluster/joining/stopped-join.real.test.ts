@@ -2,8 +2,10 @@ import { execFile } from 'node:child_process'
 import { createSocket } from 'node:dgram'
 import { Resolver } from 'node:dns/promises'
 import { once } from 'node:events'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import t from 'tap'
+import { joinCluster } from '../../../lib/index.js'
 import { srvSeeds } from '../../../lib/membership/discovery/dns.js'
 import { kubernetesSeeds } from '../../../lib/membership/discovery/kubernetes.js'
 import { silentSeed } from '../../support/silent-seed.js'
@@ -47,4 +49,16 @@ t.test('a stop cancels a request to the Kubernetes API', async (t) => {
   void contacted.then(() => control.abort())
   const { failures } = await kubernetesSeeds('shop/api:1', account, 20_000, control.signal).find()
   t.match(failures, [{ cause: { code: 'ECONNRESET' } }])
+})
+
+t.test('a join that is in flight can finish while the member hands off its slots', async (t) => {
+  const peer = await joinCluster({ bind: '127.0.0.1:0' })
+  t.teardown(() => peer.close())
+  const endpoints = [peer.self.endpoint]
+  const cluster = await joinCluster({ bind: '127.0.0.1:0', seeds: endpoints })
+  const ring = cluster.ring('work', { slots: 4 })
+  await ring.settled()
+  const joining = cluster.join({ find: () => sleep(50, { endpoints, failures: [] }) })
+  ring.finalize(() => joining.catch(() => {}))
+  await Promise.all([t.resolves(joining), cluster.leave()])
 })
