@@ -14,7 +14,7 @@ const MAX_REMEMBERED_PEERS = 1_024
 export class ClusterIdAgreement {
   private readonly node: SwimNode
   /** An id from a snapshot never changes, because a snapshot does not record the cluster's age. */
-  private readonly isRestored: boolean
+  readonly isRestored: boolean
   /** The cluster id that each peer has, or has last been offered. */
   private readonly peers = new Map<string, number>()
   /** When `takeOutdatedPeers` should be called next. */
@@ -25,7 +25,7 @@ export class ClusterIdAgreement {
     this.isRestored = node.genesis !== 0
   }
 
-  /** Applies a sync of a young cluster. `genesis` is 0 if the peer has no id or has withheld it. */
+  /** Applies a sync of a young cluster. `genesis` is 0 if the peer has no id that may be taken. */
   synced(now: number, peer: string, genesis: number, isPeerEstablished: boolean): void {
     const { node, peers } = this
     if (this.isRestored) return

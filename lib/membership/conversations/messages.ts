@@ -16,15 +16,19 @@ export interface StreamPing extends ToldView {
   readonly from?: Uint8Array
 }
 
-/** The fields that `StrangerCheck` adds to an answer. Earlier releases omit them. */
-export interface AnswerExtras {
+/** The fields from which the receiver of a sync decides whether to take the sender's cluster id. */
+export interface ClusterOrigin {
   readonly ageMs?: number | undefined
+  readonly isIdRestored?: boolean | undefined
+}
+
+/** The fields that `StrangerCheck` adds to an answer. Earlier releases omit them. */
+export interface AnswerExtras extends ClusterOrigin {
   readonly list?: { readonly omitted: readonly MemberRecord[]; readonly isWaiting: boolean } | null
 }
 
 /** The fields that `StrangerCheck` adds to the last message of a sync. */
-interface CloseExtras {
-  readonly ageMs?: number | undefined
+interface CloseExtras extends ClusterOrigin {
   readonly meeting?: Meeting | null | undefined
 }
 

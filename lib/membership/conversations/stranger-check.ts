@@ -12,7 +12,7 @@ import {
 } from '../core/index.js'
 import { ClusterIdAgreement } from './cluster-id-agreement.js'
 import { NO_BYTES } from './conversation.js'
-import type { AnswerExtras, Meeting } from './messages.js'
+import type { AnswerExtras, ClusterOrigin, Meeting } from './messages.js'
 
 /** A cluster is established at this age. */
 const ESTABLISHED_MS = 30_000
@@ -71,31 +71,38 @@ export class StrangerCheck {
     return Math.min(ESTABLISHED_MS, Math.floor(now - this.foundedAt))
   }
 
+  origin(now: number): ClusterOrigin {
+    return { ageMs: this.ageMs(now), isIdRestored: this.ids.isRestored }
+  }
+
   /**
    * Agrees with a peer on the cluster's id and age after a sync. An established cluster keeps its id,
-   * because a visitor's snapshot can contain the id of another cluster.
+   * and a young cluster ignores an id from a snapshot, because a visitor's snapshot can contain the id
+   * of another cluster.
    *
    * Incarnations would not show the age, because they depend on the peer's clock, and rise with each
    * change of the metadata.
    */
-  agree(now: number, peer: MemberRecord, genesis: number, ageMs: number = 0): void {
+  agree(now: number, peer: MemberRecord, genesis: number, origin: ClusterOrigin): void {
+    const { ageMs = 0, isIdRestored } = origin
     if (this.ageMs(now) < ESTABLISHED_MS)
-      this.ids.synced(now, textOf(peer.id), genesis, ageMs >= ESTABLISHED_MS)
+      this.ids.synced(now, textOf(peer.id), isIdRestored ? 0 : genesis, ageMs >= ESTABLISHED_MS)
     this.foundedAt = Math.min(this.foundedAt, now - ageMs)
   }
 
   /** Returns what the responder adds to its answer, so that the initiator can compare the lists. */
   describe(now: number, offer: SyncOffer, answer: SyncAnswer): AnswerExtras {
     const { node } = this
-    const ageMs = this.ageMs(now)
-    if (ageMs < ESTABLISHED_MS || this.isRelated(offer.genesis, [offer.from])) return { ageMs }
+    const origin = this.origin(now)
+    if (this.ageMs(now) < ESTABLISHED_MS || this.isRelated(offer.genesis, [offer.from]))
+      return origin
     // An answer omits the buckets with equal hashes, and the hashes cover neither addresses nor
     // departed members.
     const sent = new Set(answer.records.map((record) => this.find(record)))
     const omitted = Array.from({ length: node.table.bound }, (_, member) => member as MemberIndex)
       .filter((member) => node.table.has(member) && !sent.has(member))
       .map((member) => Object.assign(node.recordOf(member), { meta: NO_BYTES, proof: NO_BYTES }))
-    return { ageMs, list: { omitted, isWaiting: this.isWaiting } }
+    return { ...origin, list: { omitted, isWaiting: this.isWaiting } }
   }
 
   /** Returns the responder's cluster if it is established, and if this process belongs to none. */

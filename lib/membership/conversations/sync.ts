@@ -123,10 +123,10 @@ export class SyncInitiator implements Initiator {
     }
     if (meeting === undefined) this.detectOtherCluster(answer)
     node.adoptGenesis(answer.genesis)
-    strangers?.agree(now, answer.from, answer.genesis, answer.ageMs)
+    strangers?.agree(now, answer.from, answer.genesis, answer)
     const close = {
       ...node.syncClose(now, answer),
-      ...(strangers && { ageMs: strangers.ageMs(now), meeting }),
+      ...(strangers && { ...strangers.origin(now), meeting }),
     }
     const isLast = !(answer.more || owesGenesis) || ++this.pages === MAX_PAGES
     // A joining process announces itself only after it has received the full membership list. It
@@ -254,10 +254,10 @@ export class SyncResponder implements Conversation {
     } else if (message && 'close' in message) {
       const { node, strangers } = this
       const peer = this.peer as MemberRecord
-      const { meeting, ageMs } = message.close
+      const { meeting } = message.close
       if (meeting) strangers?.accept(meeting, peer)
       if (meeting && meeting.conflict.length > 0) return connection.close()
-      strangers?.agree(now, peer, this.peerGenesis, ageMs)
+      strangers?.agree(now, peer, this.peerGenesis, message.close)
       node.syncFinish(now, message.close)
       node.streamResponded(now, node.table.find(peer.id, 0, peer.id.length), this.sentAt)
     } else connection.close()

@@ -298,3 +298,19 @@ t.test('a cluster that has restarted from snapshots is not treated as young', as
     t.same(after.map(clusterIdOf), before.map(clusterIdOf))
   })
 })
+
+t.test("a young cluster does not take the id from a visitor's snapshot", async (t) => {
+  for (const initiator of [0, 1]) {
+    await simulate(SETTINGS, async (world) => {
+      const visit = () => world.join(0, { seeds: [], snapshot: 'snapshot' })
+      await (await visit()).leave()
+      const visitor = await visit()
+      await world.sleep(31_000)
+      const cluster = await world.join(1, { seeds: [] })
+      const before = clusterIdOf({ cluster })
+      await [visitor, cluster][initiator].join(world.node(1 - initiator).endpoint)
+      await world.sleep(3_000)
+      t.same([cluster.members.length, clusterIdOf({ cluster })], [2, before])
+    })
+  }
+})
