@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import type { Evaluate } from '../../../adapters/guards.js'
+import { errorMessage } from '../../../base/error.js'
 
 /**
  * Fails unless the server is a primary, and returns its replication id. If the user may not call `INFO`,
@@ -11,20 +12,25 @@ if type(info) == 'string' and string.find(info, 'role:') then
   if not string.find(info, 'role:master') then return redis.error_reply('READONLY not a primary') end
   return string.match(info, 'master_replid:(%x+)') or ''
 end
-local reply = redis.pcall('HDEL', KEYS[1], '"')
-if type(reply) == 'table' and not string.find(reply.err, 'WRONGTYPE') then return reply end
+redis.call('HDEL', KEYS[1], '"')
 return ''`
 
-const SET_MARKER = `return redis.call('SET', KEYS[2], '', 'PX', 60000)`
-const DELETE_MARKER = `return redis.call('DEL', KEYS[2])`
+/** The deletion makes the script fail if the user could not delete the key afterwards. */
+const SET_KEY = `redis.call('DEL', KEYS[2]) return redis.call('SET', KEYS[2], '', 'PX', 60000)`
+const DELETE_KEY = `return redis.call('DEL', KEYS[2])`
+const SET_FIELD = `return redis.call('HSET', KEYS[1], ARGV[1], '{}')`
+const DELETE_FIELD = `return redis.call('HDEL', KEYS[1], ARGV[1])`
+
+/** Matches any error that a server has sent, as opposed to an error of the client. */
+export const SERVER_REPLY: RegExp = /^[A-Z]{3,} /
 
 /**
- * Resolves with the id of the primary that holds `key`, or with undefined if the connection leads to no
+ * Resolves with the id of the primary that holds `hash`, or with undefined if the connection leads to no
  * primary. The id is empty if the server does not reveal it.
  */
-export async function primaryId(evaluate: Evaluate, key: string): Promise<string | undefined> {
+export async function primaryId(evaluate: Evaluate, hash: string): Promise<string | undefined> {
   try {
-    return String(await evaluate(PROBE, [key], []))
+    return String(await evaluate(PROBE, [hash], []))
   } catch {
     return undefined
   }
@@ -37,17 +43,35 @@ export async function primaryId(evaluate: Evaluate, key: string): Promise<string
 export async function shareWrites(
   trusted: Evaluate,
   suspect: Evaluate,
-  key: string,
+  hash: string,
 ): Promise<boolean> {
-  // If `key` has no hash tag, the final tag selects its shard. With both keys, a cluster rejects any other shard.
-  const keys = [key, `${key}:probe:${randomUUID()}{${key}}`]
   try {
-    await trusted(SET_MARKER, keys, [])
-    const deleted = Number(await suspect(DELETE_MARKER, keys, []))
+    const deletion = await writeMarker(trusted, hash)
+    const deleted = Number(await suspect(...deletion).catch(() => 0))
     // A writable replica receives the marker too, but its deletion does not reach the primary.
-    const remaining = Number(await trusted(DELETE_MARKER, keys, []))
+    const remaining = Number(await trusted(...deletion))
     return deleted === 1 && remaining === 0
   } catch {
     return false
+  }
+}
+
+/**
+ * Writes a marker, and resolves with the script that deletes it. A key is preferred, because it expires. If the
+ * server rejects the key, the marker is a field of `hash`, which needs only the permissions of the store itself.
+ */
+async function writeMarker(evaluate: Evaluate, hash: string): Promise<Parameters<Evaluate>> {
+  const name = `probe:${randomUUID()}`
+  try {
+    // If `hash` has no hash tag, the final tag selects its shard. With both keys, a cluster rejects any other shard.
+    const keys = [hash, `${hash}:${name}{${hash}}`]
+    await evaluate(SET_KEY, keys, [])
+    return [DELETE_KEY, keys, []]
+  } catch (error) {
+    if (!SERVER_REPLY.test(errorMessage(error))) throw error
+    // An unterminated quotation is neither a slot nor the encoded key of an entity.
+    const args = [`"${name}`]
+    await evaluate(SET_FIELD, [hash], args)
+    return [DELETE_FIELD, [hash], args]
   }
 }

@@ -10,6 +10,7 @@ import {
 import { publicOpen } from '../built-in-store.js'
 import type { EntityStore } from '../entity-store.js'
 import type { Evaluate } from '../../../adapters/guards.js'
+import { KEY_SUFFIXES } from './entity-scripts.js'
 import { findRisks } from './redis-risks.js'
 import { RedisRows } from './redis-rows.js'
 import { evaluateOf, isReadOnlyError } from './script-router.js'
@@ -60,7 +61,12 @@ export function redisStore(options: RedisClientStoreOptions): EntityStore
 export function redisStore(options: RedisStoreOptions): EntityStore
 export function redisStore(options: Partial<RedisClientStoreOptions>): EntityStore {
   const timeoutMs = resolveTimeout(options?.timeoutMs)
-  const evaluate = evaluateOf(options, 'redisStore', SILENCE_SHARE * timeoutMs)
+  const evaluate = evaluateOf(
+    options,
+    'redisStore',
+    SILENCE_SHARE * timeoutMs,
+    KEY_SUFFIXES.indexOf('data'),
+  )
   checkOptionNames<object>({ client: true, evaluate: true, prefix: true, timeoutMs: true }, options)
   const { prefix = 'gyre:entities:' } = options
   // After an empty hash tag, Redis Cluster ignores the tag that keeps a type's keys on one shard.

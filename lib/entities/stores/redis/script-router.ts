@@ -4,7 +4,7 @@ import { badOption, errorMessage } from '../../../base/error.js'
 import { formatValue } from '../../../base/option-validation.js'
 import { adaptIoRedis, type IoRedis } from './ioredis-client.js'
 import { adaptNodeRedis, type NodeRedis } from './node-redis-client.js'
-import { primaryId, shareWrites } from './primary-probes.js'
+import { primaryId, SERVER_REPLY, shareWrites } from './primary-probes.js'
 import type { Client } from './redis-clients.js'
 import { respondsWithin, Spare } from './spare.js'
 
@@ -18,8 +18,6 @@ const DISTRUST_MS = 60_000
 
 /** Matches the replies of a server that is not a working primary, or that rejects the credentials. */
 const BAD_CONNECTION = /\b(READONLY|LOADING|MASTERDOWN|CLUSTERDOWN|NOAUTH|WRONGPASS)\b/
-/** Matches any error that a server has sent, as opposed to an error of the client. */
-const SERVER_REPLY = /^[A-Z]{3,} /
 
 /** The path of scripts that have left the user's client. */
 interface Fallback {
@@ -38,9 +36,15 @@ export function isReadOnlyError(error: unknown): boolean {
 /**
  * Returns the function that runs scripts for the `client` or the `evaluate` option. `caller` names the
  * function that received them. A client's connection is replaced if it is silent for `timeoutMs`.
+ * The key at `hashIndex` of each script must be a hash in which the store ignores unknown fields.
  * @throws GyreError `BAD_OPTION`
  */
-export function evaluateOf(options: unknown, caller: string, timeoutMs: number): Evaluate {
+export function evaluateOf(
+  options: unknown,
+  caller: string,
+  timeoutMs: number,
+  hashIndex: number = 0,
+): Evaluate {
   const { client, evaluate } = Object(options) as Record<string, unknown>
   if (client === undefined ? typeof evaluate !== 'function' : evaluate !== undefined) {
     throw badOption(
@@ -49,7 +53,7 @@ export function evaluateOf(options: unknown, caller: string, timeoutMs: number):
   }
   if (client === undefined) return evaluate as Evaluate
   const router = routers.get(client as object) ?? createRouter(client)
-  return (script, keys, args) => router.run(script, keys, args, timeoutMs)
+  return (script, keys, args) => router.run(script, keys, args, timeoutMs, keys[hashIndex])
 }
 
 /** Adapts a client of ioredis or node-redis. Returns undefined for any other value. */
@@ -92,13 +96,19 @@ class ScriptRouter {
     this.client = client
   }
 
-  async run(script: string, keys: string[], args: string[], timeoutMs: number): Promise<unknown> {
+  async run(
+    script: string,
+    keys: string[],
+    args: string[],
+    timeoutMs: number,
+    hash: string,
+  ): Promise<unknown> {
     const { client } = this
     const route = client.isCluster ? keys[0] : ''
     const fallback = client.isClosed() ? undefined : this.fallbacks.get(route)
     const spare = fallback?.spare
     if (fallback !== undefined && performance.now() >= fallback.probeAt) {
-      void this.probe(route, fallback, keys[0], timeoutMs)
+      void this.probe(route, fallback, hash, timeoutMs)
     }
     try {
       return await (spare?.evaluate(script, keys, args, timeoutMs) ??
@@ -139,12 +149,12 @@ class ScriptRouter {
   private async probe(
     route: string,
     fallback: Fallback,
-    key: string,
+    hash: string,
     timeoutMs: number,
   ): Promise<void> {
     const isCurrent = (): boolean => this.fallbacks.get(route) === fallback
     fallback.probeAt = performance.now() + MAX_PROBE_MS
-    const clientId = await primaryId(this.client.evaluate, key)
+    const clientId = await primaryId(this.client.evaluate, hash)
     if (clientId !== undefined && isCurrent()) {
       const { spare } = fallback
       const onClient: Evaluate = (...script) =>
@@ -154,10 +164,10 @@ class ScriptRouter {
         if (!isCurrent() || fallback.spare !== spare) throw new Error('the spare has been closed')
         return spare.evaluate(...script, timeoutMs)
       }
-      const spareId = await primaryId(onSpare, key)
+      const spareId = await primaryId(onSpare, hash)
       if (spareId !== undefined) {
         const hasIds = clientId !== '' && spareId !== ''
-        const isSame = hasIds ? spareId === clientId : await shareWrites(onSpare, onClient, key)
+        const isSame = hasIds ? spareId === clientId : await shareWrites(onSpare, onClient, hash)
         fallback.distrustsUntil = isSame ? -Infinity : performance.now() + DISTRUST_MS
       }
       const now = performance.now()

@@ -11,7 +11,16 @@ import { until } from '../../../support/until.js'
 
 // A primary hangs and resumes, with and without a failover in between. Each store has a client of its own.
 
-const ACLS = { 'with INFO': ['+@all'], 'without INFO': ['+@all', '-@dangerous'] }
+const STORE_KEYS = [
+  ...['layout', 'heads', 'data', 'due'].map((suffix) => `~gyre:entities:*:${suffix}`),
+  ...REDIS_CLIENTS.map((ring) => `~gyre:leases:${ring}`),
+]
+const ACLS = {
+  'with INFO': ['+@all'],
+  'without INFO': ['+@all', '-@dangerous'],
+  'without INFO or DEL': ['+@all', '-@dangerous', '-del'],
+  'without INFO or other keys': ['+@all', '-@dangerous', 'resetkeys', ...STORE_KEYS],
+}
 
 /** Each function returns a function that performs one write of a store. */
 const STORES = {
@@ -103,6 +112,10 @@ for (const [name, acl] of Object.entries(ACLS)) {
     hang(false)
     await until(async () => (await write()) && (await connections()) === clients.length, 30_000)
     t.ok((await accepted()) > before, 'duplicates have been opened and closed')
+    const keys = await admin.keys('*')
+    const hashes = keys.filter((key) => /:leases:|:data$/.test(key))
+    const fields = await Promise.all(hashes.map((key) => admin.hkeys(key)))
+    t.notMatch([keys, fields].join(), /probe:/)
   })
 }
 

@@ -23,7 +23,7 @@ function start(t: Test, library: (typeof LIBRARIES)[number], isCluster = false) 
   const probes = { client: 'READONLY replica', duplicate: 'primary-a', count: 0 }
   const server = { connectError: '', infoError: '' }
   /** The user's client leads to the `same` server as its duplicates, to an `other` one, or to a writable `replica`. */
-  const markers = { client: 'other', error: '', count: 0 }
+  const markers = { client: 'other', keyError: '', clientError: '', count: 0 }
   const create = (isUp: boolean, select = 0) => {
     const number = clients.length
     const close = (): void => void (isUp = false)
@@ -36,8 +36,9 @@ function start(t: Test, library: (typeof LIBRARIES)[number], isCluster = false) 
           if (number === 0) probes.count++
         }
         if (script === 'no id') return ''
-        if (script.includes('KEYS[2]')) {
-          if (markers.error) throw new Error(markers.error)
+        if (script.includes('redis.call')) {
+          if (markers.keyError && script.includes('KEYS[2]')) throw new Error(markers.keyError)
+          if (markers.clientError && number === 0) throw new Error(markers.clientError)
           if (number === 0 && markers.client !== 'same') return Number(markers.client === 'replica')
           const { count } = markers
           markers.count = Number(script.includes('SET'))
@@ -166,11 +167,26 @@ for (const library of LIBRARIES) {
     },
   )
 
+  t.test(`${library}: a field gives the proof if the temporary key is denied`, async (t) => {
+    const { probes, markers, run, work } = start(t, library)
+    await run('READONLY replica')
+    probes.client = probes.duplicate = 'no id'
+    Object.assign(markers, {
+      keyError: 'NOPERM no access to this key',
+      clientError: 'Socket closed',
+    })
+    t.same([await work(3), markers.count], [1, 0], 'the field is deleted although the client fails')
+    markers.clientError = ''
+    t.equal(await work(3), 1)
+    markers.client = 'same'
+    t.equal(await work(3), 0)
+  })
+
   t.test(`${library}: without any proof, scripts return only if the duplicate fails`, async (t) => {
     const { probes, markers, run, work } = start(t, library)
     await run('READONLY replica')
     probes.client = probes.duplicate = 'no id'
-    Object.assign(markers, { client: 'same', error: 'NOPERM no access to this key' })
+    Object.assign(markers, { client: 'same', keyError: 'Socket closed unexpectedly' })
     t.equal(await work(70), 1)
     probes.duplicate = 'Socket closed unexpectedly'
     t.equal(await work(61), 0)
