@@ -3,8 +3,13 @@ import type { Query } from './query.js'
 
 type ResultRows = Awaited<ReturnType<Query>>['rows']
 
-/** Before version 17, PostgreSQL examines every revealed type for each range. This many pairs take about 2 ms. */
-const MAX_TYPE_RANGE_PAIRS = 5_000
+/** The server examines every revealed type for each request and for each partition. */
+const MAX_REVEALED_TYPES = 50
+
+/** Holds for a row of `pg_class` with a single level of partitions, whose key does not include the type. */
+const PARTITIONS_IGNORE_TYPE = `pg_get_partkeydef(oid) not like '%type%' and not exists (
+  select from pg_catalog.pg_inherits, pg_catalog.pg_partitioned_table
+  where inhparent = pg_class.oid and inhrelid = partrelid)`
 
 /** Requests one page of the due rows of a type. */
 export interface DueRequest {
@@ -20,23 +25,33 @@ export interface DueRequest {
 
 /**
  * Chooses the form of the statement for one table. The form for partitions works on any table, but its
- * time grows with the square of the number of types, so it is used only until the table proves to be plain.
+ * time grows with the square of the number of types, so it is kept only if the types can exclude partitions.
  */
 export class DueStatement {
   text: string
-  private readonly plain: string
+  private readonly forms: Record<string, string>
 
   constructor(table: string, layout: string) {
-    this.text = buildStatement(table, layout, true)
-    this.plain = buildStatement(table, layout, false)
+    const selectingForm = (cases: string): string => {
+      const form = `select case ${cases} else 'revealing' end
+        from pg_catalog.pg_class where oid = '${table}'::regclass`
+      return buildStatement(table, `${layout}, (${form}) as form`, true)
+    }
+    this.text = selectingForm(`relkind when 'r' then 'plain' when 'p' then 'partitioned'`)
+    this.forms = {
+      plain: buildStatement(table, layout, false),
+      revealing: buildStatement(table, layout, true),
+      // This is a step of its own, because a server that cannot partition tables would reject the condition.
+      partitioned: selectingForm(`when ${PARTITIONS_IGNORE_TYPE} then 'plain'`),
+    }
   }
 
   get revealsTypes(): boolean {
-    return this.text !== this.plain
+    return this.text !== this.forms.plain
   }
 
-  noteResult(rows: ResultRows): void {
-    if (rows[0].kind === 'r') this.text = this.plain
+  noteResult([{ form }]: ResultRows): void {
+    this.text = this.forms[String(form)] ?? this.text
   }
 }
 
@@ -48,19 +63,22 @@ export class DueStatement {
  * of the arrays either, and `$9` limits the rows that it expects, which keeps the estimated cost too low
  * for the server to compile the statement.
  *
- * The server locks every partition that the planner cannot exclude, so `mayHavePartitions` reveals the types.
+ * The server locks every partition that the planner cannot exclude, so `revealsTypes` lists the types.
  * The planner may then expect a single row, for which a sort looks free. It expects ten rows from `unnest`,
  * although that call returns one, and so it still prefers the plan that starts quickly.
+ *
+ * As an index condition, the revealed types would be sorted again for each range. They remain a filter because
+ * no index supports the alternative with `all`, which adds only the partition of the layout row. With `now()`, the
+ * planner does not search that filter for contradictions once for each partition.
  */
-function buildStatement(table: string, layout: string, mayHavePartitions: boolean): string {
-  const [kind, multiplier, ownTypes] = mayHavePartitions
+function buildStatement(table: string, layout: string, revealsTypes: boolean): string {
+  const [multiplier, ownTypes] = revealsTypes
     ? [
-        `(select relkind::text from pg_catalog.pg_class where oid = '${table}'::regclass) as kind,`,
         ', unnest((select array[0]))',
-        'and type = any($1::text || $2::text[])',
+        `and (now() is null and type = all(array['']) or type = any($1::text || $2::text[]))`,
       ]
-    : ['', '', '']
-  return `select layout, ${kind} page.* from (${layout}) as version$ left join (
+    : ['', '']
+  return `select version$.*, page.* from (${layout}) as version$ left join (
       select request$.number::int as request, found$.*
       from unnest((select $1::text || $2::text[]), (select $3::text[]), (select $4::int[]),
           (select $5::int[]), (select $6::int[]))
@@ -79,14 +97,11 @@ function buildStatement(table: string, layout: string, mayHavePartitions: boolea
 
 /** Resolves with the rows of each request. */
 export async function listDue(requests: readonly DueRequest[]): Promise<ResultRows[]> {
-  const ranges = requests.flatMap((request) => request.ranges)
-  if (
-    requests[0].statement.revealsTypes &&
-    (requests.length - 1) * ranges.length > MAX_TYPE_RANGE_PAIRS
-  ) {
+  if (requests[0].statement.revealsTypes && requests.length > MAX_REVEALED_TYPES) {
     const half = Math.floor(requests.length / 2)
     return [...(await listDue(requests.slice(0, half))), ...(await listDue(requests.slice(half)))]
   }
+  const ranges = requests.flatMap((request) => request.ranges)
   const limits = requests.map(({ limit }) => limit)
   let count = 0
   const tails = requests.map((request) => (count += request.ranges.length))

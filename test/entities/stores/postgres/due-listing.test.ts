@@ -6,13 +6,13 @@ import { builtInOf } from '../../../../lib/entities/stores/built-in-store.js'
 // These tests use a fake pool. test/entities/stores/wake-band.real.test.ts runs the statement.
 
 /** Each request of a listing finds one row, whose key is the request's type. */
-function fakeStore(kind = 'r') {
+function fakeStore(form = 'plain') {
   const listings: any[][] = []
   const query = async (text: string, values: any[]) => {
     if (!text.includes('wake_at <=')) return { rows: [] }
     listings.push(values)
     const rows = [values[0], ...values[1]].map((key, at) => {
-      return { layout: '1', kind, request: at + 1, key, long_key: null, wake_at: 50 }
+      return { layout: '1', form, request: at + 1, key, long_key: null, wake_at: 50 }
     })
     return { rows }
   }
@@ -56,11 +56,14 @@ t.test('a later page starts after the last row', async (t) => {
 })
 
 t.test('a listing reveals its types until the table proves to have no partitions', async (t) => {
-  for (const [kind, expected] of Object.entries({ r: [true, false], p: [true, true] })) {
+  for (const [form, expected] of Object.entries({
+    plain: [true, false],
+    revealing: [true, true],
+  })) {
     const reveals: boolean[] = []
     const query = async (text: string) => {
       if (text.includes('wake_at <=')) reveals.push(text.includes('type = any('))
-      return { rows: [{ layout: '1', kind }] }
+      return { rows: [{ layout: '1', form }] }
     }
     const store = postgresStore({ query })
     for (const type of 'ab') await store.open(contextOf(type)).due(60, { limit: 1 })
@@ -70,8 +73,8 @@ t.test('a listing reveals its types until the table proves to have no partitions
 
 t.test('only a partitioned table splits a listing of many types', async (t) => {
   const types = Array.from({ length: 100 }, (_, at) => `type-${at}`)
-  for (const [kind, statements] of Object.entries({ r: 1, p: 2 })) {
-    const { store, listings } = fakeStore(kind)
+  for (const [form, statements] of Object.entries({ plain: 1, revealing: 2 })) {
+    const { store, listings } = fakeStore(form)
     const tables = types.map((type) => builtInOf(store)!.open(contextOf(type), {}))
     const poll = () => Promise.all(tables.map((table) => table.due(60, { limit: 9, from: 40 })))
     await poll()

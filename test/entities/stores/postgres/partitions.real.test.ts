@@ -59,4 +59,35 @@ t.test('a partitioned table', { skip: noPostgres, timeout: 120_000 }, async (t) 
       t.same(pages, [{ keys: [key] }, { keys: [key] }])
     }
   })
+
+  const split = (parent, method, ...bounds) => {
+    const partitions = bounds.map(
+      (bound, at) => `create table ${parent}${at} partition of ${parent} ${bound}`,
+    )
+    return [`partition by ${method}`, ...partitions].join(';')
+  }
+  const byType = (parent) => split(parent, 'list (type)', "for values in ('archive')", 'default')
+  const whole = 'for values with (modulus 1, remainder 0)'
+  for (const [table, clause, filters] of [
+    ['plain', '', []],
+    ['keys', split('keys', 'hash (key)', whole), []],
+    ['types', byType('types'), ['Filter']],
+    ['nested', split('nested', 'hash (key)', `${whole} ${byType('nested0')}`), ['Filter']],
+  ]) {
+    await t.test(`${table}: a poll lists its types only to exclude partitions`, async (t) => {
+      await pool.query(`create table ${table} (like gyre_entities including all) ${clause}`)
+      let plan
+      const query = async (text, values) => {
+        if (text.includes('wake_at <=')) plan = await pool.query(`explain ${text}`, values)
+        return pool.query(text, values)
+      }
+      const carts = postgresStore({ query, table }).open({ type: 'carts', cluster: { log() {} } })
+      for (let poll = 0; poll < 3; poll++) await carts.due(3e12, { limit: 9 })
+      // An index condition would cost time for each range, and a filter does so only for each row.
+      const uses = plan.rows.flatMap(
+        (line) => /^ *([\w ]+):.*type = ANY/.exec(line['QUERY PLAN'])?.[1] ?? [],
+      )
+      t.same(uses, filters)
+    })
+  }
 })
