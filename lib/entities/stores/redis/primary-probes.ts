@@ -15,10 +15,11 @@ end
 redis.call('HDEL', KEYS[1], '"')
 return ''`
 
-/** The deletion makes the script fail if the user could not delete the key afterwards. */
+// Each marker is first deleted, so that the script fails if the user could not delete it afterwards. A full server
+// then also accepts the marker, because it checks its memory only at the first write of a script.
 const SET_KEY = `redis.call('DEL', KEYS[2]) return redis.call('SET', KEYS[2], '', 'PX', 60000)`
 const DELETE_KEY = `return redis.call('DEL', KEYS[2])`
-const SET_FIELD = `return redis.call('HSET', KEYS[1], ARGV[1], '{}')`
+const SET_FIELD = `redis.call('HDEL', KEYS[1], ARGV[1]) return redis.call('HSET', KEYS[1], ARGV[1], '{}')`
 const DELETE_FIELD = `return redis.call('HDEL', KEYS[1], ARGV[1])`
 
 /** Matches any error that a server has sent, as opposed to an error of the client. */

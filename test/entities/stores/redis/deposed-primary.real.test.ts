@@ -119,6 +119,16 @@ for (const [name, acl] of Object.entries(ACLS)) {
   })
 }
 
+t.test('a full server accepts the temporary key and the field', { ...options }, async (t) => {
+  const { admin } = await startServer(t, [], ['--maxmemory', '1'])
+  const evaluate = (script, keys, args) => admin.eval(script, keys.length, ...keys, ...args)
+  for (const rule of ['+set', '-set']) {
+    await admin.acl('SETUSER', 'default', rule)
+    t.ok(await shareWrites(evaluate, evaluate, 'gyre:entities:{jobs}:data'), rule)
+    t.equal(await admin.dbsize(), 0)
+  }
+})
+
 t.test(
   'a cluster accepts the temporary key, with or without a hash tag',
   { ...options },
