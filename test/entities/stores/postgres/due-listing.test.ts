@@ -71,6 +71,24 @@ t.test('a listing reveals its types until the table proves to have no partitions
   }
 })
 
+t.test('listings read the catalogue only until the partition key is known', async (t) => {
+  for (const form of ['plain', 'revealing']) {
+    const forms = ['partitioned', form]
+    const texts: string[] = []
+    const query = async (text: string) => {
+      if (!text.includes('wake_at <=')) return { rows: [] }
+      texts.push(text)
+      return { rows: [{ layout: '1', form: forms.shift() }] }
+    }
+    const table = postgresStore({ query }).open(contextOf('a'))
+    for (let poll = 0; poll < 4; poll++) await table.due(60, { limit: 1 })
+    const pollsWith = (part: string) => texts.flatMap((text, at) => (text.includes(part) ? at : []))
+    t.same(pollsWith('pg_class'), [0, 1])
+    t.same(pollsWith('pg_get_partkeydef'), [1])
+    t.same(pollsWith('type = any('), form === 'plain' ? [0, 1] : [0, 1, 2, 3])
+  }
+})
+
 t.test('only a partitioned table splits a listing of many types', async (t) => {
   const types = Array.from({ length: 100 }, (_, at) => `type-${at}`)
   for (const [form, statements] of Object.entries({ plain: 1, revealing: 2 })) {

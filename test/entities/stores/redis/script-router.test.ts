@@ -192,6 +192,16 @@ for (const library of LIBRARIES) {
     t.equal(await work(61), 0)
   })
 
+  t.test(`${library}: a probe does not reopen a duplicate that has been replaced`, async (t) => {
+    const { probes, run, work, open, advance } = start(t, library)
+    await run('READONLY replica')
+    Object.assign(probes, { client: 'no id', duplicate: 'slow' })
+    await work(1)
+    await run('Socket closed unexpectedly')
+    await advance(500)
+    t.same([await run('ok'), open()], [2, [0, 2]])
+  })
+
   t.test(`${library}: probes do not pile up on a silent client`, async (t) => {
     const { probes, run, work } = start(t, library)
     await run('READONLY replica')
