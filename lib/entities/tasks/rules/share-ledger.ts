@@ -242,8 +242,12 @@ export class ShareLedger {
       // Going last would lose starts if tasks need two bookings, or if no host could fill the gap in time.
       const keepsGap = combined.has(id) || roundsPerStart < MIN_ROUNDS_PER_BOOKING
       const hasEarned = keepsGap || allowance.startsWithin(this.roundMs / 1_000) > 0
-      const next = canBook ? pacer.findGap(bookings, clock.now(), hasEarned) : -Infinity
-      plans.set(id, pacer.plan(awaited.has(id) ? next : undefined))
+      const next = canBook
+        ? pacer.findGap(bookings, clock.now(), hasEarned, this.durationMs)
+        : -Infinity
+      // An unearned booking may lapse and waste its gap, but scarce places need it to move in time.
+      const isEarly = canBook && !hasEarned && places > waiting
+      plans.set(id, pacer.plan(awaited.has(id) && !isEarly ? next : undefined))
     }
     return plans
   }

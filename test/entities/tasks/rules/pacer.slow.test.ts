@@ -68,3 +68,26 @@ t.test('tasks that need bookings under two rates can use both rates', async (t) 
     t.ok(depot.starts.length >= 0.8 * 40, `${depot.starts.length} of 40 starts`)
   })
 })
+
+t.test('ten owners use their whole rate on a slow store', async (t) => {
+  await withDepot({ nodes: 10, taskLimits: [{ rate: 5 }] }, async (depot) => {
+    await depot.submit('ann', 400, 50, 'local')
+    depot.database.maxLatencyMs = 40
+    await depot.world.sleep(40_000)
+    const { length } = depot.startsOf({}, depot.world.now - 30_000)
+    t.ok(length >= 0.95 * 150, `${length} of 150 starts`)
+  })
+})
+
+t.test('steady arrivals just below the rate do not queue behind unused bookings', async (t) => {
+  await withDepot({ nodes: 10, taskLimits: [{ rate: 2 }] }, async (depot) => {
+    const { world, starts } = depot
+    const backlogs: number[] = []
+    for (let count = 1; count <= 100; count++) {
+      await Promise.all([depot.submit('ann', 1, 50, 'local'), world.sleep(555)])
+      backlogs.push(count - starts.length)
+    }
+    const mean = backlogs.reduce((sum, one) => sum + one) / backlogs.length
+    t.ok(mean < 1.5, `${mean} tasks wait on average`)
+  })
+})
