@@ -1,0 +1,42 @@
+import t from 'tap'
+import { find } from '../../../sim/command/find.js'
+import { EMPTY_PLAN, readScenario, simulate } from '../../../sim/index.js'
+import { logTable } from '../../../sim/report/log-table.js'
+import { runModule, simulationOf } from '../../../sim/runs/module-run.js'
+import { sweepOne } from '../../../sim/runs/sweep.js'
+import { MAX_YAML_BYTES } from '../../../lib/terminal/yaml-reader.js'
+import { entryOf } from '../exec/programs.js'
+
+function planThatPrints(t, text) {
+  const module = entryOf(t, {
+    'a.sim.mjs': `const program = (node) => node.exec(new URL('main.cjs', import.meta.url))
+      const main = (world) => world.sleep(100).then(() => world.kill(0))
+      export default { options: { nodes: 1, program }, main }`,
+    'main.cjs': `console.log('${text}'); setInterval(() => {}, 1000)`,
+  })
+  return { ...EMPTY_PLAN, nodes: 1, module }
+}
+
+t.test('the output hash of a run depends only on what is printed', async (t) => {
+  const hashOf = async (text) => (await sweepOne(planThatPrints(t, text), 1, {})).outputHash
+  const hash = await hashOf('tea')
+  t.same([hash === (await hashOf('tea')), hash === (await hashOf('milk'))], [true, false])
+})
+
+t.test('a short log shows all output and the kill, without a note on omissions', async (t) => {
+  const { log } = await runModule(planThatPrints(t, 'tea'), 1, {})
+  t.match(logTable(log), /^<div.*>tea<.* killed</)
+})
+
+t.test('a node without an entry file has no output', async (t) => {
+  t.same(await simulate({ nodes: 1 }, async (world) => world.node(0).output), [])
+})
+
+t.test('an unusable file is rejected with the reason', async (t) => {
+  await t.rejects(simulationOf(entryOf(t, { 'a.sim.coffee': '' })), /start Node\.js with a loader/)
+  t.throws(
+    () => find(entryOf(t, { 'a.yaml': '#'.repeat(MAX_YAML_BYTES + 1) })),
+    /larger than \d+ bytes/,
+  )
+  t.throws(() => readScenario('nodes: 2\nring: { balance: 3 }', 'a.yaml'), /true or false/)
+})
