@@ -145,10 +145,10 @@ class CronRunCoordinator {
   }
 
   /** Reports each long run that causes the run with this key to be skipped, once. */
-  private reportLongRuns(skipped: string): void {
+  private reportLongRuns(job: ActiveJob, skipped: string): void {
     const { ring } = this
     const name = jobNameOf(skipped)
-    for (const [key, run] of this.active.get(name)?.runs ?? []) {
+    for (const [key, run] of job.runs) {
       const seconds = Math.floor((ring.peers.clock.now() - run.startedAt) / 1_000)
       if (run.isReported || seconds < LONG_RUN_MS / 1_000) continue
       run.isReported = true
@@ -166,7 +166,7 @@ class CronRunCoordinator {
   private blocks(key: string): boolean {
     const job = this.active.get(jobNameOf(key))
     const isBlocked = job !== undefined && job.runs.size > 0 && !job.mayOverlap
-    if (isBlocked) this.reportLongRuns(key)
+    if (isBlocked) this.reportLongRuns(job, key)
     return isBlocked
   }
 
@@ -193,11 +193,12 @@ class CronRunCoordinator {
 
   /** Decides whether another member may execute a run of a job that this member owns. */
   private async grantRun(key: string): Promise<boolean> {
-    if (!this.active.has(jobNameOf(key))) return this.tryStart(key)
+    const job = this.active.get(jobNameOf(key))
+    if (job === undefined) return this.tryStart(key)
     // The job is still running on this member. If the run is overdue and the local node-cron has
     // not requested it, `noOverlap` must have skipped it. Mark the run as started so that no other
     // member executes it.
-    if (isDue(key, -CLOCK_SKEW_MS) && !this.markStarted(key)) this.reportLongRuns(key)
+    if (isDue(key, -CLOCK_SKEW_MS) && !this.markStarted(key)) this.reportLongRuns(job, key)
     return false
   }
 
