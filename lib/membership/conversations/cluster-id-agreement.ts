@@ -6,12 +6,6 @@ const DELAY_MS = 1_000
 const MAX_PEERS = 16
 const MAX_REMEMBERED_PEERS = 1_024
 
-/** The cluster ids that a sync has carried. An id is 0 if it is unknown, withheld or ignored. */
-export interface ExchangedIds {
-  readonly sent: number
-  readonly received: number
-}
-
 /**
  * Gives the members that have each founded a cluster at the same time one cluster id. A member takes
  * the id of an established peer, or else the lower id. It then syncs again with its earlier peers,
@@ -31,19 +25,11 @@ export class ClusterIdAgreement {
     this.isRestored = node.genesis !== 0
   }
 
-  /** Applies a sync of a young cluster. */
-  synced(
-    now: number,
-    peer: string,
-    { sent, received }: ExchangedIds,
-    isPeerEstablished: boolean,
-  ): void {
+  /** Applies a sync of a young cluster. `genesis` is 0 if the peer has no id that may be taken. */
+  synced(now: number, peer: string, genesis: number, isPeerEstablished: boolean): void {
     const { node, peers } = this
     if (this.isRestored) return
-    if (received !== 0 && (isPeerEstablished || received < node.genesis))
-      node.replaceGenesis(received)
-    // A sync that has carried the current id to the peer counts as an offer.
-    const genesis = sent === node.genesis ? sent : received
+    if (genesis !== 0 && (isPeerEstablished || genesis < node.genesis)) node.replaceGenesis(genesis)
     // A peer that has ignored an offer, as earlier releases do, does not receive that offer again.
     const isNews = peers.has(peer) ? genesis === node.genesis : peers.size < MAX_REMEMBERED_PEERS
     if (isNews) peers.set(peer, genesis || node.genesis)

@@ -10,7 +10,7 @@ import {
   type SyncAnswer,
   type SyncOffer,
 } from '../core/index.js'
-import { ClusterIdAgreement, type ExchangedIds } from './cluster-id-agreement.js'
+import { ClusterIdAgreement } from './cluster-id-agreement.js'
 import { NO_BYTES } from './conversation.js'
 import type { AnswerExtras, ClusterOrigin, Meeting } from './messages.js'
 
@@ -83,11 +83,10 @@ export class StrangerCheck {
    * Incarnations would not show the age, because they depend on the peer's clock, and rise with each
    * change of the metadata.
    */
-  agree(now: number, peer: MemberRecord, ids: ExchangedIds, origin: ClusterOrigin): void {
+  agree(now: number, peer: MemberRecord, genesis: number, origin: ClusterOrigin): void {
     const { ageMs = 0, isIdRestored } = origin
-    const usable = isIdRestored ? { ...ids, received: 0 } : ids
     if (this.ageMs(now) < ESTABLISHED_MS)
-      this.ids.synced(now, textOf(peer.id), usable, ageMs >= ESTABLISHED_MS)
+      this.ids.synced(now, textOf(peer.id), isIdRestored ? 0 : genesis, ageMs >= ESTABLISHED_MS)
     this.foundedAt = Math.min(this.foundedAt, now - ageMs)
   }
 

@@ -83,7 +83,6 @@ export class SyncInitiator implements Initiator {
   private expectedIds: readonly string[] | undefined
   private pages = 0
   private sentAt = 0
-  private sentGenesis = 0
 
   constructor(node: SwimNode, options: SyncOptions) {
     this.node = node
@@ -100,8 +99,7 @@ export class SyncInitiator implements Initiator {
     // Withhold our cluster id (`genesis`) until the peer is verified. Otherwise an unrelated
     // process without a cluster id would adopt our id, and would appear to belong to our cluster in
     // the next sync.
-    this.sentGenesis = this.expectedIds === undefined ? offer.genesis : 0
-    connection.send({ offer: { ...offer, genesis: this.sentGenesis } })
+    connection.send({ offer: this.expectedIds === undefined ? offer : { ...offer, genesis: 0 } })
   }
 
   receive(now: number, message: StreamMessage | undefined, connection: Connection): void {
@@ -125,7 +123,7 @@ export class SyncInitiator implements Initiator {
     }
     if (meeting === undefined) this.detectOtherCluster(answer)
     node.adoptGenesis(answer.genesis)
-    strangers?.agree(now, answer.from, { sent: this.sentGenesis, received: answer.genesis }, answer)
+    strangers?.agree(now, answer.from, answer.genesis, answer)
     const close = {
       ...node.syncClose(now, answer),
       ...(strangers && { ...strangers.origin(now), meeting }),
@@ -235,8 +233,8 @@ export class SyncResponder implements Conversation {
   /** The initiator, and the time at which the last page was sent to it. */
   private peer: MemberRecord | undefined
   private sentAt = 0
-  /** The cluster ids of the last page, which apply only once the initiator has accepted the sync. */
-  private ids = { sent: 0, received: 0 }
+  /** The initiator's cluster id, which applies only once the initiator has accepted the sync. */
+  private peerGenesis = 0
 
   constructor(node: SwimNode, strangers?: StrangerCheck) {
     this.node = node
@@ -247,7 +245,7 @@ export class SyncResponder implements Conversation {
     if (message && 'offer' in message && this.pages++ < MAX_PAGES) {
       const answer = this.node.syncAnswer(now, message.offer)
       this.peer = message.offer.from
-      this.ids = { sent: answer.genesis, received: message.offer.genesis }
+      this.peerGenesis = message.offer.genesis
       this.sentAt = now
       const isAccepted = answer.refusal === ''
       const extras = isAccepted && this.strangers?.describe(now, message.offer, answer)
@@ -259,7 +257,7 @@ export class SyncResponder implements Conversation {
       const { meeting } = message.close
       if (meeting) strangers?.accept(meeting, peer)
       if (meeting && meeting.conflict.length > 0) return connection.close()
-      strangers?.agree(now, peer, this.ids, message.close)
+      strangers?.agree(now, peer, this.peerGenesis, message.close)
       node.syncFinish(now, message.close)
       node.streamResponded(now, node.table.find(peer.id, 0, peer.id.length), this.sentAt)
     } else connection.close()

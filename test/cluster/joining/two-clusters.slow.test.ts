@@ -314,16 +314,3 @@ t.test("a young cluster does not take the id from a visitor's snapshot", async (
     })
   }
 })
-
-t.test('a founder does not sync again with a peer that has received its id', async (t) => {
-  for (const initiator of [0, 1]) {
-    await simulate(SETTINGS, async (world) => {
-      const pair = await Promise.all([0, 1].map((node) => world.join(node, { seeds: [] })))
-      await pair[initiator].join(world.node(1 - initiator).endpoint)
-      await world.sleep(3_000)
-      const [one, other] = pair.map((cluster) => componentsOf(cluster).driver.node)
-      t.equal(one.genesis, other.genesis)
-      t.equal(one.counters.syncsAnswered + other.counters.syncsAnswered, 1)
-    })
-  }
-})
