@@ -149,7 +149,7 @@ const SYSTEMS = {
   },
 
   async 'pg-boss'({ index }) {
-    const { default: PgBoss } = await import('pg-boss')
+    const { PgBoss } = await import('pg-boss')
     const db = { executeSql: (text, values) => pool.query(text, values) }
     const boss = await new PgBoss({ db, supervise: false, schedule: false }).start()
     await boss.createQueue('jobs')
@@ -158,16 +158,13 @@ const SYSTEMS = {
     return {
       submit: (n) => boss.send('jobs', { n }),
       countUnfinished: () => valueOf("select count(*) from pgboss.job where state < 'completed'"),
-      countKept: () => {
-        return valueOf('select (select count(*) from pgboss.job) + count(*) from pgboss.archive')
-      },
-      // pg-boss moves a job to its archive after 12 hours, and deletes it 7 days later.
+      countKept: () => valueOf('select count(*) from pgboss.job'),
+      // pg-boss deletes a job 7 days after its completion.
       async ageJobs() {
         if (index > 0) return
-        await pool.query(`update pgboss.job set completed_on = now() - interval '1 day';
-          alter table pgboss.archive alter archived_on set default now() - interval '8 days'`)
+        await pool.query("update pgboss.job set completed_on = now() - interval '8 days'")
       },
-      cleanUp: () => index === 0 && boss.maintain(),
+      cleanUp: () => index === 0 && boss.supervise(),
     }
   },
 }
