@@ -56,8 +56,8 @@ export async function benchAgents(sizes = {}) {
 }
 
 /**
- * Measures only the idle cost in the first minute, for the agent, the library and memberlist at the
- * same time.
+ * Measures only the idle cost in the first minute, for the agent, the library, memberlist and an
+ * empty Node.js process at the same time.
  * @param {{ nodes?: number, minuteSeconds?: number }} sizes
  */
 export async function benchIdle({ nodes = 32, minuteSeconds = 60 } = {}) {
@@ -67,16 +67,36 @@ export async function benchIdle({ nodes = 32, minuteSeconds = 60 } = {}) {
     runInNamespace(import.meta.url, 'measureSystem', { ...settings, system })
   try {
     const systems = ['gyre', 'embedded', ...(memberlist ? ['memberlist'] : [])]
-    const [gyre, embedded, peer] = await Promise.all(systems.map(measure))
-    return { nodes, gyre, embedded, memberlist: peer && { ...peer, version: memberlist.version } }
+    const [empty, gyre, embedded, peer] = await Promise.all([
+      measureEmptyNode(minuteSeconds),
+      ...systems.map(measure),
+    ])
+    return {
+      nodes,
+      empty,
+      gyre,
+      embedded,
+      memberlist: peer && { ...peer, version: memberlist.version },
+    }
   } finally {
     if (memberlist !== undefined) rmSync(dirname(memberlist.program), { recursive: true })
   }
 }
 
-export function describeIdle({ nodes, gyre, embedded, memberlist }) {
+async function measureEmptyNode(seconds) {
+  const node = new MemberProcess('empty', process.execPath, ['-e', 'setInterval(() => {}, 1e9)'])
+  try {
+    await sleep(seconds * 1_000)
+    return { residentMb: node.residentMb(), privateMb: node.privateMb() }
+  } finally {
+    node.child.kill()
+    await node.exited
+  }
+}
+
+export function describeIdle({ nodes, empty, gyre, embedded, memberlist }) {
   const row = (label, field, digits) => {
-    const systems = [embedded, gyre, memberlist]
+    const systems = [embedded, gyre, empty, memberlist]
     return [label, ...systems.map((system) => formatNumber(system?.[field], digits))]
   }
   return table(`Idle cost per member in a new cluster of ${nodes} processes`, [
@@ -84,10 +104,12 @@ export function describeIdle({ nodes, gyre, embedded, memberlist }) {
       'Measurement',
       'Embedded member',
       '`gyre agent`',
+      'Empty Node.js',
       `memberlist ${memberlist?.version ?? ''}`.trim(),
     ],
     row('Idle CPU after 20 to 60 s (% of a core)', 'idleCpuPercent', 3),
     row('Resident memory of the largest member (MB)', 'residentMb', 0),
+    row('Private memory of the largest member (MB)', 'privateMb', 0),
   ])
 }
 
@@ -172,6 +194,7 @@ async function measureIdle(members, seconds) {
     idleCpuPercent: 100 * (cpu.reduce((a, b) => a + b) / cpu.length),
     idleIpBytesPerSecond: (bytesSent() - bytesBefore) / members.length / elapsed,
     residentMb: Math.max(...members.map((member) => member.residentMb())),
+    privateMb: Math.max(...members.map((member) => member.privateMb())),
   }
 }
 

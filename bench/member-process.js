@@ -49,4 +49,11 @@ export class MemberProcess {
     const [, kb] = /VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${this.child.pid}/status`, 'utf8'))
     return Number(kb) / 1_024
   }
+
+  /** Returns the resident memory that no other process shares, which a further process would add. */
+  privateMb() {
+    const totals = readFileSync(`/proc/${this.child.pid}/smaps_rollup`, 'utf8')
+    const sizes = [...totals.matchAll(/^Private_(?:Clean|Dirty):\s+(\d+)/gm)]
+    return sizes.reduce((sum, [, kb]) => sum + Number(kb), 0) / 1_024
+  }
 }

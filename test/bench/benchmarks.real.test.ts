@@ -141,7 +141,9 @@ if (isSoak) {
       failed: 0,
     })
     t.match(types.current, { one: [{ failed: 0 }], many: [{ idleCpuPercent: Number, failed: 0 }] })
-    t.match((await resultsOf('idle')).idle, { embedded: { idleCpuPercent: Number } })
+    const { embedded, empty } = (await resultsOf('idle')).idle
+    t.match(embedded, { idleCpuPercent: Number })
+    t.ok(empty.privateMb < embedded.privateMb && embedded.privateMb < embedded.residentMb)
   })
 
   t.test(
