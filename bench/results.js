@@ -86,8 +86,9 @@ export function versionOf(peer, { environment }) {
   return environment.versions?.[peer] ?? '(version not recorded)'
 }
 
-/** Returns all stored runs, oldest first. */
+/** Returns all stored runs, oldest first, each with the `path` of its file. */
 export function readRuns() {
   const files = readdirSync(FOLDER).filter((name) => name.endsWith('.json'))
-  return files.toSorted().map((name) => readJson(`${FOLDER}/${name}`))
+  const paths = files.toSorted().map((name) => `${FOLDER}/${name}`)
+  return paths.map((path) => Object.assign(readJson(path), { path }))
 }
