@@ -37,7 +37,7 @@ const DEFAULT_SIZES = {
   /** The number of sequential requests in each round. */
   sequentialRequests: 5_000,
   // For the next three sizes, 0 skips the trial.
-  steadyRate: 30_000,
+  steadyRate: 10_000,
   burst: 10_000,
   largeRequests: 100,
   /** With 1, the system `earlier` is measured too, which is the build that `release` names. */
@@ -180,8 +180,8 @@ export function describeForward(results) {
     row('Client CPU per request in a burst of 10,000 (µs)', 'burstCpuMicros', 1),
     row('Latency of sequential requests, median (ms)', 'p50Ms', 3),
     row('Latency of sequential requests, p99 (ms)', 'p99Ms', 3),
-    row('Latency at 30,000 requests/s, median (ms)', 'steadyP50Ms', 3),
-    row('Latency at 30,000 requests/s, p99 (ms)', 'steadyP99Ms', 3),
+    row('Latency at 10,000 requests/s, median (ms)', 'steadyP50Ms', 3),
+    row('Latency at 10,000 requests/s, p99 (ms)', 'steadyP99Ms', 3),
     row('Client CPU per request with a 1 MB body (ms)', 'cpuMsPerMb', 1),
   ])
   const { gyre, moleculer } = results

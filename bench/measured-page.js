@@ -27,7 +27,7 @@ const unusedRuns = new Set(runs)
 const machineOf = ({ cores, cpu, memoryGb, platform }) =>
   `${cores} cores (${cpu}, ${memoryGb} GB of memory, ${platform})`
 
-const INTRODUCTION = `Each table on this page comes from one run on one Linux machine, which other programs also used. The hardware differs between the tables, so compare
+const INTRODUCTION = `Each table on this page comes from one run on one virtual Linux machine. The tables that the README quotes share a machine, but its speed varied and the other tables used other hardware, so compare
 only the systems within one table. Parentheses after a median contain the range of the trials, and a dash means that a value was not measured. To repeat a benchmark,
 run its command in a clone of the repository, where bench/RESULTS.md has further results.`
 

@@ -16,12 +16,13 @@ The systems run at the same time in separate network namespaces. A trial kills a
 until the last survivor reports the failure, and then starts a replacement. The first trials after the cluster has formed are reported separately as crashes in a new cluster. Idle cost is measured in a second, undisturbed cluster.
 
 The comparison needs the Debian packages \`golang-go\` and \`golang-github-hashicorp-memberlist-dev\` for memberlist, and \`serf\` for
-Serf.`,
+Serf. Debian 13 has the version of memberlist that was measured.`,
   },
   idle: {
     heading: 'Idle cost in the first minute',
     method: `Embedded members, gyre agents and memberlist run at the same time,
-as in the benchmark of crash detection. The CPU time includes all threads of a process.
+as in the benchmark of crash detection. The CPU time includes all threads of a process. The empty Node.js process runs only a timer.
+Private memory is the sum of \`Private_Clean\` and \`Private_Dirty\` in the process's \`smaps_rollup\`.
 
 Within a minute of startup, V8 normally runs two full garbage collections to shrink the heap, which take about 40 ms of CPU time. \`gyre agent\`
 disables them, which adds about 20 ms to its startup. The library leaves them enabled.`,
@@ -118,14 +119,13 @@ The trials with logs append 1,000 entries of 200 random bytes, one per call, on 
 The calls are measured in 9 rounds, and go to 1,000 keys.
 
 Jobs are submitted one at a time, in 5 rounds of 3,000. pg-boss fetches batches of 500. graphile-worker has a local queue of 500, and deletes jobs in batches
-as they complete. gyre and pg-boss delete finished jobs later, so that cost is measured once and added to each round.
-Other programs kept the machine busy while the jobs were measured, so their table shows only CPU time.`,
+as they complete. gyre and pg-boss delete finished jobs later, so that cost is measured once and added to each round. Both job queues require Node.js 22 or later.`,
   },
   safety: {
     heading: 'Equal safety',
     parts: SAFETY_PARTS,
-    method: `Each system has three processes, and the systems take turns in 9 rounds after a warm-up. Other programs kept the machine busy, so the tables show only CPU time,
-which includes all Redis servers. Redis runs without persistence. The pipelined rows use the automatic pipelining of ioredis and a Unix socket, which requires Redis on the same host.
+    method: `Each system has three processes, and the systems take turns in 9 rounds after a warm-up. The CPU time includes all Redis servers.
+ Redis runs without persistence. The pipelined rows use the automatic pipelining of ioredis and a Unix socket, which requires Redis on the same host.
 The memory store runs with a \`--max-semi-space-size\` of 16 MiB, and again with 1 MiB, which is the default of Node.js under a memory limit of 512 MiB.
 
 - **Writes.** The callers increment 10,000 counters for 0.3 s per round. With a replica, redlock sends \`WAIT\` between its write and its unlock.

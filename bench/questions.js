@@ -16,7 +16,8 @@ gyre detects a killed process quickly because the kernel closes the process's co
   {
     heading: 'What does an idle member cost?',
     benchmark: 'idle',
-    note: `An embedded member is a Node.js program that only calls \`joinCluster\`. Idle CPU time varies between runs by more than the difference between these systems.`,
+    note: `An embedded member is a Node.js program that only calls \`joinCluster\`. Resident memory includes the program's binary, which the processes of a host share.
+Private memory is what each further process adds.`,
   },
   {
     heading: 'How long does a call wait during a deploy or a failure?',
@@ -36,7 +37,8 @@ ZeroMQ and gRPC send to a fixed address, and NATS sends everything through a ser
     benchmark: 'entities',
     part: 'steady',
     peers: ['redlock'],
-    note: `With redlock, each call locks, reads, writes and unlocks a key on one Redis server without persistence. Many callers favour gyre, because its batches are larger.`,
+    note: `With redlock, each call locks, reads, writes and unlocks a key on one Redis server without persistence. Many callers favour gyre, because its batches are larger.
+With few callers, redlock is faster, and [gyre's largest cost is its socket writes](#where-does-a-write-spend-its-time).`,
   },
   {
     heading: 'What does a write cost with equal safety?',

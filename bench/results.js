@@ -77,11 +77,6 @@ export function latestParts(runs, name, parts) {
   return pairs
 }
 
-/** Returns the latest result of one part of a benchmark, or undefined if there is none. */
-export function latestPart(runs, name, part) {
-  return latestParts(runs, name, [part])[0]?.[1][part]
-}
-
 export function versionOf(peer, { environment }) {
   return environment.versions?.[peer] ?? '(version not recorded)'
 }
