@@ -64,8 +64,9 @@ export class DueStatement {
  * for the server to compile the statement.
  *
  * The server locks every partition that the planner cannot exclude, so `revealsTypes` lists the types.
- * The planner may then expect a single row, for which a sort looks free. It expects ten rows from `unnest`,
- * although that call returns one, and so it still prefers the plan that starts quickly.
+ * The planner may then expect a single row, for which a sort looks free. It expects the join with an empty
+ * array to multiply the rows by ten, and so it still prefers the plan that starts quickly. An `unnest` in the
+ * select list would have the same effect, but the server would call it again for each row.
  *
  * As an index condition, the revealed types would be sorted again for each range. They remain a filter because
  * no index supports the alternative with `all`, which adds only the partition of the layout row. With `now()`, the
@@ -74,7 +75,7 @@ export class DueStatement {
 function buildStatement(table: string, layout: string, revealsTypes: boolean): string {
   const [multiplier, ownTypes] = revealsTypes
     ? [
-        ', unnest((select array[0]))',
+        `left join unnest((select '{}'::int[])) as empty$ on true`,
         `and (now() is null and type = all(array['']) or type = any($1::text || $2::text[]))`,
       ]
     : ['', '']
@@ -87,7 +88,7 @@ function buildStatement(table: string, layout: string, revealsTypes: boolean): s
         select row$.*
         from unnest(($7::float8[])[head:tail], ($8::float8[])[head:tail])
           with ordinality as range$ (low, high, number),
-        lateral (select key, long_key, wake_at${multiplier} from ${table}
+        lateral (select key, long_key, wake_at from ${table} ${multiplier}
           where type = request$.type ${ownTypes} and wake_at <= high
             and (wake_at, key) > (low, case when range$.number = 1 then after else '' end)
           order by wake_at, key limit size) as row$
