@@ -92,8 +92,9 @@ export class Throttle {
     )
     const running = this.running + Math.min(placeable, ...startable)
     // An idle host keeps a share of the rate until it has earned its next start.
-    const lacksRate =
-      !this.isPaused && allowances.some((one) => one.startsWithin(0) <= one.admitted)
+    const needsShare = (one: Allowance): boolean =>
+      one.startsWithin(0) <= one.admitted || (held.size > 0 && one.awaitsNearBooking)
+    const lacksRate = !this.isPaused && allowances.some(needsShare)
     const rate = startsPerSecond + (lacksRate ? Math.max(1, placeable) : 0)
     this.starts = 0
     this.measuredAt = now

@@ -3,6 +3,10 @@ import { Pacer } from './pacer.js'
 
 /** For how long unused starts accumulate beyond the first, which makes up for late timers and offers. */
 const BURST_SECONDS = 0.1
+/** The same for booked starts, so that a wait for a booking does not delay the host's next start too. */
+const BOOKED_BURST_SECONDS = 0.5
+/** Returning a share for a shorter wait would make every host write its entry twice, and would lose starts. */
+const SHORT_WAIT_MS = 1_000
 
 /** A rounding error can leave a tiny share, whose next start is further away than a timer can wait. */
 const MAX_WAIT_MS = 60_000
@@ -52,6 +56,18 @@ export class Allowance {
     return this.pacer?.opensAt === undefined ? 0 : this.pacer.opensAt - this.now()
   }
 
+  /** Whether the next start needs a booking that is probably only a short time away. */
+  get awaitsNearBooking(): boolean {
+    const { bookedInMs } = this
+    return this.lacksBooking || (bookedInMs > 0 && bookedInMs < SHORT_WAIT_MS)
+  }
+
+  /** The time until the share has earned a start. It is infinite if a start is missing and there is no share. */
+  get earnedInMs(): number {
+    const missing = 1 - this.refill()
+    return missing > 0 ? (1_000 * missing) / this.share.rate : 0
+  }
+
   /** Whether other hosts have booked starts before that of this host. */
   get isBehindOthers(): boolean {
     return this.bookedInMs > 1_000 / this.total.rate
@@ -93,7 +109,10 @@ export class Allowance {
   }
 
   private get capacity(): number {
-    return 1 + BURST_SECONDS * this.share.rate
+    const { pacer, share } = this
+    if (pacer === undefined || pacer.opensAt === -Infinity) return 1 + BURST_SECONDS * share.rate
+    // One booking must never admit two tasks.
+    return 1 + BOOKED_BURST_SECONDS * Math.min(1, share.rate)
   }
 
   private refill(): number {

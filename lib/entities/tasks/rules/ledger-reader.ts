@@ -58,8 +58,15 @@ export class LedgerReader {
     return this.seen.size
   }
 
-  /** `graceOf` returns by how many milliseconds a live process may delay the renewal of its entry. */
-  read(entries: readonly Entry[], graceOf: (entry: Entry) => number): Sighting[] {
+  /**
+   * `graceOf` returns by how many milliseconds a live process may delay the renewal of its entry.
+   * A write that the previous read has missed can have been stamped up to `latencyMs` before that read ended.
+   */
+  read(
+    entries: readonly Entry[],
+    graceOf: (entry: Entry) => number,
+    latencyMs: number,
+  ): Sighting[] {
     const now = this.clock.now()
     const sightings = entries.map((entry) => {
       const before = this.seen.get(entry.instance)
@@ -70,10 +77,8 @@ export class LedgerReader {
       const endedAt = same?.endedAt ?? (state === 'live' || state === 'unknown' ? undefined : now)
       const expiresAt = Math.min(at + EXPIRY_MS + graceMs, (endedAt ?? Infinity) + HANDOVER_MS)
       // The clocks are assumed to agree, unless the stamp contradicts when it can have been written.
-      const earliest = Math.max(
-        this.readAt,
-        state === 'live' ? now - RENEWAL_MS - graceMs : -Infinity,
-      )
+      const renewedAt = state === 'live' ? now - RENEWAL_MS - graceMs : -Infinity
+      const earliest = Math.max(this.readAt, renewedAt) - latencyMs
       const assumed = entry.stamp + (before?.offsetMs ?? -this.epochMs)
       const offsetMs = same?.offsetMs ?? Math.min(now, Math.max(earliest, assumed)) - entry.stamp
       return { entry, at, endedAt, offsetMs, isExpired: now >= expiresAt }

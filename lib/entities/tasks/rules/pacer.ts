@@ -1,7 +1,5 @@
 /** The part of an interval by which two bookings may overlap, because their times are estimates. */
 const TOLERANCE = 0.25
-/** The most by which a slow store shortens an interval. A higher value lets bursts build up. */
-const MAX_SLACK_MS = 50
 
 /** The times of a host's previous and next start under one limit. */
 export interface Booking {
@@ -51,22 +49,20 @@ export class Pacer {
   /**
    * Returns the first free time between the starts of all hosts, or an earlier booking of this host.
    * A host that has not yet earned its start goes last, because it would miss a gap and then start late.
-   * Hosts also miss gaps if `latencyMs` exceeds the tolerance, so shorter intervals let them catch up.
+   * For the same reason, a host that is treated as having earned its start skips the gaps before `delayMs`.
    */
   findGap(
     others: readonly Booking[],
     now: number,
     hasEarned: boolean,
-    latencyMs: number = 0,
+    delayMs: number = 0,
   ): number {
-    const toleranceMs = (TOLERANCE * 1_000) / this.rate
-    const slackMs = Math.min(Math.max(0, latencyMs - toleranceMs), toleranceMs, MAX_SLACK_MS)
-    const intervalMs = 1_000 / this.rate - slackMs
+    const intervalMs = 1_000 / this.rate
     // A host that shuts down can use its booking and remove its entry between two reads.
     const due = Math.max(...this.foreign.filter((at) => at <= now))
     this.foreign = [due, ...others.map(({ next }) => next)].filter(isTime)
     const times = [this.last, ...this.foreign, ...others.map(({ last }) => last)].filter(isTime)
-    let gap = now
+    let gap = hasEarned ? now + delayMs : now
     for (const at of times.sort((one, other) => one - other))
       if (!hasEarned || at < gap + (1 - TOLERANCE) * intervalMs)
         gap = Math.max(gap, at + intervalMs)

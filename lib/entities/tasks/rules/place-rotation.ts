@@ -59,6 +59,11 @@ export class PlaceRotation {
   }
 }
 
+/** Returns whether several groups share the places of a limit. Tickets would otherwise only cost writes. */
+export function sharesPlaces(allowances: Allowances): boolean {
+  return [...allowances.values()].some((one) => !one.isForGroup && one.total.running < Infinity)
+}
+
 export function roundsPerTurn(allowances: Allowances): number {
   const hasRate = [...allowances.values()].some(
     (one) => !one.isForGroup && one.total.rate < Infinity,

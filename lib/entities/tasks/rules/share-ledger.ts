@@ -3,7 +3,7 @@ import { QUANTITIES, type Quantity } from '../../definition/task-limits.js'
 import type { Allowance, Amounts } from './allowance.js'
 import { type Entry, LedgerReader, RENEWAL_MS, type Sighting, isEntry } from './ledger-reader.js'
 import { type Booking, type PlannedBooking, shiftBooking } from './pacer.js'
-import { PlaceRotation, inRotation, roundsPerTurn } from './place-rotation.js'
+import { PlaceRotation, inRotation, roundsPerTurn, sharesPlaces } from './place-rotation.js'
 import type { RuleTable } from './rule-table.js'
 import { type Demand, EPSILON, divide, isWaiting } from './shares.js'
 
@@ -125,13 +125,14 @@ export class ShareLedger {
         const entries = Array.isArray(value) ? value.filter(isEntry) : []
         const stored = entries.find(({ instance }) => instance === cluster.self.instance)
         const foreign = entries.filter((entry) => entry !== stored)
-        const sightings = this.reader.read(foreign, this.graceOf)
+        const sightings = this.reader.read(foreign, this.graceOf, this.durationMs)
         const others = sightings.filter(({ isExpired }) => !isExpired).map(({ entry }) => entry)
         const rivals = others.flatMap((entry) => entry.demands)
         const turnMs = roundsPerTurn(holder.allowances) * this.roundMs
-        const demands = holder.hasGroups
-          ? this.rotation.draw(measured, rivals, clock.now(), turnMs)
-          : measured
+        const demands =
+          holder.hasGroups && sharesPlaces(holder.allowances)
+            ? this.rotation.draw(measured, rivals, clock.now(), turnMs)
+            : measured
         shares = this.plan(others, demands)
         this.grant((id, share) => smaller(share, shares.get(id) ?? NOTHING))
         bookings = this.book(sightings, demands)
@@ -242,9 +243,10 @@ export class ShareLedger {
       // Going last would lose starts if tasks need two bookings, or if no host could fill the gap in time.
       const keepsGap = combined.has(id) || roundsPerStart < MIN_ROUNDS_PER_BOOKING
       const hasEarned = keepsGap || allowance.startsWithin(this.roundMs / 1_000) > 0
-      const next = canBook
-        ? pacer.findGap(bookings, clock.now(), hasEarned, this.durationMs)
-        : -Infinity
+      // A host without a share cannot predict its start, and lets each rival start once.
+      const maxDelayMs = combined.has(id) ? 0 : (1_000 * (waiting + 1)) / pacer.rate
+      const delayMs = Math.min(allowance.earnedInMs, maxDelayMs)
+      const next = canBook ? pacer.findGap(bookings, clock.now(), hasEarned, delayMs) : -Infinity
       // An unearned booking may lapse and waste its gap, but scarce places need it to move in time.
       const isEarly = canBook && !hasEarned && places > waiting
       plans.set(id, pacer.plan(awaited.has(id) && !isEarly ? next : undefined))

@@ -91,3 +91,36 @@ t.test('steady arrivals just below the rate do not queue behind unused bookings'
     t.ok(mean < 1.5, `${mean} tasks wait on average`)
   })
 })
+
+t.test('the latency of the store does not stretch the intervals between owners', async (t) => {
+  await withDepot({ nodes: 4, taskLimits: [{ rate: 2 }] }, async (depot) => {
+    await depot.submit('ann', 200, 50, 'local')
+    depot.database.maxLatencyMs = 50
+    await depot.world.sleep(45_000)
+    const { length } = depot.startsOf({}, depot.world.now - 40_000)
+    t.ok(length >= 0.97 * 80, `${length} of 80 starts`)
+    t.equal(refusals(depot, 2), 0)
+  })
+})
+
+t.test('owners that wait for their bookings keep their shares, and rarely write', async (t) => {
+  let writes = 0
+  const wrap = (store) => ({
+    ...store,
+    open(context) {
+      const table = store.open(context)
+      const commit = table.commit.bind(table)
+      table.commit = (key, ...rest) => {
+        if (key === 'gyre:shares') writes++
+        return commit(key, ...rest)
+      }
+      return table
+    },
+  })
+  await withDepot({ nodes: 4, wrap, taskLimits: [{ rate: 1 }] }, async (depot) => {
+    await depot.submit('ann', 100, 50, 'local')
+    await depot.world.sleep(40_000)
+    const { length } = depot.starts
+    t.ok(length >= 39 && writes <= 7 * length, `${writes} writes for ${length} starts`)
+  })
+})

@@ -20,3 +20,9 @@ t.test('a host books again if its start becomes due before it is earned', async 
   t.equal(pacer.findGap(others, 1_100, true), 1_000)
   t.equal(pacer.findGap(others, 1_100, false), 3_000)
 })
+
+t.test('a host skips the gaps that precede the start that it is earning', async (t) => {
+  const others = [{ last: 0, next: 2_000 }]
+  t.equal(new Pacer(1).findGap(others, 900, true, 200), 1_100)
+  t.equal(new Pacer(1).findGap(others, 900, true, 600), 3_000)
+})
