@@ -229,6 +229,7 @@ export class ShareLedger {
       limits.filter((id) => holder.allowances.get(id)?.pacer),
     )
     const combined = new Set(paced.filter((ids) => ids.length > 1).flat())
+    const needingPlaces = awaitedLimits(demands.filter((one) => this.placesFor(one) < Infinity))
     const plans = new Map<string, PlannedBooking>()
     for (const [id, allowance] of holder.allowances) {
       const { pacer } = allowance
@@ -243,9 +244,10 @@ export class ShareLedger {
       // Going last would lose starts if tasks need two bookings, or if no host could fill the gap in time.
       const keepsGap = combined.has(id) || roundsPerStart < MIN_ROUNDS_PER_BOOKING
       const hasEarned = keepsGap || allowance.startsWithin(this.roundMs / 1_000) > 0
-      // A host without a share cannot predict its start, and lets each rival start once.
-      const maxDelayMs = combined.has(id) ? 0 : (1_000 * (waiting + 1)) / pacer.rate
-      const delayMs = Math.min(allowance.earnedInMs, maxDelayMs)
+      // The share predicts a start only if the tasks wait for nothing else. A missing share costs one cycle.
+      const cycleMs = (1_000 * (waiting + 1)) / pacer.rate
+      const isPredictable = !combined.has(id) && !needingPlaces.has(id)
+      const delayMs = isPredictable ? Math.min(allowance.earnedInMs, cycleMs) : 0
       const next = canBook ? pacer.findGap(bookings, clock.now(), hasEarned, delayMs) : -Infinity
       // An unearned booking may lapse and waste its gap, but scarce places need it to move in time.
       const isEarly = canBook && !hasEarned && places > waiting
@@ -256,12 +258,14 @@ export class ShareLedger {
 
   /** Estimates how many tasks under a limit may run in the cluster, given their other limits. */
   private placesUnder({ id, total }: Allowance, demands: readonly Demand[]): number {
-    const placesOf = (limit: string): number =>
-      this.deps.holder.allowances.get(limit)?.total.running ?? Infinity
     let places = 0
-    for (const { limits } of demands)
-      if (limits.includes(id)) places += Math.min(...limits.map(placesOf))
+    for (const demand of demands) if (demand.limits.includes(id)) places += this.placesFor(demand)
     return Math.min(total.running, places)
+  }
+
+  private placesFor({ limits }: Demand): number {
+    const { allowances } = this.deps.holder
+    return Math.min(...limits.map((id) => allowances.get(id)?.total.running ?? Infinity))
   }
 
   /**

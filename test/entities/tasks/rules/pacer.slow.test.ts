@@ -124,3 +124,12 @@ t.test('owners that wait for their bookings keep their shares, and rarely write'
     t.ok(length >= 39 && writes <= 7 * length, `${writes} writes for ${length} starts`)
   })
 })
+
+t.test('owners that also wait for places do not book later gaps than they can use', async (t) => {
+  await withDepot({ nodes: 10, taskLimits: [{ rate: 4, running: 8 }] }, async (depot) => {
+    await depot.submit('ann', 300, 1_800, 'local')
+    await depot.world.sleep(30_000)
+    const { length } = depot.starts
+    t.ok(length >= 0.96 * 120, `${length} of 120 starts`)
+  })
+})
