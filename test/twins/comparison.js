@@ -75,6 +75,14 @@ function lacksLatency(figure, runs) {
   return toleranceOf(figure).isLatency && !runs.every((figures) => figure in figures)
 }
 
+/** A failed request has no latency, so a repair that lets it succeed can raise the longest latency. */
+function hasRepairedFailures(figure, oldRuns, newRuns) {
+  const [kind, work] = figure.split(' ')
+  const hasFailures = (figures) =>
+    Object.keys(figures).some((one) => one.startsWith(`failed ${work} `))
+  return kind === 'longest' && oldRuns.every(hasFailures) && !newRuns.some(hasFailures)
+}
+
 /** Returns the largest value that is intended instead of `value`, or 0 if no difference is intended. */
 function intendedLimit({ intended = [] }, program, figure, value) {
   const entry = intended.find((one) => one.figure === figure && one.appliesTo(program))
@@ -85,6 +93,7 @@ function intendedLimit({ intended = [] }, program, figure, value) {
 function isWorse(builds, program, figure, oldRuns, newRuns) {
   const { ratio, difference, isMoreBetter } = toleranceOf(figure)
   if (lacksLatency(figure, [...oldRuns, ...newRuns])) return false
+  if (hasRepairedFailures(figure, oldRuns, newRuns)) return false
   const [lower, higher] = isMoreBetter ? [newRuns, oldRuns] : [oldRuns, newRuns]
   const low = Math.max(...valuesOf(figure, lower))
   const high = Math.min(...valuesOf(figure, higher))

@@ -48,6 +48,15 @@ t.test('less work and fewer keys are worse, and so are new failures', async (t) 
   t.same(await worse([current], [old]), [], 'the opposite change is an improvement')
 })
 
+t.test('a slow success is not worse than the failure that it replaces', async (t) => {
+  const [fast, slow] = [{ 'longest call': 5 }, { 'longest call': 2_000 }]
+  const failure = { 'failed call BUSY': 1 }
+  t.same(await worse([{ ...fast, ...failure }], [slow]), [])
+  t.same(await worse([{ ...fast, ...failure }], [{ ...slow, ...failure }]), ['longest call'])
+  t.same(await worse([{ ...fast, 'failed other BUSY': 1 }], [slow]), ['longest call'])
+  t.same(await worse([{ 'median call': 5, ...failure }], [{ 'median call': 50 }]), ['median call'])
+})
+
 t.test('one seed that is not worse clears a figure', async (t) => {
   const runsOf = (...values: number[]) => values.map((value) => ({ 'median call': value }))
   t.same(await worse(runsOf(10), runsOf(20, 20, 20, 20)), ['median call'])
