@@ -9,13 +9,4 @@
  * @property {number} maxRatio How many times worse the figure may be. A value of 0 is treated as 1.
  * @property {(program: object) => boolean} appliesTo
  */
-export const INTENDED_DIFFERENCES = [
-  {
-    figure: 'median message',
-    reason:
-      'A message that reads a shared entity checks the write mark, so that the entity keeps fewer receipts.',
-    maxRatio: 2.5,
-    appliesTo: ({ store, methods }) =>
-      !['memory', 'full'].includes(store) && methods?.message.includes('nested'),
-  },
-]
+export const INTENDED_DIFFERENCES = []

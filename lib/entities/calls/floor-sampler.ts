@@ -3,7 +3,7 @@ const FLOOR_INTERVAL = 8
 /** The results of a whole interval accumulate in the receiver, where they may take about 2 kB. */
 const MAX_RESULT_LENGTH = 2_048 / FLOOR_INTERVAL
 
-/** Returns whether the receipts of a turn's nested calls are too many or too large to be kept for long. */
+/** Returns whether the receipts of nested calls are too many or too large to be kept for long. */
 export function isBulky(nestedCalls: number, resultLength: number): boolean {
   return nestedCalls >= FLOOR_INTERVAL || resultLength > MAX_RESULT_LENGTH
 }

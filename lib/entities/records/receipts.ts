@@ -60,11 +60,12 @@ export function hasOtherArguments({ receipts }: EntityRecord, call: Call): boole
   return hash !== undefined && hash !== hashOf(call.args)
 }
 
-/** Returns whether the record holds receipts for the nested calls of another caller. */
-export function hasOtherNestedCallers({ receipts }: EntityRecord, { caller }: Call): boolean {
-  return receipts.some(
+/** Counts the receipts of a call's caller. Returns 0 unless the record also holds nested receipts of another caller. */
+export function countSharedReceipts({ receipts }: EntityRecord, { caller }: Call): number {
+  const isShared = receipts.some(
     (entry) => entry.caller !== caller && entry.list.some(([, step]) => step !== ''),
   )
+  return (isShared && entryOf(receipts, caller)?.list.length) || 0
 }
 
 function entryOf(receipts: readonly CallerReceipts[], caller: string): CallerReceipts | undefined {

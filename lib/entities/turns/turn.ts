@@ -34,7 +34,7 @@ import type { TurnPart, TurnPartClass } from '../definition/turn-part.js'
 import type { PageStore } from '../logs/page-store.js'
 import type { EntityRecord, MessageDraft } from '../records/entity-record.js'
 import { type ParsedStates, copyOf, encodesAs } from '../records/parsed-states.js'
-import { hasOtherNestedCallers } from '../records/receipts.js'
+import { countSharedReceipts } from '../records/receipts.js'
 import type { SocketEvent } from '../sockets/connection.js'
 import { SocketOutput } from '../sockets/socket-output.js'
 import type { SocketRegistry } from '../sockets/socket-registry.js'
@@ -218,9 +218,9 @@ export class Turn implements TurnContext, TurnScope {
 
   /** See `FloorSampler`. */
   get isBulky(): boolean {
-    // Even small receipts add up in an entity that all hosts read.
+    // Even small receipts add up in an entity that all hosts keep reading.
     const isNestedRead = this.call.step !== '' && !this.isChanged
-    if (isNestedRead && hasOtherNestedCallers(this.record, this.call)) return true
+    if (isNestedRead && isBulky(countSharedReceipts(this.record, this.call), 0)) return true
     if (this.steps === undefined) return false
     const calls = [...this.steps.values()].reduce((sum, count) => sum + count, 0)
     return this.hasBulkyCallee || isBulky(calls, this.resultLength)

@@ -250,18 +250,22 @@ for (const kind of ['message', 'alarm', 'callback']) {
     }
   })
 
-  t.test(`every ${kind} that reads a shared entity leaves one receipt for its host`, (t) => {
-    return withService(2, async (service, world) => {
-      const counts: number[] = []
-      for (let count = 0; count < 12; count++) {
-        for (const host of service.hosts) await host.get(keyOn(host)).fetchLater(kind, 1, 1)
-        await world.sleep(1_000)
-        const { receipts } = parseRecord(service.rows.get('target')!.data)
-        counts.push(receipts.flatMap(({ list }) => list).length)
-      }
-      t.same(counts.slice(2), Array(10).fill(2))
-    })
-  })
+  t.test(
+    `every ${kind} that keeps reading a shared entity leaves one receipt for its host`,
+    (t) => {
+      return withService(2, async (service, world) => {
+        const counts: number[] = []
+        for (let count = 0; count < 60; count++) {
+          for (const host of service.hosts) await host.get(keyOn(host)).fetchLater(kind, 1, 1)
+          await world.sleep(1_000)
+          const { receipts } = parseRecord(service.rows.get('target')!.data)
+          counts.push(receipts.flatMap(({ list }) => list).length)
+        }
+        t.ok(Math.max(...counts) > 4, 'the floors are sampled until receipts have accumulated')
+        t.same(counts.slice(-10), Array(10).fill(2))
+      })
+    },
+  )
 
   t.test(`every ${kind} carries floors if a deeper turn makes many calls`, (t) => {
     return withService(2, async (service, world) => {
