@@ -6,6 +6,8 @@ const SEEDS = [1, 2, 3, 4]
 const SEEDS_FOR_VIOLATION = 20
 /** A program is saturated if its typical request takes this long. */
 const SATURATED_MS = 1_000
+/** How long a request may take if the old build has failed it instead of waiting for a failover. */
+const FAILOVER_MS = 5_000
 
 /** A broken guarantee. The tolerance applies only where the old build breaks the guarantee too. */
 const VIOLATION = { ratio: 1.5, difference: 0, isViolation: true }
@@ -80,7 +82,8 @@ function hasRepairedFailures(figure, oldRuns, newRuns) {
   const [kind, work] = figure.split(' ')
   const hasFailures = (figures) =>
     Object.keys(figures).some((one) => one.startsWith(`failed ${work} `))
-  return kind === 'longest' && oldRuns.every(hasFailures) && !newRuns.some(hasFailures)
+  const isPrompt = (figures) => !hasFailures(figures) && figures[figure] <= FAILOVER_MS
+  return kind === 'longest' && oldRuns.every(hasFailures) && newRuns.every(isPrompt)
 }
 
 /** Returns the largest value that is intended instead of `value`, or 0 if no difference is intended. */

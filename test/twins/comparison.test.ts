@@ -52,6 +52,7 @@ t.test('a slow success is not worse than the failure that it replaces', async (t
   const [fast, slow] = [{ 'longest call': 5 }, { 'longest call': 2_000 }]
   const failure = { 'failed call BUSY': 1 }
   t.same(await worse([{ ...fast, ...failure }], [slow]), [])
+  t.same(await worse([{ ...fast, ...failure }], [{ 'longest call': 5_001 }]), ['longest call'])
   t.same(await worse([{ ...fast, ...failure }], [{ ...slow, ...failure }]), ['longest call'])
   t.same(await worse([{ ...fast, 'failed other BUSY': 1 }], [slow]), ['longest call'])
   t.same(await worse([{ 'median call': 5, ...failure }], [{ 'median call': 50 }]), ['median call'])
