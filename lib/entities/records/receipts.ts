@@ -60,12 +60,12 @@ export function hasOtherArguments({ receipts }: EntityRecord, call: Call): boole
   return hash !== undefined && hash !== hashOf(call.args)
 }
 
-/** Counts the receipts of a call's caller. Returns 0 unless the record also holds nested receipts of another caller. */
-export function countSharedReceipts({ receipts }: EntityRecord, { caller }: Call): number {
+/** Counts the receipts beyond one for each caller, if the record holds nested receipts of another caller. */
+export function countSurplusReceipts({ receipts }: EntityRecord, { caller }: Call): number {
   const isShared = receipts.some(
     (entry) => entry.caller !== caller && entry.list.some(([, step]) => step !== ''),
   )
-  return (isShared && entryOf(receipts, caller)?.list.length) || 0
+  return isShared ? receipts.reduce((sum, { list }) => sum + Math.max(0, list.length - 1), 0) : 0
 }
 
 function entryOf(receipts: readonly CallerReceipts[], caller: string): CallerReceipts | undefined {

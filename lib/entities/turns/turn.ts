@@ -34,7 +34,7 @@ import type { TurnPart, TurnPartClass } from '../definition/turn-part.js'
 import type { PageStore } from '../logs/page-store.js'
 import type { EntityRecord, MessageDraft } from '../records/entity-record.js'
 import { type ParsedStates, copyOf, encodesAs } from '../records/parsed-states.js'
-import { countSharedReceipts } from '../records/receipts.js'
+import { countSurplusReceipts } from '../records/receipts.js'
 import type { SocketEvent } from '../sockets/connection.js'
 import { SocketOutput } from '../sockets/socket-output.js'
 import type { SocketRegistry } from '../sockets/socket-registry.js'
@@ -220,7 +220,7 @@ export class Turn implements TurnContext, TurnScope {
   get isBulky(): boolean {
     // Even small receipts add up in an entity that all hosts keep reading.
     const isNestedRead = this.call.step !== '' && !this.isChanged
-    if (isNestedRead && isBulky(countSharedReceipts(this.record, this.call), 0)) return true
+    if (isNestedRead && isBulky(countSurplusReceipts(this.record, this.call), 0)) return true
     if (this.steps === undefined) return false
     const calls = [...this.steps.values()].reduce((sum, count) => sum + count, 0)
     return this.hasBulkyCallee || isBulky(calls, this.resultLength)
