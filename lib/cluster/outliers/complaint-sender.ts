@@ -8,6 +8,8 @@ import { complaintAbout } from './outlier-rule.js'
 const REPEAT_PERIODS = 4
 /** A longer gap between two polls shows that this member has been paused. */
 const MAX_POLL_GAP = { periods: 2, extraMs: 250 }
+/** The complaints about a lost link arrive before this member has sent this many further probes. */
+const RECENT_PROBES = 8
 
 export interface ComplaintSenderDeps {
   readonly periodMs: number
@@ -20,6 +22,8 @@ export class ComplaintSender {
   private readonly deps: ComplaintSenderDeps
   private polledAt = 0
   private probesFailed = 0
+  /** The number of probes that this member had sent when a probe last failed. */
+  private probesAtFailure = -Infinity
   /** The latest failed probe. One is enough, because a member that misses two peers does not complain. */
   private failure: { readonly peer: Member; readonly at: number } | undefined
   private sending:
@@ -28,6 +32,11 @@ export class ComplaintSender {
 
   constructor(deps: ComplaintSenderDeps) {
     this.deps = deps
+  }
+
+  /** Whether a recent probe has failed. Probes are counted, because an isolated member stops probing. */
+  get hasRecentFailure(): boolean {
+    return this.deps.driver.node.counters.probes - this.probesAtFailure < RECENT_PROBES
   }
 
   poll(now: number): void {
@@ -45,7 +54,8 @@ export class ComplaintSender {
 
   private readFailure(): void {
     const { driver, roster } = this.deps
-    const { table } = driver.node
+    const { counters, table } = driver.node
+    this.probesAtFailure = counters.probes
     const note = driver.journal
       .since(this.polledAt)
       .findLast(({ what }) => what === 'gave no answer')

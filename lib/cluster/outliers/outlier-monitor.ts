@@ -5,7 +5,7 @@ import type { MetadataPublisher } from '../members/metadata-publisher.js'
 import { VETO, describeOutlier } from '../members/outlier-report.js'
 import type { RingRegistry } from '../rings/ring-registry.js'
 import { ComplaintSender, type ComplaintSenderDeps } from './complaint-sender.js'
-import { LOST_PROBE, OUTAGE, OutlierRule, isPlausible } from './outlier-rule.js'
+import { LOST_PROBE, OUTAGE, OutlierRule, PAUSE, isPlausible } from './outlier-rule.js'
 
 interface OutlierMonitorDeps extends ComplaintSenderDeps {
   readonly id: string
@@ -44,7 +44,10 @@ export class OutlierMonitor {
     if (from === id || (kind !== LOST_PROBE && kind !== OUTAGE)) return false
     const nowMs = driver.loop.now()
     if (!isEnabled || !isPlausible(kind, { nowMs, periodMs, journal: driver.journal })) return true
-    this.rule.receive(nowMs / periodMs, from, kind)
+    // A lost link also fails this member's own probes, whereas a paused member sends none. The peers
+    // cannot tell the difference, because a suspended machine loses their pings too.
+    const isPause = kind === OUTAGE && !this.sender.hasRecentFailure
+    this.rule.receive(nowMs / periodMs, from, isPause ? PAUSE : kind)
     if (this.reviewAt === Infinity) this.reviewAt = 0
     return true
   }

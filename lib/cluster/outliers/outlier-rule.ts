@@ -5,13 +5,20 @@
 import type { MemberIndex, ProtocolEventLog } from '../../membership/core/index.js'
 import type { OutlierEvidence } from '../members/outlier-report.js'
 
-/** The kinds of complaints, which are also their weights. See `UserPacket.complaint`. */
+/** The kinds of complaints. See `UserPacket.complaint`. */
 export const LOST_PROBE = 1
 export const OUTAGE = 2
 export type Complaint = typeof LOST_PROBE | typeof OUTAGE
+/** An outage during which the member was not running. Only the member itself makes this distinction. */
+export const PAUSE = 3
+type IncidentKind = Complaint | typeof PAUSE
 
-/** How long a complaint of each kind counts. */
-const LIFETIME = { [LOST_PROBE]: 60, [OUTAGE]: 1_200 }
+const WEIGHT = { [LOST_PROBE]: 1, [OUTAGE]: 2, [PAUSE]: 2 }
+/**
+ * How long an incident of each kind counts. A yield for rarer pauses would end long before the next
+ * pause, so it would move keys and reduce capacity without preventing anything.
+ */
+const LIFETIME = { [LOST_PROBE]: 60, [OUTAGE]: 1_200, [PAUSE]: 300 }
 /** The weight of the incidents at which a member becomes an outlier. */
 const MIN_WEIGHT = 4
 /** The shortest absence that is an outage. Complaints within this time describe one incident. */
@@ -126,7 +133,7 @@ type State =
 export class OutlierRule {
   private state: State = { name: 'healthy' }
   /** The list has at most one entry for each `INCIDENT` in the longest lifetime. */
-  private incidents: { readonly at: number; kind: Complaint }[] = []
+  private incidents: { readonly at: number; kind: IncidentKind }[] = []
   /** The latest complaint of each peer that has complained recently. */
   private peers: readonly { readonly id: string; readonly at: number }[] = []
 
@@ -140,26 +147,26 @@ export class OutlierRule {
     return this.state
   }
 
-  receive(now: number, from: string, kind: Complaint): void {
+  receive(now: number, from: string, kind: IncidentKind): void {
     const state = this.advance(now)
     const evidence = this.record(now, from, kind)
     // One peer may be wrong, so it can neither start nor prolong a yield.
     if (evidence.peers < 2) return
     if (state.name === 'outlier') this.state = { ...state, until: now + state.quiet }
-    else if (LOST_PROBE * evidence.lostProbes + OUTAGE * evidence.outages >= MIN_WEIGHT) {
+    else if (this.incidents.reduce((sum, one) => sum + WEIGHT[one.kind], 0) >= MIN_WEIGHT) {
       const quiet = state.name === 'probation' ? Math.min(2 * state.quiet, QUIET.max) : QUIET.min
       this.state = { name: 'outlier', until: now + quiet, quiet, evidence }
     }
   }
 
-  private record(now: number, from: string, kind: Complaint): OutlierEvidence {
+  private record(now: number, from: string, kind: IncidentKind): OutlierEvidence {
     const others = this.peers.filter(({ id, at }) => id !== from && now - at < LIFETIME[LOST_PROBE])
     this.peers = [...others, { id: from, at: now }].slice(-MAX_PEERS)
     this.incidents = this.incidents.filter((one) => now - one.at < LIFETIME[one.kind])
     const last = this.incidents.at(-1)
     if (last === undefined || now - last.at >= INCIDENT) this.incidents.push({ at: now, kind })
-    else if (kind === OUTAGE) last.kind = kind
-    const outages = this.incidents.filter((one) => one.kind === OUTAGE).length
+    else if (WEIGHT[kind] > WEIGHT[last.kind]) last.kind = kind
+    const outages = this.incidents.filter((one) => one.kind !== LOST_PROBE).length
     return { lostProbes: this.incidents.length - outages, outages, peers: this.peers.length }
   }
 }

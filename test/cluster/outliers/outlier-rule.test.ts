@@ -6,6 +6,7 @@ import {
   LOST_PROBE,
   OUTAGE,
   OutlierRule,
+  PAUSE,
 } from '../../../lib/cluster/outliers/outlier-rule.js'
 
 function complain(rule, kind, times, peers = ['a', 'b']) {
@@ -21,6 +22,11 @@ t.test('four recent lost probes or two recent outages make an outlier', async (t
   t.equal(stateAfter(OUTAGE, [0, 1, 7]), 'healthy', 'the complaints describe one incident')
   t.equal(stateAfter(OUTAGE, [0, 1_199]), 'outlier')
   t.equal(stateAfter(OUTAGE, [0, 1_200]), 'healthy')
+})
+
+t.test('a pause counts for a quarter as long as a lost link', async (t) => {
+  t.equal(stateAfter(PAUSE, [0, 299]), 'outlier')
+  t.equal(stateAfter(PAUSE, [0, 300, 600, 900]), 'healthy')
 })
 
 t.test('one peer alone can neither start, prolong nor repeat a yield', async (t) => {
