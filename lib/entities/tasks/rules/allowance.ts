@@ -48,12 +48,13 @@ export class Allowance {
   }
 
   get lacksBooking(): boolean {
-    return this.pacer !== undefined && this.pacer.opensAt === undefined
+    return this.pacer?.opensAt === 'unbooked'
   }
 
   /** The time until the booked start, or 0 if there is none. */
   get bookedInMs(): number {
-    return this.pacer?.opensAt === undefined ? 0 : this.pacer.opensAt - this.now()
+    const opensAt = this.pacer?.opensAt
+    return typeof opensAt === 'number' ? opensAt - this.now() : 0
   }
 
   /** Whether the next start needs a booking that is probably only a short time away. */
@@ -110,7 +111,7 @@ export class Allowance {
 
   private get capacity(): number {
     const { pacer, share } = this
-    if (pacer === undefined || pacer.opensAt === -Infinity) return 1 + BURST_SECONDS * share.rate
+    if (pacer === undefined || pacer.opensAt === 'unpaced') return 1 + BURST_SECONDS * share.rate
     // One booking must never admit two tasks.
     return 1 + BOOKED_BURST_SECONDS * Math.min(1, share.rate)
   }

@@ -7,6 +7,15 @@ export interface Booking {
   readonly next?: number | undefined
 }
 
+/**
+ * When a host may start its next task.
+ *
+ * - `unbooked`: No task may start until a booking has been confirmed.
+ * - A time: One task may start from that time, after which the state is `unbooked` again.
+ * - `unpaced`: Tasks start without bookings, which would be too slow for the rate.
+ */
+export type Opening = 'unbooked' | number | 'unpaced'
+
 /** A booking that takes effect when `confirm` reports that the ledger contains it. */
 export interface PlannedBooking extends Booking {
   confirm(): void
@@ -18,10 +27,10 @@ export interface PlannedBooking extends Booking {
  * start is postponed at most once, so no host starves. All times are on this host's monotonic clock.
  */
 export class Pacer {
-  /** When this host may start a task. It is undefined until a start has been booked. */
-  opensAt: number | undefined
+  opensAt: Opening = 'unbooked'
   readonly rate: number
-  private last = -Infinity
+  /** The latest start that `remember` has recorded, if any. */
+  private last: number | undefined
   /** The bookings of other hosts in the latest read, and the latest such booking that has become due. */
   private foreign: readonly number[] = []
   private starts = 0
@@ -32,18 +41,19 @@ export class Pacer {
   }
 
   spend(now: number): void {
-    const { opensAt = now } = this
+    const { opensAt } = this
     // A late timer must not delay all later starts.
-    this.remember(now - opensAt < (TOLERANCE * 1_000) / this.rate ? opensAt : now)
-    if (opensAt === -Infinity) return
+    const isOnTime = isTime(opensAt) && now - opensAt < (TOLERANCE * 1_000) / this.rate
+    this.remember(isOnTime ? opensAt : now)
+    if (opensAt === 'unpaced') return
     this.starts++
     this.wasPostponed = false
-    this.opensAt = undefined
+    this.opensAt = 'unbooked'
   }
 
   /** Records a start of this host, or of a host whose entry is about to leave the ledger. */
   remember(at: number): void {
-    if (at > this.last) this.last = at
+    this.last = Math.max(at, this.last ?? at)
   }
 
   /**
@@ -59,24 +69,26 @@ export class Pacer {
   ): number {
     const intervalMs = 1_000 / this.rate
     // A host that shuts down can use its booking and remove its entry between two reads.
-    const due = Math.max(...this.foreign.filter((at) => at <= now))
-    this.foreign = [due, ...others.map(({ next }) => next)].filter(isTime)
+    const due = this.foreign.filter((at) => at <= now)
+    const booked = others.map(({ next }) => next).filter(isTime)
+    this.foreign = due.length === 0 ? booked : [Math.max(...due), ...booked]
     const times = [this.last, ...this.foreign, ...others.map(({ last }) => last)].filter(isTime)
     let gap = hasEarned ? now + delayMs : now
     for (const at of times.sort((one, other) => one - other))
       if (!hasEarned || at < gap + (1 - TOLERANCE) * intervalMs)
         gap = Math.max(gap, at + intervalMs)
     const { opensAt } = this
-    if (!isTime(opensAt) || opensAt >= gap + intervalMs / 2) return gap
+    if (opensAt === 'unbooked' || opensAt === 'unpaced') return gap
+    const isGapEarlier = opensAt >= gap + intervalMs / 2
+    if (isGapEarlier) return gap
     // An earned booking that is due stays valid, because its task may also need that of another limit.
     if (opensAt <= now) return hasEarned ? opensAt : gap
     // Bookings collide if a new host has misjudged a skewed clock.
-    const collides = others.some(({ next = NaN }) => Math.abs(next - opensAt) < intervalMs / 2)
+    const collides = booked.some((next) => Math.abs(next - opensAt) < intervalMs / 2)
     return collides && !this.wasPostponed ? gap : opensAt
   }
 
-  /** `next` is undefined if no start is booked, and `-Infinity` if tasks may start without bookings. */
-  plan(next: number | undefined): PlannedBooking {
+  plan(next: Opening): PlannedBooking {
     const { starts, last } = this
     const confirm = (): void => {
       // A task may have used the booking while the ledger was being written.
@@ -84,7 +96,7 @@ export class Pacer {
       this.wasPostponed ||= isTime(next) && isTime(this.opensAt) && next > this.opensAt
       this.opensAt = next
     }
-    return { last, next, confirm }
+    return { last, next: isTime(next) ? next : undefined, confirm }
   }
 }
 

@@ -215,7 +215,7 @@ export class ShareLedger {
         if (pacer === undefined) continue
         const booking = shiftBooking(share, offsetMs)
         if (isExpired || endedAt !== undefined) {
-          pacer.remember(Math.min(clock.now(), booking.last ?? -Infinity))
+          if (booking.last !== undefined) pacer.remember(Math.min(clock.now(), booking.last))
           continue
         }
         const known = rivals.get(share.limit) ?? { bookings: [], waiting: 0 }
@@ -248,10 +248,10 @@ export class ShareLedger {
       const cycleMs = (1_000 * (waiting + 1)) / pacer.rate
       const isPredictable = !combined.has(id) && !needingPlaces.has(id)
       const delayMs = isPredictable ? Math.min(allowance.earnedInMs, cycleMs) : 0
-      const next = canBook ? pacer.findGap(bookings, clock.now(), hasEarned, delayMs) : -Infinity
+      const next = canBook ? pacer.findGap(bookings, clock.now(), hasEarned, delayMs) : 'unpaced'
       // An unearned booking may lapse and waste its gap, but scarce places need it to move in time.
       const isEarly = canBook && !hasEarned && places > waiting
-      plans.set(id, pacer.plan(awaited.has(id) && !isEarly ? next : undefined))
+      plans.set(id, pacer.plan(awaited.has(id) && !isEarly ? next : 'unbooked'))
     }
     return plans
   }
