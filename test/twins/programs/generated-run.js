@@ -20,6 +20,7 @@ const SHIFT_PER_ORDER = 7
 /** No load waits for its results, so a slower build receives the same requests. */
 const LOADS = {
   sparse: { rounds: 60, calls: 1, pauseMs: 500 },
+  lasting: { rounds: 200, calls: 1, pauseMs: 250 },
   steady: { rounds: 300, calls: 1, pauseMs: 50 },
   burst: { rounds: 2, calls: 300, pauseMs: 9_000 },
   overload: { rounds: 140, calls: 15, pauseMs: 25, delayMs: 6_500 },
@@ -100,6 +101,9 @@ class GeneratedRun {
       const isHit = source === last && stream && !opens && draw(`reset ${time}`) < 0.1
       return isHit ? gyre.REJECT : gyre.PASS
     }
+    function dropMost({ source, time }) {
+      return source === last && draw(`drop ${time}`) < 0.8 ? gyre.DROP : gyre.PASS
+    }
     const events = {
       none() {},
       join: () => this.#start(last),
@@ -110,6 +114,7 @@ class GeneratedRun {
       outages: () =>
         range(3).forEach((at) => world.at(world.now + 5_000 * at, () => isolate(2_500))),
       packetLoss: () => endAfter(10_000, world.lose(0.05)),
+      lossyMember: () => endAfter(45_000, world.rule({ judge: dropMost })),
       lostResponses: () => endAfter(10_000, world.rule({ judge: resetSome })),
     }
     if (['leave', 'kill'].includes(this.program.event)) this.#members[last] = undefined

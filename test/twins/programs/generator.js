@@ -135,6 +135,8 @@ export const COMPOSED = Object.fromEntries([
       largeState: at % 2 === 0 ? 'records' : 'numericKeys',
     }),
   ]),
+  ['yield-ring', compose('ring', { event: 'lossyMember', load: 'lasting', nodes: 3 })],
+  ['yield-writes', composeWriter(['send'], { event: 'lossyMember', load: 'lasting', nodes: 3 })],
   [
     'takeover',
     composeWriter(['task'], { event: 'kill', load: 'sparse', waitMs: 200, maxTasks: 4 }),
