@@ -105,7 +105,8 @@ const filesOf = (suite) => testFiles.filter((file) => suiteOf(file) === suite)
 /**
  * @typedef Suite
  * @property {readonly string[]} files
- * @property {number} timeoutSeconds The time after which a process fails. Slow files get at least that of `slow`.
+ * @property {number} timeoutSeconds The time without an assertion after which a process fails. Slow files get at
+ *   least that of `slow`.
  * @property {boolean} [isCovered] Whether the suite counts towards `npm run coverage`.
  * @property {boolean} [prefersNewestNode] Whether the slow files run on the Node.js of the extras, which is faster.
  * @property {Record<string, string>} [env]

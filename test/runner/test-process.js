@@ -4,9 +4,11 @@ import { once } from 'node:events'
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs'
 import { constants, setPriority } from 'node:os'
 import { dirname, resolve } from 'node:path'
+import { ProgressWatch } from './progress-watch.js'
 
-/** A process that ignores tap's own timeout, as an endless loop does, is killed this much later. */
-const KILL_DELAY_SECONDS = 10
+const POLL_MS = 5_000
+/** On SIGALRM, tap names the unfinished test and the open handles. Windows lacks that signal. */
+const TIMEOUT_SIGNAL = process.platform === 'win32' ? 'SIGKILL' : 'SIGALRM'
 
 /**
  * A test process is too short-lived to repay the optimising compiler's default effort, and has no
@@ -35,10 +37,11 @@ const NEWEST_NODE = {
 const nodeOf = (job) =>
   job.prefersNewestNode && existsSync(NEWEST_NODE.path) ? NEWEST_NODE : CURRENT_NODE
 
-const children = new Set()
+/** The name and the `ProgressWatch` of each running process. */
+const children = new Map()
 for (const signal of ['SIGINT', 'SIGTERM']) {
   process.once(signal, () => {
-    for (const child of children) child.kill(signal)
+    for (const child of children.keys()) child.kill(signal)
     process.kill(process.pid, signal)
   })
 }
@@ -71,8 +74,9 @@ function flagsOf(job) {
   return [...(['quick', 'slow'].includes(job.kind) ? tuning : []), '--import=./test/typescript.mjs']
 }
 
-function environmentOf({ name, env, timeoutSeconds }) {
-  const all = { ...process.env, ...env, TAP_TIMEOUT: String(timeoutSeconds) }
+function environmentOf({ name, env }) {
+  // tap's own timeout would limit the whole process, however well its tests progress.
+  const all = { ...process.env, ...env, TAP_TIMEOUT: '0' }
   // Reading extra certificates doubles the start-up time of Node.js, and the tests start about a thousand
   // processes. Only the tests of the package and of the site download anything.
   if (!/^test\/(package|site)\b/.test(name)) delete all.NODE_EXTRA_CA_CERTS
@@ -102,6 +106,31 @@ function countsOf(output, status) {
   return { passed, skipped, failed: Math.max(count('fail'), isBroken ? 1 : 0) }
 }
 
+/** Waits for a process to exit, and terminates the process if its tests stop progressing. */
+async function supervise(child, { name, timeoutSeconds }, log) {
+  const watch = new ProgressWatch(log, timeoutSeconds * 1_000)
+  let hasTimedOut = false
+  const timer = setInterval(() => {
+    // A process in an endless loop cannot handle the first signal.
+    if (hasTimedOut) child.kill('SIGKILL')
+    else if (watch.poll()) {
+      hasTimedOut = true
+      child.kill(TIMEOUT_SIGNAL)
+    }
+  }, POLL_MS)
+  children.set(child, { name, watch })
+  const [code, signal] = await once(child, 'exit')
+  children.delete(child)
+  clearInterval(timer)
+  return { code, signal, hasTimedOut }
+}
+
+/** Lists the running processes, each with the number of assertions that it has made. */
+export function describeProgress() {
+  const describe = ({ name, watch }) => `${name} (${watch.assertions} assertions)`
+  return Array.from(children.values(), describe).join(', ')
+}
+
 export async function runTestProcess(job, isBackground) {
   const log = `.tap/logs/${job.name}.tap`
   mkdirSync(dirname(log), { recursive: true })
@@ -111,18 +140,15 @@ export async function runTestProcess(job, isBackground) {
   const child = spawn(nodeOf(job).path, [...flagsOf(job), entryOf(job)], {
     env: environmentOf(job),
     stdio: ['ignore', descriptor, descriptor],
-    timeout: (job.timeoutSeconds + KILL_DELAY_SECONDS) * 1_000,
-    killSignal: 'SIGKILL',
   })
   closeSync(descriptor)
   if (isBackground) setPriority(child.pid, constants.priority.PRIORITY_LOW)
-  children.add(child)
-  const [code, signal] = await once(child, 'exit')
-  children.delete(child)
+  const { code, signal, hasTimedOut } = await supervise(child, job, log)
   const output = readFileSync(log, 'utf8')
   const [seconds, cpuSeconds] = [(performance.now() - startMs) / 1_000, takeCpuSeconds()]
   return {
-    ...countsOf(output, code),
+    ...countsOf(output, hasTimedOut ? 1 : code),
+    hasTimedOut,
     status: signal ?? code,
     seconds,
     cpuSeconds,
