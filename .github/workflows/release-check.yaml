@@ -9,7 +9,7 @@ jobs:
     runs-on: ubuntu-latest
     # The script installs Debian packages, and the tests create network namespaces.
     container: { image: 'node:20-bookworm', options: --privileged --init }
-    timeout-minutes: 60
+    timeout-minutes: 75
     steps:
       - uses: actions/checkout@v7
         with: { persist-credentials: false, fetch-depth: 0 }

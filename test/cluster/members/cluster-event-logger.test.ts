@@ -140,7 +140,7 @@ t.test('a Console logger receives plain messages', async (t) => {
     a.log('debug', {}, 'a detail')
     await a.leave()
   })
-  const text = String(written.read())
+  const text = String(written.read(written.readableLength))
   t.match(
     text,
     /^gyre: 10.0.0.0:7946 is open to the network and .*\ngyre: joined the cluster at .*\ngyre: a detail\n/,
