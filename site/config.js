@@ -41,7 +41,7 @@ export default defineConfig({
   themeConfig: {
     search: { provider: 'local' },
     nav: [
-      page('Tutorial', '/docs/tutorial'),
+      page('Tutorial', '/docs/tutorial-jobs'),
       page('Documentation', '/docs/README'),
       page('Playground', '/playground'),
       page('Types', '/api/'),

@@ -37,6 +37,7 @@ const READERS: Readonly<Record<string, unknown>> = {
   bytes,
   free: nothing,
   importPage: nothing,
+  insertJob: nothing,
   IoAdapter: Object,
   lead: untilAborted,
   loadProfile: (id: string) => ({ id }),

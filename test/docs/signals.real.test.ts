@@ -36,6 +36,8 @@ for (const block of BLOCKS.filter(({ savedAs, code }) => savedAs && code.include
   if (block.where.includes('/pm2.md')) continue
   // This program needs its secrets, so test/docs/deployment.real.test.ts sends its signals.
   if (block.where.includes('/deployment.md')) continue
+  // These files work only together, so test/docs/tutorial.real.test.ts runs and stops them.
+  if (block.where.includes('/tutorial-jobs.md')) continue
   // The swarm's program needs a private DHT, so test/examples/swarm.real.test.ts sends its signals.
   if (block.where.includes('/swarm.md')) continue
   PROGRAMS[`${block.where}, ${block.savedAs}`] = (seed, t) => {
