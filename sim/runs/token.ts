@@ -21,7 +21,7 @@ export interface Token {
  * produce a different run than in the last release. Old tokens are then rejected. `npm run
  * released` detects such changes.
  */
-const VERSION = 9
+const VERSION = 10
 const PREFIX = 'gyre'
 
 /**

@@ -63,7 +63,13 @@ export function diverted(
 }
 
 /** If other code replaces the function in turn, as a stub does, its version stays after the run. */
-export function divert(of: object, key: string, simulated: (call: SimulatedCall) => unknown): void {
+export function divert(
+  of: object | undefined,
+  key: string,
+  simulated: (call: SimulatedCall) => unknown,
+): void {
+  // A mock of a built-in module may lack any member.
+  if (!of) return
   // Bun and Deno lack some of the functions of Node.js, and Deno freezes those of zlib.
   const real = Reflect.get(of, key)
   const isFrozen = Object.getOwnPropertyDescriptor(of, key)?.configurable === false

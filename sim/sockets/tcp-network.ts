@@ -1,12 +1,18 @@
-import { isIP } from 'node:net'
 import type { Endpoint } from '../../lib/membership/core/index.js'
 import { endpointAt, indexAt } from '../world/address-table.js'
 import type { LeaseStoreFaults } from '../world/lease-store-faults.js'
 import { REJECTED, type SimulationKernel } from '../world/simulation-kernel.js'
-import { type TcpAddress, TcpConnection, type TcpRoute } from './tcp-connection.js'
+import {
+  type TcpAddress,
+  TcpConnection,
+  type TcpListener,
+  type TcpRoute,
+} from './tcp-connection.js'
 
-const LOOPBACK = '127.0.0.1'
-const LOOPBACK_US = 50
+const { isIP } = process.getBuiltinModule('node:net')
+
+export const LOOPBACK = '127.0.0.1'
+export const LOOPBACK_US = 50
 const LOCAL_NAME = /^(localhost|127(\.\d+){3}|::1?|0\.0\.0\.0)$/
 const [FIRST_PORT, PORT_COUNT] = [32_768, 28_000]
 
@@ -23,7 +29,8 @@ export interface TcpHost {
   readonly handles?: Set<object> | undefined
   now(): number
   after(ms: number, callback: () => void): () => void
-  when(run: () => void): void
+  /** A paused process drops a datagram of `length` bytes if its receive buffer is full. */
+  when(run: () => void, length?: number): void
 }
 
 interface TcpWorld extends SimulationKernel {
@@ -71,7 +78,7 @@ export class TcpNetwork {
     const { nodes } = this.world
     const index = indexAt(`${address}:7946` as Endpoint)
     if (index >= 0 && index < nodes) return index
-    return this.external.has(address) ? nodes : -1
+    return this.external.has(address) || address === this.addressOf(nodes) ? nodes : -1
   }
 
   /** Returns the routes from a client to a server and back. */
@@ -112,7 +119,7 @@ export class TcpStack {
   readonly host: TcpHost
   readonly network: TcpNetwork
   readonly connections: Set<TcpConnection> = new Set()
-  private readonly listeners = new Map<string, (connection: TcpConnection) => void>()
+  private readonly listeners = new Map<string, TcpListener>()
   private portCount = 0
 
   constructor(host: TcpHost, network: TcpNetwork) {
@@ -133,18 +140,22 @@ export class TcpStack {
   }
 
   /** Returns a function that stops listening. */
-  listen({ address, port }: TcpAddress, accept: (connection: TcpConnection) => void): () => void {
+  listen(
+    { address, port }: TcpAddress,
+    protocols: readonly string[],
+    accept: TcpListener['accept'],
+  ): () => void {
     const key = this.keyOf(address, port)
-    const listener = (connection: TcpConnection): void => {
+    const enqueue = (connection: TcpConnection): void => {
       if (!this.host.alive) return connection.reset()
       this.connections.add(connection)
       this.host.when(() => {
-        if (this.listeners.get(key) === listener) return accept(connection)
+        if (this.listeners.get(key)?.accept === enqueue) return accept(connection)
         this.connections.delete(connection)
         connection.reset()
       })
     }
-    if (this.host.alive) this.listeners.set(key, listener)
+    if (this.host.alive) this.listeners.set(key, { protocols, accept: enqueue })
     return () => void this.listeners.delete(key)
   }
 
@@ -176,8 +187,13 @@ export class TcpStack {
     }
   }
 
-  private get isTest(): boolean {
+  get isTest(): boolean {
     return this.host.index === this.network.world.nodes
+  }
+
+  /** Returns the next ephemeral port, which may be in use. */
+  nextPort(): number {
+    return FIRST_PORT + (this.portCount++ % PORT_COUNT)
   }
 
   private keyOf(address: string, port: number): string {
@@ -185,7 +201,7 @@ export class TcpStack {
   }
 
   private freePort(address: string): number {
-    const port = FIRST_PORT + (this.portCount++ % PORT_COUNT)
+    const port = this.nextPort()
     return this.isListening(address, port) ? this.freePort(address) : port
   }
 }

@@ -20,7 +20,6 @@ const REFUSED = [
   ['child process', `(await import('node:child_process')).spawnSync(process.execPath, ['-v'])`],
   ['worker thread', `new (await import('node:worker_threads')).Worker('', { eval: true })`],
   ['another process', 'process.kill(process.pid + 1, 0)'],
-  ['dgram.bind', `(await import('node:dgram')).createSocket('udp4').bind(0, '127.0.0.1')`],
   ['Unix socket', `(await import('node:net')).createServer().listen(import.meta.dirname + '/s')`],
   ['Unix socket', `(await import('node:net')).connect(import.meta.dirname + '/s')`],
   ['DNS server', `(await import('node:dns')).resolve4()`],

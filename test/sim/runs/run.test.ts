@@ -26,5 +26,5 @@ t.test('a replay token survives encoding, and invalid tokens are rejected', asyn
   t.throws(() => decodeToken('gyre0.AAAA'), {
     message: /from an older version of gyre/,
   })
-  t.throws(() => decodeToken('gyre9.AAAA'), { message: /corrupted/ })
+  t.throws(() => decodeToken('gyre10.AAAA'), { message: /corrupted/ })
 })

@@ -104,13 +104,6 @@ t.test('an address beyond the last node is unreachable', (t) =>
   connecting(async () => t.equal(await codeOf(net.connect(80, '10.0.0.9')), 'EHOSTUNREACH')),
 )
 
-t.test('the onread option is rejected', (t) =>
-  connecting(async () => {
-    const onread = { buffer: Buffer.alloc(1), callback: () => true }
-    t.throws(() => net.connect({ host: 'node-1', port: 80, onread }), /without the onread option/)
-  }),
-)
-
 t.test('an automatic port is never one that is in use', (t) =>
   simulate({ nodes: 1 }, async () => {
     const listen = (port) => net.createServer().listen(port, 'db.test').address().port

@@ -1,0 +1,88 @@
+import type { Dispatcher } from 'undici'
+import type { ProcessContext } from './process-context.js'
+import { createAgent } from './undici-replacements.js'
+
+const nativeFetch = globalThis.fetch
+/** False if a setup file of the tests has replaced `fetch` with a stub, which ignores a dispatcher. */
+export const HAS_NATIVE_FETCH: boolean = /undici|\[native code]/.test(String(nativeFetch))
+/** The global in which `fetch` of this version of Node.js looks for the program's dispatcher. */
+const GLOBAL_DISPATCHER = Symbol.for(
+  `undici.globalDispatcher.${Number.parseInt(process.versions.undici ?? '') >= 8 ? 2 : 1}`,
+)
+
+/** The client for the handlers of `node.serve`, which have no socket. */
+interface HandlerClient {
+  serves(url: URL): boolean
+  fetch: typeof fetch
+}
+
+/**
+ * The `fetch` of a process that runs an entry file. It is the function of Node.js, with a connection
+ * pool that belongs to the process.
+ */
+export class EntryFetch {
+  private readonly context: ProcessContext
+  private readonly handlers: HandlerClient
+  private agent: Dispatcher | undefined
+
+  constructor(context: ProcessContext, handlers: HandlerClient) {
+    this.context = context
+    this.handlers = handlers
+  }
+
+  async fetch(input: string | URL | Request, init?: RequestInit): Promise<Response> {
+    const { handlers } = this
+    const url = String(Object(input).url ?? input)
+    if (URL.canParse(url) && handlers.serves(new URL(url))) return handlers.fetch(input, init)
+    const dispatcher = new RequestDispatcher(Object(init).dispatcher ?? this.pool, handlers)
+    // A spread would omit inherited options, such as those of a `Request`.
+    const get = (_: object, key: string | symbol): unknown =>
+      key === 'dispatcher' ? dispatcher : Object(init)[key]
+    try {
+      return (dispatcher.response = await nativeFetch(input, new Proxy({}, { get })))
+    } catch (error) {
+      const { redirect } = dispatcher
+      if (redirect === undefined) throw inThisRealm(error)
+      return handlers.fetch(redirect, { signal: init?.signal ?? Object(input).signal })
+    }
+  }
+
+  private get pool(): unknown {
+    const { context } = this
+    return context.entry?.globals[GLOBAL_DISPATCHER] ?? (this.agent ??= createAgent(context))
+  }
+}
+
+/** Passes the requests of one call of `fetch` to a pool, until a redirect leads to `node.serve`. */
+class RequestDispatcher {
+  /**
+   * Node.js closes the connection of a response that is garbage, at a time that no seed determines.
+   * The connection retains this object, and so the response, until the whole body has arrived.
+   */
+  response: Response | undefined
+  redirect: Request | undefined
+  /** `fetch` reads this property of undici's `MockAgent`. */
+  readonly isMockActive: unknown
+  private readonly pool: Dispatcher
+  private readonly handlers: HandlerClient
+
+  constructor(pool: Dispatcher, handlers: HandlerClient) {
+    this.pool = pool
+    this.handlers = handlers
+    this.isMockActive = Reflect.get(pool, 'isMockActive')
+  }
+
+  dispatch(options: Dispatcher.DispatchOptions, handler: Dispatcher.DispatchHandler): boolean {
+    const url = new URL(`${options.origin}${options.path}`)
+    if (!this.handlers.serves(url)) return this.pool.dispatch(options, handler)
+    this.redirect = new Request(url, { ...options, duplex: 'half' } as RequestInit)
+    this.redirect.headers.delete('accept-encoding')
+    throw new Error('the request continues without a socket')
+  }
+}
+
+/** Under Jest, an error of Node.js would fail the program's `instanceof TypeError`. */
+function inThisRealm(error: unknown): unknown {
+  const isForeign = Object(error).name === 'TypeError' && !(error instanceof TypeError)
+  return isForeign ? Object.setPrototypeOf(error, TypeError.prototype) : error
+}
