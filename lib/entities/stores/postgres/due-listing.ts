@@ -1,10 +1,11 @@
 import { BatchQueue, type WakeRange } from '../batching/index.js'
-import type { Query } from './query.js'
+import { type Query, errorCode } from './query.js'
 
 type ResultRows = Awaited<ReturnType<Query>>['rows']
 
 /** The server examines every revealed type for each request and for each partition. */
 const MAX_REVEALED_TYPES = 50
+const INSUFFICIENT_PRIVILEGE = '42501'
 
 /** Holds for a row of `pg_class` with a single level of partitions, whose key does not include the type. */
 const PARTITIONS_IGNORE_TYPE = `pg_get_partkeydef(oid) not like '%type%' and not exists (
@@ -26,9 +27,10 @@ export interface DueRequest {
 /**
  * Chooses the form of the statement for one table. The form for partitions works on any table, but its
  * time grows with the square of the number of types, so it is kept only if the types can exclude partitions.
+ * A role that cannot read the catalogue uses the plain form.
  */
 export class DueStatement {
-  text: string
+  private text: string
   private readonly forms: Record<string, string>
 
   constructor(table: string, layout: string) {
@@ -50,8 +52,21 @@ export class DueStatement {
     return this.text !== this.forms.plain
   }
 
-  noteResult([{ form }]: ResultRows): void {
-    this.text = this.forms[String(form)] ?? this.text
+  /** Sends the current form, and chooses the next form from the result. */
+  async run(send: (text: string) => Promise<ResultRows>): Promise<ResultRows> {
+    const { text, forms } = this
+    try {
+      const rows = await send(text)
+      this.text = forms[String(rows[0].form)] ?? this.text
+      return rows
+    } catch (error) {
+      const readsCatalogue = text !== forms.plain && text !== forms.revealing
+      if (!readsCatalogue || errorCode(error) !== INSUFFICIENT_PRIVILEGE) throw error
+      // If the table itself is denied, this form fails too, and the choice stays open.
+      const rows = await send(forms.plain)
+      this.text = forms.plain
+      return rows
+    }
   }
 }
 

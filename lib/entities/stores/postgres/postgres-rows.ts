@@ -131,11 +131,7 @@ export class PostgresRows implements RowServer {
       after: isContinued ? String(key) : '',
       limit: Math.min(limit, MAX_INTEGER),
       statement: this.statements.due,
-      run: async (values) => {
-        const found = await this.run(this.statements.due.text, values)
-        this.statements.due.noteResult(found)
-        return found
-      },
+      run: (values) => this.statements.due.run((sql) => this.run(sql, values)),
     }
     const rows = await (this.listings?.list(request, from > 1) ??
       listDue([request]).then(([own]) => own))

@@ -89,6 +89,36 @@ t.test('listings read the catalogue only until the partition key is known', asyn
   }
 })
 
+/** Returns a table on a server that rejects each listing that contains `server.denied`. */
+function restrictedTable(denied: string) {
+  const server = { denied, texts: [] as string[] }
+  const query = async (text: string) => {
+    if (!text.includes('wake_at <=')) return { rows: [] }
+    server.texts.push(text)
+    if (text.includes(server.denied)) throw Object.assign(new Error('denied'), { code: '42501' })
+    const form = text.includes('relkind') ? 'partitioned' : undefined
+    return { rows: [{ layout: '1', form, request: 1, key: 'due' }] }
+  }
+  const table = postgresStore({ query }).open(contextOf('a'))
+  return { server, poll: () => table.due(60, { limit: 9 }) }
+}
+
+t.test('every listing succeeds for a role that cannot read the catalogue', async (t) => {
+  for (const denied of ['pg_class', 'pg_inherits']) {
+    const { server, poll } = restrictedTable(denied)
+    for (let count = 0; count < 4; count++) t.same(await poll(), { keys: ['due'] })
+    t.equal(server.texts.filter((text) => text.includes(denied)).length, 1)
+  }
+})
+
+t.test('a table that is denied for a while keeps the form for partitions', async (t) => {
+  const { server, poll } = restrictedTable('wake_at')
+  await t.rejects(poll())
+  server.denied = 'no statement'
+  await poll()
+  t.match(server.texts.at(-1), 'type = any(')
+})
+
 t.test('only a partitioned table splits a listing of many types', async (t) => {
   const types = Array.from({ length: 100 }, (_, at) => `type-${at}`)
   for (const [form, statements] of Object.entries({ plain: 1, revealing: 2 })) {
