@@ -23,6 +23,8 @@ interface QueriedPeer {
   unanswered: number
   /** The longest block that the peer has reported since it last ignored `MAX_UNANSWERED` queries. */
   blockedMs: number
+  /** When the peer last reported a block. */
+  blockedAt: number
 }
 
 interface PeerTimeoutsDeps {
@@ -108,16 +110,14 @@ export class PeerTimeouts {
    * the peer again. The first call for a peer therefore returns false.
    */
   isBlocked(endpoint: Endpoint | undefined, delayMs: number): boolean {
-    if (!this.deps.isReal || endpoint === undefined) return false
-    const { label, runtime, transport } = this.deps
-    const peer = this.queried.get(endpoint) ?? this.add(endpoint)
-    if (runtime.now() >= peer.queriedAt + QUERY_INTERVAL_MS / 2) {
-      if (peer.unanswered++ >= MAX_UNANSWERED) peer.blockedMs = 0
-      peer.queriedAt = runtime.now()
-      const query = encodeBlockMessage(label, { sequence: peer.sequence, blockedMs: 0 })
-      transport.send(endpoint, query, query.length)
-    }
-    return peer.blockedMs > 0 && delayMs < MAX_TURNS * peer.blockedMs
+    const peer = this.query(endpoint)
+    return peer !== undefined && peer.blockedMs > 0 && delayMs < MAX_TURNS * peer.blockedMs
+  }
+
+  /** Returns whether a peer has reported a block since `time`, and queries the peer again. */
+  wasBlockedSince(endpoint: Endpoint | undefined, time: number): boolean {
+    const peer = this.query(endpoint)
+    return peer !== undefined && peer.blockedAt >= time
   }
 
   /** Handles a datagram. Returns false if the datagram is meant for the protocol engine. */
@@ -128,16 +128,36 @@ export class PeerTimeouts {
     for (const peer of this.queried.values()) {
       if (peer.sequence !== message.sequence) continue
       peer.unanswered = 0
+      peer.blockedAt = this.deps.runtime.now()
       peer.blockedMs = Math.max(peer.blockedMs, message.blockedMs)
     }
     return true
+  }
+
+  private query(endpoint: Endpoint | undefined): QueriedPeer | undefined {
+    if (!this.deps.isReal || endpoint === undefined) return undefined
+    const { label, runtime, transport } = this.deps
+    const peer = this.queried.get(endpoint) ?? this.add(endpoint)
+    if (runtime.now() >= peer.queriedAt + QUERY_INTERVAL_MS / 2) {
+      if (peer.unanswered++ >= MAX_UNANSWERED) peer.blockedMs = 0
+      peer.queriedAt = runtime.now()
+      const query = encodeBlockMessage(label, { sequence: peer.sequence, blockedMs: 0 })
+      transport.send(endpoint, query, query.length)
+    }
+    return peer
   }
 
   private add(endpoint: Endpoint): QueriedPeer {
     const { queried } = this
     if (queried.size === MAX_PEERS) queried.delete(queried.keys().next().value as Endpoint)
     const sequence = this.deps.runtime.random() >>> 1
-    const peer = { sequence, queriedAt: -Infinity, unanswered: 0, blockedMs: 0 }
+    const peer = {
+      sequence,
+      queriedAt: -Infinity,
+      unanswered: 0,
+      blockedMs: 0,
+      blockedAt: -Infinity,
+    }
     queried.set(endpoint, peer)
     return peer
   }

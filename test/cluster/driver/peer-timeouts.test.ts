@@ -63,6 +63,20 @@ t.test('a peer whose heartbeat thread does not respond gets the usual time', asy
   t.equal(state.queries, 4)
 })
 
+t.test('a reported block counts only for the periods that include it', async (t) => {
+  const { state, timeouts, advance } = setUp()
+  state.blockedMs = 8_000
+  t.notOk(timeouts.wasBlockedSince(PEER, 0), 'the first call sends the query')
+  state.blockedMs = 0
+  for (let query = 0; query < 5; query++) {
+    await advance(1_000)
+    t.same(
+      [0, 500].map((time) => timeouts.wasBlockedSince(PEER, time)),
+      [true, false],
+    )
+  }
+})
+
 t.test('a blocked member of another cluster gets the usual time', async (t) => {
   const { state, timeoutAt } = setUp('other')
   state.blockedMs = 8_000

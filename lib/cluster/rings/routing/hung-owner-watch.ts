@@ -7,17 +7,33 @@ import type { RingDeps } from '../slots/ring-deps.js'
 import type { RingInstance } from '../slots/ring-instance.js'
 
 const CHECK_INTERVAL_MS = 200
+/** The number of checks within which the heartbeat thread of a blocked owner responds to a query. */
+const QUERY_CHECKS = 2
+/** A block that was reported this long before a yield explains the yield, even if the block has ended. */
+const RECENT_BLOCK_MS = 2_000
+
+/** See `RingPeers.wasBlockedSince`. */
+export interface BlockCheck {
+  wasBlockedSince(member: string, time: number): boolean
+}
 
 /** One attempt to deliver a request to another member. */
 export interface RemoteAttempt extends SendProgress {
   readonly member: string
-  readonly request: { readonly key: RingKey; readonly idempotent: boolean }
+  readonly request: {
+    readonly key: RingKey
+    readonly idempotent: boolean
+    readonly isWrite: boolean
+  }
   isWithdrawn: boolean
+  /** When a sent write first found its member `hanging`, and the number of checks since then. */
+  hang?: { readonly seenAt: number; checks: number } | undefined
   /** Called at most once, if the request should continue on the slot's new owner. */
   readonly abandon: (error: GyreError) => void
 }
 
 interface HungOwnerWatchDeps extends Pick<RingDeps, 'id' | 'messenger' | 'roster' | 'runtime'> {
+  readonly peers: BlockCheck
   readonly currentGeneration: () => RingInstance
   /** Name of the ring. */
   readonly name: string
@@ -29,6 +45,9 @@ interface HungOwnerWatchDeps extends Pick<RingDeps, 'id' | 'messenger' | 'roster
  *
  * An attempt is abandoned only once its slot has another owner, because a member that resumes before
  * then keeps its slots. After an ordinary handoff, the old owner responds or redirects by itself.
+ *
+ * A sent write stays with an owner whose event loop is blocked. That owner will resume the handler,
+ * which would overwrite whatever the caller has written after the response to a repeated attempt.
  */
 export class HungOwnerWatch {
   private readonly deps: HungOwnerWatchDeps
@@ -72,7 +91,7 @@ export class HungOwnerWatch {
     for (const id of this.attempts.keys()) {
       const attempt = this.attempts.get(id) as RemoteAttempt
       const { member, request, isSent } = attempt
-      if ((isSent && !request.idempotent) || !this.isHanging(member)) continue
+      if (!this.mayFollowSlot(attempt)) continue
       const owner = ownerLookup.ownerOfSlot(ring.slotOf(request.key))?.member.id ?? member
       if (owner === member) continue
       this.attempts.delete(id)
@@ -81,6 +100,19 @@ export class HungOwnerWatch {
       attempt.abandon(new GyreError(code, `member "${member}" has given up its slots`))
     }
     if (this.attempts.size > 0) this.timer.schedule(CHECK_INTERVAL_MS)
+  }
+
+  private mayFollowSlot(attempt: RemoteAttempt): boolean {
+    const { member, request, isSent } = attempt
+    if (isSent && !request.idempotent) return false
+    if (!this.isHanging(member)) {
+      attempt.hang &&= undefined
+      return false
+    }
+    if (!isSent || !request.isWrite) return true
+    const hang = (attempt.hang ??= { seenAt: this.deps.runtime.now(), checks: 0 })
+    const isBlocked = this.deps.peers.wasBlockedSince(member, hang.seenAt - RECENT_BLOCK_MS)
+    return !isBlocked && hang.checks++ >= QUERY_CHECKS
   }
 
   /** A member that still runs keeps serving a slot while its workers stop, which can take `drainMs`. */

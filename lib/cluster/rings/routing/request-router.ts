@@ -23,7 +23,7 @@ import type { RingDeps } from '../slots/ring-deps.js'
 import { withEnclosingRuns, enclosingRunIds } from '../slots/in-flight-work-tracker.js'
 import type { KeyLocks } from '../slots/key-locks.js'
 import { AbandonedAttempts } from './abandoned-attempts.js'
-import { HungOwnerWatch } from './hung-owner-watch.js'
+import { type BlockCheck, HungOwnerWatch } from './hung-owner-watch.js'
 import { RequestSequencer, type RequestQueueEntry } from './request-sequencer.js'
 import {
   type HedgedRequest,
@@ -65,6 +65,8 @@ interface OutboundRequest extends envelope.Forwarded, CallOptions {
   /** The time that is left for the current attempt. */
   timeoutMs: number
   readonly idempotent: boolean
+  /** Whether a late attempt is known to be able to overwrite newer data. */
+  readonly isWrite: boolean
   /**
    * Whether the request may be abandoned on an unresponsive connection and sent again. That is
    * allowed only once, because a large request can itself make a slow connection look unresponsive.
@@ -84,7 +86,7 @@ interface RequestRouterDeps extends Pick<
   'id' | 'adapters' | 'messenger' | 'notifier' | 'roster' | 'runtime'
 > {
   readonly locks: KeyLocks
-  readonly peers: IsolationCheck & { hasLeft(id: string): boolean }
+  readonly peers: IsolationCheck & BlockCheck & { hasLeft(id: string): boolean }
   /** Returns the current `RingInstance`, which is replaced when the ring's options change. */
   readonly currentGeneration: () => RingInstance
   /** Name of the ring. */
@@ -157,6 +159,7 @@ export class RequestRouter {
     givenKey: RingKey,
     given: Uint8Array,
     options: ForwardOptions,
+    isWrite: boolean = false,
   ): Promise<Uint8Array> {
     const { roster, runtime } = this.deps
     checkOptionNames(FORWARD_NAMES, options, name)
@@ -179,6 +182,7 @@ export class RequestRouter {
       timeoutMs,
       signal,
       idempotent: isIdempotent,
+      isWrite: isWrite || route?.options.exclusive === true,
       mayResend: isIdempotent,
       resent: 0,
       counted: false,

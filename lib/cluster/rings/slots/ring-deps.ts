@@ -57,9 +57,9 @@ export interface RingDeps {
   readonly contactSeeds: () => void
   readonly roster: MemberRoster
   readonly isolation: IsolationDetector
-  readonly processes: Pick<ProcessTracker, 'lostMembers' | 'survivalOf'>
+  readonly processes: Pick<ProcessTracker, 'lostMembers' | 'stateOf' | 'survivalOf'>
   readonly messenger: Messenger
-  readonly driver: Pick<SwimNetworkAdapter, 'transport' | 'post' | 'roundTripMs'>
+  readonly driver: Pick<SwimNetworkAdapter, 'timeouts' | 'transport' | 'post' | 'roundTripMs'>
   readonly notifier: EventNotifier
   readonly adapters: { addStatus(report: () => RingReport): () => void }
   readonly operatorLog: ClusterEventLogger

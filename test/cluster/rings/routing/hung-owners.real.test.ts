@@ -1,38 +1,51 @@
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import t from 'tap'
+import { fetchOnRing } from '../../../../lib/adapters/http/index.js'
 import { joinCluster } from '../../../../lib/index.js'
 import '../../../support/children.js'
 import { until } from '../../../support/until.js'
-import { NOTHING, keysOf } from '../requests.js'
+import { NOTHING, keysOf, outcomeOf } from '../requests.js'
 
 t.jobs = 2
 // A long ring list does not fit into the metadata, so the hung member announces no rings instead.
 for (const extraRings of [0, 20]) {
-  t.test(`requests leave a blocked owner that has ${extraRings} other rings`, async (t) => {
-    const cluster = await joinCluster({ id: 'caller', bind: '127.0.0.1:0' })
-    t.teardown(() => cluster.close())
-    const ring = cluster.on('fault', () => {}).ring('jobs', { slots: 16 })
-    ring.handle('who', () => Buffer.from(cluster.id))
-    const args = [cluster.self.endpoint, String(extraRings)]
-    const child = fork('test/cluster/rings/routing/hanging-member.js', args, { execArgv: [] })
-    t.teardown(() => child.kill('SIGKILL'))
-    await once(child, 'message')
-    await until(() => keysOf(ring, 'hung', 1).length > 0)
-    await ring.settled()
-    const [key] = keysOf(ring, 'hung', 1)
-    const ask = (idempotent: boolean): Promise<string> =>
-      ring
-        .forward('who', key, NOTHING, { idempotent, timeoutMs: 20_000 })
-        .then(String, ({ code }) => code)
-    t.equal(await ask(true), 'hung')
-    child.send(50_000)
-    await once(child, 'message')
-    const sent = ask(true)
-    await until(() => cluster.member('hung').rings.every(({ hanging }) => hanging))
-    if (extraRings === 0)
-      t.equal(await ask(false), 'caller', 'a new request waits for the next owner')
-    t.equal(await sent, 'caller')
-    t.not(cluster.member('hung').state, 'faulty')
-  })
+  t.test(
+    `only sent writes stay with a blocked owner that has ${extraRings} other rings`,
+    async (t) => {
+      const cluster = await joinCluster({ id: 'caller', bind: '127.0.0.1:0' })
+      t.teardown(() => cluster.close())
+      const ring = cluster.on('fault', () => {}).ring('jobs', { slots: 16 })
+      ring.handle('who', () => Buffer.from(cluster.id))
+      ring.handle('save', () => Buffer.from(cluster.id), { exclusive: true, idempotent: true })
+      const keyOf = ({ headers }: Request) => headers.get('key')
+      const serve = fetchOnRing(ring, { keyOf }, () => new Response(cluster.id))
+      const args = [cluster.self.endpoint, String(extraRings)]
+      const child = fork('test/cluster/rings/routing/hanging-member.js', args, { execArgv: [] })
+      t.teardown(() => child.kill('SIGKILL'))
+      await once(child, 'message')
+      await until(() => keysOf(ring, 'hung', 1).length > 0)
+      await ring.settled()
+      const [key, ...keys] = keysOf(ring, 'hung', 5)
+      const ask = (idempotent: boolean): Promise<string> =>
+        ring
+          .forward('who', key, NOTHING, { idempotent, timeoutMs: 20_000 })
+          .then(String, ({ code }) => code)
+      t.equal(await ask(true), 'hung')
+      child.send(50_000)
+      await once(child, 'message')
+      const sent = ask(true)
+      const saved = outcomeOf(ring.forward('save', keys[3], NOTHING, { timeoutMs: 10_000 }))
+      const statuses = ['GET', 'PUT', 'DELETE'].map(async (method, at) => {
+        return (await serve(new Request('http://jobs/', { method, headers: { key: keys[at] } })))
+          .status
+      })
+      await until(() => cluster.member('hung').rings.every(({ hanging }) => hanging))
+      if (extraRings === 0)
+        t.equal(await ask(false), 'caller', 'a new request waits for the next owner')
+      t.equal(await sent, 'caller')
+      t.same(await Promise.all([...statuses, saved]), [200, 504, 504, 'DEADLINE'])
+      t.not(cluster.member('hung').state, 'faulty')
+    },
+  )
 }

@@ -58,6 +58,28 @@ t.test('sent requests follow the slot in order, but only if they are idempotent'
   })
 })
 
+for (const [state, expected] of Object.entries({ withdrawn: [0, 1, 2], blocked: [] })) {
+  t.test(`${expected.length} sent writes follow the slot of a ${state} owner`, async (t) => {
+    await withService(hangOnFirstOwner, async (service) => {
+      const { world, rings, send } = service
+      rings[0].handle('work', () => {}, { exclusive: true, idempotent: true })
+      if (state === 'blocked') {
+        // The owner responds to the second query, and to no other.
+        const queriedAt = new Set<number>()
+        rings[0].peers.wasBlockedSince = (_, time) => {
+          queriedAt.add(rings[0].peers.clock.now())
+          return queriedAt.size > 2 && [...queriedAt][1] >= time
+        }
+      }
+      for (const request of [0, 1, 2]) void send(request)
+      await world.sleep(500)
+      rings[1].setWithdrawn(true)
+      await world.sleep(8_000)
+      t.same(moved(service), expected)
+    })
+  })
+}
+
 t.test('a request that is queued on a full connection moves, and runs once', async (t) => {
   await withService(hangOnFirstOwner, async (service) => {
     const { world, rings, runs, send } = service
