@@ -189,7 +189,9 @@ export class HttpRequestRouter {
     const { deps, body, client } = this
     const { leftMs } = search
     const idempotent = deps.idempotent(client.request)
-    const passed = await deps.upstream.pass(owner, { client, key, body, leftMs, idempotent })
+    const isRepeatable = idempotent && search.mayAbandon(client.request.method)
+    const passing = { client, key, body, leftMs, idempotent, isRepeatable }
+    const passed = await deps.upstream.pass(owner, passing)
     if (passed.outcome === 'answered' || client.gone) return true
     if (passed.outcome === 'malformed') {
       this.fail(400, 'the request contains characters that HTTP does not allow')

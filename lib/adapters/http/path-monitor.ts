@@ -7,7 +7,7 @@ const MAX_FAILURES = 3
 const UNREACHABLE: ReadonlySet<unknown> = new Set(['EHOSTUNREACH', 'ENETUNREACH'])
 
 /**
- * Detects that the network no longer carries the relayed streams of one member, which would otherwise
+ * Detects that the network no longer carries the relayed responses of one member, which would otherwise
  * stay open and silent for minutes. The membership cannot show that, because it bypasses a broken link.
  * While no stream receives data, the monitor opens probe connections to the member's HTTP address. The
  * member's kernel accepts them, so a member whose event loop is blocked keeps its streams.
@@ -15,12 +15,14 @@ const UNREACHABLE: ReadonlySet<unknown> = new Set(['EHOSTUNREACH', 'ENETUNREACH'
 export class PathMonitor {
   private readonly host: string
   private readonly port: number
+  private readonly maxFailures: number
   /** The latest probe, unless it has succeeded or has failed for a reason other than the network. */
   private probe: Socket | undefined
   private isDialling = false
   private failures = 0
 
-  constructor(origin: string) {
+  constructor(origin: string, maxFailures: number = MAX_FAILURES) {
+    this.maxFailures = maxFailures
     const { hostname, port, protocol } = new URL(origin)
     this.host = hostname.replace(/^\[(.*)\]$/, '$1')
     this.port = Number(port || (protocol === 'https:' ? 443 : 80))
@@ -31,7 +33,7 @@ export class PathMonitor {
     const hasFailed = !hasReceived && this.probe !== undefined && this.isDialling
     this.failures = hasFailed ? this.failures + 1 : 0
     this.close()
-    if (this.failures >= MAX_FAILURES) return false
+    if (this.failures >= this.maxFailures) return false
     if (!hasReceived) this.startProbe()
     return true
   }

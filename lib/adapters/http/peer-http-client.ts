@@ -1,5 +1,3 @@
-import { performance } from 'node:perf_hooks'
-import { clearInterval, setInterval } from 'node:timers'
 import type { IncomingMessage } from 'node:http'
 import { isIP } from 'node:net'
 import type { ConnectionOptions } from 'node:tls'
@@ -16,7 +14,7 @@ import {
   WAITS_HEADER,
   forwardedRequestHeaders,
 } from './headers.js'
-import { CHECK_MS, PathMonitor } from './path-monitor.js'
+import { ResponseWatch } from './response-watch.js'
 import { PeerAddresses, isAddress } from './peer-addresses.js'
 import { hashKey } from '../../rings/placement/index.js'
 
@@ -29,18 +27,8 @@ export interface ForwardedRequest {
   readonly leftMs: number
   /** Whether the request can safely be handled twice. */
   readonly idempotent: boolean
-}
-
-/** A response that is still expected from another member. */
-export interface PendingResponse {
-  /** Grows whenever data arrives. It is undefined unless the response is a WebSocket or an event stream. */
-  readonly streamedBytes: number | undefined
-  abort(why: string): void
-  /**
-   * Called repeatedly after this member has left the ring. Closes a long-lived response so that its
-   * client reconnects to another member. `isOverdue` is true once `drainMs` has passed.
-   */
-  leave(isOverdue: boolean): void
+  /** Whether the request may be repeated if an unreachable owner gives up its slot. */
+  readonly isRepeatable: boolean
 }
 
 /** undici's dispatch options, plus `servername`, which its type declarations omit. */
@@ -60,23 +48,6 @@ export const RESPONSE_LIMITS = {
   bodyTimeout: 0,
   headersTimeout: 0,
 } as const
-/** The interval for checking that the members with pending responses are still alive. */
-const POLL_MS = 100
-/**
- * How long to keep waiting for responses from a member after it leaves the cluster. The value
- * matches the default termination grace period in Kubernetes.
- */
-const LEAVING_MS = 30_000
-
-/** A member from which a response is expected. */
-interface Awaited {
-  readonly id: string
-  readonly origin: string
-  /** The response's `streamedBytes` at the latest check of the paths. */
-  streamedBytes: number | undefined
-  /** When the member was first seen to have left the cluster. */
-  leftAt: number | undefined
-}
 
 /** Forwards HTTP requests to other members over keep-alive connections. */
 export class PeerHttpClient {
@@ -84,15 +55,8 @@ export class PeerHttpClient {
   /** The application's `addressOf` function, or the cache of published addresses. */
   private readonly addresses: ((member: Member) => string) | PeerAddresses
   readonly agent: Agent
+  readonly responses: ResponseWatch
   private readonly scheme: string
-  /** The pending responses, each with the member that is expected to send it. */
-  private readonly inFlight = new Map<PendingResponse, Awaited>()
-  /** The monitors of the origins that have streams. */
-  private readonly paths = new Map<string, PathMonitor>()
-  private polls = 0
-  private timer: NodeJS.Timeout | undefined
-  /** When this member was first seen to have left the ring. */
-  private closedAt: number | undefined
   /**
    * Whether an invalid member address has already been reported. Later invalid addresses are not
    * reported.
@@ -105,6 +69,7 @@ export class PeerHttpClient {
     tls: ConnectionOptions | undefined,
   ) {
     this.ring = ring
+    this.responses = new ResponseWatch(ring)
     this.addresses = addressOf ?? new PeerAddresses(ring)
     this.scheme = tls === undefined ? 'http' : 'https'
     const connect = tls && connectorOf(tls)
@@ -170,13 +135,14 @@ export class PeerHttpClient {
       const answer: ResponseRelay = new ResponseRelay({
         client,
         settle: (passed) => {
-          this.forget(answer)
+          this.responses.forget(answer)
           resolve(passed)
         },
         leftMs,
         expectsAck,
+        isRepeatable: passing.isRepeatable && small !== undefined,
       })
-      this.watch(answer, owner.id, options.origin)
+      this.responses.watch(answer, owner, options.origin, key)
       const whole = small?.length === 0 ? null : small
       const sent = whole === undefined ? body.stream?.(answer.accepted) : whole
       // Mutate the options instead of copying them, because undici is slower with objects that were
@@ -191,70 +157,6 @@ export class PeerHttpClient {
     if (!(this.addresses instanceof PeerAddresses)) return ''
     this.addresses.doubt(id)
     return ' (check that it calls httpOnRing, and that no firewall blocks its peerPort)'
-  }
-
-  /** Monitors a pending response, and aborts it if the member that should send it dies. A stream is also aborted if its path breaks. */
-  watch(waiting: PendingResponse, id: string, origin: string): void {
-    this.inFlight.set(waiting, { id, origin, streamedBytes: undefined, leftAt: undefined })
-    this.timer ??= setInterval(() => {
-      for (const [one, awaited] of this.inFlight) {
-        if (!this.mayRespond(awaited)) one.abort(`member "${awaited.id}" is no longer alive`)
-        else if (this.ring.closed) one.leave(this.isOverdue())
-      }
-      if (++this.polls % (CHECK_MS / POLL_MS) === 0) this.checkPaths()
-      if (this.inFlight.size + this.paths.size > 0) return
-      clearInterval(this.timer)
-      this.timer = undefined
-    }, POLL_MS).unref()
-  }
-
-  /** Stops monitoring a response. */
-  forget(waiting: PendingResponse): void {
-    this.inFlight.delete(waiting)
-  }
-
-  private checkPaths(): void {
-    const { paths } = this
-    const hasReceived = new Map<string, boolean>()
-    for (const [{ streamedBytes }, awaited] of this.inFlight) {
-      if (streamedBytes === undefined) continue
-      const isActive = streamedBytes !== awaited.streamedBytes
-      hasReceived.set(awaited.origin, hasReceived.get(awaited.origin) || isActive)
-      awaited.streamedBytes = streamedBytes
-    }
-    for (const [origin, path] of paths) {
-      if (hasReceived.has(origin)) continue
-      paths.delete(origin)
-      path.close()
-    }
-    for (const [origin, isActive] of hasReceived) {
-      const path = paths.get(origin) ?? new PathMonitor(origin)
-      paths.set(origin, path)
-      if (!path.check(isActive)) this.abortStreams(origin)
-    }
-  }
-
-  private abortStreams(from: string): void {
-    for (const [one, { id, origin, streamedBytes }] of this.inFlight) {
-      if (origin === from && streamedBytes !== undefined) one.abort(`member "${id}" is unreachable`)
-    }
-  }
-
-  private isOverdue(): boolean {
-    this.closedAt ??= performance.now()
-    return performance.now() - this.closedAt >= this.ring.peers.drainMs
-  }
-
-  /**
-   * Returns whether a member may still respond. A member that has left gracefully is given
-   * `LEAVING_MS` to finish.
-   */
-  private mayRespond(awaited: Awaited): boolean {
-    const { ring } = this
-    if (ring.peers.live(awaited.id) !== undefined) return true
-    if (!ring.peers.hasLeft(awaited.id)) return false
-    awaited.leftAt ??= performance.now()
-    return performance.now() - awaited.leftAt < LEAVING_MS
   }
 
   private validAddress(owner: Member, address: string): string | undefined {

@@ -53,6 +53,8 @@ interface ResponseRelayDeps {
   readonly leftMs: number
   /** Whether the owner sends `102 Processing` before it starts to handle the request. */
   readonly expectsAck: boolean
+  /** See `ForwardedRequest`. */
+  readonly isRepeatable?: boolean
   /** Called with the fencing token in the response's `gyre-seen` header, if there is one. */
   readonly seen?: ((token: string) => void) | undefined
 }
@@ -99,6 +101,14 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
       )
     }
     this.stopWaiting = deps.client.onGone(() => this.abort('the client disconnected'))
+  }
+
+  get mayFollowSlot(): boolean {
+    return this.controller === undefined || (this.deps.isRepeatable === true && this.status === 0)
+  }
+
+  get awaitsAck(): boolean {
+    return this.deps.expectsAck && !this.isAccepted
   }
 
   abort(why: string): void {
@@ -210,7 +220,7 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
    */
   private get mayHaveBegun(): boolean {
     if (this.controller === undefined) return false
-    return this.isAccepted || !this.deps.expectsAck || this.aborted !== undefined
+    return !this.awaitsAck || this.aborted !== undefined
   }
 
   private end(passed: RelayOutcome): void {

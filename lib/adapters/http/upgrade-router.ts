@@ -19,6 +19,7 @@ import {
 import { type ListenerDeps, otherOwner, runIfOwner } from './listener-options.js'
 import { OwnerSearch } from './owner-search.js'
 import type { ForwardingOptions } from './peer-http-client.js'
+import type { PendingResponse } from './response-watch.js'
 import { UpgradedConnection, endUpgraded, hasAnswered } from './upgraded-connection.js'
 
 /**
@@ -175,7 +176,7 @@ export class UpgradeRouter {
    */
   private async tryOwner(owner: Member, key: RingKey, search: OwnerSearch): Promise<boolean> {
     const options = await this.deps.upstream.optionsFor(owner, this.request, key)
-    if (options !== undefined) return this.connect(owner, options, search)
+    if (options !== undefined) return this.connect(owner, key, options, search)
     search.unreached(owner, this.deps.upstream.unreached(owner))
     return false
   }
@@ -184,21 +185,35 @@ export class UpgradeRouter {
    * Sends the request to the owner, and pipes the two sockets together if the owner upgrades.
    * Returns false if the request should be retried.
    */
-  private connect(owner: Member, passed: ForwardingOptions, search: OwnerSearch): Promise<boolean> {
+  private connect(
+    owner: Member,
+    key: RingKey,
+    passed: ForwardingOptions,
+    search: OwnerSearch,
+  ): Promise<boolean> {
     const { request, socket } = this
     const { upstream } = this.deps
     const { upgrade = 'websocket' } = request.headers
     return new Promise((resolve) => {
       let controller: Dispatcher.DispatchController | undefined
       let ownerSocket: Duplex | undefined
-      let [isRefused, isAnswered] = [false, false]
-      const waiting = {
+      let [isRefused, isAnswered, hasFailed] = [false, false, false]
+      const waiting: PendingResponse = {
         get streamedBytes(): number | undefined {
           return (ownerSocket as Socket | undefined)?.bytesRead
         },
+        get mayFollowSlot(): boolean {
+          return (
+            controller === undefined ||
+            (ownerSocket === undefined && search.mayAbandon(request.method))
+          )
+        },
+        awaitsAck: false,
         abort: (why: string): void => {
-          if (ownerSocket === undefined) return controller?.abort(new Error(why))
-          upstream.forget(waiting)
+          // undici is still connecting, which can take a long time and cannot be aborted.
+          if (controller === undefined) return fail()
+          if (ownerSocket === undefined) return controller.abort(new Error(why))
+          upstream.responses.forget(waiting)
           ownerSocket.destroy()
           this.disconnectClient()
         },
@@ -210,21 +225,28 @@ export class UpgradeRouter {
         search.leftMs,
       )
       const close = (): void => {
-        upstream.forget(waiting)
+        upstream.responses.forget(waiting)
         if (ownerSocket === undefined) waiting.abort('the client disconnected')
       }
       const settle = (isDone: boolean): void => {
         clearTimeout(deadline)
-        if (ownerSocket === undefined) upstream.forget(waiting)
+        if (ownerSocket === undefined) upstream.responses.forget(waiting)
         if (!isDone) socket.off('close', close)
         resolve(isDone)
       }
-      upstream.watch(waiting, owner.id, passed.origin)
+      const fail = (): void => {
+        if (hasFailed) return
+        hasFailed = true
+        if (controller === undefined) search.unreached(owner, upstream.unreached(owner))
+        else search.lost(owner)
+        settle(false)
+      }
+      upstream.responses.watch(waiting, owner, passed.origin, key)
       socket.once('close', close)
       const handler: Dispatcher.DispatchHandler = {
         onRequestStart: (started) => {
           controller = started
-          if (socket.destroyed) close()
+          if (hasFailed || socket.destroyed) close()
         },
         onRequestUpgrade: (_controller, status, headers, upgraded) => {
           ownerSocket = upgraded
@@ -246,12 +268,7 @@ export class UpgradeRouter {
         onResponseData: (started, chunk) =>
           void (isRefused || writeResponseChunk(socket, chunk, started)),
         onResponseEnd: () => void (isRefused || endUnread(socket)),
-        onResponseError: () => {
-          if (isAnswered) return void socket.destroy()
-          if (controller === undefined) search.unreached(owner, upstream.unreached(owner))
-          else search.lost(owner)
-          settle(false)
-        },
+        onResponseError: () => (isAnswered ? void socket.destroy() : fail()),
       }
       upstream.agent.dispatch({ ...passed, upgrade }, handler)
     })

@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { type AddressInfo, type Socket, createServer } from 'node:net'
 import t, { type Test } from 'tap'
 import { PathMonitor } from '../../../lib/adapters/http/path-monitor.js'
-import { PeerHttpClient } from '../../../lib/adapters/http/peer-http-client.js'
+import { ResponseWatch } from '../../../lib/adapters/http/response-watch.js'
 
 // A probe cannot connect between two synchronous checks, so such checks imitate a broken path.
 
@@ -31,11 +31,11 @@ t.test('a probe that is accepted or refused shows that the path works', async (t
 
 t.test('only the streams of a silent origin are aborted', async (t) => {
   const [silent, active] = [(await listen(t)).origin, (await listen(t)).origin]
-  const client = new PeerHttpClient({ peers: { live: () => ({}) } } as never, () => '', undefined)
+  const client = new ResponseWatch({ peers: { live: () => ({}) } } as never)
   const aborted: string[] = []
   const watch = (name: string, origin: string, streamedBytes?: number) => {
     const response = { streamedBytes, abort: () => void aborted.push(name), leave: () => {} }
-    client.watch(response, name, origin)
+    client.watch(response, { id: name }, origin, name)
     return response
   }
   const all = [
