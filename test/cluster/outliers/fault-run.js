@@ -33,6 +33,12 @@ function faultsOf({ DROP, PASS }, world, { nodes, bad, second }, members, ends) 
     twoOutputs: (percent) =>
       drop(percent, ({ source }) => source === bad || source === good.at(-1)),
     uniform: (percent) => drop(percent, () => true),
+    mtu: (bytes) =>
+      drop(100, ({ source, target, length }) => length > bytes && [source, target].includes(bad)),
+    leaseStore() {
+      members[bad].leases.isLost = true
+      ends.push(() => (members[bad].leases.isLost = false))
+    },
     flap: (down, up) => repeat(down, up, () => world.partition([good, [bad]])),
     deaf: (down, up) => repeat(down, up, () => world.cut(good, [bad])),
     pause: (down, up) => pause(() => bad, down, up),
@@ -78,23 +84,64 @@ function counterOf({ Entity, EntityTask }, { runOn }, figures) {
   }
 }
 
-function openService(gyre, node, cluster, { service, nodes, balance, slots }, Counter) {
+/** The first request for a key creates a session in its owner's memory, and later requests need it. */
+function openSessions(cluster) {
+  const [ring, sessions, users] = [cluster.ring('work', { slots: 64 }), new Set(), new Set()]
+  ring.handle('login', ({ body }) => void sessions.add(body.join()))
+  ring.handle('visit', ({ body }) => Buffer.of(Number(sessions.has(body.join()))), {
+    idempotent: true,
+  })
+  async function call(key) {
+    const route = users.has(key) ? 'visit' : 'login'
+    users.add(key)
+    const [found] = await ring.forward(route, key, Buffer.from(key))
+    if (found === 0) throw new Error('the session is missing')
+  }
+  return { ring, call }
+}
+
+/** The requests use 75 % of the hosts' capacity, and a host rejects what it cannot finish in 4 s. */
+function openLoaded(cluster, { nodes, rate }) {
+  const ring = cluster.ring('work', { slots: 128 })
+  const workMs = (750 * nodes) / rate
+  let [freeAt, calls] = [0, 0]
+  function work({ body }) {
+    const waitMs = Math.max(0, freeAt - performance.now()) + workMs
+    if (waitMs > 4_000) throw new Error('the host is overloaded')
+    freeAt = performance.now() + waitMs
+    return new Promise((resolve) => setTimeout(() => resolve(body), waitMs))
+  }
+  ring.handle('work', work, { idempotent: true })
+  return { ring, call: () => ring.forward('work', `key-${calls++}`, Buffer.of(1)) }
+}
+
+function openService(gyre, node, cluster, plan, Counter) {
+  const { service, nodes, balance, slots, bytes = 1 } = plan
+  if (service === 'sessions') return openSessions(cluster)
+  if (service === 'loaded') return openLoaded(cluster, plan)
+  const payload = 'x'.repeat(bytes)
   const options = { slots: slots ?? (nodes > 10 ? 128 : 32), balance }
   if (service === 'memory' || service === 'database') {
     const store = service === 'memory' ? undefined : { ...node.store.entities, shared: true }
     const type = gyre.entities(cluster, 'work', Counter, { store, ring: options })
-    return { ring: type.ring, type, call: (key) => type.get(key).add() }
+    return { ring: type.ring, type, call: (key) => type.get(key).add(payload) }
   }
   const voters = range(nodes < 3 ? 1 : 3).map((index) => `node-${index}`)
-  const extra = { majority: { voters }, lease: { leases: node.store.leases } }[service]
+  const leases = {
+    ...node.store.leases,
+    isLost: false,
+    acquire: (request) =>
+      leases.isLost ? Promise.reject(new Error('no access')) : node.store.leases.acquire(request),
+  }
+  const extra = { majority: { voters }, lease: { leases } }[service]
   const ring = cluster.ring('work', { ...options, mode: service, ...extra })
   ring.handle('echo', ({ body }) => body, { idempotent: true })
-  return { ring, call: (key) => ring.forward('echo', key, Buffer.of(1)) }
+  return { ring, leases, call: (key) => ring.forward('echo', key, Buffer.from(payload)) }
 }
 
 /**
  * `gyre` contains the exports of `gyre/sim` and `gyre/entities`. `faults` maps the names of faults to
- * their arguments, and `service` is a ring's mode, `memory` or `database`.
+ * their arguments, and `service` is a ring's mode, `memory`, `database`, `sessions` or `loaded`.
  */
 export function runFaults(gyre, given) {
   const plan = { nodes: 5, bad: 0, seed: 1, service: 'available', seconds: 120, rate: 2, ...given }

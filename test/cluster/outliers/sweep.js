@@ -2,70 +2,55 @@
 // kind of fault than the spread of the seeds explains, or if data or tasks are lost that the release keeps.
 //
 //     node test/cluster/outliers/sweep.js RELEASE_FOLDER [SEEDS] [KIND...]
-import { execFile } from 'node:child_process'
-import { createHash } from 'node:crypto'
+//
+// To resume a sweep, or to reuse the results of a release, set RESULTS to a folder. It receives one file
+// for each build. Delete that file after a change to the build or to fault-run.js.
+import { fork } from 'node:child_process'
+import { on } from 'node:events'
+import { appendFileSync, existsSync, readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { promisify } from 'node:util'
 import { runFaults } from './fault-run.js'
-
-const KINDS = {
-  output: (draw) => ({ output: [draw(30, 90)] }),
-  input: (draw) => ({ input: [draw(30, 90)], output: [draw(0, 1) * draw(30, 80)] }),
-  flap: (draw) => ({ [draw(0, 2) ? 'flap' : 'deaf']: [draw(1, 20), draw(5, 20)] }),
-  pause: (draw) => ({ pause: [draw(1, 12), draw(5, 25)] }),
-  'hot-key': (draw) => ({ hotKey: [draw(1, 8), draw(5, 20)] }),
-  'two-members': (draw) => ({ twoOutputs: [draw(50, 80)] }),
-  'all-members': (draw) =>
-    draw(0, 1) ? { uniform: [draw(5, 30)] } : { allPause: [draw(1, 6), 40] },
-  'second-crash': (draw) => ({ ...halfBroken(draw), crashPeer: [draw(10, 140)] }),
-  deploy: (draw) => ({ ...halfBroken(draw), deploy: [draw(20, 45)] }),
-}
-const SERVICES = ['available', 'majority', 'lease', 'memory', 'database']
-const SIZES = [2, 3, 3, 4, 4, 4, 5, 5, 6, 8]
-
-function halfBroken(draw) {
-  return [{ output: [80] }, { flap: [10, 20] }, { pause: [10, 20] }][draw(0, 2)]
-}
-
-function planOf(kind, seed) {
-  const bytes = [...createHash('sha256').update(`${kind} ${seed}`).digest()]
-  const draw = (min, max) => min + (bytes.pop() % (max - min + 1))
-  const isLarge = seed % 10 === 0
-  const nodes = isLarge ? [10, 12, 16, 30][draw(0, 3)] : SIZES[draw(0, SIZES.length - 1)]
-  return {
-    seed,
-    nodes,
-    bad: draw(0, nodes - 1),
-    service: SERVICES[(isLarge ? draw(0, 4) : seed) % SERVICES.length],
-    profile: draw(0, 5) === 0 ? 'wan' : 'lan',
-    balance: draw(0, 2) === 0,
-    runOn: draw(0, 2) === 0 ? 'any' : undefined,
-    faults: KINDS[kind](draw),
-    seconds: 90,
-    secondsAfter: 110,
-  }
-}
+import { KINDS } from './sweep-plans.js'
 
 /** Each build runs in a process of its own, because a simulator replaces the global timers. */
-async function measure(folder, plans) {
-  const args = [process.argv[1], '--run', folder, JSON.stringify(plans)]
-  return JSON.parse((await promisify(execFile)(process.execPath, args)).stdout)
+function startBuild(folder) {
+  const child = fork(process.argv[1], ['--run', folder])
+  const responses = on(child, 'message', { close: ['exit'] })
+  async function measure(plans) {
+    child.send(plans)
+    const { done, value } = await responses.next()
+    if (done) throw new Error(`the process for "${folder}" has exited`)
+    return value[0]
+  }
+  return { measure, stop: () => child.kill() }
 }
 
-async function runAll(folder, plans) {
+async function serve(folder) {
+  const requests = on(process, 'message')
+  process.on('disconnect', () => process.exit())
   const load = (path) => import(pathToFileURL(resolve(folder, 'dist', path, 'index.js')))
   const gyre = { ...(await load('sim')), ...(await load('lib/entities')) }
-  const results = []
-  for (const plan of plans) results.push(await runFaults(gyre, plan))
-  console.log(JSON.stringify(results))
+  const { RESULTS } = process.env
+  const file = RESULTS && resolve(RESULTS, encodeURIComponent(resolve(folder)))
+  const lines = file && existsSync(file) ? readFileSync(file, 'utf8').trim().split('\n') : []
+  const results = new Map(lines.map((line) => JSON.parse(line)))
+  for await (const [plans] of requests) {
+    for (const plan of plans) {
+      const key = JSON.stringify(plan)
+      if (results.has(key)) continue
+      results.set(key, await runFaults(gyre, plan))
+      if (file) appendFileSync(file, `${JSON.stringify([key, results.get(key)])}\n`)
+    }
+    process.send(plans.map((plan) => results.get(JSON.stringify(plan))))
+  }
 }
 
 const sum = (values) => values.reduce((total, value) => total + value, 0)
 
-async function compare(release, kind, seeds) {
-  const plans = Array.from({ length: seeds }, (_, index) => planOf(kind, index + 1))
-  const [before, after] = await Promise.all([release, '.'].map((folder) => measure(folder, plans)))
+async function compare(builds, kind, seeds) {
+  const plans = Array.from({ length: seeds }, (_, index) => KINDS[kind](index + 1))
+  const [before, after] = await Promise.all(builds.map(({ measure }) => measure(plans)))
   const rises = (name) => after.map((figures, index) => figures[name] - before[index][name])
   const total = sum(rises('failed'))
   const spread = 2 * Math.sqrt(sum(rises('failed').map((rise) => (rise - total / seeds) ** 2)))
@@ -88,7 +73,10 @@ async function compare(release, kind, seeds) {
 }
 
 const [first, second = 30, ...rest] = process.argv.slice(2)
-if (first === '--run') await runAll(second, JSON.parse(rest[0]))
-else
+if (first === '--run') await serve(second)
+else {
+  const builds = [first, '.'].map(startBuild)
   for (const kind of rest.length > 0 ? rest : Object.keys(KINDS))
-    await compare(first, kind, Number(second))
+    await compare(builds, kind, Number(second))
+  for (const { stop } of builds) stop()
+}
