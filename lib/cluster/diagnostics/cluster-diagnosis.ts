@@ -9,7 +9,8 @@ import {
 import type { Runtime } from '../../runtime/index.js'
 import type { Member } from '../members/member.js'
 import type { MemberRoster } from '../members/member-roster.js'
-import { describeOutlier } from '../members/outlier-report.js'
+import { MTU_ADVICE, describeOutlier, describeStalls } from '../members/outlier-report.js'
+import type { StallTracker } from '../outliers/stall-tracker.js'
 import { type Messenger, gatherReplies } from '../messages/messenger.js'
 import type { RingStatus } from '../rings/slots/ring-status.js'
 import type { AdapterProblem, AdapterStatus } from './adapter-reports.js'
@@ -220,6 +221,7 @@ interface ClusterDiagnosisDeps {
   readonly messenger: Pick<Messenger, 'callInternal'>
   readonly node: Pick<SwimNode, 'difference' | 'table'>
   readonly remote: Pick<RemoteProblems, 'list'>
+  readonly stalls?: Pick<StallTracker, 'stalled'>
 }
 
 /**
@@ -271,7 +273,7 @@ export class ClusterDiagnosis {
    */
   troubles(seen: DiagnosedStatus): readonly Trouble[] {
     const now = this.deps.runtime.now()
-    const outliers = seen.phase === 'closed' ? [] : this.deps.roster.live().flatMap(outlierProblems)
+    const outliers = seen.phase === 'closed' ? [] : this.reliabilityProblems(seen.id)
     // The problem of an outlier replaces the general problem with the same code.
     const general = diagnose(seen, this.deps.roster).filter((one) => {
       return !outliers.some((outlier) => keyOf(outlier) === keyOf(one))
@@ -284,6 +286,14 @@ export class ClusterDiagnosis {
       // A known age is preferred, because a problem can end and recur between two readers.
       const noticedMs = now - (this.noticed.get(keyOf(one)) as number)
       return Object.assign(one, { sinceMs: Math.round(one.sinceMs || noticedMs) })
+    })
+  }
+
+  private reliabilityProblems(self: string): Problem[] {
+    const stalled = this.deps.stalls?.stalled ?? []
+    return this.deps.roster.live().flatMap((member) => {
+      const isUnannounced = member.outlier === undefined && stalled.includes(member.id)
+      return isUnannounced ? [stallProblem(self, member.id)] : outlierProblems(member)
     })
   }
 
@@ -336,6 +346,19 @@ function keyOf({ code, ring, members }: Problem): string {
   return `${code} ${ring ?? members.join()}`
 }
 
+function stallProblem(self: string, peer: string): Problem {
+  return {
+    ...PROBLEM_DEFAULTS,
+    code: 'SLOW',
+    urgent: false,
+    alert: undefined,
+    message: describeStalls(self, peer),
+    effect: 'large requests and responses between these members fail, and delay small ones',
+    help: MTU_ADVICE,
+    members: [peer],
+  }
+}
+
 /** The code is `SLOW`, because an earlier `gyre status` fails on a code that it does not know. */
 function outlierProblems({ id, rings, outlier }: Member): Problem[] {
   if (outlier === undefined) return []
@@ -350,7 +373,7 @@ function outlierProblems({ id, rings, outlier }: Member): Problem[] {
       effect: keepsSlots
         ? 'requests for the slots of that member may be slow or fail'
         : 'the other members do its work until it has been reachable for some time',
-      help: `check that member for packet loss, a flapping link or long pauses${keepsSlots ? ', and drain it if the fault persists' : ''}`,
+      help: `check that member for packet loss, a wrong MTU, a flapping link or long pauses${keepsSlots ? ', and drain it if the fault persists' : ''}`,
       members: [id],
     },
   ]

@@ -29,6 +29,8 @@ const VETO_REASONS: Readonly<Record<number, string>> = {
 export interface OutlierEvidence {
   readonly lostProbes: number
   readonly outages: number
+  /** How many of the outages affected only large messages. */
+  readonly stalls?: number
   readonly peers: number
 }
 
@@ -40,10 +42,19 @@ export interface OutlierReport extends OutlierEvidence {
 
 type Rings = readonly { readonly name: string; readonly hanging?: boolean | undefined }[]
 
+export const MTU_ADVICE = 'check the MTU of both hosts, and of any tunnel between them'
+
+export function describeStalls(self: string, peer: string): string {
+  return `connections from ${self} to ${peer} stall, because large packets are lost`
+}
+
 /** Describes an outlier for the log and the status. */
 export function describeOutlier(id: string, rings: Rings, report: OutlierReport): string {
-  const { lostProbes, outages, peers, veto } = report
-  const incidents = [count(lostProbes, 'lost probe'), count(outages, 'outage')].filter(Boolean)
+  const { lostProbes, outages, stalls = 0, peers, veto } = report
+  const incidents = [count(lostProbes, 'lost probe'), count(outages - stalls, 'outage')].filter(
+    Boolean,
+  )
+  if (stalls > 0) incidents.push('stalled connections, which suggest a wrong MTU')
   const evidence = `${id} is unreliable (${peers} peers reported ${incidents.join(' and ')})`
   const kept = rings.filter(({ hanging }) => !hanging)
   if (kept.length === 0 || veto === VETO.none) return `${evidence}, and has given up its slots`
@@ -53,5 +64,5 @@ export function describeOutlier(id: string, rings: Rings, report: OutlierReport)
 }
 
 function count(amount: number, noun: string): string {
-  return amount === 0 ? '' : `${amount} ${noun}${amount > 1 ? 's' : ''}`
+  return amount <= 0 ? '' : `${amount} ${noun}${amount > 1 ? 's' : ''}`
 }

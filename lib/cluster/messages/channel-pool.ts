@@ -68,6 +68,8 @@ function newOpening(id: string): Opening {
 
 /** Maintains one RPC channel per peer. Each channel is opened on the first call to its peer. */
 export class ChannelPool {
+  /** Called if a channel is still silent when its replacement has opened. */
+  onStall: ((id: string) => void) | undefined
   private readonly deps: ChannelPoolDeps
   private readonly channels = new Map<string, Opening>()
   /** The channels that are already open, so that calls can use them without awaiting a promise. */
@@ -124,17 +126,36 @@ export class ChannelPool {
     return (this.channels.get(id) ?? this.begin(id)).channel.then(Boolean, () => false)
   }
 
+  /** Opens a channel that carries no other calls or links. The caller must close it. */
+  async openPrivate(id: string): Promise<RpcChannel> {
+    const channel = await this.connect(id, true)
+    this.peers.set(channel, id)
+    const forget = (): boolean => this.peers.delete(channel)
+    channel.run().then(forget, forget)
+    if (this.stopped) channel.close()
+    return channel
+  }
+
   /** Returns the open channel to a member, unless it must be replaced or verified first. */
   private usable(id: string): RpcChannel | undefined {
     const opened = this.opened.get(id)
-    if (opened?.isSilent) {
-      this.retire(id)
-      opened.retire()
-    } else if (opened?.isUnproven) {
+    if (opened?.isSilent) this.replaceSilent(id, opened)
+    else if (opened?.isUnproven) {
       this.retire(id)
       this.begin(id, this.verifyOrReconnect(id, opened))
     }
     return this.opened.get(id)
+  }
+
+  private replaceSilent(id: string, silent: RpcChannel): void {
+    this.retire(id)
+    silent.retire()
+    // Closing a channel ends its links, whose listeners may already have opened the replacement.
+    const { channel } = this.channels.get(id) ?? this.begin(id)
+    channel.then(
+      () => silent.isSilent && this.onStall?.(id),
+      () => {},
+    )
   }
 
   private send(id: string, channel: RpcChannel, outgoing: Outgoing): Promise<Uint8Array> {
@@ -214,10 +235,7 @@ export class ChannelPool {
    */
   private reroute(id: string, stranded: RpcChannel): void {
     const current = this.opened.get(id)
-    if (current?.isSilent) {
-      this.retire(id)
-      current.retire()
-    }
+    if (current?.isSilent) this.replaceSilent(id, current)
     const { channel } = this.channels.get(id) ?? this.begin(id)
     channel.then(
       () => stranded.releaseStranded(),
@@ -316,12 +334,14 @@ export class ChannelPool {
     return opening
   }
 
-  private async connect(id: string): Promise<RpcChannel> {
+  private async connect(id: string, isPrivate: boolean = false): Promise<RpcChannel> {
     const { label, dialer, runtime, services } = this.deps
     if (this.stopped)
       throw new GyreError('UNKNOWN_MEMBER', `member "${id}" is unknown or no longer alive`)
     const [from, target] = [Buffer.from(this.deps.id), Buffer.from(id)]
-    const channelOpen = { label: label >>> 0, from, target, instance: this.deps.instance() }
+    // The peer opens no links on a channel that names no process.
+    const ownInstance = isPrivate ? undefined : this.deps.instance()
+    const channelOpen = { label: label >>> 0, from, target, instance: ownInstance }
     const responses = new Map<object, ChannelOpened>()
     const silence = this.deps.silenceOf?.(id) ?? NEVER_BLOCKED
     let handshakeMs = 0

@@ -71,7 +71,8 @@ export class LinkRegistry {
       probe,
       silence: silenceOf?.(peer) ?? NEVER_BLOCKED,
     })
-    this.served.set(peer, links)
+    // A channel that names no process cannot be shared, so it must not displace one that can.
+    if (instance !== undefined || !this.served.has(peer)) this.served.set(peer, links)
     return links
   }
 

@@ -2,7 +2,7 @@ import { encodeUserPacket } from '../../network/wire/index.js'
 import type { SwimNetworkAdapter } from '../driver/swim-network-adapter.js'
 import type { Member } from '../members/member.js'
 import type { MemberRoster } from '../members/member-roster.js'
-import { complaintAbout } from './outlier-rule.js'
+import { OUTAGE, complaintAbout, reachesAllBut } from './outlier-rule.js'
 
 /** A complaint is repeated, because its receiver may lose most of its input. */
 const REPEAT_PERIODS = 4
@@ -52,6 +52,15 @@ export class ComplaintSender {
     if (this.sending && now <= this.sending.until) driver.post(this.sending.to, this.sending.packet)
   }
 
+  /** Complains to a host whose connections keep stalling. See `StallTracker`. */
+  reportStalls(id: string): void {
+    const { driver, periodMs, roster } = this.deps
+    const { journal, loop, node } = driver
+    const [peer, nowMs] = [roster.get(id), loop.now()]
+    if (peer && isHost(peer) && reachesAllBut(node.table.findId(id), { nowMs, periodMs, journal }))
+      this.send(nowMs, id, { complaint: OUTAGE, isStall: true })
+  }
+
   private readFailure(): void {
     const { driver, roster } = this.deps
     const { counters, table } = driver.node
@@ -60,7 +69,7 @@ export class ComplaintSender {
       .since(this.polledAt)
       .findLast(({ what }) => what === 'gave no answer')
     const peer = note && table.has(note.member) && roster.get(table.id(note.member))
-    if (peer && peer.weight > 0 && peer.rings.length > 0) this.failure = { peer, at: note.at }
+    if (peer && isHost(peer)) this.failure = { peer, at: note.at }
   }
 
   private judge(nowMs: number, { id, instance }: Member, failedAtMs: number): void {
@@ -74,8 +83,15 @@ export class ComplaintSender {
     const index = node.table.findId(id)
     const hasLostPing = (from: number, to: number): boolean => node.hasLostPing(index, from, to)
     const complaint = complaintAbout(index, { nowMs, failedAtMs, periodMs, journal, hasLostPing })
-    if (complaint === undefined) return
-    const until = nowMs + REPEAT_PERIODS * periodMs
-    this.sending = { to: id, packet: encodeUserPacket({ complaint }), until }
+    if (complaint !== undefined) this.send(nowMs, id, { complaint })
   }
+
+  private send(nowMs: number, to: string, packet: Parameters<typeof encodeUserPacket>[0]): void {
+    const until = nowMs + REPEAT_PERIODS * this.deps.periodMs
+    this.sending = { to, packet: encodeUserPacket(packet), until }
+  }
+}
+
+function isHost({ weight, rings }: Member): boolean {
+  return weight > 0 && rings.length > 0
 }

@@ -1,24 +1,23 @@
-import type { EventNotifier } from '../../runtime/index.js'
 import type { Member } from '../members/member.js'
 import type { MemberRoster } from '../members/member-roster.js'
 import type { MetadataPublisher } from '../members/metadata-publisher.js'
 import { VETO, describeOutlier } from '../members/outlier-report.js'
 import type { RingRegistry } from '../rings/ring-registry.js'
 import { ComplaintSender, type ComplaintSenderDeps } from './complaint-sender.js'
-import { LOST_PROBE, OUTAGE, OutlierRule, PAUSE, isPlausible } from './outlier-rule.js'
+import { LOST_PROBE, OUTAGE, OutlierRule, PAUSE, STALL, isPlausible } from './outlier-rule.js'
+import { StallTracker, type StallTrackerDeps } from './stall-tracker.js'
 
-interface OutlierMonitorDeps extends ComplaintSenderDeps {
-  readonly id: string
+interface OutlierMonitorDeps extends ComplaintSenderDeps, StallTrackerDeps {
   /** The value of the `flapDamping` option. */
   readonly isEnabled: boolean
-  readonly roster: Pick<MemberRoster, 'get' | 'version'>
+  readonly roster: Pick<MemberRoster, 'get' | 'isLive' | 'live' | 'version'>
   readonly rings: Pick<RingRegistry, 'yieldAsOutlier' | 'yieldVetoes' | 'closed'>
   readonly traits: Pick<MetadataPublisher, 'changeOutlier'>
-  readonly notifier: Pick<EventNotifier, 'log'>
 }
 
 /** Connects the `OutlierRule` to the network, the rings and the log. */
 export class OutlierMonitor {
+  readonly stalls: StallTracker
   private readonly deps: OutlierMonitorDeps
   private readonly rule = new OutlierRule()
   private readonly sender: ComplaintSender
@@ -31,15 +30,17 @@ export class OutlierMonitor {
   constructor(deps: OutlierMonitorDeps) {
     this.deps = deps
     this.sender = new ComplaintSender(deps)
+    this.stalls = new StallTracker(deps, (id) => this.sender.reportStalls(id))
   }
 
   /** Sends the complaints that are due. Call this method several times in a second. */
   poll(): void {
+    this.stalls.poll()
     if (this.deps.isEnabled) this.sender.poll(this.deps.driver.loop.latest)
   }
 
   /** Handles a peer's complaint about this member. Returns false if the complaint is invalid. */
-  receive(from: string, kind: number): boolean {
+  receive(from: string, kind: number, isStall?: boolean): boolean {
     const { id, isEnabled, driver, periodMs } = this.deps
     if (from === id || (kind !== LOST_PROBE && kind !== OUTAGE)) return false
     const nowMs = driver.loop.now()
@@ -47,7 +48,7 @@ export class OutlierMonitor {
     // A lost link also fails this member's own probes, whereas a paused member sends none. The peers
     // cannot tell the difference, because a suspended machine loses their pings too.
     const isPause = kind === OUTAGE && !this.sender.hasRecentFailure
-    this.rule.receive(nowMs / periodMs, from, isPause ? PAUSE : kind)
+    this.rule.receive(nowMs / periodMs, from, isStall ? STALL : isPause ? PAUSE : kind)
     if (this.reviewAt === Infinity) this.reviewAt = 0
     return true
   }

@@ -11,14 +11,16 @@ export const OUTAGE = 2
 export type Complaint = typeof LOST_PROBE | typeof OUTAGE
 /** An outage during which the member was not running. Only the member itself makes this distinction. */
 export const PAUSE = 3
-type IncidentKind = Complaint | typeof PAUSE
+/** An outage of large messages only. A peer reports it after a series of stalls, so one is enough. */
+export const STALL = 4
+type IncidentKind = Complaint | typeof PAUSE | typeof STALL
 
-const WEIGHT = { [LOST_PROBE]: 1, [OUTAGE]: 2, [PAUSE]: 2 }
+const WEIGHT = { [LOST_PROBE]: 1, [OUTAGE]: 2, [PAUSE]: 2, [STALL]: 4 }
 /**
  * How long an incident of each kind counts. A yield for rarer pauses would end long before the next
  * pause, so it would move keys and reduce capacity without preventing anything.
  */
-const LIFETIME = { [LOST_PROBE]: 60, [OUTAGE]: 1_200, [PAUSE]: 300 }
+const LIFETIME = { [LOST_PROBE]: 60, [OUTAGE]: 1_200, [PAUSE]: 300, [STALL]: 60 }
 /** The weight of the incidents at which a member becomes an outlier. */
 const MIN_WEIGHT = 4
 /** The shortest absence that is an outage. Complaints within this time describe one incident. */
@@ -64,7 +66,7 @@ export function complaintAbout(peer: MemberIndex, seen: Observations): Complaint
   return seen.hasLostPing(failedAtMs - INCIDENT * periodMs, failedAtMs) ? LOST_PROBE : undefined
 }
 
-function reachesAllBut(peer: MemberIndex, history: History): boolean {
+export function reachesAllBut(peer: MemberIndex, history: History): boolean {
   const probes = recentProbes(history).filter(({ member }) => member !== peer)
   return probes.slice(-CLEAN_PROBES).filter(({ isDirect }) => isDirect).length === CLEAN_PROBES
 }
@@ -167,6 +169,12 @@ export class OutlierRule {
     if (last === undefined || now - last.at >= INCIDENT) this.incidents.push({ at: now, kind })
     else if (WEIGHT[kind] > WEIGHT[last.kind]) last.kind = kind
     const outages = this.incidents.filter((one) => one.kind !== LOST_PROBE).length
-    return { lostProbes: this.incidents.length - outages, outages, peers: this.peers.length }
+    const stalls = this.incidents.filter((one) => one.kind === STALL).length
+    return {
+      lostProbes: this.incidents.length - outages,
+      outages,
+      stalls,
+      peers: this.peers.length,
+    }
   }
 }
