@@ -6,7 +6,7 @@ import { Hono } from 'hono'
 import { bodyLimit } from 'hono/body-limit'
 import { csrf } from 'hono/csrf'
 import { HTTPException } from 'hono/http-exception'
-import { announceReady, join, readOptions, readPage } from '../member.js'
+import { announceReady, drain, join, readOptions, readPage } from '../member.js'
 import { Chat, RESET } from './chat.js'
 import { streamEvents } from './events.js'
 
@@ -71,9 +71,12 @@ server.on('listening', () => {
   announceReady(cluster, shutDown, { port, pid: process.pid })
 })
 
-/** Gives requests a second to finish. The browsers resume their streams after they reconnect. */
-function shutDown() {
-  // Node.js reports the server as closed just before it aborts the requests.
-  server.close(() => setTimeout(() => cluster.leave().then(() => process.exit())))
-  setTimeout(() => server.closeAllConnections(), 1_000)
+async function shutDown() {
+  await drain(server)
+  // The browsers resume their streams after they reconnect. A stream that was still open would fail
+  // when the member leaves, and Node.js aborts the requests only in a later turn.
+  server.closeAllConnections()
+  await new Promise((resolve) => server.close(() => setTimeout(resolve)))
+  await cluster.leave()
+  process.exit()
 }

@@ -10,7 +10,7 @@
 import { randomUUID } from 'node:crypto'
 import { pipeline } from 'node:stream/promises'
 import { entities } from 'gyre/entities'
-import { announceReady, join, leaveAndExit, listen, readOptions } from '../member.js'
+import { announceReady, drainAndExit, join, listen, readOptions } from '../member.js'
 import { File, Upload } from './storage.js'
 
 const CHUNK_BYTES = 256 * 1_024
@@ -70,4 +70,4 @@ server.on('request', async (request, response) => {
   }
 })
 
-announceReady(cluster, () => leaveAndExit(cluster, server), { port })
+announceReady(cluster, () => drainAndExit(cluster, server), { port })

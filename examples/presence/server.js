@@ -11,9 +11,9 @@
 import { WebSocketServer } from 'ws'
 import {
   announceReady,
+  drainAndExit,
   isSameOrigin,
   join,
-  leaveAndExit,
   listen,
   readOptions,
   readPage,
@@ -84,6 +84,6 @@ const stop = () => {
   // Close with code 1012 (service restart). Browsers reconnect, and a load balancer can then route
   // them to another process.
   for (const socket of localUsers.keys()) socket.close(1012)
-  return leaveAndExit(cluster, server)
+  return drainAndExit(cluster, server)
 }
 announceReady(cluster, stop, { port })

@@ -4,7 +4,7 @@ import { entities } from 'gyre/entities'
 import { Hono } from 'hono'
 import { bodyLimit } from 'hono/body-limit'
 import { HTTPException } from 'hono/http-exception'
-import { announceReady, join, readOptions } from '../member.js'
+import { announceReady, drainAndExit, join, readOptions } from '../member.js'
 import { Delivery, Failures } from './delivery.js'
 
 const RETRY = { 'retry-after': '1' }
@@ -58,11 +58,6 @@ app.onError((error, c) => {
 
 const server = serve({ fetch: app.fetch, port: Number(options.port), hostname: '127.0.0.1' })
 server.on('listening', () => {
+  const shutDown = () => drainAndExit(cluster, server)
   announceReady(cluster, shutDown, { port: server.address().port, pid: process.pid })
 })
-
-/** Gives requests three seconds to finish. A client can safely repeat a request that takes longer. */
-function shutDown() {
-  server.close(() => cluster.leave().then(() => process.exit()))
-  setTimeout(() => server.closeAllConnections(), 3_000)
-}

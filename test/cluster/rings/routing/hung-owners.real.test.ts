@@ -1,31 +1,37 @@
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
-import t from 'tap'
-import { fetchOnRing } from '../../../../lib/adapters/http/index.js'
+import { createServer } from 'node:http'
+import t, { type Test } from 'tap'
+import { fetchOnRing, httpOnRing, pathPart } from '../../../../lib/adapters/http/index.js'
 import { joinCluster } from '../../../../lib/index.js'
 import '../../../support/children.js'
 import { until } from '../../../support/until.js'
 import { NOTHING, keysOf, outcomeOf } from '../requests.js'
 
-t.jobs = 2
+async function startMembers(t: Test, extraRings: number) {
+  const cluster = await joinCluster({ id: 'caller', bind: '127.0.0.1:0' })
+  t.teardown(() => cluster.close())
+  const ring = cluster.on('fault', () => {}).ring('jobs', { slots: 16 })
+  const args = [cluster.self.endpoint, String(extraRings)]
+  const child = fork('test/cluster/rings/routing/hanging-member.js', args, { execArgv: [] })
+  t.teardown(() => child.kill('SIGKILL'))
+  await once(child, 'message')
+  await until(() => keysOf(ring, 'hung', 1).length > 0)
+  await ring.settled()
+  return { cluster, ring, child }
+}
+
+t.jobs = 3
 // A long ring list does not fit into the metadata, so the hung member announces no rings instead.
 for (const extraRings of [0, 20]) {
   t.test(
     `only sent writes stay with a blocked owner that has ${extraRings} other rings`,
     async (t) => {
-      const cluster = await joinCluster({ id: 'caller', bind: '127.0.0.1:0' })
-      t.teardown(() => cluster.close())
-      const ring = cluster.on('fault', () => {}).ring('jobs', { slots: 16 })
+      const { cluster, ring, child } = await startMembers(t, extraRings)
       ring.handle('who', () => Buffer.from(cluster.id))
       ring.handle('save', () => Buffer.from(cluster.id), { exclusive: true, idempotent: true })
       const keyOf = ({ headers }: Request) => headers.get('key')
       const serve = fetchOnRing(ring, { keyOf }, () => new Response(cluster.id))
-      const args = [cluster.self.endpoint, String(extraRings)]
-      const child = fork('test/cluster/rings/routing/hanging-member.js', args, { execArgv: [] })
-      t.teardown(() => child.kill('SIGKILL'))
-      await once(child, 'message')
-      await until(() => keysOf(ring, 'hung', 1).length > 0)
-      await ring.settled()
       const [key, ...keys] = keysOf(ring, 'hung', 5)
       const ask = (idempotent: boolean): Promise<string> =>
         ring
@@ -49,3 +55,17 @@ for (const extraRings of [0, 20]) {
     },
   )
 }
+
+t.test('a proxied GET that blocks its owner for 8.5 s runs once', async (t) => {
+  const { ring } = await startMembers(t, 0)
+  const [key] = keysOf(ring, 'hung', 1)
+  const options = { keyOf: pathPart(1), timeoutMs: 60_000 }
+  const server = createServer(
+    httpOnRing(ring, options, (_request, response) => response.end('caller')),
+  )
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  t.teardown(() => void server.close())
+  const response = fetch(`http://127.0.0.1:${server.address().port}/${key}`)
+  await until(() => ring.owns(key))
+  t.equal(await (await response).text(), 'hung')
+})
