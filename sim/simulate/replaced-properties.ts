@@ -1,5 +1,5 @@
 import type { AnyFunction } from './global-replacements.js'
-import { currentContext, type ProcessContext } from './process-context.js'
+import { currentContext, type EntryContext, type ProcessContext } from './process-context.js'
 
 // Records the properties that the simulator has replaced, so that all of them can be restored.
 
@@ -76,4 +76,16 @@ export function divert(
   if (typeof real !== 'function' || isFrozen) return
   const value = diverted(real, simulated)
   redefine(of, key, { value, writable: true }, () => Reflect.get(of, key) === value)
+}
+
+/** Like `divert`, but only for processes that run an entry file. */
+export function divertEntries(
+  of: object,
+  key: string,
+  simulated: (call: SimulatedCall, entry: EntryContext) => unknown,
+): void {
+  divert(of, key, (call) => {
+    const { entry } = call.context
+    return entry === undefined ? call.real(...call.args) : simulated(call, entry)
+  })
 }

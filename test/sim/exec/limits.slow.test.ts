@@ -24,7 +24,7 @@ const REFUSED = [
   ['Unix socket', `(await import('node:net')).connect(import.meta.dirname + '/s')`],
   ['DNS server', `(await import('node:dns')).resolve4()`],
   ['DNS server', `new (await import('node:dns/promises')).Resolver().resolveSrv()`],
-  ['working directory', `process.chdir('.')`],
+  ['working directory', `process.chdir('..')`],
   [
     'second member',
     `const gyre = await import('gyre'); await gyre.joinCluster(); await gyre.joinCluster()`,

@@ -150,7 +150,7 @@ t.test('the test may start a worker thread, and gets a warning', async (t) => {
 t.test('a refusal names the package if no file of the user is on the stack', async (t) => {
   const files = {
     'main.cjs': `require('mover')`,
-    'node_modules/mover/index.js': `setTimeout(() => process.chdir('.'), 1)`,
+    'node_modules/mover/index.js': `setTimeout(() => process.chdir('..'), 1)`,
   }
   await t.rejects(running(t, files), /working directory at .*mover.index\.js:1/)
 })
