@@ -11,6 +11,7 @@ export const sources = [
   ...entries.map(([, path]) => path),
   bin.gyre,
   'dist/sim/command/wall-worker.js',
+  'dist/sim/runs/reload-hooks.js',
   'dist/sim/runs/sweep-worker.js',
 ].map((path) => path.replace(/^(\.\/)?dist\/(.*)\.js$/, '$2.ts'))
 

@@ -4,7 +4,6 @@ import { SimError } from '../plans/sim-error.js'
 import { writeSweep } from '../report/outputs.js'
 import { runJobs } from '../runs/worker-pool.js'
 import type { SweepReport, RunSummary, SweepJob } from '../runs/sweep.js'
-import { SHIPPED_SIMULATIONS } from '../runs/shipped-simulations.js'
 import { isExperiment } from './find.js'
 import { MAX_SEED, type SimFlags } from './flags.js'
 import { sweepExitCode, evaluateSweep, reportLines } from './sweep-report.js'
@@ -36,17 +35,14 @@ export async function sweepCommand(
   const ours = seeds.filter((_, i) => i % shards === shard - 1)
   const jobs = parseIntegerFlag('jobs', flags.jobs ?? String(availableParallelism()), 1, 64)
   // Build one plan up front, so that invalid options are reported before any worker thread starts.
-  const { module } = target.planFor(first)
-  // A user's module may keep state in module variables, so each of its runs gets a fresh thread.
-  // The built-in simulations have no such state.
-  const isolated = module !== undefined && !SHIPPED_SIMULATIONS.has(module)
+  target.planFor(first)
   const swept: RunSummary[] = []
   // Measure the CPU time of the whole process, because CPU time cannot be measured per worker
   // thread.
   const before = process.cpuUsage()
   const progress = createProgressBar(ours.length, terminal, flags)
   const stop = terminal.interrupted
-  const options = { jobs: Math.min(jobs, ours.length), wallMs: wallMsOf(flags), stop, isolated }
+  const options = { jobs: Math.min(jobs, ours.length), wallMs: wallMsOf(flags), stop }
   await runJobs(jobsOf(target, ours), options, (one) => {
     swept.push(one)
     progress(swept)

@@ -2,7 +2,8 @@ import type { Violation } from '../checks/index.js'
 import type { Fault, Plan } from '../plans/plan.js'
 import { TEST } from './module-run.js'
 import { perform } from './perform.js'
-import { runIsolated } from './worker-pool.js'
+import { JobRunner, runIsolated } from './job-runner.js'
+import type { RunSummary } from './sweep.js'
 
 /** Maximum number of candidate plans to run while shrinking. */
 const MAX_RUNS = 400
@@ -29,7 +30,16 @@ export async function shrink(
   /** The limits on the metrics. This argument is required when `check` is `gate`. */
   expect?: Readonly<Record<string, number>>,
 ): Promise<Shrunk> {
-  const search = new PlanShrinker(plan, seed, check, expect)
+  const runner = new JobRunner(Infinity, true)
+  const search = new PlanShrinker(plan, seed, check, expect, runner)
+  const shrunk = await minimise(search).finally(() => runner.close())
+  if (plan.module === undefined || shrunk.plan === plan) return shrunk
+  if (await search.failsInFreshThread()) return shrunk
+  return minimise(new PlanShrinker(plan, seed, check, expect, new JobRunner(Infinity, false)))
+}
+
+async function minimise(search: PlanShrinker): Promise<Shrunk> {
+  const plan = search.best
   await search.begin()
   let before: Plan | undefined
   while (before !== search.best) {
@@ -51,6 +61,7 @@ class PlanShrinker {
   best: Plan
   runs = 0
   private what: string | undefined
+  private readonly runner: JobRunner
   private readonly seed: number
   private readonly check: string
   private readonly expect: Readonly<Record<string, number>> | undefined
@@ -60,7 +71,9 @@ class PlanShrinker {
     seed: number,
     check: string,
     expect: Readonly<Record<string, number>> | undefined,
+    runner: JobRunner,
   ) {
+    this.runner = runner
     this.expect = expect
     this.best = plan
     this.seed = seed
@@ -72,7 +85,8 @@ class PlanShrinker {
    * not mistaken for the same failure.
    */
   async begin(): Promise<void> {
-    if (this.check === TEST || this.check === 'gate') this.what = await this.failureOf(this.best)
+    if (this.check !== TEST && this.check !== 'gate') return
+    this.what = this.failureIn(await this.violations(this.best))
   }
 
   /**
@@ -82,21 +96,27 @@ class PlanShrinker {
   async attempt(candidate: Plan | undefined): Promise<boolean> {
     if (candidate === undefined || this.runs >= MAX_RUNS) return false
     this.runs++
-    const failure = await this.failureOf(candidate)
-    if (failure === undefined || (this.what !== undefined && failure !== this.what)) return false
+    if (!this.isSameFailure(await this.violations(candidate))) return false
     this.best = candidate
     return true
+  }
+
+  /** Confirms the best plan of a user's simulation, because its candidates have shared a thread. */
+  async failsInFreshThread(): Promise<boolean> {
+    const { best: plan, seed, expect = {} } = this
+    return this.isSameFailure(violationsOf(await runIsolated({ plan, seed, expect })))
+  }
+
+  private isSameFailure(found: readonly Violation[]): boolean {
+    const failure = this.failureIn(found)
+    return failure !== undefined && (this.what === undefined || failure === this.what)
   }
 
   /**
    * Returns the first line of the check's failure message, with all numbers masked. Returns
    * undefined if the check passes.
    */
-  private async failureOf(plan: Plan): Promise<string | undefined> {
-    const found =
-      plan.module === undefined
-        ? await this.violations(plan)
-        : await this.violationsInFreshWorker(plan)
+  private failureIn(found: readonly Violation[]): string | undefined {
     const failure = found.find(({ check }) => check === this.check)
     const line = failure?.what.split('\n', 1)[0]
     // The unit and the format of a measured value depend on its size.
@@ -104,19 +124,18 @@ class PlanShrinker {
   }
 
   private async violations(plan: Plan): Promise<readonly Violation[]> {
-    const options = { expect: this.expect, until: [this.check] }
-    return (await perform(plan, this.seed, options)).violations
+    const { seed, expect, check } = this
+    if (plan.module === undefined) {
+      return (await perform(plan, seed, { expect, until: [check] })).violations
+    }
+    const isExpected = (summary: RunSummary): boolean =>
+      summary.verdict === 'pass' || this.isSameFailure(violationsOf(summary))
+    return violationsOf(await this.runner.run({ plan, seed, expect: expect ?? {} }, isExpected))
   }
+}
 
-  /**
-   * Runs a user's simulation and returns the first violation. The run uses a new thread, so that
-   * the user's modules are loaded afresh.
-   */
-  private async violationsInFreshWorker(plan: Plan): Promise<readonly Violation[]> {
-    const { seed, expect = {} } = this
-    const { first } = await runIsolated({ plan, seed, expect })
-    return first === undefined ? [] : [first]
-  }
+function violationsOf({ first }: RunSummary): readonly Violation[] {
+  return first === undefined ? [] : [first]
 }
 
 /**

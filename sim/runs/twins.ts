@@ -2,7 +2,7 @@ import type { Violation } from '../checks/index.js'
 import type { Fault, Plan } from '../plans/plan.js'
 import type { Outcome } from './outcome.js'
 import { run } from './run.js'
-import { runIsolated } from './worker-pool.js'
+import { runIsolated } from './job-runner.js'
 
 /** The result of repeating a run with variations that must not affect its outcome. */
 export interface Twins {

@@ -1,0 +1,47 @@
+// Makes changes in a thread of its own, and posts for each change whether the cleaner accepts it.
+import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks'
+import { createRequire } from 'node:module'
+import { parentPort, workerData } from 'node:worker_threads'
+import { ThreadCleaner } from '../../../sim/runs/thread-cleaner.js'
+
+const require = createRequire(workerData)
+const cleaner = new ThreadCleaner()
+const results = {}
+
+/** Records the results with the change, and after the change has been undone. */
+function check(name, change, undo) {
+  const made = change()
+  results[name] = [cleaner.clean(), (undo(made), cleaner.clean())]
+}
+const forget = (file) => () => delete require.cache[file]
+
+check(
+  'a global',
+  () => (globalThis.earlier = 1),
+  () => delete globalThis.earlier,
+)
+check(
+  'a listener',
+  () => process.on('earlier', String),
+  () => process.off('earlier', String),
+)
+check('a real timer', () => setInterval(String, 1_000), clearInterval)
+check('a required ES module', () => require(workerData), forget(workerData))
+for (const file of ['/addon.node', '/deleted.js']) {
+  check(file, () => (require.cache[file] = {}), forget(file))
+}
+const storages = Array.from({ length: 20 }, () => new AsyncLocalStorage())
+for (const storage of storages) storage.enterWith(1)
+const slowsPromises = Object.getOwnPropertySymbols(new AsyncResource('test')).length > 20
+const disable = () => storages.forEach((storage) => storage.disable())
+if (slowsPromises) check('many storages', () => {}, disable)
+
+const second = new ThreadCleaner()
+const stopWatching = second.watchLoading()
+setInterval(String, 1_000).unref()
+stopWatching()
+results['an unreferenced timer'] = [second.clean(), cleaner.clean()]
+const wasClean = cleaner.clean()
+storages[0].enterWith(new ArrayBuffer(2 ** 29))
+results['much memory'] = [cleaner.clean(), wasClean]
+parentPort.postMessage(results, [])

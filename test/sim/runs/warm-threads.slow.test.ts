@@ -1,0 +1,123 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { simCommand } from 'gyre/sim'
+import t from 'tap'
+import { call } from '../../support/sim-terminal.js'
+import { entryOf } from '../exec/programs.js'
+
+// A thread loads the build much faster than the source, which only the coverage check needs.
+const usesBuild = process.env.COVERAGE_FOLDER === undefined
+const terminal = usesBuild ? { command: simCommand } : {}
+const GYRE_FILE = pathToFileURL(usesBuild ? 'dist/chunks/sim.js' : 'sim/index.ts')
+const sim = async (...args) => JSON.parse((await call([...args, '--json'], terminal)).out[0])
+
+/**
+ * Sweeps a simulation. `threads` returns the runs since its last call, such as `1a 2a 2b`, in which
+ * each number is a seed and each letter is a thread.
+ */
+async function sweep(t, seeds, { head = '', main = '', options = '', files = {} }) {
+  const file = entryOf(t, {
+    'a.sim.mjs': `import assert from 'node:assert/strict'
+      import fs from 'node:fs'
+      import { threadId } from 'node:worker_threads'
+      ${head}
+      async function main(world) {
+        fs.appendFileSync(new URL('runs', import.meta.url), world.seed + ' ' + threadId + ',')
+        ${main}
+      }
+      export default { options: { nodes: 1, ${options} }, main }`,
+    ...files,
+  })
+  const { runs } = await sim('sweep', file, `--seeds=${seeds}`, '--jobs=1')
+  let read = 0
+  function threads() {
+    const text = readFileSync(join(file, '../runs'), 'utf8').slice(read)
+    const ids = [...new Set(text.match(/ \d+,/g))]
+    read += text.length
+    return text.replaceAll(/ \d+,/g, (id) => `${'abcdefghijkl'[ids.indexOf(id)]} `).trim()
+  }
+  return { file, runs, threads, failed: runs.filter((run) => run.first).map((run) => run.seed) }
+}
+
+t.test('seeds share a thread, but neither modules nor the environment', async (t) => {
+  const { file, runs, threads, failed } = await sweep(t, '1..3', {
+    head: `import helper from './helper.mjs'
+      import common from './common.cjs'
+      import packaged from 'counter'
+      const counters = [[], helper, packaged, common.json, (await common.lazy).default]`,
+    options: "program: (node) => node.exec(import.meta.resolve('./service.mjs'))",
+    main: `for (const counter of counters) assert.equal(counter.push(0), 1)
+      assert.ok(process.env.PATH && !process.env.EARLIER)
+      process.env.EARLIER = 'yes'
+      assert.equal(import.meta.resolve('${GYRE_FILE}'), '${GYRE_FILE}', 'gyre is loaded once')
+      delete process.env.PATH
+      await world.sleep(2_000)
+      assert.equal(await (await fetch('http://node-0/')).text(), '1')`,
+    files: {
+      'helper.mjs': 'export default []',
+      'lazy.mjs': 'export default []',
+      'data.json': '[]',
+      'common.cjs': "module.exports = { json: require('./data.json'), lazy: import('./lazy.mjs') }",
+      'node_modules/counter/index.js': 'module.exports = []',
+      'service.mjs': `
+        import { createServer } from 'node:http'
+        import { joinCluster } from 'gyre'
+        import 'gyre/http'
+        import { Entity, entities } from 'gyre/entities'
+        entities(await joinCluster(), 'carts', class extends Entity {}, { ring: { slots: 1 } })
+        globalThis.starts = (globalThis.starts ?? 0) + 1
+        createServer((request, response) => response.end(String(starts))).listen(80)`,
+    },
+  })
+  t.same([threads(), failed], ['1a 2a 3a', []])
+  t.same((await sim('sweep', file, '--seeds=3..3')).runs, [runs[2]], 'a fresh thread agrees')
+})
+
+t.test('a thread is replaced if a seed changes a global', async (t) => {
+  const { threads, failed } = await sweep(t, '1..2', { main: 'globalThis.earlier = true' })
+  t.same([threads(), failed], ['1a 2b', []])
+})
+
+t.test('a failure is confirmed in a fresh thread, where frequent failures start', async (t) => {
+  const main = 'assert.ok(world.seed !== 2)'
+  const { threads, failed } = await sweep(t, '1..4', { main })
+  t.same([threads(), failed], ['1a 2a 2b 3c 4a', [2]])
+})
+
+/** The cleaner does not look inside this object. */
+const COUNT_RUNS = 'const runs = (process.release.runs = (process.release.runs ?? 0) + 1)'
+
+t.test('undetected state of an earlier seed does not fail a sweep', async (t) => {
+  const { threads, failed } = await sweep(t, '1..3', {
+    head: `if (threadId > 0) { ${COUNT_RUNS}; assert.equal(runs, 1) }`,
+  })
+  t.same([threads(), failed], ['1a 2b 3c', []])
+})
+
+const KILL = {
+  options: `durationMs: 1_000, network: { latency: { kind: 'constant', ms: 0 } },
+    faults: [{ kind: 'kill', atMs: 10, nodes: [0] }]`,
+  main: `let isAlive = false
+    void world.node(0).run(() => setTimeout(() => (isAlive = true), 50))
+    await world.sleep(100)`,
+}
+
+t.test('shrinking uses one thread, and confirms its result in another', async (t) => {
+  const { runs, threads } = await sweep(t, '1..1', {
+    options: `${KILL.options}, network: {}`,
+    main: `${KILL.main}; assert.ok(isAlive, 'dead')`,
+  })
+  threads()
+  const { failed, plan } = await sim('shrink', runs[0].token)
+  t.same([failed, plan.faults.length], [true, 1])
+  t.match(threads(), /^(1a ){3,}1b 1c$/, 'the last run is that of the command itself')
+})
+
+t.test('undetected state of an earlier candidate does not mislead shrinking', async (t) => {
+  t.teardown(() => delete process.release.runs)
+  const main = `${KILL.main}; ${COUNT_RUNS}; assert.ok(isAlive && runs === 1, 'dead')`
+  const { runs } = await sweep(t, '1..1', { ...KILL, main })
+  const { failed, plan } = await sim('shrink', runs[0].token)
+  t.same([failed, plan.faults.length], [true, 1])
+})
