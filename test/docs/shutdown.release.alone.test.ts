@@ -5,6 +5,7 @@ import { Agent, get } from 'node:http'
 import { connect } from 'node:net'
 import { resolve } from 'node:path'
 import { text } from 'node:stream/consumers'
+import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import '../support/children.js'
 import { newKey } from '../../lib/index.js'
@@ -15,8 +16,8 @@ import { NEWEST_NODE } from '../support/runtimes.js'
 import { until } from '../support/until.js'
 import { BLOCKS } from './blocks.js'
 
-// Stops each kind of printed server under keep-alive clients. The file runs alone, because a client
-// that is starved of CPU time for half a second looks idle to the server.
+// Stops each kind of printed server under keep-alive clients. The file runs alone, because the clients
+// must finish within the server's deadline.
 
 const PAGE = 'docs/operations/deployment.md'
 const DRAIN = BLOCKS.find(
@@ -112,11 +113,15 @@ for (const [version, node] of Object.entries({
           }
         })
         await until(() => counts.every((count) => count > 5))
+        const idle = new Agent({ keepAlive: true })
+        await visit(port, 0, idle)
         const exited = once(child, 'exit')
         child.kill('SIGTERM')
+        const late = sleep(1_000).then(() => visit(port, 0, idle))
         t.same(await Promise.all(clients), Array(16).fill('ECONNREFUSED'))
         slow.write('\r\n')
         t.match(await slowResponse, /^HTTP\/1.1 200/)
+        t.equal(await late, 200, 'an idle connection can still be used')
         t.same(await exited, [0, null])
       },
     )
