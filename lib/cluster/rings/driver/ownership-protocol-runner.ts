@@ -138,6 +138,8 @@ export interface OwnershipDriverHost {
   placementChanged(moves: readonly Move[]): void
   /** Reports that the voter list has changed, in `majority` mode. */
   votersChanged(): void
+  /** Reports that one of the ring's periodic timers has fired. */
+  ticked?(now: number): void
   /**
    * Reports that the ring started without waiting for the given members. They were skipped because
    * their messages do not reach most of the other members.
@@ -296,6 +298,7 @@ export class OwnershipProtocolRunner implements OwnershipHost {
       const now = clock.now()
       if (this.ownership.pulse(now)) this.ringMembers.prune(now, this.host.id)
       else this.arm(now)
+      this.host.ticked?.(now)
     })
   }
 
@@ -470,6 +473,7 @@ export class OwnershipProtocolRunner implements OwnershipHost {
       this.tickAt = Infinity
       this.ringMembers.prune(this.now, this.host.id)
       this.input((now) => this.ownership.tick(now))
+      if (!this.closed) this.host.ticked?.(this.now)
     })
   }
 }

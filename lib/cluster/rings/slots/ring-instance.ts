@@ -28,6 +28,7 @@ import { StateTransfer } from './state-transfer.js'
 import type { BackgroundWork } from '../driver/background-work.js'
 import { LeaseClient } from '../driver/lease-client.js'
 import { type RingChange, withJsonSupport } from './ring-events.js'
+import { QuorumWarning } from '../driver/quorum-warning.js'
 import { ShortLeaseWarning } from '../options/short-lease-warning.js'
 import type { RingDeps } from './ring-deps.js'
 
@@ -120,6 +121,7 @@ export class RingInstance implements SlotWork {
       runtime: withUpkeep(deps.queuedRuntime, options.upkeep),
       failed,
       votersChanged,
+      ticked: (now) => quorumWarning.check(now),
       latestTermMs,
       aloneWaitMs: Math.max(0, deps.aloneUntil() - runtime.now()),
       foundingWaitMs: deps.foundingWaitMs(),
@@ -155,6 +157,7 @@ export class RingInstance implements SlotWork {
     this.ring = ring
     this.ringMembers = ringMembers
     this.ownership = ownership
+    const quorumWarning = new QuorumWarning({ name, ownership, ringMembers, roster, notifier })
 
     // Create the components that run the user's work, transfer state and look up owners.
     const { drainMs } = settings
