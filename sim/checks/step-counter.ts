@@ -16,12 +16,20 @@ export class StepCounter {
     if (steps.at(-1)?.count !== count) steps.push({ fromMs: atMs, count })
   }
 
-  /** Returns the periods in which the counter was above 0. */
+  /** Like `add`, but `atMs` may lie before changes that have already been recorded. */
+  backdate(atMs: number, change: number): void {
+    const { steps } = this
+    const later = steps.splice(steps.findLastIndex(({ fromMs }) => fromMs <= atMs) + 1)
+    this.add(atMs, change)
+    for (const { fromMs, count } of later) steps.push({ fromMs, count: count + change })
+  }
+
+  /** Returns the periods before `endMs` in which the counter was above 0. */
   spans(endMs: number): CountSpan[] {
     return this.steps
       .map(({ fromMs, count }, i) => ({
         fromMs,
-        untilMs: this.steps[i + 1]?.fromMs ?? endMs,
+        untilMs: Math.min(this.steps[i + 1]?.fromMs ?? endMs, endMs),
         count,
       }))
       .filter(({ fromMs, untilMs, count }) => count > 0 && untilMs > fromMs)

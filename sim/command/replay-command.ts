@@ -28,8 +28,8 @@ export async function replayCommand(
 ): Promise<number> {
   const { plan, seed, check, hash, expect } = tokenFrom(text)
   const outputs = prepareOutputs(flags)
-  const { observers, recordsRings } = outputs
-  const first = await perform(plan, seed, { observers, recordsRings, expect })
+  const { observers } = outputs
+  const first = await perform(plan, seed, { observers, recordsRings: true, expect })
   const outcome = comparesRuns(check) ? await withTwins(first) : first
   writeAll(outputs, outcome)
   printOutcome(outcome, flags, terminal, outputs.events)

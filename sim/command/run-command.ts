@@ -34,8 +34,8 @@ async function runTarget(
 ): Promise<number> {
   const plan = target.planFor(seed)
   const outputs = prepareOutputs(flags, target)
-  const { observers, recordsRings } = outputs
-  const first = await perform(plan, seed, { observers, recordsRings, expect: target.expect })
+  const { observers } = outputs
+  const first = await perform(plan, seed, { observers, recordsRings: true, expect: target.expect })
   const outcome = flags.twins ? await withTwins(first) : first
   writeAll(outputs, outcome)
   printOutcome(outcome, flags, terminal, outputs.events)

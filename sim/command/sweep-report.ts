@@ -9,6 +9,7 @@ import {
   type RunSummary,
 } from '../runs/sweep.js'
 import { EXIT } from './exit-codes.js'
+import { plainText } from '../simulate/plain-text.js'
 
 /** Maximum number of failed runs to print. Each one is shown with its replay command. */
 const MAX_FAILED_RUNS_SHOWN = 10
@@ -68,7 +69,7 @@ export function reportLines(
 }
 
 function runLines({ seed, first, token }: FailedRun): string[] {
-  const [what] = first.what.split('\n', 1)
+  const [what] = plainText(first.what).split('\n', 1)
   return [
     `    seed ${seed}, ${formatLocation(first)}: ${printable(what)}`,
     ...(first.stack?.split('\n', 1) ?? []).map((frame) => `      ${printable(frame)}`),

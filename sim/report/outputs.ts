@@ -30,7 +30,6 @@ export interface OutputFiles {
 export interface Outputs {
   readonly files: OutputFiles
   readonly about: ScenarioInfo
-  readonly recordsRings: boolean
   readonly observers?: (world: MeasuredWorld) => readonly Observer[]
   /**
    * The recorded events of the run. For large clusters, events are recorded only if an output file
@@ -71,7 +70,6 @@ export function prepareOutputs(files: OutputFiles, about: ScenarioInfo = {}): Ou
   const outputs: Outputs = {
     files,
     about,
-    recordsRings: files.report !== undefined,
     observers(world) {
       const records = files.report ?? files.shiviz ?? files.perfetto ?? files.pcap
       if (records !== undefined) {

@@ -3,6 +3,7 @@ import { failuresOf, formatFinding } from '../runs/failures.js'
 import type { Outcome } from '../runs/outcome.js'
 import { escapeXml } from './escape-xml.js'
 import { STYLE } from './style.js'
+import { plainText } from '../simulate/plain-text.js'
 
 /** Maximum number of findings listed for each failed check. */
 const MAX_FINDINGS_SHOWN = 10
@@ -52,7 +53,7 @@ export function failedChecks(violations: Outcome['violations']): string {
     .map(({ check, rule, found }) => {
       const items = found.slice(0, MAX_FINDINGS_SHOWN).map((one) => {
         const look = `<a href="#faults" data-at="${one.first.atMs / 1_000}">show on timeline</a>`
-        return `<li>${escapeXml(formatFinding(one))} ${look}</li>`
+        return `<li>${escapeXml(plainText(formatFinding(one)))} ${look}</li>`
       })
       const more = found.length - MAX_FINDINGS_SHOWN
       const rest = more > 0 ? `<li>and ${more} more</li>` : ''

@@ -13,7 +13,7 @@ export function ringTimeline(
   faults: readonly Bar[],
 ): string {
   const spansOf = (counter?: StepCounter): CountSpan[] =>
-    coarsen(counter?.spans(virtualMs) ?? [], virtualMs)
+    coarsen(counter?.spans(Math.min(virtualMs, history.closedMs)) ?? [], virtualMs)
   const total = (name: string, look: string, counter: StepCounter): string => {
     const spans = spansOf(counter)
     const most = peakOf(spans)
@@ -36,7 +36,7 @@ export function ringTimeline(
     ? `Each node is one thin line. A stronger colour means more slots, up to ${peak}.`
     : 'The numbers count slots.'
   return [
-    `<p class="hint">${legend} Red slots have two owners.${guides.length > 0 ? ' Dashed lines mark the faults.' : ''}</p>`,
+    `<p class="hint">${legend}${spansOf(history.dual).length > 0 ? ' Red slots have two owners.' : ''}${guides.length > 0 ? ' Dashed lines mark the faults.' : ''}</p>`,
     '<div class="ring">',
     total('two owners', 'dual', history.dual),
     total('no owner', 'unowned', history.unowned),

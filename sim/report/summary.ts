@@ -9,6 +9,7 @@ import {
   type AppliedFault,
 } from '../simulate/fault-descriptions.js'
 import type { RunEventRecorder, FalseDeath } from './run-event-recorder.js'
+import { ownershipSummary } from './ownership-summary.js'
 
 type Death = Outcome['measures']['deaths'][number]
 
@@ -21,8 +22,8 @@ const PAUSES: ReadonlySet<string> = new Set(['stall', 'suspend', 'freeze'])
 const LATE_MS = 1_000
 
 /**
- * Summarises a run in a few sentences: its faults, which members were declared dead, when the
- * cluster recovered, and whether every slot had exactly one owner.
+ * Summarises a run in a few sentences: whether every slot had exactly one owner, the faults, which
+ * members were declared dead, and when the cluster recovered.
  */
 export function summaryOf(outcome: Outcome, events: RunEventRecorder): string[] {
   const { plan, virtualMs } = outcome
@@ -34,14 +35,19 @@ export function summaryOf(outcome: Outcome, events: RunEventRecorder): string[] 
     plan.module === undefined
       ? [`The cluster runs for ${formatDuration(virtualMs)} without faults.`]
       : []
+  if (!hasMembers(outcome, events)) return [...faults, 'No process joins a gyre cluster.']
   return [
+    ...ownershipSummary(outcome, played),
     ...(faults.length > 0 ? faults : calm),
     ...describeQuickRestarts(deaths.filter((death) => isQuickRestart(death, events))),
     ...describeDeaths(deaths.filter((death) => !isQuickRestart(death, events))),
     ...describeFalseDeaths(outcome, events, played),
-    ...describeOwnership(outcome, played),
-    ...describeUnreachableOwners(outcome, played),
   ]
+}
+
+/** The simulator also runs services that do not use gyre's membership. */
+export function hasMembers({ plan }: Outcome, { processEvents }: RunEventRecorder): boolean {
+  return plan.module === undefined || processEvents.length > 0
 }
 
 /** A process may restart before its death can be detected, which is not a missed detection. */
@@ -100,10 +106,8 @@ function describeFalseDeaths(
           )
   if (heldFaulty.size > 0) {
     const left = [...heldFaulty.keys()].map((pair) => ({ subject: pair % plan.nodes }))
-    return [
-      first,
-      `At the end of the run, ${subjectPhrases(left, plan.nodes)[0]} still declared dead.`,
-    ]
+    const who = subjectPhrases(left, plan.nodes)[0].replace('all nodes are', 'each node is')
+    return [first, `At the end of the run, ${who} still declared dead by at least one peer.`]
   }
   if (causes === undefined) {
     return [
@@ -206,40 +210,6 @@ function isPartitioned(
 
 function isPaused({ fault: { kind, nodes = [] } }: AppliedFault, { subject }: FalseDeath): boolean {
   return PAUSES.has(kind) && nodes.includes(subject)
-}
-
-/** Describes how long slots had no owner or two owners. */
-function describeOwnership(
-  { plan, figures, violations }: Outcome,
-  played: readonly AppliedFault[],
-): string[] {
-  const { unownedMaxMs: none, dualMaxMs, inFlightMaxMs: moved } = figures
-  if (none === undefined) return []
-  // In `majority` and `lease` mode, a paused owner's lease expires, so it is not counted as a
-  // second owner. The exception is a `freeze` fault, which also stops the owner's clocks.
-  const isSure =
-    plan.ring?.mode !== 'available' && played.every(({ fault }) => fault.kind !== 'freeze')
-  const two = isSure && violations.every(({ check }) => check !== 'R8') ? 0 : dualMaxMs
-  if (none + two === 0) {
-    const moves = moved > 0 ? `, except during handoffs of up to ${formatDuration(moved)}` : ''
-    return [`Each slot always has one owner${moves}.`]
-  }
-  const without =
-    none > 0 ? `have no owner for up to ${formatDuration(none)}` : 'always have an owner'
-  return [
-    `Slots ${without}, and ${two > 0 ? `have two owners for up to ${formatDuration(two)}` : 'never have two owners'}.`,
-  ]
-}
-
-function describeUnreachableOwners(
-  { plan, figures: { unreachableMaxMs: ms = 0 } }: Outcome,
-  played: readonly AppliedFault[],
-): string[] {
-  if (ms === 0) return []
-  const cutOff = `The largest side cannot reach an owner of some slots for up to ${formatDuration(ms)}, so its requests for those slots wait or fail.`
-  const renews = plan.ring?.mode === 'lease' && played.every(({ fault }) => fault.kind !== 'store')
-  const reason = 'Owners that are cut off keep their leases, because they still reach the store.'
-  return renews ? [cutOff, reason] : [cutOff]
 }
 
 /** Formats the range of the given durations, such as `3 to 8 s`. */

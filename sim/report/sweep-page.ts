@@ -10,6 +10,7 @@ import {
 import { suite, type TestCase } from './exports.js'
 import { escapeXml } from './escape-xml.js'
 import { commandOf, pageOf } from './page.js'
+import { plainText } from '../simulate/plain-text.js'
 
 /**
  * Maximum number of failed runs listed for each check. Only the first `MAX_EXPANDED_RUNS` are
@@ -75,7 +76,7 @@ function describeSweep(report: SweepReport, { wanted }: SweepEvaluation): string
 /** Renders the runs whose first failure was the given check, each with its replay command. */
 function failedRuns(check: string, runs: readonly FailedRun[]): string {
   const items = runs.slice(0, MAX_FAILED_RUNS).map(({ seed, first, token }) => {
-    const says = `seed ${seed}, ${formatLocation(first)}: ${first.what}`
+    const says = `seed ${seed}, ${formatLocation(first)}: ${plainText(first.what)}`
     return `<details><summary>${escapeXml(says)}</summary>${commandOf(`gyre sim replay ${token}`)}</details>`
   })
   const more = runs.length - MAX_FAILED_RUNS

@@ -165,7 +165,7 @@ function affectedNodes({ faultSpan, fault: { kind } }: AppliedFault): readonly n
 /** Describes one fault without its timing, and names every node that it affects. */
 export function describeFault(fault: Fault, plan: Plan): string {
   const { kind, nodes = [], groups = [] } = fault
-  if (kind === 'partition') {
+  if (kind === 'partition' && groups.length > 1) {
     return `a partition separates ${groups.map((side) => describeNodes(side, plan.nodes)).join(' from ')}`
   }
   const text = phrase(fault, nodes, plan)
@@ -206,10 +206,11 @@ function describeLinks({ from, to, with: args }: Fault, total: number): string {
 
 function describeSides(all: readonly (readonly number[])[], total: number): string {
   const sides = all.filter((side) => side.length > 0).toSorted((a, b) => a.length - b.length)
-  const isWhole = sides.flat().length === total
+  const unnamed = others(total, sides.flat())
   const [one, other] = sides
-  if (!isWhole || sides.length < 2) {
-    return `${sides.map((side) => describeNodes(side, total)).join(' and ')} cannot reach each other`
+  if (sides.length < 2) return 'a partition without a second group separates no nodes'
+  if (unnamed.length > 0) {
+    return `${sides.map((side) => describeNodes(side, total)).join(' and ')} cannot reach each other, except through ${describeNodes(unnamed, total)},`
   }
   if (sides.length > 2) return `the cluster is partitioned into ${sides.length} groups`
   if (one.length === other.length && total > 2) return 'the cluster is partitioned into two halves'

@@ -62,7 +62,14 @@ export class OwnershipMonitor {
     return owned.length === 0 ? '' : `; owns ${shown.join(', ')}`
   }
 
-  /** One line of text for each ring in which a slot has had two owners, for error messages. */
+  /** One line of text for each ring in which a slot has two owners now, for error messages. */
+  get splitBrains(): string[] {
+    return [...this.rings.values()].flatMap(({ name, check: { dualSlots } }) => {
+      return dualSlots === 0 ? [] : [`  ring ${name}: slots that have two owners: ${dualSlots}`]
+    })
+  }
+
+  /** One line of text for each ring whose members have detected a conflict, for error messages. */
   get disputes(): string[] {
     return [...this.rings.values()].flatMap(({ name, disputed }) => {
       if (disputed.slots.size === 0) return []
@@ -95,8 +102,13 @@ export class OwnershipMonitor {
     // The key includes the cluster name, because different clusters may use the same ring name.
     const wireName = `${this.world.clusterOf(index)} ${of.wireName}`
     const actors = new Map<number, MonitoredOwnershipRunner>()
-    const ring: MonitoredRing = this.rings.get(wireName) ?? {
+    const known = this.rings.get(wireName)
+    const history = known
+      ? known.history
+      : this.startHistory(of.name, settings.mode, settings.ring.slots)
+    const ring: MonitoredRing = known ?? {
       name: of.name,
+      history,
       actors,
       disputed: { slots: new Set(), atMs: 0 },
       check: new SlotOwnershipCheck(
@@ -105,7 +117,7 @@ export class OwnershipMonitor {
           slots: settings.ring.slots,
           isExclusive: settings.mode !== 'available',
           isFaultFree: false,
-          history: this.startHistory(of.name, settings.mode, settings.ring.slots),
+          history,
           ownedMs: ownedMs(settings.takeAfterMs) + settings.batchMs + surroundings.foundingWaitMs,
           members: () => [...actors.values()].filter(({ hasClosed }) => !hasClosed),
           hasRing: (node) => this.openRingOf(node, of.name) !== undefined,
@@ -117,6 +129,13 @@ export class OwnershipMonitor {
     const work = this.watched(surroundings.work, ring, () => part)
     const part = new MonitoredOwnershipRunner({ ...surroundings, work }, of, index)
     ring.actors.set(index, part)
+    if (history !== undefined) {
+      history.closedMs = Infinity
+      part.onClose = () => {
+        if ([...ring.actors.values()].every(({ hasClosed }) => hasClosed))
+          history.closedMs = Math.min(history.closedMs, this.world.now)
+      }
+    }
     return part
   }
 
@@ -175,6 +194,7 @@ interface MonitoredRing {
   readonly name: string
   readonly actors: Map<number, MonitoredOwnershipRunner>
   readonly check: SlotOwnershipCheck
+  readonly history: OwnershipHistory | undefined
   /**
    * The slots that have had two owners at the same time, and when such a conflict was last
    * detected.
@@ -193,6 +213,7 @@ class MonitoredOwnershipRunner extends OwnershipProtocolRunner implements Checke
    * True if the member has left the ring, or if the ring has been replaced by one with new options.
    */
   hasClosed = false
+  onClose: (() => void) | undefined
   private readonly clock: { now(): number }
 
   constructor(
@@ -214,5 +235,6 @@ class MonitoredOwnershipRunner extends OwnershipProtocolRunner implements Checke
   override close(silent: boolean): void {
     super.close(silent)
     this.hasClosed = true
+    this.onClose?.()
   }
 }

@@ -5,6 +5,7 @@ import { isUnderlyingFrame } from './thrown-violation.js'
 import type { SimulatedWorld } from './simulated-world.js'
 import { appliedFaults, describeFault, lasts } from './fault-descriptions.js'
 import { FaultRecorder } from './fault-recorder.js'
+import { plainText } from './plain-text.js'
 
 /** The limits of the excerpt that a terminal shows. */
 const MAX_NODES = 6
@@ -46,7 +47,7 @@ export function recordLog(world: SimulatedWorld): (plan: Plan) => RunLog | undef
       return [eventAt(fromMs, text)].concat(hasEnded ? eventAt(untilMs, `ended: ${text}`) : [])
     })
     const { lines, dropped } = world.output
-    const printed = lines.filter(({ text }) => !isUnderlyingFrame(text))
+    const printed = lines.filter(({ text }) => !isUnderlyingFrame(plainText(text)))
     const entries = [...events, ...printed, ...exits].toSorted((a, b) => a.atMs - b.atMs)
     return { entries, dropped }
   }
@@ -58,7 +59,7 @@ function eventAt(atMs: number, text: string): LogEntry {
 
 /** Returns the time, the source and the text of an entry. */
 export function cellsOf({ atMs, node, text }: LogEntry): [string, string, string] {
-  return [`${(atMs / 1_000).toFixed(3)} s`, node < 0 ? 'fault' : `node ${node}`, text]
+  return [`${(atMs / 1_000).toFixed(3)} s`, node < 0 ? 'fault' : `node ${node}`, plainText(text)]
 }
 
 /** Formats the end of a log. Each node has its own share, so a noisy node cannot hide the failed one. */

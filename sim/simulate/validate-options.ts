@@ -1,3 +1,4 @@
+import { inspect } from 'node:util'
 import { type NamesOf, checkOptionNames, didYouMean } from '../../lib/base/option-validation.js'
 import type { NetworkOptions } from '../network/network.js'
 import type { Fault } from '../plans/plan.js'
@@ -75,7 +76,7 @@ export function checkFault(fault: Fault, nodes: number): Fault {
     if (!(ms >= 0))
       throw new SimError(
         'USAGE',
-        `${kind}: ${name}: expected a non-negative number of milliseconds, got ${ms}`,
+        `${kind}: ${name}: expected a non-negative number of milliseconds, got ${inspect(ms)}`,
       )
   }
   const { about } = FAULTS[kind]
@@ -96,7 +97,7 @@ const EXAMPLES = { nodes: '[0]', groups: '[[0], [1, 2]]' } as const
  */
 export function checkRate(what: string, rate: number): void {
   if (rate >= 0 && rate <= 1) return
-  throw new SimError('USAGE', `${what}: expected a fraction from 0 to 1, got ${rate}`)
+  throw new SimError('USAGE', `${what}: expected a fraction from 0 to 1, got ${inspect(rate)}`)
 }
 
 /**
@@ -105,7 +106,10 @@ export function checkRate(what: string, rate: number): void {
  */
 export function checkNode(what: string, node: number, nodes: number): void {
   if (Number.isInteger(node) && node >= 0 && node < nodes) return
-  throw new SimError('USAGE', `${what}: expected a node index from 0 to ${nodes - 1}, got ${node}`)
+  throw new SimError(
+    'USAGE',
+    `${what}: expected a node index from 0 to ${nodes - 1}, got ${inspect(node)}`,
+  )
 }
 
 function checkKind(kind: string): void {

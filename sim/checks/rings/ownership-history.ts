@@ -2,7 +2,11 @@ import { StepCounter, counterOf } from '../step-counter.js'
 
 /** Records over time how many slots of one ring each node owns, and how many lack a single owner. */
 export class OwnershipHistory {
+  readonly name: string
+  readonly slots: number
   readonly title: string
+  /** When the last member closed the ring. From then on, the slots need no owner. */
+  closedMs: number = Infinity
   /** The slots of each node that has ever owned one. */
   readonly owned: Map<number, StepCounter> = new Map()
   /** The slots of each node that another node owns too. */
@@ -14,18 +18,24 @@ export class OwnershipHistory {
   private readonly owners: Set<number>[]
   /** For each slot, the counter that includes it while it has no owner. */
   private readonly vacancies: StepCounter[]
+  /** The time since which each slot of `inTransit` has waited, in the order of those times. */
+  private readonly waitingSince = new Map<number, number>()
 
   constructor(name: string, mode: string, slots: number, openedMs: number) {
-    this.title = `${name} (${slots} slots, ${mode} mode)`
+    this.name = name
+    this.slots = slots
+    this.title = `${name} (${slots} ${slots === 1 ? 'slot' : 'slots'}, ${mode} mode)`
     this.owners = Array.from({ length: slots }, () => new Set())
     this.vacancies = Array(slots).fill(this.inTransit)
     this.inTransit.add(openedMs, slots)
+    for (let slot = 0; slot < slots; slot++) this.waitingSince.set(slot, openedMs)
   }
 
   add(atMs: number, node: number, slot: number): void {
     if (this.owners[slot].has(node)) return
     this.count(atMs, slot, -1)
     this.owners[slot].add(node)
+    this.waitingSince.delete(slot)
     this.count(atMs, slot, 1)
   }
 
@@ -34,7 +44,19 @@ export class OwnershipHistory {
     this.count(atMs, slot, -1)
     this.owners[slot].delete(node)
     this.vacancies[slot] = isHandoff ? this.inTransit : this.unowned
+    if (isHandoff && this.owners[slot].size === 0) this.waitingSince.set(slot, atMs)
     this.count(atMs, slot, 1)
+  }
+
+  /** Treats each slot that has been in transit since before `beforeMs` as unowned for its whole wait. */
+  expireTransits(beforeMs: number): void {
+    for (const [slot, sinceMs] of this.waitingSince) {
+      if (sinceMs >= beforeMs) return
+      this.waitingSince.delete(slot)
+      this.vacancies[slot] = this.unowned
+      this.inTransit.backdate(sinceMs, -1)
+      this.unowned.backdate(sinceMs, 1)
+    }
   }
 
   /** Changes every counter that includes the slot in its current state. */

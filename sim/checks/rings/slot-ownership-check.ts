@@ -33,7 +33,7 @@ export interface CheckedMember {
 /** The recorders to which the ownership check passes its measurements. */
 export interface OwnershipRecorders {
   readonly limits?: LimitTimer
-  /** Only a run with a report has a history. */
+  /** Only a run with a summary or a report has a history. */
   readonly history?: OwnershipHistory | undefined
 }
 
@@ -184,6 +184,11 @@ export class SlotOwnershipCheck {
     if (!checkedRing.isInPrelude) this.trackPairs()
   }
 
+  /** The number of slots that have two owners now. In the exclusive modes, check R8 reports them. */
+  get dualSlots(): number {
+    return this.checkedRing.isExclusive ? 0 : this.holders.filter(({ size }) => size > 1).length
+  }
+
   /**
    * Resets the measurements at the end of the warm-up phase (the prelude), and starts the checks
    * that depend on connectivity.
@@ -274,6 +279,7 @@ export class SlotOwnershipCheck {
   sample(): void {
     const { checkedRing, disturbances } = this
     if (!this.isOpen) this.open()
+    checkedRing.history?.expireTransits(this.now - OPENING_MS)
     if (checkedRing.isExclusive) return this.checkSingleOwner()
     if (disturbances === undefined) return
     for (let slot = 0; slot < checkedRing.slots; slot++) {

@@ -40,7 +40,7 @@ function said(happened: Happened): string[] {
   const outcome = {
     plan: { ...EMPTY_PLAN, nodes: 8, ...plan, faults },
     virtualMs: 60_000,
-    measures: { deaths, falseSuspects: suspects },
+    measures: { deaths, falseSuspects: suspects, rings: [] },
     figures,
     violations: failed === undefined ? [] : [{ check: failed }],
   } as unknown as Outcome
@@ -54,7 +54,7 @@ function said(happened: Happened): string[] {
     }),
     heldFaulty: new Map(held.map((pair) => [pair, undefined])),
     lastCorrectedMs: 50_000,
-    processEvents: Array(lives),
+    processEvents: Array.from({ length: lives }, () => ({ node: -1 })),
   } as unknown as RunEventRecorder
   return summaryOf(outcome, course)
 }
@@ -80,7 +80,7 @@ t.test('the summary describes a partition and the recovery from it', async (t) =
   const late = told({ faults: [cut], settleMs: 1_000, protocol: { reconnectMs: 60_000 } })
   t.match(
     late,
-    /from 2 s to 20 s\. Each side .* At the end of the run, all nodes are still declared dead\.$/,
+    /from 2 s to 20 s\. Each side .* At the end of the run, each node is still declared dead by at least one peer\.$/,
   )
 })
 
@@ -151,8 +151,14 @@ t.test('the summary has a sentence for each kind of fault', async (t) => {
   t.match(sides([0], [1, 2, 3, 4, 5, 6, 7]), /^Node 0 is cut off from all others/)
   t.match(sides([0, 1], [2, 3, 4, 5, 6, 7]), /^Nodes 0–1 are cut off from all others/)
   t.match(sides([0, 1], [2, 3, 4], [5, 6, 7]), /^The cluster is partitioned into 3 groups/)
-  t.match(sides([0, 1], [5]), /^Node 5 and nodes 0–1 cannot reach each other/)
-  t.match(sides([0, 1, 2, 3, 4, 5, 6, 7], []), /^All nodes cannot reach/)
+  t.match(
+    sides([0, 1], [5]),
+    /^Node 5 and nodes 0–1 cannot reach each other, except through nodes 2–4, 6–7, from/,
+  )
+  t.match(
+    sides([0, 1, 2, 3, 4, 5, 6, 7], []),
+    /^A partition without a second group separates no nodes/,
+  )
   const lossy = said({ plan: { network: { loss: 0.01, lossUntilMs: 9_000 } } })
   t.equal(lossy[0], '1 % of all datagrams are lost until 9 s.')
 })
@@ -258,11 +264,11 @@ t.test('the summary states how many deaths were detected', async (t) => {
     { node: 4, seenMs: [] },
   ]
   t.equal(
-    said({ plan: module, deaths })[0],
+    said({ plan: module, deaths, lives: 8 })[0],
     'The other members detect 1 of the 2 deaths after 0.3 to 2 s.',
   )
   t.equal(
-    said({ plan: module, deaths: deaths.slice(1) })[0],
+    said({ plan: module, deaths: deaths.slice(1), lives: 8 })[0],
     'No member detects the death of node 4.',
   )
 })
@@ -284,7 +290,7 @@ t.test('the summary does not count an immediate restart as an undetected death',
 t.test('the summary states how long slots had no owner or two owners', async (t) => {
   const slots = (mode: string, figures: Partial<Record<string, number>>, more: Happened = {}) => {
     const spans = { unownedMaxMs: 0, dualMaxMs: 0, inFlightMaxMs: 0, ...figures }
-    return said({ plan: { ring: { mode } as never }, figures: spans as never, ...more }).at(-1)
+    return said({ plan: { ring: { mode } as never }, figures: spans as never, ...more })[0]
   }
   t.equal(slots('available', {}), 'Each slot always has one owner.')
   const moves = 'Each slot always has one owner, except during handoffs of up to 2 ms.'
@@ -322,14 +328,15 @@ t.test('repeated findings of a check are printed once, under its rule', async (t
     violations: [one, one, ...others],
   }
   const lines = outcomeLines(outcome)
-  t.match(lines.slice(lines.indexOf(`  FAILED S8: ${ruleOf('S8')}`) + 1), [
+  t.match(lines.slice(1), [
+    `  FAILED S8: ${ruleOf('S8')}`,
     '    at 3.4 s, node 1: so (2 times)',
     '    at 3.4 s, node 1 about node 2: so 0',
     /so 1/,
     /so 2/,
     '    and 2 more',
-    /to reproduce: gyre sim replay/,
   ])
+  t.match(lines.at(-1), /to reproduce: gyre sim replay/)
   t.equal(ruleOf('of another build'), 'of another build')
 })
 

@@ -1,0 +1,52 @@
+import { inspect } from 'node:util'
+import { others, type Fault } from '../plans/plan.js'
+import { describeNodes } from './fault-descriptions.js'
+import { runOutside } from './process-context.js'
+
+type WarningCode = 'GYRE_PARTIAL_PARTITION' | 'GYRE_BAD_DURATION'
+
+/**
+ * Warns of calls that are probably mistakes, once for each kind in a simulation. The calls keep their
+ * effect and do not throw, because a passing test may contain them.
+ */
+export class UsageWarnings {
+  private readonly nodes: number
+  private readonly emitted = new Map<WarningCode, string>()
+
+  constructor(nodes: number) {
+    this.nodes = nodes
+  }
+
+  /** Describes the first invalid duration, which may explain why a test never finishes. */
+  get badDuration(): string | undefined {
+    return this.emitted.get('GYRE_BAD_DURATION')
+  }
+
+  /** Checks the faults that a user has written. Generated faults may contain deliberate bridges. */
+  checkFaults(faults: readonly Fault[] = []): void {
+    for (const { kind, groups } of faults)
+      if (kind === 'partition' && groups) this.checkPartition(groups)
+  }
+
+  checkPartition(groups: readonly (readonly number[])[]): void {
+    const unnamed = others(this.nodes, groups.flat())
+    if (unnamed.length === 0) return
+    this.warn(
+      'GYRE_PARTIAL_PARTITION',
+      `the partition ${JSON.stringify(groups)} omits ${describeNodes(unnamed, this.nodes)}, which can still reach every node, so the cluster may not split; ` +
+        'put every node in a group, or call world.cut(a, b) and world.cut(b, a) for a deliberate bridge between the groups a and b',
+    )
+  }
+
+  /** A numeric string, such as the value of an environment variable, works like a number. */
+  checkDuration(method: string, value: number, unit: string = 'milliseconds'): void {
+    if (!Number.isNaN(Number(value))) return
+    this.warn('GYRE_BAD_DURATION', `${method}: expected a number of ${unit}, got ${inspect(value)}`)
+  }
+
+  private warn(code: WarningCode, message: string): void {
+    if (this.emitted.has(code)) return
+    this.emitted.set(code, message)
+    runOutside(() => process.emitWarning(message, { code }))
+  }
+}
