@@ -6,7 +6,7 @@ import {
   formatDuration,
   table,
   tableWidth,
-  widthOf,
+  wrapText,
 } from '../terminal/index.js'
 import { adapterLines } from './adapter-figures.js'
 import { balanceNotes, formatShare, versionNotes } from './admin/load-view.js'
@@ -82,19 +82,6 @@ export function renderStatus(
   const shown = lines.slice(begin, begin + room - 1)
   const place = `  ${begin + 1}…${begin + shown.length} of ${lines.length} members`
   return [...head, paint('bold', names), ...shown, paint('dim', place)]
-}
-
-/** Wraps a line at word boundaries so that it fits the terminal's width. */
-export function wrapText(text: string, columns: number): string[] {
-  const lines = ['']
-  for (const word of text.split(' ')) {
-    const line = lines.at(-1) as string
-    const longer = line === '' ? word : `${line} ${word}`
-    if (columns === 0 || line.trim() === '' || widthOf(longer) <= columns)
-      lines.splice(-1, 1, longer)
-    else lines.push(`  ${word}`)
-  }
-  return lines
 }
 
 /** A member is listed as new for this long after its last state change. */

@@ -1,6 +1,6 @@
 import { printable } from '../base/printable.js'
 import type { ClusterStatus } from '../cluster/index.js'
-import { type Terminal, parseFlags, formatDuration } from '../terminal/index.js'
+import { type Terminal, parseFlags, formatDuration, wrapText } from '../terminal/index.js'
 import { MEMBER_FLAGS, fetchStatus } from './cluster-status.js'
 import { outsideOptions } from './flags/key-files.js'
 import { MemberClient } from './admin/member-client.js'
@@ -8,7 +8,7 @@ import { ADDRESS_HELP, addressFrom } from './admin/admin-client.js'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { errorMessage } from '../base/error.js'
 import { summaryOf, problemLines } from './status-summary.js'
-import { renderStatus, wrapText } from './status-view.js'
+import { renderStatus } from './status-view.js'
 
 export const TOP_HELP: string = `gyre top — show the cluster's status, refreshed every second
 

@@ -71,3 +71,16 @@ export function table(whole: readonly (readonly string[])[], width: number = 0):
     return `  ${cells.join('  ')}`.trimEnd()
   })
 }
+
+/** Wraps a line at word boundaries so that it fits the terminal's width. `indent` precedes the later lines. */
+export function wrapText(text: string, columns: number, indent: string = '  '): string[] {
+  const lines = ['']
+  for (const word of text.split(' ')) {
+    const line = lines.at(-1) as string
+    const longer = line === '' ? word : `${line} ${word}`
+    if (columns === 0 || line.trim() === '' || widthOf(longer) <= columns)
+      lines.splice(-1, 1, longer)
+    else lines.push(indent + word)
+  }
+  return lines
+}

@@ -13,7 +13,7 @@ export type CheckFrequency = 'change' | 'packet' | 'second' | 'end'
 export interface Violation {
   /**
    * The name of the check, such as `S11`, `R8` or `L4`. The name is `gate` if a metric exceeded its
-   * limit. `gyre sim list` describes all checks.
+   * limit. `gyre sim list checks` describes all checks.
    */
   readonly check: string
   /** The virtual time of the violation, in milliseconds. */

@@ -1,62 +1,116 @@
+import { didYouMean } from '../../lib/base/option-validation.js'
+import { type Terminal, wrapText } from '../../lib/terminal/index.js'
 import { CHECK_DESCRIPTIONS } from '../checks/index.js'
 import { EXPERIMENTS } from '../experiments/index.js'
+import { SimError } from '../plans/sim-error.js'
 import { ALL_PLANTS } from '../plants/index.js'
 import { shippedScenarios } from '../scenarios/shipped.js'
 import { SHIPPED_SIMULATIONS } from '../runs/shipped-simulations.js'
 import type { SimFlags } from './flags.js'
-import type { Terminal } from '../../lib/terminal/index.js'
 import { EXIT } from './exit-codes.js'
 
-/**
- * Implements `gyre sim list`, which prints the built-in scenarios, experiments, checks and
- * injectable bugs.
- */
-export function listCommand(
-  _name: string | undefined,
-  flags: SimFlags,
-  terminal: Terminal,
-): number {
-  const scenarios = shippedScenarios()
-  if (flags.json) {
-    const entry = ({ name, says, source, expected }: Entry): Entry => ({
-      name,
-      says,
-      source,
-      expected,
-    })
-    const experiments = EXPERIMENTS.map(entry)
-    const checks = Object.fromEntries(CHECK_DESCRIPTIONS)
-    terminal.out(JSON.stringify({ scenarios: scenarios.map(entry), experiments, checks }))
-    return EXIT.pass
-  }
-  terminal.out('scenarios: tests of how a cluster recovers from injected faults')
-  for (const one of scenarios) printEntry(one, terminal)
-  terminal.out('')
-  terminal.out('simulations: real clusters that run an example service')
-  for (const [name, { says }] of SHIPPED_SIMULATIONS) terminal.out(`  ${name.padEnd(26)} ${says}`)
-  terminal.out('')
-  terminal.out('experiments: measurements that are compared with published or theoretical results')
-  for (const one of EXPERIMENTS) printEntry(one, terminal)
-  terminal.out('')
-  terminal.out(
-    'checks: safety (S) and ring (R) checks apply throughout a run; liveness (L) checks apply at the end',
-  )
-  for (const [name, says] of CHECK_DESCRIPTIONS) terminal.out(`  ${name.padEnd(4)} ${says}`)
-  terminal.out('')
-  terminal.out(
-    `bugs that can be injected with --plant: ${ALL_PLANTS.map(({ name }) => name).join(', ')}`,
-  )
-  return EXIT.pass
-}
+/** The width of the output if it is not a terminal. */
+const DEFAULT_COLUMNS = 80
+/** The descriptions get at least this width, even in a very narrow terminal. */
+const MIN_TEXT_COLUMNS = 20
 
 interface Entry {
   readonly name: string
   readonly says: string
-  readonly source: string
-  readonly expected: string
+  readonly source?: string
+  readonly expected?: string
 }
 
-function printEntry({ name, says, source, expected }: Entry, terminal: Terminal): void {
-  terminal.out(`  ${name.padEnd(26)} ${says}`)
-  terminal.out(`  ${''.padEnd(26)}   ${[source, expected].filter(Boolean).join(' — ')}`)
+const TOPICS: Readonly<Record<string, { readonly says: string; entries(): readonly Entry[] }>> = {
+  scenarios: {
+    says: 'tests of how a cluster recovers from injected faults',
+    entries: shippedScenarios,
+  },
+  checks: {
+    says: 'safety (S) and ring (R) checks, which apply throughout a run, and liveness (L) checks, which apply at its end',
+    entries: () => Array.from(CHECK_DESCRIPTIONS, ([name, says]) => ({ name, says })),
+  },
+  simulations: {
+    says: "gyre's own tests of example services",
+    entries: () => Array.from(SHIPPED_SIMULATIONS, ([name, { says }]) => ({ name, says })),
+  },
+  experiments: {
+    says: 'comparisons with published or theoretical results',
+    entries: () => EXPERIMENTS,
+  },
+  bugs: { says: 'bugs that --plant injects to test the checks', entries: () => ALL_PLANTS },
+}
+
+const OWN_FILES: readonly Entry[] = [
+  { name: 'FILE.js', says: 'your service, in a file that exports simulation() from gyre/sim' },
+  { name: 'FILE.yaml', says: 'your own scenario of a cluster and its faults' },
+]
+
+const COMMON_SCENARIOS: ReadonlySet<string> = new Set([
+  'crash',
+  'hang',
+  'kill',
+  'leases',
+  'majority',
+  'partition',
+  'rolling-restart',
+  'usual-changes',
+  'usual-failures',
+])
+
+/** Implements `gyre sim list`, which prints an overview, or all entries of one topic. */
+export function listCommand(
+  topic: string | undefined,
+  flags: SimFlags,
+  terminal: Terminal,
+): number {
+  if (topic !== undefined && !Object.hasOwn(TOPICS, topic)) {
+    const names = Object.keys(TOPICS)
+    throw new SimError(
+      'USAGE',
+      `unexpected argument "${topic}"; the topics are ${names.join(', ')}${didYouMean(topic, names)}`,
+    )
+  }
+  if (flags.json) {
+    if (topic !== undefined) throw new SimError('USAGE', 'list --json does not accept a topic')
+    printJson(terminal)
+  } else if (topic === undefined) printOverview(terminal)
+  else printSection(`${topic}: ${TOPICS[topic].says}`, TOPICS[topic].entries(), terminal)
+  return EXIT.pass
+}
+
+function printJson(terminal: Terminal): void {
+  const [scenarios, experiments] = [shippedScenarios(), EXPERIMENTS].map((entries) => {
+    return entries.map(({ name, says, source, expected }) => ({ name, says, source, expected }))
+  })
+  const checks = Object.fromEntries(CHECK_DESCRIPTIONS)
+  terminal.out(JSON.stringify({ scenarios, experiments, checks }))
+}
+
+function printOverview(terminal: Terminal): void {
+  const common = shippedScenarios()
+    .filter(({ name }) => COMMON_SCENARIOS.has(name))
+    .map(({ name, says }) => ({ name, says }))
+  const topics = Object.entries(TOPICS).map(([name, { says }]) => ({ name, says }))
+  printSection(
+    "Run your own test with 'gyre sim run FILE' or 'gyre sim sweep FILE':",
+    OWN_FILES,
+    terminal,
+  )
+  terminal.out('')
+  printSection("Run a common scenario with 'gyre sim run NAME':", common, terminal)
+  terminal.out('')
+  printSection("Show a complete list with 'gyre sim list TOPIC':", topics, terminal)
+}
+
+function printSection(heading: string, entries: readonly Entry[], terminal: Terminal): void {
+  const columns = terminal.columns || DEFAULT_COLUMNS
+  const margin = Math.max(...entries.map(({ name }) => name.length)) + 4
+  const textColumns = Math.max(MIN_TEXT_COLUMNS, columns - margin)
+  for (const line of wrapText(heading, columns, '')) terminal.out(line)
+  for (const { name, says, source, expected } of entries) {
+    const paragraphs = [says, source && `source: ${source}`, expected && `expected: ${expected}`]
+    const lines = paragraphs.flatMap((text) => (text ? wrapText(text, textColumns, '') : []))
+    lines.forEach((line, i) => terminal.out((i === 0 ? `  ${name}` : '').padEnd(margin) + line))
+  }
 }

@@ -1,4 +1,5 @@
 import type { Violation } from '../checks/index.js'
+import { TEST } from '../runs/module-run.js'
 import type { Outcome } from '../runs/outcome.js'
 import { escapeXml } from './escape-xml.js'
 import type { Message, MessageRecorder } from './message-recorder.js'
@@ -16,15 +17,16 @@ const WIDTH = 720
 const LEFT = 70
 const ROW = 30
 
-/** Renders a space-time diagram of the messages that could have led to the first violation. */
+/**
+ * Renders a space-time diagram of the messages that could have led to the first violation, or nothing
+ * if there are none. Gossip does not explain an error that the user's code has thrown.
+ */
 export function causalDiagram({ violations }: Outcome, { messages }: MessageRecorder): string {
-  const violation = violations.find(({ observer }) => observer >= 0)
-  if (violation === undefined)
-    return '<p>The failure is not tied to a specific node, so there is no message diagram.</p>'
+  const violation = violations.find(({ check, observer }) => observer >= 0 && check !== TEST)
+  if (violation === undefined) return ''
   const end = violation.atMs * 1_000 + 1_000
   const past = causalPast(messages, violation.observer, end)
-  if (past.length === 0)
-    return '<p>The node had received no recent messages when the check failed.</p>'
+  if (past.length === 0) return ''
   const rows = past.map(({ sentAt, source, target, kind, length }) => {
     return [`${sentAt / 1_000} ms`, source, target, kind, `${length} bytes`]
   })

@@ -1,5 +1,9 @@
 import type { TimeSeries } from '../runs/time-series.js'
 import type { Outcome } from '../runs/outcome.js'
+import type { RunEventRecorder } from './run-event-recorder.js'
+
+/** With fewer distinct detection times than this, a curve would be little more than a line. */
+const MIN_DETECTION_TIMES = 4
 
 /** One series of a chart. A null in `ys` marks a missing value. */
 export interface Line {
@@ -19,38 +23,68 @@ export interface Chart {
   readonly series: readonly Line[]
 }
 
-/** Returns the charts of a run report, keyed by section id. */
-export function chartsOf(outcome: Outcome): Readonly<Record<string, readonly Chart[]>> {
-  const { measures, plan } = outcome
-  const { falsePositives, health, changes, bytes, datagrams } = measures
-  const each = { ofNode: plan.nodes }
+/** Returns the charts of a run report that have something to show, keyed by section id. */
+export function chartsOf(
+  outcome: Outcome,
+  events: RunEventRecorder,
+): Readonly<Record<'detection' | 'health' | 'traffic', readonly Chart[]>> {
+  const { health, changes, bytes, datagrams, members } = outcome.measures
+  const detections = detected(outcome).length > 0 ? [convergence(outcome), detection(outcome)] : []
   return {
-    ...(detected(outcome).length > 0 && { detection: [convergence(outcome), detection(outcome)] }),
+    detection: detections.filter(({ xs }) => new Set(xs).size >= MIN_DETECTION_TIMES),
     health: [
-      overTime('View changes and false deaths', '', {
-        'view changes per second': changes,
-        'false deaths per second': falsePositives,
-      }),
-      overTime('Nodes with degraded local health', '', { 'local health above 0': health }),
-    ],
+      overTime('View changes per second', '', 'view changes', changes),
+      falseDeathTotals(outcome, events),
+      overTime('Nodes with degraded local health', '', 'local health above 0', health),
+    ].filter(hasCurve),
     traffic: [
-      overTime('Bytes sent per node', ' B/s', { bytes }, each),
-      overTime('Datagrams sent per node', '/s', { datagrams }, each),
-    ],
+      overTime('Bytes sent per node per second', ' B/s', 'bytes', bytes, members),
+      overTime('Datagrams sent per node per second', '/s', 'datagrams', datagrams, members),
+    ].filter(hasCurve),
   }
+}
+
+function hasCurve({ xs, series }: Chart): boolean {
+  return xs.length > 1 && series.some(({ ys }) => ys.some(Boolean))
 }
 
 function overTime(
   title: string,
   unit: string,
-  curves: Readonly<Record<string, TimeSeries>>,
-  { ofNode = 1 } = {},
+  name: string,
+  { points }: TimeSeries,
+  members?: TimeSeries,
 ): Chart {
-  const [first] = Object.values(curves)
-  const series = Object.entries(curves).map(([name, { points }]) => {
-    return { name, ys: points.map(([, value]) => value / ofNode) }
+  const ys = points.map(([, value], i) => {
+    if (members === undefined) return value
+    const [before, now] = [i - 1, i].map((at) => members.points[at]?.[1] ?? 0)
+    // The counters of a member disappear when it exits, so the traffic of that second is unknown.
+    return now === 0 || now < before ? null : value / now
   })
-  return { title, unit, overTime: true, xs: first.points.map(([second]) => second), series }
+  return {
+    title,
+    unit,
+    overTime: true,
+    xs: points.map(([second]) => second),
+    series: [{ name, ys }],
+  }
+}
+
+/** Plots a running total, which ends at the figure `falseDeaths`. */
+function falseDeathTotals(
+  { measures, virtualMs }: Outcome,
+  { falseDeaths }: RunEventRecorder,
+): Chart {
+  const sampled = measures.changes.points.map(([second]) => 1_000 * second)
+  const times = [...sampled.filter((ms) => ms < virtualMs), virtualMs]
+  let total = 0
+  const ys = times.map((ms) => {
+    while (falseDeaths[total]?.atMs <= ms) total++
+    return total
+  })
+  const title = 'Running members declared faulty (cumulative)'
+  const xs = times.map((ms) => ms / 1_000)
+  return { title, unit: '', overTime: true, xs, series: [{ name: 'times so far', ys }] }
 }
 
 /**

@@ -45,14 +45,20 @@ export function commandOf(command: string): string {
 }
 
 /**
- * Renders each failed check as the violated rule and a list of violations. Each violation has a
- * link that zooms the timeline to the time when it occurred.
+ * Renders each failed check as the violated rule and a list of violations. If the page has a
+ * timeline, each violation has a link that zooms to the time when it occurred.
  */
-export function failedChecks(violations: Outcome['violations']): string {
+export function failedChecks(
+  violations: Outcome['violations'],
+  timelineId: string | undefined,
+): string {
   return failuresOf(violations)
     .map(({ check, rule, found }) => {
       const items = found.slice(0, MAX_FINDINGS_SHOWN).map((one) => {
-        const look = `<a href="#faults" data-at="${one.first.atMs / 1_000}">show on timeline</a>`
+        const look =
+          timelineId === undefined
+            ? ''
+            : `<a href="#${timelineId}" data-at="${one.first.atMs / 1_000}">show on timeline</a>`
         return `<li>${escapeXml(plainText(formatFinding(one)))} ${look}</li>`
       })
       const more = found.length - MAX_FINDINGS_SHOWN

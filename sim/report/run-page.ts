@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
-import { formatFigure, FIGURES, isWithinLimit } from '../plans/figures.js'
+import { formatFigure, formatTime, FIGURES, isWithinLimit } from '../plans/figures.js'
 import { formatMeasured, formatFaultCount, tokenOf, type Outcome } from '../runs/outcome.js'
 import { causalDiagram } from './causal-diagram.js'
 import { chartsOf } from './charts.js'
@@ -8,13 +8,14 @@ import { escapeXml } from './escape-xml.js'
 import { logTable } from './log-table.js'
 import { commandOf, failedChecks, pageOf, scriptOf } from './page.js'
 import type { MessageRecorder } from './message-recorder.js'
+import { MAX_RINGS, ringsByUrgency } from './ownership-summary.js'
 import { ringTimeline } from './ring-timeline.js'
-import { summaryOf } from './summary.js'
+import { hasMembers, summaryOf } from './summary.js'
 import { tableOf } from './table.js'
 import { seconds } from './timeline-rows.js'
 import { faultBars, faultTimeline, stateTimeline } from './timelines.js'
 
-const MAX_RINGS = 8
+const MAX_DEATHS_SHOWN = 20
 
 /** The fields that the `--diff` flag reads from the result file of another run. */
 export interface ComparedRun {
@@ -44,40 +45,40 @@ export function runPage(
 ): string {
   const { plan, seed, violations, verdict, virtualMs, log } = outcome
   const isWell = violations.length === 0
-  const charts = chartsOf(outcome)
-  const first: readonly Section[] = [
+  const charts = chartsOf(outcome, recorder)
+  const placeOf = (id: keyof typeof charts): string => (charts[id].length > 0 ? CHARTS : '')
+  const hasCluster = hasMembers(outcome, recorder)
+  const timelines = withContent([
     ['faults', 'Injected faults', faultTimeline(outcome, recorder)],
     ...ringSections(outcome, recorder),
-    ...(log ? [['output', 'Faults and output of the processes', logTable(log)] as const] : []),
-    [
-      'states',
-      'Nodes that were suspected or declared dead',
-      stateTimeline(outcome, recorder) + ZOOM,
-    ],
-  ]
-  const others: readonly Section[] = [
-    ['measured', 'Measurements', figureTable(outcome)],
+    ['states', 'Nodes that were suspected or declared dead', stateTimeline(outcome, recorder)],
+  ])
+  const output = withContent([
+    ['output', 'Faults and output of the processes', log?.entries.length ? logTable(log) : ''],
+  ])
+  const others = withContent([
+    ['measured', 'Measurements', hasCluster ? figureTable(outcome) : ''],
     ['tried', 'Run details', runDetails(outcome, about)],
-    ['health', 'View changes and false positives', CHARTS],
-    ['traffic', 'Traffic', CHARTS],
-    ['detection', 'Failure detection', charts.detection ? CHARTS : deaths(outcome)],
-    ...(isWell
-      ? []
-      : [['causes', 'Messages before the failure', causalDiagram(outcome, recorder)] as const]),
+    ['health', 'Membership', placeOf('health')],
+    ['traffic', 'Traffic', placeOf('traffic')],
+    ['detection', 'Failure detection', deathTable(outcome) + placeOf('detection')],
+    ['causes', 'Messages before the failure', causalDiagram(outcome, recorder)],
     ...(other === undefined
       ? []
       : [['diff', 'Comparison with another run', diff(outcome, other)] as const]),
-  ]
+  ])
   const links = others.map(([id, name]) => `<a href="#${id}">${name}</a>`).join(' ')
   const data = JSON.stringify({ seconds: virtualMs / 1_000, charts }).replaceAll('<', '\\u003c')
   return pageOf({
     title: `${plan.name}, seed ${seed}: ${isWell ? 'pass' : 'failed'}`,
     look: verdict,
     body: [
-      isWell ? '' : failureSection(outcome),
-      `<p class="lead">${escapeXml(summaryOf(outcome, recorder).join(' '))}</p>`,
-      ...first.map(sectionOf),
-      `<nav aria-label="Sections">${links}</nav>`,
+      isWell ? '' : failureSection(outcome, timelines[0]?.[0]),
+      `<p class="lead">${summaryOf(outcome, recorder).map(escapeXml).join('<br>')}</p>`,
+      ...timelines.map(sectionOf),
+      zoomControls(charts.health.length + charts.traffic.length > 0),
+      ...output.map(sectionOf),
+      others.length > 1 ? `<nav aria-label="Sections">${links}</nav>` : '',
       ...others.map(sectionOf),
     ].join('\n'),
     styles: readUplotFile('uPlot.min.css'),
@@ -90,15 +91,24 @@ export function runPage(
 }
 
 const CHARTS = '<div class="charts"></div>'
-const ZOOM = `<p class="hint">Drag across a chart below to zoom in on that period in all timelines.
-  <button id="whole" type="button">reset zoom</button></p>`
+
+function zoomControls(hasCharts: boolean): string {
+  const hint = hasCharts
+    ? 'Drag across a chart below to zoom in on that period in all timelines. '
+    : ''
+  return `<p class="hint">${hint}<button id="whole" type="button" hidden>reset zoom</button></p>`
+}
+
+function withContent(sections: readonly Section[]): Section[] {
+  return sections.filter(([, , body]) => body !== '')
+}
 
 function sectionOf([id, name, body]: Section): string {
   return `<section id="${id}"><h2>${escapeXml(name)}</h2>${body}</section>`
 }
 
 function ringSections(outcome: Outcome, recorder: MessageRecorder): Section[] {
-  const { rings } = outcome.measures
+  const rings = ringsByUrgency(outcome)
   const faults = faultBars(outcome, recorder)
   return rings.slice(0, MAX_RINGS).map((history, i) => {
     const isCut = i === MAX_RINGS - 1 && rings.length > MAX_RINGS
@@ -113,9 +123,9 @@ function readUplotFile(file: string): string {
   return readFileSync(path, 'utf8').replaceAll('</script', '<\\/script')
 }
 
-function failureSection(outcome: Outcome): string {
+function failureSection(outcome: Outcome, timelineId: string | undefined): string {
   const again = commandOf(`gyre sim replay ${tokenOf(outcome)}`)
-  const body = `${failedChecks(outcome.violations)}<p>To reproduce this run:</p>${again}`
+  const body = `${failedChecks(outcome.violations, timelineId)}<p>To reproduce this run:</p>${again}`
   return `<section id="failed" class="alarm"><h2>What failed</h2>${body}</section>`
 }
 
@@ -147,15 +157,19 @@ function figureTable(outcome: Outcome): string {
   return tableOf(['figure', 'measured', 'what it measures'], rows)
 }
 
-function deaths({ measures }: Outcome): string {
-  const { deaths: all, falseDeaths } = measures
-  const real =
-    all.length === 0
-      ? 'No process died'
-      : `Processes that died: ${all.length}; no member declared any of them faulty`
-  const wrong =
-    falseDeaths === 0 ? '' : `; running members were declared faulty ${falseDeaths} times`
-  return `<p>${real}${wrong}.</p>`
+function deathTable({ measures: { deaths } }: Outcome): string {
+  if (deaths.length === 0) return ''
+  const rows = deaths.slice(0, MAX_DEATHS_SHOWN).map(({ node, atMs, seenMs }) => {
+    const times = [seenMs.at(0), seenMs.at(-1)].map((ms) =>
+      ms === undefined ? '' : formatTime(ms),
+    )
+    return [`node ${node}`, seconds(atMs), seenMs.length].concat(times)
+  })
+  const more =
+    deaths.length > rows.length
+      ? `<p>Showing the first ${rows.length} of ${deaths.length} deaths.</p>`
+      : ''
+  return tableOf(['process', 'died at', 'detections', 'first after', 'last after'], rows) + more
 }
 
 function diff({ figures, hash, seed, virtualMs }: Outcome, other: ComparedRun): string {

@@ -23,8 +23,8 @@ th, td { text-align: left; vertical-align: top; padding: .2rem 1rem .2rem 0;
 td:last-child { min-width: 12rem; } td:nth-child(2) { white-space: nowrap; }
 #tried td { white-space: normal; } #tried thead { display: none; }
 .scroll { overflow-x: auto; } .good { color: var(--c2); }
-pre { white-space: pre-wrap; overflow-wrap: anywhere; font-size: .8rem; border: 1px solid var(--line);
-  padding: .5rem; max-height: 8rem; overflow-y: auto; margin: 0 0 .3rem; }
+pre { font-size: .8rem; border: 1px solid var(--line);
+  padding: .5rem; overflow-x: auto; margin: 0 0 .3rem; }
 button { font: inherit; font-size: .85rem; padding: .15rem .6rem; }
 .lead { font-size: 1.15rem; margin: .6rem 0; }
 .alarm { border: 2px solid var(--faulty); padding: 0 1rem .6rem; margin: 1rem 0; }

@@ -26,14 +26,14 @@ export function faultBars(
   })
 }
 
-/** Renders a timeline that shows when each fault was active. */
+/** Renders a timeline that shows when each fault was active, or nothing if there was none. */
 export function faultTimeline(outcome: Outcome, recorder: MessageRecorder): string {
   const { virtualMs } = outcome
   // Repeated faults of the same kind on the same targets share one row.
   const bars = new Map<string, Bar[]>()
   for (const bar of faultBars(outcome, recorder))
     bars.set(bar.name, [...(bars.get(bar.name) ?? []), bar])
-  if (bars.size === 0) return '<p>No faults.</p>'
+  if (bars.size === 0) return ''
   const rows = [...bars]
     .slice(0, MAX_FAULT_ROWS)
     .map(([name, all]) => row(name, lane(all, virtualMs)))
@@ -51,7 +51,7 @@ function targetLabel({ fault: { nodes = [], groups, from, to } }: AppliedFault):
 
 /**
  * Renders a timeline with one row per node. Each row shows how many other members considered the
- * node suspect or faulty.
+ * node suspect or faulty. Renders nothing if no member ever did.
  */
 export function stateTimeline({ plan, virtualMs }: Outcome, recorder: MessageRecorder): string {
   const others = Math.max(1, plan.nodes - 1)
@@ -59,6 +59,7 @@ export function stateTimeline({ plan, virtualMs }: Outcome, recorder: MessageRec
     state,
     counters: countHolders(state, recorder),
   }))
+  if (states.every(({ counters }) => counters.size === 0)) return ''
   const barsOf = (node: number): Bar[] =>
     states.flatMap(({ state, counters }) => {
       const held = state === FAULTY ? 'declared dead' : 'suspected'

@@ -59,6 +59,8 @@ export class RunMeasurements implements RunningCheck {
    * second.
    */
   readonly health: TimeSeries = new TimeSeries()
+  /** @internal The number of running members at the end of each second. */
+  readonly members: TimeSeries = new TimeSeries()
   /** @internal The history of each ring, if the run has the option `recordsRings`. */
   readonly rings: OwnershipHistory[] = []
   /** @internal */
@@ -187,6 +189,7 @@ export class RunMeasurements implements RunningCheck {
     this.bytes.add(second, grown('bytes'))
     this.datagrams.add(second, grown('datagrams'))
     this.health.add(second, unwell)
+    this.members.add(second, running.length)
     for (const of of ['bytes', 'datagrams', 'syncs'] as const) all[of] += grown(of)
     this.nodeSeconds += running.length
     this.last = now

@@ -17,6 +17,8 @@ export interface FaultSpan {
 interface RecordedWorld {
   readonly now: number
   up(node: number): boolean
+  /** Only a simulation has this method. Its processes need not be members, which `up` requires. */
+  processAt?(node: number): { readonly alive: boolean }
 }
 
 /** Records when the faults of a plan start and end. */
@@ -31,8 +33,11 @@ export class FaultRecorder<World extends RecordedWorld> implements Observer {
   fault(name: string, nodes: readonly number[], begins: boolean): void {
     const atMs = this.world.now
     if (begins) {
-      const up = nodes.filter((node) => this.world.up(node))
-      this.faultSpans.push({ name, nodes, fromMs: atMs, untilMs: Infinity, up, ended: [] })
+      const { world } = this
+      const up = nodes.filter((node) => world.processAt?.(node).alive ?? world.up(node))
+      // Observers are not notified of the exit of a process without a member.
+      const ended = up.filter((node) => !world.up(node))
+      this.faultSpans.push({ name, nodes, fromMs: atMs, untilMs: Infinity, up, ended })
     } else {
       const open = (faultSpan: FaultSpan): boolean => {
         return (

@@ -67,7 +67,7 @@ export interface SimulateOptions {
    */
   readonly limitMs?: number | undefined
   /**
-   * Whether to run gyre's safety checks, which `gyre sim list` describes. The first violation fails
+   * Whether to run gyre's safety checks, which `gyre sim list checks` describes. The first violation fails
    * the simulation with an error that names the check, the time and the members involved.
    *
    * The checks identify members by id. They are therefore disabled as soon as two nodes use the

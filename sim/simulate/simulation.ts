@@ -1,6 +1,8 @@
+import { captureFrames } from './call-site.js'
 import type { Fault } from '../plans/plan.js'
 import type { SimulateOptions } from './simulate-options.js'
 import type { SimulatedWorld } from './simulated-world.js'
+import { warnIfNeverRun } from './usage-warnings.js'
 
 /** A simulation that `gyre sim` can run with any seed. Create one with `simulation()`. */
 export interface Simulation {
@@ -28,5 +30,7 @@ export interface Simulation {
  * })
  */
 export function simulation(options: SimulateOptions, main: Simulation['main']): Simulation {
+  // The first two frames belong to `captureFrames` and to this function.
+  warnIfNeverRun(captureFrames()()[2] ?? '')
   return { options, main }
 }

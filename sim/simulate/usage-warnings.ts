@@ -1,9 +1,16 @@
+import { realpathSync } from 'node:fs'
+import { relative } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { inspect } from 'node:util'
+import { shellQuote } from '../../lib/base/printable.js'
 import { others, type Fault } from '../plans/plan.js'
 import { describeNodes } from './fault-descriptions.js'
 import { runOutside } from './process-context.js'
 
 type WarningCode = 'GYRE_PARTIAL_PARTITION' | 'GYRE_BAD_DURATION'
+
+/** The main file of the process, if it has defined a simulation and none has started since. */
+let unusedFile: string | undefined
 
 /**
  * Warns of calls that are probably mistakes, once for each kind in a simulation. The calls keep their
@@ -15,6 +22,7 @@ export class UsageWarnings {
 
   constructor(nodes: number) {
     this.nodes = nodes
+    unusedFile = undefined
   }
 
   /** Describes the first invalid duration, which may explain why a test never finishes. */
@@ -48,5 +56,35 @@ export class UsageWarnings {
     if (this.emitted.has(code)) return
     this.emitted.set(code, message)
     runOutside(() => process.emitWarning(message, { code }))
+  }
+}
+
+/**
+ * Warns at the exit if `node FILE` has defined a simulation but has run none, which would look like a
+ * pass. `frame` is the stack frame that has defined the simulation.
+ */
+export function warnIfNeverRun(frame: string): void {
+  unusedFile ??= mainFileIn(frame)
+  if (unusedFile !== undefined)
+    process.off('beforeExit', warnOfUnusedFile).once('beforeExit', warnOfUnusedFile)
+}
+
+function warnOfUnusedFile(): void {
+  if (unusedFile === undefined) return
+  const command = `npx gyre sim run ${shellQuote(relative('', unusedFile))}`
+  const message = `the simulation has not run, because simulation() only defines a test; call simulate() instead, or run: ${command}`
+  process.emitWarning(message, { code: 'GYRE_SIMULATION_NOT_RUN' })
+}
+
+/** Returns the file with which Node.js was started, if the stack frame lies in that file. */
+function mainFileIn(frame: string): string | undefined {
+  try {
+    const file = realpathSync(process.argv[1])
+    return [file, pathToFileURL(file).href].some((name) => frame.includes(`${name}:`))
+      ? file
+      : undefined
+  } catch {
+    // The REPL and `node --eval` have no such file.
+    return undefined
   }
 }

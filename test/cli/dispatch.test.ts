@@ -20,7 +20,7 @@ t.test('gyre', async (t) => {
       [['help', 'help'], /^gyre help \[COMMAND\] — /],
       [['help', 'version'], /^gyre version — /],
       [['help', 'sim'], /^gyre sim/],
-      [['sim', 'list'], /^scenarios: tests of how/],
+      [['sim', 'list'], /^Run your own test/],
     ] as const) {
       const terminal = new FakeTerminal()
       t.equal(await run(args, terminal), 0)

@@ -23,6 +23,7 @@ function show(min, max) {
     bar.hidden = Number(bar.dataset.until) < min || Number(bar.dataset.from) > max
   }
   for (const axis of document.querySelectorAll('.scale div')) drawAxis(axis, min, max)
+  document.querySelector('#whole').hidden = min <= 0 && max >= data.seconds
   zooming = false
 }
 
@@ -52,20 +53,20 @@ function draw({ title, unit, overTime, series, xs }, place) {
     height: 200,
     title,
     cursor: overTime ? { sync: { key: 'time' } } : {},
-    scales: { x: { time: false } },
+    scales: { x: { time: false }, y: { range: (_, __, max) => [0, 1.1 * max || 1] } },
     axes: [
       { ...axis, values: (_, marks) => marks.map((mark) => `${mark} s`) },
       { ...axis, size: 56, values: (_, marks) => marks.map((mark) => mark.toLocaleString('en')) },
     ],
     series: [
-      { label: 'at', value: (_, at) => (at === null ? '' : `${at} s`) },
+      { label: 'time', value: (_, at) => (at === null ? '–' : `${at} s`) },
       ...series.map(({ name, dashed }, i) => ({
         label: name,
         stroke: colour(COLOURS[i % COLOURS.length]),
         width: 2,
         spanGaps: true,
         ...(dashed && { dash: [6, 4] }),
-        value: (_, value) => (value === null ? '' : `${Number(value.toPrecision(4))}${unit}`),
+        value: (_, value) => (value === null ? '–' : `${Number(value.toPrecision(4))}${unit}`),
       })),
     ],
     hooks: { setScale: [(chart, key) => key === 'x' && overTime && follow(chart)] },

@@ -12,9 +12,22 @@ const dir = mkdtempSync(join(tmpdir(), 'gyre-sim-'))
 t.teardown(() => rmSync(dir, { recursive: true }))
 const file = (name: string): string => join(dir, name)
 
-t.test('list shows every scenario with its source and expected result', async (t) => {
+t.test("list starts with the user's own files, and is short", async (t) => {
   const { code, out } = await call(['list'])
   t.equal(code, 0)
+  t.match(out.join('\n'), /^Run your own test[^]*\n {2}partition [^]*gyre sim list TOPIC/)
+  t.ok(out.length < 40 && out.every(({ length }) => length <= 80))
+  t.equal((await call(['list', 'bugs', '--json'])).code, 64)
+})
+
+t.test('list shows every scenario with its source and expected result', async (t) => {
+  const out: string[] = []
+  for (const topic of ['scenarios', 'simulations', 'experiments', 'checks', 'bugs'])
+    out.push(...(await call(['list', topic])).out)
+  t.same(
+    out.filter(({ length }) => length > 80),
+    [],
+  )
   t.match(out.join('\n'), /crash[^]*SWIM, DSN 2002[^]*lifeguard-latency[^]*12.40[^]*no-refute/)
   const json = JSON.parse((await call(['list', '--json'])).out[0])
   t.match(json.experiments[0], { name: 'swim-2002-load', source: /SWIM/, expected: /2.0/ })

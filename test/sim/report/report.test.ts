@@ -1,6 +1,7 @@
 import t from 'tap'
 import { EMPTY_PLAN, run, type Plan } from '../../../sim/index.js'
 import { runPage } from '../../../sim/report/run-page.js'
+import { chartsOf } from '../../../sim/report/charts.js'
 import { MessageRecorder } from '../../../sim/report/message-recorder.js'
 import { formatNodeList } from '../../../sim/simulate/fault-descriptions.js'
 import { TimeSeries } from '../../../sim/runs/time-series.js'
@@ -19,18 +20,20 @@ t.test(
     const { outcome, recorder } = recorded({}, 10)
     t.ok(recorder.messages.length <= 20, 'only the latest messages are retained')
     const calm = runPage(outcome, recorder, { about: { says: 'nothing at all' } })
-    t.match(calm, /unnamed, seed 1: pass[^]*without faults[^]*No faults\.[^]*nothing at all/)
-    t.notMatch(calm, /What failed|Messages before the failure/)
+    t.match(calm, /unnamed, seed 1: pass[^]*without faults[^]*nothing at all/)
+    t.notMatch(calm, /What failed|Messages before the failure|Injected faults|Failure detection/)
     const early = { check: 'S1', atMs: 0, observer: 1, subject: -1, what: 'so' }
     const nobody = { ...early, observer: -1 }
     const failed = { ...outcome, verdict: 'gate' as const, violations: [nobody, early, early] }
     const other = { figures: { more: 1 } }
     const report = runPage(failed, recorder, { other })
     t.match(report, /seed 1: failed[^]*What failed[^]*S1[^]*at 0 s: so \(3 times\)[^]*sim replay/)
-    t.match(report, /sim replay[^]*without faults[^]*had received no recent messages/)
+    t.match(report, /sim replay[^]*without faults/)
+    t.notMatch(report, /Messages before the failure|show on timeline/)
     const many = Array.from({ length: 12 }, (_, i) => ({ ...nobody, what: `so ${i}` }))
     const all = runPage({ ...failed, violations: many }, recorder, {})
-    t.match(all, /so 9 [^]*and 2 more<[^]*not tied to a specific node/)
+    t.match(all, /so 9 [^]*and 2 more</)
+    t.notMatch(all, 'Messages before the failure')
     t.match(runPage(outcome, recorder, { other: {} }), /<td>trace<\/td>[^]*differs/)
   },
 )
@@ -39,12 +42,12 @@ t.test('the report mentions undetected deaths and false deaths', async (t) => {
   const alone = recorded({ nodes: 2, faults: [{ kind: 'crash', atMs: 4_900, nodes: [0, 1] }] })
   t.match(
     runPage(alone.outcome, alone.recorder, {}),
-    /Processes that died: 2; no member declared any of them faulty/,
+    /No member detects the 2 deaths[^]*<td>node 1<\/td><td>4.9 s<\/td><td>0</,
   )
   const groups = [[0], [1, 2]]
   const cut = recorded({ durationMs: 20_000, faults: [{ kind: 'partition', atMs: 500, groups }] })
   const report = runPage(cut.outcome, cut.recorder, {})
-  t.match(report, /No process died; running members were declared faulty \d+ times/)
+  t.match(report, /running members declared faulty<\/td><td>4 times/)
   t.match(report, /partition 0 \| 1–2: 0.5 s to 20 s/)
   const links = recorded({ faults: [{ kind: 'loss', atMs: 500, from: [1] }] })
   t.match(runPage(links.outcome, links.recorder, {}), /loss 1 → all/)
@@ -96,4 +99,37 @@ t.test('a time series stays bounded in size during a long run', async (t) => {
   t.ok(curve.points.length < 2_048 && curve.points.length > 1_000)
   t.ok(curve.points.every(([, value]) => Math.abs(value - 0.5) < 0.01))
   t.ok(curve.points.at(-1)![0] > 99_000)
+})
+
+t.test('the charts agree with the figures, and charts without a curve are omitted', async (t) => {
+  const cut = recorded({ faults: [{ kind: 'partition', atMs: 500, groups: [[0], [1, 2]] }] })
+  const totals = chartsOf(cut.outcome, cut.recorder).health.find(({ title }) =>
+    /faulty/.test(title),
+  )
+  t.equal(totals!.series[0].ys.at(-1), cut.outcome.figures.falseDeaths)
+
+  const few = recorded({
+    nodes: 8,
+    start: 'empty',
+    faults: [{ kind: 'join', atMs: 0, nodes: [1] }],
+  })
+  const { traffic, health } = chartsOf(few.outcome, few.recorder)
+  const { ys } = traffic[0].series[0]
+  t.equal(Math.round(ys.reduce((sum, y) => sum + y) / ys.length), few.outcome.figures.bytes)
+  t.same(
+    health.map(({ title }) => title),
+    ['View changes per second'],
+  )
+
+  for (const [nodes, charts] of [
+    [3, 0],
+    [24, 2],
+  ]) {
+    const { outcome, recorder } = recorded({
+      nodes,
+      network: { latency: { kind: 'constant', ms: 20 }, loss: 0.2 },
+      faults: [{ kind: 'crash', atMs: 500, nodes: [1] }],
+    })
+    t.equal(chartsOf(outcome, recorder).detection.length, charts)
+  }
 })

@@ -1,5 +1,6 @@
+import { fileURLToPath } from 'node:url'
 import t from 'tap'
-import { simulate } from '../../../sim/index.js'
+import { simulate, simulation } from '../../../sim/index.js'
 
 /** Returns a function that returns the warnings since its previous call. */
 function captureWarnings(t) {
@@ -78,4 +79,24 @@ t.test('a call that cannot work fails with an error that names the mistake', asy
   ]) {
     await t.rejects(simulate({ nodes: 3, limitMs: 5_000 }, main), { code: 'USAGE', message })
   }
+})
+
+t.test('a main file that defines a simulation without running it warns at the exit', async (t) => {
+  const warnings = captureWarnings(t)
+  const listeners = t.capture(process, 'once')
+  const argv = ['node', 'missing.js']
+  t.intercept(process, 'argv', { value: argv })
+  simulation({ nodes: 1 }, async () => {})
+  argv[1] = 'package.json'
+  simulation({ nodes: 1 }, async () => {})
+  t.same(listeners(), [], 'an imported file is not checked')
+
+  argv[1] = fileURLToPath(import.meta.url)
+  const { options, main } = simulation({ nodes: 1 }, async () => {})
+  const [, beforeExit] = listeners()[0].args
+  beforeExit()
+  t.match(warnings(), [/^GYRE_SIMULATION_NOT_RUN .* gyre sim run .*usage-warnings/])
+  await simulate(options, main)
+  beforeExit()
+  t.same(warnings(), [])
 })

@@ -24,7 +24,7 @@ t.test('a slot whose acquire hook has failed may be released without state', asy
 
 t.test('the command lists and sweeps the shipped simulations', async (t) => {
   t.match(
-    (await call(['list'])).out.join('\n'),
+    (await call(['list', 'simulations'])).out.join('\n'),
     /user-code-lease +in lease mode, application callbacks misbehave/,
   )
   const swept = await call(['sweep', 'user-code-available', '--seeds', '3..3', '--jobs', '1'])
