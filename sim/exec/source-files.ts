@@ -33,7 +33,11 @@ export function sourceUrl(file: string): string {
   return file.replaceAll(/[\s'"]/g, (one) => (one === "'" ? '%27' : encodeURIComponent(one)))
 }
 
-function memoized<T>(compute: (key: string) => T): (key: string) => T {
+export function fileOfSourceUrl(url: string): string {
+  return url.replaceAll(/%(20|22|27)/g, decodeURIComponent)
+}
+
+export function memoized<T>(compute: (key: string) => T): (key: string) => T {
   const results = new Map<string, T>()
   return (key) => {
     if (!results.has(key)) results.set(key, compute(key))
@@ -53,11 +57,11 @@ function isValidScript(text: string): boolean {
  * Redirects `import()`, which would bypass the process's modules. To find the calls without a parser,
  * each candidate is replaced by a reserved word, which is valid in a string, a comment or a method name.
  */
-function redirectImports(text: string): string {
+export function redirectImports(text: string, calleeAt: (offset: number) => string): string {
   const probe = text.replaceAll(IMPORT_CALL, 'enum')
   if (probe === text || isValidScript(probe)) return text
   return text.replaceAll(IMPORT_CALL, (word, at: number) =>
-    isValidScript(`${text.slice(0, at)}enum${text.slice(at + word.length)}`) ? word : IMPORT,
+    isValidScript(`${text.slice(0, at)}enum${text.slice(at + word.length)}`) ? word : calleeAt(at),
   )
 }
 
@@ -92,6 +96,15 @@ export class SourceFiles {
     })
   })
 
+  /** Returns an empty string if `require` would not find the name. */
+  tryResolve(file: string, name: string): string {
+    try {
+      return this.resolverOf(file)(name)
+    } catch {
+      return ''
+    }
+  }
+
   /** Whether the file is an ES module or TypeScript. */
   readonly needsBundler: (file: string) => boolean = memoized((file) => {
     const extension = extname(file)
@@ -119,7 +132,7 @@ export class SourceFiles {
   private readonly codeOf = memoized((file) => {
     const text = this.read(file)
     if (file.endsWith('.json')) return `module.exports = JSON.parse(${JSON.stringify(text)})`
-    return redirectImports(text)
+    return redirectImports(text, () => IMPORT)
   })
 
   private readonly packageTypeOf: (folder: string) => unknown = memoized((folder) => {

@@ -29,8 +29,8 @@ const REFUSED = [
     'second member',
     `const gyre = await import('gyre'); await gyre.joinCluster(); await gyre.joinCluster()`,
   ],
-  ['computed name', `await import(import.meta.dirname + '/other.mjs')`],
-  ['computed name', `await import(['.', 'other.mjs'].join('/'))`],
+  ['computed name', `(await import('node:module')).createRequire(import.meta.url)('./other.mjs')`],
+  ['computed name', `require(['.', 'other.mjs'].join('/'))`],
 ]
 
 t.test('what cannot be simulated is refused with its location and a remedy', async (t) => {

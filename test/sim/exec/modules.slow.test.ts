@@ -40,6 +40,68 @@ const PROGRAMS = {
     'a.js': `module.exports = [require('./main').early, Boolean(module.parent)]`,
     'bad.js': `throw { code: require('old').next() }`,
   },
+  'a loader of routes that share modules with the entry file': {
+    'main.mjs': `import state, { count } from './state.mjs'
+      import { db } from './db.mjs'
+      import load from './loader.cjs'
+      for (const route of await load(import.meta.dirname + '/routes/')) console.log(route.default())
+      console.log(state, count, db, (await import('./lazy.mjs')).calls, (await import('new')).next())`,
+    'state.mjs': 'export default []; export let count = 0; export const add = () => ++count',
+    'db.mjs': 'export const db = await new Promise((resolve) => setTimeout(resolve, 5, []))',
+    'lazy.mjs': 'export const calls = await []',
+    'helper.mjs': `export * from './state.mjs'; console.log('helper')`,
+    'loader.cjs': `module.exports = (folder) => Promise.all(require('fs').readdirSync(folder)
+      .map((name) => import(require('url').pathToFileURL(folder + name))))`,
+    'routes/a.mjs': `import state from '../state.mjs'; import { add, count } from '../helper.mjs'
+      import * as all from '../db.mjs'
+      export default () => [state.push('a'), add(), count, all.db.push('a'), Object.keys(all)]`,
+    'routes/b.mjs': `import { add } from '../helper.mjs'; import { calls } from '../lazy.mjs'
+      export default await (() => [add(), calls.push('b')])`,
+    'routes/c.cjs': `module.exports = require('new').next`,
+  },
+  'a migration that needs a module before the entry file has reached it': {
+    'main.mjs': `import './sub/migrate.mjs'; import { log } from './log.mjs'; console.log(log)`,
+    'sub/migrate.mjs': `for (const name of ['./1.mjs', './1.mjs', './2.mjs', './3.mjs', 'dual', 'absent']) {
+        console.log(await import(name).then((one) => one.default, (error) => error.code))
+      }`,
+    'sub/1.mjs': `import { log } from '../log.mjs'; export default log.push(import.meta.filename)`,
+    'sub/2.mjs': `import 'absent'`,
+    'log.mjs': 'export const log = []',
+    'node_modules/dual/package.json': '{ "exports": { "import": "./a.mjs", "require": "./b.js" } }',
+    'node_modules/dual/a.mjs': `export default 'imported'`,
+  },
+  'an import cycle with a top-level await': {
+    'main.mjs': `import './first.mjs'; import { a } from './a.mjs'; console.log(a)`,
+    'first.mjs': `console.log('first')`,
+    'slow.mjs': `console.log('second'); await 0`,
+    'a.mjs': `import './slow.mjs'; import { b } from './b.mjs'; export const a = b + 1`,
+    'b.mjs': `import './a.mjs'; export const b = 1`,
+  },
+  'an optional module whose package is not installed': {
+    'main.mjs': `console.log(await import('./tracing.mjs').catch((error) => error.code))`,
+    'tracing.mjs': `import { start } from 'absent'; start()`,
+  },
+  'JavaScript beside a tsconfig.json that redirects its packages': {
+    'main.mjs': `import { next } from 'new'; import old from 'old'
+      console.log(next(), old.next(), (await import('NEW'.toLowerCase())).next())`,
+    'tsconfig.json': '{ "compilerOptions": { "baseUrl": ".", "paths": { "new": ["./old.ts"] } } }',
+    'old.ts': `export const next = () => 'source'; export default { next }`,
+  },
+  'a package that finds its caller in the call sites, as bindings does': {
+    'main.mjs': `import caller from './caller.cjs'; import './addon.cjs'
+      console.log(caller().split(/[\\\\/]/).pop())`,
+    'addon.cjs': `console.log(require('./caller.cjs')())`,
+    'caller.cjs': `module.exports = () => {
+        const before = Error.prepareStackTrace
+        Error.prepareStackTrace = (_, sites) => sites
+        const site = new Error().stack[1]
+        Error.prepareStackTrace = before
+        return [site.getFileName(), site.getLineNumber(), site.isEval(), site.getColumnNumber() > 0].join()
+      }`,
+  },
+  'a program that changes to its working directory': {
+    'main.cjs': `process.chdir('.'); console.log(process.cwd())`,
+  },
   'a program that adds and replaces globals': {
     'main.mjs': `console.log(typeof added, 'added' in globalThis, Reflect.added)
       const key = Symbol.for('singleton')
@@ -77,6 +139,44 @@ t.test('TypeScript follows tsconfig.json, and stacks refer to the sources', asyn
   await t.rejects(running(t, files), { stack: /startstring[^]*fail\.ts:3:[^]*main\.ts:3:/ })
 })
 
+t.test('JavaScript falls back to the paths of tsconfig.json', async (t) => {
+  const files = {
+    'main.mjs': `import { a } from '@app/a'; import c from '@app/c'
+      console.log(a, (await import('@APP/B'.toLowerCase())).b === c)`,
+    'src/a.ts': 'export const a: number = 1',
+    'src/b.ts': `import c from './c'; export const b = c`,
+    'src/c.ts': 'export = {}',
+    'tsconfig.json': '{ "compilerOptions": { "paths": { "@app/*": ["./src/*"] } } }',
+  }
+  t.same(await running(t, files), ['1 true'])
+})
+
+t.test('the stack of a computed import refers to its source', async (t) => {
+  const files = {
+    'main.cjs': `import('./ROUTE.js'.toLowerCase())`,
+    'route.ts': `enum Unused { A }\n\nsetTimeout(() => { throw new Error('broken') })`,
+  }
+  await t.rejects(running(t, files), { stack: /route\.ts:3:/ })
+})
+
+t.test('an import statement that cannot be resolved fails before any code runs', async (t) => {
+  const message = /cannot compile .* 'absent' imported from .*main\.mjs/
+  await t.rejects(running(t, { 'main.mjs': `import 'absent'` }), { code: 'USAGE', message })
+})
+
+t.test(
+  'a computed import can start a cycle with a top-level await, but not enter it',
+  async (t) => {
+    const files = (names) => ({
+      'main.mjs': `for (const name of ${JSON.stringify(names)}) console.log((await import(name)).a)`,
+      'a.mjs': `import './b.mjs'; export const a = await 1`,
+      'b.mjs': `import './a.mjs'`,
+    })
+    t.same(await running(t, files(['./a.mjs'])), ['1'])
+    await t.rejects(running(t, files(['./a.mjs', './b.mjs'])), /b\.mjs.*; remove the cycle/)
+  },
+)
+
 t.test('a file that has changed is compiled again', async (t) => {
   for (const name of ['main.cjs', 'main.mjs']) {
     const entry = entryOf(t, { [name]: 'console.log(' })
@@ -97,6 +197,8 @@ t.test('an unsuitable esbuild is reported, and CommonJS does not need it', async
     const esbuild = { 'node_modules/esbuild/index.js': code }
     await t.rejects(running(t, { 'main.mjs': '', ...esbuild }), { code: 'USAGE', message })
     t.same(await running(t, { 'main.cjs': 'console.log(1)', ...esbuild }), ['1'])
+    const computed = `import('NEW'.toLowerCase()).then(({ next }) => console.log(next()))`
+    t.same(await running(t, { 'main.cjs': computed, ...PACKAGES, ...esbuild }), ['1'])
   }
 })
 

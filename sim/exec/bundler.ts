@@ -1,0 +1,297 @@
+import { existsSync } from 'node:fs'
+import { isBuiltin } from 'node:module'
+import { dirname, extname, isAbsolute, resolve } from 'node:path'
+import type {
+  BuildOptions,
+  BuildResult,
+  OnLoadArgs,
+  OnLoadResult,
+  OnResolveArgs,
+  OnResolveResult,
+  PluginBuild,
+} from 'esbuild'
+import { invariant } from '../../lib/base/invariant.js'
+import { BundlePositions } from './bundle-positions.js'
+import { type Evaluation, ModuleGraph } from './module-graph.js'
+import { type ModuleInspector, NODE_OPTIONS, prefersNode } from './module-inspector.js'
+import { importKey, missingModule, type ModuleRegistry } from './module-registry.js'
+import {
+  evaluate,
+  isGyre,
+  isInPackage,
+  redirectImports,
+  SCOPE,
+  type SourceFiles,
+} from './source-files.js'
+
+// Node.js never frees an ES module, so the ES modules and TypeScript files of a program are bundled
+// once into a function, which every process calls. CommonJS files stay outside the bundle, because
+// they may compute the names that they require. The bundle loads them through `__gyre`, which is the
+// process's `ModuleRegistry`. It also gives that registry a link to each of its own modules, so that
+// CommonJS files and the bundles of computed imports use the same instances.
+
+export interface BundledModule {
+  readonly evaluation: Evaluation
+  /** Whether the file is TypeScript that assigns to `module.exports`. */
+  readonly isCommonJs: boolean
+}
+
+export type BundledModules = ReadonlyMap<string, BundledModule>
+
+export interface Bundle {
+  readonly modules: BundledModules
+  /** The modules that this bundle expects from earlier bundles of the process. */
+  readonly omitted: ReadonlySet<string>
+  /** The modules of gyre that the program loads, which all processes share with the simulator. */
+  readonly shared: ReadonlyMap<string, unknown>
+  readonly positions?: BundlePositions
+  run(modules: ModuleRegistry, scope: object): Promise<unknown>
+}
+
+const OPTIONS = {
+  ...NODE_OPTIONS,
+  outfile: 'bundle.js',
+  bundle: true,
+  target: `node${process.versions.node}`,
+  // Packages keep all their side effects.
+  ignoreAnnotations: true,
+  keepNames: true,
+  sourcesContent: false,
+  define: {
+    'import.meta': '__gyreMeta',
+    __dirname: '__gyrePaths.dirname',
+    __filename: '__gyrePaths.filename',
+  },
+} satisfies BuildOptions
+
+const quote = JSON.stringify
+/** Returns the quoted name of a module whose code `Bundler.generate` provides. */
+const generated = (kind: string, path: string): string => quote(`gyre-${kind}:${path}`)
+
+/** Builds the bundle of one file. */
+export class Bundler {
+  private readonly root: string
+  private readonly files: SourceFiles
+  private readonly inspector: ModuleInspector
+  private readonly loaded: BundledModules
+  private readonly modules = new Map<string, BundledModule>()
+  private readonly omitted = new Set<string>()
+  private readonly shared = new Map<string, unknown>()
+  /** The files whose source is in the bundle, and whether each one has a top-level `await`. */
+  private readonly hasAwait = new Map<string, boolean>()
+  /** For each CommonJS file, the CommonJS files that it requires and the code of its links. */
+  private readonly scanned = new Map<string, { required: string[]; links: string[] }>()
+
+  constructor(
+    root: string,
+    files: SourceFiles,
+    inspector: ModuleInspector,
+    loaded: BundledModules,
+  ) {
+    this.root = root
+    this.files = files
+    this.inspector = inspector
+    this.loaded = loaded
+  }
+
+  async build(): Promise<Bundle> {
+    const { root, files, modules, omitted, shared } = this
+    const isPlain = !files.needsBundler(root) && this.linkingFiles(root).length === 0
+    const run: Bundle['run'] = async (registry) => registry.load(root)
+    const code = isPlain ? { run } : await this.bundle()
+    // If an import fails, the process gets the error when it loads that module.
+    for (const name of shared.keys()) shared.set(name, await import(name).catch(() => undefined))
+    return { modules, omitted, shared, ...code }
+  }
+
+  private async bundle(): Promise<Pick<Bundle, 'run' | 'positions'>> {
+    const { root } = this
+    await this.findModules()
+    const main =
+      this.modules.get(root)?.evaluation === 'cyclic'
+        ? `import * as root from ${quote(root)}; __gyre.linkAsync(${quote(root)}, () => root)`
+        : `import ${quote(root)}`
+    const contents = `import ${generated('modules', root)}; ${main}`
+    const { outputFiles = [] } = await this.compile(contents, { sourcemap: 'external' })
+    const [map, code] = outputFiles.map(({ text }) => text)
+    const name = `${root}.bundle`
+    const positions = new BundlePositions(name, map)
+    const text = `'use strict'; async (__gyre, require, __gyreAt, ${SCOPE}) => {${code}\n}`
+    // Only computed imports remain. The position of each reveals the file that its name is relative to.
+    const redirected = redirectImports(text, (at) => {
+      const lines = text.slice(0, at).split('\n')
+      return `__gyreAt(${lines.length}, ${lines[lines.length - 1].length + 1})`
+    })
+    const call = evaluate<(...args: unknown[]) => Promise<unknown>>(redirected, name)
+    const run: Bundle['run'] = (registry, scope) => {
+      const importAt = (line: number, column: number) => (given: unknown) =>
+        registry.import(positions.find(line, column)?.[0] ?? root, String(given))
+      return call(registry, registry.loadComputed, importAt, scope)
+    }
+    return { run, positions }
+  }
+
+  /** A first pass finds the modules, so that the second pass can link them. */
+  private async findModules(): Promise<void> {
+    const { root, hasAwait } = this
+    const { metafile } = await this.compile(`import ${quote(root)}`, { metafile: true })
+    DEV: invariant(metafile !== undefined, 'esbuild returns the requested metafile')
+    const graph = new ModuleGraph(metafile)
+    // As in Node.js, nothing is evaluated if an `import` statement cannot be resolved.
+    const absent = graph.closureOf('<stdin>').find((key) => key.startsWith('absent:'))
+    if (absent !== undefined) {
+      const [name, importer] = JSON.parse(
+        absent.slice('absent:'.length, absent.lastIndexOf(']') + 1),
+      )
+      throw missingModule(name, importer)
+    }
+    const fileOf = (key: string): string => resolve(dirname(root), key)
+    const awaits = (key: string): boolean =>
+      key.startsWith('await:') ||
+      [key, key.replace(/[?#][^/]*$/, '')].some((one) => hasAwait.get(fileOf(one)))
+    for (const [key, evaluation] of graph.evaluations(awaits)) {
+      const isCommonJs = metafile.inputs[key].format === 'cjs'
+      if (hasAwait.has(fileOf(key))) this.modules.set(fileOf(key), { evaluation, isCommonJs })
+    }
+  }
+
+  private compile(contents: string, options: BuildOptions): Promise<BuildResult> {
+    const folder = dirname(this.root)
+    const setup = (build: PluginBuild): void => {
+      build.onResolve({ filter: /./ }, (request) => this.resolve(request, build))
+      build.onLoad({ filter: /./ }, (request) => this.load(request))
+    }
+    return this.inspector.esbuild.build({
+      ...OPTIONS,
+      ...options,
+      stdin: { contents, resolveDir: folder },
+      absWorkingDir: folder,
+      plugins: [{ name: 'gyre', setup }],
+    })
+  }
+
+  /**
+   * Returns undefined if esbuild should resolve the import. Only then does esbuild apply the file's
+   * package.json and tsconfig.json, so a different ES module is reached through an alias.
+   */
+  private async resolve(
+    request: OnResolveArgs,
+    build: PluginBuild,
+  ): Promise<OnResolveResult | undefined> {
+    const { path, kind, importer, resolveDir, pluginData } = request
+    const [, namespace, file] = /^gyre-(\w+):(.*)/.exec(path) ?? []
+    // The slash hides the file's extension, from which esbuild would infer the module format.
+    if (namespace !== undefined) return { path: `${file}/`, namespace }
+    if (isGyre(path)) this.shared.set(path, undefined)
+    if (isGyre(path) || isBuiltin(path)) return { path, namespace: 'runtime' }
+    const isFile = /^[./].*\.\w+$/.test(path) && existsSync(resolve(resolveDir, path))
+    if (isFile || pluginData === 'probe') return undefined
+    const found = await build.resolve(path, { kind, resolveDir, pluginData: 'probe' })
+    // An optional module may be absent, which is an error only if the program loads it.
+    if (!found.path) return { path: quote([path, importer]), namespace: 'absent' }
+    if (isInPackage(found.path) || !prefersNode(path, importer)) return undefined
+    const preferred = await this.inspector.resolve(path, importer, kind)
+    if (preferred === found.path || preferred === '') return undefined
+    return { path: preferred, namespace: this.files.needsBundler(preferred) ? 'alias' : 'file' }
+  }
+
+  private async load({ path, namespace }: OnLoadArgs): Promise<OnLoadResult> {
+    if (namespace === 'file' && this.files.needsBundler(path) && !this.loaded.has(path)) {
+      return this.source(path)
+    }
+    const contents = await this.generate(namespace, path.replace(/\/$/, ''))
+    return { contents, resolveDir: dirname(isAbsolute(path) ? path : this.root) }
+  }
+
+  private async generate(kind: string, path: string): Promise<string> {
+    const file = quote(path)
+    switch (kind) {
+      case 'absent':
+        return `module.exports = __gyre.absent(...${path})`
+      case 'alias':
+        return this.reexport(path, file, `export { default } from ${file}`)
+      case 'await':
+        return `await __gyre.importFile(${file})`
+      case 'exports':
+        return `module.exports = __gyre.exportsOf(${file})`
+      case 'file':
+        return this.standIn(path)
+      case 'links':
+        return this.scan(path).links.join('\n')
+      case 'modules':
+        return Array.from(this.modules, ([one, { evaluation }]) => linkOf(one, evaluation)).join(
+          '\n',
+        )
+      default:
+        return `module.exports = __gyre.load(${file})`
+    }
+  }
+
+  /** Returns the code that takes a CommonJS file, or a module of an earlier bundle, from the registry. */
+  private async standIn(file: string): Promise<string> {
+    const earlier = this.loaded.get(file)
+    if (earlier !== undefined) this.omitted.add(file)
+    if (earlier === undefined || earlier.isCommonJs) {
+      const linking = earlier === undefined ? this.linkingFiles(file) : []
+      const links = linking.map((one) => `require(${generated('links', one)});`).join('')
+      return `${links}module.exports = __gyre.load(${quote(file)})`
+    }
+    const wait = earlier.evaluation === 'sync' ? '' : `import ${generated('await', file)};`
+    const exportDefault = `export default __gyre.exportsOf(${quote(file)}).default`
+    return wait + (await this.reexport(file, generated('exports', file), exportDefault))
+  }
+
+  private async reexport(file: string, from: string, exportDefault: string): Promise<string> {
+    const hasDefault = await this.inspector.hasDefaultExport(file)
+    return `export * from ${from}; ${hasDefault ? exportDefault : ''}`
+  }
+
+  /** Declares the variables that `OPTIONS.define` refers to, without moving any line. */
+  private async source(file: string): Promise<OnLoadResult> {
+    const text = this.files
+      .read(file)
+      .replaceAll(/\brequire\.main ===? module\b/g, 'import.meta.main')
+    this.hasAwait.set(file, /\bawait\b/.test(text) && (await this.inspector.hasTopLevelAwait(file)))
+    const hasMeta = /import\s*\.\s*meta|__dirname|__filename/.test(text)
+    // TypeScript may be deployed as CommonJS, whereas an ES module has no `__dirname`.
+    const paths = /\.c?tsx?$/.test(file) ? '__gyreMeta' : '{}'
+    const head = hasMeta
+      ? `var __gyreMeta = __gyre.metaOf(${quote(file)}), __gyrePaths = ${paths};`
+      : ''
+    return { contents: head + text, loader: extname(file) === '' ? 'js' : 'default' }
+  }
+
+  /** Returns the files that need links, among a CommonJS file and everything that it requires. */
+  private linkingFiles(root: string): string[] {
+    const reached = new Set([root])
+    for (const file of reached) for (const one of this.scan(file).required) reached.add(one)
+    return [...reached].filter((file) => this.scan(file).links.length > 0)
+  }
+
+  private scan(file: string): { required: string[]; links: string[] } {
+    const known = this.scanned.get(file)
+    if (known !== undefined) return known
+    const found = { required: [] as string[], links: [] as string[] }
+    const link = (key: string, code: string): void => {
+      found.links.push(`__gyre.link(${quote(key)}, () => ${code});`)
+    }
+    for (const { name, isImport } of this.files.loadsOf(file)) {
+      if (isGyre(name)) this.shared.set(name, undefined)
+      if (isGyre(name) || isBuiltin(name)) continue
+      const target = this.files.tryResolve(file, name)
+      if (isImport) link(importKey(file, name), `import(${quote(name)})`)
+      else if (!isAbsolute(target)) continue
+      else if (this.files.needsBundler(target)) link(target, `require(${quote(target)})`)
+      else found.required.push(target)
+    }
+    this.scanned.set(file, found)
+    return found
+  }
+}
+
+function linkOf(path: string, evaluation: Evaluation): string {
+  const file = quote(path)
+  if (evaluation === 'sync') return `__gyre.link(${file}, () => require(${file}));`
+  const load = evaluation === 'async' ? 'import' : '__gyre.refuseCyclic'
+  return `__gyre.linkAsync(${file}, () => ${load}(${file}));`
+}
