@@ -5,6 +5,7 @@ import { others } from '../../sim/plans/plan.js'
 import { DEFAULT_RING } from '../../sim/plans/ring-plan.js'
 import { StatefulMember } from '../cluster/rings/stateful-members.js'
 import { rounds } from '../support/rounds.js'
+import { bridge } from '../support/bridge.js'
 
 // Tests failure detection and failover in the deployments that are the hardest for each of them.
 
@@ -117,7 +118,7 @@ t.test('a member that was cut off learns of a leave and of a forgotten member', 
     const clusters = await world.joinAll()
     world.kill(4)
     await world.sleep(2_000)
-    const heal = world.partition([[0, 1, 3], [2]])
+    const heal = bridge(world, [[0, 1, 3], [2]])
     await world.sleep(10_000)
     world.node(0).run(() => clusters[0].forget('node-4'))
     await clusters[3].leave()

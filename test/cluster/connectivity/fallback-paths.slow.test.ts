@@ -9,6 +9,7 @@ import { HandStream, turns } from '../../support/hand-stream.js'
 import t from 'tap'
 import { RelayServer } from '../../../lib/cluster/connectivity/relay-server.js'
 import { PeerTimeouts } from '../../../lib/cluster/driver/peer-timeouts.js'
+import { bridge } from '../../support/bridge.js'
 
 const bytes = (text: string): Uint8Array => Buffer.from(text)
 
@@ -63,7 +64,7 @@ t.test('a relay path expires after a while and is discovered again', async (t) =
     const clusters = await world.joinAll()
     for (const one of clusters) one.handle('who', () => bytes(one.id))
     await world.sleep(10_000)
-    world.partition([[0], [2, 3]])
+    bridge(world, [[0], [2, 3]])
     const ask = (id: string): Promise<Uint8Array> => clusters[0].request(id, 'who', bytes(''))
     await world.sleep(5_000)
     for (const id of ['node-2', 'node-3', 'node-2']) {
@@ -133,7 +134,7 @@ t.test('an unreachable member closes its standby connections when it shuts down'
     const clusters = await world.joinAll()
     await world.sleep(8_000)
     // node-3 also loses its link to node-0, so one of its standby connections cannot work.
-    world.partition([[3], [0]])
+    bridge(world, [[3], [0]])
     await world.sleep(20_000)
     const { standbys } = componentsOf(clusters[3]).reachability as never as {
       standbys: Map<string, object>

@@ -8,6 +8,7 @@ import { componentsOf } from '../../support/components.js'
 import { HandStream } from '../../support/hand-stream.js'
 import { isSoak } from '../../support/soak.js'
 import t from 'tap'
+import { bridge } from '../../support/bridge.js'
 
 function cpu(nodes: number[], share: number, atMs: number, forMs: number): Fault {
   return { kind: 'cpu', nodes, atMs, forMs, with: { share } }
@@ -129,7 +130,7 @@ t.test(
       await a.request(b.id, 'echo', Buffer.of(), { timeoutMs: 10_000 })
       t.ok(world.now - startedAt >= 250, 'a connection waits, and then opens')
 
-      world.partition([[0], [1]])
+      bridge(world, [[0], [1]])
       messenger.disconnect(b.id, false)
       paths.budget.recordResponse(a.id, false)
       paths.budget.recordResponse(b.id, true)
@@ -173,7 +174,7 @@ t.test('the relay that worked last is used again without drawing on the budget',
     const [caller, target] = await world.joinAll()
     target.handle('echo', ({ body }) => body)
     await world.sleep(10_000)
-    world.partition([[0], [1]])
+    bridge(world, [[0], [1]])
     const { messenger } = componentsOf(caller)
     const reconnect = async (): Promise<number> => {
       const startedAt = world.now

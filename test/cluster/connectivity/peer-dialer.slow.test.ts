@@ -9,6 +9,7 @@ import t from 'tap'
 import { RelayServer } from '../../../lib/cluster/connectivity/relay-server.js'
 import { PeerTimeouts } from '../../../lib/cluster/driver/peer-timeouts.js'
 import { rounds } from '../../support/rounds.js'
+import { bridge } from '../../support/bridge.js'
 
 const bytes = (text: string): Uint8Array => Buffer.from(text)
 
@@ -75,7 +76,7 @@ t.test('a member is reached', async (t) => {
   t.test('via a relay within three seconds after the direct link has failed', async (t) => {
     await inNetwork([], async (world, clusters) => {
       t.same(await ask(clusters), [])
-      world.partition([[0], [3]])
+      bridge(world, [[0], [3]])
       t.same(await ask(clusters, 1_000), ['node-0 → node-3 DEADLINE', 'node-3 → node-0 DEADLINE'])
       await world.sleep(2_000)
       t.same(await ask(clusters), [])

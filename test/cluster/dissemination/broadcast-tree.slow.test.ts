@@ -7,6 +7,7 @@ import { BroadcastBuffer } from '../../../lib/cluster/dissemination/broadcast-bu
 import type { Runtime } from '../../../lib/runtime/index.js'
 import { decodeBranch, encodeBranch, encodeBroadcasts } from '../../../lib/network/wire/index.js'
 import { isSoak } from '../../support/soak.js'
+import { bridge } from '../../support/bridge.js'
 
 // These tests cover the broadcast tree, which carries broadcasts that are too numerous or too large
 // for gossip.
@@ -188,7 +189,7 @@ t.test(
   async (t) => {
     await simulate({ nodes: 5, seed: 1 }, async (world) => {
       const { clusters, got } = await audience(world, 5)
-      world.partition([[0], [3]])
+      bridge(world, [[0], [3]])
       await world.sleep(3_000)
       for (let round = 1; round <= 3; round++) {
         const since = world.now

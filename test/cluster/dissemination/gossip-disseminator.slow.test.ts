@@ -15,6 +15,7 @@ import t from 'tap'
 import { fc } from '../../support/fast-check.js'
 import { componentsOf } from '../../support/components.js'
 import { isSoak } from '../../support/soak.js'
+import { bridge } from '../../support/bridge.js'
 
 const bytes = (text: string): Uint8Array => Buffer.from(text)
 
@@ -279,7 +280,7 @@ t.test('shared state', async (t) => {
       await world.until(() => late.state.of('node-0').size === 40, 1_000)
       await world.sleep(20_000)
       t.ok(late.stats.statePages < 5, 'the member stops fetching once it is up to date')
-      const heal = world.partition([[0, 1, 2], [3]])
+      const heal = bridge(world, [[0, 1, 2], [3]])
       await world.sleep(20_000)
       clusters[0].state.delete('k1')
       await world.sleep(20_000)

@@ -3,6 +3,7 @@ import { simulate } from '../../../sim/index.js'
 import { componentsOf } from '../../support/components.js'
 import { rounds } from '../../support/rounds.js'
 import { Deployment, exchangeAddresses, NODES, type World } from './two-clusters.js'
+import { bridge } from '../../support/bridge.js'
 
 const SETTINGS = { nodes: NODES, checks: false, durationMs: 1_000_000 } as const
 
@@ -135,7 +136,7 @@ t.test('a partition heals after a member was replaced on one side', async (t) =>
       ).startAll()
       await world.sleep(35_000)
       const old = side.pods[1].cluster
-      const heal = world.partition([
+      const heal = bridge(world, [
         [0, 2, 5],
         [1, 3],
       ])
@@ -163,7 +164,7 @@ t.test(
       await simulate(SETTINGS, async (world) => {
         const [one] = await establish(world, ['api'])
         const other = new Deployment(world, 'api', listed)
-        const heal = world.partition([[0, 1], [5]])
+        const heal = bridge(world, [[0, 1], [5]])
         const replacement = await other.start(1, 5)
         await world.sleep(40_000)
         heal()

@@ -9,6 +9,7 @@ import { SigningIdentity } from '../../../lib/network/encryption/index.js'
 import { simulate } from '../../../sim/index.js'
 import { componentsOf } from '../../support/components.js'
 import t from 'tap'
+import { bridge } from '../../support/bridge.js'
 
 t.test(
   'setTraits() can be called from a member listener without losing later changes',
@@ -74,7 +75,7 @@ t.test(
       t.throws(() => a.forget('nobody'), { code: 'UNKNOWN_MEMBER' })
       t.throws(() => a.forget('node-3'), { code: 'BAD_OPTION', message: /its state is alive/ })
       world.crash(3)
-      const heal = world.partition([[2], [0, 1]])
+      const heal = bridge(world, [[2], [0, 1]])
       const states = (id: string): (string | undefined)[] =>
         [a, b].map((one) => one.member(id)?.state)
       await world.until(

@@ -2,6 +2,7 @@ import t from 'tap'
 import type { ClusterRing } from '../../../lib/index.js'
 import { simulate } from '../../../sim/index.js'
 import { withRings } from './with-rings.js'
+import { bridge } from '../../support/bridge.js'
 
 const owned = (ring: ClusterRing): number[] => [...ring.owned].toSorted((a, b) => a - b)
 
@@ -21,7 +22,7 @@ t.test('replaced members do not count towards a minority', async (t) => {
     await world.sleep(15_000)
     const verdicts = (): boolean[] => rings.map(({ status }) => status.minority)
     t.same(verdicts(), [false, false, false])
-    world.partition([[0, 1], [6]])
+    bridge(world, [[0, 1], [6]])
     await world.sleep(120_000)
     t.same(
       verdicts(),

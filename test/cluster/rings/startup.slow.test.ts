@@ -3,6 +3,7 @@ import type { ClusterOptions, ClusterRing } from '../../../lib/index.js'
 import { simulate, type SimulatedWorld } from '../../../sim/index.js'
 import { counts } from './with-rings.js'
 import { rounds } from '../../support/rounds.js'
+import { bridge } from '../../support/bridge.js'
 
 // Tests the first start of a cluster whose members all have the same seeds.
 
@@ -64,7 +65,7 @@ t.test('the first seed waits briefly only if all other seeds refuse connections'
     silent?: number,
   ): Promise<number> => {
     return simulate({ nodes: 3 }, async (world) => {
-      if (silent !== undefined) world.partition([[0], [silent]])
+      if (silent !== undefined) bridge(world, [[0], [silent]])
       const startedAt = world.now
       const endpoints = seeds.map((i) => world.node(i).endpoint)
       const cluster = await world.node(0).join({ seeds: endpoints, ...options })

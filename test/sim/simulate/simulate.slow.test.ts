@@ -6,6 +6,7 @@ import { PASS, simulate, SimulatedWorld } from '../../../sim/index.js'
 import type { SafetyCheckRunner } from '../../../sim/checks/index.js'
 import { componentsOf } from '../../support/components.js'
 import { injectBug } from '../../../sim/plants/index.js'
+import { bridge } from '../../support/bridge.js'
 
 const sees = (clusters: readonly Cluster[], count: number): boolean => {
   return clusters.every(({ members }) => members.length === count)
@@ -98,9 +99,9 @@ t.test('simulated connections retransmit, time out and can be refused', async (t
     await t.rejects(zero.connect('10.0.9.9:7946' as never, 100), { message: /no node has/ })
     await clusters[1].close()
     await t.rejects(zero.connect(one.endpoint, 5_000), { message: /refused/ })
-    const heal = world.partition([[0], [3]])
+    const heal = bridge(world, [[0], [3]])
     await t.rejects(zero.connect(world.processAt(3).endpoint, 500), { message: /timed out/ })
-    const cut = world.partition([[0], [2]])
+    const cut = bridge(world, [[0], [2]])
     world.kill(2)
     await t.rejects(zero.connect(world.processAt(2).endpoint, 500), { message: /timed out/ })
     heal()
@@ -116,7 +117,7 @@ t.test('simulated connections retransmit, time out and can be refused', async (t
     t.equal(await stream.receive(1), undefined)
     stream.close()
     const cutOff = await zero.connect(world.processAt(3).endpoint, 5_000)
-    world.partition([[0], [3]])
+    bridge(world, [[0], [3]])
     cutOff.send(new Uint8Array([1]))
     await world.sleep(90_000)
     cutOff.send(new Uint8Array([1]))

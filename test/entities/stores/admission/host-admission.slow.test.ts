@@ -9,6 +9,7 @@ import {
 import type { Cluster, ClusterOptions, GyreError } from '../../../../lib/index.js'
 import { simulate } from '../../../../sim/index.js'
 import { type World, never } from '../../members.js'
+import { bridge } from '../../../support/bridge.js'
 
 class Counter extends Entity {
   state = 0
@@ -316,7 +317,7 @@ for (const ring of [MORE_SLOTS, { replicas: 2, generation: 1 }]) {
   t.test(`a host that started cut off evicts no memory store (${Object.keys(ring)[0]})`, (t) =>
     withFleet(async (fleet, world) => {
       for (const index of [0, 1, 2]) await fleet.join(index)
-      const heal = world.partition([[0, 1], [2]])
+      const heal = bridge(world, [[0, 1], [2]])
       await fleet.start([0, 1], 'memory')
       await fleet.add(0)
       await fleet.start([2], 'memory', ring)
@@ -367,7 +368,7 @@ t.test('a compatible host joins the ring without a request, even if the others a
   withFleet(async (fleet, world) => {
     await fleet.start([0], 'postgres')
     await fleet.join(1)
-    world.partition([[0], [1]])
+    bridge(world, [[0], [1]])
     fleet.open(1, 'postgres')
     t.match(fleet.clusters[1].self.rings, [{ name: 'counters' }])
   }),
