@@ -96,7 +96,8 @@ class TutorialReader {
   private async expectFailure(command: string, expected: readonly string[]): Promise<void> {
     const error = await this.type(command, []).catch((reason) => reason)
     this.t.equal(error?.code, 1, `${command} fails`)
-    for (const line of expected) this.t.match(error?.stdout, `${line}\n`, line)
+    // An ellipsis stands for the rest of a line.
+    for (const line of expected) this.t.match(error?.stdout, `${line}\n`.replace('…\n', ''), line)
   }
 
   private async type(command: string, expected: readonly string[]): Promise<void> {
