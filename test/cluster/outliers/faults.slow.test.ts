@@ -112,28 +112,46 @@ t.test('earlier outages delay a failover only if the member has kept its slots',
   t.ok((await failoverMs((ring) => ring.finalize(() => {}))) > 15_000)
 })
 
-// The soak runs 100 member-hours.
-t.test('light loss, short pauses and deploys make no member unreliable', async (t) => {
-  const events = []
-  const logger = { debug() {}, info() {}, error() {}, warn: ({ event }) => events.push(event) }
-  for (let seed = 1; seed <= rounds(30, 1); seed++) {
-    const nodes = [3, 4, 8][seed % 3]
-    const clusters = []
-    const program = async (node) => void open((clusters[node.index] = await node.join({ logger })))
-    await sim.simulate({ ...LONG, nodes, seed, program }, async (world) => {
-      world.lose(0.01)
-      for (let step = 1; step <= rounds(800, 60); step++) {
-        await world.sleep(3_000)
-        // With an odd seed, all pauses hit the same member, which is the worst case for the rule.
-        world.stall(seed % 2 ? 0 : step % nodes, 100 + ((step * seed * 137) % 900))
-        const index = (step % 200) - 40
-        if (index < 0 || index >= nodes) continue
-        await world.sleep(1_000)
-        await world.node(index).run(() => clusters[index].leave())
-        world.kill(index)
-        world.start(index)
+// The soak runs 100 member-hours in each profile.
+for (const profile of ['lan', 'wan'])
+  t.test(`ordinary faults and large messages make no member unreliable (${profile})`, async (t) => {
+    const events = []
+    const large = Buffer.alloc(50_000)
+    let responses = 0
+    const logger = { debug() {}, info() {}, error() {}, warn: ({ event }) => events.push(event) }
+    for (let seed = 1; seed <= rounds(30, 1); seed++) {
+      const nodes = [3, 4, 8][seed % 3]
+      const clusters = []
+      const rings = []
+      async function program(node) {
+        clusters[node.index] = await node.join({ logger, profile })
+        rings[node.index] = open(clusters[node.index])
+        rings[node.index].handle('echo', ({ body }) => body, { idempotent: true })
       }
-    })
-  }
-  t.notOk(events.includes('unreliable'))
-})
+      await sim.simulate({ ...LONG, nodes, seed, program }, async (world) => {
+        world.lose(0.01)
+        for (let step = 1; step <= rounds(800, 60); step++) {
+          await world.sleep(3_000)
+          const caller = (step + 1) % nodes
+          const response = world
+            .node(caller)
+            .run(async () => rings[caller].forward('echo', `key-${step}`, large))
+          response.then(
+            () => responses++,
+            () => {},
+          )
+          // With an odd seed, all pauses hit the same member, which is the worst case for the rule.
+          world.stall(seed % 2 ? 0 : step % nodes, 100 + ((step * seed * 137) % 900))
+          const index = (step % 200) - 40
+          if (index < 0 || index >= nodes) continue
+          await world.sleep(1_000)
+          await world.node(index).run(() => clusters[index].leave())
+          world.kill(index)
+          world.start(index)
+        }
+      })
+    }
+    t.ok(responses > rounds(23_000, 50), `${responses} large requests have succeeded`)
+    t.notOk(events.includes('unreliable'))
+    t.notOk(events.includes('connections-stall'))
+  })

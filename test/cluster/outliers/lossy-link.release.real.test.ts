@@ -6,13 +6,25 @@ import { NetworkNamespace, withoutNamespaces } from '../../support/namespace.js'
 import { until } from '../../support/until.js'
 
 const OPTIONS = { skip: withoutNamespaces(), timeout: 400_000 }
-t.jobs = 2
+const LOSS = { fault: '80 % loss', match: 'numgen random mod 100 < 80', bytes: 1 }
+const CASES = [
+  { ...LOSS, thread: false },
+  { ...LOSS, thread: true },
+  {
+    fault: 'a wrong MTU',
+    match: 'meta length > 1450',
+    bytes: 3_000,
+    isTwoWay: true,
+    thread: false,
+  },
+]
+t.jobs = CASES.length
 t.setTimeout(OPTIONS.timeout)
 
-for (const thread of [false, true]) {
+for (const { fault, match, bytes, isTwoWay, thread } of CASES) {
   // tap stores the output of a test in its options, so the tests must not share them.
   const options = { ...OPTIONS }
-  t.test(`a member with 80 % loss yields, and returns (thread: ${thread})`, options, async (t) => {
+  t.test(`a member with ${fault} yields, and returns (thread: ${thread})`, options, async (t) => {
     const [healthy, lossy] = [new NetworkNamespace(t), new NetworkNamespace(t)]
     healthy.connect(lossy)
     healthy.run('ip', 'address', 'add', '10.9.0.1/24', 'dev', 'wire')
@@ -20,7 +32,7 @@ for (const thread of [false, true]) {
     const keys = randomBytes(32).toString('base64')
     function start({ name }, id, bind) {
       const settings = JSON.stringify({ id, bind, keys, thread, seeds: ['10.9.0.1:7000'] })
-      const command = [process.execPath, 'test/cluster/outliers/member.js', settings]
+      const command = [process.execPath, 'test/cluster/outliers/member.js', settings, String(bytes)]
       const stdio = ['ignore', 'ignore', 'ignore', 'ipc']
       const child = spawn('ip', ['netns', 'exec', name, ...command], { stdio })
       t.teardown(() => child.kill('SIGKILL'))
@@ -36,14 +48,15 @@ for (const thread of [false, true]) {
     // A peer complains only after a series of successful probes.
     await sleep(30_000)
 
-    healthy.rules('iifname "wire" numgen random mod 100 < 80 drop')
+    const receivers = isTwoWay ? [healthy, lossy] : [healthy]
+    for (const receiver of receivers) receiver.rules(`iifname "wire" ${match} drop`)
     const brokenAt = Date.now()
     const firstSighting = () => peers.flat().find(({ at, seesYield }) => at > brokenAt && seesYield)
     await until(() => firstSighting() !== undefined, 45_000)
     const yieldedAt = firstSighting().at
     await sleep(45_000)
 
-    healthy.rules('')
+    for (const receiver of receivers) receiver.rules('')
     const repairedAt = Date.now()
     await until(() => member.at(-1).slots > 0 && !member.at(-1).seesYield, 150_000)
     t.comment(
