@@ -3,4 +3,5 @@
  * export this module, so a name that is added here, instead of to index.ts, can change in any release.
  */
 export type { LeafRun } from './cluster/index.js'
+export { STORE_PROBE_TIMEOUT_MS, STORE_TICK_MS, StoreWithdrawal } from './cluster/index.js'
 export { FieldReader, FieldWriter, readSafely } from './network/wire/index.js'

@@ -433,7 +433,7 @@ export function diagnose(
     ]
   }
   const problems = [
-    ...seen.rings.flatMap((ring) => ringProblems(ring, members)),
+    ...seen.rings.flatMap((ring) => ringProblems(ring, id, members)),
     ...(seen.adapters ?? []).flatMap((adapter) => adapterProblems(adapter, seen.rings)),
     ...memberProblems(seen, roster),
   ]
@@ -618,7 +618,7 @@ function faultyCallersProblem(callers: readonly DiagnosedMember[]): Problem {
   }
 }
 
-function ringProblems(ring: RingStatus, all: readonly DiagnosedMember[]): Problem[] {
+function ringProblems(ring: RingStatus, self: string, all: readonly DiagnosedMember[]): Problem[] {
   const { name, mode, minority, storeDown, unowned, shares, voters } = ring
   const problems: Problem[] = []
   const isLive = (id: string): boolean => {
@@ -666,14 +666,16 @@ function ringProblems(ring: RingStatus, all: readonly DiagnosedMember[]): Proble
     })
   }
   if (storeDown) {
+    const isReplaced = unowned === 0 && shares.length > 0 && shares.every(({ id }) => id !== self)
     problems.push({
       ...PROBLEM_DEFAULTS,
       code: 'STORE_DOWN',
       ring: name,
       message: `the lease store of ring "${name}" is not responding`,
-      effect:
-        "the ring's slots will lose their owners within seconds, and no other member can take them over",
-      help: 'restore the lease store; the members will then recover automatically',
+      effect: isReplaced
+        ? 'this member has given up its slots, and other members own them'
+        : "this member's slots lose their owner within seconds, and move only if another member reaches the store and the ring has no in-memory state to lose",
+      help: "restore the lease store, or this member's access to it; the members will then recover automatically",
     })
   }
   if (minority && voters.length > 0) {

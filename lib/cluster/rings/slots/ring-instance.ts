@@ -39,6 +39,7 @@ export interface GenerationOptions
   readonly moveCounter: SlotMoveCounter
   /** Returns the scheduler of the ownership protocol's work, if that work yields to busier rings. */
   readonly upkeep: () => BackgroundWork | undefined
+  readonly leaseRequestEnded: (hasSucceeded: boolean) => void
 
   /** The timestamp of the highest known term, in milliseconds since the Unix epoch, or 0. */
   readonly latestTermMs: number
@@ -403,12 +404,13 @@ function withUpkeep(runtime: Runtime, upkeep: GenerationOptions['upkeep']): Runt
 /** Creates the client for the ring's lease store. Returns undefined unless the mode is `lease`. */
 function createLeaseClient(
   deps: RingDeps,
-  { name, settings }: GenerationOptions,
+  { name, settings, leaseRequestEnded: ended }: GenerationOptions,
 ): LeaseClient | undefined {
   const { leases: store, takeAfterMs: ttlMs, stopAfterMs } = settings
   if (store === undefined) return undefined
   // The timeout leaves time for a retry, so that one lost request does not let the leases expire.
   const answerMs = stopAfterMs / 3
   const { cluster, notifier, runtime } = deps
-  return new LeaseClient({ store, runtime, notifier, ring: `${cluster}/${name}`, ttlMs, answerMs })
+  const ring = `${cluster}/${name}`
+  return new LeaseClient({ store, runtime, notifier, ring, ttlMs, answerMs, ended })
 }

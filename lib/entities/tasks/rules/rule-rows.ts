@@ -3,7 +3,7 @@ import type { Cluster, ClusterRing } from '../../../index.js'
 import { RULES_PREFIX } from '../../definition/task-limits.js'
 import type { EntityStore, EntityTable } from '../../stores/entity-store.js'
 import { memoryTableOf } from '../../stores/memory/memory-store.js'
-import { PROBE_KEY } from '../../stores/store-probe.js'
+import { PROBE_KEY } from '../../stores/store-monitor.js'
 
 /** Matches the error of a Redis server whose ACL excludes a key. */
 const DENIED = /\bNOPERM\b/

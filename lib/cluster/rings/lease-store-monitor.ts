@@ -1,0 +1,99 @@
+import type { RingDeps } from './slots/ring-deps.js'
+import type { RingInstance } from './slots/ring-instance.js'
+import {
+  STORE_PROBE_TIMEOUT_MS,
+  STORE_TICK_MS,
+  StoreWithdrawal,
+  type WithdrawableRing,
+} from './store-withdrawal.js'
+
+/** The reserved ring name under which a probe requests its lease. */
+const PROBE_RING = 'gyre:probe'
+const MAX_SLOT = 65_535
+
+interface LeaseStoreMonitorDeps extends Pick<RingDeps, 'cluster' | 'notifier' | 'runtime'> {
+  readonly ring: WithdrawableRing
+  readonly currentGeneration: () => RingInstance
+  /** Returns whether this member holds state that a takeover of its slots could lose. */
+  readonly holdsState: () => boolean
+}
+
+/**
+ * Runs a `StoreWithdrawal` for a ring's lease store. The ticks start with a failed request, so a
+ * healthy store costs neither probes nor a timer.
+ */
+export class LeaseStoreMonitor {
+  private readonly deps: LeaseStoreMonitorDeps
+  private readonly withdrawal: StoreWithdrawal
+  private cancelTick: (() => void) | undefined
+  private isClosed = false
+
+  constructor(deps: LeaseStoreMonitorDeps) {
+    this.deps = deps
+    this.withdrawal = new StoreWithdrawal({
+      ring: deps.ring,
+      store: 'lease-store',
+      probe: () => this.probe(),
+      mayWithdraw: () => this.mayWithdraw(),
+      withdrawn: () => this.withdrawn(),
+      returned: (hasRecovered) => this.returned(hasRecovered),
+    })
+  }
+
+  /** Records the outcome of a request for leases. */
+  record(hasSucceeded: boolean): void {
+    if (hasSucceeded) this.withdrawal.responded()
+    else if (this.cancelTick === undefined && !this.isClosed) this.tick()
+  }
+
+  close(): void {
+    this.isClosed = true
+    this.cancelTick?.()
+    this.withdrawal.close()
+  }
+
+  private tick(): void {
+    this.cancelTick = this.deps.runtime.after(STORE_TICK_MS, () => {
+      if (this.withdrawal.isServing) this.cancelTick = undefined
+      else this.tick()
+    })
+    this.withdrawal.tick()
+  }
+
+  private async probe(): Promise<boolean> {
+    const { cluster, currentGeneration } = this.deps
+    const { leases, ring } = currentGeneration()
+    // The ring does not use this slot, in case a custom store ignores the names of rings.
+    const slot = Math.min(ring.slots, MAX_SLOT)
+    const probing = leases?.probe(`${cluster}/${PROBE_RING}`, slot, STORE_PROBE_TIMEOUT_MS)
+    // A later generation of the ring may need no lease store.
+    const hasSucceeded = (await probing) ?? true
+    // If only the real leases fail, for example on locked rows, a successor would fail too.
+    if (hasSucceeded) this.withdrawal.responded()
+    return hasSucceeded
+  }
+
+  /** No successor can take over before the leases have expired, whereas this member may recover. */
+  private mayWithdraw(): boolean {
+    const { ring, currentGeneration, holdsState } = this.deps
+    const silentMs = this.withdrawal.silentTicks * STORE_TICK_MS
+    // Late grants of a slow store can keep the leases valid.
+    const hasExpired = silentMs >= currentGeneration().settings.takeAfterMs && !ring.owned.length
+    return hasExpired && !holdsState()
+  }
+
+  private withdrawn(): void {
+    const { notifier, ring } = this.deps
+    const message = `this member has given up its slots of ring "${ring.name}", because it could not reach the lease store while other members could; check this member's connection and credentials`
+    notifier.log('warn', { event: 'leases-withdrawn', ring: ring.name }, message)
+  }
+
+  private returned(hasRecovered: boolean): void {
+    const { currentGeneration, notifier, ring } = this.deps
+    // The member may get no slot back, and then sends no request that would end the reported outage.
+    if (hasRecovered) currentGeneration().leases?.recordSuccess()
+    const reason = hasRecovered ? 'the lease store responds again' : 'no other member can own them'
+    const message = `this member takes back its slots of ring "${ring.name}", because ${reason}`
+    notifier.log('info', { event: 'leases-returned', ring: ring.name }, message)
+  }
+}
