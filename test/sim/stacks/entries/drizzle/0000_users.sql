@@ -1,0 +1,1 @@
+create table users (id serial, name text);
