@@ -14,6 +14,8 @@ const require = createRequire(import.meta.url)
 
 /** Node.js never frees an ES module, so a thread retains whatever its runs have left in variables. */
 const MAX_RETAINED_BYTES = 256 * 2 ** 20
+/** This limit bounds the leaks that the heap does not show, such as open files. */
+const MAX_RUNS = 50
 /** Before Node.js 24, every `AsyncLocalStorage` of an earlier run slows down all promises. */
 const MAX_ASYNC_SYMBOLS = 16
 /** The types of resources that could run the code of one run during a later run. */
@@ -87,6 +89,7 @@ export class ThreadCleaner {
   /** Undoes the last run. Returns false if the thread must not be used again. */
   clean(): boolean {
     const files = Object.keys(require.cache).filter((file) => !isShared(pathToFileURL(file).href))
+    if (this.runs[0] + 1 === MAX_RUNS) return false
     if (isWornOut() || this.hasLastingChange || files.some(isPermanent)) return false
     for (const file of files) delete require.cache[file]
     for (const name of Object.keys(process.env)) if (!(name in this.env)) delete process.env[name]

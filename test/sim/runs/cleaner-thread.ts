@@ -41,6 +41,9 @@ const stopWatching = second.watchLoading()
 setInterval(String, 1_000).unref()
 stopWatching()
 results['an unreferenced timer'] = [second.clean(), cleaner.clean()]
+const third = new ThreadCleaner()
+const accepted = Array.from({ length: 50 }, () => third.clean())
+results['many runs'] = [accepted.pop(), accepted.every(Boolean)]
 const wasClean = cleaner.clean()
 storages[0].enterWith(new ArrayBuffer(2 ** 29))
 results['much memory'] = [cleaner.clean(), wasClean]
