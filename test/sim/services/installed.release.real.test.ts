@@ -93,6 +93,12 @@ t.test('the PostgreSQL recipe of the guide passes and repeats', { timeout }, asy
   t.equal(result.code, 0, 'the runs pass', result)
 })
 
+t.test('the PostgreSQL recipe drops only the schemas of earlier runs', { timeout }, async (t) => {
+  const inRecipe = folder('recipe', tool('gyre/examples/simulated-postgres'))
+  cpSync('test/sim/services/pglite-runs.js', join(project, 'recipe/runs.js'))
+  t.same(await inRecipe(newest, ['runs.js']), { code: 0, text: '3\n3\n' })
+})
+
 const inMonitor = folder('monitor', 'test/sim/services/monitor')
 const BUGS = {
   stale: 'was lost',
