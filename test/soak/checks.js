@@ -111,6 +111,7 @@ export const CHECKS = {
   install: ['--import=./test/typescript.mjs', 'test/package/install.real.test.ts'],
   'new-service': ['--import=./test/typescript.mjs', 'test/package/new-service.real.test.ts'],
   'simulated-services': ['--import=./test/typescript.mjs', 'test/sim/services/sweep.js'],
+  stacks: ['test/sim/stacks/all.js'],
   'installed-simulator': [
     '--import=./test/typescript.mjs',
     'test/sim/services/installed.release.real.test.ts',
