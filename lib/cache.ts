@@ -1,6 +1,11 @@
 import { GyreError } from './base/error.js'
 import type { MemoryAccount, Reclaimable } from './base/memory-account.js'
-import { type OptionSpecs, checkOptionNames, resolveOptions } from './base/option-validation.js'
+import {
+  type OptionSpecs,
+  checkOptionNames,
+  resolveOptions,
+  checkRingArgument,
+} from './base/option-validation.js'
 import { registerAll } from './base/register-all.js'
 import {
   type ClusterRing,
@@ -95,6 +100,7 @@ interface Boxed<T> {
  * @throws GyreError `BAD_OPTION`
  */
 export function cacheOnRing<T>(ring: ClusterRing, options: CacheOptions<T>): RingCache<T> {
+  checkRingArgument('cacheOnRing', ring)
   checkOptionNames(
     {
       load: true,

@@ -72,9 +72,25 @@ export function checkOption(
   throw new GyreError('BAD_OPTION', message)
 }
 
-/** Formats a value for an error message, putting strings in double quotes. */
+/** Formats a value for an error message, putting strings in double quotes and arrays in brackets. */
 export function formatValue(value: unknown): string {
+  if (Array.isArray(value)) return `[${String(value)}]`
   return typeof value === 'string' ? JSON.stringify(value) : String(value)
+}
+
+/**
+ * Rejects an argument that is not a ring, such as the cluster itself.
+ * @throws GyreError `BAD_OPTION`
+ */
+export function checkRingArgument(
+  caller: string,
+  ring: { readonly peers: unknown } | undefined,
+): void {
+  if (ring?.peers !== undefined) return
+  throw new GyreError(
+    'BAD_OPTION',
+    `${caller}: expected a ring; pass the result of \`cluster.ring(name)\``,
+  )
 }
 
 /**
@@ -85,8 +101,8 @@ export type NamesOf<Options> = Readonly<Record<keyof Options, unknown>>
 
 /**
  * Rejects unknown options, so that a misspelt name is not silently ignored. `context` is used as a
- * prefix in error messages. `replaced` maps the name of each removed option to advice on what to
- * use instead.
+ * prefix in error messages. `replaced` maps the name of each removed or commonly guessed option
+ * to advice on what to use instead.
  * @throws GyreError `BAD_OPTION`
  */
 export function checkOptionNames<Options extends object>(

@@ -1,3 +1,4 @@
+import { countOf } from '../base/count-of.js'
 import { printable } from '../base/printable.js'
 import type { ClusterStatus, MemberStatus, RingStatus } from '../cluster/index.js'
 import {
@@ -208,7 +209,7 @@ function ringLines(rings: readonly RingStatus[], rows: number): string[] {
     const { name, mode, slots, settled, unowned } = ring
     const standing = settled ? 'settled' : `slots are moving, ${unowned} without an owner`
     const notes = balanceNotes(ring).concat(versionNotes(ring))
-    return [`ring ${name}: ${mode}, ${slots} slots, ${standing}`, ...notes].join('; ')
+    return [`ring ${name}: ${mode}, ${countOf(slots, 'slot')}, ${standing}`, ...notes].join('; ')
   })
   const more = rings.length - shown.length
   return more > 0 ? [...lines, `${more} more rings`] : lines

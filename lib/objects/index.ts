@@ -1,6 +1,6 @@
 /** `gyre/objects` keeps one live object for each key, on the member that owns the key. */
 import { GyreError } from '../base/error.js'
-import { checkOptionNames, resolveOptions } from '../base/option-validation.js'
+import { checkOptionNames, resolveOptions, checkRingArgument } from '../base/option-validation.js'
 import type { ClusterRing } from '../index.js'
 import {
   OBJECT_OPTION_NAMES,
@@ -29,6 +29,7 @@ export function objectsOnRing<T>(
   ring: ClusterRing,
   options: ObjectsOnRingOptions<T>,
 ): RingObjects<T> {
+  checkRingArgument('objectsOnRing', ring)
   checkOptionNames(OBJECT_OPTION_NAMES, options)
   const { open, close } = options
   for (const [name, hook] of Object.entries({ open, close })) {

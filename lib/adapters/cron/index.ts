@@ -2,6 +2,7 @@ import { GyreError } from '../../base/error.js'
 import { attached } from '../../base/package-copies.js'
 import type { ClusterRing } from '../../index.js'
 import { watchCancellation } from './cancellation.js'
+import { checkRingArgument } from '../../base/option-validation.js'
 
 /**
  * Topic on which a member announces that a run of a cron job is starting. Each receiver replies
@@ -343,6 +344,7 @@ export interface RunsOnRing {
  * cron.schedule('0 3 * * *', sendReport, { name: 'report', timezone: 'UTC', distributed: true, runCoordinator })
  */
 export function runsOnRing(ring: ClusterRing): RunsOnRing {
+  checkRingArgument('runsOnRing', ring)
   // All jobs on a ring share one coordinator.
   const runs = attached(ring, 'cron', () => new CronRunCoordinator(ring))
   return {

@@ -3,7 +3,7 @@ import { GyreError, errorMessage, type GyreErrorCode } from '../../base/error.js
 import { type Terminal, UsageError, readText } from '../../terminal/index.js'
 import { withHost } from '../flags/flag-errors.js'
 import { outsideOptions } from '../flags/key-files.js'
-import { locateAdminServer } from './admin-locator.js'
+import { START_ADMIN_SERVER, locateAdminServer } from './admin-locator.js'
 
 /**
  * The default URL of the admin server. It matches an agent that was started with `gyre agent
@@ -236,7 +236,7 @@ export class AdminClient {
   private unreachable(error: unknown): GyreError {
     // `fetch` reports the underlying network error only in `cause`.
     const { cause = error } = error as { readonly cause?: unknown }
-    const advice = 'start the member with --observe, or choose another member with --member'
+    const advice = `${START_ADMIN_SERVER}, or choose another member with --member`
     const message = `cannot reach an admin server at ${this.url.href}: ${errorMessage(cause)}; ${advice}`
     return new GyreError('UNREACHABLE', message, { cause: error })
   }

@@ -1,4 +1,5 @@
 import { writeFileSync } from 'node:fs'
+import { countOf } from '../../base/count-of.js'
 import { errorMessage, describeSystemError } from '../../base/error.js'
 import { jsonLine, printable } from '../../base/printable.js'
 import type { ClusterStatus, MemberStatus, RingStatus } from '../../cluster/index.js'
@@ -21,6 +22,7 @@ import {
   connectToAdmin,
   readHeaderValue,
 } from './admin-client.js'
+import { GyreError } from '../../base/error.js'
 
 /** A command's named positional arguments and its flags. */
 export interface CommandInput {
@@ -69,7 +71,7 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
       })
       const columns = shares.some(({ load }) => load !== undefined) ? 4 : 3
       return [
-        `${name}: ${mode}, ${slots} slots, ${settled ? 'settled' : standing}`,
+        `${name}: ${mode}, ${countOf(slots, 'slot')}, ${settled ? 'settled' : standing}`,
         ...balanceNotes(ring),
         ...versionNotes(ring),
         ...table(
@@ -104,7 +106,7 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
       return admin.get(`rings/${encodeSegment(args.RING)}/plan?${changes}`)
     },
     lines: ({ moves, loads }: { readonly moves: number; readonly loads: object }) => [
-      `${moves} slots would move`,
+      `${countOf(moves, 'slot')} would move`,
       ...table([
         ['member', 'slots'],
         ...Object.entries(loads).map(([id, count]) => [id, `${count}`]),
@@ -220,7 +222,12 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
       const isSent = flags['send-secret'] === true
       const operator =
         file === undefined ? undefined : await signLeave(admin, ID, readHeaderValue(file), isSent)
-      return admin.act(`forget?of=${encodeSegment(ID)}`, '', operator)
+      return admin.act(`forget?of=${encodeSegment(ID)}`, '', operator).catch((cause: GyreError) => {
+        if (cause.code !== 'UNREACHABLE') throw cause
+        const advice =
+          'this command also needs the admin token (--token-file), whereas a program can call cluster.forget(id) without an admin server'
+        throw new GyreError(cause.code, `${cause.message}; ${advice}`, { cause })
+      })
     },
   },
   join: {
@@ -268,7 +275,7 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
       const notes = await Promise.all(members.map(async ({ id }) => [id, await explain(id)]))
       const result = { ...software, command: { node: process.version }, status, agreement, metrics }
       write(args.FILE, { ...result, explain: Object.fromEntries(notes) })
-      return `wrote diagnostics for ${members.length} members to ${args.FILE}`
+      return `wrote diagnostics for ${countOf(members.length, 'member')} to ${args.FILE}`
     },
   },
 }

@@ -4,6 +4,9 @@ import { GyreError, errorMessage } from '../../base/error.js'
 import { type OutsideOptions, askStatus } from '../../cluster/index.js'
 import { withHost } from '../flags/flag-errors.js'
 
+export const START_ADMIN_SERVER =
+  'start one with observe(cluster).listen() from gyre/observe or with gyre agent --observe'
+
 const NAME_AND_PORT = /^([a-z][\w.-]*):(\d{1,5})$/i
 
 /**
@@ -46,7 +49,7 @@ export async function locateAdminServer(
   }
   if (adminAddress === undefined) {
     throw fail(
-      'which reports no admin server; start the member with --observe, or pass the address of an admin server to --member',
+      `which reports no admin server; ${START_ADMIN_SERVER}, or pass the address of an admin server to --member`,
     )
   }
   const listening = parseEndpoint(adminAddress)

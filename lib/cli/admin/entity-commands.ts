@@ -1,3 +1,4 @@
+import { countOf } from '../../base/count-of.js'
 import { GyreError } from '../../base/error.js'
 import { shellQuote } from '../../base/printable.js'
 import { type BackupEndpoint, exportToFile, importFromFiles } from '../../entities/backups/index.js'
@@ -238,7 +239,9 @@ async function exportType(
 ): Promise<void> {
   const options = { overwrite: flags.overwrite, signal: terminal.interrupted }
   const { exported } = await exportToFile(endpointOf(admin, type), type, file, options)
-  print({ type, exported }, [`exported ${exported} entities of "${type}" to ${file}`])
+  print({ type, exported }, [
+    `exported ${countOf(exported, 'entity', 'entities')} of "${type}" to ${file}`,
+  ])
 }
 
 async function importFiles(
@@ -250,7 +253,9 @@ async function importFiles(
   for (const result of await importFromFiles(normalizeRecord, targetOf, files, options)) {
     const { type, imported, skipped } = result
     const kept = `; skipped ${skipped} that exist with different contents (replace them with --overwrite)`
-    print(result, [`imported ${imported} entities of "${type}"${skipped > 0 ? kept : ''}`])
+    print(result, [
+      `imported ${countOf(imported, 'entity', 'entities')} of "${type}"${skipped > 0 ? kept : ''}`,
+    ])
   }
 }
 

@@ -1,3 +1,4 @@
+import { countOf } from '../../base/count-of.js'
 import { printable } from '../../base/printable.js'
 import type { EntityDetails, EntityMessage, EntityTaskDetails } from '../../entities/index.js'
 import { formatDuration } from '../../terminal/index.js'
@@ -107,8 +108,4 @@ function stateLines(details: EntityDetails): string[] {
   const summary = `${countOf(stateBytes, 'byte')}, version ${version}${mismatch}`
   if (encodedState !== undefined) return [`${summary}, written by a codec`, encodedState]
   return [summary, ...JSON.stringify(state, undefined, 2).split('\n')]
-}
-
-export function countOf(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`
 }

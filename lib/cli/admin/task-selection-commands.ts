@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import { countOf } from '../../base/count-of.js'
 import { printable } from '../../base/printable.js'
 import {
   type ListedTask,
@@ -11,7 +12,7 @@ import {
 } from '../../entities/index.js'
 import { formatDuration } from '../../terminal/index.js'
 import type { AdminClient } from './admin-client.js'
-import { countOf, entityName } from './entity-view.js'
+import { entityName } from './entity-view.js'
 import type { Subcommand, SubcommandContext } from './subcommands.js'
 
 export const SELECTION_FLAGS = {

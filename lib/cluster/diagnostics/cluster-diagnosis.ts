@@ -626,7 +626,10 @@ function ringProblems(ring: RingStatus, self: string, all: readonly DiagnosedMem
   }
   const missing = voters.filter((id) => !isLive(id))
   const answering = voters.length - missing.length
-  const voterHelp = `restart ${formatIds(missing)} with their snapshot files`
+  // If this member knows none of the voters, the list probably does not match the members' ids.
+  const voterHelp = all.some(({ id }) => voters.includes(id))
+    ? `restart ${formatIds(missing)} with their snapshot files`
+    : `no known member has the id of a voter (${formatIds(missing)}); start the voters, and check their id option`
   if (unowned > 0) {
     const comesBack = mode === 'available' && shares.length > 0
     const starts =

@@ -362,12 +362,21 @@ const JOIN_OPTION_NAMES: NamesOf<ClusterOptions> = {
   maxMemoryBytes: true,
 }
 
+const USE_BIND = "use bind, such as '127.0.0.1:7946'"
+/** Advice for the names that other libraries use, for which the closest spelling would mislead. */
+const GUESSED_NAMES = {
+  port: USE_BIND,
+  address: USE_BIND,
+  hosts: 'use seeds for the addresses of other members',
+  name: 'use id to name this member, or cluster to name the cluster',
+}
+
 /**
  * Validates the options and applies the defaults.
  * @throws GyreError `BAD_OPTION`, `BAD_ID`, `BAD_ENDPOINT`
  */
 export function resolveSettings(options: ClusterOptions): Settings {
-  checkOptionNames(JOIN_OPTION_NAMES, options)
+  checkOptionNames(JOIN_OPTION_NAMES, options, '', GUESSED_NAMES)
   const { id, cluster = 'gyre', seeds = [], meta = new Uint8Array(0) } = options
   if (id !== undefined) checkId(id)
   if (typeof cluster !== 'string' || utf8Length(cluster) < 1 || utf8Length(cluster) > 128) {
@@ -399,7 +408,7 @@ export function resolveSettings(options: ClusterOptions): Settings {
       options.advertise === undefined
         ? undefined
         : parseAddressOption('advertise', options.advertise),
-    discovery: seedsOf(seeds),
+    discovery: discoveryOf(seeds),
     hasSeeds: seeds.length > 0,
     seedsCanBeStale: seeds.some(canBeStale),
     hasLocalSeed: seeds.some(isLocal),
@@ -427,6 +436,14 @@ export function resolveSettings(options: ClusterOptions): Settings {
     keyring,
     isMixed: isMixed(options),
     identity: identityOf(options),
+  }
+}
+
+function discoveryOf(seeds: readonly Seed[]): Settings['discovery'] {
+  try {
+    return seedsOf(seeds)
+  } catch (error) {
+    throw error instanceof GyreError ? new OptionError('seeds', error.message, error.code) : error
   }
 }
 

@@ -38,9 +38,16 @@ export function parseHost(text: string): Host {
   const port = Number(digits)
   const isName = name !== undefined && isIP(name) === 0 && !/^[\d.]+$/.test(name)
   if (isName && port > 0 && port <= 65_535) return { host: name, port }
-  const { ip, port: seedPort } = splitEndpoint(parseEndpoint(text))
-  if (seedPort > 0) return { host: ip, port: seedPort }
-  throw new GyreError('BAD_ENDPOINT', `expected a seed with a port, got ${JSON.stringify(text)}`)
+  try {
+    const { ip, port: seedPort } = splitEndpoint(parseEndpoint(text))
+    if (seedPort > 0) return { host: ip, port: seedPort }
+  } catch {
+    // The error of `parseEndpoint` would suggest that a seed cannot have a host name.
+  }
+  throw new GyreError(
+    'BAD_ENDPOINT',
+    `expected a seed with a port, such as "10.0.0.5:7946" or "api-1:7946", got ${JSON.stringify(text)}`,
+  )
 }
 
 /**

@@ -25,7 +25,10 @@ export function seedsOf(
   lookupControl: AbortController = new AbortController(),
 ): Discovery {
   const stopped = lookupControl.signal
-  const sources = seeds.map((seed) => (typeof seed === 'string' ? sourceOf(seed, stopped) : seed))
+  const sources = seeds.map((seed, i) => {
+    if (typeof seed === 'string') return sourceOf(seed, stopped)
+    return Object(seed) === seed ? seed : invalidSource(i, seed)
+  })
   const names = seeds.map((seed, i) => (typeof seed === 'string' ? seed : `seeds[${i}]`))
   const combined = combineSources(sources, names, stopped)
   const isList = seeds.filter(isHost).length > 1
@@ -38,6 +41,12 @@ export function seedsOf(
       })
     },
   }
+}
+
+/** A seed such as an unset environment variable fails only its own lookup, because other seeds may work. */
+function invalidSource(index: number, seed: unknown): Discovery {
+  const message = `seeds[${index}]: expected host:port or a discovery source, got ${String(seed)}`
+  return { find: () => Promise.reject(new TypeError(message)) }
 }
 
 function isHost(seed: Seed): boolean {

@@ -121,6 +121,10 @@ const CASES: readonly (readonly [
     ['VOTERS_FEW', true, /^only 1 of 3 voters in ring "jobs" are responding/],
   ],
   [
+    { members: [a], rings: [ringOf({ mode: 'majority', voters: ['x', 'y'], minority: true })] },
+    ['VOTERS_FEW', true, /no known member has the id of a voter \(x and y\).* id option/],
+  ],
+  [
     { rings: [ringOf({ mode: 'majority', unowned: 40, voters })] },
     ['SLOTS_UNOWNED', true, /voters do not grant leases immediately after starting/],
   ],

@@ -68,11 +68,11 @@ t.test('the commands export and import, and change nothing after a mistake', asy
   t.same([...store.rows('carts').keys()], ['ann'])
   t.same(readdirSync(folder).toSorted(), ['cut.jsonl', 'newer.jsonl', 'stock.jsonl', 'token'])
 
-  t.equal(await gyre(['export', 'carts', file]), `0 exported 1 entities of "carts" to ${file}`)
+  t.equal(await gyre(['export', 'carts', file]), `0 exported 1 entity of "carts" to ${file}`)
   if (process.platform !== 'win32') t.equal(statSync(file).mode & 0o777, 0o600)
   t.match(
     await gyre(['import', FIXTURE]),
-    /^0 imported 1 entities of "carts"; skipped 1 .*--overwrite/,
+    /^0 imported 1 entity of "carts"; skipped 1 .*--overwrite/,
   )
   t.same(await carts.get('ann').list(), ['coffee'])
   await until(async () => (await carts.get('zoë\n🛒').list()).includes('reminded'))
