@@ -1,7 +1,7 @@
 import type { CpuInfo, NetworkInterfaceInfo } from 'node:os'
 import { LOOPBACK } from '../sockets/tcp-network.js'
 import type { ProcessContext } from './process-context.js'
-import { divert, type SimulatedCall } from './replaced-properties.js'
+import { divertEntries, type SimulatedCall } from './replaced-properties.js'
 
 const os = process.getBuiltinModule('node:os')
 
@@ -14,21 +14,21 @@ const CPU_LOAD = 0.1
  * or shed their load, so the values of the real machine would make a run wrong or unrepeatable.
  */
 export function replaceHost(): void {
-  const report = (of: object, key: string, read: (call: SimulatedCall) => unknown): void =>
-    divert(of, key, (call) => (call.context.entry ? read(call) : call.real(...call.args)))
-  report(os, 'networkInterfaces', ({ context: { tcp } }) => ({
+  divertEntries(os, 'networkInterfaces', ({ context: { tcp } }) => ({
     lo: [interfaceOf(LOOPBACK)],
     eth0: [interfaceOf(tcp.network.addressOf(tcp.host.index))],
   }))
-  report(os, 'cpus', ({ context }) => Array.from({ length: CPU_COUNT }, () => cpuOf(context)))
-  report(os, 'availableParallelism', () => CPU_COUNT)
-  report(os, 'loadavg', () => Array.from({ length: 3 }, () => CPU_COUNT * CPU_LOAD))
-  report(process, 'cpuUsage', ({ context, args: [since] }) => {
+  divertEntries(os, 'cpus', ({ context }) =>
+    Array.from({ length: CPU_COUNT }, () => cpuOf(context)),
+  )
+  divertEntries(os, 'availableParallelism', () => CPU_COUNT)
+  divertEntries(os, 'loadavg', () => Array.from({ length: 3 }, () => CPU_COUNT * CPU_LOAD))
+  divertEntries(process, 'cpuUsage', ({ context, args: [since] }) => {
     const user = Math.round(1e6 * CPU_LOAD * context.uptimeSeconds())
     return { user: user - (since?.user ?? 0), system: 0 }
   })
   for (const of of [performance, process.getBuiltinModule('node:perf_hooks')]) {
-    report(of, 'eventLoopUtilization', utilisationOf)
+    divertEntries(of, 'eventLoopUtilization', utilisationOf)
   }
 }
 

@@ -9,7 +9,7 @@ import { diverted } from './replaced-properties.js'
  * constructor first watches the network interfaces, and passes that error on to the program.
  */
 const NETWORK_FUNCTION =
-  /^udx_napi_(interface_event_start|lookup|socket_(init|bind|send)|stream_(connect|send|writev?$))/
+  /^udx_napi_(interface_event_init|lookup|socket_(init|bind|send)|stream_(connect|send|writev?$))/
 
 let isInstalled = false
 

@@ -13,13 +13,19 @@ export const HTTP2_WRAPPER_HOOK: [string, PropertyDescriptor] = [
     set(this: Private, value: Private) {
       const attributes = { writable: true, configurable: true, enumerable: true }
       Object.defineProperty(this, 'stream', { value, ...attributes })
-      const session = isSimulated(value) && privateField(value, /Session$/)
+      const session = isSimulated(value) && sessionOf(value)
       if (!session) return
       mirror(this, value)
       useVirtualTimeouts(session)
     },
   },
 ]
+
+/** The key under which a socket refers to its session depends on the version of Node.js. */
+function sessionOf(socket: Private): Private | undefined {
+  const values = Reflect.ownKeys(socket).map((key) => socket[key])
+  return values.find((one) => one?.constructor?.name.endsWith('Http2Session'))
+}
 
 function mirror(wrapper: Private, socket: Private): void {
   const handle = socket._handle
@@ -50,10 +56,9 @@ function withVirtualTimeout(owner: Private): Private {
     start.call(owner, ms, callback)
     clearTimeout(timer)
     const real = privateField(owner, /^timeout$/)
-    const expire = real?._onTimeout
-    if (!expire) return owner
+    if (!real || ms === 0) return owner
     real.close()
-    timer = setTimeout(expire, ms).unref()
+    timer = setTimeout(() => owner._onTimeout(), ms).unref()
     real.refresh = () => timer?.refresh()
     return owner
   }

@@ -116,8 +116,10 @@ export function simulateDatagrams(
   if (!native) return true
   if (native instanceof UdpHandle) return native.sharesNetworkWith(tcp)
   if (state.bindState !== 0) return false
-  const [owner] = Object.getOwnPropertySymbols(native).filter((key) => native[key] === socket)
-  state.handle = Object.assign(new UdpHandle(tcp, guard, lookup), { [owner]: socket })
+  state.handle = new UdpHandle(tcp, guard, lookup)
+  for (const key of Object.getOwnPropertySymbols(native)) {
+    if (native[key] === socket) state.handle[key] = socket
+  }
   if (!native.hasRef()) state.handle.unref()
   native.close()
   return true

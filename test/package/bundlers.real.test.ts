@@ -131,6 +131,10 @@ if (isSoak) {
       (await jest({ moduleNameMapper }, [], 'required.cjs')).stderr,
       /Tests: +3 passed, 3 total/,
     )
+    t.match(
+      (await jest({ moduleNameMapper }, [], 'mocked.cjs')).stderr,
+      /Tests: +2 passed, 2 total/,
+    )
     await t.rejects(jest({}, [], 'required.cjs'), 'Jest fails without the documented line')
     const { stderr } = await jest({}, ['--experimental-vm-modules'], 'imported.mjs')
     t.match(stderr, /Tests: +2 passed, 2 total/)

@@ -2,9 +2,11 @@ import dns from 'node:dns/promises'
 import { once } from 'node:events'
 import http from 'node:http'
 import net from 'node:net'
+import { text } from 'node:stream/consumers'
 import tls from 'node:tls'
 import t from 'tap'
 import { WebSocketServer } from 'ws'
+import { DROP, PASS } from '../../../sim/network/packet.js'
 import { simulate } from '../../../sim/simulate/simulate.js'
 
 const codeOf = async (socket) => (await once(socket, 'error'))[0].code
@@ -102,6 +104,37 @@ t.test('a socket that does not read notices a reset when it writes', (t) =>
 
 t.test('an address beyond the last node is unreachable', (t) =>
   connecting(async () => t.equal(await codeOf(net.connect(80, '10.0.0.9')), 'EHOSTUNREACH')),
+)
+
+t.test('a rule sees joined writes, and only a write beyond one segment is split', (t) =>
+  connecting(async ({ world, server, client }) => {
+    await once(server, 'connection')
+    const lengths = []
+    world.rule({ judge: ({ length }) => (length > 0 && lengths.push(length), PASS) })
+    for (const length of [10, 20, 40_000, 40_000, 70_000]) client.write(Buffer.alloc(length))
+    await world.sleep(100)
+    t.same(lengths, [40_030, 40_000, 65_536, 4_464])
+  }),
+)
+
+t.test('a burst of small writes passes a link that drops large segments', (t) =>
+  connecting(async ({ world, server, client }) => {
+    const [peer] = await once(server, 'connection')
+    world.rule({ judge: ({ length }) => (length > 1_500 ? DROP : PASS) })
+    for (let i = 0; i < 60_000; i++) client.write('x')
+    client.end()
+    t.equal((await text(peer)).length, 60_000)
+  }),
+)
+
+t.test('a reset does not overtake a write of the same instant', (t) =>
+  connecting(async ({ server, client }) => {
+    const [peer] = await once(server, 'connection')
+    client.write('last')
+    client.resetAndDestroy()
+    const [data, code] = await Promise.all([once(peer, 'data'), codeOf(peer)])
+    t.same([String(data), code], ['last', 'ECONNRESET'])
+  }),
 )
 
 t.test('an automatic port is never one that is in use', (t) =>

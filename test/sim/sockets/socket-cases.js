@@ -7,11 +7,11 @@ import { text } from 'node:stream/consumers'
 import { gzipSync } from 'node:zlib'
 import { WebSocket, WebSocketServer } from 'ws'
 
-const host = '127.0.0.1'
-const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms))
-const errorOf = async (emitter) => (await once(emitter, 'error'))[0]
+export const host = '127.0.0.1'
+export const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms))
+export const errorOf = async (emitter) => (await once(emitter, 'error'))[0]
 
-async function listen(server) {
+export async function listen(server) {
   await once(server.listen(0, host).unref(), 'listening')
   return server.address().port
 }
@@ -33,13 +33,13 @@ function eventsOf(socket) {
   return new Promise((resolve) => socket.on('close', () => resolve(events)))
 }
 
-async function serving(handler, use) {
+export async function serving(handler, use) {
   const server = http.createServer(handler)
   const port = await listen(server)
   return use(`http://${host}:${port}`, server).finally(() => server.close().closeAllConnections())
 }
 
-async function closedPort() {
+export async function closedPort() {
   const server = net.createServer()
   const port = await listen(server)
   await once(server.close(), 'close')
@@ -60,6 +60,27 @@ export const SOCKET_CASES = {
     const isMirrored = client.localPort === peer.remotePort && client.remotePort === peer.localPort
     client.end()
     return [isMirrored, client.remoteAddress, peer.remoteFamily, client.pending]
+  },
+  async 'small writes that arrive before the peer reads'() {
+    const [client, peer] = await pair({ pauseOnConnect: true, noDelay: true })
+    client.write('a')
+    client.write('b')
+    await sleep(5)
+    await once(client.end('c'), 'finish')
+    await sleep(20)
+    return eventsOf(peer.resume())
+  },
+  async 'the onread option with small buffers and a pause'() {
+    const server = net.createServer((socket) => socket.end('abcdefgh'))
+    const parts = []
+    const callback = (length, bytes) => {
+      parts.push(bytes.subarray(0, length))
+      setTimeout(() => parts.push('resumed') && client.resume(), 1)
+      return false
+    }
+    const onread = { buffer: () => Buffer.alloc(3), callback }
+    const client = net.connect({ host, port: await listen(server), onread })
+    return [await eventsOf(client), parts.map(String), server.close().listening]
   },
   async 'a half-close'() {
     const [client, peer] = await pair({ allowHalfOpen: true })
@@ -189,6 +210,34 @@ export const SOCKET_CASES = {
         return [head, reply.url.slice(url.length), await reply.text(), forbidden, body]
       },
     ),
+  'the connections of consecutive calls of fetch': () =>
+    serving(
+      (request, response) => response.end(`${request.socket.remotePort}`),
+      async (url) => {
+        const first = await (await fetch(url)).text()
+        await sleep(10)
+        return first === (await (await fetch(url)).text())
+      },
+    ),
+  'the headers and methods of redirected requests'() {
+    const handle = ({ method, url, headers }, response) => {
+      const seen = [method, headers.authorization, headers['content-type']].join()
+      response
+        .writeHead(url === '/' ? 200 : Number(url.slice(1)), { seen, location: headers.to })
+        .end()
+    }
+    const send = async (url, method, to) => {
+      const headers = { to, authorization: 'secret', 'content-type': 'text/plain' }
+      return (await fetch(url, { method, headers })).headers.get('seen')
+    }
+    return serving(handle, (url) =>
+      serving(handle, async (other) => [
+        await send(`${url}/302`, 'POST', url),
+        await send(`${url}/307`, 'POST', other),
+        await send(`${url}/303`, 'HEAD', url),
+      ]),
+    )
+  },
   'failures of fetch': () =>
     serving(
       (request, response) => request.url === '/silent' || response.write('part'),

@@ -1,0 +1,29 @@
+import { execFileSync } from 'node:child_process'
+import t from 'tap'
+import { entryOf } from '../exec/programs.js'
+
+const SERVICE = `
+  require('http').createServer(() => {}).listen(80)
+  fetch('http://localhost').catch(({ cause }) => console.log(cause.code))`
+const TWO_RUNS = `
+  const { simulate } = await import('gyre/sim')
+  for (const seed of [1, 2]) {
+    await simulate({ nodes: 1, seed, program: (node) => node.exec(process.argv[1]) }, async (world) => {
+      await world.sleep(310_000)
+      console.log(...world.node(0).output)
+    })
+  }`
+
+for (const [name, setup] of Object.entries({
+  'a setup file has stubbed the global function': 'globalThis.fetch = () => {}',
+  'undici no longer exposes its timers': `
+    const { Module } = await import('node:module')
+    const resolve = Module._resolveFilename
+    Module._resolveFilename = (name, ...rest) => resolve(name.replace('undici/lib', './moved'), ...rest)`,
+})) {
+  t.test(`an entry file's fetch times out in virtual time if ${name}`, async (t) => {
+    const entry = entryOf(t, { 'main.cjs': SERVICE })
+    const args = ['--input-type=module', '--eval', setup + TWO_RUNS, entry]
+    t.equal(String(execFileSync(process.execPath, args)), 'UND_ERR_HEADERS_TIMEOUT\n'.repeat(2))
+  })
+}
