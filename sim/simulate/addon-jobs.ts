@@ -1,7 +1,7 @@
 import asyncHooks, { AsyncResource, createHook } from 'node:async_hooks'
 import { finishes } from './background-jobs.js'
 import { captureFrames } from './call-site.js'
-import type { ProcessContext, ProcessJobs } from './process-context.js'
+import { enterContext, type ProcessContext, type ProcessJobs } from './process-context.js'
 import { warnOfRealWork } from './real-work-warning.js'
 
 /** An addon that polls in a loop may hold one virtual instant for this many real milliseconds. */
@@ -28,10 +28,15 @@ export function belongsToAddon(type: string, resource: object): boolean {
  * callbacks, so the simulator can neither postpone nor order them.
  */
 export class AddonJobs {
-  private readonly running = new Map<number, { simulation: object; resolve(): void }>()
+  private readonly running = new Map<number, { context: ProcessContext; resolve(): void }>()
   /** This hook slows down every promise, so it is enabled only while a job is running. */
   private readonly hook = createHook({
-    before: (id) => this.finish(id),
+    before: (id) => {
+      const job = this.running.get(id)
+      // Newer versions of Node.js call an addon's callback without the async context.
+      if (job !== undefined) enterContext(job.context)
+      this.finish(id)
+    },
     destroy: (id) => this.finish(id),
   })
   private readonly pollingTypes = new Set<string>()
@@ -42,8 +47,8 @@ export class AddonJobs {
     const warn = (): void => warnOfRealWork('work', context, frames())
     if (isJobByType.get(type) === false || this.pollingTypes.has(type)) return queueMicrotask(warn)
     const { simulation } = context
-    const overlaps = [...this.running.values()].some((one) => one.simulation === simulation)
-    const work = new Promise<void>((resolve) => this.running.set(id, { simulation, resolve }))
+    const overlaps = [...this.running.values()].some((one) => one.context.simulation === simulation)
+    const work = new Promise<void>((resolve) => this.running.set(id, { context, resolve }))
     this.hook.enable()
     jobs.holdTime(async () => {
       if (this.heldMs(context.now()) > MAX_HOLD_MS) this.pollingTypes.add(type)

@@ -150,10 +150,14 @@ t.test('a loop of immediates lets timers fire', async (t) => {
 /** Like an addon, `startJob` creates an async resource that is a plain object. */
 function provideAddon(t) {
   const outside = new AsyncResource('test')
-  const value = (type, ms) =>
+  const value = (type, ms, callback?) =>
     new Promise((resolve) => {
       const job = Reflect.construct(AsyncResource, [type], Object)
-      const finish = () => outside.runInAsyncScope.call(job, resolve)
+      // Newer versions of Node.js call an addon's callback without the async context.
+      for (const key of Object.getOwnPropertySymbols(job)) {
+        if (/context_frame|kResourceStore/.test(key.description)) delete job[key]
+      }
+      const finish = () => outside.runInAsyncScope.call(job, callback ?? resolve)
       if (ms !== undefined) outside.runInAsyncScope(() => realSetTimeout(finish, ms))
     })
   t.intercept(globalThis, 'startJob', { value })
@@ -167,6 +171,12 @@ t.test('the jobs of an addon are awaited, and cause a warning only if they overl
   t.same(warnings(), [])
   t.same(await running(t, programOf(t, `startJob('hash', 30); ${last}`)), ['0'])
   t.match(warnings(), [/finish in any order/])
+})
+
+t.test('the callback of an addon runs in its process', async (t) => {
+  provideAddon(t)
+  const code = `startJob('salt', 5, () => startJob('hash', 30, () => console.log(performance.now())))`
+  t.same(await running(t, programOf(t, code)), ['0'])
 })
 
 t.test('an addon that never calls back causes a warning in every run', async (t) => {
