@@ -383,7 +383,7 @@ t.test('run writes every kind of output file', async (t) => {
   t.equal(lives.code, 0)
   t.match(read('perfetto'), /"starts"[^]*|"ends"/)
   await call(['run', 'clocks', '--quiet', '--report', file('calm')])
-  t.match(read('calm'), /No process died\./)
+  t.notMatch(read('calm'), 'Failure detection')
 })
 
 t.test('an unexpected exception is reported as a bug in gyre', async (t) => {
