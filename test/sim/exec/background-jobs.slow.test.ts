@@ -155,7 +155,10 @@ function provideAddon(t) {
       const job = Reflect.construct(AsyncResource, [type], Object)
       // Newer versions of Node.js call an addon's callback without the async context.
       for (const key of Object.getOwnPropertySymbols(job)) {
-        if (/context_frame|kResourceStore/.test(key.description)) delete job[key]
+        if (key.description === 'kResourceStore') delete job[key]
+        // Unlike native code, `runInAsyncScope` sets the frame after the hooks have run.
+        const get = () => new AsyncResource('test')[key]
+        if (key.description === 'context_frame') Object.defineProperty(job, key, { get })
       }
       const finish = () => outside.runInAsyncScope.call(job, callback ?? resolve)
       if (ms !== undefined) outside.runInAsyncScope(() => realSetTimeout(finish, ms))
