@@ -53,10 +53,10 @@ async function realVerdict(t, name, version) {
   }
 }
 
-const options = { skip: withoutNamespaces() }
+const skip = withoutNamespaces()
 
 for (const [name, { buggy, fixed }] of Object.entries(TRIALS)) {
-  t.test(`real and simulated processes give the same verdicts on ${name}`, options, async (t) => {
+  t.test(`real and simulated processes give the same verdicts on ${name}`, { skip }, async (t) => {
     const real = await Promise.all([realVerdict(t, name, 'buggy'), realVerdict(t, name, 'fixed')])
     t.same(real, [buggy, fixed], 'real')
     t.same(

@@ -80,8 +80,7 @@ export const TRIALS = {
     async run(nodes) {
       await started(nodes, 0)
       await started(nodes, 1, 'saved')
-      // Many short waits give any surviving work the turns that it needs.
-      for (let turn = 0; turn < 2_000; turn++) await timers.setTimeout(1)
+      await timers.setTimeout(2_000)
       return readFileSync(nodes.file).length === 200 ? 'keeps the data' : 'loses data'
     },
   },
