@@ -125,7 +125,7 @@ export const CHECKS = {
   'released-programs': ['--import=./test/typescript.mjs', 'test/released/programs.test.ts'],
   'released-types': ['--import=./test/typescript.mjs', 'test/released/types.test.ts'],
   'released-rings': ['--import=./test/typescript.mjs', 'test/released/rolling.alone.test.ts'],
-  'released-outliers': ['test/cluster/outliers/sweep.js', '.released/5b6cc5b', '10'],
+  'released-outliers': ['test/cluster/outliers/sweep.js', '.released/8c3cb60', '10'],
   'released-twins': ['--import=./test/typescript.mjs', 'test/twins/main.js', '--fresh'],
   'released-twins-2': ['--import=./test/typescript.mjs', 'test/twins/main.js', '--fresh'],
   kubernetes: ['--import=./test/typescript.mjs', 'test/deploy/platforms/kubernetes.ts'],
