@@ -1,3 +1,4 @@
+import type { LeaseRequestMonitor } from './driver/lease-client.js'
 import type { RingDeps } from './slots/ring-deps.js'
 import type { RingInstance } from './slots/ring-instance.js'
 import {
@@ -22,7 +23,7 @@ interface LeaseStoreMonitorDeps extends Pick<RingDeps, 'cluster' | 'notifier' | 
  * Runs a `StoreWithdrawal` for a ring's lease store. The ticks start with a failed request, so a
  * healthy store costs neither probes nor a timer.
  */
-export class LeaseStoreMonitor {
+export class LeaseStoreMonitor implements LeaseRequestMonitor {
   private readonly deps: LeaseStoreMonitorDeps
   private readonly withdrawal: StoreWithdrawal
   private cancelTick: (() => void) | undefined
@@ -40,7 +41,10 @@ export class LeaseStoreMonitor {
     })
   }
 
-  /** Records the outcome of a request for leases. */
+  get isWithdrawn(): boolean {
+    return this.withdrawal.isWithdrawn
+  }
+
   record(hasSucceeded: boolean): void {
     if (hasSucceeded) this.withdrawal.responded()
     else if (this.cancelTick === undefined && !this.isClosed) this.tick()

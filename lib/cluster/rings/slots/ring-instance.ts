@@ -26,7 +26,7 @@ import { SlotFinalizers } from './slot-finalizers.js'
 import { StateTransferEndpoint } from './state-transfer-endpoint.js'
 import { StateTransfer } from './state-transfer.js'
 import type { BackgroundWork } from '../driver/background-work.js'
-import { LeaseClient } from '../driver/lease-client.js'
+import { LeaseClient, type LeaseRequestMonitor } from '../driver/lease-client.js'
 import { type RingChange, withJsonSupport } from './ring-events.js'
 import { QuorumWarning } from '../driver/quorum-warning.js'
 import { ShortLeaseWarning } from '../options/short-lease-warning.js'
@@ -39,7 +39,7 @@ export interface GenerationOptions
   readonly moveCounter: SlotMoveCounter
   /** Returns the scheduler of the ownership protocol's work, if that work yields to busier rings. */
   readonly upkeep: () => BackgroundWork | undefined
-  readonly leaseRequestEnded: (hasSucceeded: boolean) => void
+  readonly leaseMonitor: () => LeaseRequestMonitor | undefined
 
   /** The timestamp of the highest known term, in milliseconds since the Unix epoch, or 0. */
   readonly latestTermMs: number
@@ -404,7 +404,7 @@ function withUpkeep(runtime: Runtime, upkeep: GenerationOptions['upkeep']): Runt
 /** Creates the client for the ring's lease store. Returns undefined unless the mode is `lease`. */
 function createLeaseClient(
   deps: RingDeps,
-  { name, settings, leaseRequestEnded: ended }: GenerationOptions,
+  { name, settings, leaseMonitor: monitor }: GenerationOptions,
 ): LeaseClient | undefined {
   const { leases: store, takeAfterMs: ttlMs, stopAfterMs } = settings
   if (store === undefined) return undefined
@@ -412,5 +412,5 @@ function createLeaseClient(
   const answerMs = stopAfterMs / 3
   const { cluster, notifier, runtime } = deps
   const ring = `${cluster}/${name}`
-  return new LeaseClient({ store, runtime, notifier, ring, ttlMs, answerMs, ended })
+  return new LeaseClient({ store, runtime, notifier, ring, ttlMs, answerMs, monitor })
 }
