@@ -9,12 +9,12 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import '../support/children.js'
 import { newKey } from '../../lib/index.js'
-import { compileService } from '../deploy/platforms/new-service.js'
+import { compileService } from './platforms/new-service.js'
 import { project } from '../package/consumers/project.js'
 import { freePort } from '../support/free-port.js'
 import { NEWEST_NODE } from '../support/runtimes.js'
 import { until } from '../support/until.js'
-import { BLOCKS } from './blocks.js'
+import { BLOCKS } from '../docs/blocks.js'
 
 // Stops each kind of printed server under keep-alive clients. The file runs alone, because the clients
 // must finish within the server's deadline.
