@@ -50,11 +50,11 @@ export class OwnershipMonitor {
 
   /** Describes how many slots a node owns in each ring, for error messages. */
   describeOwnedSlots(index: number): string {
-    const owned = [...this.rings.values()].flatMap(({ actors }) => {
+    const owned = [...this.rings.values()].flatMap(({ name, actors }) => {
       const part = actors.get(index)
       return part === undefined
         ? []
-        : [`${part.ownership.heldSlots.size} of ${part.ring.slots} slots`]
+        : [`${part.ownership.heldSlots.size} of ${part.ring.slots} slots in "${name}"`]
     })
     const shown = owned.slice(0, MAX_RINGS_SHOWN)
     if (owned.length > MAX_RINGS_SHOWN)

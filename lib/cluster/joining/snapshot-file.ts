@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { GyreError } from '../../base/error.js'
+import { GyreError, describeSystemError } from '../../base/error.js'
 import { type Endpoint, parseEndpoint } from '../../membership/core/index.js'
 import {
   BLOCK_BYTES,
@@ -274,7 +274,7 @@ export class SnapshotFile {
       this.failing = false
       return true
     } catch (cause) {
-      this.fail(String((cause as NodeJS.ErrnoException).code), cause)
+      this.fail(describeSystemError(cause), cause)
       this.touch()
       return false
     }
@@ -282,7 +282,7 @@ export class SnapshotFile {
 
   /** Reports a failed write, unless the previous write failed too. */
   private fail(why: string, cause?: unknown): void {
-    const faultMessage = `cannot write ${this.options.path}: ${why}`
+    const faultMessage = `cannot write the snapshot file ${this.options.path}: ${why}`
     const error = new GyreError('SNAPSHOT_UNWRITABLE', faultMessage, { cause })
     if (!this.failing) this.deps.notifier.fault(error)
     this.failing = true

@@ -35,7 +35,9 @@ t.test(`a member takes part in ${COUNT} rings, and still has metadata`, async (t
     )
 
     const waiting = world.until(() => false, 10)
-    await t.rejects(waiting, { message: /; owns \d of 8 slots, .* slots in \d+ more rings\n/ })
+    await t.rejects(waiting, {
+      message: /; owns \d of 8 slots in ".+", .* slots in \d+ more rings\n/,
+    })
 
     const late = await world.join(3)
     t.equal(

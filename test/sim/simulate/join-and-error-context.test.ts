@@ -140,3 +140,14 @@ t.test('an option of a join that is undefined has its default', async (t) => {
     t.same(second.members.map(({ id }) => id).sort(), ['node-0', 'node-1'])
   })
 })
+
+t.test('a member’s view names its custom id and its rings', async (t) => {
+  const failed = simulate({ nodes: 1 }, async (world) => {
+    const cluster = await world.join(0, { id: 'worker-1' })
+    await cluster.ring('jobs', { slots: 8 }).settled()
+    assert.fail()
+  })
+  await t.rejects(failed, {
+    message: /node-0 \(worker-1\) sees worker-1; owns 8 of 8 slots in "jobs"/,
+  })
+})

@@ -489,9 +489,13 @@ export class RequestRouter {
       return new GyreError('BUSY', `${what}, so the request was not handled: ${why}`, about)
     }
     const problem = `no owner of slot ${slot} of ring "${this.name}" accepted the request`
-    const why = ringMembers.minority
-      ? `; this member may be partitioned, because it sees only ${ringMembers.liveSummary}`
-      : ''
+    let why = ''
+    if (ringMembers.minority) {
+      why = `; this member may be partitioned, because it sees only ${ringMembers.liveSummary}`
+    } else if (ringMembers.target(slot) === undefined) {
+      why =
+        "; this member sees no member that can own slots, so check that a live member has opened the ring, and has the ring's role if one is set"
+    }
     return new GyreError('UNOWNED', `${problem} within ${timeoutMs} ms${why}`, about)
   }
 }

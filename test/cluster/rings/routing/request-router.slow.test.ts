@@ -404,3 +404,13 @@ t.test('a replica applies inFlightMax to hedged requests', async (t) => {
     },
   )
 })
+
+t.test('the error of a producer without workers names the cause', async (t) => {
+  await simulate({ nodes: 1 }, async (world) => {
+    const ring = (await world.join(0)).ring('jobs', { role: 'worker' })
+    await t.rejects(ring.forward('work', 'ann', Buffer.of()), {
+      code: 'UNOWNED',
+      message: /sees no member that can own slots/,
+    })
+  })
+})
