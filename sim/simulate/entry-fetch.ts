@@ -10,9 +10,13 @@ const GLOBAL_DISPATCHER = Symbol.for(
   `undici.globalDispatcher.${Number.parseInt(process.versions.undici ?? '') >= 8 ? 2 : 1}`,
 )
 
-/** The client for the handlers of `node.serve`, which have no socket. */
-interface HandlerClient {
+const DEFAULT_ENCODINGS = /^(br, )?gzip, deflate(, zstd)?$/
+
+interface Targets {
+  /** Whether a handler of `node.serve`, which has no socket, receives the requests for this URL. */
   serves(url: URL): boolean
+  runsEntry(url: URL): boolean
+  /** Sends a request to a handler of `node.serve`. */
   fetch: typeof fetch
 }
 
@@ -22,19 +26,19 @@ interface HandlerClient {
  */
 export class EntryFetch {
   private readonly context: ProcessContext
-  private readonly handlers: HandlerClient
+  private readonly targets: Targets
   private agent: Dispatcher | undefined
 
-  constructor(context: ProcessContext, handlers: HandlerClient) {
+  constructor(context: ProcessContext, targets: Targets) {
     this.context = context
-    this.handlers = handlers
+    this.targets = targets
   }
 
   async fetch(input: string | URL | Request, init?: RequestInit): Promise<Response> {
-    const { handlers } = this
+    const { targets } = this
     const url = String(Object(input).url ?? input)
-    if (URL.canParse(url) && handlers.serves(new URL(url))) return handlers.fetch(input, init)
-    const dispatcher = new RequestDispatcher(Object(init).dispatcher ?? this.pool, handlers)
+    if (URL.canParse(url) && targets.serves(new URL(url))) return targets.fetch(input, init)
+    const dispatcher = new RequestDispatcher(Object(init).dispatcher ?? this.pool, targets)
     // A spread would omit inherited options, such as those of a `Request`.
     const get = (_: object, key: string | symbol): unknown =>
       key === 'dispatcher' ? dispatcher : Object(init)[key]
@@ -43,7 +47,7 @@ export class EntryFetch {
     } catch (error) {
       const { redirect } = dispatcher
       if (redirect === undefined) throw inThisRealm(error)
-      return handlers.fetch(redirect, { signal: init?.signal ?? Object(input).signal })
+      return targets.fetch(redirect, { signal: init?.signal ?? Object(input).signal })
     }
   }
 
@@ -64,19 +68,23 @@ class RequestDispatcher {
   /** `fetch` reads this property of undici's `MockAgent`. */
   readonly isMockActive: unknown
   private readonly pool: Dispatcher
-  private readonly handlers: HandlerClient
+  private readonly targets: Targets
 
-  constructor(pool: Dispatcher, handlers: HandlerClient) {
+  constructor(pool: Dispatcher, targets: Targets) {
     this.pool = pool
-    this.handlers = handlers
+    this.targets = targets
     this.isMockActive = Reflect.get(pool, 'isMockActive')
   }
 
   dispatch(options: Dispatcher.DispatchOptions, handler: Dispatcher.DispatchHandler): boolean {
     const url = new URL(`${options.origin}${options.path}`)
-    if (!this.handlers.serves(url)) return this.pool.dispatch(options, handler)
+    const headers = Object(options.headers)
+    // A server without an entry file would compress in real time, so the seed would not repeat.
+    if (!this.targets.runsEntry(url) && DEFAULT_ENCODINGS.test(headers['accept-encoding'])) {
+      delete headers['accept-encoding']
+    }
+    if (!this.targets.serves(url)) return this.pool.dispatch(options, handler)
     this.redirect = new Request(url, { ...options, duplex: 'half' } as RequestInit)
-    this.redirect.headers.delete('accept-encoding')
     throw new Error('the request continues without a socket')
   }
 }

@@ -17,6 +17,7 @@ export const HTTP2_WRAPPER_HOOK: [string, PropertyDescriptor] = [
       if (!session) return
       mirror(this, value)
       useVirtualTimeouts(session)
+      value._handle.onDispose = () => freeStreams(session)
     },
   },
 ]
@@ -40,6 +41,14 @@ function mirror(wrapper: Private, socket: Private): void {
     copyState()
     wrapper.emit('connect')
   })
+}
+
+/** Node.js retains an open stream, and with it the whole simulation. No listener may run any more. */
+function freeStreams(session: Private): void {
+  for (const stream of privateField(session, /^state$/)?.streams.values() ?? []) {
+    session.emit = stream.emit = () => false
+    stream.destroy()
+  }
 }
 
 function useVirtualTimeouts(session: Private): void {

@@ -25,6 +25,7 @@ class SocketHandle extends Handle {
   bytesRead = 0
   bytesWritten = 0
   connection: TcpConnection | undefined
+  onDispose: (() => void) | undefined
   private socket!: Socket & Private
   /** The buffer of the `onread` option. */
   private userBuffer: Uint8Array | undefined
@@ -141,6 +142,7 @@ class SocketHandle extends Handle {
   /** Frees what Node.js holds for the socket, without an event that would run the user's code. */
   dispose(): void {
     const { socket } = this
+    this.onDispose?.()
     socket.parser?.remove?.()
     socket.parser?.close?.()
     socket.parser = null

@@ -119,11 +119,17 @@ t.test('finished simulations are garbage, even with open connections and hooks',
   const entry = entryOf(t, {
     'main.mjs': `import { AsyncLocalStorage } from 'node:async_hooks'
       import http from 'node:http'
+      import dgram from 'node:dgram'
+      import http2 from 'node:http2'
       import { monitorEventLoopDelay, PerformanceObserver } from 'node:perf_hooks'
       new AsyncLocalStorage().run(1, () => {})
       new PerformanceObserver(() => {}).observe({ entryTypes: ['mark'] })
       monitorEventLoopDelay().enable()
       globalThis.server = http.createServer(({ url }, response) => url === '/' && response.end()).listen(80)
+      dgram.createSocket('udp4')
+      http2.createServer(() => {}).listen(81)
+      http2.connect('http://node-0:81').request()
+      fetch('http://node-0/hang')
       for (const path of ['/', '/hang']) http.get('http://node-0' + path, (reply) => reply.resume())`,
   })
   const test = `const worlds = []

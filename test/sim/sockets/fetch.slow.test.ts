@@ -61,6 +61,20 @@ t.test('an entry file reaches node.serve directly and through a redirect', async
   t.same(await running(t, { 'main.cjs': code }, main, { nodes: 2 }), ['atea btea'])
 })
 
+t.test('an entry file requests compression only from entry files', async (t) => {
+  const echo = (request, response) => response.end(`${'accept-encoding' in request.headers}`)
+  const code = `
+    require('http').createServer(${echo}).listen(80)
+    const get = async (url) => (await fetch(url)).text()
+    setTimeout(async () => console.log(await get('http://node-0'), await get('https://api.test')), 2000)`
+  const main = async (world) => {
+    http.createServer(echo).listen(443, 'api.test')
+    await world.sleep(2_000)
+    return world.node(0).output
+  }
+  t.same(await running(t, { 'main.cjs': code }, main), ['true false'])
+})
+
 t.test('garbage collection does not close the connection of an unread response', async (t) => {
   setFlagsFromString('--expose-gc')
   const collect = runInNewContext('gc')
