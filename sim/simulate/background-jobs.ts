@@ -1,4 +1,5 @@
 import { AsyncResource } from 'node:async_hooks'
+import { draw } from '../network/draw.js'
 import type { AnyFunction } from './global-replacements.js'
 import { type Job, type ProcessJobs, runOutside } from './process-context.js'
 import { settlesWithin } from './real-time.js'
@@ -6,6 +7,8 @@ import { warnOfRealWork } from './real-work-warning.js'
 import { guarded } from './stray-errors.js'
 import type { UserProcess } from './user-process.js'
 
+/** The delays have their own random numbers, so that other draws of a process do not shift them. */
+const PURPOSE = 0x6a6f6273
 /** The range of the virtual delay before a job starts, and again before its result arrives. */
 const MIN_DELAY_US = 20
 const MAX_DELAY_US = 300
@@ -17,6 +20,11 @@ const POOL_THREADS = Number(process.env.UV_THREADPOOL_SIZE) || 4
 
 /** The unfinished jobs that are no longer awaited. Each one occupies a thread of the pool. */
 let blockedJobs = 0
+
+export interface BackgroundJobsDeps extends Pick<ProcessJobs, 'holdTime'> {
+  readonly seed: number
+  readonly pid: number
+}
 
 /** Waits for real work, and returns false if the work appears to be blocked. */
 export async function finishes(work: Promise<unknown>): Promise<boolean> {
@@ -40,10 +48,13 @@ export async function finishes(work: Promise<unknown>): Promise<boolean> {
 export class BackgroundJobs implements ProcessJobs {
   readonly holdTime: (task: () => Promise<unknown>) => void
   private readonly instance: UserProcess
+  private readonly deps: BackgroundJobsDeps
+  private drawCount = 0
 
-  constructor(instance: UserProcess, holdTime: BackgroundJobs['holdTime']) {
+  constructor(instance: UserProcess, deps: BackgroundJobsDeps) {
     this.instance = instance
-    this.holdTime = holdTime
+    this.deps = deps
+    this.holdTime = deps.holdTime
   }
 
   later(callback: () => void): void {
@@ -84,7 +95,8 @@ export class BackgroundJobs implements ProcessJobs {
   private afterDelay(callback: () => void): void {
     const { instance } = this
     if (!instance.alive) return
-    const us = MIN_DELAY_US + ((instance.cryptoRandom() >>> 0) % (MAX_DELAY_US - MIN_DELAY_US))
+    const part = draw(this.deps.seed, PURPOSE, instance.index, this.deps.pid, ++this.drawCount)
+    const us = MIN_DELAY_US + part * (MAX_DELAY_US - MIN_DELAY_US)
     instance.afterVirtual(us / 1_000, () => instance.when(callback))
   }
 }

@@ -9,6 +9,7 @@ module.exports = (test, simulate) => {
       world.partition([[0, 1], [2]])
       await world.sleep(30_000)
       assert.equal(await (await fetch('http://node-2:3000/')).text(), '8')
+      assert.equal(await (await fetch('http://node-2:3001/')).text(), '32 bytes')
       console.log(`trace ${world.trace.hash}`)
     })
   }
