@@ -51,9 +51,9 @@ export class ProgramLoader {
     const bundle = await deps.holdTime(async () => {
       if (loaded.has(file) || !isAbsolute(file)) return undefined
       return program.bundleOf(file, loaded).catch((error) => {
-        // Without esbuild, the registry can still load CommonJS, and share an ES package.
-        const isLoadable = isInPackage(file) || !program.files.needsBundler(file)
-        if (error instanceof SimError && isLoadable) return undefined
+        // The registry can load CommonJS without a bundle, and share an ES package without esbuild.
+        const isShared = error instanceof SimError && isInPackage(file)
+        if (isShared || !program.files.needsBundler(file)) return undefined
         throw error
       })
     })

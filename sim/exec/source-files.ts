@@ -114,6 +114,13 @@ export class SourceFiles {
     return /\b(import|export|await)\b/.test(text) && !isValidScript(text)
   })
 
+  /** Whether the file is TypeScript that is deployed as CommonJS. */
+  compilesToCommonJs(file: string): boolean {
+    return /\.tsx?$/.test(file)
+      ? this.packageTypeOf(dirname(file)) !== 'module'
+      : file.endsWith('.cts')
+  }
+
   readonly factoryOf: (file: string) => ModuleFactory = memoized((file) => {
     const parameters = 'exports, require, module, __filename, __dirname'
     return evaluate(

@@ -153,6 +153,19 @@ t.test('a process waits for real work, and can exit in its callback', async (t) 
   t.equal(outputOf(entry, test), '4')
 })
 
+t.test('an import by the loader of Node.js takes no virtual time', async (t) => {
+  const entry = entryOf(t, {
+    'main.cjs': `setInterval(() => {}, 1)
+      const url = require('url').pathToFileURL(__dirname + '/a.mjs')
+      new Function('url', 'return import(url)')(url).then(() => console.log(performance.now()))`,
+    'a.mjs': `import './b.mjs'`,
+    'b.mjs': '',
+  })
+  const test = `await simulate(options, (world) =>
+    world.sleep(10).then(() => console.log(...world.node(0).output)))`
+  t.equal(outputOf(entry, test), '0')
+})
+
 t.test('exec reports a missing esbuild', async (t) => {
   const test = entryOf(t, {
     'test.mjs': `import { simulate } from './dist/sim/index.js'

@@ -77,6 +77,11 @@ const PROGRAMS = {
     'a.mjs': `import './slow.mjs'; import { b } from './b.mjs'; export const a = b + 1`,
     'b.mjs': `import './a.mjs'; export const b = 1`,
   },
+  'a computed import of CommonJS whose unused branch cannot be bundled': {
+    'main.cjs': `import('./A.cjs'.toLowerCase()).then((a) => console.log(a.default))`,
+    'a.cjs': `module.exports = process.env.UNSET ? require('./b.mjs') : 1`,
+    'b.mjs': 'await 0',
+  },
   'an optional module whose package is not installed': {
     'main.mjs': `console.log(await import('./tracing.mjs').catch((error) => error.code))`,
     'tracing.mjs': `import { start } from 'absent'; start()`,
@@ -149,6 +154,20 @@ t.test('JavaScript falls back to the paths of tsconfig.json', async (t) => {
     'tsconfig.json': '{ "compilerOptions": { "paths": { "@app/*": ["./src/*"] } } }',
   }
   t.same(await running(t, files), ['1 true'])
+})
+
+t.test('TypeScript for CommonJS gets the default export of compiled code', async (t) => {
+  for (const [type, expected] of [
+    ['commonjs', 'number'],
+    ['module', 'object'],
+  ]) {
+    const files = {
+      'main.ts': `import(import.meta.dirname + '/a.cjs').then((a) => console.log(typeof a.default))`,
+      'a.cjs': 'exports.__esModule = true; exports.default = 1',
+      'package.json': JSON.stringify({ type }),
+    }
+    t.same(await running(t, files), [expected])
+  }
 })
 
 t.test('the stack of a computed import refers to its source', async (t) => {
