@@ -80,7 +80,7 @@ const PROGRAMS = {
   'a computed import of CommonJS whose unused branch cannot be bundled': {
     'main.cjs': `import('./A.cjs'.toLowerCase()).then((a) => console.log(a.default))`,
     'a.cjs': `module.exports = process.env.UNSET ? require('./b.mjs') : 1`,
-    'b.mjs': 'await 0',
+    'b.mjs': 'export {',
   },
   'an optional module whose package is not installed': {
     'main.mjs': `console.log(await import('./tracing.mjs').catch((error) => error.code))`,
@@ -168,6 +168,18 @@ t.test('TypeScript for CommonJS gets the default export of compiled code', async
     }
     t.same(await running(t, files), [expected])
   }
+})
+
+t.test('every process recognises the errors of better-sqlite3', async (t) => {
+  // The global stands in for the addon, which keeps the first class that it receives.
+  t.intercept(globalThis, 'addon', { value: {} })
+  const files = {
+    'main.cjs': `const SqliteError = require('better-sqlite3/lib/sqlite-error')
+      addon.Error ??= SqliteError
+      console.log(new addon.Error() instanceof SqliteError)`,
+    'node_modules/better-sqlite3/lib/sqlite-error.js': 'module.exports = class extends Error {}',
+  }
+  t.same(await running(t, files, (world) => world.node(1).output, { nodes: 2 }), ['true'])
 })
 
 t.test('the stack of a computed import refers to its source', async (t) => {
