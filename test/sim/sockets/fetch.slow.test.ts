@@ -21,7 +21,7 @@ t.test(
     const call = () => fetch('http://node-1').then(
       () => setTimeout(call, 400),
       ({ cause }) => console.log(cause.code, Math.round(process.uptime())))
-    setTimeout(call, 100)`
+    if (process.env.HOSTNAME === 'node-0') setTimeout(call, 100)`
     const main = async (world) => {
       world.partition([[0], [1]])
       await world.sleep(400_000)
