@@ -64,6 +64,8 @@ const OPTIONS = {
   },
 } satisfies BuildOptions
 
+const STAR_EXPORT = /\bexport\s*\*\s*from\s*(['"])(.+?)\1/g
+
 const quote = JSON.stringify
 /** Returns the quoted name of a module whose code `Bundler.generate` provides. */
 const generated = (kind: string, path: string): string => quote(`gyre-${kind}:${path}`)
@@ -79,6 +81,8 @@ export class Bundler {
   private readonly shared = new Map<string, unknown>()
   /** The files whose source is in the bundle, and whether each one has a top-level `await`. */
   private readonly hasAwait = new Map<string, boolean>()
+  /** The keys of the imports that refer to an `async` module. */
+  private readonly asyncImports = new Set<string>()
   /** For each CommonJS file, the CommonJS files that it requires and the code of its links. */
   private readonly scanned = new Map<string, { required: string[]; links: string[] }>()
 
@@ -149,7 +153,12 @@ export class Bundler {
     const awaits = (key: string): boolean =>
       key.startsWith('await:') ||
       [key, key.replace(/[?#][^/]*$/, '')].some((one) => hasAwait.get(fileOf(one)))
-    for (const [key, evaluation] of graph.evaluations(awaits)) {
+    const evaluations = graph.evaluations(awaits)
+    for (const [key, evaluation] of evaluations) {
+      for (const { path, original = path } of metafile.inputs[key].imports) {
+        if (evaluations.get(path) === 'async')
+          this.asyncImports.add(importKey(fileOf(key), original))
+      }
       const isCommonJs = metafile.inputs[key].format === 'cjs'
       if (hasAwait.has(fileOf(key))) this.modules.set(fileOf(key), { evaluation, isCommonJs })
     }
@@ -243,7 +252,7 @@ export class Bundler {
 
   private async reexport(file: string, from: string, exportDefault: string): Promise<string> {
     const hasDefault = await this.inspector.hasDefaultExport(file)
-    return `export * from ${from}; ${hasDefault ? exportDefault : ''}`
+    return `import ${from}; export * from ${from}; ${hasDefault ? exportDefault : ''}`
   }
 
   /** Declares the variables that `OPTIONS.define` refers to, without moving any line. */
@@ -251,6 +260,12 @@ export class Bundler {
     const text = this.files
       .read(file)
       .replaceAll(/\brequire\.main ===? module\b/g, 'import.meta.main')
+      // If a module is evaluated on demand, esbuild awaits it for `import`, but not for `export *`.
+      .replaceAll(STAR_EXPORT, (statement, mark, name) =>
+        this.asyncImports.has(importKey(file, name))
+          ? `import ${mark}${name}${mark};${statement}`
+          : statement,
+      )
     this.hasAwait.set(file, /\bawait\b/.test(text) && (await this.inspector.hasTopLevelAwait(file)))
     const hasMeta = /import\s*\.\s*meta|__dirname|__filename/.test(text)
     // TypeScript may be deployed as CommonJS, whereas an ES module has no `__dirname`.

@@ -70,6 +70,15 @@ const PROGRAMS = {
     'node_modules/dual/package.json': '{ "exports": { "import": "./a.mjs", "require": "./b.js" } }',
     'node_modules/dual/a.mjs': `export default 'imported'`,
   },
+  'index files that re-export a module with a top-level await': {
+    'main.mjs': `import { a } from './index.mjs'; import './cycle.mjs'; console.log(a)`,
+    'index.mjs': `export * from './a.mjs'`,
+    'a.mjs': `export const a = await new Promise((resolve) => setTimeout(resolve, 5, 'a'))`,
+    'cycle.mjs': `import './index.mjs'; export*from"./b.mjs"; import { read } from './user.mjs'
+      console.log(read())`,
+    'user.mjs': `import { b } from './cycle.mjs'; export const read = () => b`,
+    'b.mjs': `export const b = await new Promise((resolve) => setTimeout(resolve, 1, 'b'))`,
+  },
   'an import cycle with a top-level await': {
     'main.mjs': `import './first.mjs'; import { a } from './a.mjs'; console.log(a)`,
     'first.mjs': `console.log('first')`,
