@@ -16,6 +16,9 @@ const TWO_RUNS = `
 
 for (const [name, setup] of Object.entries({
   'a setup file has stubbed the global function': 'globalThis.fetch = () => {}',
+  'node:test has mocked the global function':
+    "(await import('node:test')).mock.method(globalThis, 'fetch', () => {})",
+  'the global function is a bound stub': 'globalThis.fetch = (() => {}).bind()',
   'undici no longer exposes its timers': `
     const { Module } = await import('node:module')
     const resolve = Module._resolveFilename
