@@ -49,6 +49,7 @@ export class BackgroundJobs implements ProcessJobs {
   readonly holdTime: (task: () => Promise<unknown>) => void
   private readonly instance: UserProcess
   private readonly deps: BackgroundJobsDeps
+  private readonly unstarted = new Set<Job<unknown>>()
   private drawCount = 0
 
   constructor(instance: UserProcess, deps: BackgroundJobsDeps) {
@@ -62,6 +63,7 @@ export class BackgroundJobs implements ProcessJobs {
   }
 
   run<T>(job: Job<T>, succeed: (result: T) => void, fail: AnyFunction): void {
+    if (!job.mayBlock) this.unstarted.add(job)
     this.later(() => this.adopt(job, succeed, fail))
   }
 
@@ -69,6 +71,7 @@ export class BackgroundJobs implements ProcessJobs {
     const resume = this.pending((callback, outcome) => callback(outcome))
     this.holdTime(async () => {
       if (!this.instance.alive) return
+      this.unstarted.delete(job)
       const isAwaited = blockedJobs < POOL_THREADS && !job.mayBlock
       const work = runOutside(async () => job.start()).then(
         (result) => this.afterDelay(() => resume(succeed, result)),
@@ -78,6 +81,17 @@ export class BackgroundJobs implements ProcessJobs {
       blockedJobs++
       void work.then(() => blockedJobs--)
       warnOfRealWork('work', this.instance, job.frames?.() ?? [])
+    })
+  }
+
+  /** Runs the requested jobs without their callbacks, as the thread pool does when Node.js exits. */
+  drain(): Promise<void> {
+    const jobs = [...this.unstarted]
+    return new Promise((resolve) => {
+      this.holdTime(async () => {
+        for (const job of jobs) await finishes(runOutside(async () => job.start()))
+        resolve()
+      })
     })
   }
 

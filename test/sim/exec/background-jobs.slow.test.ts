@@ -76,6 +76,24 @@ t.test('file work waits during a pause, and stops after a kill', async (t) => {
   }
 })
 
+t.test('an exit completes a requested write without its callback, unlike a kill', async (t) => {
+  const ends = { 'process.exit()': 'last', 'process.kill(process.pid, 9)': '' }
+  for (const [end, expected] of Object.entries(ends)) {
+    const entry = programOf(
+      t,
+      `const descriptor = await promisify(fs.open)(file, 'a')
+      process.on('SIGTERM', () => {
+        fs.write(descriptor, 'last', () => fs.writeSync(descriptor, ' callback'))
+        ${end}
+      })`,
+    )
+    await running(t, entry, async (world) => {
+      await world.stop(0)
+      t.equal(readFileSync(`${entry}.data`, 'utf8'), expected)
+    })
+  }
+})
+
 t.test('a process exits once its last job has finished', (t) => {
   const code = `clearInterval(ticks); for (let n = 0; n < 100; n++) await fs.promises.stat('.')
     console.log('done')`
