@@ -49,8 +49,11 @@ export class JobRunner {
     this.credit += accepts(summary) ? 1 : -1
     if (triesWarm && (first?.hash !== summary.hash || first.verdict !== summary.verdict)) {
       // The simulation depends on state that the cleaner cannot detect.
+      const hasVanished = first !== undefined && summary.verdict === 'pass'
+      const stands = hasVanished && !(await this.failsAgainIn(warm, job))
       this.reusesThreads = false
       await this.stopWorkers()
+      if (stands) return first
     }
     return summary
   }
@@ -59,6 +62,16 @@ export class JobRunner {
   async close(): Promise<void> {
     this.isClosed = true
     await this.stopWorkers()
+  }
+
+  /**
+   * Whether a failure can be blamed on the warm thread. Otherwise, the fresh run may have passed only
+   * by chance, or because of the files that the failed run has left behind.
+   */
+  private async failsAgainIn(warm: WorkerHandle, job: SweepJob): Promise<boolean> {
+    if (warm !== this.warm) return false
+    const again = await this.runIn(warm, job).catch(() => undefined)
+    return again?.verdict !== 'pass'
   }
 
   private async runFresh(job: SweepJob): Promise<RunSummary> {

@@ -1,3 +1,4 @@
+import { redirectUsageWarnings } from '../simulate/usage-warnings.js'
 import { HAS_NODE_INTERNALS } from '../sockets/node-internals.js'
 import { UnloadableError } from './module-run.js'
 import { serveParent } from './subordinate.js'
@@ -26,9 +27,14 @@ export type SweepWorkerMessage =
   | { readonly unloadable: string }
   | SweepResponse
 
+export interface SweepWarning {
+  readonly warning: string
+  readonly code: string
+}
+
 let cleaner: ThreadCleaner | undefined
 
-const post: (message: SweepWorkerMessage) => void = serveParent(
+const post: (message: SweepWorkerMessage | SweepWarning) => void = serveParent(
   async ({ job, cleans }: SweepRequest) => {
     if (cleans && HAS_NODE_INTERNALS) cleaner ??= new ThreadCleaner()
     const stopWatching = cleaner?.watchLoading()
@@ -44,4 +50,5 @@ const post: (message: SweepWorkerMessage) => void = serveParent(
     }
   },
 )
+redirectUsageWarnings((warning, code) => post({ warning, code }))
 post('ready')

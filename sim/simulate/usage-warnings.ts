@@ -11,6 +11,12 @@ type WarningCode = 'GYRE_PARTIAL_PARTITION' | 'GYRE_BAD_DURATION'
 
 /** The main file of the process, if it has defined a simulation and none has started since. */
 let unusedFile: string | undefined
+let emit = (message: string, code: string): void => process.emitWarning(message, { code })
+
+/** Passes this thread's warnings to a function instead of emitting them. */
+export function redirectUsageWarnings(receive: (message: string, code: string) => void): void {
+  emit = receive
+}
 
 /**
  * Warns of calls that are probably mistakes, once for each kind in a simulation. The calls keep their
@@ -55,7 +61,7 @@ export class UsageWarnings {
   private warn(code: WarningCode, message: string): void {
     if (this.emitted.has(code)) return
     this.emitted.set(code, message)
-    runOutside(() => process.emitWarning(message, { code }))
+    runOutside(() => emit(message, code))
   }
 }
 

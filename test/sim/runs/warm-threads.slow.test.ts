@@ -95,6 +95,29 @@ t.test('undetected state of an earlier seed does not fail a sweep', async (t) =>
   t.same([threads(), failed], ['1a 2b 3c', []])
 })
 
+t.test('a failure that only the used thread repeats does not fail a sweep', async (t) => {
+  const { threads, failed } = await sweep(t, '1..2', {
+    main: `${COUNT_RUNS}; assert.equal(runs, 1)`,
+  })
+  t.same([threads(), failed], ['1a 2a 2b 2a', []])
+})
+
+t.test('a failure is reported although its files make the repetition pass', async (t) => {
+  const main = `const isFirstStart = fs.mkdirSync(import.meta.dirname + '/' + world.seed, { recursive: true })
+    assert.ok(!isFirstStart || world.seed !== 2)`
+  t.same((await sweep(t, '1..2', { main })).failed, [2])
+})
+
+t.test('a sweep warns of a mistake once, even if its threads are replaced', async (t) => {
+  const warnings = t.capture(process, 'emitWarning')
+  const main = 'world.partition([[0], [world.seed]]); globalThis.earlier = true'
+  await sweep(t, '1..2', { main, options: 'nodes: 3' })
+  t.same(
+    warnings().map(({ args }) => args[1].code),
+    ['GYRE_PARTIAL_PARTITION'],
+  )
+})
+
 const KILL = {
   options: `durationMs: 1_000, network: { latency: { kind: 'constant', ms: 0 } },
     faults: [{ kind: 'kill', atMs: 10, nodes: [0] }]`,
