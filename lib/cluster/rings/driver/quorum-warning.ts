@@ -4,10 +4,13 @@ import type { MemberRoster } from '../../members/member-roster.js'
 
 /** Voters that start or restart together form a quorum well within this time. */
 const WARN_AFTER_MS = 30_000
+/** An election waits for the previous lease to expire, and waits again after a split vote. */
+const ELECTION_LEASES = 3
 const MAX_NAMED_IDS = 10
 
 interface QuorumWarningDeps {
   readonly name: string
+  readonly takeAfterMs: number
   readonly ownership: OwnershipProtocol
   readonly ringMembers: RingMembers
   readonly roster: Pick<MemberRoster, 'live' | 'isLive'>
@@ -40,10 +43,16 @@ export class QuorumWarning {
         notifier.log('info', { event: 'quorum', ring: name }, `ring "${name}" has a quorum again`)
     } else if (state === 'quorum') {
       this.state = { lostAt: now }
-    } else if (isLost && state !== 'warned' && now - state.lostAt >= WARN_AFTER_MS) {
+    } else if (isLost && state !== 'warned' && now - state.lostAt >= this.waitMs) {
       this.state = 'warned'
       this.warn([...new Set([...voters.ids, ...voters.next])])
     }
+  }
+
+  /** During an election, voters without the ring's role look like voters that have not opened it. */
+  private get waitMs(): number {
+    const { ringMembers, takeAfterMs } = this.deps
+    return Math.max(WARN_AFTER_MS, ringMembers.minority ? 0 : ELECTION_LEASES * takeAfterMs)
   }
 
   /**
@@ -66,7 +75,7 @@ export class QuorumWarning {
     const live = roster.live().map(({ id }) => id)
     // Voters come first, so that a shortened list still shows which of them are live.
     live.sort((one, other) => Number(voters.includes(other)) - Number(voters.includes(one)))
-    const problem = `ring "${name}" has had no quorum for ${WARN_AFTER_MS / 1_000} s, so this member cannot own its slots`
+    const problem = `ring "${name}" has had no quorum for ${Math.round(this.waitMs / 1_000)} s, so this member cannot own its slots`
     const facts = `the voters are ${formatIds(voters)}, and the live members are ${formatIds(live)}`
     const advice = ringMembers.minority
       ? 'start or reconnect the missing voters, and check that each voter sets the id option to its name in voters'

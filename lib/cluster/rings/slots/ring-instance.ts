@@ -158,7 +158,14 @@ export class RingInstance implements SlotWork {
     this.ring = ring
     this.ringMembers = ringMembers
     this.ownership = ownership
-    const quorumWarning = new QuorumWarning({ name, ownership, ringMembers, roster, notifier })
+    const quorumWarning = new QuorumWarning({
+      name,
+      takeAfterMs: settings.takeAfterMs,
+      ownership,
+      ringMembers,
+      roster,
+      notifier,
+    })
 
     // Create the components that run the user's work, transfer state and look up owners.
     const { drainMs } = settings

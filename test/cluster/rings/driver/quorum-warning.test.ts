@@ -80,3 +80,13 @@ t.test("voters without the ring's role are a quorum", async (t) => {
     t.same(notices, [])
   })
 })
+
+t.test('the wait for a long lease is not mistaken for absent voters', async (t) => {
+  await withMembers(async ({ world, clusters, notices, open }) => {
+    clusters[0].setTraits({ roles: ['worker'] })
+    const [ring] = [0, 1, 2].map((index) => open(index, { role: 'worker', stopAfterMs: 30_000 }))
+    await world.sleep(50_000)
+    t.ok(ring.owns('leader'))
+    t.same(notices, [])
+  })
+})
