@@ -11,6 +11,13 @@ import {
 /** The reserved ring name under which a probe requests its lease. */
 const PROBE_RING = 'gyre:probe'
 const MAX_SLOT = 65_535
+/** Even an unsteady member is a better owner than a successor that cannot reach the store. */
+const RESCUE_PROBES = 3
+/**
+ * After a database failover, DNS caches and connection pools let the members recover at different times.
+ * Without a longer wait, the first member to recover would receive every slot.
+ */
+const SHARED_OUTAGE = { minFailures: 3, successorRounds: 30 }
 
 interface LeaseStoreMonitorDeps extends Pick<RingDeps, 'cluster' | 'notifier' | 'runtime'> {
   readonly ring: WithdrawableRing
@@ -35,6 +42,8 @@ export class LeaseStoreMonitor implements LeaseRequestMonitor {
       ring: deps.ring,
       store: 'lease-store',
       probe: () => this.probe(),
+      blocksSlots: () => this.blocksSlots(),
+      rescueProbes: RESCUE_PROBES,
       mayWithdraw: () => this.mayWithdraw(),
       withdrawn: () => this.withdrawn(),
       returned: (hasRecovered) => this.returned(hasRecovered),
@@ -67,6 +76,7 @@ export class LeaseStoreMonitor implements LeaseRequestMonitor {
   private async probe(): Promise<boolean> {
     const { cluster, currentGeneration } = this.deps
     const { leases, ring } = currentGeneration()
+    if (leases?.isProbeEarly && !this.withdrawal.needsOwnProbe) return false
     // The ring does not use this slot, in case a custom store ignores the names of rings.
     const slot = Math.min(ring.slots, MAX_SLOT)
     const probing = leases?.probe(`${cluster}/${PROBE_RING}`, slot, STORE_PROBE_TIMEOUT_MS)
@@ -83,7 +93,25 @@ export class LeaseStoreMonitor implements LeaseRequestMonitor {
     const silentMs = this.withdrawal.silentTicks * STORE_TICK_MS
     // Late grants of a slow store can keep the leases valid.
     const hasExpired = silentMs >= currentGeneration().settings.takeAfterMs && !ring.owned.length
-    return hasExpired && !holdsState()
+    return hasExpired && !holdsState() && (!this.mayRecoverSoon() || this.blocksSlots())
+  }
+
+  private mayRecoverSoon(): boolean {
+    const { sharedFailures, successorRounds } = this.withdrawal
+    return (
+      sharedFailures >= SHARED_OUTAGE.minFailures && successorRounds < SHARED_OUTAGE.successorRounds
+    )
+  }
+
+  /** A handoff needs a valid lease, so this member keeps even the slots that are assigned to others. */
+  private blocksSlots(): boolean {
+    const { ownership, ringMembers } = this.deps.currentGeneration()
+    const { id, claims } = ownership
+    // The successors of a member that has withdrawn for another reason need no handoff.
+    if (ringMembers.isUnannounced(id)) return false
+    for (let slot = 0; slot < claims.slots; slot++)
+      if (claims.holder(slot) === id && ringMembers.target(slot) !== id) return true
+    return false
   }
 
   private withdrawn(): void {

@@ -37,6 +37,10 @@ interface StoreWithdrawalDeps {
   readonly store: Exclude<WithdrawalReason, 'user'>
   /** Resolves with whether the store responds within `STORE_PROBE_TIMEOUT_MS`. Never rejects. */
   readonly probe: () => Promise<boolean>
+  /** Returns whether this member blocks slots that it can neither serve nor hand off. */
+  readonly blocksSlots?: () => boolean
+  /** The number of successful probes that end a withdrawal if no successor reaches the store. */
+  readonly rescueProbes?: number
   readonly mayWithdraw?: () => boolean
   readonly withdrawn: () => void
   /** `hasRecovered` is false if the member returns only because no successor is left. */
@@ -59,6 +63,8 @@ export class StoreWithdrawal {
   isWithdrawn = false
   /** The number of ticks for which this member has needed the store without getting a response. */
   silentTicks = 0
+  /** The number of rounds of the current outage in which no successor has reached the store either. */
+  sharedFailures = 0
   private readonly deps: StoreWithdrawalDeps
   private readonly topic: string
   /** The numbers of consecutive successful probes, by this member and by its successors. */
@@ -87,6 +93,16 @@ export class StoreWithdrawal {
     return this.silentTicks === 0 && !this.isWithdrawn && this.isAnnounced
   }
 
+  /** The number of consecutive rounds in which a successor has reached the store. */
+  get successorRounds(): number {
+    return this.streaks.successors.length
+  }
+
+  /** Whether a probe of this member can prevent or end a withdrawal. */
+  get needsOwnProbe(): boolean {
+    return this.isWithdrawn || this.successorRounds > 0
+  }
+
   /** Records that an operation of the store has succeeded. */
   readonly responded = (): void => {
     this.silentTicks = 0
@@ -100,7 +116,7 @@ export class StoreWithdrawal {
     if (this.isWithdrawn || this.silentTicks >= PROBE_AFTER_TICKS) {
       void own.extend(() => this.probe())
       void successors.extend(() => this.probeOnSuccessors())
-    } else successors.length = 0
+    } else successors.length = this.sharedFailures = 0
     if (this.isWithdrawn) this.returnIfRecovered()
     else this.withdrawIfCutOff()
     this.isAnnounced ||= ring.setWithdrawnFor(store, this.isWithdrawn)
@@ -108,13 +124,13 @@ export class StoreWithdrawal {
 
   /** Includes the slots that this member cannot acquire, because the store holds the leases. */
   private hasSlots(): boolean {
-    const { ring } = this.deps
-    return ring.owned.length > 0 || Boolean(ring.loads().get(ring.peers.self.id))
+    const { ring, blocksSlots } = this.deps
+    return ring.owned.length > 0 || blocksSlots?.() || Boolean(ring.loads().get(ring.peers.self.id))
   }
 
   private withdrawIfCutOff(): void {
     const { ring, mayWithdraw, withdrawn } = this.deps
-    const isCutOff = this.isOutage && this.streaks.successors.length >= MIN_SUCCESSOR_PROBES
+    const isCutOff = this.isOutage && this.successorRounds >= MIN_SUCCESSOR_PROBES
     if (!isCutOff || mayWithdraw?.() === false) return
     const isRelapse = ring.peers.clock.now() - this.returnedAt < RELAPSE_MS
     const doubled = Math.min(2 * this.recoveryProbes, MAX_RECOVERY_PROBES)
@@ -125,8 +141,9 @@ export class StoreWithdrawal {
 
   private returnIfRecovered(): void {
     const { own, successors } = this.streaks
+    const { rescueProbes = MIN_RECOVERY_PROBES } = this.deps
     // A longer wait would prolong an outage if the successors have lost the store meanwhile.
-    const needed = successors.length > 0 ? this.recoveryProbes : MIN_RECOVERY_PROBES
+    const needed = successors.length > 0 ? this.recoveryProbes : rescueProbes
     const hasRecovered = own.length >= needed
     if (!hasRecovered && this.successors.length > 0) return
     this.returnedAt = this.deps.ring.peers.clock.now()
@@ -172,6 +189,7 @@ export class StoreWithdrawal {
     } catch {
       // A member of an earlier release has no handler, and is therefore never a reason to withdraw.
       this.offset += MAX_PEERS
+      this.sharedFailures++
       return false
     }
   }

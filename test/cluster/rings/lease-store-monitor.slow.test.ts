@@ -199,3 +199,35 @@ t.test('a withdrawn member returns if its last successor crashes', (t) =>
     { nodes: 2 },
   ),
 )
+
+t.test('a recovered member soon replaces a successor that has lost the store too', (t) =>
+  withLeader(async ({ world, links, first, failover, failback, events }) => {
+    links[first] = rejecting
+    await failover()
+    links.splice(0, 3, rejecting, rejecting, rejecting)
+    links[first] = undefined
+    await world.sleep(5_000)
+    t.same(events, ['leases-withdrawn', 'leases-returned'])
+    t.ok((await failback()) < 10)
+  }),
+)
+
+for (const [name, link, maxProbes] of [
+  ['silent', silent, 20],
+  ['rejecting', rejecting, 120],
+] as const) {
+  t.test(`a store that is ${name} for all members receives few probes, and slots move late`, (t) =>
+    withLeader(
+      async ({ world, rings, links, first, requests, events }) => {
+        links.push(link, link, link)
+        await world.sleep(40_000)
+        t.ok(requests.filter(isProbe).length <= maxProbes)
+        links.fill(undefined)[first] = link
+        await world.sleep(25_000)
+        t.same(events, [], 'the last member has time to recover')
+        await world.until(() => rings.flatMap(({ owned }) => owned).length === 16, 15_000)
+      },
+      { slots: 16 },
+    ),
+  )
+}
