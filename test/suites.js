@@ -5,6 +5,8 @@
 //     NAME.real.test.ts    Uses real time, sockets or processes, and mostly waits.
 //     NAME.alone.test.ts   Uses real time, and cannot run beside another file that does.
 //
+// The release check runs a long test instead of CI if ".release" precedes the suffix.
+//
 // test/runner/scheduler.js decides which files run at the same time.
 import { readdirSync, readFileSync } from 'node:fs'
 
@@ -60,30 +62,6 @@ function isPortable(file) {
   return isDeterministic(kindOf(file))
 }
 
-/**
- * The long tests that the release check runs instead of CI. They test what accompanies the library:
- * the examples, the packaging, the deployment files, the site, the published experiments and the
- * benchmarks. They also run the releases before the previous one, and costly trials of features that
- * other tests cover in CI.
- */
-const RELEASE_ONLY = [
-  /\.release\.\w+\.test\.ts$/,
-  /^test\/(bench|deploy|examples)\//,
-  /^test\/package\/(?!consumers\.|install\.)/,
-  /^test\/docs\/(error-listeners|event-streams|job-recipes|signals|snippets|web)\.real\./,
-  /^test\/site\//,
-  /^test\/sim\/experiments\/published\./,
-  /^test\/cli\/demo\/demo\.real\./,
-  /^test\/adapters\/http\/frameworks\./,
-  /^test\/sim\/report\/browser\./,
-  /^test\/observe\/page-(entities|network|repairs)\./,
-  /^test\/adapters\/sidecar\/(fleet|services)\./,
-  /^test\/network\/wire\/dissector\./,
-  /^test\/released\/(dropped-messages|kept-tasks|logs|older-[\w-]+|task-rules)\./,
-  /^test\/sim\/(command\/time-limit|exhaustive\/ownership-search)\./,
-  /^test\/entities\/operations\/many-keys\./,
-]
-
 /** The tests that CI runs with the previous release, and the release check with the older releases. */
 const FOR_EACH_RELEASE = `
   entities entity-messages programs rolling.alone rolling-balance rolling-entities.alone stored types`
@@ -94,7 +72,7 @@ const FOR_EACH_RELEASE = `
 /** Returns the name of the one suite in which CI or the release check runs a file. */
 function suiteOf(file) {
   if (kindOf(file) === 'quick') return 'quick'
-  if (RELEASE_ONLY.some((pattern) => pattern.test(file))) return 'release-check'
+  if (file.includes('.release.')) return 'release-check'
   if (file.startsWith('test/package/consumers.')) return 'consumers'
   if (kindOf(file) === 'slow') return isIn(file, 'twins') ? 'twins' : 'slow'
   return isIn(file, 'released') ? 'released' : 'long'

@@ -7,7 +7,7 @@ import { posix } from '../support/systems.js'
 import { FakeTerminal } from './terminal.js'
 
 // The service itself is installed and tested in test/package/install.real.test.ts and
-// test/package/new-service.real.test.ts.
+// test/package/new-service.release.real.test.ts.
 
 /** Creates a minimal gyre package that contains the files that `init` needs. */
 function packageIn(folder: string): string {

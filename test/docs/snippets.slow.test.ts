@@ -75,18 +75,18 @@ t.test('every code block runs on four simulated members', async (t) => {
   t.ok(left.length <= 2, 'at most two code blocks are not run')
   for (const block of BLOCKS) {
     const { where, notRun, needsSockets } = block
-    // test/docs/snippets.real.test.ts runs the blocks that need sockets, and test/examples/examples.real.test.ts
+    // test/docs/snippets.release.real.test.ts runs the blocks that need sockets, and test/examples/examples.release.real.test.ts
     // runs the README's programs.
     if (notRun !== undefined || needsSockets || /^(README|docs\/tutorial)/.test(where)) continue
-    // test/deploy/node-cluster.real.test.ts runs the files of the PM2 page together.
+    // test/deploy/node-cluster.release.real.test.ts runs the files of the PM2 page together.
     if (where.includes('/pm2.md')) continue
     // test/docs/deployment.real.test.ts runs this page's program with its files.
     if (where.includes('/deployment.md')) continue
-    // test/examples/swarm.real.test.ts runs this page's program on a private DHT.
+    // test/examples/swarm.release.real.test.ts runs this page's program on a private DHT.
     if (where.includes('/swarm.md')) continue
-    // test/docs/web.real.test.ts runs the web guide on the real frameworks.
+    // test/docs/web.release.real.test.ts runs the web guide on the real frameworks.
     if (where.includes('/web.md')) continue
-    // test/package/next.real.test.ts runs this file in Next.js.
+    // test/package/next.release.real.test.ts runs this file in Next.js.
     if (where.includes('/installation.md')) continue
     // test/docs/job-recipes.slow.test.ts runs the files of this page together.
     if (where.includes('/job-recipes.md')) continue
@@ -96,7 +96,7 @@ t.test('every code block runs on four simulated members', async (t) => {
     if (where.includes('guides/simulator.md')) continue
     // test/docs/deploy-changes.slow.test.ts deploys the code of this page.
     if (where.includes('/deploy-changes.md')) continue
-    // test/docs/error-listeners.real.test.ts runs the blocks that listen for the errors of the process.
+    // test/docs/error-listeners.release.real.test.ts runs the blocks that listen for the errors of the process.
     if (block.code.includes('uncaughtException')) continue
     await t.resolves(runBlock(block), where)
   }

@@ -4,7 +4,7 @@ import { Entity, memoryStore } from '../../../lib/entities/index.js'
 import type { Cluster, RingPeers } from '../../../lib/index.js'
 import { keyOn, withMembers } from '../members.js'
 
-// These tests imitate older members. test/released/older-hosts.alone.test.ts uses their real builds.
+// These tests imitate older members. test/released/older-hosts.release.alone.test.ts uses their real builds.
 
 const ADVICE = /member "node-0" runs a release .* install 3b821f5b on every member first/
 

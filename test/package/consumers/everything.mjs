@@ -1,4 +1,4 @@
-// A smoke test that uses each main feature once. test/package/runtimes.real.test.ts runs it in other
+// A smoke test that uses each main feature once. test/package/runtimes.release.real.test.ts runs it in other
 // JavaScript runtimes and Node.js versions.
 import { createServer } from 'node:http'
 import { joinCluster, newIdentity, newKey } from 'gyre'

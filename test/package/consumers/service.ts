@@ -1,4 +1,4 @@
-// A typical user program. test/package/projects.real.test.ts compiles it with compiler settings that are
+// A typical user program. test/package/projects.release.real.test.ts compiles it with compiler settings that are
 // common in users' projects.
 import { SwimNode } from 'gyre/core'
 import { runsOnRing } from 'gyre/cron'

@@ -13,7 +13,7 @@ import { until } from '../support/until.js'
 import { SavedPage } from './saved-page.js'
 
 // Runs the code blocks of docs/guides/web.md on the real frameworks.
-// test/docs/event-streams.real.test.ts runs the browser's blocks.
+// test/docs/event-streams.release.real.test.ts runs the browser's blocks.
 
 /** Each function completes a recipe to a module that exports a request listener. */
 const FRAMEWORKS: Record<string, (recipe: string) => string> = {

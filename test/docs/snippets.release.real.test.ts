@@ -17,8 +17,8 @@ import { BETTER_SQLITE, NODE_WITH_SQLITE, noSqlite } from '../support/runtimes.j
 // own servers.
 
 const blocks = BLOCKS.filter(({ where, notRun }) => {
-  // test/examples/examples.real.test.ts runs the README's program, and test/docs/tutorial.real.test.ts runs the tutorial.
-  // test/deploy/node-cluster.real.test.ts runs the files of the PM2 page, and test/docs/web.real.test.ts the web guide.
+  // test/examples/examples.release.real.test.ts runs the README's program, and test/docs/tutorial.real.test.ts runs the tutorial.
+  // test/deploy/node-cluster.release.real.test.ts runs the files of the PM2 page, and test/docs/web.release.real.test.ts the web guide.
   // test/docs/simulator-guide.slow.test.ts runs the simulator guide.
   return (
     notRun === undefined &&

@@ -32,13 +32,13 @@ const PROGRAMS: Record<string, (seed: string, t: Test) => readonly string[]> = {
 }
 
 for (const block of BLOCKS.filter(({ savedAs, code }) => savedAs && code.includes('SIGINT'))) {
-  // The files of the PM2 page work only together. test/deploy/node-cluster.real.test.ts runs and stops them.
+  // The files of the PM2 page work only together. test/deploy/node-cluster.release.real.test.ts runs and stops them.
   if (block.where.includes('/pm2.md')) continue
   // This program needs its secrets, so test/docs/deployment.real.test.ts sends its signals.
   if (block.where.includes('/deployment.md')) continue
   // These files work only together, so test/docs/tutorial.real.test.ts runs and stops them.
   if (block.where.includes('/tutorial-jobs.md')) continue
-  // The swarm's program needs a private DHT, so test/examples/swarm.real.test.ts sends its signals.
+  // The swarm's program needs a private DHT, so test/examples/swarm.release.real.test.ts sends its signals.
   if (block.where.includes('/swarm.md')) continue
   PROGRAMS[`${block.where}, ${block.savedAs}`] = (seed, t) => {
     const code = block.code

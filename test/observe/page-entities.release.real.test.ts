@@ -13,7 +13,7 @@ import { until } from '../support/until.js'
 
 // An operator finds and repairs six faults with the status page and the runbooks. The page comes
 // from an agent of the built package. The agent hosts no entities, so everything that the page shows
-// must come from other members. test/deploy/alerts.slow.test.ts checks the alerts of the same faults.
+// must come from other members. test/deploy/alerts.release.slow.test.ts checks the alerts of the same faults.
 
 const CHROMIUM = '/usr/bin/chromium'
 const TOKEN = 'a-token-of-some-length'
