@@ -21,6 +21,7 @@ const {
   PUBLIC_LAYERS,
   FOLDER_ORDER,
   TESTING_ENTRY_POINTS,
+  RESTRICTED_FOLDERS,
   IMPORTED_BY,
   IMPURE_GLOBALS,
 } = untypedRules as {
@@ -29,6 +30,7 @@ const {
   readonly PUBLIC_LAYERS: readonly string[]
   readonly FOLDER_ORDER: Readonly<Record<string, readonly string[]>>
   readonly TESTING_ENTRY_POINTS: Readonly<Record<string, string>>
+  readonly RESTRICTED_FOLDERS: Readonly<Record<string, readonly string[]>>
   readonly IMPORTED_BY: Readonly<Record<string, readonly string[]>>
   readonly IMPURE_GLOBALS: readonly string[]
 }
@@ -166,7 +168,10 @@ t.test('within a layer, a folder imports only the folders that are listed before
   const offenders = Object.entries(FOLDER_ORDER).flatMap(([root, order]) => {
     const folders = readdirSync(root, { withFileTypes: true })
       .filter((entry) => entry.isDirectory())
-      .map(({ name }) => name)
+      .flatMap(({ name }) => {
+        const isGroup = order.some((listed) => isInside(listed, name))
+        return isGroup ? readdirSync(`${root}/${name}`).map((part) => `${name}/${part}`) : name
+      })
       .filter((name) => LAYERS.every(({ path }) => path !== `${root}/${name}`))
     const unlisted = folders
       .filter((name) => !order.includes(name))
@@ -185,6 +190,15 @@ t.test('within a layer, a folder imports only the folders that are listed before
       return layerOf(file) === layerOf(target) && rankOf(target) > rankOf(file)
     })
     return unlisted.concat(missing, backward)
+  })
+  t.same(offenders, [])
+})
+
+t.test('only the listed sources import a restricted folder', async (t) => {
+  const offenders = Object.entries(RESTRICTED_FOLDERS).flatMap(([folder, users]) => {
+    const mayImport = (file) =>
+      [folder, ...users].some((one) => file === one || isInside(file, one))
+    return findImports(({ file, target }) => isInside(target, folder) && !mayImport(file))
   })
   t.same(offenders, [])
 })

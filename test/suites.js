@@ -42,8 +42,8 @@ export function processOf(file) {
 
 function slowProcessOf(file) {
   if (/^test\/entities\/(stores|trouble)\//.test(file)) return 'slow/stores'
-  if (file.startsWith('test/sim/entities/')) return 'slow/entity-sweeps'
-  if (file.startsWith('test/sim/exhaustive/')) return 'slow/searches'
+  if (file.startsWith('test/sim/self-tests/entities/')) return 'slow/entity-sweeps'
+  if (file.startsWith('test/sim/self-tests/exhaustive/')) return 'slow/searches'
   if (isIn(file, 'entities')) return 'slow/entities'
   if (isIn(file, 'cache', 'cluster', 'membership', 'rings', 'system')) return 'slow/cluster'
   return file.split('/', 2).join('/')

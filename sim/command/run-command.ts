@@ -1,5 +1,5 @@
 import { type Terminal, parseIntegerFlag } from '../../lib/terminal/index.js'
-import type { Experiment, Row } from '../experiments/index.js'
+import type { Experiment, Row } from '../self-tests/experiments/index.js'
 import { prepareOutputs, writeAll } from '../report/outputs.js'
 import type { RunEventRecorder } from '../report/run-event-recorder.js'
 import type { Outcome } from '../runs/outcome.js'

@@ -1,5 +1,5 @@
 import { PROFILES } from '../../lib/membership/core/index.js'
-import { ALL_PLANTS } from '../plants/index.js'
+import { ALL_PLANTS } from '../self-tests/plants/index.js'
 import { SimError } from '../plans/sim-error.js'
 
 type Size = 'nodes' | 'durationMs' | 'settleMs'

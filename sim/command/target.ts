@@ -1,5 +1,5 @@
 import { basename } from 'node:path'
-import type { Experiment } from '../experiments/index.js'
+import type { Experiment } from '../self-tests/experiments/index.js'
 import type { Plan } from '../plans/plan.js'
 import { SimError } from '../plans/sim-error.js'
 import { modulePlan, simulationOf } from '../runs/module-run.js'

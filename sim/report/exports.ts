@@ -3,7 +3,7 @@ import { failuresOf, formatFinding } from '../runs/failures.js'
 import { tokenOf, type Outcome } from '../runs/outcome.js'
 import type { Message, MessageRecorder } from './message-recorder.js'
 import { escapeXml } from './escape-xml.js'
-import { appliedFaults, lasts } from '../simulate/fault-descriptions.js'
+import { appliedFaults, lasts } from '../simulate/faults/fault-descriptions.js'
 
 /** One test case in a JUnit XML report. */
 export interface TestCase {

@@ -1,7 +1,7 @@
 import type { OwnershipHistory } from '../checks/rings/ownership-history.js'
 import type { CountSpan } from '../checks/step-counter.js'
 import type { Outcome } from '../runs/outcome.js'
-import { type AppliedFault, formatDuration } from '../simulate/fault-descriptions.js'
+import { type AppliedFault, formatDuration } from '../simulate/faults/fault-descriptions.js'
 
 /** The summary and the report show at most this many rings. */
 export const MAX_RINGS = 8

@@ -1,5 +1,5 @@
 import * as core from '../../lib/membership/core/index.js'
-import { FaultRecorder } from '../simulate/fault-recorder.js'
+import { FaultRecorder } from '../simulate/faults/fault-recorder.js'
 import type { Observer } from '../world/observer.js'
 import { isGone, type MeasuredWorld } from '../runs/run-measurements.js'
 

@@ -7,7 +7,7 @@ import {
   sentence,
   sidesOf,
   type AppliedFault,
-} from '../simulate/fault-descriptions.js'
+} from '../simulate/faults/fault-descriptions.js'
 import type { RunEventRecorder, FalseDeath } from './run-event-recorder.js'
 import { ownershipSummary } from './ownership-summary.js'
 

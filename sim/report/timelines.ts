@@ -6,7 +6,7 @@ import {
   appliedFaults,
   lasts,
   type AppliedFault,
-} from '../simulate/fault-descriptions.js'
+} from '../simulate/faults/fault-descriptions.js'
 import type { MessageRecorder } from './message-recorder.js'
 import { type Bar, coarsen, during, lane, nodeRows, row, scale } from './timeline-rows.js'
 

@@ -1,7 +1,7 @@
 import type { Violation } from '../checks/index.js'
 import type { LimitTimer } from '../checks/limit-timer.js'
 import { FIGURES, formatFigure, isWithinLimit, NEVER_MS } from '../plans/figures.js'
-import type { InjectedFault } from '../simulate/injected-faults.js'
+import type { InjectedFault } from '../simulate/faults/injected-faults.js'
 import type { RunLog } from '../simulate/run-log.js'
 import type { Plan } from '../plans/plan.js'
 import type { RunMeasurements } from './run-measurements.js'

@@ -1,5 +1,5 @@
-import { BALANCE_SWEEP } from '../entities/balance-sweep.js'
-import { ENTITY_SWEEPS } from '../entities/entity-sweeps.js'
+import { BALANCE_SWEEP } from '../self-tests/entities/balance-sweep.js'
+import { ENTITY_SWEEPS } from '../self-tests/entities/entity-sweeps.js'
 import { type ShippedSimulation, USER_CODE_SWEEPS } from '../simulate/user-code-sweeps.js'
 
 /** The simulations that `gyre sim` can run by name. */

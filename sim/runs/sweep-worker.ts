@@ -1,4 +1,4 @@
-import { redirectUsageWarnings } from '../simulate/usage-warnings.js'
+import { redirectUsageWarnings } from '../simulate/world/usage-warnings.js'
 import { HAS_NODE_INTERNALS } from '../sockets/node-internals.js'
 import { UnloadableError } from './module-run.js'
 import { serveParent } from './subordinate.js'

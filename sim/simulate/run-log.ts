@@ -2,9 +2,9 @@ import { printable } from '../../lib/base/printable.js'
 import { truncate } from '../../lib/base/truncate.js'
 import type { Plan } from '../plans/plan.js'
 import { isUnderlyingFrame } from './thrown-violation.js'
-import type { SimulatedWorld } from './simulated-world.js'
-import { appliedFaults, describeFault, lasts } from './fault-descriptions.js'
-import { FaultRecorder } from './fault-recorder.js'
+import type { SimulatedWorld } from './world/simulated-world.js'
+import { appliedFaults, describeFault, lasts } from './faults/fault-descriptions.js'
+import { FaultRecorder } from './faults/fault-recorder.js'
 import { plainText } from './plain-text.js'
 
 /** The limits of the excerpt that a terminal shows. */

@@ -1,8 +1,8 @@
-import { captureFrames } from './call-site.js'
+import { captureFrames } from './context/call-site.js'
 import type { Fault } from '../plans/plan.js'
-import type { SimulateOptions } from './simulate-options.js'
-import type { SimulatedWorld } from './simulated-world.js'
-import { warnIfNeverRun } from './usage-warnings.js'
+import type { SimulateOptions } from './world/simulate-options.js'
+import type { SimulatedWorld } from './world/simulated-world.js'
+import { warnIfNeverRun } from './world/usage-warnings.js'
 
 /** A simulation that `gyre sim` can run with any seed. Create one with `simulation()`. */
 export interface Simulation {

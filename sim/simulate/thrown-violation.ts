@@ -2,7 +2,7 @@ import { sep } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { errorMessage } from '../../lib/base/error.js'
 import type { Violation } from '../checks/index.js'
-import type { SimulatedWorld } from './simulated-world.js'
+import type { SimulatedWorld } from './world/simulated-world.js'
 
 const MAX_FRAMES = 12
 /** The limit also ends a circular chain. */

@@ -1,8 +1,8 @@
 import type { ClusterRingOptions } from '../../lib/cluster/index.js'
-import type { SimulatedWorld } from './simulated-world.js'
-import type { SimulatedNode } from './simulated-node.js'
+import type { SimulatedWorld } from './world/simulated-world.js'
+import type { SimulatedNode } from './world/simulated-node.js'
 import type { Simulation } from './simulation.js'
-import { DRAIN_MS, DURATION_MS, NODES, sweepFaults, type Mode } from './user-code-faults.js'
+import { DRAIN_MS, DURATION_MS, NODES, sweepFaults, type Mode } from './faults/user-code-faults.js'
 
 const SLOTS = 16
 const KEYS = 24

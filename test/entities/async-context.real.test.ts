@@ -8,7 +8,7 @@ import {
   exportEntities,
 } from '../../lib/entities/index.js'
 import { joinCluster } from '../../lib/index.js'
-import { simulatedEntityStore } from '../../sim/simulate/simulated-entity-store.js'
+import { simulatedEntityStore } from '../../sim/simulate/processes/simulated-entity-store.js'
 import { until } from '../support/until.js'
 
 const context = new AsyncLocalStorage<string>()

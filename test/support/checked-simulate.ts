@@ -2,7 +2,7 @@
 // in every test ends with a check for leaks and for violated invariants.
 import { violations } from '../../lib/base/invariant.js'
 import { simulate as simulateUnchecked } from '../../sim/simulate/simulate.js'
-import type { SimulatedWorld } from '../../sim/simulate/simulated-world.js'
+import type { SimulatedWorld } from '../../sim/simulate/world/simulated-world.js'
 import { leaksOf } from './entity-leaks.js'
 
 /** The census cannot see a call that a handoff or a link holds, so such a call gets time to end. */

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import t, { type Test } from 'tap'
 import ts from 'typescript'
 import type { ClusterRing, Invalidation, SlotContext } from '../../../lib/index.js'
-import { countersOf } from '../../../sim/experiments/linearizability.js'
+import { countersOf } from '../../../sim/self-tests/experiments/linearizability.js'
 import { withRings } from './with-rings.js'
 
 // Tests what happens after a slot has temporarily had two owners, when the original owner keeps the
@@ -87,7 +87,7 @@ t.test('the documented recipe for caching stored data loses no confirmed write',
 
 t.test('the linearizability experiment uses the documented recipe verbatim', async (t) => {
   t.match(RECIPE, /reportStaleToken/)
-  t.equal(recipeOf('sim/experiments/linearizability.ts'), RECIPE)
+  t.equal(recipeOf('sim/self-tests/experiments/linearizability.ts'), RECIPE)
 })
 
 t.test(

@@ -8,7 +8,7 @@ import {
 import type { Cluster } from '../../../lib/index.js'
 import { Ring } from '../../../lib/rings/placement/index.js'
 import { simulate } from '../../../sim/index.js'
-import { sharedDatabaseOf } from '../../../sim/simulate/shared-database.js'
+import { sharedDatabaseOf } from '../../../sim/simulate/world/shared-database.js'
 import { type World, sleep } from '../members.js'
 
 // Deploys a new `version` under load in the simulator, and compares the stored work with the work that

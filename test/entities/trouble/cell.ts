@@ -13,7 +13,7 @@ import {
 } from '../../../lib/entities/index.js'
 import type { Cluster } from '../../../lib/index.js'
 import type { SimulatedNode } from '../../../sim/index.js'
-import { sharedDatabaseOf } from '../../../sim/simulate/shared-database.js'
+import { sharedDatabaseOf } from '../../../sim/simulate/world/shared-database.js'
 import { sleep } from '../members.js'
 import { Hosts, withHosts, within } from './hosts.js'
 import { KINDS, type Kind, STEPS, Subject, type SubjectEnv, TIMEOUT_MS } from './kinds.js'

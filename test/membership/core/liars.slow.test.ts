@@ -13,7 +13,7 @@ import { claim, packet } from './rig.js'
 import type { Stream } from '../../../lib/network/transport/index.js'
 import { draw } from '../../../sim/network/draw.js'
 import { simulate, type SimulatedWorld } from '../../../sim/index.js'
-import type { UserProcess } from '../../../sim/simulate/user-process.js'
+import type { UserProcess } from '../../../sim/simulate/processes/user-process.js'
 import { rounds } from '../../support/rounds.js'
 import { LyingTransport, Twister } from './liar.js'
 

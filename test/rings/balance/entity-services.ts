@@ -1,6 +1,6 @@
 import { Entity, EntityTask, entities } from '../../../lib/entities/index.js'
 import { type SimulatedWorld, simulate } from '../../../sim/index.js'
-import { sharedDatabaseOf } from '../../../sim/simulate/shared-database.js'
+import { sharedDatabaseOf } from '../../../sim/simulate/world/shared-database.js'
 import { MEASURED_MS, WARM_UP_MS, randomOf, wait } from './service.js'
 
 const HOSTS = 4

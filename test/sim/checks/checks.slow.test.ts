@@ -9,7 +9,7 @@ import {
 } from '../../../sim/checks/index.js'
 import { DatagramDecoder } from '../../../sim/checks/datagram-decoder.js'
 import { EMPTY_PLAN, type Plan, run, World } from '../../../sim/index.js'
-import { injectBug } from '../../../sim/plants/index.js'
+import { injectBug } from '../../../sim/self-tests/plants/index.js'
 import t from 'tap'
 
 t.test('false deaths are reported at the default loss rate, and among three members', async (t) => {

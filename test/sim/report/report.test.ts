@@ -3,7 +3,7 @@ import { EMPTY_PLAN, run, type Plan } from '../../../sim/index.js'
 import { runPage } from '../../../sim/report/run-page.js'
 import { chartsOf } from '../../../sim/report/charts.js'
 import { MessageRecorder } from '../../../sim/report/message-recorder.js'
-import { formatNodeList } from '../../../sim/simulate/fault-descriptions.js'
+import { formatNodeList } from '../../../sim/simulate/faults/fault-descriptions.js'
 import { TimeSeries } from '../../../sim/runs/time-series.js'
 
 function recorded(plan: Partial<Plan>, kept?: number) {

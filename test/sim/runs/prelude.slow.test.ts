@@ -1,7 +1,7 @@
 import t from 'tap'
 import { ABSENT, FAULTY, LEFT } from '../../../lib/membership/core/index.js'
 import { planOf, PRELUDES, readScenario, run, scenario } from '../../../sim/index.js'
-import { findInjectedBug } from '../../../sim/experiments/negative-controls.js'
+import { findInjectedBug } from '../../../sim/self-tests/experiments/negative-controls.js'
 import { tokenOf, type Outcome } from '../../../sim/runs/outcome.js'
 import type { MeasuredWorld } from '../../../sim/runs/run-measurements.js'
 import { World } from '../../../sim/world/world.js'

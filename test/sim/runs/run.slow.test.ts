@@ -1,5 +1,5 @@
 import { shrink } from '../../../sim/runs/shrink.js'
-import { bugSearchPlan } from '../../../sim/experiments/negative-controls.js'
+import { bugSearchPlan } from '../../../sim/self-tests/experiments/negative-controls.js'
 import {
   compareTwins,
   EMPTY_PLAN,

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { bugSearchPlan } from '../../../sim/experiments/negative-controls.js'
+import { bugSearchPlan } from '../../../sim/self-tests/experiments/negative-controls.js'
 import { EMPTY_PLAN, type Plan, run } from '../../../sim/index.js'
 import { decodeToken, encodeToken } from '../../../sim/runs/token.js'
 

@@ -14,7 +14,7 @@ import { isSoak } from '../../support/soak.js'
 
 t.test('the cluster survives every kind of fault', async (t) => {
   for (const kind of Object.keys(FAULTS) as FaultKind[]) {
-    // These faults need application code, so test/sim/simulate/callback-faults.test.ts covers them.
+    // These faults need application code, so test/sim/simulate/faults/callback-faults.test.ts covers them.
     if (kind === 'misbehave' || kind === 'weight') continue
     const { about } = FAULTS[kind]
     const befalls =

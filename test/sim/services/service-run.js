@@ -5,7 +5,7 @@
 // runs after the recovery. Either function throws if a guarantee is broken.
 import assert from 'node:assert/strict'
 import { simulate } from 'gyre/sim'
-import { defaultFaultKinds } from '../../../sim/simulate/simulate-options.ts'
+import { defaultFaultKinds } from '../../../sim/simulate/world/simulate-options.ts'
 
 export const NODES = 3
 export const ALL = [0, 1, 2]

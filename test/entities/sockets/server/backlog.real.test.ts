@@ -6,7 +6,7 @@ import { WebSocket } from 'ws'
 import { Entity, type EntityOptions, entities } from '../../../../lib/entities/index.js'
 import { entitySockets } from '../../../../lib/entities/sockets/server/index.js'
 import { type GyreError, joinCluster } from '../../../../lib/index.js'
-import { simulatedEntityStore } from '../../../../sim/simulate/simulated-entity-store.js'
+import { simulatedEntityStore } from '../../../../sim/simulate/processes/simulated-entity-store.js'
 import { until } from '../../../support/until.js'
 import { keyOn, sleep } from '../../members.js'
 

@@ -19,7 +19,7 @@ import {
 } from '../../../../lib/entities/sockets/server/index.js'
 import { pathPart } from '../../../../lib/adapters/http/index.js'
 import { type GyreError, joinCluster } from '../../../../lib/index.js'
-import { simulatedEntityStore } from '../../../../sim/simulate/simulated-entity-store.js'
+import { simulatedEntityStore } from '../../../../sim/simulate/processes/simulated-entity-store.js'
 import { until } from '../../../support/until.js'
 
 async function recite(

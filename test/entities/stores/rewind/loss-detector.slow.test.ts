@@ -12,7 +12,7 @@ import {
 import { FloorSampler } from '../../../../lib/entities/calls/floor-sampler.js'
 import { parseRecord } from '../../../../lib/entities/records/record-parser.js'
 import { HostAdmission } from '../../../../lib/entities/stores/admission/host-admission.js'
-import { replace } from '../../../../sim/plants/plant.js'
+import { replace } from '../../../../sim/self-tests/plants/plant.js'
 import { type Members, type World, keyOn, never, sleep, withMembers } from '../../members.js'
 import { RewindingDatabase } from './rewinding-database.js'
 

@@ -1,5 +1,5 @@
 import type { EntityRow, EntityStore } from '../../../../lib/entities/index.js'
-import { simulatedEntityStore } from '../../../../sim/simulate/simulated-entity-store.js'
+import { simulatedEntityStore } from '../../../../sim/simulate/processes/simulated-entity-store.js'
 import { type World, sleep } from '../../members.js'
 
 type Rows = Map<string, EntityRow>

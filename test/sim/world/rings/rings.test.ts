@@ -14,7 +14,7 @@ import { readScenario, World } from '../../../../sim/index.js'
 // Tests of rings on simulated nodes, which run the production ownership code and protocol engines
 // under faults.
 
-// The ring scenarios run in scenarios.test.ts, and with many seeds in test/sim/exhaustive/ownership-search.release.slow.test.ts.
+// The ring scenarios run in scenarios.test.ts, and with many seeds in test/sim/self-tests/exhaustive/ownership-search.release.slow.test.ts.
 
 t.test('the ring section of a scenario file is parsed and validated', async (t) => {
   const { plan } = readScenario('ring: { mode: lease, slots: 16, replicas: 3 }', 'x.yaml')

@@ -1,0 +1,104 @@
+import type {
+  OwnershipHost,
+  RingMessage,
+  RingView,
+  SlotWork,
+} from '../../../lib/rings/ownership/index.js'
+import { IDS, type PendingHook, type Id, type State } from './ownership-state.js'
+
+/**
+ * How far the wall clock of member `a` is ahead. The offset makes the ownership terms of `a` higher
+ * than those of the other members.
+ */
+const SKEW_MS = 60_000
+
+/**
+ * Provides the network, the application hooks and the membership view for the members of the
+ * ownership model. Every method operates on `state`, the model state that the search is currently
+ * modifying.
+ */
+export class ModelCheckingEnvironment {
+  state!: State
+  /** Messages that a member has sent to itself and that have not been delivered yet. */
+  readonly toSelf: RingMessage[] = []
+
+  hostOf(id: Id): OwnershipHost & SlotWork {
+    const noop = (): void => {}
+    const queueHook = (what: PendingHook['what'], move: number, from: string): void => {
+      const { pendingHooks } = this.state
+      pendingHooks.push({ who: id, what, from, move })
+      pendingHooks.sort((a, b) => compare(a.who, b.who))
+    }
+    const send = (to: string, message: RingMessage): void => {
+      if (to === id) this.toSelf.push(message)
+      else {
+        const { messages, now, dueAt, cutOff } = this.state
+        if (cutOff === id || cutOff === to || dueAt[to as Id] < 0) return
+        messages.push({ from: id, to: to as Id, message, dueAt: now })
+        // Sort the messages so that independent events at two members lead to the same state in
+        // either order.
+        messages.sort((a, b) => compare(a.from + a.to, b.from + b.to))
+      }
+    }
+    return {
+      send,
+      prepare: (from, move) => queueHook('prepared', move, from),
+      drain: (move, _slots, to) => queueHook('drained', move, to),
+      acquired: noop,
+      raised: noop,
+      outbid: noop,
+      released: noop,
+      lost: noop,
+      conflict: noop,
+      refused: noop,
+      persist: noop,
+      hasPendingWrite: () => false,
+      sendAfterPersist: send,
+      votersChanged: noop,
+      bootstrappedWithout: noop,
+      wallMs: () => 1e6 + this.state.now + (id === 'a' ? SKEW_MS : 0),
+      random: () => 1,
+    }
+  }
+
+  /**
+   * Returns a member's view of the ring. The slot is assigned to `a` at first and to `b` later. If
+   * the assigned member is considered dead, the slot goes to the first remaining member.
+   */
+  viewOf(id: Id): RingView {
+    const present = (): Id[] => IDS.filter((other) => other === id || other !== this.state.gone)
+    const target = (): Id => {
+      const wanted = this.state.moved ? 'b' : 'a'
+      return present().includes(wanted) ? wanted : present()[0]
+    }
+    return {
+      get participants() {
+        return present()
+      },
+      leaving: [],
+      alone: false,
+      baseline: new Set(),
+      get minority() {
+        return present().length < 2
+      },
+      get cutOff() {
+        return this.minority
+      },
+      mayHavePins: false,
+      target,
+      unpinnedTarget: target,
+      successor: target,
+      isGone: (_now: number, other: string) => !present().includes(other as Id),
+      dueAt: () => Infinity,
+      hasLeft: never,
+      isOlder: never,
+      isUnannounced: never,
+    }
+  }
+}
+
+const never = (): boolean => false
+
+function compare(one: string, other: string): number {
+  return one < other ? -1 : one > other ? 1 : 0
+}

@@ -1,0 +1,289 @@
+import {
+  OwnershipProtocol,
+  type OwnershipHost,
+  type RingMessage,
+  type RingView,
+  type SlotWork,
+} from '../../../lib/rings/ownership/index.js'
+import { IDS, OPTIONS, STEP_MS, type Bounds, type Id, type State } from './ownership-state.js'
+import type { Model, Move } from './search.js'
+import { copyOf, hashOf, type Shared } from './snapshot.js'
+import { ModelCheckingEnvironment } from './model-checking-environment.js'
+
+/**
+ * The number of fault-free time steps after which `a` owns the slot and is about to hand it off to
+ * `b`.
+ */
+const WARM_UP_STEPS = 14
+/** The number of time steps between a placement change and the start of the planned handoff. */
+const PLACEMENT_DELAY_STEPS = 3
+/**
+ * The kinds of messages that never grant ownership of the slot. The search always delivers these
+ * messages immediately. Exploring every order of delivery would multiply the number of states by
+ * about 100.
+ */
+const INFORMATIONAL_KINDS: readonly RingMessage['kind'][] = ['claims', 'digest', 'taken']
+/**
+ * The fields with which `BulkRenewals` counts granted rounds. The count has no effect until it
+ * reaches 20, and no search is long enough for that, so states that differ only in these fields
+ * behave identically.
+ */
+const INERT_FIELDS: ReadonlySet<string> = new Set(['lastRound', 'grantedRounds'])
+
+/**
+ * A model of three voters and one slot, for use in an exhaustive search. The slot moves from member
+ * `a` to member `b`. Messages can be delayed, lost or duplicated, and a member can crash or be
+ * partitioned. The model runs the production code in lib/rings/ownership.
+ */
+export class OwnershipModel implements Model<State> {
+  readonly start: State
+  private readonly shared: Shared = new WeakSet()
+  private readonly hashes = new WeakMap<OwnershipProtocol, number>()
+  private readonly environment = new ModelCheckingEnvironment()
+  private readonly hosts: Record<Id, OwnershipHost & SlotWork>
+  private readonly views: Record<Id, RingView>
+
+  constructor(bounds: Bounds) {
+    const { environment } = this
+    this.hosts = {
+      a: environment.hostOf('a'),
+      b: environment.hostOf('b'),
+      c: environment.hostOf('c'),
+    }
+    this.views = {
+      a: environment.viewOf('a'),
+      b: environment.viewOf('b'),
+      c: environment.viewOf('c'),
+    }
+    for (const shared of [...Object.values(this.hosts), ...Object.values(this.views), OPTIONS]) {
+      this.shared.add(shared)
+    }
+    const state: State = {
+      now: 0,
+      members: {} as Record<Id, OwnershipProtocol>,
+      dueAt: { a: -1, b: -1, c: -1 },
+      messages: [],
+      pendingHooks: [],
+      moved: false,
+      gone: '',
+      cutOff: '',
+      remaining: { steps: 0, lost: 0, doubled: 0, late: 0, disasters: 0 },
+      boots: 1,
+      lastTerm: 0n,
+    }
+    this.warmUp(state)
+    state.remaining = { ...bounds }
+    this.start = state
+  }
+
+  /**
+   * Copies the state. Members are shared between the copies until `input` changes one (copy on
+   * write).
+   */
+  copy(state: State): State {
+    return {
+      ...state,
+      members: { ...state.members },
+      dueAt: { ...state.dueAt },
+      messages: [...state.messages],
+      pendingHooks: [...state.pendingHooks],
+      remaining: { ...state.remaining },
+    }
+  }
+
+  hash(state: State): number {
+    const members = IDS.map((id) => this.hashOfMember(state.members[id]))
+    return hashOf({ ...state, members }, this.shared)
+  }
+
+  /** Yields every transition that is possible from this state. */
+  *moves(state: State): Generator<Move<State>> {
+    const { messages, pendingHooks, remaining, dueAt, gone, cutOff, now } = state
+    const updateIndex = messages.findIndex(({ message }) =>
+      INFORMATIONAL_KINDS.includes(message.kind),
+    )
+    if (updateIndex >= 0)
+      return yield ['an ownership update arrives', (next) => this.deliver(next, updateIndex, true)]
+    const first = messages.filter((one, i) => {
+      return messages.findIndex(({ from, to }) => from === one.from && to === one.to) === i
+    })
+    for (const inFlight of first) {
+      const name = `${inFlight.message.kind} ${inFlight.from} → ${inFlight.to}`
+      yield [`${name} arrives`, (next) => this.deliver(next, messages.indexOf(inFlight), true)]
+      if (remaining.lost > 0)
+        yield [`${name} is lost`, (next) => this.lose(next, messages.indexOf(inFlight))]
+      if (remaining.late > 0 && inFlight.dueAt <= now) {
+        yield [`${name} is delayed`, (next) => this.delay(next, messages.indexOf(inFlight))]
+      }
+      if (remaining.doubled > 0) {
+        yield [
+          `${name} arrives and is duplicated`,
+          (next) => this.duplicate(next, messages.indexOf(inFlight)),
+        ]
+      }
+    }
+    for (const [i, { who, what }] of pendingHooks.entries()) {
+      yield [`${who} has ${what}`, (next) => this.finish(next, i)]
+    }
+    // If several members have a tick due at the same time, they tick in a fixed order. Messages can
+    // still arrive before, between and after those ticks.
+    const ticking = IDS.find((id) => dueAt[id] >= 0 && dueAt[id] <= now)
+    if (ticking) yield [`${ticking} ticks`, (next) => this.tick(next, ticking)]
+    const lost = IDS.find((id) => cutOff === id || dueAt[id] < 0)
+    if (lost && gone !== lost)
+      yield [`the other members declare ${lost} faulty`, (next) => this.markGone(next, lost)]
+    for (const id of IDS) {
+      if (dueAt[id] < 0) yield [`${id} restarts`, (next) => this.boot(next, id)]
+      else if (remaining.disasters > 0) {
+        yield [`${id} is partitioned`, (next) => this.cut(next, id)]
+        yield [`${id} crashes`, (next) => this.crash(next, id)]
+      }
+    }
+    const isWaiting = messages.some((inFlight) => inFlight.dueAt <= now)
+    if (remaining.steps > 0 && !isWaiting && !ticking)
+      yield ['time passes', (next) => this.advanceTime(next)]
+  }
+
+  /**
+   * Checks that at most one member acts as the slot's owner (R8), and that the ownership term never
+   * decreases (R7).
+   */
+  broken(state: State): string | undefined {
+    const acting = IDS.filter((id) => {
+      const { heldSlots } = state.members[id]
+      const held = heldSlots.get(0)
+      return state.dueAt[id] >= 0 && held && state.members[id].check(state.now, 0, held.term)
+    })
+    if (acting.length > 1) return `R8: ${acting.join(' and ')} both act as the owner of the slot`
+    const [owner] = acting
+    const term = owner && state.members[owner].heldSlots.get(0)?.term
+    if (term === undefined) return undefined
+    if (term < state.lastTerm)
+      return `R7: ${owner} owns the slot with ownership term ${term}, which is lower than the earlier term ${state.lastTerm}`
+    state.lastTerm = term
+    return undefined
+  }
+
+  private deliver(state: State, at: number, removes: boolean): void {
+    const { to, from, message } = state.messages[at]
+    if (removes) state.messages.splice(at, 1)
+    this.input(state, to, (one) => one.receive(state.now, from, message))
+  }
+
+  private lose(state: State, at: number): void {
+    state.remaining.lost--
+    state.messages.splice(at, 1)
+  }
+
+  private delay(state: State, at: number): void {
+    state.remaining.late--
+    state.messages[at] = { ...state.messages[at], dueAt: state.now + STEP_MS }
+  }
+
+  private duplicate(state: State, at: number): void {
+    state.remaining.doubled--
+    this.deliver(state, at, false)
+  }
+
+  private finish(state: State, at: number): void {
+    const [{ who, what, from, move }] = state.pendingHooks.splice(at, 1)
+    this.input(state, who, (one) => {
+      return what === 'prepared'
+        ? one.prepared(state.now, from, move)
+        : one.drained(state.now, move, [0])
+    })
+  }
+
+  private tick(state: State, id: Id): void {
+    this.input(state, id, (one) => one.tick(state.now))
+  }
+
+  private markGone(state: State, lost: Id): void {
+    state.gone = lost
+    this.notifyMembersChanged(
+      state,
+      IDS.filter((id) => id !== lost),
+    )
+  }
+
+  private notifyMembersChanged(state: State, ids: readonly Id[]): void {
+    for (const id of ids) {
+      if (state.dueAt[id] >= 0) this.input(state, id, (one) => one.membersChanged(state.now))
+    }
+  }
+
+  private cut(state: State, id: Id): void {
+    state.remaining.disasters--
+    state.cutOff = id
+    this.isolate(state, id)
+  }
+
+  /** Drops all in-flight messages from and to the member. */
+  private isolate(state: State, id: Id): void {
+    state.messages = state.messages.filter(({ from, to }) => from !== id && to !== id)
+  }
+
+  private crash(state: State, id: Id): void {
+    state.remaining.disasters--
+    state.dueAt[id] = -1
+    state.pendingHooks = state.pendingHooks.filter(({ who }) => who !== id)
+    this.isolate(state, id)
+  }
+
+  private advanceTime(state: State): void {
+    state.remaining.steps--
+    state.now += STEP_MS
+  }
+
+  /**
+   * Starts the member as a new process, which has no record of the slots it owned or the votes it
+   * granted.
+   */
+  private boot(state: State, id: Id): void {
+    state.boots++
+    this.environment.state = state
+    const own = { id, incarnation: state.boots, slots: 1, options: OPTIONS }
+    const host = this.hosts[id]
+    const parts = { host, work: host, view: this.views[id] }
+    state.members[id] = new OwnershipProtocol({ ...parts, ...own, now: state.now })
+    state.dueAt[id] = state.now
+    if (state.gone === id) state.gone = ''
+    this.notifyMembersChanged(state, IDS)
+  }
+
+  private hashOfMember(member: OwnershipProtocol): number {
+    const known = this.hashes.get(member)
+    if (known !== undefined) return known
+    const hash = hashOf(member, this.shared, INERT_FIELDS)
+    this.hashes.set(member, hash)
+    return hash
+  }
+
+  private input(state: State, id: Id, run: (one: OwnershipProtocol) => number): void {
+    this.environment.state = state
+    const { toSelf } = this.environment
+    const member = copyOf(state.members[id], this.shared)
+    state.members[id] = member
+    let dueAt = run(member)
+    // Messages that a member sends to itself are delivered immediately.
+    for (let message = toSelf.shift(); message; message = toSelf.shift()) {
+      dueAt = member.receive(state.now, id, message)
+    }
+    // Round up to a whole step, because the model does not distinguish times within a step.
+    state.dueAt[id] = Math.ceil(dueAt / STEP_MS) * STEP_MS
+  }
+
+  /** Starts the members and runs them without faults until the handoff is about to begin. */
+  private warmUp(state: State): void {
+    for (const id of IDS) this.boot(state, id)
+    for (let step = 0; step < WARM_UP_STEPS; step++) {
+      for (const id of IDS) if (state.dueAt[id] <= state.now) this.tick(state, id)
+      while (state.messages.length > 0) this.deliver(state, 0, true)
+      if (step === WARM_UP_STEPS - PLACEMENT_DELAY_STEPS) {
+        state.moved = true
+        this.notifyMembersChanged(state, IDS)
+      }
+      if (step < WARM_UP_STEPS - 1) state.now += STEP_MS
+    }
+  }
+}

@@ -1,0 +1,81 @@
+import type {
+  OwnershipProtocol,
+  OwnershipOptions,
+  RingMessage,
+  Term,
+} from '../../../lib/rings/ownership/index.js'
+
+export const IDS = ['a', 'b', 'c'] as const
+export type Id = (typeof IDS)[number]
+
+/**
+ * The length of one time step, which equals one gossip interval. An owner's lease expires after two
+ * steps, and a voter's promise expires after three.
+ */
+export const STEP_MS = 100
+export const OPTIONS: OwnershipOptions = {
+  mode: 'majority',
+  voters: IDS,
+  stopAfterMs: 2 * STEP_MS,
+  takeAfterMs: 3 * STEP_MS,
+  intervalMs: STEP_MS,
+  firstWaitMs: 0,
+  aloneWaitMs: 0,
+  fanout: 1,
+}
+
+/**
+ * A message in flight. Messages between the same two members arrive in order, although they can be
+ * lost or duplicated.
+ */
+export interface InFlightMessage {
+  readonly from: Id
+  readonly to: Id
+  readonly message: RingMessage
+  /** The latest time at which the message may be delivered. */
+  readonly dueAt: number
+}
+
+/**
+ * An application hook that is still running on a member during a handoff. The hook either prepares
+ * for an incoming slot or drains the work of an outgoing slot.
+ */
+export interface PendingHook {
+  readonly who: Id
+  readonly what: 'prepared' | 'drained'
+  readonly from: string
+  readonly move: number
+}
+
+/** Limits the search by the number of time steps and the number of faults of each kind. */
+export interface Bounds {
+  /** The number of time steps. */
+  readonly steps: number
+  readonly lost: number
+  readonly doubled: number
+  /** The number of messages that may be delayed by one step. */
+  readonly late: number
+  /**
+   * The number of times that a member may be partitioned or crash. A crashed member can restart.
+   */
+  readonly disasters: number
+}
+
+export interface State {
+  now: number
+  members: Record<Id, OwnershipProtocol>
+  /** The time of each member's next tick, or -1 if the member has crashed. */
+  dueAt: Record<Id, number>
+  messages: InFlightMessage[]
+  pendingHooks: PendingHook[]
+  /** True once the placement assigns the slot to `b`. */
+  moved: boolean
+  /** The member that the other members consider dead, if any. */
+  gone: Id | ''
+  /** The member that is partitioned from all others, if any. */
+  cutOff: Id | ''
+  remaining: { -readonly [name in keyof Bounds]: number }
+  boots: number
+  /** The highest term in which any member has acted as the slot's owner. */
+  lastTerm: Term
+}

@@ -1,0 +1,51 @@
+import type { Observer } from '../../world/observer.js'
+
+/** The time span in which a fault was active. */
+export interface FaultSpan {
+  readonly name: string
+  readonly nodes: readonly number[]
+  readonly fromMs: number
+  untilMs: number
+  /**
+   * The target nodes that were running just before the fault. `ended` lists the nodes whose
+   * processes the fault terminated.
+   */
+  readonly up: readonly number[]
+  readonly ended: number[]
+}
+
+interface RecordedWorld {
+  readonly now: number
+  up(node: number): boolean
+  /** Only a simulation has this method. Its processes need not be members, which `up` requires. */
+  processAt?(node: number): { readonly alive: boolean }
+}
+
+/** Records when the faults of a plan start and end. */
+export class FaultRecorder<World extends RecordedWorld> implements Observer {
+  readonly world: World
+  readonly faultSpans: FaultSpan[] = []
+
+  constructor(world: World) {
+    this.world = world
+  }
+
+  fault(name: string, nodes: readonly number[], begins: boolean): void {
+    const atMs = this.world.now
+    if (begins) {
+      const { world } = this
+      const up = nodes.filter((node) => world.processAt?.(node).alive ?? world.up(node))
+      // Observers are not notified of the exit of a process without a member.
+      const ended = up.filter((node) => !world.up(node))
+      this.faultSpans.push({ name, nodes, fromMs: atMs, untilMs: Infinity, up, ended })
+    } else {
+      const open = (faultSpan: FaultSpan): boolean => {
+        return (
+          faultSpan.name === name && faultSpan.untilMs === Infinity && faultSpan.nodes === nodes
+        )
+      }
+      const faultSpan = this.faultSpans.find(open) as FaultSpan
+      faultSpan.untilMs = atMs
+    }
+  }
+}

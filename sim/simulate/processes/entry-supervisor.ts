@@ -1,0 +1,136 @@
+import { CompiledProgram } from '../../exec/compiled-program.js'
+import type { Command } from '../../exec/exec-options.js'
+import type { ProcessOutput } from '../../exec/process-output.js'
+import { SimError } from '../../plans/sim-error.js'
+import { HAS_NODE_INTERNALS } from '../../sockets/node-internals.js'
+import { EntryProcess } from './entry-process.js'
+import { replaceForEntries } from '../replacements/entry-replacements.js'
+import { runOutside } from '../context/process-context.js'
+import type { UserProcess } from './user-process.js'
+
+/** The delay before an exited process is restarted, in virtual milliseconds. */
+export const RESTART_MS = 5_000
+/** The time between SIGTERM and SIGKILL, which is the default of Kubernetes. */
+const GRACE_MS = 30_000
+const KILLED = 137
+/** No real process has a number as high as this. */
+const FIRST_PID = 5_000_000
+const MAX_QUOTED_LINES = 30
+
+interface SupervisedWorld {
+  readonly seed: number
+  readonly output: ProcessOutput
+  readonly hasHadFault: boolean
+  readonly hasProgram: boolean
+  entries: number
+  processAt(index: number): UserProcess
+  boot(index: number): void
+  fail(error: unknown, node: number): void
+}
+
+/** Starts, stops and restarts the processes that run entry files, as an orchestrator does. */
+export class EntrySupervisor {
+  /** Virtual time must stand still until these functions have been awaited, in order. */
+  readonly holds: (() => Promise<unknown>)[] = []
+  /** Called when a process has exited, unless a fault has killed it. */
+  onExit: ((node: number, code: number) => void) | undefined
+  /** The most recent process of each node. */
+  private readonly latest = new Map<number, EntryProcess>()
+  private readonly running = new Set<EntryProcess>()
+  private readonly world: SupervisedWorld
+
+  constructor(world: SupervisedWorld) {
+    this.world = world
+  }
+
+  exec(instance: UserProcess, command: Command): void {
+    const { world } = this
+    const { index, name } = instance
+    if (!instance.alive || instance.entry !== undefined) {
+      const reason = instance.alive ? 'already runs an entry file' : 'has exited'
+      const message = `cannot run "${command.path}", because the process of ${name} ${reason}`
+      throw new SimError('USAGE', `${message}; call world.start(${index}) first`)
+    }
+    if (!HAS_NODE_INTERNALS) {
+      throw new SimError('USAGE', 'exec does not support this runtime; run the test on Node.js')
+    }
+    runOutside(replaceForEntries)
+    const isFirst = !this.latest.has(index)
+    const fail = (error: unknown): void => world.fail(error, index)
+    const exited = (code: number): void => {
+      this.onExit?.(index, code)
+      if (entry.isStopping || (entry.isStarting && code === 0)) return
+      if (entry.isStarting && isFirst && !world.hasHadFault) fail(startupError(name, entry))
+      else
+        instance.afterVirtual(RESTART_MS, () => entry.isStopping || this.restart(instance, command))
+    }
+    const holdTime = (task: () => Promise<unknown>): void => void this.holds.push(task)
+    const deps = {
+      pid: FIRST_PID + world.entries++,
+      seed: world.seed,
+      output: world.output,
+      holdTime,
+      fail,
+      exited,
+    }
+    const entry: EntryProcess = new EntryProcess(instance, command, deps)
+    instance.entry = entry
+    instance.tcp.network.isUsed = true
+    instance.onEnd.add(() => this.running.delete(entry))
+    this.latest.set(index, entry)
+    this.running.add(entry)
+    holdTime(() => {
+      const program = CompiledProgram.of(command.path)
+      return program
+        .entryBundle()
+        .then((bundle) => instance.soon(() => entry.start(program, bundle)), fail)
+    })
+  }
+
+  /** Sends SIGTERM, and SIGKILL after the grace period. Resolves with the exit code. */
+  async stop(instance: UserProcess): Promise<number> {
+    const entry = this.latest.get(instance.index)
+    if (entry === undefined || entry !== instance.entry) {
+      const message = `cannot stop ${instance.name}, because it does not run an entry file`
+      throw new SimError('USAGE', `${message}; use node.exec, or call world.kill or cluster.leave`)
+    }
+    entry.isStopping = true
+    if (instance.alive) {
+      entry.signal('SIGTERM')
+      instance.afterVirtual(GRACE_MS, () => entry.signal('SIGKILL'))
+      await new Promise<void>((resolve) => instance.onEnd.add(resolve))
+    }
+    await entry.drained
+    return entry.exitCode ?? KILLED
+  }
+
+  /** Keeps a process down that was waiting for its restart when a fault hit its node. */
+  cancelRestart(index: number): void {
+    const entry = this.latest.get(index)
+    if (entry !== undefined) entry.isStopping = true
+  }
+
+  exitIdleProcesses(): void {
+    for (const entry of this.running) entry.exitIfIdle()
+  }
+
+  flushOutput(): void {
+    for (const entry of this.running) entry.flushOutput()
+  }
+
+  private restart(instance: UserProcess, command: Command): void {
+    const { world } = this
+    if (world.processAt(instance.index) !== instance) return
+    world.boot(instance.index)
+    if (!world.hasProgram) this.exec(world.processAt(instance.index), command)
+  }
+}
+
+function startupError(name: string, { exitCode, output }: EntryProcess): SimError {
+  const lines = output.slice(-MAX_QUOTED_LINES).map((line) => `\n  ${line}`)
+  const printed = lines.length === 0 ? 'printed nothing' : `printed:${lines.join('')}`
+  return new SimError(
+    'USAGE',
+    `${name} exited with code ${exitCode} during startup, and ${printed}`,
+  )
+}

@@ -1,0 +1,54 @@
+import type { CpuInfo, NetworkInterfaceInfo } from 'node:os'
+import { LOOPBACK } from '../../sockets/tcp-network.js'
+import type { ProcessContext } from '../context/process-context.js'
+import { divertEntries, type SimulatedCall } from '../context/replaced-properties.js'
+
+const os = process.getBuiltinModule('node:os')
+
+const CPU_COUNT = 4
+/** The fraction of the time for which every CPU and every process appear to be busy. */
+const CPU_LOAD = 0.1
+
+/**
+ * Shows a process of an entry file its simulated host. Services advertise their address, and gossip
+ * or shed their load, so the values of the real machine would make a run wrong or unrepeatable.
+ */
+export function replaceHost(): void {
+  divertEntries(os, 'networkInterfaces', ({ context: { tcp } }) => ({
+    lo: [interfaceOf(LOOPBACK)],
+    eth0: [interfaceOf(tcp.network.addressOf(tcp.host.index))],
+  }))
+  divertEntries(os, 'cpus', ({ context }) =>
+    Array.from({ length: CPU_COUNT }, () => cpuOf(context)),
+  )
+  divertEntries(os, 'availableParallelism', () => CPU_COUNT)
+  divertEntries(os, 'loadavg', () => Array.from({ length: 3 }, () => CPU_COUNT * CPU_LOAD))
+  divertEntries(process, 'cpuUsage', ({ context, args: [since] }) => {
+    const user = Math.round(1e6 * CPU_LOAD * context.uptimeSeconds())
+    return { user: user - (since?.user ?? 0), system: 0 }
+  })
+  for (const of of [performance, process.getBuiltinModule('node:perf_hooks')]) {
+    divertEntries(of, 'eventLoopUtilization', utilisationOf)
+  }
+}
+
+function interfaceOf(address: string): NetworkInterfaceInfo {
+  const internal = address === LOOPBACK
+  const bytes = internal ? [0, 0, 0, 0, 0, 0] : [2, 0, ...address.split('.').map(Number)]
+  const mac = bytes.map((byte) => byte.toString(16).padStart(2, '0')).join(':')
+  return { address, netmask: '255.0.0.0', family: 'IPv4', mac, internal, cidr: `${address}/8` }
+}
+
+function cpuOf(context: ProcessContext): CpuInfo {
+  // The host has booted a second earlier, so that no program divides by zero.
+  const totalMs = context.now() + 1_000
+  const user = Math.round(CPU_LOAD * totalMs)
+  const times = { user, nice: 0, sys: 0, idle: totalMs - user, irq: 0 }
+  return { model: 'Simulated CPU', speed: 3_000, times }
+}
+
+function utilisationOf({ context, args: [first, second] }: SimulatedCall): object {
+  const [firstMs, secondMs] = [first, second].map((one) => (one ? one.idle + one.active : 0))
+  const ms = second ? firstMs - secondMs : 1_000 * context.uptimeSeconds() - firstMs
+  return { idle: (1 - CPU_LOAD) * ms, active: CPU_LOAD * ms, utilization: CPU_LOAD }
+}

@@ -1,0 +1,79 @@
+import { createRequire } from 'node:module'
+import type * as Undici from 'undici'
+import { globalView } from '../../exec/global-view.js'
+import { ModuleRegistry } from '../../exec/module-registry.js'
+import { SourceFiles } from '../../exec/source-files.js'
+import { refuse } from '../context/call-site.js'
+import { currentContext, type ProcessContext, runOutside } from '../context/process-context.js'
+import { divert, redefine } from '../context/replaced-properties.js'
+
+// A copy of undici drives all its timeouts from one timer, which would belong to the first process of
+// the first run. Simulated code therefore uses either gyre's copy, whose timers are replaced, or a
+// copy of its own, but never the connections of the copy inside Node.js.
+
+const require = createRequire(import.meta.url)
+const TIMER_FUNCTIONS = ['setTimeout', 'setFastTimeout']
+const firstTimers = loadTimers()
+
+/** Returns undefined if an update of undici has moved or changed this private file. */
+function loadTimers(): object | undefined {
+  try {
+    const timers = require('undici/lib/util/timers.js')
+    return TIMER_FUNCTIONS.every((name) => name in timers) ? timers : undefined
+  } catch {
+    return undefined
+  }
+}
+
+export function replaceUndici(): void {
+  // After `jest.resetModules`, two copies are in use.
+  for (const timers of new Set([firstTimers, loadTimers()])) {
+    for (const name of TIMER_FUNCTIONS) {
+      divert(timers, name, ({ args: [callback, ms, argument] }) => {
+        const timer = setTimeout(callback, ms, argument).unref()
+        return Object.assign(timer, { clear: () => clearTimeout(timer) })
+      })
+    }
+  }
+  replaceWebSocket()
+}
+
+/** Creates a connection pool for one process. The shared copy spares each process the time to load. */
+export function createAgent(context: ProcessContext): Undici.Agent {
+  const { Agent } = firstTimers
+    ? runOutside(() => require('undici/index.js'))
+    : loadOwnCopy(context)
+  return new Agent()
+}
+
+function replaceWebSocket(): void {
+  const original = Object.getOwnPropertyDescriptor(globalThis, 'WebSocket')
+  if (!original?.configurable) return
+  let real = Reflect.get(globalThis, 'WebSocket')
+  const classes = new WeakMap<ProcessContext, unknown>()
+  const get = (): unknown => {
+    const context = currentContext()
+    if (!context?.tcp.network.isUsed) return real
+    if (!classes.has(context)) classes.set(context, loadOwnCopy(context).WebSocket)
+    return classes.get(context)
+  }
+  const set = (value: typeof real): void => {
+    real = value
+    Object.defineProperty(globalThis, 'WebSocket', { value, writable: true })
+  }
+  const isUnchanged = (): boolean =>
+    Object.getOwnPropertyDescriptor(globalThis, 'WebSocket')?.get === get
+  redefine(globalThis, 'WebSocket', { get, set }, isUnchanged)
+}
+
+function loadOwnCopy(context: ProcessContext): typeof Undici {
+  const entry = require.resolve('undici/index.js')
+  const modules = new ModuleRegistry({
+    entry,
+    files: SourceFiles.current(),
+    scope: globalView(Object.create(null), () => {}),
+    loadShared: require,
+    refuse: refuse.bind(undefined, context),
+  })
+  return Object(modules.load(entry))
+}

@@ -1,0 +1,38 @@
+import { userFrames } from '../context/call-site.js'
+import { type ProcessContext, runOutside } from '../context/process-context.js'
+
+const MESSAGES: Record<Kind, string> = {
+  timer:
+    'started a real timer, which the simulator cannot control, because the timer function was obtained before the simulation started; ' +
+    "call the global setTimeout, or import the module's default export and call timers.setTimeout()",
+  work:
+    'started asynchronous work outside the simulator, such as file access, compression or cryptography; ' +
+    'virtual time does not wait for that work, so requests may time out and the seed may not repeat; ' +
+    'use the synchronous function, or do the work before the simulation',
+  order:
+    'ran several jobs of a native addon concurrently; ' +
+    'virtual time waits for such jobs, but they finish in any order, so the seed may not repeat; ' +
+    'await each job before you start the next, or use the synchronous function',
+}
+
+type Kind = 'timer' | 'work' | 'order'
+
+const warned = new Set<Kind>()
+
+/** Warns once per simulation of each kind of work that the simulator cannot control. */
+export function warnOfRealWork(kind: Kind, context: ProcessContext, frames: string[]): void {
+  if (context.entry !== undefined && kind !== 'order') context.entry.hasRealWork = true
+  if (warned.has(kind)) return
+  warned.add(kind)
+  const code = kind === 'timer' ? 'GYRE_REAL_TIMER' : 'GYRE_REAL_WORK'
+  const detail = userFrames(context, frames).join('\n')
+  runOutside(() => process.emitWarning(`${context.name} ${MESSAGES[kind]}`, { code, detail }))
+}
+
+export function hasWarnedOf(kind: Kind): boolean {
+  return warned.has(kind)
+}
+
+export function resetWarnings(): void {
+  warned.clear()
+}

@@ -1,0 +1,134 @@
+import type { NamesOf } from '../../../lib/base/option-validation.js'
+import type { ProfileName } from '../../../lib/membership/core/index.js'
+import type { NetworkOptions } from '../../network/network.js'
+import type { Fault, FaultKind } from '../../plans/plan.js'
+import { DISTURBING_KINDS, LINK_KINDS, type Swarm } from '../../scenarios/swarm.js'
+import type { SimulatedNode } from './simulated-node.js'
+
+/** Options for `simulate` and `simulation`. */
+export interface SimulateOptions {
+  /**
+   * Seed for all randomness in the simulation. The same seed always produces the same run.
+   *
+   * @default 1
+   */
+  readonly seed?: number | undefined
+  /** Number of simulated nodes, from 1 to 1,000. Each node runs one process at a time. */
+  readonly nodes: number
+  /**
+   * The protocol timing profile that members use, unless a member specifies its own profile when it
+   * joins.
+   *
+   * @default 'lan'
+   */
+  readonly profile?: ProfileName | undefined
+  /**
+   * Latency and packet loss of the simulated network. By default, the one-way latency is 0.5 to 1
+   * ms and no packets are lost.
+   */
+  readonly network?: NetworkOptions | undefined
+  /**
+   * The code that each process runs when it starts, including after every restart. If it throws or
+   * rejects, the simulation fails. Without a program, the test joins the nodes itself with
+   * `world.join` or `world.joinAll`.
+   *
+   * @example
+   * const program = async (node) => {
+   *   const cluster = await node.join()
+   *   cluster.ring('jobs')
+   * }
+   */
+  readonly program?: ((node: SimulatedNode) => unknown) | undefined
+  /**
+   * Faults to inject at fixed virtual times. By default there are none.
+   * docs/reference/simulator-faults.md lists every kind.
+   *
+   * @example
+   * const faults = [{ kind: 'partition', atMs: 5_000, forMs: 10_000, groups: [[0], [1, 2]] }]
+   */
+  readonly faults?: readonly Fault[] | undefined
+  /**
+   * Injects random faults that are derived from the seed. Pass `{}` for four faults that start
+   * between 5 and 40 virtual seconds. By default, no random faults are injected.
+   */
+  readonly swarm?: Partial<Swarm> | undefined
+  /**
+   * The virtual time, in milliseconds, at which all faults from `faults` and `swarm` end.
+   * `world.healed()` waits until then.
+   *
+   * @default 60,000
+   */
+  readonly durationMs?: number | undefined
+  /**
+   * Maximum virtual duration of the simulation, in milliseconds. A test that is still waiting at
+   * this time fails.
+   *
+   * @default 3,600,000 (one hour)
+   */
+  readonly limitMs?: number | undefined
+  /**
+   * Whether to run gyre's safety checks, which `gyre sim list checks` describes. The first violation fails
+   * the simulation with an error that names the check, the time and the members involved.
+   *
+   * The checks identify members by id. They are therefore disabled as soon as two nodes use the
+   * same id, or a node rejoins with a different id or cluster name.
+   *
+   * @default true
+   */
+  readonly checks?: boolean | undefined
+  /**
+   * Whether to also check that slots keep their state during handoffs and that their workers run
+   * (checks R20 to R24). `world.checkLeaks` requires this option. These checks add a `fault`
+   * listener to each cluster.
+   *
+   * @default false
+   */
+  readonly slotChecks?: boolean | undefined
+}
+
+/** Default value of the `durationMs` option. */
+export const DURATION_MS = 60_000
+
+export const SIMULATE_NAMES: NamesOf<SimulateOptions> = {
+  seed: true,
+  nodes: true,
+  profile: true,
+  network: true,
+  program: true,
+  faults: true,
+  swarm: true,
+  durationMs: true,
+  limitMs: true,
+  checks: true,
+  slotChecks: true,
+}
+
+/** Default values for the fields of the `swarm` option. */
+export const DEFAULT_SWARM: Omit<Swarm, 'kinds'> = {
+  faults: 4,
+  fromMs: 5_000,
+  untilMs: 40_000,
+  forMs: 15_000,
+}
+
+/** Faults that never terminate a process, and therefore work without the `program` option. */
+const NON_FATAL_KINDS: readonly FaultKind[] = [...DISTURBING_KINDS, ...LINK_KINDS, 'store']
+
+/**
+ * Faults that stop or restart processes. The default random faults include them only if the
+ * `program` option is set.
+ */
+const LIFECYCLE_KINDS: readonly FaultKind[] = ['crash', 'kill', 'restart', 'leave']
+
+/** Returns the kinds from which random faults are chosen when `swarm.kinds` is not set. */
+export function defaultFaultKinds({ program }: SimulateOptions): readonly FaultKind[] {
+  return program === undefined ? NON_FATAL_KINDS : [...NON_FATAL_KINDS, ...LIFECYCLE_KINDS]
+}
+
+/**
+ * Faults that work only in scenarios, because the public `Cluster` API offers no way to trigger
+ * them.
+ */
+export const ENGINE_ONLY_KINDS: readonly FaultKind[] = ['takeover', 'port', 'meta', 'voters']
+/** Faults that start a process, and therefore require the `program` option. */
+export const STARTING_KINDS: readonly FaultKind[] = ['restart', 'join']

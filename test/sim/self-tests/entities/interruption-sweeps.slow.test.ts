@@ -1,0 +1,27 @@
+import {
+  departureCheck,
+  interruptionCheck,
+} from '../../../../sim/self-tests/entities/entity-sweeps.js'
+import { INTERRUPTION_PLANTS } from '../../../../sim/self-tests/plants/interruption-plants.js'
+import { type Finding, testBugs } from './bug-search.js'
+
+const CUT = { hosts: 3, store: 'database', ways: 'both', forMs: 8_000, isFatal: false } as const
+
+const FINDINGS: Readonly<Record<string, Finding>> = {
+  'blames-owners-when-isolated': [interruptionCheck({ ...CUT, victim: 'web' }), /died or hung/],
+  'trusts-idle-records': [
+    interruptionCheck({ ...CUT, victim: 'host', isFatal: true }),
+    /a watcher is stale/,
+  ],
+  'ignores-paused-hosts': [
+    departureCheck({
+      roles: ['leaves', 'leaves', 'pauses'],
+      backups: 1,
+      atMs: { drains: 0, pauses: 0, leaves: 5_000 },
+      pauseMs: 9_000,
+    }),
+    /were lost|timed out/,
+  ],
+}
+
+testBugs(INTERRUPTION_PLANTS, FINDINGS)

@@ -1,0 +1,19 @@
+import t from 'tap'
+import { ParcelService } from '../../../../../sim/self-tests/entities/memory/parcel-service.js'
+import { ParcelWorkload } from '../../../../../sim/self-tests/entities/memory/parcel-workload.js'
+import { simulate } from '../../../../../sim/index.js'
+
+t.test('the audit finds a missing write, unless the loss of its slot is excused', async (t) => {
+  await simulate({ nodes: 3, seed: 1, checks: false }, async (world) => {
+    const service = new ParcelService(world)
+    const caller = await service.start()
+    for (let count = 0; count < 2; count++) await service.start(1_000_000)
+    const workload = new ParcelWorkload(world, caller)
+    t.equal(await workload.write(), 'acknowledged')
+    await world.sleep(1_000)
+    t.equal(await workload.findDamage(() => false), undefined)
+    for (const type of Object.values(caller.types)) await type.get('k0').remove()
+    t.match(await workload.findDamage(() => false), /"k0" has 0 characters/)
+    t.equal(await workload.findDamage(() => true), undefined)
+  })
+})

@@ -1,0 +1,35 @@
+import t from 'tap'
+import { OwnershipModel } from '../../../../sim/self-tests/exhaustive/ownership-model.js'
+import { searchAll } from '../../../../sim/self-tests/exhaustive/search.js'
+import { injectBug } from '../../../../sim/self-tests/plants/index.js'
+
+const CALM = { steps: 3, lost: 0, doubled: 0, late: 0, disasters: 0 }
+const once = { most: 40_000 }
+
+// This test explores only part of the state space. `npm run test:soak -- rounds` runs the complete
+// search.
+t.test('slot ownership is safe under many interleavings of events', async (t) => {
+  const rough = { steps: 4, lost: 1, doubled: 1, late: 1, disasters: 1 }
+  const { failure, depth } = searchAll(new OwnershipModel(rough), { ...once, most: 8_000 })
+  t.equal(failure, undefined)
+  t.ok(depth > 5)
+})
+
+t.test('the model reports a term that is lower than an earlier one', async (t) => {
+  const model = new OwnershipModel(CALM)
+  t.equal(model.broken(model.start), undefined)
+  const later = { ...model.copy(model.start), lastTerm: 2n ** 62n }
+  t.match(model.broken(later), /^R7: a owns the slot with ownership term/)
+})
+
+for (const [plant, bounds] of Object.entries({
+  'votes-for-all': { ...CALM, disasters: 1 },
+  'rights-without-end': { ...CALM, steps: 5, disasters: 1 },
+  'takes-before-it-is-given': { ...CALM, steps: 4 },
+})) {
+  t.test(`the exhaustive search detects the injected bug ${plant}`, async (t) => {
+    t.teardown(injectBug(plant))
+    const { failure } = searchAll(new OwnershipModel(bounds), once)
+    t.ok(failure, String(failure?.path.join(' · ')))
+  })
+}
