@@ -214,10 +214,10 @@ export class ShareLedger {
         const pacer = holder.allowances.get(share.limit)?.pacer
         if (pacer === undefined) continue
         const booking = shiftBooking(share, offsetMs)
-        if (isExpired || endedAt !== undefined) {
-          if (booking.last !== undefined) pacer.remember(Math.min(clock.now(), booking.last))
-          continue
-        }
+        const hasLeft = isExpired || endedAt !== undefined
+        if (hasLeft && booking.last !== undefined)
+          pacer.remember(Math.min(clock.now(), booking.last))
+        if (hasLeft) continue
         const known = rivals.get(share.limit) ?? { bookings: [], waiting: 0 }
         known.bookings.push(booking)
         known.waiting += Number(awaited.has(share.limit))
