@@ -3,6 +3,7 @@ import { createRequire, isBuiltin } from 'node:module'
 import { dirname, extname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Script } from 'node:vm'
+import { runOutside } from '../simulate/context/process-context.js'
 
 /** The globals that the code of a process receives as variables, as a destructuring pattern. */
 export const SCOPE = '{ console, process, Reflect, global, globalThis }'
@@ -66,7 +67,8 @@ export function redirectImports(text: string, calleeAt: (offset: number) => stri
 }
 
 function versionOf(file: string): string {
-  const stats = statSync(file, { throwIfNoEntry: false })
+  // Virtual timestamps repeat in every run, and so would hide an edit.
+  const stats = runOutside(() => statSync(file, { throwIfNoEntry: false }))
   return `${stats?.mtimeMs} ${stats?.size}`
 }
 

@@ -4,6 +4,7 @@ import { finishes } from './background-jobs.js'
 import { captureFrames } from '../context/call-site.js'
 import type { Native } from './compute-jobs.js'
 import type { AnyFunction } from '../context/global-replacements.js'
+import { FileTimes } from './file-times.js'
 import { isPipe, OpenFiles } from './open-files.js'
 import {
   currentContext,
@@ -12,6 +13,7 @@ import {
   runOutside,
 } from '../context/process-context.js'
 import {
+  divert,
   divertEntries,
   onRestore,
   replace,
@@ -54,6 +56,7 @@ export function coversFileRequest(
 class FileJobs {
   private readonly binding: Binding
   private readonly files: OpenFiles
+  private readonly times = new FileTimes()
   private readonly postponed = new WeakSet<object>()
   /** The file of the current call of `readFile` or `writeFile`, which a native job does not reveal. */
   private wholeFile: fs.PathLike = ''
@@ -117,16 +120,26 @@ class FileJobs {
           this.postpone(name, call, jobs, call.self),
         )
       } else if (/^[a-z]/.test(name)) {
-        divertEntries(binding, name, (call, { jobs }) => {
-          if (call.args.includes(binding.kUsePromises)) return this.promise(name, call, jobs)
-          const request = call.args.find((one) => one instanceof binding.FSReqCallback)
-          return request ? this.postpone(name, call, jobs, request) : call.real(...call.args)
-        })
+        divert(binding, name, (call) => this.dispatch(name, call))
       }
     }
     divertEntries(binding.FileHandle.prototype, 'close', (call, { jobs }) =>
       this.promise('close', call, jobs),
     )
+  }
+
+  private dispatch(name: string, call: SimulatedCall): unknown {
+    const { args, real, context } = call
+    const request = args.find((one) => one instanceof this.binding.FSReqCallback)
+    if (request || args.includes(this.binding.kUsePromises)) {
+      const jobs = context.entry?.jobs
+      if (!jobs) return real(...args)
+      return request ? this.postpone(name, call, jobs, request) : this.promise(name, call, jobs)
+    }
+    const finish = this.times.begin(name, args, context)
+    const result = real(...args)
+    finish(result)
+    return result
   }
 
   private accessWholeFile({ args, real }: SimulatedCall, jobs: ProcessJobs): unknown {
@@ -142,9 +155,15 @@ class FileJobs {
     return real(...args)
   }
 
-  private promise(name: string, { args, real }: SimulatedCall, jobs: ProcessJobs): unknown {
+  private promise(
+    name: string,
+    { args, real, context }: SimulatedCall,
+    jobs: ProcessJobs,
+  ): unknown {
     const job = this.jobOf(name, args[0], async () => {
+      const finish = this.times.begin(name, args, context)
       const result = await real(...args)
+      finish(result)
       this.files.addHandle(result)
       return result
     })
@@ -152,13 +171,16 @@ class FileJobs {
   }
 
   private postpone(name: string, call: SimulatedCall, jobs: ProcessJobs, request: Native): void {
-    const { args, real, self } = call
+    const { args, real, self, context } = call
     const [key, target] = request === self ? ['ondone', this.wholeFile] : ['oncomplete', args[0]]
     const done = request[key].bind(request)
-    const job = this.jobOf(name, target, () => {
+    const job = this.jobOf(name, target, async () => {
+      const finish = this.times.begin(name, [target, ...args.slice(1)], context)
       const work = this.resultsOf(request, key, name)
       real(...args)
-      return work
+      const results = await work
+      if (!results[0]) finish(results[1])
+      return results
     })
     this.postponed.add(request)
     jobs.run(job, (results) => done(...results), done)

@@ -88,7 +88,7 @@ export class OpenFiles {
 }
 
 /** The program may have passed an invalid path, or have removed the file in the meantime. */
-function attempt<T>(action: () => T): T | undefined {
+export function attempt<T>(action: () => T): T | undefined {
   try {
     return action()
   } catch {
