@@ -11,6 +11,7 @@ const SKIPPED_KEYS: ReadonlySet<PropertyKey> = new Set([
   'sessionStorage',
   '_eventsCount',
   'noDeprecation',
+  'totalSocketCount',
 ])
 
 function readQuietly(of: object, key: PropertyKey): unknown {

@@ -1,5 +1,8 @@
 import { AsyncResource, createHook } from 'node:async_hooks'
+import { Channel } from 'node:diagnostics_channel'
 import type { EventEmitter } from 'node:events'
+import http from 'node:http'
+import https from 'node:https'
 import Module, { createRequire } from 'node:module'
 import { pathToFileURL } from 'node:url'
 import { getHeapStatistics } from 'node:v8'
@@ -34,6 +37,30 @@ function processListeners(): unknown[] {
   return listeners.filter((listener) => !(Symbol.for('gyre.strayErrors') in listener))
 }
 
+/** Returns the objects inside the built-in modules that programs configure in place. */
+function settings(): object[] {
+  const agents = [http.globalAgent, https.globalAgent]
+  const parts = agents.flatMap((agent) =>
+    ['options', '_events'].map((key) => Object(Reflect.get(agent, key))),
+  )
+  return [process.argv, process.execArgv, ...agents, ...parts]
+}
+
+/** Collects each diagnostics channel that gets its first subscriber, because Node.js has no list. */
+function watchChannels(): Set<Channel> {
+  const channels = new Set<Channel>()
+  const apply = (real: () => void, channel: Channel, args: []): void => {
+    channels.add(channel)
+    real.apply(channel, args)
+  }
+  for (const name of ['subscribe', 'bindStore']) {
+    Reflect.set(Channel.prototype, name, new Proxy(Reflect.get(Channel.prototype, name), { apply }))
+  }
+  return channels
+}
+
+let usedChannels: Set<Channel> | undefined
+
 function isWornOut(): boolean {
   const { used_heap_size: heapBytes, external_memory: externalBytes } = getHeapStatistics()
   const symbols = Object.getOwnPropertySymbols(new AsyncResource('gyre'))
@@ -61,6 +88,7 @@ export class ThreadCleaner {
   private readonly env = { ...process.env }
   private readonly folder = process.cwd()
   private readonly runs = new Int32Array(new SharedArrayBuffer(4))
+  private readonly channels = (usedChannels ??= watchChannels())
   private readonly globals: GlobalSnapshot
   private readonly listeners: ReadonlySet<unknown>
   private readonly resources: number
@@ -72,7 +100,7 @@ export class ThreadCleaner {
     const restoreGlobals = virtualGlobals()
     replaceForEntries()
     restoreGlobals()
-    this.globals = new GlobalSnapshot([SimulatedWorld])
+    this.globals = new GlobalSnapshot([SimulatedWorld, ...settings()])
     this.listeners = new Set(processListeners())
     this.resources = lastingResources()
   }
@@ -94,6 +122,9 @@ export class ThreadCleaner {
     for (const file of files) delete require.cache[file]
     for (const name of Object.keys(process.env)) if (!(name in this.env)) delete process.env[name]
     Object.assign(process.env, this.env)
+    performance.clearMarks()
+    performance.clearMeasures()
+    performance.clearResourceTimings()
     if (Atomics.add(this.runs, 0, 1) === 0) this.registerHooks()
     return true
   }
@@ -101,6 +132,7 @@ export class ThreadCleaner {
   private get hasLastingChange(): boolean {
     if (this.hasBackgroundWork || lastingResources() > this.resources) return true
     if (processListeners().some((one) => !this.listeners.has(one))) return true
+    if ([...this.channels].some((channel) => channel.hasSubscribers)) return true
     return process.cwd() !== this.folder || this.globals.hasChanged
   }
 

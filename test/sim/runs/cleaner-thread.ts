@@ -1,5 +1,7 @@
 // Makes changes in a thread of its own, and posts for each change whether the cleaner accepts it.
 import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks'
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
+import http from 'node:http'
 import { createRequire } from 'node:module'
 import { parentPort, workerData } from 'node:worker_threads'
 import { ThreadCleaner } from '../../../sim/runs/thread-cleaner.js'
@@ -24,6 +26,26 @@ check(
   'a listener',
   () => process.on('earlier', String),
   () => process.off('earlier', String),
+)
+check(
+  'an argument',
+  () => process.argv.push('a'),
+  () => process.argv.pop(),
+)
+check(
+  'the global agent',
+  () => (http.globalAgent.maxSockets = 1),
+  () => (http.globalAgent.maxSockets = Infinity),
+)
+check(
+  'an option of the global agent',
+  () => (http.globalAgent.options.family = 4),
+  () => delete http.globalAgent.options.family,
+)
+check(
+  'a subscriber',
+  () => subscribe('earlier', String),
+  () => unsubscribe('earlier', String),
 )
 check('a real timer', () => setInterval(String, 1_000), clearInterval)
 check('a required ES module', () => require(workerData), forget(workerData))

@@ -50,6 +50,8 @@ t.test('seeds share a thread, but neither modules nor the environment', async (t
     main: `for (const counter of counters) assert.equal(counter.push(0), 1)
       assert.ok(process.env.PATH && !process.env.EARLIER)
       process.env.EARLIER = 'yes'
+      performance.mark('seed')
+      assert.equal(performance.getEntriesByName('seed').length, 1)
       assert.equal(import.meta.resolve('${GYRE_FILE}'), '${GYRE_FILE}', 'gyre is loaded once')
       delete process.env.PATH
       await world.sleep(2_000)
@@ -64,6 +66,8 @@ t.test('seeds share a thread, but neither modules nor the environment', async (t
         import { createServer } from 'node:http'
         import { joinCluster } from 'gyre'
         import 'gyre/http'
+        import { subscribe } from 'node:diagnostics_channel'
+        subscribe('requests', () => {})
         import { Entity, entities } from 'gyre/entities'
         entities(await joinCluster(), 'carts', class extends Entity {}, { ring: { slots: 1 } })
         globalThis.starts = (globalThis.starts ?? 0) + 1
