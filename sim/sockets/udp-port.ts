@@ -10,7 +10,7 @@ interface UdpReceiver {
 }
 
 /** The bound ports of each process, by address and port. */
-const tables = new WeakMap<TcpHost, Map<string, UdpPort>>()
+const tables = new WeakMap<TcpHost, Map<string, UdpPort[]>>()
 
 /** The kernel's side of a user's UDP socket. Its datagrams meet the same faults as those of gyre. */
 export class UdpPort {
@@ -19,7 +19,7 @@ export class UdpPort {
   peer: TcpAddress | undefined
   private readonly stack: TcpStack
   private readonly receiver: UdpReceiver
-  private readonly table: Map<string, UdpPort>
+  private readonly table: Map<string, UdpPort[]>
   private readonly key: string
 
   /** A node ignores `name`, which refers to the real network. The test plays the host of that name. */
@@ -42,12 +42,14 @@ export class UdpPort {
   /** Returns false if the port is in use. If it may be shared, the latest socket receives. */
   open(canShare: boolean): boolean {
     if (this.table.has(this.key) && !canShare) return false
-    this.table.set(this.key, this)
+    this.table.set(this.key, [this, ...(this.table.get(this.key) ?? [])])
     return true
   }
 
   close(): void {
-    if (this.table.get(this.key) === this) this.table.delete(this.key)
+    const others = this.table.get(this.key)?.filter((one) => one !== this) ?? []
+    if (others.length > 0) this.table.set(this.key, others)
+    else this.table.delete(this.key)
   }
 
   send(bytes: Buffer, to: TcpAddress): void {
@@ -60,7 +62,8 @@ export class UdpPort {
     this.transmit(host.index, target, bytes, (arrived) => {
       const other = world.hostAt(target)
       const table = other.alive ? tables.get(other) : undefined
-      const port = table?.get(`${to.address}:${to.port}`) ?? table?.get(`${WILDCARD}:${to.port}`)
+      const [port] =
+        table?.get(`${to.address}:${to.port}`) ?? table?.get(`${WILDCARD}:${to.port}`) ?? []
       if (port?.accepts(from)) {
         world.trace.event(world.time, target, host.index, 0)
         other.when(() => port.receiver.receive(arrived, from), Math.max(1, arrived.length))
