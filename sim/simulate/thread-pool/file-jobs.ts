@@ -25,6 +25,11 @@ type Binding = ReturnType<AnyFunction>
 
 /** The operations that wait for the other end if their first argument is a pipe. */
 const BLOCKING = /^(open|write|read($|Buffers)|(Read|Write)FileJob)/
+/** The operations that throw immediately unless their first argument can be a descriptor. */
+const TAKES_DESCRIPTOR = /^(f|close$|read($|Buffers)|write(Buffer|String))/
+
+const isDescriptor = (value: unknown): boolean =>
+  typeof value === 'number' && value === (value & 0x7fffffff)
 
 let current: FileJobs | undefined
 
@@ -183,7 +188,8 @@ class FileJobs {
       return results
     })
     this.postponed.add(request)
-    jobs.run(job, (results) => done(...results), done)
+    if (TAKES_DESCRIPTOR.test(name) && !isDescriptor(target)) real(...args)
+    else jobs.run(job, (results) => done(...results), done)
   }
 
   private jobOf<T>(name: string, target: fs.PathLike | number, start: () => Promise<T>): Job<T> {
