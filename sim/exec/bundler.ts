@@ -11,6 +11,7 @@ import type {
   PluginBuild,
 } from 'esbuild'
 import { invariant } from '../../lib/base/invariant.js'
+import { splitAsyncModules } from './async-modules.js'
 import { BundlePositions } from './bundle-positions.js'
 import { type Evaluation, ModuleGraph } from './module-graph.js'
 import { type ModuleInspector, NODE_OPTIONS, prefersNode } from './module-inspector.js'
@@ -22,6 +23,7 @@ import {
   redirectImports,
   SCOPE,
   type SourceFiles,
+  withoutQuery,
 } from './source-files.js'
 
 // Node.js never frees an ES module, so the ES modules and TypeScript files of a program are bundled
@@ -65,6 +67,8 @@ const OPTIONS = {
 } satisfies BuildOptions
 
 const STAR_EXPORT = /\bexport\s*\*\s*from\s*(['"])(.+?)\1/g
+/** The table of the files that match an `import()` of a template, after a comment with the importer. */
+const IMPORT_TABLE = /^(\/\/ import\(".*"\) in (.+)\n(?:.*\n){0,3}?.* = )__glob\d*\(/gm
 
 const quote = JSON.stringify
 /** Returns the quoted name of a module whose code `Bundler.generate` provides. */
@@ -83,6 +87,8 @@ export class Bundler {
   private readonly hasAwait = new Map<string, boolean>()
   /** The keys of the imports that refer to an `async` module. */
   private readonly asyncImports = new Set<string>()
+  /** The names in the bundle of the modules that have no top-level `await` of their own. */
+  private readonly syncBodies = new Set<string>()
   /** For each CommonJS file, the CommonJS files that it requires and the code of its links. */
   private readonly scanned = new Map<string, { required: string[]; links: string[] }>()
 
@@ -100,7 +106,7 @@ export class Bundler {
 
   async build(): Promise<Bundle> {
     const { root, files, modules, omitted, shared } = this
-    const isPlain = !files.needsBundler(root) && this.linkingFiles(root).length === 0
+    const isPlain = !files.needsBundler(withoutQuery(root)) && this.linkingFiles(root).length === 0
     const run: Bundle['run'] = async (registry) => registry.load(root)
     const code = isPlain ? { run } : await this.bundle()
     // If an import fails, the process gets the error when it loads that module.
@@ -120,7 +126,7 @@ export class Bundler {
     const [map, code] = outputFiles.map(({ text }) => text)
     const name = `${root}.bundle`
     const positions = new BundlePositions(name, map)
-    const text = `'use strict'; async (__gyre, require, __gyreAt, ${SCOPE}) => {${code}\n}`
+    const text = `'use strict'; async (__gyre, require, __gyreAt, ${SCOPE}) => {${this.adapt(code)}\n}`
     // Only computed imports remain. The position of each reveals the file that its name is relative to.
     const redirected = redirectImports(text, (at) => {
       const lines = text.slice(0, at).split('\n')
@@ -133,6 +139,13 @@ export class Bundler {
       return call(registry, registry.loadComputed, importAt, scope)
     }
     return { run, positions }
+  }
+
+  /** Replaces the helpers of esbuild that behave differently from Node.js. */
+  private adapt(code: string): string {
+    return splitAsyncModules(code, this.syncBodies).replaceAll(IMPORT_TABLE, (_, head, key) => {
+      return `${head}__gyre.importFromTable(${quote(resolve(dirname(this.root), key))}, `
+    })
   }
 
   /** A first pass finds the modules, so that the second pass can link them. */
@@ -151,14 +164,14 @@ export class Bundler {
     }
     const fileOf = (key: string): string => resolve(dirname(root), key)
     const awaits = (key: string): boolean =>
-      key.startsWith('await:') ||
-      [key, key.replace(/[?#][^/]*$/, '')].some((one) => hasAwait.get(fileOf(one)))
+      key.startsWith('await:') || hasAwait.get(fileOf(key)) === true
     const evaluations = graph.evaluations(awaits)
     for (const [key, evaluation] of evaluations) {
       for (const { path, original = path } of metafile.inputs[key].imports) {
         if (evaluations.get(path) === 'async')
           this.asyncImports.add(importKey(fileOf(key), original))
       }
+      if (!awaits(key)) this.syncBodies.add(key)
       const isCommonJs = metafile.inputs[key].format === 'cjs'
       if (hasAwait.has(fileOf(key))) this.modules.set(fileOf(key), { evaluation, isCommonJs })
     }
@@ -204,11 +217,11 @@ export class Bundler {
     return { path: preferred, namespace: this.files.needsBundler(preferred) ? 'alias' : 'file' }
   }
 
-  private async load({ path, namespace }: OnLoadArgs): Promise<OnLoadResult> {
-    if (namespace === 'file' && this.files.needsBundler(path) && !this.loaded.has(path)) {
-      return this.source(path)
-    }
-    const contents = await this.generate(namespace, path.replace(/\/$/, ''))
+  private async load({ path, namespace, suffix }: OnLoadArgs): Promise<OnLoadResult> {
+    const isSource = namespace === 'file' && this.files.needsBundler(path)
+    const id = isSource ? path + suffix : path.replace(/\/$/, '')
+    if (isSource && !this.loaded.has(id)) return this.source(path, suffix)
+    const contents = await this.generate(namespace, id)
     return { contents, resolveDir: dirname(isAbsolute(path) ? path : this.root) }
   }
 
@@ -251,27 +264,28 @@ export class Bundler {
   }
 
   private async reexport(file: string, from: string, exportDefault: string): Promise<string> {
-    const hasDefault = await this.inspector.hasDefaultExport(file)
+    const hasDefault = await this.inspector.hasDefaultExport(withoutQuery(file))
     return `import ${from}; export * from ${from}; ${hasDefault ? exportDefault : ''}`
   }
 
   /** Declares the variables that `OPTIONS.define` refers to, without moving any line. */
-  private async source(file: string): Promise<OnLoadResult> {
+  private async source(file: string, query: string): Promise<OnLoadResult> {
+    const id = file + query
     const text = this.files
       .read(file)
       .replaceAll(/\brequire\.main ===? module\b/g, 'import.meta.main')
       // If a module is evaluated on demand, esbuild awaits it for `import`, but not for `export *`.
       .replaceAll(STAR_EXPORT, (statement, mark, name) =>
-        this.asyncImports.has(importKey(file, name))
+        this.asyncImports.has(importKey(id, name))
           ? `import ${mark}${name}${mark};${statement}`
           : statement,
       )
-    this.hasAwait.set(file, /\bawait\b/.test(text) && (await this.inspector.hasTopLevelAwait(file)))
+    this.hasAwait.set(id, /\bawait\b/.test(text) && (await this.inspector.hasTopLevelAwait(file)))
     const hasMeta = /import\s*\.\s*meta|__dirname|__filename/.test(text)
     // TypeScript may be deployed as CommonJS, whereas an ES module has no `__dirname`.
     const paths = /\.c?tsx?$/.test(file) ? '__gyreMeta' : '{}'
     const head = hasMeta
-      ? `var __gyreMeta = __gyre.metaOf(${quote(file)}), __gyrePaths = ${paths};`
+      ? `var __gyreMeta = __gyre.metaOf(${quote(file)}, ${quote(query)}), __gyrePaths = ${paths};`
       : ''
     return { contents: head + text, loader: extname(file) === '' ? 'js' : 'default' }
   }

@@ -5,7 +5,7 @@ import { errorMessage } from '../../lib/base/error.js'
 import { SimError } from '../plans/sim-error.js'
 import { type Bundle, type BundledModules, Bundler } from './bundler.js'
 import { ModuleInspector } from './module-inspector.js'
-import { SourceFiles } from './source-files.js'
+import { SourceFiles, withoutQuery } from './source-files.js'
 
 /** A file needs another bundle if a process has already loaded a different part of its imports. */
 const MAX_BUNDLES_PER_FILE = 16
@@ -50,12 +50,25 @@ export class CompiledProgram {
     )
     if (fitting !== undefined) return fitting
     const bundle = await new Bundler(root, this.files, this.inspector, new Map(loaded)).build()
+    // A query is often a timestamp, so its bundles would accumulate.
+    if (root !== withoutQuery(root)) return bundle
     this.bundles.set(root, [bundle, ...known].slice(0, MAX_BUNDLES_PER_FILE))
     return bundle
   }
 
-  /** Returns the file that `import(given)` loads, or an empty string if there is none. */
+  /** Returns the module that `import(given)` loads, or an empty string if there is none. */
   async resolve(given: string, importer: string): Promise<string> {
+    const [, name = given, query = ''] = /^((?:[./]|file:).*?)([?#].*)$/.exec(given) ?? []
+    const file = await this.findFile(name, importer)
+    if (query === '') return file
+    // The name of a folder may contain the same characters as a query.
+    if (file === '') return this.findFile(given, importer)
+    return this.files.needsBundler(file)
+      ? file + query.replaceAll(/[\\/]/g, encodeURIComponent)
+      : file
+  }
+
+  private async findFile(given: string, importer: string): Promise<string> {
     const name = given.startsWith('file:') ? fileURLToPath(given) : given
     const path = resolve(dirname(importer), name)
     const isPath = isAbsolute(name) || name.startsWith('.')

@@ -3,7 +3,7 @@ import { SimError } from '../plans/sim-error.js'
 import type { Bundle, BundledModule } from './bundler.js'
 import type { CompiledProgram } from './compiled-program.js'
 import { missingModule, ModuleRegistry, type ModuleRegistryDeps } from './module-registry.js'
-import { isInPackage } from './source-files.js'
+import { isInPackage, withoutQuery } from './source-files.js'
 
 interface ProgramLoaderDeps extends Pick<ModuleRegistryDeps, 'scope' | 'loadShared' | 'refuse'> {
   /** Runs a task while virtual time stands still. The caller resumes before the next task starts. */
@@ -53,7 +53,7 @@ export class ProgramLoader {
       return program.bundleOf(file, loaded).catch((error) => {
         // The registry can load CommonJS without a bundle, and share an ES package without esbuild.
         const isShared = error instanceof SimError && isInPackage(file)
-        if (isShared || !program.files.needsBundler(file)) return undefined
+        if (isShared || !program.files.needsBundler(withoutQuery(file))) return undefined
         throw error
       })
     })

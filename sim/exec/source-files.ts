@@ -18,6 +18,12 @@ type ModuleFactory = (scope: object, importer: unknown) => (...args: unknown[]) 
 export const isGyre = (name: string): boolean => /^gyre($|\/)/.test(name)
 export const isInPackage = (file: string): boolean => /[\\/]node_modules[\\/]/.test(file)
 
+/** An ES module is identified by its file and its query, such as `?version=2`. */
+export function withoutQuery(id: string): string {
+  const file = id.replace(/[?#][^\\/]*$/, '')
+  return file === id || existsSync(id) ? id : file
+}
+
 /** Unlike `node:vm`, an indirect `eval` stays in Jest's sandbox, whose globals are the replaced ones. */
 export function evaluate<T>(code: string, name: string): T {
   try {

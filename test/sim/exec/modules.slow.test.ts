@@ -70,6 +70,57 @@ const PROGRAMS = {
     'node_modules/dual/package.json': '{ "exports": { "import": "./a.mjs", "require": "./b.js" } }',
     'node_modules/dual/a.mjs': `export default 'imported'`,
   },
+  'a module behind a top-level await that emits from a promise callback': {
+    'main.mjs': `import { events } from './events.mjs'; import './other.mjs'
+      events.on('ready', () => console.log('ready'))
+      async function init_db() {}
+      await init_db()
+      for (const _ of [1, 2]) console.log(await import('./user.mjs').catch(String))`,
+    'events.mjs': `import './config.mjs'; import Emitter from 'node:events'
+      export const events = new Emitter()
+      Promise.resolve().then(() => events.emit('ready'))`,
+    'other.mjs': `import './config.mjs'`,
+    'config.mjs': 'await 1',
+    'user.mjs': `import './broken.mjs'; console.log('unreachable')`,
+    'broken.mjs': `import './config.mjs'; throw new Error('broken')`,
+  },
+  'an import cycle that listens to a module behind a top-level await': {
+    'main.mjs': `import { state } from './state.mjs'; import './back.mjs'; console.log(state)`,
+    'back.mjs': `import './main.mjs'; import './config.mjs'`,
+    'state.mjs': `import './config.mjs'; export let state = 'early'
+      Promise.resolve().then(() => (state = 'late'))`,
+    'config.mjs': 'await 1',
+  },
+  'a UDP socket whose port another socket has shared': {
+    'main.mjs': `import { createSocket } from 'node:dgram'
+      const [first, second] = [1, 2].map(() => createSocket({ type: 'udp4', reuseAddr: true }))
+      await new Promise((resolve) => first.bind(0, '127.0.0.1', resolve))
+      const { port } = first.address()
+      second.bind(port, '127.0.0.1', () => second.close(() => first.send('a', port, '127.0.0.1')))
+      first.on('message', (bytes) => first.close(() => console.log(String(bytes))))`,
+  },
+  'imports with a query': {
+    'main.mjs': `import './a.mjs'; import './a.mjs?v=1'
+      for (const name of ['./a.mjs?v=1', './a.mjs?v=2', './a.mjs?v=2', './a.mjs#b', './b.cjs?1', './b.cjs?2', './c.mjs?1.5']) {
+        console.log((await import(name)).default, (await import(new URL(name, import.meta.url))).default)
+      }
+      for (const version of [2, 3]) console.log((await import('./a.mjs?v=' + version)).default)`,
+    'a.mjs': `import { next } from 'new'; export default next() + import.meta.url`,
+    'b.cjs': `module.exports = require('old').next()`,
+    'c.mjs': `import a from './a.mjs?v=2'; export default await a`,
+  },
+  'an import of a template that matches no file': {
+    'main.mjs': `import './sub/load.mjs'`,
+    'sub/load.mjs': `for (const name of ['en', 'absent', '../texts/en']) {
+        console.log(await import(\`./texts/\${name}.mjs\`).then((one) => one.default, (error) => error.code))
+      }`,
+    'sub/texts/en.mjs': 'export default 1',
+  },
+  'file operations on an invalid descriptor': {
+    'main.cjs': `for (const name of ['fstat', 'fsync', 'close']) for (const descriptor of [-1, undefined]) {
+        try { require('fs')[name](descriptor, () => console.log('callback')) } catch (error) { console.log(error.code) }
+      }`,
+  },
   'index files that re-export a module with a top-level await': {
     'main.mjs': `import { a } from './index.mjs'; import './cycle.mjs'; console.log(a)`,
     'index.mjs': `export * from './a.mjs'`,
