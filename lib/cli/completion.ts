@@ -128,7 +128,9 @@ async function allWords(commands: Commands): Promise<Words> {
     after.set(name, wordsIn(name, help))
     if (/^gyre .*\bID\b.* — /.test(help)) takingIds.push(name)
   }
-  const list = await captureOutput(commands.sim, 'list')
+  let list = ''
+  for (const topic of ['scenarios', 'simulations', 'experiments'])
+    list += `${await captureOutput(commands.sim, 'list', topic)}\n`
   const scenarios = [...list.matchAll(/^ {2}([a-z][\w-]*) {2}/gm)].map(([, name]) => name)
   return { after, takingIds, scenarios }
 }
