@@ -137,7 +137,7 @@ t.test(
 )
 
 t.test('control characters and markup in error messages are escaped', async (t) => {
-  const what = 'a \u001B[31mred\u0000 word,\ta <tab> \uD800 & \u202E more\nlines'
+  const what = 'a \u001B[31mred\u0000 word,\ta <tab> \uD800 & \u202E more\nlines \u001B[2J'
   writeFileSync(
     file('says.sim.js'),
     `import { simulation } from '${new URL('../../../dist/sim/index.js', import.meta.url)}'
@@ -148,8 +148,10 @@ export default simulation({ nodes: 2 }, async () => { throw new Error(${JSON.str
   const junit = read('junit')
   t.match(junit, String.raw`a \u001b[31mred\u0000 word,	a &lt;tab&gt; \ud800 &amp; \u202e more`)
   t.match(junit, '\nlines', 'a line break is preserved')
-  t.match(read('report'), String.raw`a \u001b[31mred\u0000 word`)
-  t.match(run.out.join('\n'), String.raw`a \u001b[31mred`)
+  for (const text of [read('report'), run.out.join('\n')]) {
+    t.match(text, String.raw`a red\u0000 word`, 'the output for people omits colours')
+    t.match(text, String.raw`lines \u001b[2J`)
+  }
 })
 
 t.test('the replay command in a report reproduces the same run', async (t) => {
