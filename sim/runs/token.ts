@@ -22,6 +22,8 @@ export interface Token {
  * released` detects such changes.
  */
 const VERSION = 10
+/** Scenarios have given the same runs since this version. Increase it too if one of them changes. */
+const MIN_SCENARIO_VERSION = 9
 const PREFIX = 'gyre'
 
 /**
@@ -46,11 +48,20 @@ export function decodeToken(text: string): Token {
       `expected a replay token from a previous run, got "${text.slice(0, 40)}"`,
     )
   }
-  if (Number(version) !== VERSION) {
-    const age = Number(version) < VERSION ? 'an older' : 'a newer'
-    const sentence = `cannot replay this token because it comes from ${age} version of gyre; use the version that created it`
-    throw new SimError('USAGE', sentence)
-  }
+  checkVersion(Number(version), MIN_SCENARIO_VERSION)
+  const token = parseBody(body)
+  if (token.plan?.module !== undefined) checkVersion(Number(version), VERSION)
+  return token
+}
+
+function checkVersion(version: number, minVersion: number): void {
+  if (version >= minVersion && version <= VERSION) return
+  const age = version < VERSION ? 'an older' : 'a newer'
+  const sentence = `cannot replay this token because it comes from ${age} version of gyre; use the version that created it`
+  throw new SimError('USAGE', sentence)
+}
+
+function parseBody(body: string): Token {
   try {
     return JSON.parse(inflateRawSync(Buffer.from(body, 'base64url')).toString()) as Token
   } catch {

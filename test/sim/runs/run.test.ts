@@ -28,3 +28,9 @@ t.test('a replay token survives encoding, and invalid tokens are rejected', asyn
   })
   t.throws(() => decodeToken('gyre10.AAAA'), { message: /corrupted/ })
 })
+
+t.test('a token of 0.2.0 is accepted for a scenario, but not for a simulation file', async (t) => {
+  const oldToken = (plan) => encodeToken({ plan, seed: 3 }).replace(/^gyre\d+/, 'gyre9')
+  t.equal(decodeToken(oldToken(EMPTY_PLAN)).seed, 3)
+  t.throws(() => decodeToken(oldToken({ ...EMPTY_PLAN, module: 'a.sim.js' })), /older version/)
+})
