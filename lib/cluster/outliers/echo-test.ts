@@ -11,6 +11,8 @@ export const ECHO_BYTES = 9_216
  * because a pause, a blocked event loop or a full queue delays the pings as well.
  */
 const PINGS = { count: 12, intervalMs: 500 }
+/** The echo is sent only after this many pings, because a lossy path would keep retransmitting it. */
+const LEADING_PINGS = 6
 const TIMEOUT_MS = 60_000
 
 export type EchoResult = 'passed' | 'stalled' | 'unknown'
@@ -26,6 +28,10 @@ export async function testEcho(
 ): Promise<EchoResult> {
   const large = await connect().catch(() => undefined)
   if (large === undefined) return 'unknown'
+  if (!(await carriesPings(large))) {
+    large.close()
+    return 'unknown'
+  }
   let small: RpcChannel | undefined
   let result: EchoResult | undefined
   const call = { kind: KIND.internal, topic: ECHO_TOPIC, body, signal: undefined }
@@ -45,4 +51,9 @@ export async function testEcho(
   large.close()
   small?.close()
   return result ?? 'stalled'
+}
+
+async function carriesPings(channel: RpcChannel): Promise<boolean> {
+  for (let pings = 0; pings < LEADING_PINGS; pings++) if (!(await channel.ping())) return false
+  return true
 }
