@@ -1,9 +1,12 @@
+import { AsyncLocalStorage } from 'node:async_hooks'
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { createRequire, isBuiltin } from 'node:module'
 import { dirname, extname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Script } from 'node:vm'
-import { runOutside } from '../simulate/context/process-context.js'
+
+/** Runs code in the async context of this module's evaluation, which precedes every simulation. */
+const runOutside = AsyncLocalStorage.snapshot()
 
 /** The globals that the code of a process receives as variables, as a destructuring pattern. */
 export const SCOPE = '{ console, process, Reflect, global, globalThis }'
