@@ -102,19 +102,31 @@ declare module '../entity-store.js' {
   interface EntityStore { builtInOpen?: EntityStore['open'] | undefined }
 }`,
   )
-  // The only other exception is the HTTP adapter's use of a ring's peers as an `IsolationCheck`.
+  // The only other exception is the HTTP adapter, which must follow the ring's rules for repeating a request.
   const exception = join(dir, 'lib/adapters/http/exception.ts')
   writeFileSync(
     exception,
     `import type { IsolationCheck } from '../../base/crash-limit.js'
 declare module '../../cluster/rings/ring-peers.js' {
-  interface RingPeers extends IsolationCheck {}
+  interface RingPeers extends IsolationCheck {
+    processState(id: string, instance: string): string
+    wasBlockedSince(id: string, time: number): boolean
+  }
+}
+declare module '../../cluster/rings/cluster-ring.js' {
+  interface ClusterRing { forwardWrite: ClusterRing['forward'] }
 }`,
   )
   t.equal(await compile(), '')
   rmSync(exception)
   const users = new Set((await compile()).match(/lib\/\S+\.ts(?=\(\d+,\d+\): error)/g))
-  t.same([...users], ['lib/adapters/http/owner-search.ts'], 'only one file needs the exception')
+  t.same(
+    [...users],
+    ['fetch-on-ring', 'owner-search', 'response-watch'].map(
+      (name) => `lib/adapters/http/${name}.ts`,
+    ),
+    'only three files need the exception',
+  )
   writeFileSync(
     join(dir, 'lib/adapters/http/bad.ts'),
     "import type { ClusterRing } from '../../index.js'\nexport const bad = (ring: ClusterRing): void => ring.end(true)\n",
