@@ -169,7 +169,7 @@ export const CHECKS = {
   'sql-view': ['--import=./test/typescript.mjs', 'bench/postgres/view.js'],
   'overlapping-faults': [
     '--import=./test/typescript.mjs',
-    'test/system/overlapping-faults.alone.test.ts',
+    'test/system/overlapping-faults.release.alone.test.ts',
     '100',
   ],
   transports: ['--import=./test/typescript.mjs', 'test/system/transports/transports.real.test.ts'],
