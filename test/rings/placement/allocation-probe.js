@@ -15,7 +15,8 @@ function bytesPerCall(lookUp, keys) {
   for (let round = 0; round < 10 && least >= 1; round++) {
     globalThis.gc()
     const before = process.memoryUsage().heapUsed
-    for (let pass = 0; pass < 25; pass++) for (const key of keys) lookUp(key)
+    // A for-of loop would allocate an iterator result per key until it has been fully optimised.
+    for (let i = 0; i < 25 * keys.length; i++) lookUp(keys[i % keys.length])
     least = Math.min(least, (process.memoryUsage().heapUsed - before) / (25 * keys.length))
   }
   return least
