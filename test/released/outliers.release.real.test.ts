@@ -29,7 +29,9 @@ t.test('a member of 5b6cc5b obeys a yield, and ignores complaints silently', asy
   await until(() => rings[0].status.settled && !rings[0].slotOwners.includes(outlier.id))
   t.ok(rings[0].owned.length > 0)
   t.match(older.stats, { messagesMalformed: 0, messagesUnhandled: 0, droppedMalformed: 0 })
-  t.same([older.status().troubles, faults], [[], []])
+  // A member reports itself as slow if the machine is short of CPU time.
+  const problems = older.status().troubles.filter(({ code }) => code !== 'SLOW')
+  t.same([problems, faults], [[], []])
 })
 
 t.test('a memory store vetoes a yield while one of its hosts runs 5b6cc5b', async (t) => {
