@@ -39,6 +39,12 @@ export class ComplaintSender {
     return this.deps.driver.node.counters.probes - this.probesAtFailure < RECENT_PROBES
   }
 
+  /** Whether the latest probes have all succeeded directly, as they do despite a wrong MTU. */
+  get hasCleanProbes(): boolean {
+    const { driver, periodMs } = this.deps
+    return reachesAllBut(undefined, { nowMs: driver.loop.now(), periodMs, journal: driver.journal })
+  }
+
   poll(now: number): void {
     const { driver, periodMs } = this.deps
     const { probesFailed } = driver.node.counters

@@ -30,7 +30,7 @@ export class OutlierMonitor {
   constructor(deps: OutlierMonitorDeps) {
     this.deps = deps
     this.sender = new ComplaintSender(deps)
-    this.stalls = new StallTracker(deps, (id) => this.sender.reportStalls(id))
+    this.stalls = new StallTracker(deps, this.sender)
   }
 
   /** Sends the complaints that are due. Call this method several times in a second. */

@@ -66,7 +66,7 @@ export function complaintAbout(peer: MemberIndex, seen: Observations): Complaint
   return seen.hasLostPing(failedAtMs - INCIDENT * periodMs, failedAtMs) ? LOST_PROBE : undefined
 }
 
-export function reachesAllBut(peer: MemberIndex, history: History): boolean {
+export function reachesAllBut(peer: MemberIndex | undefined, history: History): boolean {
   const probes = recentProbes(history).filter(({ member }) => member !== peer)
   return probes.slice(-CLEAN_PROBES).filter(({ isDirect }) => isDirect).length === CLEAN_PROBES
 }

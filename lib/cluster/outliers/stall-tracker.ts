@@ -2,6 +2,7 @@ import type { EventNotifier, Runtime } from '../../runtime/index.js'
 import type { MemberRoster } from '../members/member-roster.js'
 import { MTU_ADVICE, describeStalls } from '../members/outlier-report.js'
 import type { Messenger } from '../messages/messenger.js'
+import type { ComplaintSender } from './complaint-sender.js'
 import { ECHO_BYTES, ECHO_TOPIC, type EchoResult, testEcho } from './echo-test.js'
 
 /** The stalls of a series have short gaps, and must outlast the retries of a single request. */
@@ -39,14 +40,14 @@ interface Series {
  */
 export class StallTracker {
   private readonly deps: StallTrackerDeps
-  private readonly complain: (id: string) => void
+  private readonly sender: ComplaintSender
   private readonly series = new Map<string, Series>()
   private witnessTurn = 0
   private isWitnessing = false
 
-  constructor(deps: StallTrackerDeps, complain: (id: string) => void) {
+  constructor(deps: StallTrackerDeps, sender: ComplaintSender) {
     this.deps = deps
-    this.complain = complain
+    this.sender = sender
     deps.messenger.channels.onStall = (id) => this.record(id)
     deps.messenger.handlers.addInternal(ECHO_TOPIC, (body) => {
       void this.witness(Buffer.from(body.subarray(1, 1 + body[0])).toString())
@@ -71,13 +72,14 @@ export class StallTracker {
     }
   }
 
+  /** A stall starts no series while probes are being lost, because ordinary packet loss explains it. */
   private record(id: string): void {
     const now = this.deps.runtime.now()
     const series = this.series.get(id)
     if (series !== undefined) {
       if (now - series.latestAt > SERIES.maxGapMs) series.firstAt = now
       series.latestAt = now
-    } else if (this.series.size < MAX_PEERS)
+    } else if (this.series.size < MAX_PEERS && this.sender.hasCleanProbes)
       this.series.set(id, { firstAt: now, latestAt: now, testAt: now })
   }
 
@@ -110,7 +112,8 @@ export class StallTracker {
     const others = this.deps.roster.live().filter((one) => !one.isSelf && one.id !== id)
     if (others.length === 0 || this.stalled.some((peer) => peer !== id)) return
     const witness = others[this.witnessTurn++ % others.length]
-    if ((await this.test(witness.id, needsWitness ? id : '')) === 'passed') this.complain(id)
+    if ((await this.test(witness.id, needsWitness ? id : '')) === 'passed')
+      this.sender.reportStalls(id)
   }
 
   /** The body starts with the length and the id of the member that the receiver should test, if any. */
