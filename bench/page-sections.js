@@ -82,6 +82,10 @@ A failed call fails the benchmark.
 - **Writes.** Every process writes to 10,000 keys. At a steady rate, calls start on schedule, whether or not earlier calls have finished. In the rows with callers, each caller
   waits for a response before its next call. With 63 callers, gyre forms larger batches than it would in most services. The CPU time includes all processes and the Redis server.
   Redlock runs in processes of its own, because the async context tracking of entities slows down every promise of a process on Node.js 20.
+- **Warm-up.** Directly before each of its turns, every system runs steps of one second with 3 and 63 callers. The warm-up continues until the processes have served
+  100,000 calls in total, and three consecutive steps have not lowered the CPU time per call by 3 %. The compiler and the garbage collector have their default settings.
+- **After an idle period.** These rows cover the first 1.5 s after a warm system has been idle for at least 30 s. In that time, V8 shrinks the heap and discards optimised
+  code, so a service with rare bursts pays this cost.
 - **Slowest call.** Every process starts a call every 5 ms, while members are removed and restarted. To imitate a lost host, the benchmark freezes
   a process with SIGSTOP, so that it stops responding and closes no connection.`,
     furtherMethod: `In the trial with entity types, every run starts new clusters, and measures one member from 12 to 20 s later. That member then calls one type every 10 ms, while
@@ -116,7 +120,7 @@ The trials with logs append 1,000 entries of 200 random bytes, one per call, on 
     parts: POSTGRES_PARTS,
     peers: ['pg', 'pg-boss', 'graphile-worker'],
     method: `Three processes use one PostgreSQL server on loopback with \`fsync\`, and the systems take turns after a warm-up. The CPU time includes the database, but not vacuum.
-The calls are measured in 9 rounds, and go to 1,000 keys.
+The calls go to 1,000 keys. They are measured in 3 turns of 3 rounds, and each turn starts with the [warm-up of the entities benchmark](#entities).
 
 Jobs are submitted one at a time, in 5 rounds of 3,000. pg-boss fetches batches of 500. graphile-worker has a local queue of 500, and deletes jobs in batches
 as they complete. gyre and pg-boss delete finished jobs later, so that cost is measured once and added to each round. Both job queues require Node.js 22 or later.`,
@@ -126,10 +130,10 @@ as they complete. gyre and pg-boss delete finished jobs later, so that cost is m
     parts: SAFETY_PARTS,
     method: `Each system has three processes, and the systems take turns in 9 rounds after a warm-up. The CPU time includes all Redis servers.
  Redis runs without persistence. The pipelined rows use the automatic pipelining of ioredis and a Unix socket, which requires Redis on the same host.
-The memory store runs with a \`--max-semi-space-size\` of 16 MiB, and again with 1 MiB, which is the default of Node.js under a memory limit of 512 MiB.
+The memory store also runs with a \`--max-semi-space-size\` of 1 MiB, which is the default of Node.js under a memory limit of 512 MiB.
 
-- **Writes.** The callers increment 10,000 counters for 0.3 s per round. With a replica, redlock sends \`WAIT\` between its write and its unlock.
-- **Jobs.** The jobs are [those of the comparison with BullMQ](#tasks-beside-bullmq), but do nothing. A round has 3,600 jobs, and each process has a concurrency of 50 and 20 submitters. With a replica, BullMQ sends \`WAIT\` after each \`add\`, but not after a job completes.
+- **Writes.** The callers increment 10,000 counters for 0.3 s per round. A turn has 3 rounds, and starts with the [warm-up of the entities benchmark](#entities). With a replica, redlock sends \`WAIT\` between its write and its unlock.
+- **Jobs.** The jobs are [those of the comparison with BullMQ](#tasks-beside-bullmq), but do nothing. The first row has a semi-space of 16 MiB. A round has 3,600 jobs, and each process has a concurrency of 50 and 20 submitters. With a replica, BullMQ sends \`WAIT\` after each \`add\`, but not after a job completes.
   gyre waits for its backup in both cases. BullMQ deletes a job when it completes. After the last round, gyre's clock is set forward, and the cost of the deletions is added to each round.
 - **Receipts.** The benchmark measures how much heap those deletions free, and extrapolates to ten minutes at 1,000 jobs per second.`,
   },

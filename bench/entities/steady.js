@@ -1,6 +1,7 @@
 // The part of the entities benchmark in which every process writes, at a steady rate or in a loop.
-import { formatNumber, median, percentile, table } from '../report.js'
-import { buildsOf, counters, formatRatio, formatRuns, inTurn, valuesOf } from './runs.js'
+import { formatNumber, median, percentile, sleep, table } from '../report.js'
+import { warmUp } from '../warm-up.js'
+import { buildsOf, counters, formatRatio, formatRuns, valuesOf } from './runs.js'
 import { withServers } from './servers.js'
 import { withServices } from './service.js'
 
@@ -14,7 +15,8 @@ const WORKLOADS = {
   fewCallers: { callers: 3, ms: 1_500 },
   manyCallers: { callers: 63, ms: 1_500 },
 }
-const WARM_UP = [{ callers: 12, ms: 5_000 }, WORKLOADS.highRate]
+/** Within this time, V8 shrinks the heap of an idle process, and discards optimised code. */
+const IDLE_MS = 30_000
 
 const sum = (values) => values.reduce((a, b) => a + b, 0)
 
@@ -56,22 +58,28 @@ async function alternate(services, settings) {
   const workloads = Object.keys(WORKLOADS)
   const systems = Object.entries(services).map(([name, service]) => {
     const results = Object.fromEntries(workloads.map((workload) => [workload, []]))
-    return { name, service, results, calls: 0 }
+    return { name, service, results: { ...results, afterIdle: [] }, calls: 0, idleSince: 0 }
   })
-  const measure = async (system, workload) => {
-    const result = await runWorkload(system.service, workload, timeScale)
+  const measure = async (system, workload, scale = timeScale) => {
+    const result = await runWorkload(system.service, workload, scale)
     system.calls += result.calls
+    system.idleSince = performance.now()
     return result
   }
-  for (const system of systems) {
-    for (const workload of WARM_UP) await measure(system, workload)
+  const measureAfterIdle = async (system) => {
+    await sleep(Math.max(0, system.idleSince + IDLE_MS * timeScale - performance.now()))
+    system.results.afterIdle.push(await measure(system, WORKLOADS.manyCallers))
   }
   for (let run = 0; run < runs; run++) {
-    for (const system of inTurn(systems, run)) {
-      for (const name of workloads)
+    for (const system of systems) {
+      if (run > 0) await measureAfterIdle(system)
+      await warmUp(system, (callers, ms) => measure(system, { callers, ms }, 1), timeScale)
+      // The low rate comes last, because V8 can treat it as an idle period.
+      for (const name of workloads.toReversed())
         system.results[name].push(await measure(system, WORKLOADS[name]))
     }
   }
+  for (const system of systems) await measureAfterIdle(system)
   for (const { name, service, calls } of systems) {
     const total = await service.members[0].call('sumCounters', { keys: KEYS })
     if (total !== calls)
@@ -97,7 +105,8 @@ export function describeSteady({ current, redlock, earlier, release }) {
     ['Redis with redlock', '÷ redlock', redlock],
     [`Release ${release}`, `÷ ${release}`, earlier],
   ].filter(([, , results]) => results !== undefined)
-  const rows = Object.entries(WORKLOADS).flatMap(([workload, { perSecond, callers }]) => {
+  const workloads = { ...WORKLOADS, afterIdle: WORKLOADS.manyCallers }
+  const rows = Object.entries(workloads).flatMap(([workload, { perSecond, callers }]) => {
     const load = callers ? `${callers} callers` : `${formatNumber(perSecond)} writes/s`
     const row = (label, field, digits) => {
       const values = valuesOf(current[workload], field)
@@ -106,6 +115,13 @@ export function describeSteady({ current, redlock, earlier, release }) {
         return [formatRuns(baselines, digits), formatRatio(values, baselines)]
       })
       return [`${load}: ${label}`, formatRuns(values, digits), ...comparisons]
+    }
+    if (workload === 'afterIdle') {
+      const idle = `after ${IDLE_MS / 1_000} s idle`
+      return [
+        row(`writes per second ${idle}`, 'perSecond'),
+        row(`CPU time per write ${idle} (µs)`, 'cpuMicros'),
+      ]
     }
     // The benchmark of equal safety publishes the CPU time with a fixed number of callers.
     if (callers) return [row('writes per second', 'perSecond')]

@@ -1,6 +1,7 @@
 // Compares calls to entities with the SQL that an application would otherwise send.
 import { formatRuns, inTurn } from '../entities/runs.js'
 import { table } from '../report.js'
+import { turnsOf, warmUp } from '../warm-up.js'
 import { COST_HEADINGS, costRow, ratiosOf } from './costs.js'
 import { gyreFleets, MEMBERS, withFleets } from './fleet.js'
 
@@ -23,29 +24,26 @@ const LABELS = {
   select: 'one `SELECT`',
   selectPrepared: 'one `SELECT`, prepared',
 }
-/**
- * The calls per process with which a build of gyre and plain SQL warm up. V8 optimises a function only
- * after many calls, and discards the code of a process that is idle, so the systems take turns here too.
- */
-const WARM_UP_ROUNDS = 4
-const WARM_UP = [
-  { callers: 63, gyre: 4_500, sql: 1_200 },
-  { callers: 3, gyre: 500, sql: 250 },
-]
 
-function run({ fleet, operation }, callers, end) {
-  return fleet.total('call', { operation, callers: callers / MEMBERS, ...end })
+async function measure({ fleet, operation }, callers, ms) {
+  let calls
+  const cost = await fleet.measure(async () => {
+    calls = await fleet.total('call', { operation, callers: callers / MEMBERS, ms })
+    return calls
+  })
+  return { ...cost, calls }
 }
 
-async function warmUp(builds, peers, scale) {
-  for (let round = 0; round < WARM_UP_ROUNDS; round++) {
-    for (const { callers, gyre, sql } of WARM_UP) {
-      for (const one of builds) await run(one, callers, { limit: scale * gyre })
-      // The operations of plain SQL share their processes, and therefore also their warm-up.
-      for (const one of peers) await run(one, callers, { limit: (scale * sql) / peers.length })
+/** Warms a system up, and adds `length` rounds of each load to `results`. */
+async function takeTurn(system, loads, length, scale, results) {
+  await warmUp(system.fleet, (callers, ms) => measure(system, callers, ms), scale)
+  await system.fleet.members[0].call('vacuum')
+  for (let round = 0; round < length; round++) {
+    for (const load of loads) {
+      const cost = await measure(system, LOADS[load].callers, 250 * scale)
+      ;((results[load] ??= {})[system.name] ??= []).push(cost)
     }
   }
-  for (const { fleet } of [...builds, peers[0]]) await fleet.members[0].call('vacuum')
 }
 
 /** `loads` and `only` select loads and operations of plain SQL. */
@@ -55,23 +53,17 @@ export function measureCalls(server, settings) {
   return withFleets(server, systems, async (fleets) => {
     const { sql, ...gyre } = fleets
     const results = {}
-    let warmOperation
-    for (const load of loads.split(',')) {
-      const { operation, callers, peers: names } = LOADS[load]
+    for (const { operation, peers: names } of [WRITE, READ]) {
+      const selected = loads.split(',').filter((load) => LOADS[load].operation === operation)
+      if (selected.length === 0) continue
       const builds = Object.entries(gyre).map(([name, fleet]) => ({ name, fleet, operation }))
       const peers = [...names, ...names.map((name) => `${name}Prepared`)]
         .filter((name) => only?.split(',').includes(name) ?? true)
         .map((name) => ({ name, fleet: sql, operation: name }))
-      if (warmOperation !== operation)
-        await warmUp(builds, peers, warmOperation ? scale / 2 : scale)
-      warmOperation = operation
-      results[load] = {}
       // These rounds are much shorter than those of jobs, so there are more of them.
-      for (let round = 0; round < 2 * rounds - 1; round++) {
-        for (const one of inTurn([...builds, ...peers], round)) {
-          const cost = await one.fleet.measure(() => run(one, callers, { ms: 250 * scale }))
-          ;(results[load][one.name] ??= []).push(cost)
-        }
+      for (const [turn, length] of turnsOf(2 * rounds - 1).entries()) {
+        for (const system of inTurn([...builds, ...peers], turn))
+          await takeTurn(system, selected, length, scale, results)
       }
     }
     for (const [name, fleet] of Object.entries(fleets)) {

@@ -184,12 +184,12 @@ const COMMANDS = {
     return settled && unowned + moving === 0 && shares.filter(({ owned }) => owned).length === size
   },
 
-  /** Calls random keys until `ms` have passed or `limit` calls have started, and returns their number. */
-  async call({ operation, callers, ms = Infinity, limit = Infinity }) {
+  /** Calls random keys until `ms` have passed, and returns the number of calls. */
+  async call({ operation, callers, ms }) {
     const end = performance.now() + ms
     let calls = 0
     await inParallel(callers, async () => {
-      while (calls < limit && performance.now() < end) {
+      while (performance.now() < end) {
         calls++
         await system[operation](`k${Math.floor(Math.random() * KEYS)}`)
       }
