@@ -2,6 +2,7 @@ import type { LeaseRequestMonitor } from './driver/lease-client.js'
 import type { RingDeps } from './slots/ring-deps.js'
 import type { RingInstance } from './slots/ring-instance.js'
 import {
+  MIN_SUCCESSOR_PROBES,
   STORE_PROBE_TIMEOUT_MS,
   STORE_TICK_MS,
   StoreWithdrawal,
@@ -18,6 +19,10 @@ const RESCUE_PROBES = 3
  * Without a longer wait, the first member to recover would receive every slot.
  */
 const SHARED_OUTAGE = { minFailures: 3, successorRounds: 30 }
+/** This member sends its own probe only in the round after a successor's first success. */
+const MIN_UNBLOCKING_ROUNDS = 2
+/** With the default profile, successors take over the slots of a withdrawn member after 2 s. */
+const CANCEL_WITHIN_MS = 1_500
 
 interface LeaseStoreMonitorDeps extends Pick<RingDeps, 'cluster' | 'notifier' | 'runtime'> {
   readonly ring: WithdrawableRing
@@ -34,6 +39,7 @@ export class LeaseStoreMonitor implements LeaseRequestMonitor {
   private readonly deps: LeaseStoreMonitorDeps
   private readonly withdrawal: StoreWithdrawal
   private cancelTick: (() => void) | undefined
+  private withdrawnAt = -Infinity
   private isClosed = false
 
   constructor(deps: LeaseStoreMonitorDeps) {
@@ -44,7 +50,7 @@ export class LeaseStoreMonitor implements LeaseRequestMonitor {
       probe: () => this.probe(),
       blocksSlots: () => this.blocksSlots(),
       rescueProbes: RESCUE_PROBES,
-      mayWithdraw: () => this.mayWithdraw(),
+      shouldWithdraw: () => this.mayWithdraw() && this.hasBetterSuccessor(),
       withdrawn: () => this.withdrawn(),
       returned: (hasRecovered) => this.returned(hasRecovered),
     })
@@ -74,17 +80,19 @@ export class LeaseStoreMonitor implements LeaseRequestMonitor {
   }
 
   private async probe(): Promise<boolean> {
-    const { cluster, currentGeneration } = this.deps
+    const { cluster, currentGeneration, runtime } = this.deps
     const { leases, ring } = currentGeneration()
     if (leases?.isProbeEarly && !this.withdrawal.needsOwnProbe) return false
     // The ring does not use this slot, in case a custom store ignores the names of rings.
     const slot = Math.min(ring.slots, MAX_SLOT)
     const probing = leases?.probe(`${cluster}/${PROBE_RING}`, slot, STORE_PROBE_TIMEOUT_MS)
     // A later generation of the ring may need no lease store.
-    const hasSucceeded = (await probing) ?? true
+    if ((await probing) === false) return false
     // If only the real leases fail, for example on locked rows, a successor would fail too.
-    if (hasSucceeded) this.withdrawal.responded()
-    return hasSucceeded
+    this.withdrawal.responded()
+    const isInTime = runtime.now() - this.withdrawnAt < CANCEL_WITHIN_MS
+    if (this.isWithdrawn && isInTime && !this.isClosed) this.withdrawal.cancel()
+    return true
   }
 
   /** No successor can take over before the leases have expired, whereas this member may recover. */
@@ -93,7 +101,18 @@ export class LeaseStoreMonitor implements LeaseRequestMonitor {
     const silentMs = this.withdrawal.silentTicks * STORE_TICK_MS
     // Late grants of a slow store can keep the leases valid.
     const hasExpired = silentMs >= currentGeneration().settings.takeAfterMs && !ring.owned.length
-    return hasExpired && !holdsState() && (!this.mayRecoverSoon() || this.blocksSlots())
+    return hasExpired && !holdsState()
+  }
+
+  private hasBetterSuccessor(): boolean {
+    const { ring } = this.deps
+    const { isCutOff, isOutage, successorRounds, successorSuccesses } = this.withdrawal
+    if (successorRounds < MIN_UNBLOCKING_ROUNDS) return false
+    if (!this.blocksSlots()) return isCutOff && !this.mayRecoverSoon()
+    // If all of its slots are assigned to others, a withdrawal moves nothing that would otherwise stay.
+    if (!ring.loads().get(ring.peers.self.id)) return true
+    // Even an unsteady member must receive the slots that are assigned to it.
+    return isOutage && successorSuccesses >= MIN_SUCCESSOR_PROBES
   }
 
   private mayRecoverSoon(): boolean {
@@ -115,7 +134,8 @@ export class LeaseStoreMonitor implements LeaseRequestMonitor {
   }
 
   private withdrawn(): void {
-    const { notifier, ring } = this.deps
+    const { notifier, ring, runtime } = this.deps
+    this.withdrawnAt = runtime.now()
     const message = `this member has given up its slots of ring "${ring.name}", because it could not reach the lease store while other members could; check this member's connection and credentials`
     notifier.log('warn', { event: 'leases-withdrawn', ring: ring.name }, message)
   }

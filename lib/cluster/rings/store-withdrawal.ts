@@ -13,7 +13,7 @@ const MAX_PEERS = 3
  * The number of consecutive ticks in which a successor must have reached the store. After an outage
  * of the store itself, this member's requests can take 5 s to time out and be replaced.
  */
-const MIN_SUCCESSOR_PROBES = 7
+export const MIN_SUCCESSOR_PROBES = 7
 /** The number of consecutive successful probes after which a member takes its slots back. */
 const MIN_RECOVERY_PROBES = 10
 const MAX_RECOVERY_PROBES = 320
@@ -41,7 +41,8 @@ interface StoreWithdrawalDeps {
   readonly blocksSlots?: () => boolean
   /** The number of successful probes that end a withdrawal if no successor reaches the store. */
   readonly rescueProbes?: number
-  readonly mayWithdraw?: () => boolean
+  /** Replaces the default condition for a withdrawal, which is `isCutOff`. */
+  readonly shouldWithdraw?: () => boolean
   readonly withdrawn: () => void
   /** `hasRecovered` is false if the member returns only because no successor is left. */
   readonly returned: (hasRecovered: boolean) => void
@@ -65,6 +66,8 @@ export class StoreWithdrawal {
   silentTicks = 0
   /** The number of rounds of the current outage in which no successor has reached the store either. */
   sharedFailures = 0
+  /** The number of the other rounds of the current outage. */
+  successorSuccesses = 0
   private readonly deps: StoreWithdrawalDeps
   private readonly topic: string
   /** The numbers of consecutive successful probes, by this member and by its successors. */
@@ -86,6 +89,11 @@ export class StoreWithdrawal {
 
   get isOutage(): boolean {
     return this.silentTicks >= OUTAGE_TICKS
+  }
+
+  /** Whether a successor has steadily reached the store during this member's outage. */
+  get isCutOff(): boolean {
+    return this.isOutage && this.successorRounds >= MIN_SUCCESSOR_PROBES
   }
 
   /** Whether this member has missed no response, and has no withdrawal to end. */
@@ -110,16 +118,26 @@ export class StoreWithdrawal {
 
   tick(): void {
     const { own, successors } = this.streaks
-    const { ring, store } = this.deps
     // A member without slots does not use the store, and may not be meant to have access to it.
     this.silentTicks = this.isWithdrawn || this.hasSlots() ? this.silentTicks + 1 : 0
     if (this.isWithdrawn || this.silentTicks >= PROBE_AFTER_TICKS) {
       void own.extend(() => this.probe())
       void successors.extend(() => this.probeOnSuccessors())
-    } else successors.length = this.sharedFailures = 0
+    } else successors.length = this.sharedFailures = this.successorSuccesses = 0
     if (this.isWithdrawn) this.returnIfRecovered()
     else this.withdrawIfCutOff()
-    this.isAnnounced ||= ring.setWithdrawnFor(store, this.isWithdrawn)
+    this.announce()
+  }
+
+  /** Ends a withdrawal that has moved no slot yet, so that the next one is not treated as a relapse. */
+  cancel(): void {
+    this.setWithdrawn(false)
+    this.announce()
+    this.deps.returned(true)
+  }
+
+  private announce(): void {
+    this.isAnnounced ||= this.deps.ring.setWithdrawnFor(this.deps.store, this.isWithdrawn)
   }
 
   /** Includes the slots that this member cannot acquire, because the store holds the leases. */
@@ -129,9 +147,8 @@ export class StoreWithdrawal {
   }
 
   private withdrawIfCutOff(): void {
-    const { ring, mayWithdraw, withdrawn } = this.deps
-    const isCutOff = this.isOutage && this.successorRounds >= MIN_SUCCESSOR_PROBES
-    if (!isCutOff || mayWithdraw?.() === false) return
+    const { ring, shouldWithdraw, withdrawn } = this.deps
+    if (!(shouldWithdraw?.() ?? this.isCutOff)) return
     const isRelapse = ring.peers.clock.now() - this.returnedAt < RELAPSE_MS
     const doubled = Math.min(2 * this.recoveryProbes, MAX_RECOVERY_PROBES)
     this.recoveryProbes = isRelapse ? doubled : MIN_RECOVERY_PROBES
@@ -185,6 +202,7 @@ export class StoreWithdrawal {
     })
     try {
       await Promise.any(requests)
+      this.successorSuccesses++
       return true
     } catch {
       // A member of an earlier release has no handler, and is therefore never a reason to withdraw.

@@ -212,16 +212,41 @@ t.test('a recovered member soon replaces a successor that has lost the store too
   }),
 )
 
-for (const [name, link, maxProbes] of [
-  ['silent', silent, 20],
-  ['rejecting', rejecting, 120],
-] as const) {
-  t.test(`a store that is ${name} for all members receives few probes, and slots move late`, (t) =>
+t.test('a leader keeps its slot if the store responds before a successor has taken over', (t) =>
+  withLeader(async ({ world, links, first, failback, events }) => {
+    links[first] = rejecting
+    await world.until(() => events.length > 0, 15_000)
+    links[first] = undefined
+    t.ok((await failback()) < 1.5)
+    t.same(events, ['leases-withdrawn', 'leases-returned'])
+  }),
+)
+
+for (const [slots, maxSeconds] of [
+  [1, 10],
+  [16, 20],
+]) {
+  t.test(`an unsteady member regains its slots from failed successors (slots: ${slots})`, (t) =>
+    withLeader(
+      async ({ world, links, first, failover, failback }) => {
+        links[first] = rejecting
+        await failover()
+        links.splice(0, 3, rejecting, rejecting, rejecting)
+        links[first] = (real) => (world.now % 6_000 < 1_000 ? rejecting() : real())
+        t.ok((await failback()) < maxSeconds)
+      },
+      { slots },
+    ),
+  )
+}
+
+for (const [name, link] of Object.entries({ silent, rejecting })) {
+  t.test(`a store that is ${name} for all members receives no probes, and slots move late`, (t) =>
     withLeader(
       async ({ world, rings, links, first, requests, events }) => {
         links.push(link, link, link)
         await world.sleep(40_000)
-        t.ok(requests.filter(isProbe).length <= maxProbes)
+        t.same(requests.filter(isProbe), [])
         links.fill(undefined)[first] = link
         await world.sleep(25_000)
         t.same(events, [], 'the last member has time to recover')
@@ -231,3 +256,11 @@ for (const [name, link, maxProbes] of [
     ),
   )
 }
+
+t.test('members without slots send few probes to a silent store', (t) =>
+  withLeader(async ({ world, links, requests }) => {
+    links.push(silent, silent, silent)
+    await world.sleep(40_000)
+    t.ok(requests.filter(isProbe).length <= 12)
+  }),
+)
