@@ -147,6 +147,8 @@ export class SlotOwnershipCheck {
    */
   private epoch = 0
   private votersMs = 0
+  /** The number of running nodes that had the ring open at the previous check. */
+  private openerCount = 0
   /** True once any member has opened the ring. */
   private isOpen = false
   /** Holds 1 for each slot that has not had an owner since the ring was opened. */
@@ -435,7 +437,15 @@ export class SlotOwnershipCheck {
       0,
       ...members.map(({ ownership }) => ownership.voterConfig?.voters.epoch ?? 0),
     )
-    if (epoch !== this.epoch) this.votersMs = this.now
+    // A voter that has closed the ring grants no leases. One that is merely using another generation
+    // still counts, because a change of generation must not stall.
+    const { world, hasRing } = checkedRing
+    const openers = hasRing ? world.running().filter(hasRing) : world.running()
+    // A voter that opens the ring late may complete the quorum, and the election starts only then.
+    const hasVoters = members.some(({ ownership }) => ownership.voterConfig !== undefined)
+    const hasNewOpener = hasRing && hasVoters && openers.length > this.openerCount
+    if (epoch !== this.epoch || hasNewOpener) this.votersMs = this.now
+    this.openerCount = openers.length
     this.epoch = epoch
     // A voter change requested during a fault may not complete until after the fault has ended.
     // Each voter change therefore restarts the recovery timer.
@@ -445,13 +455,7 @@ export class SlotOwnershipCheck {
       !(Math.min(connectivity.stableMs, votersMs) > checkedRing.ownedMs)
     )
       return
-    // A voter that has closed the ring grants no leases. One that is merely using another generation
-    // still counts, because a change of generation must not stall.
-    const { world, hasRing = () => true } = checkedRing
-    const inRing = {
-      id: (index: number) => world.id(index),
-      running: () => world.running().filter(hasRing),
-    }
+    const inRing = { id: (index: number) => world.id(index), running: () => openers }
     for (let slot = 0; slot < checkedRing.slots; slot++) {
       const owners = [...this.holders[slot].keys()]
       const since = owners.length === 0 ? this.unownedSince[slot] : this.dualSince[slot]
