@@ -7,9 +7,9 @@ import type { ProcessContext } from './process-context.js'
 const MAX_FRAMES = 50
 
 /** Captures the current stack. The costly formatting happens only if the result is called. */
-export function captureFrames(): () => string[] {
+export function captureFrames(maxFrames: number = MAX_FRAMES): () => string[] {
   const { stackTraceLimit } = Error
-  Reflect.set(Error, 'stackTraceLimit', MAX_FRAMES)
+  Reflect.set(Error, 'stackTraceLimit', maxFrames)
   const error = new Error('stack trace')
   Reflect.set(Error, 'stackTraceLimit', stackTraceLimit)
   return () => String(error.stack).split('\n').slice(1)

@@ -48,6 +48,10 @@ export function simulateFileJobs(realProcess: Native): void {
   onRestore(() => (current = undefined))
 }
 
+export function simulatesFileJobs(): boolean {
+  return current !== undefined
+}
+
 /** Returns whether a request, which has just been dispatched, is a job of its process. */
 export function coversFileRequest(
   request: Native,

@@ -5,7 +5,7 @@ import { hasCallback } from '../../sockets/node-internals.js'
 import { AddonJobs, belongsToAddon } from './addon-jobs.js'
 import { captureFrames } from '../context/call-site.js'
 import { type Native, simulateCryptoJob, simulateZlibHandle } from './compute-jobs.js'
-import { coversFileRequest } from './file-jobs.js'
+import { coversFileRequest, simulatesFileJobs } from './file-jobs.js'
 import { currentContext, type ProcessContext } from '../context/process-context.js'
 import { hasWarnedOf, resetWarnings, warnOfRealWork } from './real-work-warning.js'
 import { divert, onRestore } from '../context/replaced-properties.js'
@@ -13,6 +13,9 @@ import { divert, onRestore } from '../context/replaced-properties.js'
 /** The types of async resources that finish in real time. Crypto jobs end in `REQUEST`. */
 const REAL_WORK =
   /^(FSREQ|ZLIB|PROCESSWRAP|WORKER$|QUERYWRAP|GET\w+INFOREQ|(?!HTTP|RANDOMBYTES)[A-Z\d]+REQUEST$)/
+
+/** Nearly every file request becomes a job, so only the frames that identify its creator are captured. */
+const FILE_REQUEST_FRAMES = 7
 
 /** The simulations in which Node.js has queued a real immediate, as HTTP/2 and `Blob` do. */
 const withImmediates = new WeakSet<object>()
@@ -56,10 +59,11 @@ function simulateOrWarn(type: string, resource: Native, context: ProcessContext)
   if (jobs && type.endsWith('REQUEST') && simulateCryptoJob(resource, jobs)) return
   const kind = type === 'Timeout' ? 'timer' : 'work'
   if (jobs === undefined && hasWarnedOf(kind)) return
-  const frames = captureFrames()
+  const isFileJob = jobs && type === 'FSREQCALLBACK' && simulatesFileJobs()
+  const frames = captureFrames(isFileJob ? FILE_REQUEST_FRAMES : undefined)
   // A request receives its callback only after it has been created.
   queueMicrotask(() => {
-    if (jobs && type === 'FSREQCALLBACK' && coversFileRequest(resource, jobs, frames)) return
+    if (isFileJob && coversFileRequest(resource, jobs, frames)) return
     if (takesRealTime(type, resource, frames())) warnOfRealWork(kind, context, frames())
   })
 }
