@@ -14,6 +14,7 @@ const { isIP } = process.getBuiltinModule('node:net')
 export const LOOPBACK = '127.0.0.1'
 export const LOOPBACK_US = 50
 const LOCAL_NAME = /^(localhost|127(\.\d+){3}|::1?|0\.0\.0\.0)$/
+const WILDCARD = /^(::|0\.0\.0\.0)$/
 const [FIRST_PORT, PORT_COUNT] = [32_768, 28_000]
 
 /** A simulated process, or the test, as the owner of sockets. */
@@ -35,6 +36,7 @@ export interface TcpHost {
 
 interface TcpWorld extends SimulationKernel {
   readonly storeTrouble: LeaseStoreFaults
+  readonly warnings: { warnOfLoopbackServer(client: number, server: number, port: number): void }
   hostAt(index: number): TcpHost
 }
 
@@ -120,6 +122,8 @@ export class TcpStack {
   readonly network: TcpNetwork
   readonly connections: Set<TcpConnection> = new Set()
   private readonly listeners = new Map<string, TcpListener>()
+  /** The ports whose servers no other host could reach in production. */
+  private readonly loopbackPorts = new Set<number>()
   private portCount = 0
 
   constructor(host: TcpHost, network: TcpNetwork) {
@@ -127,12 +131,17 @@ export class TcpStack {
     this.network = network
   }
 
-  /** Chooses a server's address. A node ignores `name`, which refers to the real network. */
+  /** Chooses a server's address. A node uses its own, because `name` refers to the real network. */
   bind(name: string, port: number): TcpAddress {
     const { network, host } = this
     network.isUsed = true
-    const address = this.isTest ? network.register(name) : network.addressOf(host.index)
-    return { address, family: 'IPv4', port: port || this.freePort(address) }
+    const address = this.isTest
+      ? network.register(name || 'localhost')
+      : network.addressOf(host.index)
+    const chosen = port || this.freePort(address)
+    if (LOCAL_NAME.test(name) && !WILDCARD.test(name)) this.loopbackPorts.add(chosen)
+    else this.loopbackPorts.delete(chosen)
+    return { address, family: 'IPv4', port: chosen }
   }
 
   isListening(address: string, port: number): boolean {
@@ -173,7 +182,12 @@ export class TcpStack {
     this.connections.add(connection)
     connection.connect(back, () => {
       const { tcp } = network.world.hostAt(server)
-      return tcp.listeners.get(tcp.keyOf(address, port))
+      const listener = tcp.listeners.get(tcp.keyOf(address, port))
+      // The test may play a reverse proxy on the server's host.
+      const isPeer = server !== host.index && !this.isTest && !tcp.isTest
+      if (listener && isPeer && tcp.loopbackPorts.has(port))
+        network.world.warnings.warnOfLoopbackServer(host.index, server, port)
+      return listener
     })
     return connection
   }

@@ -39,6 +39,10 @@ export function addressFrom(flags: { readonly member?: string; readonly at?: str
   if (member !== undefined && at !== undefined) {
     throw new UsageError('--at is an alias for --member; specify only one of them')
   }
+  if (/^local:[a-z][\w-]*$/.test(member ?? at ?? '')) {
+    const advice = 'log cluster.self.endpoint in one of the processes, and pass that address'
+    throw new UsageError(`--member: expected HOST:PORT, got the seed "${member ?? at}"; ${advice}`)
+  }
   return member ?? at ?? (process.env.GYRE_PAGE || DEFAULT_ADMIN_URL)
 }
 

@@ -5,7 +5,7 @@ import type { Messenger } from '../messages/messenger.js'
 import type { ComplaintSender } from './complaint-sender.js'
 import { ECHO_BYTES, ECHO_TOPIC, type EchoResult, testEcho } from './echo-test.js'
 
-/** The stalls of a series have short gaps, and must outlast the retries of a single request. */
+/** The stalls of a series have short gaps, and must last longer than the retries of a single request. */
 const SERIES = { minMs: 10_000, maxGapMs: 30_000 }
 /** The time between two tests of a peer, unless a yield is waiting for the result. */
 const RETEST_MS = 10_000

@@ -146,7 +146,7 @@ function installRefusals(): void {
   }
   const dns = require('node:dns')
   for (const of of [dns, dns.promises].flatMap((one) => [one, one?.Resolver?.prototype])) {
-    const remedy = 'use dns.lookup, or connect by name'
+    const remedy = 'use dns.lookup, connect by name, or give the package an IP address'
     forbid(of, /^(resolve|reverse|lookupService)/, 'query a DNS server', remedy)
   }
   const construct: ProxyHandler<typeof Object>['construct'] = (...call) => {

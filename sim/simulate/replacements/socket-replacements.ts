@@ -132,7 +132,7 @@ function listen(call: SimulatedCall): Server {
   if (callback) server.once('listening', callback)
   options.signal?.addEventListener('abort', () => server.close())
   const { tcp } = context
-  const address = tcp.bind(options.host || 'localhost', port)
+  const address = tcp.bind(options.host || '', port)
   handles.simulateServer(server, tcp, guarded, address, skipServerHandshake(server))
   return server
 }

@@ -7,7 +7,11 @@ import { others, type Fault } from '../../plans/plan.js'
 import { describeNodes } from '../faults/fault-descriptions.js'
 import { runOutside } from '../context/process-context.js'
 
-type WarningCode = 'GYRE_PARTIAL_PARTITION' | 'GYRE_BAD_DURATION'
+type WarningCode =
+  | 'GYRE_PARTIAL_PARTITION'
+  | 'GYRE_BAD_DURATION'
+  | 'GYRE_LOOPBACK_SERVER'
+  | 'GYRE_NO_SNAPSHOT'
 
 /** The main file of the process, if it has defined a simulation and none has started since. */
 let unusedFile: string | undefined
@@ -56,6 +60,22 @@ export class UsageWarnings {
   checkDuration(method: string, value: number, unit: string = 'milliseconds'): void {
     if (!Number.isNaN(Number(value))) return
     this.warn('GYRE_BAD_DURATION', `${method}: expected a number of ${unit}, got ${inspect(value)}`)
+  }
+
+  warnOfLoopbackServer(client: number, server: number, port: number): void {
+    this.warn(
+      'GYRE_LOOPBACK_SERVER',
+      `node ${client} has connected to port ${port} of node ${server}, whose server listens only on loopback; ` +
+        "a real host would refuse the connection, so listen on '0.0.0.0' unless both processes share a host",
+    )
+  }
+
+  warnOfMissingSnapshot(voter: string, ring: string): void {
+    this.warn(
+      'GYRE_NO_SNAPSHOT',
+      `the voter "${voter}" of ring "${ring}" has no snapshot file, so it forgets its votes in a restart; ` +
+        'set the snapshot option of joinCluster to a file on persistent storage',
+    )
   }
 
   private warn(code: WarningCode, message: string): void {

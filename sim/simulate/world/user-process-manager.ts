@@ -3,6 +3,7 @@ import {
   joinIn,
   type Cluster,
   type ClusterOptions,
+  type OwnershipDriverFactory,
   type ClusterRing,
 } from '../../../lib/cluster/index.js'
 import {
@@ -156,7 +157,12 @@ export abstract class UserProcessManager extends SafetyCheckAdapter {
     const engineOf = (engine: SwimNodeOptions): SwimNode => {
       return isKnown ? new InstrumentedSwimNode(engine, this, index) : new SwimNode(engine)
     }
-    const driverOf = this.rings.driverFactoryOf(index)
+    const driverOf: OwnershipDriverFactory = (deps, ring) => {
+      // Only an entry file shows the options that the service uses in production.
+      if (instance.entry && !options.snapshot && ring.settings.voters.includes(given.id))
+        this.warnings.warnOfMissingSnapshot(given.id, ring.name)
+      return this.rings.driverFactoryOf(index)(deps, ring)
+    }
     const surroundings = {
       runtime: instance,
       bind: async () => instance,

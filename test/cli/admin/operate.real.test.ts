@@ -336,6 +336,7 @@ t.test('usage errors are reported in one line, with exit code 64', async (t) => 
   t.match(await call('ring', '..'), { code: 64, err: /"\.\." cannot be sent to the admin server/ })
   const both = await call('ring', 'a', '--at', ':1', '--member', ':1')
   t.match(both, { code: 64, err: /--at is an alias for --member; specify only one/ })
+  t.match(await call('status', '--member', 'local:shop'), { code: 64, err: /self\.endpoint/ })
   t.match(await call('status', '--at', '10.0.0:1'), { code: 64, err: /--member: expected ip:port/ })
   const folder = t.testdir({ token: 'one\ntwo' })
   const lines = await call('drain', '--token-file', `${folder}/token`)

@@ -58,6 +58,24 @@ t.test('a process can join again after it has left', async (t) => {
   t.same(await running(t, { 'main.mjs': code }, main), ['node-0'])
 })
 
+t.test('an entry file that starts a voter without a snapshot causes a warning', async (t) => {
+  const warnings = t.capture(process, 'emitWarning')
+  for (const [options, expected] of [
+    [{ id: 'a' }, ['GYRE_NO_SNAPSHOT']],
+    [{ id: 'a', snapshot: 'a.snapshot' }, []],
+    [{ id: 'b' }, []],
+  ]) {
+    const code = `import { joinCluster } from 'gyre'
+      const cluster = await joinCluster(${JSON.stringify(options)})
+      cluster.ring('leader', { mode: 'majority', voters: ['a'] })`
+    await running(t, { 'main.mjs': code })
+    t.same(
+      warnings().map(({ args }) => args[1].code),
+      expected,
+    )
+  }
+})
+
 t.test('asynchronous real work causes one warning, and synchronous work none', async (t) => {
   const warnings = t.capture(process, 'emitWarning')
   const warningsOf = async (work) => {

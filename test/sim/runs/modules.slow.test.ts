@@ -96,7 +96,7 @@ t.test('invalid simulation files and flags are rejected', async (t) => {
   const refused: [string[], RegExp][] = [
     [['run', module('none')], /expected 'export default simulation/],
     [['run', 'rules.js'], /expected 'export default simulation/],
-    [['run', 'nowhere.js'], /cannot load nowhere.js/],
+    [['run', 'nowhere.js'], /cannot load nowhere.js: the file does not exist/],
     [['run', module('endless'), '--profile', 'lan'], /set the profile option in .* instead/],
     [
       ['run', module('endless'), '--set', 'protocol.relays=1'],

@@ -1,3 +1,4 @@
+import { createServer } from 'node:http'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { simulate, simulation } from '../../../../sim/index.js'
@@ -99,4 +100,21 @@ t.test('a main file that defines a simulation without running it warns at the ex
   await simulate(options, main)
   beforeExit()
   t.same(warnings(), [])
+})
+
+t.test('a peer that reaches a server on loopback causes a warning', async (t) => {
+  const warnings = captureWarnings(t)
+  for (const [host, client, expected] of [
+    ['127.0.0.1', 1, /^GYRE_LOOPBACK_SERVER node 1 has connected to port 80 of node 0/],
+    ['127.0.0.1', 0, /^$/],
+    ['0.0.0.0', 1, /^$/],
+    [undefined, 1, /^$/],
+  ]) {
+    await simulate({ nodes: 2 }, async (world) => {
+      await world.node(0).run(() => createServer((_, response) => response.end()).listen(80, host))
+      await fetch('http://node-0/')
+      t.ok((await world.node(client).run(() => fetch('http://node-0/'))).ok)
+    })
+    t.match(warnings().join(), expected)
+  }
 })
