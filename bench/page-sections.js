@@ -120,7 +120,7 @@ The trials with logs append 1,000 entries of 200 random bytes, one per call, on 
     parts: POSTGRES_PARTS,
     peers: ['pg', 'pg-boss', 'graphile-worker'],
     method: `Three processes use one PostgreSQL server on loopback with \`fsync\`, and the systems take turns after a warm-up. The CPU time includes the database, but not vacuum.
-The calls go to 1,000 keys. They are measured in 3 turns of 3 rounds, and each turn starts with the [warm-up of the entities benchmark](#entities).
+The calls go to 1,000 keys. They are measured in 3 turns of 3 rounds, and each turn starts with the [warm-up of the entities benchmark](#entities), which here includes at least 40,000 calls.
 
 Jobs are submitted one at a time, in 5 rounds of 3,000. pg-boss fetches batches of 500. graphile-worker has a local queue of 500, and deletes jobs in batches
 as they complete. gyre and pg-boss delete finished jobs later, so that cost is measured once and added to each round. Both job queues require Node.js 22 or later.`,

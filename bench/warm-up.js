@@ -12,10 +12,13 @@ const callsBySystem = new WeakMap()
 /**
  * Runs steps of one second until the cost per call has settled. `run(callers, ms)` must return `calls` and
  * `cpuMicros`. `system` identifies the processes, and a `scale` below 1 shortens the warm-up for a test.
+ * `minCalls` applies to every warm-up, because a slow system serves too few calls in three steps.
  */
-export async function warmUp(system, run, scale) {
+export async function warmUp(system, run, scale, minCalls = 0) {
+  const earlierCalls = callsBySystem.get(system) ?? 0
+  const goal = Math.max(MIN_CALLS * scale ** 2, earlierCalls + minCalls * scale ** 2)
   let [lowestMicros, settledSteps] = [Infinity, 0]
-  while (settledSteps < SETTLED_STEPS || callsBySystem.get(system) < MIN_CALLS * scale ** 2) {
+  while (settledSteps < SETTLED_STEPS || callsBySystem.get(system) < goal) {
     // Few callers form no batches, and therefore run other code.
     const few = await run(3, 200 * scale)
     const { calls, cpuMicros } = await run(63, 800 * scale)

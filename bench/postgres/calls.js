@@ -24,6 +24,7 @@ const LABELS = {
   select: 'one `SELECT`',
   selectPrepared: 'one `SELECT`, prepared',
 }
+const MIN_WARM_UP_CALLS = 40_000
 
 async function measure({ fleet, operation }, callers, ms) {
   let calls
@@ -36,7 +37,7 @@ async function measure({ fleet, operation }, callers, ms) {
 
 /** Warms a system up, and adds `length` rounds of each load to `results`. */
 async function takeTurn(system, loads, length, scale, results) {
-  await warmUp(system.fleet, (callers, ms) => measure(system, callers, ms), scale)
+  await warmUp(system.fleet, (callers, ms) => measure(system, callers, ms), scale, MIN_WARM_UP_CALLS)
   await system.fleet.members[0].call('vacuum')
   for (let round = 0; round < length; round++) {
     for (const load of loads) {
