@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs'
 import { isBuiltin } from 'node:module'
 import { dirname, extname, isAbsolute, resolve } from 'node:path'
 import type {
@@ -9,6 +8,7 @@ import type {
   OnResolveArgs,
   OnResolveResult,
   PluginBuild,
+  ResolveResult,
 } from 'esbuild'
 import { invariant } from '../../lib/base/invariant.js'
 import { splitAsyncModules } from './async-modules.js'
@@ -25,6 +25,7 @@ import {
   type SourceFiles,
   withoutQuery,
 } from './source-files.js'
+import { UnresolvedImports } from './unresolved-imports.js'
 
 // Node.js never frees an ES module, so the ES modules and TypeScript files of a program are bundled
 // once into a function, which every process calls. CommonJS files stay outside the bundle, because
@@ -83,8 +84,10 @@ export class Bundler {
   private readonly modules = new Map<string, BundledModule>()
   private readonly omitted = new Set<string>()
   private readonly shared = new Map<string, unknown>()
-  /** The files whose source is in the bundle, and whether each one has a top-level `await`. */
-  private readonly hasAwait = new Map<string, boolean>()
+  /** The files whose source is in the bundle, and whether each one contains the word `await`. */
+  private readonly sources = new Map<string, boolean>()
+  private readonly unresolved = new UnresolvedImports()
+  private readonly probes = new Map<string, Promise<ResolveResult>>()
   /** The keys of the imports that refer to an `async` module. */
   private readonly asyncImports = new Set<string>()
   /** The names in the bundle of the modules that have no top-level `await` of their own. */
@@ -150,8 +153,10 @@ export class Bundler {
 
   /** A first pass finds the modules, so that the second pass can link them. */
   private async findModules(): Promise<void> {
-    const { root, hasAwait } = this
-    const { metafile } = await this.compile(`import ${quote(root)}`, { metafile: true })
+    const { root, sources } = this
+    const { metafile } = await this.unresolved.discover(() =>
+      this.compile(`import ${quote(root)}`, { metafile: true }),
+    )
     DEV: invariant(metafile !== undefined, 'esbuild returns the requested metafile')
     const graph = new ModuleGraph(metafile)
     // As in Node.js, nothing is evaluated if an `import` statement cannot be resolved.
@@ -163,8 +168,11 @@ export class Bundler {
       throw missingModule(name, importer)
     }
     const fileOf = (key: string): string => resolve(dirname(root), key)
+    const candidates = [...sources.keys()].filter((id) => sources.get(id)).map(withoutQuery)
+    const awaiting = await this.inspector.withTopLevelAwait(candidates)
     const awaits = (key: string): boolean =>
-      key.startsWith('await:') || hasAwait.get(fileOf(key)) === true
+      key.startsWith('await:') ||
+      (sources.has(fileOf(key)) && awaiting.has(withoutQuery(fileOf(key))))
     const evaluations = graph.evaluations(awaits)
     for (const [key, evaluation] of evaluations) {
       for (const { path, original = path } of metafile.inputs[key].imports) {
@@ -173,14 +181,14 @@ export class Bundler {
       }
       if (!awaits(key)) this.syncBodies.add(key)
       const isCommonJs = metafile.inputs[key].format === 'cjs'
-      if (hasAwait.has(fileOf(key))) this.modules.set(fileOf(key), { evaluation, isCommonJs })
+      if (sources.has(fileOf(key))) this.modules.set(fileOf(key), { evaluation, isCommonJs })
     }
   }
 
   private compile(contents: string, options: BuildOptions): Promise<BuildResult> {
     const folder = dirname(this.root)
     const setup = (build: PluginBuild): void => {
-      build.onResolve({ filter: /./ }, (request) => this.resolve(request, build))
+      build.onResolve({ filter: this.unresolved.filter }, (request) => this.resolve(request, build))
       build.onLoad({ filter: /./ }, (request) => this.load(request))
     }
     return this.inspector.esbuild.build({
@@ -206,9 +214,13 @@ export class Bundler {
     if (namespace !== undefined) return { path: `${file}/`, namespace }
     if (isGyre(path)) this.shared.set(path, undefined)
     if (isGyre(path) || isBuiltin(path)) return { path, namespace: 'runtime' }
-    const isFile = /^[./].*\.\w+$/.test(path) && existsSync(resolve(resolveDir, path))
-    if (isFile || pluginData === 'probe') return undefined
-    const found = await build.resolve(path, { kind, resolveDir, pluginData: 'probe' })
+    const isInDoubt = this.unresolved.has(path) || prefersNode(path, importer)
+    if (!isInDoubt || pluginData === 'probe') return undefined
+    const key = quote([path, kind, resolveDir])
+    const probe =
+      this.probes.get(key) ?? build.resolve(path, { kind, resolveDir, pluginData: 'probe' })
+    this.probes.set(key, probe)
+    const found = await probe
     // An optional module may be absent, which is an error only if the program loads it.
     if (!found.path) return { path: quote([path, importer]), namespace: 'absent' }
     if (isInPackage(found.path) || !prefersNode(path, importer)) return undefined
@@ -269,7 +281,7 @@ export class Bundler {
   }
 
   /** Declares the variables that `OPTIONS.define` refers to, without moving any line. */
-  private async source(file: string, query: string): Promise<OnLoadResult> {
+  private source(file: string, query: string): OnLoadResult {
     const id = file + query
     const text = this.files
       .read(file)
@@ -280,7 +292,7 @@ export class Bundler {
           ? `import ${mark}${name}${mark};${statement}`
           : statement,
       )
-    this.hasAwait.set(id, /\bawait\b/.test(text) && (await this.inspector.hasTopLevelAwait(file)))
+    this.sources.set(id, /\bawait\b/.test(text))
     const hasMeta = /import\s*\.\s*meta|__dirname|__filename/.test(text)
     // TypeScript may be deployed as CommonJS, whereas an ES module has no `__dirname`.
     const paths = /\.c?tsx?$/.test(file) ? '__gyreMeta' : '{}'

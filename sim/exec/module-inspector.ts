@@ -1,5 +1,5 @@
-import { dirname } from 'node:path'
-import type { BuildOptions, ImportKind, PluginBuild } from 'esbuild'
+import { dirname, resolve } from 'node:path'
+import type { BuildFailure, BuildOptions, ImportKind, PluginBuild } from 'esbuild'
 import { loadEsbuild } from './load-esbuild.js'
 import { isInPackage, memoized } from './source-files.js'
 
@@ -48,26 +48,27 @@ export class ModuleInspector {
     return path
   }
 
-  /** The file is compiled without that feature, so any other error must be reported elsewhere. */
-  readonly hasTopLevelAwait: (file: string) => Promise<boolean> = memoized((file) =>
-    this.compile(file, false).then(
-      () => false,
-      () => true,
-    ),
-  )
+  /** Returns the files that have a top-level `await`, which fail to compile without that feature. */
+  async withTopLevelAwait(files: readonly string[]): Promise<Set<string>> {
+    const folder = dirname(this.entry)
+    const { errors }: Pick<BuildFailure, 'errors'> = await this.esbuild
+      .build({
+        ...NODE_OPTIONS,
+        entryPoints: files.map((file, index) => ({ in: file, out: `${index}` })),
+        outdir: 'unused',
+        absWorkingDir: folder,
+        supported: { 'top-level-await': false },
+      })
+      .catch((failure) => failure)
+    return new Set(errors.map(({ location }) => resolve(folder, String(location?.file))))
+  }
 
-  readonly hasDefaultExport: (file: string) => Promise<boolean> = memoized(async (file) =>
-    (await this.compile(file, true)).includes('default'),
-  )
-
-  /** Returns the names that the file exports. */
-  private async compile(file: string, allowsAwait: boolean): Promise<string[]> {
+  readonly hasDefaultExport: (file: string) => Promise<boolean> = memoized(async (file) => {
     const { metafile } = await this.esbuild.build({
       ...NODE_OPTIONS,
       entryPoints: [file],
-      supported: { 'top-level-await': allowsAwait },
       metafile: true,
     })
-    return Object.values(metafile.outputs)[0].exports
-  }
+    return Object.values(metafile.outputs)[0].exports.includes('default')
+  })
 }
