@@ -84,7 +84,7 @@ A failed call fails the benchmark.
   Redlock runs in processes of its own, because the async context tracking of entities slows down every promise of a process on Node.js 20.
 - **Warm-up.** Directly before each of its turns, every system runs steps of one second with 3 and 63 callers. The warm-up continues until the processes have served
   100,000 calls in total, and three consecutive steps have not lowered the CPU time per call by 3 %. The compiler and the garbage collector have their default settings.
-- **After an idle period.** These rows cover the first 1.5 s after a warm system has been idle for at least 30 s. In that time, V8 shrinks the heap and discards optimised
+- **After an idle period.** These rows cover the first 1.5 s after a warm system has been idle for at least 30 s. In that time, V8 can shrink the heap and discard optimised
   code, so a service with rare bursts pays this cost.
 - **Slowest call.** Every process starts a call every 5 ms, while members are removed and restarted. To imitate a lost host, the benchmark freezes
   a process with SIGSTOP, so that it stops responding and closes no connection.`,

@@ -38,7 +38,8 @@ ZeroMQ and gRPC send to a fixed address, and NATS sends everything through a ser
     part: 'steady',
     peers: ['redlock'],
     note: `With redlock, each call locks, reads, writes and unlocks a key on one Redis server without persistence. Many callers favour gyre, because its batches are larger.
-With few callers, redlock is faster, and [gyre's largest cost is its socket writes](#where-does-a-write-spend-its-time).`,
+With few callers, redlock is slightly faster, and [gyre's largest cost is its socket writes](#where-does-a-write-spend-its-time).
+gyre also loses after its first idle period, which is the worse end of its ranges in the last two rows. The later idle periods cost little.`,
   },
   {
     heading: 'What does a write cost with equal safety?',

@@ -37,7 +37,12 @@ async function measure({ fleet, operation }, callers, ms) {
 
 /** Warms a system up, and adds `length` rounds of each load to `results`. */
 async function takeTurn(system, loads, length, scale, results) {
-  await warmUp(system.fleet, (callers, ms) => measure(system, callers, ms), scale, MIN_WARM_UP_CALLS)
+  await warmUp(
+    system.fleet,
+    (callers, ms) => measure(system, callers, ms),
+    scale,
+    MIN_WARM_UP_CALLS,
+  )
   await system.fleet.members[0].call('vacuum')
   for (let round = 0; round < length; round++) {
     for (const load of loads) {
