@@ -13,6 +13,7 @@ import type {
 import { invariant } from '../../lib/base/invariant.js'
 import { splitAsyncModules } from './async-modules.js'
 import { BundlePositions } from './bundle-positions.js'
+import { removeDeadAwaits } from './dead-awaits.js'
 import { type Evaluation, ModuleGraph } from './module-graph.js'
 import { type ModuleInspector, NODE_OPTIONS, prefersNode } from './module-inspector.js'
 import { importKey, missingModule, type ModuleRegistry } from './module-registry.js'
@@ -59,6 +60,10 @@ const OPTIONS = {
   // Packages keep all their side effects.
   ignoreAnnotations: true,
   keepNames: true,
+  // The wrapper of a module would turn a native `using` into a plain variable.
+  supported: { using: false },
+  // The names of the modules must match those in the metafile.
+  charset: 'utf8',
   sourcesContent: false,
   define: {
     'import.meta': '__gyreMeta',
@@ -131,7 +136,7 @@ export class Bundler {
     const positions = new BundlePositions(name, map)
     const text = `'use strict'; async (__gyre, require, __gyreAt, ${SCOPE}) => {${this.adapt(code)}\n}`
     // Only computed imports remain. The position of each reveals the file that its name is relative to.
-    const redirected = redirectImports(text, (at) => {
+    const redirected = redirectImports(removeDeadAwaits(text), (at) => {
       const lines = text.slice(0, at).split('\n')
       return `__gyreAt(${lines.length}, ${lines[lines.length - 1].length + 1})`
     })

@@ -10,10 +10,16 @@ const FIELDS = { dev: 0, ino: 7, atime: 10, mtime: 12, ctime: 14, birthtime: 16 
 /** The operations of the binding that can change a file or a directory. */
 const CHANGES =
   /^(write|WriteFileJob|ftruncate|copyFile|mkd|rm|unlink|rename|(sym)?link|[fl]?(utimes|chmod|chown))/
+/** The operations that act on a symbolic link instead of its target. */
+const ON_LINK = /^(symlink|unlink|rename|rm|lutimes|lchown)/
 
 interface Times {
   /** The real `ctime`, which reveals a change that the simulator has not observed. */
   readonly version: number
+  /** The real `mtime`, which shows whether such a change has affected the content. */
+  readonly contentVersion: number
+  /** The access time, if the program has set it. */
+  atime?: number | undefined
   /** Undefined if the program has set the time, so that the value on the disk applies. */
   mtime: number | undefined
   ctime: number
@@ -36,11 +42,12 @@ export class FileTimes {
     if (!CHANGES.test(name) && !(flags & (O_CREAT | O_TRUNC))) return () => {}
     const first = /^(copyFile|(sym)?link)$/.test(name) ? 1 : 0
     const targets = args.slice(first, name === 'rename' ? 2 : first + 1)
-    const before = name === 'mkdtemp' ? [] : targets.map(statOf)
+    const inspect = (target: unknown): fs.Stats | undefined => statOf(target, ON_LINK.test(name))
+    const before = name === 'mkdtemp' ? [] : targets.map(inspect)
     for (const stats of before) if (stats) this.timesOf(stats, clock)
     return (result) => {
       for (const [index, target] of (name === 'mkdtemp' ? [result] : targets).entries()) {
-        const [old, stats] = [before[index], statOf(target)]
+        const [old, stats] = [before[index], inspect(target)]
         if (old?.ino !== stats?.ino) this.record(statOf(dirname(String(target))), 'content', clock)
         const wroteData = /^write/i.test(name) && result !== 0 && args[1] !== ''
         const isTruncated = flags & O_TRUNC || /truncate|copy/.test(name)
@@ -60,8 +67,9 @@ export class FileTimes {
     if (!stats) return
     const now = Math.floor(clock.wallMs())
     const old = this.files.get(keyOf(stats)) ?? this.timesOf(stats, clock)
-    const times = { ...old, version: stats.ctimeMs, ctime: now }
-    if (change === 'creation') times.birthtime = now
+    const times = { ...old, version: stats.ctimeMs, contentVersion: stats.mtimeMs, ctime: now }
+    if (change === 'creation') Object.assign(times, { birthtime: now, atime: undefined })
+    if (change === 'times') times.atime = stats.atimeMs
     if (change !== 'metadata') times.mtime = change === 'times' ? undefined : now
     this.files.set(keyOf(stats), times)
   }
@@ -78,9 +86,11 @@ export class FileTimes {
       const agoMs = Math.floor(changedMs) > this.realStartMs ? 0 : clock.now()
       return Math.min(realMs, Math.floor(clock.wallMs() - agoMs + 0.001))
     }
+    const hasSameContent = old?.contentVersion === stats.mtimeMs
     const times = {
+      ...(hasSameContent ? old : { mtime: virtual(stats.mtimeMs, stats.ctimeMs) }),
       version: stats.ctimeMs,
-      mtime: virtual(stats.mtimeMs, stats.ctimeMs),
+      contentVersion: stats.mtimeMs,
       ctime: virtual(stats.ctimeMs),
       birthtime: old?.birthtime ?? virtual(stats.birthtimeMs),
     }
@@ -104,7 +114,7 @@ export class FileTimes {
       birthtimeMs: read(FIELDS.birthtime),
     }
     const times = this.timesOf(stats, clock)
-    write(FIELDS.atime, Math.min(read(FIELDS.atime), times.ctime))
+    write(FIELDS.atime, times.atime ?? Math.min(read(FIELDS.atime), times.ctime))
     write(FIELDS.mtime, times.mtime ?? stats.mtimeMs)
     write(FIELDS.ctime, times.ctime)
     write(FIELDS.birthtime, times.birthtime)
@@ -115,10 +125,10 @@ function keyOf({ dev, ino }: Pick<fs.Stats, 'dev' | 'ino'>): string {
   return `${dev} ${ino}`
 }
 
-function statOf(target: unknown): fs.Stats | undefined {
+function statOf(target: unknown, isLink: boolean = false): fs.Stats | undefined {
   const stat = (): fs.Stats | undefined =>
     typeof target === 'number'
       ? fs.fstatSync(target)
-      : fs.statSync(target as fs.PathLike, { throwIfNoEntry: false })
+      : (isLink ? fs.lstatSync : fs.statSync)(target as fs.PathLike, { throwIfNoEntry: false })
   return runOutside(() => attempt(stat))
 }

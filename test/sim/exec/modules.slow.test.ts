@@ -23,6 +23,16 @@ const PROGRAMS = {
     'sub/meta.mjs': `export const urls = [import.meta.url, ...['./x.js', 'old'].map((name) => import.meta.resolve(name))]`,
     'data.json': '{ "a": 1 }',
   },
+  'a top-level await in dead code': {
+    'main.mjs': `import './late.mjs'; import './plain.mjs'; if (false) console.log(await process.title)`,
+    'late.mjs': `console.log(await 1)`,
+    'plain.mjs': `if ('a' !== 'a') { await import('node:os'); for await (const x of process.stdin) x() }`,
+  },
+  'an asynchronous module whose name is not ASCII': {
+    'main.mjs': `import './café.mjs'; console.log('importer')`,
+    'café.mjs': `import './late.mjs'; Promise.resolve('callback').then(console.log)`,
+    'late.mjs': 'await 1',
+  },
   'CommonJS that loads ES modules': {
     'main.cjs': `console.log(require.main === module, require('new').next()); require('./sub/load.cjs')`,
     'sub/load.cjs': `const tool = { import(name) { return "import('./text.js') " + name } }
@@ -267,6 +277,11 @@ t.test(
     await t.rejects(running(t, files(['./a.mjs', './b.mjs'])), /b\.mjs.*; remove the cycle/)
   },
 )
+
+t.test('a top-level `using` is disposed of', async (t) => {
+  const code = `using _ = { [Symbol.dispose]: () => console.log('disposed') }; console.log('used')`
+  t.same(await running(t, { 'main.mts': code }), ['used', 'disposed'])
+})
 
 t.test('a file that has changed is compiled again', async (t) => {
   for (const name of ['main.cjs', 'main.mjs']) {

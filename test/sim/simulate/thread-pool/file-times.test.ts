@@ -59,3 +59,17 @@ for (const [style, method] of Object.entries(STYLES)) {
     ])
   })
 }
+
+t.test('links do not change the times that a program has set', async (t) => {
+  const code = `const fs = require('fs'), at = new Date(Date.now() + 60_000), link = __filename + '.link'
+    fs.utimesSync(__filename, at, at)
+    for (const create of [fs.symlinkSync, fs.linkSync]) {
+      create(__filename, link)
+      // The real ctime has a resolution of several milliseconds.
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 12)
+      fs.unlinkSync(link)
+      const { atime, mtime } = fs.statSync(__filename)
+      console.log(atime - at, mtime - at)
+    }`
+  t.same(await running(t, { 'main.cjs': code }), ['0 0', '0 0'])
+})
