@@ -9,6 +9,7 @@ import { ECHO_BYTES, ECHO_TOPIC, type EchoResult, testEcho } from './echo-test.j
 const SERIES = { minMs: 10_000, maxGapMs: 30_000 }
 /** The time between two tests of a peer, unless a yield is waiting for the result. */
 const RETEST_MS = 10_000
+const LOSSY_DELAY_MS = 15_000
 const MAX_PEERS = 4
 
 export interface StallTrackerDeps {
@@ -72,15 +73,17 @@ export class StallTracker {
     }
   }
 
-  /** A stall starts no series while probes are being lost, because ordinary packet loss explains it. */
+  /** While probes are being lost, ordinary packet loss may explain a stall, so the first test waits. */
   private record(id: string): void {
     const now = this.deps.runtime.now()
     const series = this.series.get(id)
     if (series !== undefined) {
       if (now - series.latestAt > SERIES.maxGapMs) series.firstAt = now
       series.latestAt = now
-    } else if (this.series.size < MAX_PEERS && this.sender.hasCleanProbes)
-      this.series.set(id, { firstAt: now, latestAt: now, testAt: now })
+    } else if (this.series.size < MAX_PEERS) {
+      const testAt = now + (this.sender.hasCleanProbes ? 0 : LOSSY_DELAY_MS)
+      this.series.set(id, { firstAt: now, latestAt: now, testAt })
+    }
   }
 
   private async examine(id: string, series: Series): Promise<void> {

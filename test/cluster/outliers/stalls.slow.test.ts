@@ -63,6 +63,16 @@ for (const side of ['source', 'target']) {
   })
 }
 
+t.test('lost probes do not hide a wrong MTU', (t) => {
+  return withCluster({}, async ({ world, send, log }) => {
+    world.cut([1], [2])
+    await world.sleep(10_000)
+    world.rule(WRONG_MTU)
+    await send(35)
+    t.match(log(), /from node-1 to node-0 stall.*check the MTU/)
+  })
+})
+
 t.test('entity calls reveal a wrong MTU, and the yield loses no write', async (t) => {
   const plan = { nodes: 4, service: 'memory', bytes: 3_000, faults: { mtu: [1_400] }, seconds: 45 }
   t.match(await runFaults({ ...sim, ...entities }, plan), { yielders: 1, lost: 0, unread: 0 })
