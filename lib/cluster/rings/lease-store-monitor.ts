@@ -3,6 +3,7 @@ import type { RingDeps } from './slots/ring-deps.js'
 import type { RingInstance } from './slots/ring-instance.js'
 import {
   MIN_SUCCESSOR_PROBES,
+  RELAPSE_MS,
   STORE_PROBE_TIMEOUT_MS,
   STORE_TICK_MS,
   StoreWithdrawal,
@@ -21,8 +22,8 @@ const RESCUE_PROBES = 3
 const SHARED_OUTAGE = { minFailures: 3, successorRounds: 30 }
 /** This member sends its own probe only in the round after a successor's first success. */
 const MIN_UNBLOCKING_ROUNDS = 2
-/** With the default profile, successors take over the slots of a withdrawn member after 2 s. */
-const CANCEL_WITHIN_MS = 1_500
+/** A cancellation must reach the successors within the grace period that precedes their takeover. */
+const CANCEL_WITHIN_GRACES = 0.75
 
 interface LeaseStoreMonitorDeps extends Pick<RingDeps, 'cluster' | 'notifier' | 'runtime'> {
   readonly ring: WithdrawableRing
@@ -40,6 +41,7 @@ export class LeaseStoreMonitor implements LeaseRequestMonitor {
   private readonly withdrawal: StoreWithdrawal
   private cancelTick: (() => void) | undefined
   private withdrawnAt = -Infinity
+  private cancelledAt = -Infinity
   private isClosed = false
 
   constructor(deps: LeaseStoreMonitorDeps) {
@@ -80,7 +82,7 @@ export class LeaseStoreMonitor implements LeaseRequestMonitor {
   }
 
   private async probe(): Promise<boolean> {
-    const { cluster, currentGeneration, runtime } = this.deps
+    const { cluster, currentGeneration } = this.deps
     const { leases, ring } = currentGeneration()
     if (leases?.isProbeEarly && !this.withdrawal.needsOwnProbe) return false
     // The ring does not use this slot, in case a custom store ignores the names of rings.
@@ -90,9 +92,18 @@ export class LeaseStoreMonitor implements LeaseRequestMonitor {
     if ((await probing) === false) return false
     // If only the real leases fail, for example on locked rows, a successor would fail too.
     this.withdrawal.responded()
-    const isInTime = runtime.now() - this.withdrawnAt < CANCEL_WITHIN_MS
-    if (this.isWithdrawn && isInTime && !this.isClosed) this.withdrawal.cancel()
+    if (this.isWithdrawn && !this.isClosed) this.cancelIfInTime()
     return true
+  }
+
+  /** Repeated cancellations would leave the slots with a member that only rarely reaches the store. */
+  private cancelIfInTime(): void {
+    const now = this.deps.runtime.now()
+    const { graceMs } = this.deps.currentGeneration().ringMembers.options
+    const isInTime = now - this.withdrawnAt < CANCEL_WITHIN_GRACES * graceMs
+    if (!isInTime || now - this.cancelledAt < RELAPSE_MS) return
+    this.cancelledAt = now
+    this.withdrawal.cancel()
   }
 
   /** No successor can take over before the leases have expired, whereas this member may recover. */
@@ -106,13 +117,15 @@ export class LeaseStoreMonitor implements LeaseRequestMonitor {
 
   private hasBetterSuccessor(): boolean {
     const { ring } = this.deps
-    const { isCutOff, isOutage, successorRounds, successorSuccesses } = this.withdrawal
+    const { isCutOff, isOutage, sharedFailures, successorRounds, successorSuccesses } =
+      this.withdrawal
     if (successorRounds < MIN_UNBLOCKING_ROUNDS) return false
     if (!this.blocksSlots()) return isCutOff && !this.mayRecoverSoon()
     // If all of its slots are assigned to others, a withdrawal moves nothing that would otherwise stay.
     if (!ring.loads().get(ring.peers.self.id)) return true
-    // Even an unsteady member must receive the slots that are assigned to it.
-    return isOutage && successorSuccesses >= MIN_SUCCESSOR_PROBES
+    // A member that reaches the store most of the time must receive the slots that are assigned to it.
+    const neededSuccesses = Math.max(MIN_SUCCESSOR_PROBES, sharedFailures)
+    return isCutOff || (isOutage && successorSuccesses >= neededSuccesses)
   }
 
   private mayRecoverSoon(): boolean {

@@ -77,7 +77,7 @@ export class RingMembers implements RingView {
   /** Whether the placement is being recomputed. Slots have no successor until that has finished. */
   private changing = false
   private readonly ring: Ring
-  private readonly options: RingMembersOptions
+  readonly options: RingMembersOptions
   private readonly baselineMembers: QuorumMemberSet
   private known = new Map<string, Participant>()
   /**

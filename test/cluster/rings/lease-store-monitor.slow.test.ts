@@ -213,17 +213,21 @@ t.test('a recovered member soon replaces a successor that has lost the store too
 )
 
 t.test('a leader keeps its slot if the store responds before a successor has taken over', (t) =>
-  withLeader(async ({ world, links, first, failback, events }) => {
+  withLeader(async ({ world, links, first, failover, failback, events }) => {
     links[first] = rejecting
     await world.until(() => events.length > 0, 15_000)
     links[first] = undefined
     t.ok((await failback()) < 1.5)
     t.same(events, ['leases-withdrawn', 'leases-returned'])
+    links[first] = rejecting
+    await world.until(() => events.length > 2, 15_000)
+    links[first] = undefined
+    t.ok((await failover()) < 3, 'the next withdrawal is not cancelled')
   }),
 )
 
 for (const [slots, maxSeconds] of [
-  [1, 10],
+  [1, 12],
   [16, 20],
 ]) {
   t.test(`an unsteady member regains its slots from failed successors (slots: ${slots})`, (t) =>
@@ -263,4 +267,21 @@ t.test('members without slots send few probes to a silent store', (t) =>
     await world.sleep(40_000)
     t.ok(requests.filter(isProbe).length <= 12)
   }),
+)
+
+t.test('occasional responses to a member that awaits a handoff cause no withdrawal', (t) =>
+  withLeader(
+    async ({ world, rings, links, events }) => {
+      rings[2].setWithdrawn(true)
+      await world.sleep(3_000)
+      links.push(rejecting, rejecting, (real) =>
+        world.now % 10_000 < 4_000 ? real() : rejecting(),
+      )
+      await world.sleep(10_000)
+      rings[2].setWithdrawn(false)
+      await world.sleep(40_000)
+      t.same(events, [])
+    },
+    { slots: 16 },
+  ),
 )
