@@ -1,3 +1,4 @@
+import { Server } from 'node:net'
 import { crc32 } from 'node:zlib'
 import t from 'tap'
 import {
@@ -15,6 +16,8 @@ import {
   type Endpoint,
 } from '../../../lib/membership/core/index.js'
 import { StallAnnouncer } from '../../../lib/cluster/members/stall-announcer.js'
+import { HeartbeatThread } from '../../../lib/membership/heartbeat/heartbeat-thread.js'
+import { ThreadedUdpSocket } from '../../../lib/membership/heartbeat/threaded-udp-socket.js'
 import { PingResponder } from '../../../lib/membership/heartbeat/ping-responder.js'
 import type {
   ThreadDatagram,
@@ -208,3 +211,55 @@ t.test(
     t.same(said[1].stages, [], 'a leaving member is not announced as alive')
   },
 )
+
+const LOOPBACK = '127.0.0.1:0' as Endpoint
+
+t.test(
+  'the thread receives the identity and the stages, and reports its announcements',
+  async (t) => {
+    const sockets: ThreadedUdpSocket[] = []
+    t.capture(ThreadedUdpSocket.prototype, 'start', async function () {
+      sockets.push(this)
+    })
+    const commands = t.capture(ThreadedUdpSocket.prototype, 'configure')
+    t.capture(ThreadedUdpSocket.prototype, 'close', async () => {})
+    const thread = new HeartbeatThread(1_000)
+    const transport = await thread.bind(LOOPBACK)
+    t.teardown(() => transport.close())
+    const member = { id: 'a', label: 1, cluster: 'gyre', keys: [] }
+    const stages = [{ afterMs: 100, records: [] }]
+    const announced: number[] = []
+    thread.setIdentity(member)
+    thread.setStages(stages, (incarnation) => announced.push(incarnation))
+    sockets[0].emit('announced', 7)
+    t.same(
+      commands().flatMap(({ args }) => args),
+      [{ member }, { stages }],
+    )
+    t.same(announced, [7])
+  },
+)
+
+t.test('a thread that cannot start leaves neither of its sockets open', async (t) => {
+  t.capture(ThreadedUdpSocket.prototype, 'start', () => Promise.reject(new Error('no threads')))
+  const udpCloses = t.capture(ThreadedUdpSocket.prototype, 'close', async () => {})
+  const tcpCloses = t.capture(Server.prototype, 'close', Server.prototype.close)
+  await t.rejects(new HeartbeatThread(1_000).bind(LOOPBACK), {
+    code: 'BIND_FAILED',
+    cause: { message: 'no threads' },
+  })
+  t.same([udpCloses().length, tcpCloses().length], [1, 1])
+})
+
+t.test('the datagrams of one tick reach the thread as one batch of copies', async (t) => {
+  const socket = new ThreadedUdpSocket('', { ip: '127.0.0.1', port: 0, hangMs: 1_000 })
+  const posted: unknown[] = []
+  Object.assign(socket, { worker: { postMessage: (command: unknown) => posted.push(command) } })
+  const buffer = new Uint8Array(4)
+  const send = (port: number) =>
+    new Promise((resolve) => socket.send(buffer.fill(port), 0, 2, port, '127.0.0.1', resolve))
+  await Promise.all([send(1), send(2)])
+  await send(3)
+  const datagramTo = (port: number) => [Uint8Array.of(port, port), '127.0.0.1', port]
+  t.strictSame(posted, [{ send: [1, 2].map(datagramTo) }, { send: [datagramTo(3)] }])
+})

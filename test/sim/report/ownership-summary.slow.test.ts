@@ -1,7 +1,9 @@
 import assert from 'node:assert'
 import { readFileSync } from 'node:fs'
 import t from 'tap'
+import { OwnershipHistory } from '../../../sim/checks/rings/ownership-history.js'
 import { simulate } from '../../../sim/index.js'
+import { ownershipSummary } from '../../../sim/report/ownership-summary.js'
 import { call } from '../../support/sim-terminal.js'
 
 /** Runs a simulation file with this test body, and returns its text output and its report. */
@@ -102,4 +104,46 @@ t.test('a service without a member gets its faults and readable logs, and no cha
     t.match(output, /s: broken[^]*Node 1 is killed at 2 s[^]*info: {2}ready/)
     t.notMatch(output, /\\u00|suspected|bytes sent|class="charts"/)
   }
+})
+
+function summaryOf(ring: OwnershipHistory): string[] {
+  const outcome = { plan: { module: 'a.mjs' }, measures: { rings: [ring] }, virtualMs: 20_000 }
+  return ownershipSummary(outcome as never, [])
+}
+
+t.test('the summary reports both a split brain and a gap of a single slot', async (t) => {
+  const ring = new OwnershipHistory('leader', 'available', 1, 0)
+  ring.add(0, 0, 0)
+  ring.remove(2_000, 0, 0, false)
+  ring.add(3_000, 1, 0)
+  ring.add(5_000, 2, 0)
+  ring.remove(5_010, 1, 0, false)
+  t.same(summaryOf(ring), [
+    'In leader, the slot has two owners for 10 ms at 5 s.',
+    'In leader, the slot has no owner from 2 s to 3 s.',
+  ])
+})
+
+t.test(
+  'a handoff that never finishes is a gap from its start, unlike a later handoff',
+  async (t) => {
+    const ring = new OwnershipHistory('jobs', 'available', 2, 0)
+    for (const slot of [0, 1]) ring.add(0, 0, slot)
+    ring.remove(2_000, 0, 0, true)
+    ring.remove(4_000, 0, 1, true)
+    ring.add(5_000, 1, 1)
+    ring.expireTransits(3_000)
+    t.same(summaryOf(ring), [
+      'In jobs, 1 of 2 slots has no owner from 2 s to the end of the run, and no slot ever has more than one.',
+    ])
+    t.same(ring.inTransit.spans(20_000), [{ fromMs: 4_000, untilMs: 5_000, count: 1 }])
+  },
+)
+
+t.test('a node that acquires a slot twice is not a second owner', async (t) => {
+  const ring = new OwnershipHistory('jobs', 'available', 1, 0)
+  for (const atMs of [0, 1_000]) ring.add(atMs, 0, 0)
+  t.same(summaryOf(ring), [
+    'In jobs, each slot has one owner, except during the opening and handoffs.',
+  ])
 })

@@ -3,6 +3,7 @@ import { OwnershipHistory } from '../../../sim/checks/rings/ownership-history.js
 import { StepCounter } from '../../../sim/checks/step-counter.js'
 import { planOf, readScenario, run, simulate } from '../../../sim/index.js'
 import { MessageRecorder } from '../../../sim/report/message-recorder.js'
+import { ringTimeline } from '../../../sim/report/ring-timeline.js'
 import { runPage } from '../../../sim/report/run-page.js'
 import { coarsen, nodeRows } from '../../../sim/report/timeline-rows.js'
 import { modulePlan, runModule, simulationOf } from '../../../sim/runs/module-run.js'
@@ -110,3 +111,36 @@ t.test(
     await t.resolves(simulate({ nodes: 3 }, async (world) => world.partition([[0, 1]])))
   },
 )
+
+function timelineOf(nodes: number, faults: number): string {
+  const history = new OwnershipHistory('jobs', 'available', 3, 0)
+  for (const slot of [0, 1, 2]) history.add(0, slot % 2, slot)
+  const bars = Array.from({ length: faults }, (_, index) => {
+    return { fromMs: 100 * index, untilMs: 100 * index + 50, look: 'fault', says: '' }
+  })
+  return ringTimeline(history, { plan: { nodes }, virtualMs: 2_000 } as never, bars)
+}
+
+t.test('the legend of a large cluster explains colours instead of numbers', async (t) => {
+  t.match(timelineOf(5, 0), 'The numbers count slots.')
+  t.match(timelineOf(100, 0), 'A stronger colour means more slots, up to 2.')
+})
+
+t.test('a timeline marks its faults only if there are at most twelve', async (t) => {
+  t.match(timelineOf(5, 12), 'Dashed lines mark the faults.')
+  t.notMatch(timelineOf(5, 13), 'Dashed lines')
+})
+
+t.test('a report lists only the first twenty deaths', async (t) => {
+  const scenario = readScenario('nodes: 2\nfor: 5s\ntimeline: [{ at: 1s, crash: 1 }]', 'x.yaml')
+  let recorder!: MessageRecorder
+  const outcome = run(planOf(scenario, 1), 1, {
+    observers: (world) => [(recorder = new MessageRecorder(world, false))],
+  })
+  const page = () => runPage(outcome, recorder, {})
+  const { deaths } = outcome.measures
+  deaths.push(...Array(19).fill(deaths[0]))
+  t.notMatch(page(), /of \d+ deaths/)
+  deaths.push(deaths[0])
+  t.match(page(), 'Showing the first 20 of 21 deaths.')
+})

@@ -30,3 +30,19 @@ t.test('a snapshot detects changes to globals, built-in modules and their settin
     changes.map(([, key]) => [key, true, false]),
   )
 })
+
+t.test('a setting whose getter throws is unchanged until it has a value', async (t) => {
+  let stored
+  const settings = {
+    get url() {
+      return new URL(stored).href
+    },
+    set url(value) {
+      stored = value
+    },
+  }
+  const snapshot = new GlobalSnapshot([settings])
+  const before = snapshot.hasChanged
+  settings.url = 'http://db.test'
+  t.same([before, snapshot.hasChanged], [false, true])
+})

@@ -78,3 +78,31 @@ t.test('multicast and broadcast are rejected', (t) =>
     }
   }),
 )
+
+t.test('an automatic UDP port is never one that is in use', (t) =>
+  simulate({ nodes: 1 }, async () => {
+    const bind = async (port) => {
+      const socket = open().bind(port)
+      await once(socket, 'listening')
+      return socket.address().port
+    }
+    const taken = await bind((await bind(0)) + 1)
+    t.equal(await bind(0), taken + 1)
+  }),
+)
+
+t.test('a socket of a killed process sends nothing', (t) =>
+  simulate({ nodes: 2 }, async (world) => {
+    const received = []
+    const [client, server] = [0, 1].map((node) => world.node(node).run(() => open().bind(53)))
+    server.on('message', (bytes) => received.push(String(bytes)))
+    client.connect(53, 'node-1')
+    await once(client, 'connect')
+    client.send('before')
+    await world.sleep(100)
+    world.kill(0)
+    client.send('after')
+    await world.sleep(100)
+    t.same(received, ['before'])
+  }),
+)

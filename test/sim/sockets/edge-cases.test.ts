@@ -1,7 +1,9 @@
 import dns from 'node:dns/promises'
 import { once } from 'node:events'
 import http from 'node:http'
+import http2 from 'node:http2'
 import net from 'node:net'
+import { PassThrough } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import tls from 'node:tls'
 import t from 'tap'
@@ -188,3 +190,73 @@ t.test('the nodes do not affect the random numbers of a test with its own host',
     })
   t.equal(await drawAfter(() => Math.random()), await drawAfter(() => {}))
 })
+
+t.test('data that is in flight during a crash causes a reset after the restart', (t) =>
+  connecting(async ({ world, server, client }) => {
+    await once(server, 'connection')
+    client.write('x')
+    await world.sleep(0.01)
+    world.crash(1)
+    await world.sleep(500)
+    t.equal(client.readyState, 'open')
+    world.start(1)
+    t.equal(await codeOf(client), 'ECONNRESET')
+  }),
+)
+
+t.test('a TLS socket reports a new session of TLS 1.3', (t) =>
+  simulate({ nodes: 1 }, async () => {
+    const server = tls.createServer().listen(443, 'db.test')
+    const client = tls.connect(443, 'db.test')
+    const [peer] = await once(server, 'secureConnection')
+    for (const socket of [client, peer]) {
+      socket.disableRenegotiation()
+      t.same([socket.getProtocol(), socket.getCipher().version], ['TLSv1.3', 'TLSv1.3'])
+      t.strictSame(
+        [socket.isSessionReused(), socket.getSession(), socket.getCertificate()],
+        [false, undefined, {}],
+      )
+    }
+  }),
+)
+
+t.test('a plaintext HTTP/2 server can play a host that clients reach with TLS', (t) =>
+  simulate({ nodes: 1 }, async () => {
+    http2.createServer((_, response) => response.end('hello')).listen(443, 'api.test')
+    const session = http2.connect('https://api.test')
+    t.same([await text(session.request()), session.alpnProtocol], ['hello', 'h2'])
+  }),
+)
+
+t.test('an open HTTP/2 stream is destroyed after the run, and calls no listener', async (t) => {
+  const events = []
+  const stream = await simulate({ nodes: 1 }, async () => {
+    http2.createServer((_, response) => response.write('part')).listen(80, 'api.test')
+    const request = http2.connect('http://api.test').request()
+    await once(request, 'data')
+    for (const name of ['aborted', 'error', 'close']) request.on(name, () => events.push(name))
+    return request
+  })
+  await new Promise(setImmediate)
+  t.same([stream.destroyed, events], [true, []])
+})
+
+t.test('a socket that has a native handle is rejected', async (t) => {
+  const server = net.createServer().listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const socket = new tls.TLSSocket(undefined)
+  t.teardown(() => void (socket.destroy(), server.close()))
+  const connect = async () => socket.connect(server.address().port, '127.0.0.1')
+  await t.rejects(
+    simulate({ nodes: 1 }, connect),
+    /native handle.*; use net.connect or tls.connect/,
+  )
+})
+
+t.test('a program can store its own stream in a property of a socket', (t) =>
+  connecting(async ({ client }) => {
+    const stream = new PassThrough()
+    client.stream = stream
+    t.equal({ ...client }.stream, stream)
+  }),
+)

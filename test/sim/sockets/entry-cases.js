@@ -104,6 +104,41 @@ export const ENTRY_CASES = {
     for (const socket of [server, client]) socket.close()
     return [await sent, String(bytes), { ...from, port: 0 }, size]
   },
+  async 'a connected UDP socket, which ignores other senders'() {
+    const [[socket, port], [peer, peerPort], [stranger]] = await Promise.all([
+      bound(),
+      bound(),
+      bound(),
+    ])
+    await new Promise((resolve) => socket.connect(peerPort, host, resolve))
+    const received = once(socket, 'message')
+    stranger.send('stranger', port, host, () => peer.send('peer', port, host))
+    const [bytes] = await received
+    for (const one of [socket, peer, stranger]) one.close()
+    return String(bytes)
+  },
+  async 'the use of an unbound and of a closed UDP socket'() {
+    const socket = dgram.createSocket('udp4')
+    const codes = []
+    for (const use of [() => socket.address(), () => socket.close().bind(0, host)]) {
+      try {
+        use()
+      } catch ({ code }) {
+        codes.push(code)
+      }
+    }
+    return codes
+  },
+  async 'a UDP socket with its own lookup function'() {
+    const [server, port] = await bound()
+    const names = []
+    const lookup = (name, _family, done) => (names.push(name), done(null, host))
+    const client = dgram.createSocket({ type: 'udp4', lookup })
+    client.send('beat', port, 'localhost')
+    const [bytes] = await once(server, 'message')
+    for (const socket of [server, client]) socket.close()
+    return [String(bytes), names.at(-1)]
+  },
   async 'the errors of UDP sockets'() {
     const [server, port] = await bound()
     const client = dgram.createSocket('udp4')

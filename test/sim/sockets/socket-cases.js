@@ -82,6 +82,13 @@ export const SOCKET_CASES = {
     const client = net.connect({ host, port: await listen(server), onread })
     return [await eventsOf(client), parts.map(String), server.close().listening]
   },
+  async 'the onread option with one reused buffer'() {
+    const server = net.createServer((socket) => socket.end('abcdefgh'))
+    const [buffer, parts] = [Buffer.alloc(3), []]
+    const callback = (length) => parts.push(buffer.toString('utf8', 0, length))
+    const client = net.connect({ host, port: await listen(server), onread: { buffer, callback } })
+    return [await eventsOf(client), parts, server.close().listening]
+  },
   async 'a half-close'() {
     const [client, peer] = await pair({ allowHalfOpen: true })
     client.end()

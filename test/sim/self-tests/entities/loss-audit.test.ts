@@ -67,3 +67,29 @@ t.test('a possible loss may be reported if all members leave together', async (t
   audit.note({ code: 'POSSIBLE_LOSS' } as never)
   t.equal(audit.findFalseReport(true), undefined)
 })
+
+t.test('the audit expects nothing of a slot once losses are excused', async (t) => {
+  const { monitor, merge } = foundTwice(false)
+  const audit = new LossAudit(monitor)
+  merge()
+  t.equal(audit.expectationFor(0), 'durable')
+  audit.isExcused = true
+  t.equal(audit.expectationFor(0), 'nothing')
+})
+
+t.test(
+  'a swap that returns an unwritten value is a violation, unless its slot is lost',
+  async (t) => {
+    const workload = new Workload({ now: 0 })
+    const get = () => ({ append: async (item: string) => [item], swap: async () => 'unwritten' })
+    await workload.writeAll({ get } as never)
+    t.match(
+      workload.findViolation(() => 'linearizable'),
+      /"dee" is not linearizable: .* cannot have returned "unwritten"/,
+    )
+    t.equal(
+      workload.findViolation(() => 'nothing'),
+      undefined,
+    )
+  },
+)

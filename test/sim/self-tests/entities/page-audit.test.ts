@@ -13,3 +13,8 @@ t.test('a page of an entity that has no row has been left behind', async (t) => 
   keys.push(pageKey('fay', 'id', 0))
   t.match(await findPageProblem(process, [process], 'fay'), 'has been left behind')
 })
+
+t.test('an entity that is still due for page work fails the audit', async (t) => {
+  const process: any = { table: { load: async () => ({ wakeAt: 0 }) } }
+  t.match(await findPageProblem(process, [process], 'fay'), 'of "fay" are still waiting')
+})

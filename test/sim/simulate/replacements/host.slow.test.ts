@@ -28,6 +28,20 @@ t.test('only an entry file sees its simulated addresses and a fixed CPU load', a
   ])
 })
 
+t.test('the CPU load of an entry file can be measured between two samples', async (t) => {
+  const code = `
+    const { eventLoopUtilization: sample } = performance
+    const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms))
+    await sleep(100)
+    const [usage, first] = [process.cpuUsage(), sample()]
+    await sleep(200)
+    const second = sample()
+    await sleep(300)
+    const busyMs = [process.cpuUsage(usage).user / 1000, sample(first).active, sample(second, first).active]
+    console.log(...busyMs.map(Math.round))`
+  t.same(await running(t, { 'main.mjs': code }), ['50 50 20'])
+})
+
 const HALF_OPEN = `const socket = require('net').connect({ host: 'db.test', port: 1, allowHalfOpen: true }).resume()`
 const SESSION = `require('http2').connect('http://db.test:2')`
 for (const [name, code, exitCode] of [

@@ -1,3 +1,4 @@
+import { AsyncResource } from 'node:async_hooks'
 import crypto from 'node:crypto'
 import promises from 'node:timers/promises'
 import { promisify } from 'node:util'
@@ -118,6 +119,11 @@ const CASES = {
     ]
     return calls.map(codeOf)
   },
+  'filling a part of a DataView': () => {
+    const words = new Uint32Array(4)
+    crypto.randomFillSync(new DataView(words.buffer, 4), 4, 4)
+    return [...words].map(Boolean)
+  },
   'the range of random numbers': () => {
     const integers = Array.from({ length: 400 }, () => crypto.randomInt(-2, 2))
     const filled = crypto.randomFillSync(new Uint32Array(6), 2, 2)
@@ -165,4 +171,10 @@ t.test('world.sleep does not overflow, and the uptime starts with each process',
     await world.sleep(2 ** 31)
     t.ok(world.now > 2 ** 31)
   })
+})
+
+t.test('code outside a running simulation keeps the real origin of its clock', async (t) => {
+  const real = performance.timeOrigin
+  t.equal(await simulated(AsyncResource.bind(() => performance.timeOrigin)), real)
+  t.not(await simulated(() => performance.timeOrigin), real)
 })

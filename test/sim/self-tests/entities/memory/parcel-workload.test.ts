@@ -17,3 +17,15 @@ t.test('the audit finds a missing write, unless the loss of its slot is excused'
     t.equal(await workload.findDamage(() => true), undefined)
   })
 })
+
+t.test('a write with an unknown outcome may occupy memory, unlike a rejected write', async (t) => {
+  for (const [code, outcome, occupiesMemory] of [
+    ['BUSY', 'refused', false],
+    ['DEADLINE', 'unknown', true],
+    ['CALL_LOST', 'unknown', true],
+  ]) {
+    const run = () => Promise.reject(Object.assign(new Error('failed'), { code }))
+    const workload = new ParcelWorkload({ node: () => ({ run }) } as never, {} as never)
+    t.same([await workload.write(), workload.bytes > 0], [outcome, occupiesMemory], `${code}`)
+  }
+})
