@@ -36,7 +36,7 @@ interface Report {
 }
 
 /** The release check gives each older release a member. */
-const IDS = [...'abcdefgh'].slice(0, isSoak ? 5 : Math.max(5, RELEASES.length))
+const IDS = [...'abcdefghijklmnopqrstuvwxyz'].slice(0, isSoak ? 5 : Math.max(5, RELEASES.length))
 /**
  * The timeouts allow for a busy machine, because an owner that cannot reach a quorum for
  * `stopAfterMs` gives up its slots.

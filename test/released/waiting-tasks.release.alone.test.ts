@@ -13,6 +13,9 @@ import { built } from './releases.js'
 
 // Updates and rolls back two hosts of a database while tasks wait. The older release does not know the
 // coding of their wake times, and has too little memory for the backlog after the rollback.
+//
+// The test needs a whole core, because both older hosts keep scanning that backlog in this one thread, and
+// their export allows a fixed 9 s for each page.
 
 const TASKS = 20_000
 const TIMEOUT_MS = 400_000
