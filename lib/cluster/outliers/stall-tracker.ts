@@ -25,6 +25,8 @@ interface Series {
   latestAt: number
   /** When the next test starts. Infinity while a test is running. */
   testAt: number
+  /** Whether probes were being lost at the first stall. */
+  readonly isLossy: boolean
   /** The latest result. An unknown result does not replace `stalled`. */
   result?: EchoResult
 }
@@ -67,13 +69,14 @@ export class StallTracker {
     const { roster, runtime } = this.deps
     for (const [id, series] of this.series) {
       if (runtime.now() < series.testAt) continue
-      const isUnresolved = series.result === undefined || series.result === 'stalled'
+      const isExplained = series.isLossy && series.latestAt - series.firstAt < SERIES.minMs
+      const isUnresolved = series.result === undefined ? !isExplained : series.result === 'stalled'
       if (isUnresolved && roster.isLive(id)) void this.examine(id, series)
       else this.series.delete(id)
     }
   }
 
-  /** While probes are being lost, ordinary packet loss may explain a stall, so the first test waits. */
+  /** While probes are being lost, packet loss or an outage explains a stall, unless the stalls continue. */
   private record(id: string): void {
     const now = this.deps.runtime.now()
     const series = this.series.get(id)
@@ -81,8 +84,9 @@ export class StallTracker {
       if (now - series.latestAt > SERIES.maxGapMs) series.firstAt = now
       series.latestAt = now
     } else if (this.series.size < MAX_PEERS) {
-      const testAt = now + (this.sender.hasCleanProbes ? 0 : LOSSY_DELAY_MS)
-      this.series.set(id, { firstAt: now, latestAt: now, testAt })
+      const isLossy = !this.sender.hasCleanProbes
+      const testAt = now + (isLossy ? LOSSY_DELAY_MS : 0)
+      this.series.set(id, { firstAt: now, latestAt: now, testAt, isLossy })
     }
   }
 
