@@ -2,7 +2,7 @@ import type { BuildFailure, BuildResult } from 'esbuild'
 
 /**
  * The names in the imports that esbuild has failed to resolve. Testing each import in advance would
- * cost several times as much as the build, so only these names are tested, in another attempt.
+ * cost several times as much as the build, so the build is repeated and tests only these names.
  */
 export class UnresolvedImports {
   private readonly names = new Set<string>()

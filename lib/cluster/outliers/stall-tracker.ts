@@ -76,7 +76,7 @@ export class StallTracker {
     }
   }
 
-  /** While probes are being lost, packet loss or an outage explains a stall, unless the stalls continue. */
+  /** Lost probes suggest packet loss or an outage, so the MTU is then tested only if the stalls continue. */
   private record(id: string): void {
     const now = this.deps.runtime.now()
     const series = this.series.get(id)
