@@ -22,8 +22,6 @@ const RESCUE_PROBES = 3
 const SHARED_OUTAGE = { minFailures: 3, successorRounds: 30 }
 /** This member sends its own probe only in the round after a successor's first success. */
 const MIN_UNBLOCKING_ROUNDS = 2
-/** A cancellation must reach the successors within the grace period that precedes their takeover. */
-const CANCEL_WITHIN_GRACES = 0.75
 
 interface LeaseStoreMonitorDeps extends Pick<RingDeps, 'cluster' | 'notifier' | 'runtime'> {
   readonly ring: WithdrawableRing
@@ -100,7 +98,8 @@ export class LeaseStoreMonitor implements LeaseRequestMonitor {
   private cancelIfInTime(): void {
     const now = this.deps.runtime.now()
     const { graceMs } = this.deps.currentGeneration().ringMembers.options
-    const isInTime = now - this.withdrawnAt < CANCEL_WITHIN_GRACES * graceMs
+    // The successors wait for the grace period, and both announcements take about equally long to arrive.
+    const isInTime = now - this.withdrawnAt < graceMs
     if (!isInTime || now - this.cancelledAt < RELAPSE_MS) return
     this.cancelledAt = now
     this.withdrawal.cancel()
