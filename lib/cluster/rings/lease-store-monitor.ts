@@ -3,7 +3,6 @@ import type { RingDeps } from './slots/ring-deps.js'
 import type { RingInstance } from './slots/ring-instance.js'
 import {
   MIN_SUCCESSOR_PROBES,
-  RELAPSE_MS,
   STORE_PROBE_TIMEOUT_MS,
   STORE_TICK_MS,
   StoreWithdrawal,
@@ -22,6 +21,8 @@ const RESCUE_PROBES = 3
 const SHARED_OUTAGE = { minFailures: 3, successorRounds: 30 }
 /** This member sends its own probe only in the round after a successor's first success. */
 const MIN_UNBLOCKING_ROUNDS = 2
+/** More frequent cancellations would leave the slots with a member that only rarely reaches the store. */
+const MIN_CANCEL_INTERVAL_MS = 30_000
 
 interface LeaseStoreMonitorDeps extends Pick<RingDeps, 'cluster' | 'notifier' | 'runtime'> {
   readonly ring: WithdrawableRing
@@ -94,13 +95,12 @@ export class LeaseStoreMonitor implements LeaseRequestMonitor {
     return true
   }
 
-  /** Repeated cancellations would leave the slots with a member that only rarely reaches the store. */
   private cancelIfInTime(): void {
     const now = this.deps.runtime.now()
     const { graceMs } = this.deps.currentGeneration().ringMembers.options
     // The successors wait for the grace period, and both announcements take about equally long to arrive.
     const isInTime = now - this.withdrawnAt < graceMs
-    if (!isInTime || now - this.cancelledAt < RELAPSE_MS) return
+    if (!isInTime || now - this.cancelledAt < MIN_CANCEL_INTERVAL_MS) return
     this.cancelledAt = now
     this.withdrawal.cancel()
   }

@@ -18,7 +18,7 @@ export const MIN_SUCCESSOR_PROBES = 7
 const MIN_RECOVERY_PROBES = 10
 const MAX_RECOVERY_PROBES = 320
 /** If a member withdraws again within this time, it needs twice as many probes to recover. */
-export const RELAPSE_MS = 600_000
+const RELAPSE_MS = 600_000
 
 /** A member is withdrawn from a ring while any reason applies, so no reason can undo another. */
 export type WithdrawalReason = 'user' | 'entity-store' | 'lease-store'

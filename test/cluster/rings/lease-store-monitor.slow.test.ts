@@ -228,10 +228,13 @@ t.test('a leader keeps its slot if the store responds before a successor has tak
 
 t.test('a leader keeps its slot if a slow store responds just before the takeover', (t) =>
   withLeader(async ({ world, links, first, failback, events }) => {
-    links[first] = rejecting
-    await world.until(() => events.length > 0, 15_000)
-    links[first] = delayed(600)
-    t.ok((await failback()) < 4)
+    for (const outage of ['first', 'second']) {
+      links[first] = rejecting
+      await world.until(() => events.at(-1) === 'leases-withdrawn', 15_000)
+      links[first] = delayed(600)
+      t.ok((await failback()) < 4, `in the ${outage} outage`)
+      await world.sleep(25_000)
+    }
   }),
 )
 
