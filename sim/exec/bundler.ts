@@ -26,6 +26,7 @@ import {
   type SourceFiles,
   withoutQuery,
 } from './source-files.js'
+import { lowerTopLevelUsing, type ModuleSource } from './top-level-using.js'
 import { UnresolvedImports } from './unresolved-imports.js'
 
 // Node.js never frees an ES module, so the ES modules and TypeScript files of a program are bundled
@@ -60,8 +61,6 @@ const OPTIONS = {
   // Packages keep all their side effects.
   ignoreAnnotations: true,
   keepNames: true,
-  // The wrapper of a module would turn a native `using` into a plain variable.
-  supported: { using: false },
   // The names of the modules must match those in the metafile.
   charset: 'utf8',
   sourcesContent: false,
@@ -237,7 +236,8 @@ export class Bundler {
   private async load({ path, namespace, suffix }: OnLoadArgs): Promise<OnLoadResult> {
     const isSource = namespace === 'file' && this.files.needsBundler(path)
     const id = isSource ? path + suffix : path.replace(/\/$/, '')
-    if (isSource && !this.loaded.has(id)) return this.source(path, suffix)
+    if (isSource && !this.loaded.has(id))
+      return lowerTopLevelUsing(this.inspector.esbuild, path, this.source(path, suffix))
     const contents = await this.generate(namespace, id)
     return { contents, resolveDir: dirname(isAbsolute(path) ? path : this.root) }
   }
@@ -286,7 +286,7 @@ export class Bundler {
   }
 
   /** Declares the variables that `OPTIONS.define` refers to, without moving any line. */
-  private source(file: string, query: string): OnLoadResult {
+  private source(file: string, query: string): ModuleSource {
     const id = file + query
     const text = this.files
       .read(file)

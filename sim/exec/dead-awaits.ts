@@ -1,19 +1,31 @@
 import { Script } from 'node:vm'
 
+const AWAIT = /\bawait /g
+const BLANK = ' '.repeat('await '.length)
+
 /**
  * Blanks each `await` that makes a bundle invalid. esbuild wraps a module in a synchronous function if
  * its top-level `await` is in dead code, but keeps the keyword.
  */
 export function removeDeadAwaits(bundle: string): string {
+  const invalid = findInvalidLine(bundle)
+  const lines = bundle.split('\n')
+  const withLine = (text: string): string => lines.with(invalid, text).join('\n')
+  const line = lines[invalid] ?? ''
+  // An occurrence that compiles without the others is in a string or in an asynchronous function.
+  const repaired = line.replaceAll(AWAIT, (word, position) => {
+    const alone = line.replaceAll(AWAIT, (_, at) => (at === position ? word : BLANK))
+    return findInvalidLine(withLine(alone)) === invalid ? BLANK : word
+  })
+  return repaired === line ? bundle : removeDeadAwaits(withLine(repaired))
+}
+
+/** Returns the index of the first line with a syntax error, or NaN. */
+function findInvalidLine(code: string): number {
   try {
-    void new Script(bundle, { filename: 'bundle' })
-    return bundle
+    void new Script(code, { filename: 'bundle' })
+    return Number.NaN
   } catch (error) {
-    const invalid = Number.parseInt(String((error as Error).stack).slice('bundle:'.length)) - 1
-    const repaired = bundle
-      .split('\n')
-      .map((line, index) => (index === invalid ? line.replaceAll(/\bawait /g, '      ') : line))
-      .join('\n')
-    return repaired === bundle ? bundle : removeDeadAwaits(repaired)
+    return Number.parseInt(String((error as Error).stack).slice('bundle:'.length)) - 1
   }
 }

@@ -24,9 +24,10 @@ const PROGRAMS = {
     'data.json': '{ "a": 1 }',
   },
   'a top-level await in dead code': {
-    'main.mjs': `import './late.mjs'; import './plain.mjs'; if (false) console.log(await process.title)`,
+    'main.mjs': `import './plain.mjs'; import './late.mjs'; if (false) console.log(await process.title)`,
     'late.mjs': `console.log(await 1)`,
-    'plain.mjs': `if ('a' !== 'a') { await import('node:os'); for await (const x of process.stdin) x() }`,
+    'plain.mjs': `if ('a' !== 'a') { await import('node:os'); for await (const x of process.stdin) x() }
+      console.log(false ? await import('node:os') : 'we await you', false && (await process.title))`,
   },
   'an asynchronous module whose name is not ASCII': {
     'main.mjs': `import './café.mjs'; console.log('importer')`,
@@ -281,6 +282,23 @@ t.test(
 t.test('a top-level `using` is disposed of', async (t) => {
   const code = `using _ = { [Symbol.dispose]: () => console.log('disposed') }; console.log('used')`
   t.same(await running(t, { 'main.mts': code }), ['used', 'disposed'])
+})
+
+t.test('a top-level `using` keeps the scope, names and positions of its module', async (t) => {
+  const files = {
+    'main.mts': `import './nested.mts'; import Pool, { port, read } from './db.mts'
+      console.log(Pool.name, port, read(), Object.keys(new Pool()).length)`,
+    'db.mts': `await using db = { rows: 3, [Symbol.asyncDispose]: async () => console.log('closed') }
+      export const port: number = db.rows + 1
+      export function read() { return db.rows }
+      export default class Pool { static self = Pool; unset?: number }`,
+    'nested.mts': `{ using _ = { [Symbol.dispose]: () => console.log('nested') } }`,
+    'tsconfig.json': '{ "compilerOptions": { "useDefineForClassFields": false } }',
+  }
+  t.same(await running(t, files), ['nested', 'closed', 'Pool 4 3 0'])
+  await t.rejects(running(t, { 'main.mts': 'using db = ;' }), /main.mts:1.*Unexpected/)
+  const throwing = { 'main.mts': 'using db = null\nthrow new Error("failed")' }
+  await t.rejects(running(t, throwing), { stack: /main.mts:2:7/ })
 })
 
 t.test('a file that has changed is compiled again', async (t) => {
