@@ -27,6 +27,8 @@ export async function lowerTopLevelUsing(
     outfile: `${file}.js`,
     write: false,
     platform: 'node',
+    // Decorators must be compiled before their classes are renamed.
+    target: `node${process.versions.node}`,
     logLevel: 'silent',
     keepNames: true,
     ignoreAnnotations: true,

@@ -296,6 +296,9 @@ t.test('a top-level `using` keeps the scope, names and positions of its module',
     'tsconfig.json': '{ "compilerOptions": { "useDefineForClassFields": false } }',
   }
   t.same(await running(t, files), ['nested', 'closed', 'Pool 4 3 0'])
+  const decorated = `using db = null; @(() => {}) class Table { static label() { return Table.name } }
+    console.log(Table.label())`
+  t.same(await running(t, { 'main.mts': decorated }), ['Table'])
   await t.rejects(running(t, { 'main.mts': 'using db = ;' }), /main.mts:1.*Unexpected/)
   const throwing = { 'main.mts': 'using db = null\nthrow new Error("failed")' }
   await t.rejects(running(t, throwing), { stack: /main.mts:2:7/ })
