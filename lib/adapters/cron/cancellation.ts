@@ -3,6 +3,7 @@ import { createRequire } from 'node:module'
 /** The part of a node-cron task that this file uses. */
 interface CronTask {
   readonly name?: string
+  getStatus(): unknown
   on(event: string, listener: (context: CronContext) => void): void
   off(event: string, listener: (context: CronContext) => void): void
 }
@@ -34,17 +35,29 @@ function loadBuilds(): NodeCron[] {
   }
 }
 
+function tasksNamed(name: string): CronTask[] {
+  builds ??= loadBuilds()
+  const tasks = builds.flatMap((build) => Array.from(build.getTasks().values()))
+  return tasks.filter((task) => task.name === name)
+}
+
+/** Returns a function that reports whether the node-cron task `name` is stopped or destroyed. */
+export function stopDetector(name: string): () => boolean {
+  // node-cron removes a destroyed task from its list, so the tasks are looked up in advance.
+  const tasks = tasksNamed(name)
+  const isStopped = (task: CronTask): boolean => /stopped|destroyed/.test(String(task.getStatus()))
+  return () => tasks.length > 0 && tasks.every(isStopped)
+}
+
 /**
  * Calls `cancelled` if the node-cron task `name` is stopped before it has started the run that is
  * due at `dueMs`. node-cron then drops the run, but does not notify its coordinator. Returns a
  * function that stops watching.
  */
 export function watchCancellation(name: string, dueMs: number, cancelled: () => void): () => void {
-  builds ??= loadBuilds()
-  const tasks = builds.flatMap((build) => Array.from(build.getTasks().values()))
-  const stops = tasks
+  const stops = tasksNamed(name)
     // A task that runs in a child process does not reveal when its delay has ended.
-    .filter((task) => task.name === name && !('forkProcess' in task))
+    .filter((task) => !('forkProcess' in task))
     .map((task) => {
       let execution: CronContext['execution']
       const scheduled = (context: CronContext): void => {

@@ -1,7 +1,7 @@
 import { GyreError } from '../../base/error.js'
 import { attached } from '../../base/package-copies.js'
 import type { ClusterRing, SlotContext } from '../../index.js'
-import { watchCancellation } from './cancellation.js'
+import { stopDetector, watchCancellation } from './cancellation.js'
 import { checkRingArgument } from '../../base/option-validation.js'
 
 /**
@@ -99,6 +99,8 @@ class CronRunCoordinator {
   private readonly started = new Map<string, number>()
   /** Jobs that have a run in progress in this process, by name. */
   private readonly active = new Map<string, ActiveJob>()
+  /** The keys of the local runs that are waiting because the lease expired during their preparation. */
+  private readonly lapsed = new Set<string>()
   /** Whether a caller other than node-cron has shown that it reports the completion of its runs. */
   private doDirectCallersReport = false
 
@@ -115,14 +117,38 @@ class CronRunCoordinator {
    * if the caller is certain to report the run's completion.
    */
   async shouldRunHere(key: string, willReport: boolean): Promise<boolean> {
+    const { clock } = this.ring.peers
+    try {
+      if (!(await this.claimRun(key, willReport))) return false
+      // The runs that a new lease allows are claimed concurrently, but must start in order.
+      const deadline = clock.now() + CLOCK_SKEW_MS
+      while (this.followsLapsedRun(key) && clock.now() < deadline) await this.sleep(POLL_MS)
+      return true
+    } finally {
+      this.lapsed.delete(key)
+    }
+  }
+
+  private followsLapsedRun(key: string): boolean {
+    const name = jobNameOf(key)
+    return [...this.lapsed].some(
+      (one) => one < key && one.startsWith(name) && jobNameOf(one) === name,
+    )
+  }
+
+  /** Waits until a member has announced the run. Resolves with whether the run belongs to this process. */
+  private async claimRun(key: string, willReport: boolean): Promise<boolean> {
     const track = (): Promise<void> => this.track(key, willReport || this.doDirectCallersReport)
     const { clock } = this.ring.peers
     const since = clock.now()
     const job = this.active.get(jobNameOf(key))
     if (job !== undefined) job.mayOverlap = true
     let deadline = since + OWNER_WAIT_MS
-    let hasLapsed = false
-    const onLapse = (): void => void (hasLapsed = true)
+    let isStopped: (() => boolean) | undefined
+    const onLapse = (): void => {
+      this.lapsed.add(key)
+      isStopped ??= stopDetector(jobNameOf(key))
+    }
     while (!this.started.has(key) && clock.now() < deadline) {
       if (await this.tryStart(key, { track, onLapse })) return true
       if (clock.now() > since + CLOCK_SKEW_MS && (await this.requestRun(key))) {
@@ -130,10 +156,10 @@ class CronRunCoordinator {
         return true
       }
       // Only this member may know of the run, so it keeps waiting until the job has another owner.
-      if (hasLapsed && this.ring.owner(jobNameOf(key))?.member.isSelf)
+      if (this.lapsed.has(key) && this.ring.owner(jobNameOf(key))?.member.isSelf)
         deadline = Math.min(clock.now() + OWNER_WAIT_MS, since + MAX_LAPSED_WAIT_MS)
-      if (this.ring.closed) deadline = since + OWNER_WAIT_MS
       await this.sleep(this.ring.owns(jobNameOf(key)) ? DUE_POLL_MS : POLL_MS)
+      if (this.ring.closed || isStopped?.()) deadline = since + OWNER_WAIT_MS
     }
     return false
   }
@@ -215,7 +241,7 @@ class CronRunCoordinator {
   /** Decides whether another member may execute a run of a job that this member owns. */
   private async grantRun(key: string): Promise<boolean> {
     const job = this.active.get(jobNameOf(key))
-    if (job === undefined) return this.tryStart(key)
+    if (job === undefined) return !this.followsLapsedRun(key) && this.tryStart(key)
     // The job is still running on this member. If the run is overdue and the local node-cron has
     // not requested it, `noOverlap` must have skipped it. Mark the run as started so that no other
     // member executes it.
