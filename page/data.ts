@@ -29,6 +29,7 @@ export interface RingStatus {
 interface RingShare {
   readonly id: string
   readonly owned: number
+  readonly due: number
   /** The member's share of the load, from 0 to 1, if the ring balances its load. */
   readonly load?: number
   readonly hotSlot?: number

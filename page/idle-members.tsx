@@ -16,8 +16,21 @@ function Rings({ names }: { readonly names: readonly string[] }) {
 export function IdleMembers({ status, pages }: { readonly status: Status; readonly pages: Pages }) {
   const peers = status.members.filter((one) => isWithdrawn(one) && one.id !== status.id)
   if (status.idle === undefined && peers.length === 0) return null
+  const withdrawn = new Set(status.members.flatMap(({ withdrawnFrom = [] }) => withdrawnFrom))
+  const kept = status.rings
+    .filter(({ shares }) => shares.length > 0 && shares.every(({ due }) => due === 0))
+    .map(({ name }) => name)
+    .filter((name) => withdrawn.has(name))
   return (
     <div class="more">
+      {kept.length > 0 && (
+        <p>
+          <b>
+            No host can take the slots of <Rings names={kept} />
+          </b>
+          , so their owners keep serving them.
+        </p>
+      )}
       {status.idle?.map(({ rings, message }) => (
         <p>
           <b>

@@ -1,4 +1,4 @@
-import type { MemberStatus } from '../cluster/index.js'
+import type { ClusterStatus, MemberStatus } from '../cluster/index.js'
 import { type StatusSummary, abbreviateIds } from './status-summary.js'
 
 const NO_WEIGHT =
@@ -43,6 +43,21 @@ export function idleNotes(
   return [...groups]
     .map(([text, { ids, isUnusual }]) => ({ text: `${abbreviateIds(ids)}: ${text}`, isUnusual }))
     .toSorted((one, other) => Number(other.isUnusual) - Number(one.isUnusual))
+}
+
+/** Explains why members that have withdrawn still own slots, if no other host can take the slots. */
+export function keptSlotNotes({
+  members,
+  rings,
+}: Pick<ClusterStatus, 'members' | 'rings'>): IdleNote[] {
+  const withdrawn = new Set(members.flatMap(({ withdrawnFrom = [] }) => withdrawnFrom))
+  const names = rings
+    .filter(({ shares }) => shares.length > 0 && shares.every(({ due }) => due === 0))
+    .map(({ name }) => name)
+    .filter((name) => withdrawn.has(name))
+  if (names.length === 0) return []
+  const text = `no host can take the slots of ${formatRings(names)}, so their owners keep serving them`
+  return [{ text, isUnusual: true }]
 }
 
 function notesOf(

@@ -12,7 +12,7 @@ import {
 import { adapterLines } from './adapter-figures.js'
 import { balanceNotes, formatShare, versionNotes } from './admin/load-view.js'
 import { UNAUTHENTICATED_WARNING } from './flags/key-files.js'
-import { idleNotes } from './idle-notes.js'
+import { idleNotes, keptSlotNotes } from './idle-notes.js'
 import { ID_ORDER } from './status-summary.js'
 
 /** The size and capabilities of the screen. A width or height of 0 means that it is unlimited. */
@@ -74,7 +74,7 @@ export function renderStatus(
     ['bold', `${cluster}, as seen by ${id} (${alone ? 'alone' : phase})`],
     ...notes.map((note) => ['red', note] as const),
     ...(notes.length === 0 ? [headline] : []),
-    ...idleNotes(members, reporters, hasQueriedAll)
+    ...[...keptSlotNotes({ members, rings }), ...idleNotes(members, reporters, hasQueriedAll)]
       .slice(0, maxLines)
       .map(({ text, isUnusual }) => [isUnusual ? 'yellow' : undefined, text] as const),
     ...(open ? [['yellow', `open to the network: ${UNAUTHENTICATED_WARNING}`] as const] : []),

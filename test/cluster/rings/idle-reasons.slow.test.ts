@@ -187,6 +187,7 @@ t.test('hosts keep serving if all of them withdraw', (t) =>
     t.equal(rings.flatMap(({ owned }) => owned).length, SMALL.slots)
     t.equal(String(await rings[0].forward('echo', 'key', Buffer.from('hi'))), 'hi')
     t.match(print(clusters), /4 alive, no problems, but 4 members have withdrawn/)
+    t.match(print([clusters[0]]), /no host can take .*"jobs", so their owners keep serving/)
   }),
 )
 
