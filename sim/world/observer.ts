@@ -59,4 +59,6 @@ export interface Observer {
    * with its actual time and nodes.
    */
   fault?(name: string, nodes: readonly number[], begins: boolean, triggered?: Fault): void
+  /** @internal Called when the `deploy` fault that began at `fromMs` stops its first process. */
+  deploying?(fromMs: number): void
 }

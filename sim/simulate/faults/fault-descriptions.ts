@@ -117,7 +117,9 @@ export function lasts({ kind }: Fault): boolean {
 }
 
 /** Returns false if a fault has found no process to stop or start, or no link to cut. */
-export function hadEffect({ fault: { kind }, faultSpan: { nodes, up } }: AppliedFault): boolean {
+export function hadEffect({ fault: { kind }, faultSpan }: AppliedFault): boolean {
+  const { nodes, up, isWaiting } = faultSpan
+  if (isWaiting) return false
   if (kind === 'kill' || kind === 'leave' || kind === 'withdraw') return up.length > 0
   if (kind === 'join') return up.length < nodes.length
   if (kind !== 'majorities') return true

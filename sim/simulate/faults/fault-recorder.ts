@@ -15,6 +15,8 @@ export interface FaultSpan {
   readonly ended: number[]
   /** The fault with its actual time and nodes, if a trigger has started it. */
   readonly triggered?: Fault
+  /** Whether the fault is a deploy that has not stopped any process. */
+  isWaiting?: boolean
 }
 
 interface RecordedWorld {
@@ -48,6 +50,7 @@ export class FaultRecorder<World extends RecordedWorld> implements Observer {
         up,
         ended,
         ...(triggered && { triggered }),
+        ...(name === 'deploy' && { isWaiting: true }),
       })
     } else {
       const open = (faultSpan: FaultSpan): boolean => {
@@ -58,5 +61,10 @@ export class FaultRecorder<World extends RecordedWorld> implements Observer {
       const faultSpan = this.faultSpans.find(open) as FaultSpan
       faultSpan.untilMs = atMs
     }
+  }
+
+  deploying(fromMs: number): void {
+    const faultSpan = this.faultSpans.find((one) => one.isWaiting && one.fromMs === fromMs)
+    if (faultSpan) faultSpan.isWaiting = false
   }
 }

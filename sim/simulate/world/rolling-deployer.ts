@@ -19,12 +19,16 @@ export class RollingDeployer {
     const { world } = this
     const isService = (node: number): boolean =>
       !world.supervisor.finishedScripts.has(world.processAt(node))
+    const fromMs = world.now
     let left = [...nodes]
+    let isWaiting = true
     const next = (): void => {
       left = left.filter(isService)
       if (left.length === 0) return
       const isDegraded = nodes.some((node) => isService(node) && !world.processAt(node).alive)
       if (this.isReplacing || isDegraded) return world.at(world.now + REPLACE_MS, next)
+      if (isWaiting) for (const one of world.observers.deploying) one.deploying(fromMs)
+      isWaiting = false
       const [node] = left.splice(0, 1)
       this.replace(node, () => world.at(world.now + gapMs, next))
     }

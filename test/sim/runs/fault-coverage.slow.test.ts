@@ -85,3 +85,13 @@ t.test('runs without counts are not mistaken for runs without faults', async (t)
     '2 faults began (counted in 1 of 2 runs): 2 kill',
   ])
 })
+
+t.test('a deploy counts only after it has stopped a process', async (t) => {
+  const options = `program() {}, faults: [
+    { kind: 'kill', atMs: 10, nodes: [0] },
+    { kind: 'deploy', atMs: 20, nodes: [0, 1] },
+  ]`
+  const wait = 'await world.sleep(3_000)'
+  t.equal(await summaryOf(t, options, wait), '1 fault began: 1 kill')
+  t.match(await summaryOf(t, options, `${wait}; world.start(0); ${wait}`), '1 deploy')
+})
