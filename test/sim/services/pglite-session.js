@@ -26,7 +26,11 @@ await withClients(async (clients) => {
       assert.equal(await valueOf(client, query), `é${suffix}${index}`)
     }
   }
-  await clients[0].query(`deallocate ${'a'.padStart(63, 'x')}`)
+  for (const client of clients) {
+    await client.query(`deallocate ${'a'.padStart(63, 'x')}`)
+    await client.query(`DEALLOCATE PREPARE "${'b'.padStart(63, 'x')}";`)
+  }
+  assert.equal(await valueOf(clients[0], 'select count(*) from pg_prepared_statements'), '0')
 })
 
 // TypeORM's keys repeat, and do not conflict with the extension that normally provides them.
