@@ -1,16 +1,11 @@
 import type { Dispatcher } from 'undici'
 import type { ProcessContext } from '../context/process-context.js'
+import { isBuiltIn } from './is-built-in.js'
 import { createAgent } from './undici-replacements.js'
 
 const nativeFetch = globalThis.fetch
-/**
- * False if a setup file of the tests has replaced `fetch` with a stub, which ignores a dispatcher. The
- * simulator's own wrapper prints as native code, but so do bound functions and the mocks of node:test.
- */
-export const HAS_NATIVE_FETCH: boolean =
-  /undici|\[native code]/.test(String(nativeFetch)) &&
-  !nativeFetch.name.startsWith('bound ') &&
-  !Reflect.get(nativeFetch, 'mock')
+/** False if `fetch` is a stub, which ignores a dispatcher. */
+export const HAS_NATIVE_FETCH: boolean = isBuiltIn(nativeFetch, /undici/)
 /** The global in which `fetch` of this version of Node.js looks for the program's dispatcher. */
 const GLOBAL_DISPATCHER = Symbol.for(
   `undici.globalDispatcher.${Number.parseInt(process.versions.undici ?? '') >= 8 ? 2 : 1}`,

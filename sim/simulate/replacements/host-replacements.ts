@@ -2,6 +2,7 @@ import type { CpuInfo, NetworkInterfaceInfo } from 'node:os'
 import { LOOPBACK } from '../../sockets/tcp-network.js'
 import type { ProcessContext } from '../context/process-context.js'
 import { divertEntries, type SimulatedCall } from '../context/replaced-properties.js'
+import { isBuiltIn } from './is-built-in.js'
 
 const os = process.getBuiltinModule('node:os')
 const perfHooks = process.getBuiltinModule('node:perf_hooks')
@@ -11,11 +12,11 @@ const CPU_COUNT = 4
 const CPU_LOAD = 0.1
 /** The memory of a small, idle service, in bytes. The real figures would measure the whole test. */
 const MEMORY = { rss: 60e6, heapTotal: 40e6, heapUsed: 20e6, external: 2e6, arrayBuffers: 1e6 }
-const REAL_GAUGES = new Set<unknown>([
-  perfHooks.monitorEventLoopDelay,
-  process.memoryUsage,
-  process.memoryUsage.rss,
-])
+const REAL_GAUGES = new Set<unknown>(
+  [perfHooks.monitorEventLoopDelay, process.memoryUsage, process.memoryUsage.rss].filter((gauge) =>
+    isBuiltIn(gauge, /ELDHistogram|memValues/),
+  ),
+)
 
 /**
  * Shows a process of an entry file its simulated host. Services advertise their address, and gossip

@@ -8,11 +8,12 @@ import { currentContext, type ProcessContext, runOutside } from '../context/proc
 import { divert, redefine } from '../context/replaced-properties.js'
 
 // A copy of undici drives all its timeouts from one timer, which would belong to the first process of
-// the first run. Simulated code therefore uses either gyre's copy, whose timers are replaced, or a
+// the first run. Simulated code therefore uses either a loaded copy, whose timers are replaced, or a
 // copy of its own, but never the connections of the copy inside Node.js.
 
 const require = createRequire(import.meta.url)
 const TIMER_FUNCTIONS = ['setTimeout', 'setFastTimeout']
+const TIMERS_FILE = /[\\/]undici[^\\/]*[\\/]lib[\\/](util[\\/])?timers\.js$/
 const firstTimers = loadTimers()
 
 /** Returns undefined if an update of undici has moved or changed this private file. */
@@ -25,9 +26,16 @@ function loadTimers(): object | undefined {
   }
 }
 
+/** Finds the timers of the versions of undici that the program has loaded. */
+function loadedTimers(): object[] {
+  return Object.keys(require.cache)
+    .filter((file) => file.endsWith('timers.js') && TIMERS_FILE.test(file))
+    .map((file) => Object(require.cache[file]).exports)
+}
+
 export function replaceUndici(): void {
   // After `jest.resetModules`, two copies are in use.
-  for (const timers of new Set([firstTimers, loadTimers()])) {
+  for (const timers of new Set([firstTimers, loadTimers(), ...loadedTimers()])) {
     for (const name of TIMER_FUNCTIONS) {
       divert(timers, name, ({ args: [callback, ms, argument] }) => {
         const timer = setTimeout(callback, ms, argument).unref()

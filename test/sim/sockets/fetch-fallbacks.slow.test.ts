@@ -1,4 +1,6 @@
 import { execFileSync } from 'node:child_process'
+import { cpSync } from 'node:fs'
+import { join } from 'node:path'
 import t from 'tap'
 import { entryOf } from '../exec/programs.js'
 
@@ -30,3 +32,20 @@ for (const [name, setup] of Object.entries({
     t.equal(String(execFileSync(process.execPath, args)), 'UND_ERR_HEADERS_TIMEOUT\n'.repeat(2))
   })
 }
+
+t.test("the test's own copy of undici times out in every simulation", async (t) => {
+  const copy = join(t.testdir(), 'undici')
+  cpSync('node_modules/undici', copy, { recursive: true, dereference: true })
+  const test = `const { Agent, request } = require(process.argv[1])
+    async function main(world) {
+      require('http').createServer(() => {}).listen(80, 'api.test')
+      const options = { headersTimeout: 3_000, dispatcher: new Agent() }
+      request('http://api.test', options).catch(({ code }) => console.log(code))
+      await world.sleep(5_000)
+    }
+    import('gyre/sim').then(async ({ simulate }) => {
+      for (const seed of [1, 2]) await simulate({ nodes: 1, seed }, main)
+    })`
+  const output = execFileSync(process.execPath, ['--eval', test, copy])
+  t.equal(String(output), 'UND_ERR_HEADERS_TIMEOUT\n'.repeat(2))
+})

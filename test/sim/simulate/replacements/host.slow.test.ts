@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process'
 import dgram from 'node:dgram'
 import { once } from 'node:events'
 import http2 from 'node:http2'
@@ -7,7 +8,7 @@ import os from 'node:os'
 import t from 'tap'
 import { openSwarm } from '../../../../lib/adapters/hyperswarm/index.js'
 import { simulate } from '../../../../sim/simulate/simulate.js'
-import { running } from '../../exec/programs.js'
+import { entryOf, running } from '../../exec/programs.js'
 
 const require = createRequire(import.meta.url)
 
@@ -127,4 +128,22 @@ t.test("an entry file sees the test's stubs of memory and event loop delay", asy
   t.capture(process, 'memoryUsage', () => ({ heapUsed: 1 }))
   t.capture(require('node:perf_hooks'), 'monitorEventLoopDelay', () => ({ mean: 2 }))
   t.same(await running(t, { 'main.cjs': code }), ['1 2'])
+})
+
+t.test('an entry file also sees stubs that precede the import of the simulator', async (t) => {
+  const entry = entryOf(t, {
+    'main.cjs': `const { mean } = require('perf_hooks').monitorEventLoopDelay()
+      console.log(process.memoryUsage().heapUsed, mean)`,
+  })
+  const test = `import hooks from 'node:perf_hooks'
+    import { mock } from 'node:test'
+    process.memoryUsage = () => ({ heapUsed: 1 })
+    mock.method(hooks, 'monitorEventLoopDelay', () => ({ mean: 2, disable() {} }))
+    const { simulate } = await import('gyre/sim')
+    await simulate({ nodes: 1, program: (node) => node.exec(process.argv[1]) }, async (world) => {
+      await world.sleep(100)
+      console.log(...world.node(0).output)
+    })`
+  const args = ['--input-type=module', '--eval', test, entry]
+  t.equal(String(execFileSync(process.execPath, args)), '1 2\n')
 })
