@@ -18,8 +18,6 @@ interface NodeCron {
   getTasks(): ReadonlyMap<string, CronTask>
 }
 
-let builds: readonly NodeCron[] | undefined
-
 /**
  * Loads both builds of node-cron, because each build has its own list of tasks. The result is empty if
  * the package cannot be found, as in a bundled program.
@@ -36,8 +34,8 @@ function loadBuilds(): NodeCron[] {
 }
 
 function tasksNamed(name: string): CronTask[] {
-  builds ??= loadBuilds()
-  const tasks = builds.flatMap((build) => Array.from(build.getTasks().values()))
+  // The builds are not cached here, because each simulated process has its own.
+  const tasks = loadBuilds().flatMap((build) => Array.from(build.getTasks().values()))
   return tasks.filter((task) => task.name === name)
 }
 

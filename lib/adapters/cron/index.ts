@@ -84,6 +84,8 @@ interface ActiveJob {
    * progress.
    */
   mayOverlap: boolean
+  /** The time until which later runs are delayed instead of skipped, because a lapsed run has started late. */
+  lateUntil?: number
 }
 
 /**
@@ -145,11 +147,9 @@ class CronRunCoordinator {
     if (job !== undefined) job.mayOverlap = true
     let deadline = since + OWNER_WAIT_MS
     let isStopped: (() => boolean) | undefined
-    const onLapse = (): void => {
-      this.lapsed.add(key)
-      isStopped ??= stopDetector(jobNameOf(key))
-    }
+    const onLapse = (): void => void this.lapsed.add(key)
     while (!this.started.has(key) && clock.now() < deadline) {
+      if (this.ring.owns(jobNameOf(key))) isStopped ??= stopDetector(jobNameOf(key))
       if (await this.tryStart(key, { track, onLapse })) return true
       if (clock.now() > since + CLOCK_SKEW_MS && (await this.requestRun(key))) {
         void track()
@@ -184,6 +184,7 @@ class CronRunCoordinator {
     this.active.set(jobNameOf(key), job)
     if (!isMonitored) return void (job.unmonitoredRun = key)
     const startedAt = this.ring.peers.clock.now()
+    if (this.lapsed.has(key)) job.lateUntil = startedAt + MAX_LAPSED_WAIT_MS
     const unwatch = watchCancellation(jobNameOf(key), dueTimeOf(key), () => this.complete(key))
     await new Promise<void>((release) => {
       job.runs.set(key, { startedAt, release, isReported: false })
@@ -242,6 +243,7 @@ class CronRunCoordinator {
   private async grantRun(key: string): Promise<boolean> {
     const job = this.active.get(jobNameOf(key))
     if (job === undefined) return !this.followsLapsedRun(key) && this.tryStart(key)
+    if (this.ring.peers.clock.now() < (job.lateUntil ?? 0)) return false
     // The job is still running on this member. If the run is overdue and the local node-cron has
     // not requested it, `noOverlap` must have skipped it. Mark the run as started so that no other
     // member executes it.
