@@ -1,27 +1,12 @@
-import { execFile } from 'node:child_process'
 import { pathToFileURL } from 'node:url'
 import t from 'tap'
-import '../support/children.js'
 import { noPostgres } from '../support/postgres.js'
 import { noRedis } from '../support/redis.js'
 import { noSqlite } from '../support/runtimes.js'
+import { NO_VIOLATIONS, runParts } from './process-trials.js'
 
 // Kills and restarts real processes that host entities. `npm run test:soak -- entity-kills` runs the
 // same code with 100 kills for each store, and so does `sqlite-kills`.
-
-const NO_VIOLATIONS = { lost: 0, duplicated: 0, failed: 0, inconsistent: 0 }
-
-/** Runs parts of the entities benchmark, and returns its exit code and results. */
-function runParts(...settings: string[]): Promise<[code: unknown, results: any, log: string]> {
-  const args = ['--import=./test/typescript.mjs', 'bench/main.js', 'entities', '--json']
-  // Bursts keep calls in flight during each kill, so a light load suffices between the kills.
-  args.push(...[...settings, 'callers=1'].flatMap((setting) => ['--set', setting]))
-  return new Promise((resolve) => {
-    execFile(process.execPath, args, (error, stdout, stderr) => {
-      resolve([error?.code ?? 0, JSON.parse(stdout || '{}').entities, stderr])
-    })
-  })
-}
 
 // The trials mostly wait for failovers, so they run at the same time.
 t.jobs = 4
@@ -32,21 +17,16 @@ for (const [store, kills, skip] of [
   ['redis', 1, noRedis],
   ['postgres', 1, noPostgres],
 ] as const) {
-  t.test(
-    `kill -9 and a rolling restart lose nothing and fail no call (${store})`,
-    { skip },
-    async (t) => {
-      const settings = ['parts=kills,rolling', `stores=${store}`, `kills=${kills}`, 'rollouts=1']
-      const [code, results, log] = await runParts(...settings)
-      t.equal(code, 0, log)
-      t.has(results.kills[store].at(-1), { members: 2, kills: 1 })
-      t.has(results.rolling[store], { restarts: 3 })
-      for (const run of [...results.kills[store], results.rolling[store]]) {
-        t.has(run, NO_VIOLATIONS)
-        t.ok(run.calls > 0)
-      }
-    },
-  )
+  t.test(`kill -9 loses nothing and fails no call (${store})`, { skip }, async (t) => {
+    const settings = ['parts=kills', `stores=${store}`, `kills=${kills}`]
+    const [code, results, log] = await runParts(...settings)
+    t.equal(code, 0, log)
+    t.has(results.kills[store].at(-1), { members: 2, kills: 1 })
+    for (const run of results.kills[store]) {
+      t.has(run, NO_VIOLATIONS)
+      t.ok(run.calls > 0)
+    }
+  })
 }
 
 t.test(
