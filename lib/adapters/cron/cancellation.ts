@@ -34,9 +34,11 @@ function loadBuilds(): NodeCron[] {
 }
 
 function tasksNamed(name: string): CronTask[] {
+  const tasks: CronTask[] = []
   // The builds are not cached here, because each simulated process has its own.
-  const tasks = loadBuilds().flatMap((build) => Array.from(build.getTasks().values()))
-  return tasks.filter((task) => task.name === name)
+  for (const build of loadBuilds())
+    for (const task of build.getTasks().values()) if (task.name === name) tasks.push(task)
+  return tasks
 }
 
 /** Returns a function that reports whether the node-cron task `name` is stopped or destroyed. */
