@@ -1,8 +1,9 @@
-import { createRequire } from 'node:module'
+import { createRequire, Module } from 'node:module'
 import * as esmBuild from 'node-cron'
 import t from 'tap'
 import { runsOnRing } from '../../../lib/adapters/cron/index.js'
 import { simulate } from '../../../sim/index.js'
+import { withRings } from '../../cluster/rings/with-rings.js'
 
 const commonJsBuild = createRequire(import.meta.url)('node-cron')
 const logger = { info() {}, warn() {}, error() {}, debug() {} }
@@ -57,3 +58,14 @@ t.test('a stopped task still blocks the job while it runs, and a long run is rep
     t.equal(runs.length, 2)
   })
 })
+
+t.test('a job runs if node-cron cannot be found, as in a bundled program', (t) =>
+  withRings(1, {}, async (_world, _clusters, [ring]) => {
+    const { _resolveFilename: resolve } = Module
+    const lookups = t.capture(Module, '_resolveFilename', (name, ...rest) =>
+      resolve(name.replace('node-cron', 'missing-package'), ...rest),
+    )
+    t.ok(await runsOnRing(ring).shouldRun(`report:${new Date().toISOString()}`, 30_000))
+    t.match(lookups(), [{ args: ['node-cron'], threw: true }])
+  }),
+)
