@@ -1,13 +1,14 @@
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { objectGuard } from 'gyre/guards'
 import t, { type Test } from 'tap'
 import { printed } from '../blocks.js'
 import { playBucket } from './bucket.js'
 import { GUIDE, replaced } from './fencing-code.js'
 
 /** Loads the manual's code for an empty object store. `games` contains the hooks of the live object. */
-async function load(t: Test) {
+async function load(t: Test, adapt = (code: string) => code) {
   const { server, get } = playBucket()
   await once(server.listen(0, '127.0.0.1'), 'listening')
   t.teardown(() => server.close().closeAllConnections())
@@ -18,8 +19,8 @@ async function load(t: Test) {
     ${replaced(printed(GUIDE, 'function change'), /const add[^]*/, '')}
     ${printed(GUIDE, 'function openCopy')}
     ${games.slice(games.indexOf('const games'), games.indexOf('const ticks'))}
-    export { change, games, openCopy, send }`
-  const file = join(t.testdir({ 'guide.mjs': code }), 'guide.mjs')
+    export { bucket, change, games, openCopy, send }`
+  const file = join(t.testdir({ 'guide.mjs': adapt(code) }), 'guide.mjs')
   return { get, ...(await import(pathToFileURL(file).href)) }
 }
 
@@ -30,6 +31,19 @@ t.test('an object in another format is not overwritten as if it were missing', a
   const adding = change('ann', { token: '8' }, (cart) => [...(cart ?? []), 'milk'])
   await t.rejects(adding, /has no field "value"/)
   t.equal((await send('ann', {})).text, body)
+})
+
+t.test('an object that objectGuard has written opens whole once read is adapted', async (t) => {
+  const adapt = (code) =>
+    replaced(code, /const { value } = JSON/, 'const { items, value = items } = JSON')
+  const { bucket, change, get, send } = await load(t, adapt)
+  const body = JSON.stringify({ token: '7', items: ['tea'] })
+  await objectGuard().put(`${bucket}/ann.json`, body, '7')
+  const headers = { 'if-match': (await send('ann', {})).version }
+  await change('ann', { token: '8' }, (cart) => [...cart, 'milk'])
+  t.equal((await send('ann', { method: 'PUT', headers, body })).status, 412, 'a late write fails')
+  await change('ann', { token: '9' }, (cart) => [...cart, 'jam'])
+  t.same(get('ann'), ['tea', 'milk', 'jam'])
 })
 
 t.test('a copy opens with exactly the state that was saved', async (t) => {
