@@ -99,6 +99,7 @@ const options = {
     'Argument',
     'TimeSeries',
     'Faultable',
+    'Channel',
     'FaultOptions',
     'MeasuredWorld',
     'ResponseRelayDeps',
