@@ -99,14 +99,18 @@ export class PacketHandler {
   }
 
   /**
-   * Handles a datagram. The bytes are not retained after the call. Malformed datagrams are counted
-   * and dropped.
+   * Handles a datagram. The bytes are not retained after the call. Returns false for a datagram that
+   * is malformed or belongs to another cluster, which is counted and dropped.
    */
-  receive(now: number, from: Endpoint, bytes: Uint8Array, length: number): void {
+  receive(now: number, from: Endpoint, bytes: Uint8Array, length: number): boolean {
     const { counters, reader } = this
     if (!reader.read(bytes, length)) counters.droppedMalformed++
     else if (reader.label !== this.label) counters.droppedLabel++
-    else this.apply(now, from, bytes)
+    else {
+      this.apply(now, from, bytes)
+      return true
+    }
+    return false
   }
 
   /** Handles the membership summary in a peer's TCP ping or ack. */

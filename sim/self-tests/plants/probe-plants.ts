@@ -212,8 +212,9 @@ export const PROBE_PLANTS: readonly Plant[] = [
           // Also disable the check of the receiver's id, because it would reject the same packets
           // and hide the injected bug.
           Object.defineProperty(this, 'isMisdelivered', { value: false })
-          receive.call(this, now, from, bytes, length)
+          const isAccepted = receive.call(this, now, from, bytes, length)
           this.label = own
+          return isAccepted
         }
       })
     },

@@ -189,3 +189,16 @@ t.test(`${INPUTS} malformed inputs cause no exceptions and no invalid state`, as
     t.ok(user.decodeUserPacket(honest))
   })
 })
+
+t.test('a dropped datagram does not trigger a pending measurement of a round trip', async (t) => {
+  const rig = new Rig().start('b')
+  const receive = (bytes) => rig.node.receive(rig.now, endpointOfName('b'), bytes, bytes.length)
+  rig.node.detector.roundTrips.doubted = 1
+  rig.sent = []
+  receive(Uint8Array.of(255))
+  receive(packet('b', { label: LABEL ^ 1 }))
+  t.has(rig.node.counters, { droppedMalformed: 1, droppedLabel: 1 })
+  t.equal(rig.sent.length, 0)
+  receive(packet('b', {}))
+  t.match(rig.sent, [{ to: endpointOfName('b'), packet: { ping: Object } }])
+})
