@@ -98,7 +98,8 @@ export class BufferedRequestBody implements Body {
       // Leave the last byte unread only while the body may still have to be restored.
       const length = request.readableLength - (this.whole ? 1 : 0)
       if (length > 0 && this.last === undefined) {
-        const chunk = request.read(length) as Buffer
+        // Each size above the high-water mark raises that mark, until it holds the whole upload.
+        const chunk = request.read(this.whole ? length : undefined) as Buffer
         // Without this empty read, the stream would not emit `readable` again.
         request.read(0)
         return this.keep(chunk)
