@@ -221,7 +221,7 @@ t.test('fetchOnRing routes a request from any member to the owner', async (t) =>
   for (const { cluster } of all) await cluster.close()
   t.equal((await fetchers[0](new Request(`http://x${path}`))).status, 503)
   const bad = fetchOnRing(all[0].ring, { keyOf: () => NaN, route: 'bad' }, () => new Response())
-  t.equal((await bad(new Request('http://x/'))).status, 503)
+  t.equal((await bad(new Request('http://x/'))).status, 400)
 })
 
 t.test('fetchOnRing rejects and counts malformed requests and responses from a peer', async (t) => {
