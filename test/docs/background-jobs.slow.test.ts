@@ -14,6 +14,15 @@ function work(signal) {
   return new Promise((resolve) => (signal.onabort = () => resolve(console.log('stop'))))
 }
 const [lead, processNextJob, insertJob] = [work, (slot, signal) => work(signal), () => {}]
+const follow = processNextJob
+async function listFeeds() {
+  await new Promise((resolve) => setTimeout(resolve, Number(process.env.LOAD_MS)))
+  return Array.from({ length: 60 }, (_, at) => 'feed ' + at)
+}
+`
+
+const MEMBER = `import { joinCluster } from 'gyre'
+const cluster = await joinCluster()
 `
 
 /** Runs the example that contains `text` on one node for each environment. */
@@ -21,7 +30,8 @@ function runExample(t, text, environments, main) {
   const { code } = BLOCKS.find(
     (block) => block.where.includes('/background-jobs.md') && block.code.includes(text),
   )
-  const file = join(project(t, { 'main.mjs': STUBS + code }), 'main.mjs')
+  const member = code.includes('joinCluster') ? '' : MEMBER
+  const file = join(project(t, { 'main.mjs': STUBS + member + code }), 'main.mjs')
   const program = (node) => node.exec(file, { env: environments[node.index] })
   return simulate({ nodes: environments.length, seed: 1, program }, main)
 }
@@ -51,5 +61,19 @@ t.test('one leader is elected, and is replaced when it is isolated', (t) => {
     await world.sleep(10_000)
     t.equal(findLeaders().length, 1)
     t.notSame(findLeaders(), before)
+  })
+})
+
+t.test('no key loses its worker while a new member loads its list', (t) => {
+  const environments = [{ LOAD_MS: '0' }, { LOAD_MS: '0' }, { LOAD_MS: '30000' }]
+  return runExample(t, 'listFeeds', environments, async (world) => {
+    await world.sleep(10_000)
+    let idleSeconds = 0
+    for (let second = 0; second < 30; second++, await world.sleep(1_000)) {
+      const running = countWorkers(world, 0) + countWorkers(world, 1) + countWorkers(world, 2)
+      if (running < 60) idleSeconds++
+    }
+    t.ok(idleSeconds <= 1, 'at most one sample falls into a handoff')
+    t.ok(countWorkers(world, 2) > 0, 'the new member has received keys')
   })
 })
