@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict'
 import { createServer } from 'node:http'
+import { joinCluster } from 'gyre'
+import { simulate } from 'gyre/sim'
 import t from 'tap'
 import { ALL, assertRising, assertUnique, linesOf } from '../../sim/services/service-run.js'
 import { rounds } from '../../support/rounds.js'
@@ -221,6 +223,35 @@ t.test(
     await t.resolves(run('majority'))
   },
 )
+
+t.test('the carry example frees a moved slot, and a discarded cart is reported', async (t) => {
+  const code = printed('docs/guides/state-transfer.md', 'ring.carry')
+  const members = []
+  const reported = new Set()
+  const program = async ({ index }) => {
+    const cluster = await joinCluster()
+    cluster.on('fault', ({ code, slots }) => {
+      if (code === 'STATE_LOST') for (const slot of slots) reported.add(slot)
+    })
+    const ring = cluster.ring('carts', { slots: 16, generation: members[index] ? 1 : 0 })
+    members[index] = { cluster, carts: new Function('ring', `${code}return carts`)(ring) }
+  }
+  const countCarts = ({ carts }) => [...carts.values()].filter(({ ann }) => ann).length
+  await simulate({ nodes: 2, seed: 1, program }, async (world) => {
+    await world.sleep(10_000)
+    for (const { carts } of members) for (const cart of carts.values()) cart.ann = 'tea'
+    reported.clear()
+    members[0].cluster.setTraits({ weight: 0 })
+    await world.sleep(10_000)
+    t.same([members[0].carts.size, countCarts(members[1]), reported.size], [0, 16, 0])
+    for (const index of [0, 1]) {
+      await members[index].cluster.leave()
+      world.start(index)
+      await world.sleep(10_000)
+    }
+    t.same([...members.map(countCarts), reported.size], [0, 0, 16])
+  })
+})
 
 const seeds = rounds(30, 0)
 sweepRecipe(t, 'carried state arrives once, or its loss is reported', carry, seeds, {
