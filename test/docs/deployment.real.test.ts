@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { createInterface } from 'node:readline'
 import t, { type Test } from 'tap'
 import '../support/children.js'
 import { joinCluster } from '../../lib/index.js'
@@ -9,9 +10,10 @@ import { project } from '../package/consumers/project.js'
 import { freePort } from '../support/free-port.js'
 import { silentSeed } from '../support/silent-seed.js'
 import { until } from '../support/until.js'
+import { printed } from './blocks.js'
 import { SavedPage } from './saved-page.js'
 
-// Runs the program of docs/operations/deployment.md, with loopback addresses in its environment.
+// Runs the programs of docs/operations/deployment.md, with loopback addresses in its environment.
 
 const KEY = Buffer.alloc(32, 7).toString('base64')
 
@@ -57,4 +59,55 @@ t.test('the program exits on a signal during its join', async (t) => {
   await seed.contacted
   child.kill('SIGTERM')
   t.same(await exited, [0, null])
+})
+
+/** A NestJS module whose slow route and whose `finalize` hook need a database that a provider closes. */
+const NEST_MODULE = `import { setTimeout as sleep } from 'node:timers/promises'
+import { Controller, Get, Module } from '@nestjs/common'
+import { joinCluster } from 'gyre'
+
+let database = 'open'
+const cluster = await joinCluster()
+const ring = cluster.ring('jobs', { slots: 2 })
+ring.finalize(() => console.log('step: save', database))
+await ring.settled()
+class Routes {
+  get() {
+    console.log('step: request')
+    return sleep(500).then(() => database)
+  }
+  onModuleDestroy() {
+    database = 'closed'
+  }
+  onApplicationShutdown() {
+    return sleep(200).then(() => console.log('step: flush'))
+  }
+}
+Get()(Routes.prototype, 'get', Object.getOwnPropertyDescriptor(Routes.prototype, 'get'))
+Controller()(Routes)
+class AppModule {}
+Module({ controllers: [Routes] })(AppModule)
+`
+
+t.test('NestJS finishes its requests and saves its slots before its own hooks run', async (t) => {
+  const port = await freePort()
+  const code = printed('docs/operations/deployment.md', 'NestFactory')
+  const main = NEST_MODULE + code.replace('8080', `${port}, '127.0.0.1'`)
+  const child = spawn(process.execPath, ['main.mjs'], {
+    cwd: project(t, { 'main.mjs': main }),
+    stdio: ['ignore', 'pipe', 'inherit'],
+  })
+  t.teardown(() => child.kill('SIGKILL'))
+  const closed = once(child, 'close')
+  const steps: string[] = []
+  createInterface(child.stdout).on('line', (line) => {
+    if (line.startsWith('step: ')) steps.push(line.slice('step: '.length))
+    if (line === 'step: request') child.kill('SIGTERM')
+  })
+  let response: Response | undefined
+  const request = () => fetch(`http://127.0.0.1:${port}`).catch(() => undefined)
+  await until(async () => (response = await request()) !== undefined, 60_000)
+  t.equal(await response!.text(), 'open')
+  t.same(await closed, [0, null])
+  t.same(steps, ['request', 'save open', 'save open', 'flush'])
 })

@@ -43,6 +43,17 @@ export class Cart extends Entity {
   if (process.env.NEXT_RUNTIME === 'nodejs') await (await import('./service.js')).service()
 }`,
   'app/add/route.js': routeOf('first'),
+  'app/ready/route.js': `import { service } from '../../service.js'
+export const GET = async () => new Response(String((await service()).isReady()))`,
+  // This request stops its own process, and needs the cluster afterwards.
+  'app/stop/route.js': `import { setTimeout as sleep } from 'node:timers/promises'
+import { service } from '../../service.js'
+export async function GET() {
+  const { carts } = await service()
+  process.kill(process.pid, 'SIGTERM')
+  await sleep(3_000)
+  return new Response('stop ' + (await carts.get('ann').add()))
+}`,
   'app/layout.js': 'export default ({ children }) => <html><body>{children}</body></html>',
   'app/page.js': `import { service } from '../service.js'
 export const dynamic = 'force-dynamic'
@@ -92,7 +103,7 @@ async function startSeed(t: Test) {
     }
   }
   entities(cluster, 'carts', Cart)
-  return { joined, env: { SEEDS: cluster.self.endpoint, NEXT_TELEMETRY_DISABLED: '1' } }
+  return { cluster, joined, env: { SEEDS: cluster.self.endpoint, NEXT_TELEMETRY_DISABLED: '1' } }
 }
 
 /** Starts Next.js, and resolves with a function that requests a path. */
@@ -106,7 +117,10 @@ async function serve(t: Test, command: string, env: object, joined: ReadonlySet<
     detached: true,
   })
   const exited = once(child, 'exit')
-  t.teardown(() => (process.kill(-child.pid!, 'SIGKILL'), exited))
+  t.teardown(() => {
+    if (child.exitCode === null) process.kill(-child.pid!, 'SIGKILL')
+    return exited
+  })
   let output = ''
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (output += text))
   await until(() => joined.size > 0, 120_000).catch(() => Promise.reject(new Error(output)))
@@ -128,6 +142,18 @@ await t.test('in next start, one member serves the routes and the pages', async 
   t.match(await get('/again'), /^true .*another copy of gyre/)
   t.equal(await get('/add'), 'first 3')
   t.equal(joined.size, 1)
+})
+
+await t.test('on SIGTERM, next start finishes its requests, and the member leaves', async (t) => {
+  t.setTimeout(400_000)
+  const { cluster, joined, env } = await startSeed(t)
+  const get = await serve(t, 'start', { ...env, NEXT_MANUAL_SIG_HANDLE: 'true' }, joined)
+  await until(async () => (await get('/ready')) === 'true', 60_000)
+  t.equal(await get('/stop'), 'stop 1')
+  t.equal(await get('/ready'), 'false')
+  const [id] = joined
+  await until(() => /left|faulty/.test(cluster.member(id)!.state), 60_000)
+  t.equal(cluster.member(id)!.state, 'left')
 })
 
 await t.test('in next dev, the member and its entities survive edits', async (t) => {
