@@ -3,7 +3,7 @@ import { GyreError, errorMessage } from '../../base/error.js'
 import { type JsonLine, readJsonLines } from './line-reader.js'
 import { type PageCheck, type SavedPage, isExtendedRecord } from './saved-pages.js'
 
-// docs/operations/entity-backups.md specifies the format that this file reads and writes.
+// docs/reference/entity-records.md specifies the format that this file reads and writes.
 
 const FORMAT = 'gyre-entities'
 /** Version 2 is used only if a record has a newer format than 1, so that a rollback can read the rest. */

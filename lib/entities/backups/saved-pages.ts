@@ -1,4 +1,4 @@
-// docs/operations/entity-backups.md specifies how a backup contains the pages of logs.
+// docs/reference/entity-records.md specifies how a backup contains the pages of logs.
 
 /** One page of a log. In a backup, the pages of an entity follow the entity's line. */
 export interface SavedPage {
