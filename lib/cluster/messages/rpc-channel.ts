@@ -121,6 +121,8 @@ export class RpcChannel {
    */
   firstReplyDueAt = 0
   private lastReceivedAt: number
+  /** Pings compare this count of messages, because the clock may not advance during a round trip. */
+  private received = 0
   private isRetired = false
   private readonly livenessTimer: CoalescingTimer
   /** The time at which the last liveness ping was sent. */
@@ -343,11 +345,11 @@ export class RpcChannel {
   async ping(
     isExcused: (silentMs: number) => boolean = this.silence.excusesChannel,
   ): Promise<boolean> {
-    const from = this.lastReceivedAt
+    const from = this.received
     let [pings, hasTimedOut] = [0, false]
     do hasTimedOut = await this.sendPing()
-    while (hasTimedOut && this.lastReceivedAt === from && isExcused(++pings * QUIET_MS))
-    return this.lastReceivedAt > from && !this.closed
+    while (hasTimedOut && this.received === from && isExcused(++pings * QUIET_MS))
+    return this.received > from && !this.closed
   }
 
   /** Resolves with whether the ping has timed out. */
@@ -389,6 +391,7 @@ export class RpcChannel {
     if (message === undefined) return false
     // Replies that arrived together share one reading of the clock.
     if (!isBuffered) this.lastReceivedAt = this.runtime.now()
+    this.received++
     this.isSilent = false
     this.firstReplyDueAt = 0
     this.links?.noteReceived()

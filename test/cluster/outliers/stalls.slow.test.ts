@@ -10,9 +10,13 @@ const dropLarge = (isHit) => ({
 const touches = (index, { source, target }) => source === index || target === index
 const WRONG_MTU = dropLarge((packet) => touches(0, packet))
 
+/** On a LAN, most round trips finish within one tick of the clock. */
+const LAN = { latency: { kind: 'uniform', minMs: 0.05, maxMs: 0.1 } }
+const NETWORKS = { 'on a LAN': LAN, 'at the default latency': {} }
+
 /** Runs three members. Only node 1 sends requests, all for a key that node 0 owns at first. */
-function withCluster({ idempotent = true, handlerMs = 0, ...options }, test) {
-  const settings = { nodes: 3, seed: 1, limitMs: 1e9, durationMs: 1e9, checks: false }
+function withCluster({ idempotent = true, handlerMs = 0, network = LAN, ...options }, test) {
+  const settings = { nodes: 3, seed: 1, limitMs: 1e9, durationMs: 1e9, checks: false, network }
   return sim.simulate(settings, async (world) => {
     const warnings = []
     const warn = (_, message) => warnings.push(message)
@@ -38,20 +42,22 @@ function withCluster({ idempotent = true, handlerMs = 0, ...options }, test) {
   })
 }
 
-t.test('a member that drops large packets yields until it has been repaired', (t) => {
-  return withCluster({}, async ({ world, send, yielders, problems, log }) => {
-    const repair = world.rule(WRONG_MTU)
-    await send(30)
-    t.same(yielders(), [0])
-    t.match(log(), /node-0 is unreliable .*wrong MTU\), and has given up its slots/)
-    t.match(problems(), [{ code: 'SLOW', members: ['node-0'], message: /wrong MTU/ }])
-    await world.sleep(150_000)
-    t.same(yielders(), [0], 'the lack of traffic does not end the yield')
-    repair()
-    await world.sleep(100_000)
-    t.same([yielders(), problems()], [[], []])
+for (const [where, network] of Object.entries(NETWORKS)) {
+  t.test(`a member that drops large packets yields until it has been repaired, ${where}`, (t) => {
+    return withCluster({ network }, async ({ world, send, yielders, problems, log }) => {
+      const repair = world.rule(WRONG_MTU)
+      await send(30)
+      t.same(yielders(), [0])
+      t.match(log(), /node-0 is unreliable .*wrong MTU\), and has given up its slots/)
+      t.match(problems(), [{ code: 'SLOW', members: ['node-0'], message: /wrong MTU/ }])
+      await world.sleep(150_000)
+      t.same(yielders(), [0], 'the lack of traffic does not end the yield')
+      repair()
+      await world.sleep(100_000)
+      t.same([yielders(), problems()], [[], []])
+    })
   })
-})
+}
 
 for (const side of ['source', 'target']) {
   t.test(`requests without retries reveal a loss in one direction (${side})`, (t) => {
