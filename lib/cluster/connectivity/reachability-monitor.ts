@@ -70,7 +70,7 @@ interface ReachabilityMonitorDeps {
   readonly runtime: Runtime
   readonly driver: Pick<SwimNetworkAdapter, 'node' | 'timeouts'>
   readonly roster: Pick<MemberRoster, 'endpointOf' | 'get' | 'isLive' | 'live' | 'sample'>
-  readonly transport: Pick<Transport, 'connect'>
+  readonly transport: Pick<Transport, 'connect' | 'failures'>
   readonly dialer: PeerDialer
   readonly relayServer: Pick<RelayServer, 'answerReverse'>
 }
@@ -140,6 +140,8 @@ export class ReachabilityMonitor {
   private tryAt = 0
   /** The dialer's count of failed connections at the time of the last TCP check. */
   private failures = 0
+  /** The value of `streamsUnopened` at the last TCP check that did not lack a file descriptor. */
+  private unopened = 0
   /** The number of suspicions that this member had refuted when the last check started. */
   private refuted = 0
   private stopped = false
@@ -148,6 +150,14 @@ export class ReachabilityMonitor {
   constructor(deps: ReachabilityMonitorDeps) {
     this.deps = deps
     this.standbyTimer = new CoalescingTimer(deps.runtime, () => this.keepStandbys())
+  }
+
+  /**
+   * Whether this process has run out of file descriptors. The shortage starts when any connection
+   * attempt fails for that reason, and lasts until a TCP check has run without such a failure.
+   */
+  get lacksDescriptors(): boolean {
+    return this.deps.transport.failures.streamsUnopened > this.unopened
   }
 
   /**
@@ -191,40 +201,50 @@ export class ReachabilityMonitor {
   }
 
   /**
-   * Tests whether TCP connections can be opened. The test runs only on members that have joined a
-   * ring, because other members do not need to detect a blocked port in advance.
+   * Tests whether TCP connections can be opened. The routine test runs only on members that have
+   * joined a ring, because other members do not need to detect a blocked port in advance.
    */
   private async checkTcp(): Promise<void> {
     const { id: self, dialer, driver, roster, runtime, transport } = this.deps
     const isRoutine = this.blockedAt === Infinity && dialer.failures === this.failures
     this.tryAt = Infinity
     this.failures = dialer.failures
-    const isNeeded = this.lacksTcp || roster.get(self)?.rings.length !== 0
+    const [startedAt, { streamsUnopened }] = [runtime.now(), transport.failures]
+    const isNeeded = this.lacksTcp || this.lacksDescriptors || roster.get(self)?.rings.length !== 0
     const others = isNeeded ? this.sampleFastFirst().slice(0, MAX_LINKS_CHECKED) : []
     // A blocked peer accepts only one connection per block, so routine tests would fill its backlog.
     const isBusy = (id: string): boolean =>
       dialer.budget.isSlow(id) && driver.timeouts.isBlocked(roster.endpointOf(id), BUSY_DELAY_MS)
+    let links = CONNECTED
     if (others.length > 0 && !(isRoutine && isBusy(others[0]))) {
       const timeoutMs = dialer.timeoutFor(others[0], TCP_CHECK_TIMEOUT_MS)
       const one = transport.connect(roster.endpointOf(others[0]) as Endpoint, timeoutMs)
       const isOpened = await one.then((stream) => (stream.close(), true)).catch(() => false)
       const rest = others.filter((id) => roster.isLive(id))
-      this.recordLinks(isOpened ? CONNECTED : await dialer.checkLinks(rest))
-    } else this.recordLinks(CONNECTED)
+      links = isOpened ? CONNECTED : await dialer.checkLinks(rest)
+    }
+    if (transport.failures.streamsUnopened === streamsUnopened) {
+      this.unopened = streamsUnopened
+      this.recordLinks(links, runtime.now())
+    } else {
+      // The kernel still accepts the peers' connections, so no peer reports a failure. A shortage gets
+      // the grace period even without a working connection, because idle connections close.
+      this.recordLinks({ ...links, opens: links.opens ?? false, hasWorking: true }, startedAt)
+    }
     this.tryAt =
       runtime.now() + TCP_CHECK_INTERVAL_MS - (this.blockedAt < Infinity ? TCP_CHECK_ADVANCE_MS : 0)
   }
 
   /** Decides whether this member lacks TCP, and whether slot state can still be transferred. */
-  private recordLinks({ opens, hasWorking, isCalledByAll }: Links): void {
+  private recordLinks({ opens, hasWorking, isCalledByAll }: Links, now: number): void {
     if (opens === undefined) return
     const { dialer } = this.deps
-    const now = this.deps.runtime.now()
-    if (!opens) {
+    if (opens && this.blockedAt < Infinity) this.dueAt = 0
+    if (!opens && !this.lacksDescriptors) {
       this.reached = { datagrams: true, streams: false }
       this.isSure = true
       this.isFine = false
-    } else if (this.blockedAt < Infinity) this.dueAt = 0
+    }
     this.blockedAt = opens ? Infinity : Math.min(this.blockedAt, now)
     dialer.tcpLostAt = opens || hasWorking ? Infinity : Math.min(dialer.tcpLostAt, now)
     const isOverdue = !isCalledByAll && now - this.blockedAt >= BLOCKED_GRACE_MS
@@ -257,6 +277,8 @@ export class ReachabilityMonitor {
         asked.slice(0, 2 * PEERS_PER_CHECK).map((id) => this.requestDialBack(id)),
       )
     }
+    // Without file descriptors, the failures reveal nothing about this member's ports.
+    if (this.lacksDescriptors) all = []
     const answers = all.filter((one) => typeof one === 'object')
     const clocks = answers.flatMap(({ id, aheadSeconds }): [string, number][] => {
       return aheadSeconds === undefined ? [] : [[id, aheadSeconds]]

@@ -69,7 +69,14 @@ interface NetworkDiagnosisDeps {
   >
   readonly reachability: Pick<
     ReachabilityMonitor,
-    'reached' | 'clocks' | 'lacksTcp' | 'isSure' | 'questions' | 'doubt' | 'clockWasSet'
+    | 'reached'
+    | 'clocks'
+    | 'lacksTcp'
+    | 'lacksDescriptors'
+    | 'isSure'
+    | 'questions'
+    | 'doubt'
+    | 'clockWasSet'
   >
   readonly rings: Pick<RingRegistry, 'refusers'>
   readonly joiner?: Pick<ClusterJoiner, 'remoteSeed'> | undefined
@@ -159,6 +166,7 @@ export class NetworkDiagnosis {
       isClear &&
       reachability.isSure &&
       !reachability.lacksTcp &&
+      !reachability.lacksDescriptors &&
       now > this.signsAt + SHARED_ADDRESS_GRACE_MS + POLL_INTERVAL_MS
     )
   }
@@ -289,6 +297,12 @@ export class NetworkDiagnosis {
   /** Returns the faults that concern this member's own address and ports. */
   private localPortFaults(others: readonly Member[]): NetworkFault[] {
     const { id: member, reachability } = this.deps
+    if (reachability.lacksDescriptors) {
+      const sentence =
+        'this member has run out of file descriptors, so it cannot open or accept connections;' +
+        ' find the leak, or raise the limit with ulimit -n'
+      return [{ code: 'NO_STREAMS', member, sentence }]
+    }
     const { endpoint } = this
     const { datagrams, streams } = reachability.reached ?? { datagrams: true, streams: true }
     if (datagrams && streams) return []
@@ -367,6 +381,8 @@ export class NetworkDiagnosis {
   /** Tests the UDP and TCP paths to members that appear to need a fallback path. */
   private async examine(now: number): Promise<void> {
     const { dialer, messenger, reachability, roster } = this.deps
+    // Without file descriptors, every test would fail, and the results would blame the peers.
+    if (reachability.lacksDescriptors) return this.pathTests.clear()
     const isDoubtful = ({ id, state, isSelf, relays }: Member): boolean => {
       // Skip suspect members, because they have usually exited.
       if (state !== 'alive' || isSelf || !relays || dialer.hasStandby(id)) return false
