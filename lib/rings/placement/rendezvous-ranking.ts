@@ -11,6 +11,9 @@ import {
   firstFreeHandle,
 } from './score.js'
 
+/** Most searches beyond the cached members finish within this many ranks, and need no full sort. */
+const SHORTLIST_RANKS = 16
+
 /**
  * Ranks the members for each slot by rendezvous hashing. Only the best few members of each slot are
  * cached, in order, so a join or a leave changes only the slots for which that member ranks near
@@ -38,7 +41,7 @@ export class RendezvousRanking implements WatchedRanking {
    * members change, or when a rank outside the cache is read.
    */
   private readonly changed: Uint8Array
-  /** A cache of the most recently computed full ranking of a slot. */
+  /** The ranks that were computed most recently, for one slot. */
   private ordered: { readonly slot: number; readonly handles: Handle[] } = { slot: -1, handles: [] }
 
   /** `least` is the minimum number of members to cache for each slot. */
@@ -105,7 +108,10 @@ export class RendezvousRanking implements WatchedRanking {
   at(slot: number, rank: number): Handle {
     if (rank < this.lengths[slot]) return this.kept[slot * this.maxKept + rank]
     this.changed[slot] = 1
-    if (this.ordered.slot !== slot) this.ordered = { slot, handles: this.order(slot) }
+    if (this.ordered.slot !== slot || rank >= this.ordered.handles.length) {
+      const count = rank < SHORTLIST_RANKS ? SHORTLIST_RANKS : this.count
+      this.ordered = { slot, handles: this.order(slot, count) }
+    }
     return this.ordered.handles[rank]
   }
 
@@ -164,22 +170,30 @@ export class RendezvousRanking implements WatchedRanking {
     for (; at + 1 < end; at++) this.kept[at] = this.kept[at + 1]
     this.setLength(slot, this.lengths[slot] - 1)
     if (this.lengths[slot] >= Math.min(this.minKept, this.count)) return
-    const best = this.order(slot).slice(0, this.maxKept)
+    const best = this.order(slot, this.maxKept)
     this.kept.set(best, base)
     this.setLength(slot, best.length)
   }
 
   /**
-   * Ranks all members for a slot, best first. This method is slow, so it is used only for ranks
-   * that are not cached.
+   * Returns the best `count` members for a slot, best first. This method visits every member, so it
+   * is used only for ranks that are not cached.
    */
-  private order(slot: number): Handle[] {
+  private order(slot: number, count: number): Handle[] {
     const hashOfSlot = this.hashes[slot]
-    const all: { handle: Handle; who: Contender; drawn: number }[] = []
+    const isSelecting = count < this.count
+    const best: { handle: Handle; who: Contender; drawn: number }[] = []
     this.contenders.forEach((who, handle) => {
-      if (who !== undefined) all.push({ handle, who, drawn: draw(who, hashOfSlot) })
+      if (who === undefined) return
+      const drawn = draw(who, hashOfSlot)
+      if (!isSelecting) return void best.push({ handle, who, drawn })
+      let at = best.length
+      while (at > 0 && beats(who, drawn, best[at - 1].who, best[at - 1].drawn)) at--
+      if (at === count) return
+      for (let to = Math.min(best.length, count - 1); to > at; to--) best[to] = best[to - 1]
+      best[at] = { handle, who, drawn }
     })
-    all.sort((a, b) => (beats(a.who, a.drawn, b.who, b.drawn) ? -1 : 1))
-    return all.map((entry) => entry.handle)
+    if (!isSelecting) best.sort((a, b) => (beats(a.who, a.drawn, b.who, b.drawn) ? -1 : 1))
+    return best.map((entry) => entry.handle)
   }
 }

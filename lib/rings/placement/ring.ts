@@ -4,6 +4,7 @@ import { type RingKey, hashKey } from './key-hash.js'
 import { BoundedLoadMatcher, capacities } from './bounded-load-matcher.js'
 import { VirtualNodeRanking } from './virtual-node-ranking.js'
 import { RendezvousRanking } from './rendezvous-ranking.js'
+import { ReplicaSelector } from './replica-selector.js'
 import {
   PLACEMENT_ROWS,
   type RingMember,
@@ -14,7 +15,6 @@ import {
 } from './ring-options.js'
 import {
   MAX_CONTENDERS,
-  type Contender,
   type Handle,
   NO_HANDLE,
   type Ranking,
@@ -80,6 +80,8 @@ export class Ring {
    * True while an incremental update is in progress. The ranking is inconsistent during that time.
    */
   private changing = false
+  /** The selector for the members of the last completed update. */
+  private selector = new ReplicaSelector([])
   private readonly stride: number
   private pins: ReadonlyMap<number, string> | undefined
   private restrictions: ReadonlyMap<number, ReadonlySet<string>> | undefined
@@ -241,7 +243,7 @@ export class Ring {
     const base = slot * this.stride
     const { held, names, stride } = this
     if (count > stride && !this.changing) {
-      const holders = holdersOf(this.ranking, slot, held[base], count)
+      const holders = this.selector.holdersOf(this.ranking, slot, held[base], count)
       const ids: string[] = Array(holders.length)
       for (let at = 0; at < ids.length; at++) ids[at] = names[holders[at]] as string
       return ids
@@ -261,7 +263,7 @@ export class Ring {
   ): string | undefined {
     this.checkSlot(slot)
     if (this.changing) return undefined
-    return this.names[successorOf(this.ranking, slot, { zone: gone.zone, host: gone.host })]
+    return this.names[this.selector.successorOf(this.ranking, slot, gone)]
   }
 
   /** Returns the number of slots that each member owns. */
@@ -313,6 +315,7 @@ export class Ring {
     for (const [id, entry] of this.present) copy.present.set(id, entry)
     copy.held = this.held
     copy.names = this.names
+    copy.selector = this.selector
     copy.pins = this.pins
     copy.restrictions = this.restrictions
     return copy
@@ -336,19 +339,22 @@ export class Ring {
       if (restrictions?.get(slot)?.has(id) === false) continue
       firsts[slot] = this.present.get(id)?.handle ?? firsts[slot]
     }
+    const selector = new ReplicaSelector(ranking.contenders)
     let held = firsts
     if (stride > 1) {
+      const isWider = selector.spreadsFurtherThan(this.selector, stride)
       held = this.held.slice()
       yield* this.slices((from, to) => {
         for (let slot = from; slot < to; slot++) {
           const at = slot * stride
-          if (!ranking.takeChanged(slot) && held[at] === firsts[slot]) continue
-          const holders = holdersOf(ranking, slot, firsts[slot], stride)
+          if (!ranking.takeChanged(slot) && !isWider && held[at] === firsts[slot]) continue
+          const holders = selector.holdersOf(ranking, slot, firsts[slot], stride)
           held.fill(NO_HANDLE, at, at + stride).set(holders, at)
         }
       })
     }
     this.held = held
+    this.selector = selector
     this.unpinned = unpinned
     this.homes = homes
     this.hasNewPins = false
@@ -444,74 +450,4 @@ export function diff(before: Assignment, after: Assignment): Move[] {
     if (from !== to) moves.push({ slot, from, to })
   })
   return moves
-}
-
-/**
- * Returns the handles of a slot's primary owner and its replicas, in ranking order. Replicas are
- * chosen from unused zones first, then from unused hosts, and finally from any member.
- */
-function holdersOf(
-  ranking: Pick<Ranking, 'contenders' | 'size' | 'at'>,
-  slot: number,
-  first: Handle,
-  count: number,
-): Handle[] {
-  if (first === NO_HANDLE) return []
-  const chosen: Handle[] = Array(Math.min(Math.ceil(count), ranking.size))
-  chosen[0] = first
-  return fill(ranking, slot, chosen, 1, undefined)
-}
-
-/**
- * Returns the handle of the member that takes over a slot from a departed owner, or `NO_HANDLE` if
- * the ring is empty. `gone` gives the zone and host of the departed owner.
- */
-function successorOf(
-  ranking: Pick<Ranking, 'contenders' | 'size' | 'at'>,
-  slot: number,
-  gone: Pick<Contender, 'zone' | 'host'>,
-): Handle {
-  if (ranking.size === 0) return NO_HANDLE
-  return fill(ranking, slot, [NO_HANDLE], 0, gone)[0]
-}
-
-type Place = Pick<Contender, 'zone' | 'host'>
-
-/** The passes of the search for replicas, from the strictest to the most lenient. */
-const [OTHER_ZONE, OTHER_HOST, ANYWHERE] = [0, 1, 2]
-
-/** Fills `chosen` from the index `filled` onwards, apart from the earlier choices and from `avoided`. */
-function fill(
-  ranking: Pick<Ranking, 'contenders' | 'size' | 'at'>,
-  slot: number,
-  chosen: Handle[],
-  filled: number,
-  avoided: Place | undefined,
-): Handle[] {
-  const { contenders, size } = ranking
-  for (let pass = OTHER_ZONE; pass <= ANYWHERE; pass++) {
-    for (let rank = 0; filled < chosen.length && rank < size; rank++) {
-      const handle = ranking.at(slot, rank)
-      const who = contenders[handle] as Contender
-      let fits = avoided === undefined || isApart(who, avoided, pass)
-      for (let at = 0; fits && at < filled; at++) {
-        fits = chosen[at] !== handle && isApart(who, contenders[chosen[at]] as Contender, pass)
-      }
-      if (fits) chosen[filled++] = handle
-    }
-  }
-  return chosen
-}
-
-function isApart(one: Place, other: Place, pass: number): boolean {
-  if (pass === ANYWHERE) return true
-  return differ(one.host, other.host) && (pass === OTHER_HOST || differ(one.zone, other.zone))
-}
-
-/**
- * Returns true if two zones, or two hosts, are different. An unspecified value is treated as
- * different from every other value.
- */
-function differ(one: string | undefined, other: string | undefined): boolean {
-  return one === undefined || one !== other
 }

@@ -1,0 +1,78 @@
+import t from 'tap'
+import { Ring } from '../../../lib/rings/placement/index.js'
+import { RendezvousRanking } from '../../../lib/rings/placement/rendezvous-ranking.js'
+import { contender, cost, draw, ringSeed, slotHash } from '../../../lib/rings/placement/score.js'
+import { fc } from '../../support/fast-check.js'
+
+const SLOTS = 8
+
+const differ = (one, other, field) => one[field] === undefined || one[field] !== other[field]
+
+/** Sorts all members, and adds them to `taken` in three passes. Returns the ids of the additions. */
+function naiveReplicas(members, slot, taken) {
+  const costOf = ({ id, weight }) => {
+    const who = contender(id, weight)
+    return cost(who, draw(who, slotHash(slot, ringSeed(''))))
+  }
+  const ranked = members.toSorted((one, other) => costOf(one) - costOf(other))
+  const chosen = [taken]
+  for (const fields of [['zone', 'host'], ['host'], []]) {
+    for (const one of ranked) {
+      const isApart = (other) => one !== other && fields.every((field) => differ(one, other, field))
+      if (chosen.every(isApart)) chosen.push(one)
+    }
+  }
+  return chosen.slice(1).map(({ id }) => id)
+}
+
+t.test('replicas and heirs match the reference implementation after any changes', async () => {
+  // Most members share a zone and a host, so that a change can add or remove the only other one.
+  const label = fc.constantFrom(...'aaaaaaaaaabc', undefined)
+  const place = fc.record({ zone: label, host: label })
+  const step = fc.record({ index: fc.nat(30), weight: fc.constantFrom(0, 1, 1, 2), place })
+  const shape = fc.record({
+    size: fc.integer({ min: 2, max: 30 }),
+    replicas: fc.integer({ min: 1, max: 4 }),
+    hasHosts: fc.boolean(),
+  })
+  const matches = ({ size, replicas, hasHosts }, steps) => {
+    const ring = new Ring({ slots: SLOTS, replicas })
+    const memberOf = (index, weight, { zone, host }) => {
+      return { id: `m${index}`, weight, zone, host: hasHosts ? host : undefined }
+    }
+    const all = Array.from({ length: size }, (_, i) => memberOf(i, 1, { zone: 'a', host: 'a' }))
+    ring.update(all)
+    return steps.every(({ index, weight, place: gone }, at) => {
+      all[index] = memberOf(index, weight, gone)
+      const members = all.filter((one) => one.weight > 0)
+      ring.update(members)
+      return Array.from({ length: members.length && SLOTS }).every((_, slot) => {
+        const owner = members.find(({ id }) => id === ring.ownerOfSlot(slot))
+        const expected = [owner.id, ...naiveReplicas(members, slot, owner)]
+        const isSame = (count) =>
+          `${ring.ownersOfSlot(slot, count)}` === `${expected.slice(0, count)}`
+        // A lookup beyond the cache marks its slot as changed, which would hide stale replicas.
+        if (at < steps.length - 1) return isSame(replicas)
+        const [heir] = naiveReplicas(members, slot, gone)
+        return isSame(replicas) && isSame(20) && ring.heirOfSlot(slot, gone) === heir
+      })
+    })
+  }
+  fc.assert(fc.property(shape, fc.array(step, { minLength: 1 }), matches), { numRuns: 100 })
+})
+
+for (const field of ['zone', 'host']) {
+  t.test(`if all members share a ${field}, no search ranks all members`, async (t) => {
+    const members = Array.from({ length: 100 }, (_, i) => ({ id: `m${i}`, [field]: 'only' }))
+    const ring = new Ring({ slots: SLOTS, replicas: 2, loadBound: Infinity })
+    const rankings = t.capture(
+      RendezvousRanking.prototype,
+      'order',
+      RendezvousRanking.prototype.order,
+    )
+    ring.update(members)
+    ring.owners('key', 3)
+    ring.heirOfSlot(0, members[0])
+    t.equal(rankings().length, 0)
+  })
+}
