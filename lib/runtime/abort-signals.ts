@@ -6,11 +6,13 @@ import { setMaxListeners } from 'node:events'
  */
 export interface Abortable {
   readonly signal: AbortSignal
+  /** If defined, this property equals `signal.aborted`, but does not create the signal. */
+  readonly isAborted?: boolean | undefined
 }
 
 /** An abort controller that creates its `AbortSignal` only when the signal is first read. */
 export class LazyAbortSignal implements Abortable {
-  private isAborted = false
+  isAborted = false
   private reason: unknown
   private controller: AbortController | undefined
 

@@ -205,6 +205,10 @@ class RouteMessage implements M.Message {
   get signal(): AbortSignal {
     return this.caller.signal
   }
+
+  get isAborted(): boolean | undefined {
+    return this.caller.isAborted
+  }
 }
 
 function replied(body: Uint8Array): Outcome {

@@ -224,7 +224,8 @@ export class SlotTaskExecutor {
     this.locks = lock.locks
     return lock.locks.hold(lock, caller, async (identify) => {
       // The caller may have aborted after the lock was granted but before this callback ran.
-      if (caller?.signal.aborted) throw abortedError(`slot ${slot}`, caller.signal)
+      if (caller && (caller.isAborted ?? caller.signal.aborted))
+        throw abortedError(`slot ${slot}`, caller.signal)
       const identified = (own: SlotContext): T | Promise<T> => {
         identify()
         return work(own)
@@ -389,6 +390,10 @@ class TaskDeadline implements Abortable {
 
   get signal(): AbortSignal {
     return this.control.signal
+  }
+
+  get isAborted(): boolean {
+    return this.control.isAborted
   }
 
   private get subject(): string {

@@ -1,6 +1,7 @@
 import t from 'tap'
 import type { Cluster, GyreError } from '../../../../lib/index.js'
 import { cacheOnRing } from '../../../../lib/cache.js'
+import { LazyAbortSignal } from '../../../../lib/runtime/index.js'
 import { NOTHING, gate, keysOf, outcomeOf } from '../requests.js'
 import { withRings } from '../with-rings.js'
 
@@ -221,5 +222,19 @@ t.test('a cache load that hangs blocks no other key', async (t) => {
     await Promise.all(abandoned)
     await world.sleep(10)
     t.equal(await cache.get(other), other)
+  })
+})
+
+t.test('an exclusive request creates no abort controller unless it waits', async (t) => {
+  await withRings(2, {}, async (_world, clusters, rings) => {
+    for (const ring of rings) ring.handle('add', () => NOTHING, EXCLUSIVE)
+    const keys = clusters.flatMap(({ self }) => keysOf(rings[0], self.id, 1))
+    const forwardAll = () => Promise.all(keys.map((key) => rings[0].forward('add', key, NOTHING)))
+    await forwardAll()
+    const signals = t.intercept(LazyAbortSignal.prototype, 'signal', {
+      get: Object.getOwnPropertyDescriptor(LazyAbortSignal.prototype, 'signal').get,
+    })
+    await forwardAll()
+    t.equal(signals().length, 0, 'neither for a local nor for a remote caller')
   })
 })
