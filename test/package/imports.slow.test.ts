@@ -50,6 +50,12 @@ t.test('no entry point of the library changes a global', async (t) => {
   t.match(changesOf(['undici'], 'require'), /globalDispatcher/, "undici's main file is detected")
 })
 
+t.test('no entry point of the library creates a collator, which takes 15 ms', async (t) => {
+  const script = `Intl.Collator = class { constructor() { console.log(new Error().stack) } }
+    for (const name of ${JSON.stringify(LIBRARY)}) await import(name)`
+  t.equal(node('--no-warnings', '--input-type=module', '--eval', script), '')
+})
+
 t.test('undici is pinned, because gyre imports its private files', async (t) => {
   t.match(dependencies.undici, /^\d+\.\d+\.\d+$/)
 })

@@ -767,8 +767,15 @@ function networkProblem({ code, member, sentence: message }: NetworkFault): Prob
   }
 }
 
+/** The collator is created on first use, because the first collator of a process takes 15 ms. */
+let collator: Intl.Collator | undefined
+
 /** Compares ids in natural order, so that shop-2 sorts before shop-10. */
-const { compare: compareNaturally } = new Intl.Collator('en', { numeric: true })
+function compareNaturally(one: string, other: string): number {
+  collator ??= new Intl.Collator('en', { numeric: true })
+  return collator.compare(one, other)
+}
+
 /** Maximum number of members that a message lists by name. */
 const MAX_NAMED_MEMBERS = 4
 
