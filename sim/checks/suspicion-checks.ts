@@ -177,8 +177,9 @@ export const suspicionTimeoutCheck: Check = {
             ? unheardMult * periodMs
             : Infinity,
         )
-        const isRejected =
-          rejects > 0 || world.now - heldMs <= Math.max(rejectedMs, refusedUntilMs[subject])
+        // The probe that met the firewall began before the suspicion.
+        const probedMs = world.now - heldMs - askingMs
+        const isRejected = rejects > 0 || probedMs <= Math.max(rejectedMs, refusedUntilMs[subject])
         if (from !== core.SUSPECT)
           report(
             'S6',

@@ -72,12 +72,13 @@ for (const check of [falseDeathCheck, suspicionTimeoutCheck]) {
 }
 
 t.test(
-  "S6 excuses an early verdict only if the suspect's firewall overlaps the suspicion",
+  "S6 excuses an early verdict only if the suspect's firewall overlaps the suspicion or its probe",
   async (t) => {
     const reportsOf = (order: string, node = 1) => {
       const { world, engine, running, changed, reports } = start(suspicionTimeoutCheck)
       for (const step of order.split(' ')) {
         if (step === 'suspect') changed(0, 1, ALIVE, SUSPECT)
+        else if (step === 'wait') world.now += 1_000
         else running.fault?.('refuse', [node], step === 'refuse')
         world.now += 10
       }
@@ -87,7 +88,8 @@ t.test(
     }
     t.same(reportsOf('refuse suspect'), [])
     t.same(reportsOf('refuse suspect admit'), [])
-    t.same(reportsOf('refuse admit suspect'), ['S6'])
+    t.same(reportsOf('refuse admit suspect'), [])
+    t.same(reportsOf('refuse admit wait suspect'), ['S6'])
     t.same(reportsOf('refuse suspect admit', 0), ['S6'])
   },
 )
