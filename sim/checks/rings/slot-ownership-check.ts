@@ -3,13 +3,14 @@ import {
   type HeldSlot,
   type OwnershipProtocol,
   type Reason,
+  type RingMembers,
   type Term,
 } from '../../../lib/rings/ownership/index.js'
 import type { Ring } from '../../../lib/rings/placement/index.js'
 import type { CheckedWorld } from '../check.js'
 import { ConnectivityTracker } from '../connectivity-tracker.js'
 import type { LimitTimer } from '../limit-timer.js'
-import { NodePairHealthTracker } from '../node-pair-health-tracker.js'
+import { AFTERMATH_MS, NodePairHealthTracker } from '../node-pair-health-tracker.js'
 import { canOwn } from './can-own.js'
 import type { OwnershipHistory } from './ownership-history.js'
 
@@ -26,6 +27,7 @@ export interface CheckedMember {
   readonly ownership: OwnershipProtocol
   /** The slot placement that this member has computed. */
   readonly ring: Pick<Ring, 'ownerOfSlot' | 'loads'>
+  readonly ringMembers: Pick<RingMembers, 'isUnannounced'>
   /** Returns true if the member believes that it may act as the owner of the slot right now. */
   acts(slot: number): boolean
 }
@@ -98,6 +100,11 @@ const OPENING_MS = 10_000
 const MIN_LOOKUP_MS = 1_000
 /** Maximum time for which a slot may have two owners if no partition has ever separated them. */
 const MAX_OVERLAP_MS = 3_000
+/**
+ * The same limit, in gossip intervals, if the former owner has withdrawn. Such a member receives no
+ * gossip about claims, so the limit is the longest time between two of its periodic exchanges.
+ */
+const MAX_WITHDRAWN_OVERLAP_INTERVALS = 300
 
 /**
  * The total and the longest time, in milliseconds, for which slots had no owner or two owners. Time
@@ -109,6 +116,11 @@ interface OwnershipGaps {
   dualMs: number
   dualMaxMs: number
   inFlightMaxMs: number
+}
+
+/** A withdrawn member has the ring open, but no longer announces that it takes part. */
+function ownsWhileWithdrawn({ id, ownership, ringMembers }: CheckedMember): boolean {
+  return ownership.heldSlots.size > 0 && ringMembers.isUnannounced(id)
 }
 
 /**
@@ -141,6 +153,10 @@ export class SlotOwnershipCheck {
   private readonly unownedSince: Float64Array
   private readonly dualSince: Float64Array
   private readonly inFlight: Uint8Array
+  /** For each slot, the time until which a withdrawn member may remain its second owner. */
+  private readonly overlapAllowedUntil: Float64Array
+  /** For each member's id, the last time at which the member owned slots while it was withdrawn. */
+  private readonly withdrawnAt = new Map<string, number>()
   /**
    * The epoch of the current set of voters (0 if the ring has no voters), and the time at which
    * that epoch began.
@@ -178,6 +194,7 @@ export class SlotOwnershipCheck {
     this.holders = Array.from({ length: slots }, () => new Map<number, number>())
     this.unownedSince = new Float64Array(slots).fill(NaN)
     this.dualSince = new Float64Array(slots).fill(NaN)
+    this.overlapAllowedUntil = new Float64Array(slots)
     this.inFlight = new Uint8Array(slots)
     this.neverOwned = new Uint8Array(slots)
     this.lastTerm = Array<Term>(slots).fill(NO_TERM)
@@ -270,6 +287,7 @@ export class SlotOwnershipCheck {
 
   /** Records that a member's process has exited, so that it no longer owns any slot. */
   gone(member: CheckedMember): void {
+    this.withdrawnAt.delete(member.id)
     for (let slot = 0; slot < this.checkedRing.slots; slot++)
       this.removeOwner(member.index, slot, false)
   }
@@ -282,12 +300,16 @@ export class SlotOwnershipCheck {
     const { checkedRing, disturbances } = this
     if (!this.isOpen) this.open()
     checkedRing.history?.expireTransits(this.now - OPENING_MS)
+    for (const member of checkedRing.members()) {
+      if (ownsWhileWithdrawn(member)) this.withdrawnAt.set(member.id, this.now)
+    }
     if (checkedRing.isExclusive) return this.checkSingleOwner()
     if (disturbances === undefined) return
     for (let slot = 0; slot < checkedRing.slots; slot++) {
       // `dualSince` is NaN unless the slot has two owners, so this comparison skips all other
       // slots.
       if (!(this.now - this.dualSince[slot] > MAX_OVERLAP_MS)) continue
+      if (this.now < this.overlapAllowedUntil[slot]) continue
       const holders = [...this.holders[slot]].filter(
         ([, since]) => this.now - since > MAX_OVERLAP_MS,
       )
@@ -394,11 +416,17 @@ export class SlotOwnershipCheck {
     if (!this.checkedRing.world.up(member.index)) return
     const subject = this.checkedRing.world.engine(member.index).table.findId(from)
     if (subject < 0 || this.disturbances?.wasNeverDisturbed(member.index, subject) !== true) return
-    // A member that has closed the ring, or has withdrawn for lack of a database, is not an owner.
+    // A member that has closed the ring, or is leaving it, is not an owner.
     const former = [...this.checkedRing.members()].find(({ id }) => id === from)
-    if (former?.ring.loads().has(from) !== true) return
+    if (former?.ring.loads().has(from) !== true || this.mayAppearWithdrawn(former)) return
     const what = `the node took over ${slots.length} slots from "${from}", although that member was healthy and reachable`
     this.report('R14', member.index, subject, what)
+  }
+
+  /** Returns true if a member is withdrawn, or has returned so recently that a peer may not know it. */
+  private mayAppearWithdrawn(member: CheckedMember): boolean {
+    const withdrawnMs = this.withdrawnAt.get(member.id) ?? -Infinity
+    return ownsWhileWithdrawn(member) || this.now - withdrawnMs < AFTERMATH_MS
   }
 
   /**
@@ -418,6 +446,10 @@ export class SlotOwnershipCheck {
     const { isExclusive, isFaultFree, world, history } = this.checkedRing
     const before = [...this.checkedRing.members()].find(({ index }) => index === other)
     if (Number.isNaN(this.dualSince[slot])) this.dualSince[slot] = this.now
+    if (!isExclusive && before !== undefined && this.mayAppearWithdrawn(before)) {
+      const { gossipIntervalMs } = world.protocolOf(other)
+      this.overlapAllowedUntil[slot] = this.now + MAX_WITHDRAWN_OVERLAP_INTERVALS * gossipIntervalMs
+    }
     // A paused owner cannot release its slots, but it has stopped being an owner with its lease.
     if (history && isExclusive && !before?.acts(slot)) history.remove(this.now, other, slot, false)
     if (before === undefined || this.wasRecentlyFrozen(member) || !this.mayAct(before, slot)) return
@@ -461,6 +493,7 @@ export class SlotOwnershipCheck {
       const since = owners.length === 0 ? this.unownedSince[slot] : this.dualSince[slot]
       // Tolerate a short gap or overlap, because the slot may be in the middle of a handoff.
       if (owners.length === 1 || !(this.now - since > MAX_OVERLAP_MS)) continue
+      if (this.now < this.overlapAllowedUntil[slot]) continue
       const isWanted = members.some(({ ring }) => ring.ownerOfSlot(slot) !== undefined)
       if (!isWanted || !canOwn(inRing, members, slot)) continue
       const [one = -1, other = -1] = owners
@@ -563,6 +596,7 @@ export class SlotOwnershipCheck {
   private endDualPeriod(slot: number): void {
     const ms = this.now - this.dualSince[slot]
     this.dualSince[slot] = NaN
+    this.overlapAllowedUntil[slot] = 0
     if (!Number.isNaN(ms)) this.measure(ms, 'dualMaxMs', 'dualMs')
   }
 

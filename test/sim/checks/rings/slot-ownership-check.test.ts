@@ -14,7 +14,15 @@ function actor(index: number, slots: readonly number[], term = 1n): CheckedMembe
   const claims = { holder: () => `node-${index}` }
   const ownership = { heldSlots, claims } as unknown as OwnershipProtocol
   const ring = { ownerOfSlot: () => 'node-0', loads: () => new Map([['node-0', 4]]) }
-  return { index, id: `node-${index}`, ownership, ring, acts: (slot) => heldSlots.has(slot) }
+  const ringMembers = { isUnannounced: () => false }
+  return {
+    index,
+    id: `node-${index}`,
+    ownership,
+    ring,
+    ringMembers,
+    acts: (slot) => heldSlots.has(slot),
+  }
 }
 
 function checked(isExclusive: boolean, actors: readonly CheckedMember[], nodes = 4) {
@@ -66,6 +74,32 @@ t.test(
     t.equal(found.length, 2, 'a restarted owner starts a new period of ownership')
   },
 )
+
+t.test('a withdrawal excuses a takeover briefly, and an overlap for one exchange', async (t) => {
+  /** Node 2 takes a slot from node 0, which has returned `returnedMs` earlier. */
+  function foundAfter(returnedMs: number, overlapMs: number) {
+    const [one, other] = [actor(0, [1]), actor(2, [1])]
+    const { check, world, found } = checked(false, [one, other])
+    function run(ms: number) {
+      for (; ms > 0; ms -= 1_000) {
+        world.run(1_000)
+        check.sample()
+        check.second()
+      }
+    }
+    check.acquired(one, [0, 1, 2, 3], 1n, undefined, 'join')
+    one.ringMembers.isUnannounced = () => true
+    run(5_000)
+    one.ringMembers.isUnannounced = () => false
+    run(returnedMs)
+    check.acquired(other, [1], 2n, 'node-0', 'failure')
+    run(overlapMs)
+    return [...new Set(found.map((text) => text.slice(0, 3)))].toSorted()
+  }
+  t.same(foundAfter(2_000, 29_000), [])
+  t.same(foundAfter(2_000, 31_000), ['R15', 'R18'])
+  t.same(foundAfter(3_000, 4_000), ['R14', 'R15', 'R18'])
+})
 
 t.test(
   'large simulations do not track connectivity, so a takeover or an overlap is not reported',
