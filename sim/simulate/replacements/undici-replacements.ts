@@ -67,7 +67,8 @@ export function installGlobalPool(): void {
   Reflect.get(globalThis, 'Response')
   const real = Reflect.get(globalThis, key)
   const Agent = require('undici/lib/dispatcher/agent.js')
-  const pool = new Agent()
+  // The main file of undici would add these methods, such as `request`.
+  const pool = Object.assign(new Agent(), require('undici/lib/api/index.js'))
   const simulated = pool.dispatch.bind(pool)
   pool.dispatch = (...args: unknown[]) =>
     real && currentContext() === undefined ? real.dispatch(...args) : simulated(...args)

@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { readFileSync } from 'node:fs'
+import { cpSync, readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -198,3 +198,19 @@ t.test("undici's timeouts are virtual in a sweep, and fetch is unchanged", { ski
   t.equal(threads(), '1a 2a')
   for (const { virtualMs } of runs) t.ok(virtualMs >= 3_000 && virtualMs < 3_100)
 })
+
+t.test(
+  "the global pool has the methods that a program's own undici expects",
+  { skip },
+  async (t) => {
+    const copy = join(t.testdir(), 'undici')
+    cpSync('node_modules/undici', copy, { recursive: true, dereference: true })
+    const { failed } = await sweep(t, '1..1', {
+      head: `import { createServer } from 'node:http'
+      import { getGlobalDispatcher } from '${pathToFileURL(join(copy, 'index.js'))}'`,
+      main: `createServer((_, response) => response.end()).listen(80, 'api.test')
+      await getGlobalDispatcher().request({ origin: 'http://api.test', path: '/', method: 'GET' })`,
+    })
+    t.same(failed, [])
+  },
+)
