@@ -53,7 +53,7 @@ export type NetworkFault =
   | 'packet'
 
 /** The kinds of faults that affect the application code in `simulate()`. */
-export type ProgramFault = 'misbehave' | 'weight' | 'deploy' | 'late' | 'unanswered'
+export type ProgramFault = 'misbehave' | 'weight' | 'deploy' | 'late' | 'unanswered' | 'fragment'
 
 /** All kinds of faults. `FAULTS` describes each kind and its arguments. */
 export type FaultKind = ProcessFault | NetworkFault | ProgramFault
@@ -112,7 +112,7 @@ export interface Fault {
   readonly atMs: number
   /**
    * The duration of the fault in milliseconds. By default, it lasts until the end of the fault
-   * phase, except that pauses, `late` and `unanswered` last 1 s.
+   * phase, except that pauses, `late`, `unanswered` and `fragment` last 1 s.
    */
   readonly forMs?: number | undefined
   /**

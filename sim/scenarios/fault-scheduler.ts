@@ -12,12 +12,11 @@ import { MESSAGE_KINDS } from './program-faults.js'
 export type FaultyWorld = Faultable & {
   noteFault(name: string, nodes: readonly number[], begins: boolean, triggered?: Fault): void
   /** Only a simulation of users' code has this method. */
-  awaitTrigger?(
-    fault: Fault,
-    trigger: FaultTrigger,
-    begin: (write: Write, forMs?: number) => void,
-  ): void
+  awaitTrigger?(fault: Fault, trigger: FaultTrigger, begin: TriggerListener): void
 }
+
+/** Receives the write that has triggered a fault, and the fields of the fault that depend on it. */
+export type TriggerListener = (write: Write, resolved: Pick<Fault, 'forMs' | 'with'>) => void
 
 /** Starts and ends the faults of a plan at their scheduled times. */
 export class FaultScheduler {
@@ -46,11 +45,11 @@ export class FaultScheduler {
     const trigger = fault.trigger ?? (MESSAGE_KINDS.includes(kind) ? { on: 'store' } : undefined)
     if (trigger === undefined) return world.at(atMs, () => this.begin(fault, salt))
     world.at(atMs, () => {
-      world.awaitTrigger?.(fault, trigger, (write, forMs) => {
+      world.awaitTrigger?.(fault, trigger, (write, resolved) => {
         const named = MESSAGE_KINDS.includes(kind) ? undefined : fault.nodes
         const nodes = FAULTS[kind].about === 'nodes' ? (named ?? [write.node]) : undefined
-        const actual = { atMs: world.now, forMs, nodes, trigger: { ...trigger, on: write.to } }
-        this.begin({ ...fault, ...actual }, salt, write.channel)
+        const actual = { atMs: world.now, nodes, trigger: { ...trigger, on: write.to } }
+        this.begin({ ...fault, ...resolved, ...actual }, salt, write.channel)
       })
     })
   }

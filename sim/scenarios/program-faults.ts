@@ -43,12 +43,34 @@ export interface FaultablePrograms extends Faultable {
 }
 
 /** The faults that affect one message. By default, that is the next message to a store. */
-export const MESSAGE_KINDS: readonly FaultKind[] = ['late', 'unanswered']
+export const MESSAGE_KINDS: readonly FaultKind[] = ['late', 'unanswered', 'fragment']
 /** The duration of such a fault, and of a pause, if the fault has no `forMs`. */
 export const DEFAULT_HOLD_MS = 1_000
 
 const DEPLOY = {
   gap: ms('the time between the start of one process and the stop of the next', 5_000),
+}
+
+/** The arguments of the `fragment` fault. */
+export const FRAGMENT: FaultSpec['takes'] = {
+  way: {
+    ...ms('whether the node sends the message or receives it', 0),
+    unit: ['out', 'in'],
+  },
+  end: {
+    ...ms(
+      'what the receiver gets when the fault ends: the rest of the message, a reset, or a clean close; in the last two cases, the sender gets a reset',
+      0,
+    ),
+    unit: ['rest', 'reset', 'close'],
+  },
+  share: { ...rate, says: 'the fraction of the write that is in the first piece', usual: 0.5 },
+  bytes: count(
+    'the length of the first piece, or 0 to use `share`; each piece has at least one byte',
+    0,
+    Number.MAX_SAFE_INTEGER,
+    0,
+  ),
 }
 
 function onPrograms(
@@ -110,6 +132,14 @@ export const PROGRAM_FAULTS: Readonly<Record<ProgramFault, FaultSpec>> = {
     lasts: true,
     takes: {},
     begin: (_world, _fault, _salt, channel: Channel) => channel.loseResponses(),
+  },
+  fragment: {
+    says: 'one write on a TCP connection is split, and only its first piece arrives before the fault ends (only in `simulate`)',
+    about: 'nodes',
+    lasts: true,
+    takes: FRAGMENT,
+    // The trigger has already split the message.
+    begin: () => () => {},
   },
 }
 

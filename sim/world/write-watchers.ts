@@ -1,16 +1,28 @@
 import type { FaultTrigger } from '../plans/plan.js'
 
+/** What follows the first piece of a message: the rest, a reset, or a clean close (FIN). */
+export type FragmentEnd = 'rest' | 'reset' | 'close'
+
 /** The path on which a message travels to its receiver. */
 export interface Channel {
   /** Holds back the message, and everything that follows it on the same connection. */
   delay(ms: number): void
   /** Discards all responses. Returns a function that breaks the connection. */
   loseResponses(): () => void
+  /**
+   * Splits the latest write before its last `restBytes`. The receiver gets `end` when `ms` have
+   * passed since the first piece. Only a TCP connection has this method.
+   */
+  fragment?(restBytes: number, ms: number, end: FragmentEnd): void
 }
 
 /** A message that a user's code is sending, or a file operation that it is requesting. */
 export interface Write {
   readonly node: number
+  /** Whether the node is the receiver of the message, in which case `to` names the sender. */
+  readonly isIncoming?: boolean
+  /** The number of bytes that a TCP connection has accepted. */
+  readonly length?: number
   readonly to: Exclude<FaultTrigger['on'], 'any'>
   readonly content: { includes(text: string): boolean }
   /** A file operation has no channel. */

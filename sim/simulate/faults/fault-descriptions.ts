@@ -25,6 +25,7 @@ const NEEDS_NO_PROCESS: ReadonlySet<string> = new Set([
   'step',
   'store',
   'late',
+  'fragment',
 ])
 
 /** A fault, paired with the time span in which it was active. */
@@ -65,6 +66,7 @@ const TEMPLATES: Readonly<Record<Fault['kind'], string>> = {
   deploy: 'a rolling update of {nodes} starts',
   late: 'a message from {nodes} to {receiver} is held back',
   unanswered: 'a connection between {nodes} and {receiver} loses its responses',
+  fragment: 'a message between {nodes} and {receiver} {fragment}',
   partition: '{sides}',
   bridge: '{bridge}',
   majorities: 'each node can reach only the majority formed by its nearest neighbours',
@@ -109,6 +111,13 @@ const RECEIVERS: Readonly<Record<string, string>> = {
   store: 'the store',
   peer: 'another node',
   client: 'the test',
+}
+
+/** Phrases for what a `fragment` fault does to its message. */
+const FRAGMENT_ENDS: Readonly<Record<string, string>> = {
+  rest: 'is split',
+  reset: 'is cut off by a reset',
+  close: 'is cut off by a clean close',
 }
 
 /** Returns whether a fault has a duration. */
@@ -238,6 +247,10 @@ function phrase(fault: Fault, nodes: readonly number[], plan: Plan): string {
     .replace('{bridge}', () => describeBridge(fault.nodes ?? [], total))
     .replace('{disk}', () => describeDisk(kind === 'join' ? fault.with?.memory : word('memory')))
     .replace('{step}', () => describeStep(number('seconds'), number('back')))
+    .replace('between {nodes} and {receiver} {fragment}', () => {
+      const ends = word('way') === 'in' ? '{receiver} to {nodes}' : '{nodes} to {receiver}'
+      return `from ${ends} ${FRAGMENT_ENDS[word('end')]} after byte ${number('bytes')}`
+    })
     .replace('{ppm}', () => String(number('ppm')))
     .replace('{delay}', () => (word('shape') === 'constant' ? '{ms}' : `{ms} (${word('shape')})`))
     .replace('{nodes}', describeNodes(nodes, total))

@@ -1,7 +1,9 @@
 import type { Fault, FaultKind, FaultTrigger } from '../../plans/plan.js'
-import { DEFAULT_HOLD_MS, MESSAGE_KINDS } from '../../scenarios/program-faults.js'
+import type { TriggerListener } from '../../scenarios/fault-scheduler.js'
+import { withDefaults } from '../../scenarios/fault-spec.js'
+import { DEFAULT_HOLD_MS, FRAGMENT, MESSAGE_KINDS } from '../../scenarios/program-faults.js'
 import type { SimulationKernel } from '../../world/simulation-kernel.js'
-import type { Write } from '../../world/write-watchers.js'
+import type { FragmentEnd, Write } from '../../world/write-watchers.js'
 
 /**
  * These faults hold back the message that triggers them. A pause thereby starts between the program's
@@ -18,7 +20,7 @@ export function awaitTrigger(
   fault: Fault,
   trigger: FaultTrigger,
   endMs: number,
-  begin: (write: Write, forMs: number | undefined) => void,
+  begin: TriggerListener,
 ): void {
   const { kind, nodes } = fault
   const { on, text = '', nth = 1, withinMs = Infinity } = trigger
@@ -26,7 +28,18 @@ export function awaitTrigger(
   const holds = HOLDING_KINDS.has(kind)
   const needsChannel = MESSAGE_KINDS.includes(kind)
   const plannedMs = fault.forMs ?? (holds || needsChannel ? DEFAULT_HOLD_MS : undefined)
-  const matches = ({ node, to, content, channel }: Write): boolean =>
+  const splits = kind === 'fragment'
+  const awaitsIncoming = splits && fault.with?.way === 'in'
+  const matches = ({
+    node,
+    to,
+    isIncoming = false,
+    length = 0,
+    content,
+    channel,
+  }: Write): boolean =>
+    isIncoming === awaitsIncoming &&
+    (length > 1 || !splits) &&
     (nodes?.includes(node) ?? true) &&
     (on === 'any' || on === to) &&
     (channel !== undefined || !needsChannel) &&
@@ -38,8 +51,18 @@ export function awaitTrigger(
     kernel.writeWatchers.delete(watch)
     const forMs = plannedMs && Math.min(plannedMs, endMs - kernel.now)
     if (holds && forMs) write.channel?.delay(forMs)
+    const resolved = { forMs, ...(splits && { with: split(write, fault, forMs) }) }
     // The writer's code is still running, so the fault needs an event of its own.
-    kernel.after(0, () => begin(write, forMs))
+    kernel.after(0, () => begin(write, resolved))
   }
   kernel.writeWatchers.add(watch)
+}
+
+/** Splits a write, and returns the fault's arguments with the actual length of the first piece. */
+function split({ length = 0, channel }: Write, fault: Fault, forMs: number = 0): Fault['with'] {
+  const { number, word } = withDefaults(FRAGMENT, fault)
+  const wanted = number('bytes') || Math.floor(number('share') * length)
+  const bytes = Math.max(1, Math.min(wanted, length - 1))
+  channel?.fragment?.(length - bytes, forMs, word('end') as FragmentEnd)
+  return { ...fault.with, bytes }
 }

@@ -1,11 +1,10 @@
 import type { Network } from '../../network/network.js'
 import type { Fault, FaultTrigger } from '../../plans/plan.js'
-import type { FaultyWorld } from '../../scenarios/fault-scheduler.js'
+import type { FaultyWorld, TriggerListener } from '../../scenarios/fault-scheduler.js'
 import type { ResolvedFault } from '../../scenarios/fault-spec.js'
 import type { FaultablePrograms } from '../../scenarios/program-faults.js'
 import type { LeaseStoreFaults } from '../../world/lease-store-faults.js'
 import type { Memory } from '../../world/world-options.js'
-import type { Write } from '../../world/write-watchers.js'
 import { awaitTrigger } from '../faults/fault-trigger.js'
 import type { RollingDeployer } from './rolling-deployer.js'
 import type { UserProcessManager } from './user-process-manager.js'
@@ -44,11 +43,7 @@ export class ProcessFaultInjector implements FaultyWorld, FaultablePrograms {
     this.world.at(nowMs, action)
   }
 
-  awaitTrigger(
-    fault: Fault,
-    trigger: FaultTrigger,
-    begin: (write: Write, forMs?: number) => void,
-  ): void {
+  awaitTrigger(fault: Fault, trigger: FaultTrigger, begin: TriggerListener): void {
     awaitTrigger(this.world, fault, trigger, this.durationMs, begin)
   }
 

@@ -1,6 +1,7 @@
 import { draw } from '../../network/draw.js'
 import { others, type Fault, type FaultTrigger } from '../../plans/plan.js'
 import { GRACE_MS, RESTART_MS } from '../processes/entry-supervisor.js'
+import { drawGlitches, type MessageIncident } from './glitches.js'
 import { REPLACE_MS } from './rolling-deployer.js'
 import { DURATION_MS, type ServiceIncident, type SimulateOptions } from './simulate-options.js'
 
@@ -42,7 +43,7 @@ function victim({ oneOf, during, shuffled }: Choices): Pick<Fault, 'nodes' | 'tr
 const sorted = (nodes: readonly number[]): number[] => nodes.toSorted((a, b) => a - b)
 
 /** How the service mix turns each incident into a fault that a plan can contain. */
-export const INCIDENTS: Readonly<Record<ServiceIncident, Incident>> = {
+export const INCIDENTS: Readonly<Record<Exclude<ServiceIncident, MessageIncident>, Incident>> = {
   kill: {
     endsProcess: true,
     fault(choices) {
@@ -156,7 +157,12 @@ export function serviceFaults(options: SimulateOptions, seed: number): Fault[] {
       }),
     })
     return { kind, atMs, ...rest }
-  }).toSorted((a, b) => a.atMs - b.atMs)
+  })
+  if (swarm.glitches) {
+    const period = { fromMs, untilMs, endMs: durationMs - marginMs, maxMs: MIN_FAULT_MS + forMs }
+    faults.push(...drawGlitches(seed, period, (name) => isAllowed(options, name)))
+  }
+  faults.sort((a, b) => a.atMs - b.atMs)
   return swarm.without?.includes('outage') ? withoutOverlappingExits(faults) : faults
 }
 
@@ -164,16 +170,21 @@ export function serviceFaults(options: SimulateOptions, seed: number): Fault[] {
  * Each seed uses only some of the incidents, because one fault can hide the damage of another. For
  * example, a restart discards a stale cache.
  */
-function incidentsOf({ nodes, program, swarm }: SimulateOptions, seed: number): Incident[] {
-  const excluded: readonly string[] = swarm?.without ?? []
+function incidentsOf(options: SimulateOptions, seed: number): Incident[] {
   const ranked = Object.entries(INCIDENTS)
     .map(([name, incident], i) => ({ name, incident, rank: draw(seed, PURPOSE, i, 0, 1) }))
-    .filter(({ name, incident: { endsProcess, minNodes = 1 } }) => {
-      return !excluded.includes(name) && nodes >= minNodes && !(endsProcess && !program)
-    })
+    .filter(({ name }) => isAllowed(options, name))
     .toSorted((a, b) => a.rank - b.rank)
   const count = 2 + Math.floor(5 * draw(seed, PURPOSE, 0, 0, 2))
   return ranked.slice(0, count).map(({ incident }) => incident)
+}
+
+/** Returns false if the test excludes an incident, or lacks the nodes or the program for it. */
+function isAllowed({ nodes, program, swarm }: SimulateOptions, name: string): boolean {
+  const excluded: readonly string[] = swarm?.without ?? []
+  const incidents: Partial<Record<string, Incident>> = INCIDENTS
+  const { endsProcess, minNodes = 1 } = incidents[name] ?? {}
+  return !excluded.includes(name) && nodes >= minNodes && !(endsProcess && !program)
 }
 
 /** Drops each fault that could end a process before the previous one has restarted and recovered. */

@@ -20,6 +20,8 @@ export type ServiceIncident =
   | 'store-restart'
   | 'lost-response'
   | 'late-write'
+  | 'split-message'
+  | 'partial-message'
 
 /** The random faults of a simulation. */
 export interface RandomFaults extends Partial<Swarm> {
@@ -30,6 +32,13 @@ export interface RandomFaults extends Partial<Swarm> {
    * @default 'protocol'
    */
   readonly mix?: 'protocol' | 'service' | undefined
+  /**
+   * Adds about 25 brief faults per minute to the service mix, each of which begins at a write and
+   * lasts 1 ms to 3 s. They include messages that arrive in pieces, or only in part.
+   *
+   * @default false
+   */
+  readonly glitches?: boolean | undefined
   /** The incidents that the service mix omits, because your service is not meant to survive them. */
   readonly without?: readonly ServiceIncident[] | undefined
 }
@@ -77,9 +86,9 @@ export interface SimulateOptions {
    */
   readonly faults?: readonly Fault[] | undefined
   /**
-   * Injects random faults that are derived from the seed. Pass `{ mix: 'service' }` to test a
-   * service. `{}` gives four faults, mostly aimed at gossip, that start between 5 and 40 virtual
-   * seconds. By default, no random faults are injected.
+   * Injects random faults that are derived from the seed. Pass
+   * `{ mix: 'service', glitches: true }` to test a service. `{}` gives four faults, mostly aimed at
+   * gossip, that start between 5 and 40 virtual seconds. By default, no random faults are injected.
    */
   readonly swarm?: RandomFaults | undefined
   /**

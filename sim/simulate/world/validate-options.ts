@@ -4,7 +4,8 @@ import type { NetworkOptions } from '../../network/network.js'
 import type { Fault, FaultTrigger } from '../../plans/plan.js'
 import { SimError } from '../../plans/sim-error.js'
 import { FAULTS } from '../../scenarios/faults.js'
-import { MESSAGE_KINDS } from '../../scenarios/program-faults.js'
+import { FRAGMENT, MESSAGE_KINDS } from '../../scenarios/program-faults.js'
+import { MESSAGE_INCIDENTS } from './glitches.js'
 import { INCIDENTS } from './service-mix.js'
 import type { RandomFaults } from './simulate-options.js'
 
@@ -21,6 +22,7 @@ const NETWORK: NamesOf<NetworkOptions> = {
 }
 const SWARM: NamesOf<RandomFaults> = {
   mix: true,
+  glitches: true,
   without: true,
   faults: true,
   kinds: true,
@@ -67,8 +69,10 @@ export function checkedSwarm(swarm: RandomFaults): RandomFaults {
   checkOptionNames(SWARM, swarm, 'swarm')
   checkWord('swarm.mix', swarm.mix ?? 'protocol', ['protocol', 'service'])
   if (swarm.mix === 'service') checkServiceMix(swarm)
-  else if (swarm.without !== undefined)
-    throw new SimError('USAGE', "swarm.without applies only to the service mix; add mix: 'service'")
+  else if (swarm.without !== undefined || swarm.glitches) {
+    const name = swarm.glitches ? 'glitches' : 'without'
+    throw new SimError('USAGE', `swarm.${name} applies only to the service mix; add mix: 'service'`)
+  }
   swarm.kinds?.forEach(checkKind)
   return Object.fromEntries(Object.entries(swarm).filter(([, value]) => value !== undefined))
 }
@@ -83,6 +87,7 @@ export function checkFault(fault: Fault, nodes: number): Fault {
   const { kind, atMs, forMs, from, to, groups, trigger } = fault
   checkKind(kind)
   if (trigger !== undefined) checkTrigger(fault, trigger)
+  if (kind === 'fragment') checkFragment(fault)
   const { down = 0, back = 0, gap = 0 } = fault.with ?? {}
   const withinMs = trigger?.withinMs ?? 0
   for (const [name, ms] of Object.entries({ atMs, forMs: forMs ?? 0, down, back, gap, withinMs })) {
@@ -128,6 +133,7 @@ export function checkNode(what: string, node: number, nodes: number): void {
 
 function checkServiceMix({
   kinds,
+  glitches = false,
   without = [],
   faults,
   fromMs,
@@ -140,8 +146,10 @@ function checkServiceMix({
       'swarm.kinds does not apply to the service mix; exclude incidents with swarm.without',
     )
   }
+  if (typeof glitches !== 'boolean') reject('swarm.glitches', 'a boolean', glitches)
   if (!Array.isArray(without)) reject('swarm.without', "an array, such as ['outage']", without)
-  for (const name of without) checkWord('swarm.without', name, Object.keys(INCIDENTS))
+  const incidents = [...Object.keys(INCIDENTS), ...MESSAGE_INCIDENTS]
+  for (const name of without) checkWord('swarm.without', name, incidents)
   for (const [name, value = 0] of Object.entries({ faults, fromMs, untilMs, forMs })) {
     if (!Number.isFinite(value) || value < 0)
       reject(`swarm.${name}`, 'a non-negative number', value)
@@ -158,6 +166,18 @@ function checkTrigger({ kind }: Fault, trigger: FaultTrigger): void {
   if (typeof text !== 'string') reject(`${what}.text`, 'a string', text)
   if (on === 'file' && text !== '') reject(`${what}.text`, 'no text for a file operation', text)
   if (!Number.isInteger(nth) || nth < 1) reject(`${what}.nth`, 'a positive integer', nth)
+}
+
+function checkFragment({ with: given = {} }: Fault): void {
+  for (const [name, value] of Object.entries(given)) {
+    checkWord('fragment: with', name, Object.keys(FRAGMENT))
+    if (value === undefined) continue
+    const { unit } = FRAGMENT[name]
+    if (typeof unit !== 'string') checkWord(`fragment: ${name}`, String(value), unit)
+    else if (unit === 'rate') checkRate(`fragment: ${name}`, Number(value))
+    else if (!Number.isInteger(value) || Number(value) < 0)
+      reject(`fragment: ${name}`, 'a non-negative integer', value)
+  }
 }
 
 function checkWord(what: string, word: string, known: readonly string[]): void {

@@ -78,7 +78,7 @@ export function prepareRecipe(t: Test, recipe: Recipe) {
   }
 }
 
-/** Adds a test that runs `seeds` seeds of the service mix. `swarm` adjusts that mix. */
+/** Adds a test that runs `seeds` seeds of the service mix with glitches. `swarm` adjusts that mix. */
 export function sweepRecipe(
   parent: Test,
   title: string,
@@ -91,7 +91,7 @@ export function sweepRecipe(
   void parent.test(`under random faults, ${title}`, async (t) => {
     const run = prepareRecipe(t, recipe)
     for (let seed = first; seed <= last; seed++) {
-      await run({ seed, swarm: { mix: 'service', ...swarm } }).then(
+      await run({ seed, swarm: { mix: 'service', glitches: true, ...swarm } }).then(
         (work) =>
           t.pass(`seed ${seed}: ${work.successes} of ${work.operations} operations succeed`),
         (error) => t.fail(`seed ${seed}: ${error.message.split('\n')[0]}`, { log: error.message }),

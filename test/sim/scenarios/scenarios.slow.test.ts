@@ -15,7 +15,7 @@ import { isSoak } from '../../support/soak.js'
 t.test('the cluster survives every kind of fault', async (t) => {
   for (const kind of Object.keys(FAULTS) as FaultKind[]) {
     // These faults need application code, so the tests in test/sim/simulate/faults cover them.
-    if (['misbehave', 'weight', 'deploy', 'late', 'unanswered'].includes(kind)) continue
+    if (['misbehave', 'weight', 'deploy', 'late', 'unanswered', 'fragment'].includes(kind)) continue
     const { about } = FAULTS[kind]
     const befalls =
       about === 'groups'

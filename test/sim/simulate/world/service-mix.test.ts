@@ -1,11 +1,13 @@
 import t from 'tap'
 import { simulate } from '../../../../sim/index.js'
+import { MESSAGE_INCIDENTS } from '../../../../sim/simulate/world/glitches.js'
 import { INCIDENTS } from '../../../../sim/simulate/world/service-mix.js'
 import { simulationFaults } from '../../../../sim/simulate/world/simulation-faults.js'
 import { entryOf, running } from '../../exec/programs.js'
 
 const SEEDS = Array.from({ length: 40 }, (_, i) => i + 1)
-const allBut = (...names) => Object.keys(INCIDENTS).filter((name) => !names.includes(name))
+const allBut = (...names) =>
+  [...Object.keys(INCIDENTS), ...MESSAGE_INCIDENTS].filter((name) => !names.includes(name))
 
 function faultsOf(swarm, options = {}) {
   const all = { nodes: 3, program() {}, swarm: { mix: 'service', ...swarm }, ...options }
@@ -38,21 +40,26 @@ function observe(options) {
 
 t.test('after healed(), every process runs with its disk and a correct clock', async (t) => {
   for (const seed of SEEDS.slice(0, 12)) {
-    const swarm = { mix: 'service', faults: 10 }
+    const swarm = { mix: 'service', faults: 10, glitches: seed % 2 === 0 }
     t.match(await observe({ seed, swarm, durationMs: 1_500 * seed }), { isHealed: true })
   }
 })
 
 t.test('without outages, only one process is down at a time', async (t) => {
   const maxDown = async (seed, ...names) =>
-    (await observe({ seed, swarm: { mix: 'service', without: allBut(...names) } })).maxDown
+    (
+      await observe({
+        seed,
+        swarm: { mix: 'service', glitches: seed % 2 === 0, without: allBut(...names) },
+      })
+    ).maxDown
   for (const seed of SEEDS.slice(0, 6)) t.equal(await maxDown(seed, 'kill', 'crash', 'deploy'), 1)
   t.equal(await maxDown(1, 'outage'), 3)
 })
 
 t.test('every fault of the mix can be written in a plan', async (t) => {
   for (const nodes of [1, 2, 3, 8]) {
-    const faults = faultsOf({}, { nodes })
+    const faults = faultsOf({ glitches: true }, { nodes })
     const written = JSON.stringify(faults)
     t.equal(
       JSON.stringify(simulationFaults({ nodes, program() {}, faults: JSON.parse(written) }, 1)),
@@ -74,6 +81,35 @@ t.test('the mix omits what is excluded or impossible', async (t) => {
   t.same(faultsOf({ without: allBut() }), [])
 })
 
+t.test('glitches are added to the faults of a seed, and are brief', async (t) => {
+  const texts = (swarm) => faultsOf(swarm).map((fault) => JSON.stringify(fault))
+  const glitches = faultsOf({ faults: 0, glitches: true })
+  t.same(
+    texts({ glitches: true }).toSorted(),
+    [...texts({}), ...texts({ faults: 0, glitches: true })].toSorted(),
+  )
+  t.equal(kindsOf(glitches), 'crash fragment kill late refuse stall store unanswered')
+  t.ok(Math.abs(glitches.length / SEEDS.length - 25) < 5, 'a seed has about 25 glitches')
+  t.ok(
+    glitches.every(({ atMs, trigger, with: given, forMs = given.down }) => {
+      return forMs >= 1 && forMs <= 3_000 && atMs + trigger.withinMs + forMs <= 55_000
+    }),
+  )
+})
+
+t.test('glitches omit what is excluded or impossible', async (t) => {
+  const only = (...names) => faultsOf({ faults: 0, glitches: true, without: allBut(...names) })
+  const endsOf = (faults) => [...new Set(faults.flatMap((one) => one.with?.end ?? []))].toSorted()
+  t.equal(kindsOf(only('pause', 'deploy')), 'stall')
+  t.same(endsOf(only('split-message', 'late-write', 'lost-response')), ['rest'])
+  t.same(endsOf(only('partial-message', 'late-write', 'lost-response')), ['close', 'reset'])
+  t.same(only('split-message', 'partial-message'), [])
+  t.equal(
+    kindsOf(faultsOf({ faults: 0, glitches: true }, { nodes: 1, program: undefined })),
+    'fragment late stall store unanswered',
+  )
+})
+
 t.test('the mix follows the given number, window and duration', async (t) => {
   const faults = faultsOf({ faults: 2, fromMs: 20_000, untilMs: 21_000, forMs: 100 })
   t.equal(faults.length, 2 * SEEDS.length)
@@ -86,6 +122,8 @@ t.test('invalid options of the mix are rejected', async (t) => {
   t.throws(() => faultsOf({ without: 'outage' }), /expected an array/)
   t.throws(() => faultsOf({ without: ['stall'] }), /expected one of kill, .*got 'stall'/)
   t.throws(() => faultsOf({ mix: undefined, without: [] }), /add mix: 'service'/)
+  t.throws(() => faultsOf({ mix: undefined, glitches: true }), /glitches applies only to the/)
+  t.throws(() => faultsOf({ glitches: 40 }), /swarm.glitches: expected a boolean/)
   t.throws(() => faultsOf({ forMs: '5s' }), /swarm.forMs: expected a non-negative number/)
 })
 
