@@ -10,7 +10,7 @@
 // test/runner/scheduler.js decides which files run at the same time.
 import { readdirSync, readFileSync } from 'node:fs'
 
-const testFiles = readdirSync('test', { recursive: true })
+export const TEST_FILES = readdirSync('test', { recursive: true })
   .map((path) => `test/${path.replaceAll('\\', '/')}`)
   .filter((file) => file.endsWith('.test.ts'))
   .sort()
@@ -72,7 +72,7 @@ const FOR_EACH_RELEASE = `
   .map((name) => `test/released/${name}.test.ts`)
 
 /** Returns the name of the one suite in which CI or the release check runs a file. */
-function suiteOf(file) {
+export function suiteOf(file) {
   if (kindOf(file) === 'quick') return 'quick'
   if (file.includes('.release.')) return 'release-check'
   if (file.startsWith('test/package/consumers.')) return 'consumers'
@@ -80,13 +80,19 @@ function suiteOf(file) {
   return isIn(file, 'released') ? 'released' : 'long'
 }
 
-const filesOf = (suite) => testFiles.filter((file) => suiteOf(file) === suite)
+/** Whether a file runs the builds of earlier releases. */
+export const needsReleases = (file) => kindOf(file) !== 'quick' && isIn(file, 'released', 'twins')
+
+const LONG_EXTRAS = ['benchmarks', 'long-tests']
+
+const filesOf = (suite) => TEST_FILES.filter((file) => suiteOf(file) === suite)
 
 /**
  * @typedef Suite
  * @property {readonly string[]} files
  * @property {number} timeoutSeconds The time without an assertion after which a process fails. Slow files get at
  *   least that of `slow`.
+ * @property {readonly string[]} [extras] The folders of extras/ whose packages the files import.
  * @property {boolean} [isCovered] Whether the suite counts towards `npm run coverage`.
  * @property {boolean} [prefersNewestNode] Whether the slow files run on the Node.js of the extras, which is faster.
  * @property {Record<string, string>} [env]
@@ -99,32 +105,45 @@ export const SUITES = {
     timeoutSeconds: 240,
     isCovered: true,
   },
-  consumers: { files: filesOf('consumers'), timeoutSeconds: 600 },
+  consumers: { files: filesOf('consumers'), extras: LONG_EXTRAS, timeoutSeconds: 600 },
   // The CPU-bound files can wait for most of a run, because they have the lowest priority.
-  slow: { files: filesOf('slow'), timeoutSeconds: 2_400, isCovered: true, prefersNewestNode: true },
+  slow: {
+    files: filesOf('slow'),
+    extras: LONG_EXTRAS,
+    timeoutSeconds: 2_400,
+    isCovered: true,
+    prefersNewestNode: true,
+  },
   long: {
     files: filesOf('long'),
+    extras: LONG_EXTRAS,
     timeoutSeconds: 600,
     env: { ONE_INSTALLATION: '1' },
   },
-  released: { files: filesOf('released'), timeoutSeconds: 900 },
-  twins: { files: filesOf('twins'), timeoutSeconds: 2_400, prefersNewestNode: true },
+  released: { files: filesOf('released'), extras: LONG_EXTRAS, timeoutSeconds: 900 },
+  twins: {
+    files: filesOf('twins'),
+    extras: LONG_EXTRAS,
+    timeoutSeconds: 2_400,
+    prefersNewestNode: true,
+  },
   'release-check': {
     // CI runs only the first installation of install.real.test.ts.
     files: [...filesOf('release-check'), 'test/package/install.real.test.ts', ...FOR_EACH_RELEASE],
+    extras: [...LONG_EXTRAS, 'older-clients'],
     timeoutSeconds: 1_200,
     isCovered: true,
     env: { TAP_FAIL_SKIP: '1', TEST_RELEASES: 'older' },
   },
-  systems: { files: testFiles.filter(isPortable), timeoutSeconds: 1_200 },
+  systems: { files: TEST_FILES.filter(isPortable), timeoutSeconds: 1_200 },
   rounds: {
-    files: testFiles.filter((file) => hasRounds(file) && !hasOwnCheck(file)),
+    files: TEST_FILES.filter((file) => hasRounds(file) && !hasOwnCheck(file)),
     timeoutSeconds: 3_600,
     prefersNewestNode: true,
     env: { TEST_ROUNDS: 'all' },
   },
   networks: {
-    files: testFiles.filter((file) => file.startsWith('test/system/namespaces.')),
+    files: TEST_FILES.filter((file) => file.startsWith('test/system/namespaces.')),
     timeoutSeconds: 1_800,
     env: { TEST_ROUNDS: 'all' },
   },
