@@ -1,7 +1,7 @@
 // Compares UDP and TCP with hyperswarm. The hosts and a private DHT run in network namespaces, so
 // this benchmark needs root, iproute2 and nftables.
 import { withoutNamespaces } from '../test/support/namespace.js'
-import { untilAgreed, untilSettled } from '../test/system/transports/member-process.js'
+import { untilAgreed, untilSettled } from '../test/system/transports/views.js'
 import { PrivateInternet } from '../test/system/transports/private-internet.js'
 import { formatNumber, median, table } from './report.js'
 

@@ -21,6 +21,7 @@ import pg from 'pg'
 import { NetworkNamespace } from '../../support/namespace.js'
 import { startPostgres } from '../../support/postgres.js'
 import { until } from '../../support/until.js'
+import { MemberProcess } from '../member-process.js'
 
 const MEMBERS = 5
 /** Number of lists in each ring. */
@@ -96,68 +97,46 @@ class DurableRedisServer {
   }
 }
 
-/** Controls one member in its own network namespace. Each start creates a new process. */
-class MemberProcess {
-  constructor({ host, address, options, heard }) {
-    this.parts = { host, address, options, heard }
-    this.calls = new Map()
-    this.numbers = 0
-    /** Whether a fault or configuration change that involves this process is in progress. */
-    this.isBusy = false
-  }
+/** A network namespace in which one member runs. Each start creates a new process. */
+class MemberHost {
+  isUp = false
+  /** Whether a fault or configuration change that involves this member is in progress. */
+  isBusy = false
 
-  get isUp() {
-    return this.child !== undefined && this.ready !== undefined
+  constructor({ namespace, options, onReport }) {
+    this.namespace = namespace
+    this.options = options
+    this.onReport = onReport
   }
 
   async start() {
-    const { host, address, options, heard } = this.parts
-    const argument = JSON.stringify({ ...options(), bind: `${address}:7946` })
-    const file = new URL('member.js', import.meta.url)
-    const child = fork(file, [argument], {
+    const options = this.options()
+    const child = fork(new URL('member.js', import.meta.url), [JSON.stringify(options)], {
       execPath: 'ip',
-      execArgv: ['netns', 'exec', host.name, process.execPath],
+      execArgv: ['netns', 'exec', this.namespace.name, process.execPath],
       stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
     })
-    this.child = child
-    this.gone = new Promise((resolve) => void child.once('exit', resolve))
-    const isReady = new Promise((resolve) => {
-      child.on('message', (told) => {
-        if (told.ready !== undefined) resolve((this.ready = told.ready))
-        else if (told.number !== undefined) this.calls.get(told.number)?.(told)
-        else heard(child.pid, told)
-      })
-    })
-    void this.gone.then(() => {
-      for (const answer of this.calls.values()) answer({ code: 'GONE' })
-      if (this.child === child) this.ready = undefined
-    })
+    this.process = new MemberProcess(options.id, child, (one) => this.onReport(child.pid, one))
+    void this.process.exited.then(() => (this.isUp = false))
     const late = sleep(START_MS, undefined, { ref: false }).then(() => {
-      throw new Error(`${options().id} has not started within ${START_MS} ms`)
+      throw new Error(`${options.id} has not started within ${START_MS} ms`)
     })
-    await Promise.race([isReady, this.gone, late])
+    await Promise.race([this.process.ready, late])
+    this.isUp = child.connected
   }
 
-  /**
-   * Sends a command to the process. Resolves with `{ result }` on success, or with `{ code }` on
-   * failure.
-   */
-  ask(deed, rest) {
-    if (!this.isUp) return Promise.resolve({ code: 'UNREACHABLE' })
-    const number = ++this.numbers
-    return new Promise((resolve) => {
-      this.calls.set(number, (answer) => {
-        this.calls.delete(number)
-        resolve(answer)
-      })
-      this.child.send({ number, deed, ...rest }, () => {})
-    })
+  /** Runs a command, and resolves with `{ code }` if the command fails. */
+  async ask(command, argument) {
+    if (!this.isUp) return { code: 'UNREACHABLE' }
+    return this.process.run(command, argument).then(
+      () => ({}),
+      (error) => ({ code: error.code ?? error.message }),
+    )
   }
 
   async end(signal) {
-    this.ready = undefined
-    this.child.kill(signal)
-    await this.gone
+    this.isUp = false
+    await this.process?.kill(signal)
   }
 }
 
@@ -193,9 +172,9 @@ export async function runHistory(owner, { seconds, seed, careless = false }) {
    */
   const spans = new Map()
   const faults = {}
-  const heard = (pid, told) => {
-    if (told.fault !== undefined) faults[told.fault] = (faults[told.fault] ?? 0) + 1
-    for (const { what, from, to } of told.acted ?? []) {
+  const onReport = (pid, report) => {
+    if (report.fault !== undefined) faults[report.fault] = (faults[report.fault] ?? 0) + 1
+    for (const { what, from, to } of report.acted ?? []) {
       spans.set(`${what} ${pid} ${from}`, { what, pid, from, to })
     }
   }
@@ -205,6 +184,7 @@ export async function runHistory(owner, { seconds, seed, careless = false }) {
     host.run('ip', 'addr', 'add', `${address}/16`, 'dev', 'wire')
     const options = () => ({
       id: ids[i],
+      bind: `${address}:7946`,
       seeds: addresses.slice(0, 3).map((one) => `${one}:7946`),
       dir,
       keys: [shared.key],
@@ -216,12 +196,9 @@ export async function runHistory(owner, { seconds, seed, careless = false }) {
       postgres: { host: postgres.dir, port: Number(new URL(postgres.url).port) },
       redis: redis.path,
     })
-    return new MemberProcess({ host, address, options, heard })
+    return new MemberHost({ namespace: host, options, onReport })
   })
-  owner.teardown(async () => {
-    const left = members.filter(({ child }) => child !== undefined && child.exitCode === null)
-    await Promise.all(left.map((member) => member.end('SIGKILL')))
-  })
+  owner.teardown(() => Promise.all(members.map((member) => member.end('SIGKILL'))))
   await Promise.all(members.map((member) => member.start()))
 
   // Each client repeatedly appends to a random list through a random member.
@@ -261,9 +238,9 @@ export async function runHistory(owner, { seconds, seed, careless = false }) {
     block()
   }
   const block = () => {
-    members.forEach(({ parts }, to) => {
+    members.forEach(({ namespace }, to) => {
       const from = addresses.filter((_, i) => cuts.has(`${i} ${to}`))
-      parts.host.rules(from.map((address) => `ip saddr ${address} drop`).join('\n '))
+      namespace.rules(from.map((address) => `ip saddr ${address} drop`).join('\n '))
     })
   }
   /**
@@ -287,7 +264,7 @@ export async function runHistory(owner, { seconds, seed, careless = false }) {
         await member.start()
       }),
     stop: () =>
-      withMember(async ({ child }) => {
+      withMember(async ({ process: { child } }) => {
         child.kill('SIGSTOP')
         await sleep(random.between(300, 9_000))
         child.kill('SIGCONT')

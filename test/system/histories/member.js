@@ -7,11 +7,10 @@ import { redisGuard, sqlGuard } from 'gyre/guards'
 import { postgresLeases } from 'gyre/postgres'
 import { redisLeases } from 'gyre/redis'
 import pg from 'pg'
+import { report, serveCommands } from '../serve-commands.js'
 
 const { id, bind, seeds, dir, keys, generation, slots, voters, count, careless, postgres, redis } =
   JSON.parse(process.argv[2])
-const tell = (message) => process.send?.(message, () => {})
-process.on('disconnect', () => process.exit())
 
 const pool = new pg.Pool({
   ...postgres,
@@ -43,7 +42,7 @@ const cluster = await joinCluster({
   keyring: `${dir}/${id}.keys`,
   snapshot: `${dir}/${id}.json`,
 })
-cluster.on('fault', ({ code }) => tell({ fault: code }))
+cluster.on('fault', ({ code }) => report({ fault: code }))
 
 /**
  * Guards the lists in PostgreSQL. The token check, the read and the write happen in one
@@ -162,7 +161,7 @@ for (const [name, { options, write }] of Object.entries(RINGS)) {
   })
 }
 setInterval(sampleOwnership, 20)
-setInterval(() => tell({ acted: [...ended.splice(0), ...spans.values()] }), 250)
+setInterval(() => report({ acted: [...ended.splice(0), ...spans.values()] }), 250)
 
 const COMMANDS = {
   async add({ ring, key, added }) {
@@ -172,15 +171,8 @@ const COMMANDS = {
   voters: ({ ids }) => rings.voted.changeVoters(ids, { timeoutMs: 10_000 }),
   rotate: ({ key }) => cluster.keys.rotate(key),
 }
-process.on('message', async ({ number, deed, ...rest }) => {
-  try {
-    tell({ number, result: await COMMANDS[deed](rest) })
-  } catch (error) {
-    tell({ number, code: error.code ?? error.message })
-  }
-})
 process.on('SIGTERM', async () => {
   await cluster.leave()
   process.exit()
 })
-tell({ ready: cluster.self.endpoint })
+serveCommands((command, args) => COMMANDS[command](...args))

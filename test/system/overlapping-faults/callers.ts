@@ -5,7 +5,7 @@ import {
   type LogOperation,
 } from '../../../sim/histories/append-log.js'
 import { History } from '../../../sim/histories/history.js'
-import type { Fleet, MemberProcess } from './fleet.js'
+import type { Fleet, FleetMember } from './fleet.js'
 
 /** Each member receives a call at this interval, even while its earlier calls are waiting. */
 const CALL_INTERVAL_MS = 60
@@ -91,12 +91,12 @@ export class Callers {
   }
 
   /** Appends `item`, or reads if it is undefined. Resolves with undefined if the call fails. */
-  private call(member: MemberProcess, key: string, item: string | undefined): Promise<unknown> {
+  private call(member: FleetMember, key: string, item: string | undefined): Promise<unknown> {
     return this.history.call(this.fleet.members.indexOf(member), key, item, async () => {
       try {
-        return await member.request(item === undefined ? 'read' : 'append', key, item)
+        return await member.run(item === undefined ? 'read' : 'append', key, item)
       } catch (error) {
-        const code = /^[A-Z_]+(?=:)/.exec((error as Error).message)?.[0] ?? 'process exited'
+        const code = String((error as { code?: string }).code)
         this.errors[code] = (this.errors[code] ?? 0) + 1
         throw error
       }

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Rng } from '../../../lib/base/rng.js'
 import type { Callers } from './callers.js'
-import { DATABASE_IP, type Fleet, type MemberProcess } from './fleet.js'
+import { DATABASE_IP, type Fleet, type FleetMember } from './fleet.js'
 
 // The faults come in pairs, and the cluster recovers completely between two pairs. A pair starts with
 // at least five members, and ends the processes of at most two. Every slot therefore keeps one of its
@@ -16,9 +16,9 @@ const MAX_GAP_MS = 500
 
 interface Context {
   readonly fleet: Fleet
-  readonly victim: MemberProcess
+  readonly victim: FleetMember
   /** Another member, which a network fault may also affect. */
-  readonly partner: MemberProcess | undefined
+  readonly partner: FleetMember | undefined
   readonly variant: number
   /** Resolves when the fault has lasted long enough, and its recovery must start. */
   last(): Promise<void>
@@ -43,7 +43,7 @@ const FAULTS = {
   'hang and exit': {
     endsProcess: true,
     async run({ fleet, victim, last, newId }) {
-      victim.signal('SIGSTOP')
+      victim.child.kill('SIGSTOP')
       await last()
       await victim.kill()
       await fleet.start(newId(), victim.host)
@@ -61,9 +61,9 @@ const FAULTS = {
   pause: {
     endsProcess: false,
     async run({ victim, last }) {
-      victim.signal('SIGSTOP')
+      victim.child.kill('SIGSTOP')
       await last()
-      victim.signal('SIGCONT')
+      victim.child.kill('SIGCONT')
     },
   },
   partition: {
@@ -139,7 +139,7 @@ const TIMINGS = [
 
 /** A fault that has started. */
 interface Injection {
-  readonly affected: readonly MemberProcess[]
+  readonly affected: readonly FleetMember[]
   readonly durationMs: number
   readonly finished: Promise<void>
 }
@@ -192,7 +192,7 @@ export class FaultInjector {
     await Promise.all([first.finished, injectSecond()])
   }
 
-  private inject(name: FaultName, earlier: readonly MemberProcess[]): Injection {
+  private inject(name: FaultName, earlier: readonly FleetMember[]): Injection {
     const { fleet, rng } = this
     const { endsProcess, run } = FAULTS[name] as Fault
     const candidates = fleet.members.filter(({ instance, isDoomed }) => instance && !isDoomed)

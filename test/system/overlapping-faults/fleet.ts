@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Test } from 'tap'
 import { NetworkNamespace } from '../../support/namespace.js'
 import type { PostgresServer } from '../../support/postgres.js'
+import { MemberProcess } from '../member-process.js'
 
 const SUBNET = '10.79.0'
 export const DATABASE_IP: string = `${SUBNET}.254`
@@ -29,11 +30,9 @@ function forkIn({ name }: NetworkNamespace, program: string, args: string[]): Ch
   })
 }
 
-/** A process that runs a member's program. Requests reach it through a pipe, whatever the network does. */
-export class MemberProcess {
-  readonly id: string
+/** A process of the fleet, with its host and the test's plans for the process. */
+export class FleetMember extends MemberProcess {
   readonly host: Host
-  readonly exited: Promise<unknown>
   /** Resolves when the process has joined the cluster or has exited. */
   readonly started: Promise<void>
   /** The instance id of the process. It is undefined until the process has joined. */
@@ -41,56 +40,25 @@ export class MemberProcess {
   /** Whether the test has begun to remove the process. */
   isDoomed = false
   isLeaving = false
-  private readonly child: ChildProcess
-  private readonly pending = new Map<number, (error: string | undefined, result?: any) => void>()
-  private nextRequest = 0
 
   constructor(id: string, host: Host, [program, ...args]: string[], log: (text: string) => void) {
-    this.id = id
+    const child = forkIn(host.namespace, program, [id, `${host.ip}:7946`, ...args])
+    super(id, child, (text) => log(`${id} logs: ${text}`))
     this.host = host
-    this.child = forkIn(host.namespace, program, [id, `${host.ip}:7946`, ...args])
-    this.exited = once(this.child, 'exit')
-    this.child.on('message', (message: any) => {
-      if (message.log !== undefined) log(`${id} logs: ${message.log}`)
-      else this.pending.get(message.request)?.(message.error, message.result)
-    })
-    this.child.on('exit', () => this.pending.forEach((settle) => settle(`${id} has exited`)))
-    this.started = this.request<string>('instance').then(
+    this.started = this.run<string>('instance').then(
       (instance) => void (this.instance = instance),
       (error) => log(`${id} has not joined: ${error.message}`),
     )
   }
 
-  get requestsInFlight(): number {
-    return this.pending.size
-  }
-
-  request<T>(command: string, ...args: unknown[]): Promise<T> {
-    return new Promise((resolve, reject) => {
-      const request = this.nextRequest++
-      const settle = (error: string | undefined, result?: T): void => {
-        this.pending.delete(request)
-        if (error === undefined) resolve(result as T)
-        else reject(new Error(error))
-      }
-      this.pending.set(request, settle)
-      this.child.send({ request, command, args }, (error) => error && settle(error.message))
-    })
-  }
-
-  signal(signal: 'SIGSTOP' | 'SIGCONT'): void {
-    this.child.kill(signal)
-  }
-
-  async kill(): Promise<void> {
+  override async kill(): Promise<void> {
     this.isDoomed = true
-    this.child.kill('SIGKILL')
-    await this.exited
+    await super.kill()
   }
 
   async leave(): Promise<void> {
     this.isDoomed = this.isLeaving = true
-    await this.request('leave')
+    await this.run('leave')
     await this.kill()
   }
 }
@@ -98,7 +66,7 @@ export class MemberProcess {
 /** Member processes on hosts that a bridge connects, with a firewall on each host. */
 export class Fleet {
   /** The running processes, oldest first. */
-  readonly members: MemberProcess[] = []
+  readonly members: FleetMember[] = []
   /** What the test has done and what the members have logged, as evidence for a failure. */
   readonly journal: string[] = []
   private readonly t: Test
@@ -184,7 +152,7 @@ export class Fleet {
     if (this.isStopped) return Promise.resolve()
     const seeds = [host, ...this.members.map((member) => member.host)].map(({ ip }) => `${ip}:7946`)
     const database = this.relay === undefined ? [] : [`postgres://gyre@${DATABASE_IP}/postgres`]
-    const member = new MemberProcess(id, host, [this.program, seeds.join(), ...database], (text) =>
+    const member = new FleetMember(id, host, [this.program, seeds.join(), ...database], (text) =>
       this.log(text),
     )
     this.log(`${id} starts on ${host.ip}`)
@@ -207,7 +175,7 @@ export class Fleet {
       if (this.crashed.length > 0) throw new Error(`${this.crashed.join()} exited unexpectedly`)
       const instances = this.members.map(({ instance }) => instance)
       const reports = this.members.map(async (member) => {
-        const obstacles = await member.request<string[]>('obstacles', instances)
+        const obstacles = await member.run<string[]>('obstacles', instances)
         return obstacles.map((obstacle) => `${member.id}: ${obstacle}`)
       })
       const obstacles = (await Promise.all(reports)).flat()

@@ -12,16 +12,16 @@ export async function checkInterruptedCaller(t: Test, cuts: number): Promise<voi
     await Promise.all(['a', 'b', 'c', 'web'].map((id) => fleet.start(id)))
     await fleet.recover()
     const web = fleet.members[3]
-    await web.request('watch')
+    await web.run('watch')
     for (let round = 1; round <= cuts; round++) {
       const heal = fleet.cut((from, to) => [from, to].includes(web.host.ip))
-      const [results] = await Promise.all([web.request('raise'), sleep(CUT_MS).then(heal)])
+      const [results] = await Promise.all([web.run('raise'), sleep(CUT_MS).then(heal)])
       t.same(results, Array(30).fill(round), `every call succeeds once in cut ${round}`)
       const expected = Array(30).fill(String(round))
       const endsAt = fleet.now() + CATCH_UP_MS
-      while (fleet.now() < endsAt && String(await web.request('shown')) !== String(expected))
+      while (fleet.now() < endsAt && String(await web.run('shown')) !== String(expected))
         await sleep(100)
-      t.same(await web.request('shown'), expected, 'every watcher shows the new value')
+      t.same(await web.run('shown'), expected, 'every watcher shows the new value')
       await fleet.recover()
     }
   } finally {

@@ -4,11 +4,9 @@ import { createRequire } from 'node:module'
 import { joinCluster } from 'gyre'
 import { Entity, entities, memoryStore } from 'gyre/entities'
 import { postgresStore } from 'gyre/postgres'
+import { report, serveCommands } from '../serve-commands.js'
 
 const [id, bind, seeds, database] = process.argv.slice(2)
-// If the parent has disconnected, this process is about to exit, so a failed send does not matter.
-const send = (message) => process.send(message, () => {})
-const log = (text) => send({ log: text })
 
 class List extends Entity {
   state = []
@@ -27,18 +25,18 @@ function createStore() {
   const { Pool } = createRequire(import.meta.url)('pg')
   const timeouts = { connectionTimeoutMillis: 2_000, query_timeout: 5_000 }
   const pool = new Pool({ connectionString: database, max: 5, ...timeouts })
-  pool.on('error', (error) => log(error.message))
+  pool.on('error', (error) => report(error.message))
   return postgresStore({ query: (text, values) => pool.query(text, values) })
 }
 
 async function start() {
   // Every member warns that it has no encryption key, which would only clutter the journal.
-  const warn = ({ event }, message) => event === 'open' || log(message)
+  const warn = ({ event }, message) => event === 'open' || report(message)
   const logger = { info() {}, warn, error: warn }
   // The profile `local` detects a failure in about a second, so short faults cause failovers.
   const options = { id, bind, seeds: seeds.split(','), profile: 'local', logger }
   const cluster = await joinCluster(options)
-  cluster.on('fault', ({ code, message }) => log(`${code}: ${message}`))
+  cluster.on('fault', ({ code, message }) => report(`${code}: ${message}`))
   const lists = entities(cluster, 'lists', List, { store: createStore(), ring: { slots: 64 } })
   return { cluster, lists }
 }
@@ -69,11 +67,4 @@ const COMMANDS = {
 }
 
 const started = start()
-process.on('message', async ({ request, command, args }) => {
-  try {
-    send({ request, result: await COMMANDS[command](await started, ...args) })
-  } catch (error) {
-    send({ request, error: `${error.code}: ${error.message}` })
-  }
-})
-process.on('disconnect', () => process.exit())
+serveCommands(async (command, args) => COMMANDS[command](await started, ...args))

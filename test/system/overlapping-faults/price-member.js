@@ -2,6 +2,7 @@
 // whose id is "web" hosts nothing.
 import { joinCluster } from 'gyre'
 import { Entity, entities } from 'gyre/entities'
+import { serveCommands } from '../serve-commands.js'
 
 const [id, bind, seeds] = process.argv.slice(2)
 const KEYS = Array.from({ length: 30 }, (_, index) => `price-${index}`)
@@ -51,11 +52,4 @@ const COMMANDS = {
 }
 
 const started = start()
-process.on('message', async ({ request, command, args }) => {
-  try {
-    process.send({ request, result: await COMMANDS[command](await started, ...args) })
-  } catch (error) {
-    process.send({ request, error: `${error.code}: ${error.message}` })
-  }
-})
-process.on('disconnect', () => process.exit())
+serveCommands(async (command, args) => COMMANDS[command](await started, ...args))

@@ -3,7 +3,7 @@
 import t from 'tap'
 import { withoutNamespaces } from '../../support/namespace.js'
 import { until } from '../../support/until.js'
-import { untilAgreed } from './member-process.js'
+import { untilAgreed } from './views.js'
 import { PrivateInternet } from './private-internet.js'
 
 const CRASHES = 50

@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { joinCluster } from 'gyre'
 import { Entity, EntityTask, entities, memoryStore } from 'gyre/entities'
 import { openSwarm } from 'gyre/hyperswarm'
+import { serveCommands } from '../serve-commands.js'
 
 const { id, secret, bootstrap, hasRandomKey, ...direct } = JSON.parse(process.argv[2])
 
@@ -138,13 +139,6 @@ const commands = {
   leave: () => cluster.leave(),
 }
 
-process.on('message', async ({ number, name, args }) => {
-  try {
-    process.send({ number, value: await commands[name](...args) })
-  } catch (error) {
-    process.send({ number, error: String(error) })
-  }
-})
-process.on('disconnect', () => process.exit(1)).send('ready')
+serveCommands((command, args) => commands[command](...args))
 // Only the cluster keeps this process running, so a leave must let it exit.
 process.channel.unref()
