@@ -44,7 +44,7 @@ function loadProgram(): TypeScript.Program {
 }
 
 const program = loadProgram()
-const checker = program.getTypeChecker()
+export const checker: TypeScript.TypeChecker = program.getTypeChecker()
 
 /** Returns the node to which the doc comment of a declaration is attached. */
 function statementOf(declaration: TypeScript.Declaration): TypeScript.Node {
@@ -52,7 +52,7 @@ function statementOf(declaration: TypeScript.Declaration): TypeScript.Node {
   return isPartOfList ? declaration.parent.parent : declaration
 }
 
-function isInternal({ declarations = [] }: TypeScript.Symbol): boolean {
+export function isInternal({ declarations = [] }: TypeScript.Symbol): boolean {
   return declarations.some((one) => 'internal' in docCommentOf(statementOf(one)).tags)
 }
 
