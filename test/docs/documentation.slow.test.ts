@@ -35,7 +35,10 @@ function differences(actual: readonly string[], expected: readonly string[]): st
   ]
 }
 
-const documents = [...readdirSync('.'), ...listFiles('docs')].filter((file) => file.endsWith('.md'))
+const folderIndexes = ['bench', 'examples', 'extras', 'test'].map((folder) => `${folder}/README.md`)
+const documents = [...readdirSync('.'), ...listFiles('docs'), ...folderIndexes].filter((file) =>
+  file.endsWith('.md'),
+)
 const codeFiles = ['lib', 'sim', 'page', 'test', 'bench', 'examples', 'proto']
   .flatMap(listFiles)
   .filter((file) => /\.(tsx?|m?js|proto)$/.test(file))
