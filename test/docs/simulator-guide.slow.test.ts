@@ -31,7 +31,9 @@ function runPlan(t, files) {
   return run(process.execPath, ['main.js'], { cwd })
 }
 
-t.test("the guide's test detects a lost write, and a service that does not work", async (t) => {
+t.test("the guide's test detects a lost write, a hanging handler and a dead service", async (t) => {
+  const hanging = REPAIRED_CART.replace('response.writeHead(503).end()', '{}')
+  await t.rejects(runPlan(t, { 'cart.js': hanging }), { stderr: /POST \/item-\d+ hangs/ })
   await t.rejects(runPlan(t, {}), { stderr: /item-\d+ was lost/ })
   await t.rejects(runPlan(t, { 'cart.js': '' }), {
     stderr: /AssertionError.*no write was acknowledged/,
