@@ -25,8 +25,10 @@ export function nonceOf(count: number, seconds: number = 0): Buffer {
     'the nonce counter to be an integer that fits in 48 bits',
     count,
   )
-  const nonce = Buffer.alloc(NONCE_BYTES)
+  // A pooled buffer is already outside the heap, where the cipher needs it.
+  const nonce = Buffer.allocUnsafe(NONCE_BYTES)
   nonce.writeUInt32BE(seconds, 0)
+  nonce.writeUInt16BE(0, 4)
   nonce.writeUIntBE(count, NONCE_BYTES - 6, 6)
   return nonce
 }

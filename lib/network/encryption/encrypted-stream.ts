@@ -1,18 +1,9 @@
+import { invariant } from '../../base/invariant.js'
 import type { Stream } from '../transport/index.js'
-import { deriveKey, nonceOf, decrypt, encrypt } from './aes-gcm.js'
+import { ConnectionCipher, type ConnectionCipherDeps, isPlaintext } from './connection-cipher.js'
 import type { DropReason } from './datagram-cipher.js'
-import type { Key, Keyring } from './keyring.js'
 
-/**
- * The frame formats of an encrypted connection:
- *
- *     0x00  key id (4)  salt (16)  ciphertext, tag      the first frame in each direction
- *     0x01  ciphertext, tag                             every later frame
- */
-const HELLO = 0
-const MORE = 1
-const SALT_BYTES = 16
-const HELLO_BYTES = 5 + SALT_BYTES
+type Consume = Parameters<Stream['receive']>[1]
 
 /** Callbacks for falling back to plaintext with a peer that has no keys. */
 export interface PlaintextFallback {
@@ -26,12 +17,10 @@ export interface PlaintextFallback {
 }
 
 /** The dependencies of an `EncryptedStream`, which the member's transport provides. */
-export interface EncryptedStreamDeps {
+export interface EncryptedStreamDeps extends ConnectionCipherDeps {
   readonly inner: Stream
-  readonly keyring: Keyring
-  /** The cluster name, which is authenticated with every message. */
-  readonly clusterName: Buffer
-  readonly random: () => number
+  /** Whether `inner` may be given plaintext to encrypt, which no code of the user may see. */
+  readonly allowsRecords?: boolean | undefined
   /** Called for each frame that is dropped, so that the transport can count it. */
   readonly onDropped: (why: DropReason) => void
   /**
@@ -44,10 +33,12 @@ export interface EncryptedStreamDeps {
 }
 
 /**
- * Encrypts the messages of a connection. The initiator's first message uses a key derived from the
- * initiator's salt. The response and all later messages use keys derived from both sides' salts, so
- * they cannot be replayed on another connection. An attacker can replay a captured first message,
- * but cannot read the response or send further messages.
+ * Encrypts the messages of a connection. An attacker can replay a captured first message, but cannot
+ * read the response or send further messages.
+ *
+ * Each message costs a cipher object, which takes longer than the rest of a small request. If both
+ * sides support records, this class therefore hands its cipher to the inner stream after the peer's
+ * first frame, and that stream encrypts each write once.
  *
  * If a plaintext fallback is configured and the peer responds that it has no keys, the initiator
  * opens a new connection and resends its messages in plaintext.
@@ -56,20 +47,15 @@ export class EncryptedStream implements Stream {
   private readonly deps: EncryptedStreamDeps
   private inner: Stream
   private isClosed = false
-  private readonly isInitiator: boolean
+  private readonly cipher: ConnectionCipher
+  /** Whether the inner stream has taken over the cipher, and therefore carries plaintext messages. */
+  private isDelegated = false
   /**
    * The messages that were sent before the first response arrived. They are kept in case they must
    * be resent in plaintext.
    */
   private unanswered: Uint8Array[] = []
   isClear = false
-  private key: Key | undefined
-  private ourSalt: Buffer | undefined
-  private theirSalt: Buffer | undefined
-  /** The keys of all messages but the first. Deriving a key costs more than encrypting a message. */
-  private sessionKeys: Readonly<Record<'initiator' | 'responder', Buffer>> | undefined
-  private sent = 0
-  private received = 0
   private readonly waiting: Uint8Array[] = []
 
   /**
@@ -79,8 +65,8 @@ export class EncryptedStream implements Stream {
   constructor(deps: EncryptedStreamDeps, keyId: string | undefined) {
     this.deps = deps
     this.inner = deps.inner
-    this.isInitiator = keyId !== undefined
-    if (keyId !== undefined) this.key = deps.keyring.find(keyId)
+    const offersRecords = deps.allowsRecords === true && deps.inner.useCipher !== undefined
+    this.cipher = new ConnectionCipher(deps, keyId, offersRecords)
   }
 
   /**
@@ -88,64 +74,76 @@ export class EncryptedStream implements Stream {
    * because their key depends on the responder's salt.
    */
   send(message: Uint8Array, isLast?: boolean): void {
-    if (this.isClear) return this.inner.send(message, isLast)
-    if (this.deps.fallback?.reconnect && this.received === 0) this.unanswered.push(message)
-    this.encrypt(message, isLast)
+    const { cipher, inner } = this
+    if (this.isClear) return inner.send(message, isLast)
+    // The responder's first frame carries its salt, and cannot be a record.
+    if (this.isDelegated) return inner.send(message, isLast || cipher.sent === 0)
+    if (this.deps.fallback?.reconnect && cipher.received === 0) this.unanswered.push(message)
+    const frame = cipher.encrypt([message])
+    if (frame === undefined) this.waiting.push(message)
+    else inner.send(frame, isLast)
   }
 
-  private encrypt(message: Uint8Array, isLast?: boolean): void {
-    const { inner } = this
-    const { clusterName } = this.deps
-    const first = this.ourSalt === undefined
-    this.ourSalt ??= this.newSalt()
-    const { key, ourSalt } = this
-    if (key === undefined) return
-    const id = Buffer.from(key.id, 'hex')
-    const head = first ? Buffer.concat([Buffer.of(HELLO), id, ourSalt]) : Buffer.of(MORE)
-    const messageKey = this.keyForMessage(key, this.isInitiator, this.sent)
-    if (messageKey === undefined) this.waiting.push(message)
-    else {
-      const context = Buffer.concat([head, clusterName])
-      const nonce = nonceOf(this.sent++)
-      inner.send(encrypt({ key: messageKey, nonce, context }, head, message), isLast)
-    }
+  receive(timeoutMs: number, consume?: Consume): Promise<Uint8Array | undefined> {
+    return this.isDelegated ? this.inner.receive(timeoutMs, consume) : this.receiveFrame(timeoutMs)
   }
 
-  async receive(timeoutMs: number): Promise<Uint8Array | undefined> {
+  receiveBuffered(): Uint8Array | undefined {
+    return this.isDelegated ? this.inner.receiveBuffered?.() : undefined
+  }
+
+  private async receiveFrame(timeoutMs: number): Promise<Uint8Array | undefined> {
     const { onDropped, fallback } = this.deps
-    const { inner } = this
+    const { cipher, inner } = this
     const frame = await inner.receive(timeoutMs)
     if (frame === undefined || this.isClear) return frame
+    const isFirst = cipher.received === 0
     // Check for a refusal before decrypting. Refusals are sent in plaintext, because they mean that
     // the two sides have no key in common.
-    const refusedUs = this.isInitiator && this.received === 0 ? readRefusal(frame) : undefined
+    const refusedUs = cipher.isInitiator && isFirst ? readRefusal(frame) : undefined
     if (refusedUs !== undefined) {
       return refusedUs.reason === REASONS[NOT_SEALED] && fallback?.reconnect
         ? this.retryInPlaintext(fallback.reconnect, timeoutMs)
         : frame
     }
-    if (!this.isInitiator && this.received === 0 && fallback && frame[0] > MORE) {
+    if (!cipher.isInitiator && isFirst && fallback && isPlaintext(frame)) {
       this.isClear = true
       return frame
     }
-    const plaintext = this.decryptFrame(frame)
-    if (plaintext !== undefined && this.isReplay()) {
-      onDropped('replay')
-      inner.close()
-      return undefined
+    const message = cipher.decrypt(frame)?.[0]
+    if (message === undefined) {
+      onDropped(isPlaintext(frame) ? 'unsealed' : 'key')
+      if (!cipher.isInitiator && isFirst)
+        inner.send(refusal(isPlaintext(frame) ? UNSEALED : UNKNOWN_KEY))
+    } else if (isFirst && this.isReplay()) onDropped('replay')
+    else {
+      if (isFirst) this.finishHandshake()
+      return message
     }
-    if (plaintext !== undefined) {
-      if (this.received === 1) fallback?.onPeerKnown?.(true)
-      this.unanswered = []
-      for (const message of this.waiting.splice(0)) this.encrypt(message)
-      return plaintext
-    }
-    const isPlaintext = frame[0] > MORE
-    onDropped(isPlaintext ? 'unsealed' : 'key')
-    if (!this.isInitiator && this.received === 0)
-      inner.send(refusal(isPlaintext ? UNSEALED : UNKNOWN_KEY))
     inner.close()
     return undefined
+  }
+
+  /**
+   * Runs when the peer's first frame has been authenticated. No other read is in flight then, so
+   * every frame is decrypted by exactly one of the two streams.
+   */
+  private finishHandshake(): void {
+    const { cipher, deps } = this
+    deps.fallback?.onPeerKnown?.(true)
+    this.unanswered = []
+    this.isDelegated = cipher.hasRecords
+    if (this.isDelegated) {
+      this.inner.useCipher?.({
+        encrypt(messages) {
+          const frame = cipher.encrypt(messages)
+          DEV: invariant(frame !== undefined, 'the keys to be known after the handshake')
+          return frame
+        },
+        decrypt: (frame) => cipher.decrypt(frame) ?? void deps.onDropped('key'),
+      })
+    }
+    for (const message of this.waiting.splice(0)) this.send(message)
   }
 
   private async retryInPlaintext(
@@ -193,52 +191,8 @@ export class EncryptedStream implements Stream {
    * seen before.
    */
   private isReplay(): boolean {
-    if (this.isInitiator || this.received > 1) return false
-    return !this.deps.recordSalt((this.theirSalt as Buffer).toString('latin1'))
-  }
-
-  private decryptFrame(frame: Uint8Array): Uint8Array | undefined {
-    const first = this.received === 0
-    if (frame[0] !== (first ? HELLO : MORE) || (first && frame.length < HELLO_BYTES))
-      return undefined
-    if (first) {
-      this.key ??= this.deps.keyring.find(Buffer.from(frame.subarray(1, 5)).toString('hex'))
-      this.theirSalt = Buffer.from(frame.subarray(5, HELLO_BYTES))
-    }
-    const key = this.key && this.keyForMessage(this.key, !this.isInitiator, this.received)
-    if (key === undefined) return undefined
-    const headBytes = first ? HELLO_BYTES : 1
-    const context = Buffer.concat([frame.subarray(0, headBytes), this.deps.clusterName])
-    const text = decrypt({ key, nonce: nonceOf(this.received), context }, headBytes, frame)
-    if (text !== undefined) this.received++
-    return text
-  }
-
-  /**
-   * Derives the key for message number `count` in the given direction. Returns undefined if a
-   * required salt has not arrived yet.
-   */
-  private keyForMessage(key: Key, fromInitiator: boolean, count: number): Buffer | undefined {
-    const [initiatorSalt, responderSalt] = this.isInitiator
-      ? [this.ourSalt, this.theirSalt]
-      : [this.theirSalt, this.ourSalt]
-    if (initiatorSalt === undefined) return undefined
-    if (fromInitiator && count === 0) return deriveKey(key.bytes, initiatorSalt, 'stream open')
-    if (responderSalt === undefined) return undefined
-    if (this.sessionKeys === undefined) {
-      const salts = Buffer.concat([initiatorSalt, responderSalt])
-      this.sessionKeys = {
-        initiator: deriveKey(key.bytes, salts, 'stream on'),
-        responder: deriveKey(key.bytes, salts, 'stream answer'),
-      }
-    }
-    return fromInitiator ? this.sessionKeys.initiator : this.sessionKeys.responder
-  }
-
-  private newSalt(): Buffer {
-    const newSalt = Buffer.alloc(SALT_BYTES)
-    for (let at = 0; at < SALT_BYTES; at += 4) newSalt.writeInt32LE(this.deps.random(), at)
-    return newSalt
+    const { isInitiator, theirSalt } = this.cipher
+    return !isInitiator && !this.deps.recordSalt((theirSalt as Buffer).toString('latin1'))
   }
 }
 

@@ -45,6 +45,11 @@ interface EncryptedTransportDeps {
    * specifies whether plaintext datagrams carry a checksum.
    */
   readonly mixed?: { readonly checksums: boolean } | undefined
+  /**
+   * Whether connections may encrypt whole writes. A custom transport must not, because a wrapper
+   * around one of its connections would then see plaintext.
+   */
+  readonly allowsRecords?: boolean
 }
 
 /**
@@ -129,13 +134,14 @@ export class EncryptedTransport implements Transport {
    */
   private wrap(inner: Stream, keyId: string | undefined, clear?: PlaintextFallback): Stream {
     const { name } = this
-    const { keyring, runtime } = this.deps
+    const { keyring, runtime, allowsRecords } = this.deps
     const random = (): number => runtime.random()
     const refused = (why: DropReason): void => this.countDrop(why)
     const isNew = (salt: string): boolean => this.salts.record(salt)
     return new EncryptedStream(
       {
         inner,
+        allowsRecords,
         keyring,
         clusterName: name,
         random,

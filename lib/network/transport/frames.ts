@@ -14,7 +14,7 @@ export const LENGTH_PREFIX_BYTES = 4
 
 /** Returns a copy of the message with a 4-byte big-endian length prefix. */
 export function frame(message: Uint8Array): Buffer {
-  return frameAll([message], LENGTH_PREFIX_BYTES + message.length)
+  return joinMessages([message])
 }
 
 /** Returns the length prefix for a message. */
@@ -24,11 +24,10 @@ export function lengthPrefix(message: Uint8Array): Buffer {
   return head
 }
 
-/**
- * Concatenates messages, each with its length prefix. `bytes` is the total size including the
- * prefixes.
- */
-export function frameAll(messages: readonly Uint8Array[], bytes: number): Buffer {
+/** Concatenates messages, each with its length prefix. */
+export function joinMessages(messages: readonly Uint8Array[]): Buffer {
+  let bytes = 0
+  for (const message of messages) bytes += LENGTH_PREFIX_BYTES + message.length
   const all = Buffer.allocUnsafe(bytes)
   let at = 0
   for (const message of messages) {
@@ -37,6 +36,20 @@ export function frameAll(messages: readonly Uint8Array[], bytes: number): Buffer
     at += LENGTH_PREFIX_BYTES + message.length
   }
   return all
+}
+
+/**
+ * Reverses `joinMessages`. Returns undefined unless the bytes consist of one or more whole messages.
+ */
+export function splitMessages(all: Buffer): Uint8Array[] | undefined {
+  const messages: Uint8Array[] = []
+  let end = 0
+  while (end + LENGTH_PREFIX_BYTES <= all.length) {
+    const begin = end + LENGTH_PREFIX_BYTES
+    end = begin + all.readUInt32BE(end)
+    messages.push(all.subarray(begin, end))
+  }
+  return end === all.length && end > 0 ? messages : undefined
 }
 
 /**

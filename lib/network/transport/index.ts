@@ -20,4 +20,6 @@ export { bindUdp, type DatagramSocket, type Sockets } from './udp-transport.js'
 /** @internal */
 export { CheckedTransport, withChecksum, withoutChecksum } from './checked-transport.js'
 /** @internal */
+export { joinMessages, splitMessages } from './frames.js'
+/** @internal */
 export { openServer } from './udp-transport.js'

@@ -3,9 +3,9 @@ import { performance } from 'node:perf_hooks'
 import { clearTimeout, setImmediate, setTimeout } from 'node:timers'
 import type { OnReadOpts, Socket } from 'node:net'
 import { isLoopback } from '../../base/endpoint.js'
-import { FrameReader, LENGTH_PREFIX_BYTES, frameAll, lengthPrefix } from './frames.js'
+import { FrameReader, LENGTH_PREFIX_BYTES, frame, joinMessages, lengthPrefix } from './frames.js'
 import { ReceiveQueue } from './receive-queue.js'
-import type { Stream } from './transport.js'
+import type { Stream, WriteCipher } from './transport.js'
 
 /**
  * How long to wait for the peer to close its side of the connection after the last write has been
@@ -90,7 +90,12 @@ export class TcpStream implements Stream {
   private readonly socket: Socket
   private readonly reader: FrameReader
   private readonly arrivals = new ReceiveQueue()
+  private cipher: WriteCipher | undefined
+  /** The messages of the latest decrypted frame that have not been delivered yet. */
+  private decrypted: Uint8Array[] = []
   private closed = false
+  /** Whether an invalid frame has arrived, after which the peer's FIN proves nothing. */
+  private isDamaged = false
   /** The messages waiting for the next write, and their total size including length prefixes. */
   private batch: Uint8Array[] = []
   private batchBytes = 0
@@ -128,14 +133,14 @@ export class TcpStream implements Stream {
       socket.read(0)
     })
     socket.on('end', () => {
-      this.isFinished = true
+      this.isFinished = !this.isDamaged
       this.arrivals.end()
     })
     socket.on('close', () => this.arrivals.end())
     // Treat a socket error as the end of the connection. A pending `receive` resolves to undefined,
     // because callers do not need the specific error.
     socket.on('error', ({ code }: NodeJS.ErrnoException) => {
-      this.isFinished ||= isResetClean && code === 'ECONNRESET'
+      this.isFinished ||= isResetClean && code === 'ECONNRESET' && !this.isDamaged
       this.arrivals.end()
     })
   }
@@ -176,12 +181,25 @@ export class TcpStream implements Stream {
     this.write()
   }
 
+  useCipher(cipher: WriteCipher): void {
+    const { arrivals } = this
+    this.write()
+    this.cipher = cipher
+    const frames: Uint8Array[] = []
+    for (let next = arrivals.shift(); next; next = arrivals.shift()) frames.push(next)
+    for (const next of frames) {
+      const messages = cipher.decrypt(next)
+      if (messages === undefined) return this.rejectFrame()
+      for (const message of messages) arrivals.put(message)
+    }
+  }
+
   private write(): void {
-    const { socket, batch, batchBytes } = this
+    const { socket, batch, cipher } = this
     if (batch.length === 0) return
     this.batch = []
     this.batchBytes = 0
-    socket.write(frameAll(batch, batchBytes))
+    socket.write(cipher ? frame(cipher.encrypt(batch)) : joinMessages(batch))
     this.enforceBufferLimit()
   }
 
@@ -192,9 +210,10 @@ export class TcpStream implements Stream {
   private writeLong(message: Uint8Array): void {
     const { socket } = this
     this.write()
+    const payload = this.cipher?.encrypt([message]) ?? message
     socket.cork()
-    socket.write(lengthPrefix(message))
-    socket.write(message)
+    socket.write(lengthPrefix(payload))
+    socket.write(payload)
     socket.uncork()
     this.enforceBufferLimit()
   }
@@ -313,9 +332,9 @@ export class TcpStream implements Stream {
 
   private deliver(): void {
     for (let count = 0; !this.closed; count++) {
-      const next = this.reader.next()
+      const next = this.nextMessage()
       if (next === undefined) return
-      if (next === null) return this.destroy()
+      if (next === null) return this.rejectFrame()
       this.receivedCount++
       if (this.consume && count > 0 && performance.now() >= this.sliceEndsAt)
         this.consume = undefined
@@ -323,5 +342,25 @@ export class TcpStream implements Stream {
       this.consume = undefined
       this.arrivals.put(next)
     }
+  }
+
+  /** Returns undefined if more bytes are needed, and null if the next frame is invalid. */
+  private nextMessage(): Uint8Array | undefined | null {
+    const { cipher, reader } = this
+    if (cipher === undefined) return reader.next()
+    if (this.decrypted.length === 0) {
+      const next = reader.next()
+      if (!next) return next
+      this.decrypted = cipher.decrypt(next) ?? []
+    }
+    return this.decrypted.shift() ?? null
+  }
+
+  /** Breaks the connection. The reader still receives the messages before the invalid frame. */
+  private rejectFrame(): void {
+    this.closed = this.isDamaged = true
+    this.isFinished = false
+    this.destroy()
+    this.arrivals.end()
   }
 }

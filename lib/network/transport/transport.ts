@@ -125,6 +125,13 @@ export interface Receiver {
   stream(stream: Stream): void
 }
 
+/** @internal Encrypts each write of a connection as one frame. */
+export interface WriteCipher {
+  encrypt(messages: readonly Uint8Array[]): Uint8Array
+  /** Returns the messages of the next frame, or undefined if the frame is not authentic. */
+  decrypt(frame: Uint8Array): Uint8Array[] | undefined
+}
+
 /**
  * A connection between two members that delivers messages of up to 16 MiB reliably and in order.
  */
@@ -164,6 +171,11 @@ export interface Stream {
    * not batch its writes can omit this method.
    */
   flush?(): void
+  /**
+   * @internal Encrypts all later messages, and decrypts all frames that have not been read yet. No
+   * read may be in flight.
+   */
+  useCipher?(cipher: WriteCipher): void
   /** The peer's IP address, if the transport knows it. */
   readonly peerIp?: string | undefined
   /**
