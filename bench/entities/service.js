@@ -1,5 +1,5 @@
 import { fork } from 'node:child_process'
-import { randomUUID } from 'node:crypto'
+import { randomBytes, randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { NODE_WITH_SQLITE } from '../../test/support/runtimes.js'
 import { freePort, sleep } from '../report.js'
@@ -75,11 +75,20 @@ export class Service {
   #arrivals = { calls: 0, errors: [] }
 
   /** `system` names a store or a peer in member.js, and `address` is the address of its server. */
-  constructor({ system, address, workload = 'log', types, build = CURRENT_BUILD, flags }) {
+  constructor({
+    system,
+    address,
+    workload = 'log',
+    types,
+    build = CURRENT_BUILD,
+    flags,
+    isEncrypted,
+  }) {
     this.build = build
     this.#flags = flags
     const name = `bench-${randomUUID().slice(0, 8)}`
-    this.#options = { system, address, workload, types, cluster: name, type: name }
+    const keys = isEncrypted ? randomBytes(32).toString('base64') : undefined
+    this.#options = { system, address, workload, types, keys, cluster: name, type: name }
   }
 
   /** Starts the processes. A single process has no seeds, so it does not wait for other members. */

@@ -26,7 +26,7 @@ export async function checkEntityRollout(
   const server = system === 'postgres' ? await startPostgres() : undefined
   t.teardown(() => server?.stop())
 
-  const options = { system, address: server?.url, build: old }
+  const options = { system, address: server?.url, build: old, isEncrypted: true }
   await withService(options, MEMBERS, async (service: any) => {
     /** Replaces the oldest member, and waits only until its successor is ready. */
     const replace = async (stop: 'leave' | 'kill', keepsIdentity: boolean): Promise<void> => {
