@@ -66,7 +66,7 @@ function isPortable(file) {
 
 /** The tests that CI runs with the previous release, and the release check with the older releases. */
 const FOR_EACH_RELEASE = `
-  entities entity-messages programs rolling.alone rolling-balance rolling-entities.alone stored types`
+  encryption entities entity-messages programs rolling.alone rolling-balance rolling-entities.alone stored types`
   .trim()
   .split(' ')
   .map((name) => `test/released/${name}.test.ts`)
