@@ -206,7 +206,9 @@ t.test(
 )
 
 t.test('no lock file pins a registry host', async (t) => {
-  const extras = readdirSync('extras').map((name) => `extras/${name}`)
+  const extras = readdirSync('extras')
+    .filter((name) => name !== 'README.md')
+    .map((name) => `extras/${name}`)
   const lockFiles = ['.', 'site', 'bench/peers', ...extras].map(
     (folder) => `${folder}/package-lock.json`,
   )
