@@ -47,7 +47,7 @@ gyre also loses after its first idle period, which is the worse end of its range
     part: 'writes',
     peers: ['redlock'],
     note: `The memory store keeps two copies, so the fair comparison is redlock with a replica. The second row shows the cost of a
-[small young generation](../guides/capacity.md#size-the-memory).`,
+[small young generation](../guides/capacity.md#details-of-memory-use).`,
   },
   {
     heading: 'What does a job cost with equal safety?',
