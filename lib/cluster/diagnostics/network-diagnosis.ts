@@ -100,10 +100,11 @@ interface PathTestResult extends Reached {
  * - The failure detector and `PeerDialer` show which peers need fallback paths. Those peers are
  *   then tested.
  * - The roster and the network interfaces reveal duplicate and lost addresses.
+ * - The HTTP adapter adds the peer ports that it cannot reach.
  */
 export class NetworkDiagnosis {
-  /** The current faults, with the most serious first. */
-  present: readonly NetworkFault[] = []
+  private diagnosed: readonly NetworkFault[] = []
+  private readonly portFaults = new Set<NetworkFault>()
   private readonly deps: NetworkDiagnosisDeps
   /** The test results for members that appeared to be reachable only over a fallback path. */
   private readonly pathTests = new Map<string, PathTestResult>()
@@ -130,6 +131,26 @@ export class NetworkDiagnosis {
     this.wallSeconds = this.wallSecondsNow()
     this.endpoint = node.table.endpoint(node.self)
     this.addresses = this.addressesNow()
+  }
+
+  /** The current faults, with the most serious first. The port faults of a member share one entry. */
+  get present(): readonly NetworkFault[] {
+    if (this.portFaults.size === 0) return this.diagnosed
+    const all = [...this.diagnosed]
+    for (const fault of this.portFaults) {
+      const at = all.findIndex(({ code, member }) => code === fault.code && member === fault.member)
+      if (at < 0) all.push(fault)
+      else all[at] = { ...fault, sentence: `${all[at].sentence}; also, ${fault.sentence}` }
+    }
+    return all
+  }
+
+  /** Reports that an adapter cannot reach its own port on a member. Returns a function that ends the fault. */
+  addPortFault(member: string, sentence: string): () => void {
+    const fault = { code: 'NO_STREAMS', member, sentence } as const
+    this.portFaults.add(fault)
+    this.reportStart(fault)
+    return () => void (this.portFaults.delete(fault) && this.reportEnd(fault))
   }
 
   /** Re-evaluates the faults if an evaluation is due. Call this after each engine input. */
@@ -161,7 +182,7 @@ export class NetworkDiagnosis {
       roster.version + probesRelayed + probesFailed + dialer.detours + reachability.questions
     if (signs !== this.signsSeen) this.signsAt = now
     this.signsSeen = signs
-    const isClear = this.present.length + this.pathTests.size + rings.refusers.length === 0
+    const isClear = this.diagnosed.length + this.pathTests.size + rings.refusers.length === 0
     return (
       isClear &&
       reachability.isSure &&
@@ -173,17 +194,21 @@ export class NetworkDiagnosis {
 
   /** Updates the list of faults, and reports the faults that have appeared or cleared. */
   private updateFaults(): void {
+    const before = this.diagnosed
+    this.diagnosed = this.diagnose()
+    for (const fault of without(this.diagnosed, before)) this.reportStart(fault)
+    for (const fault of without(before, this.diagnosed)) this.reportEnd(fault)
+  }
+
+  private reportStart({ code, member, sentence }: NetworkFault): void {
     const { notifier } = this.deps
-    const before = this.present
-    this.present = this.diagnose()
-    for (const { code, member, sentence } of without(this.present, before)) {
-      notifier.fault(new GyreError(code, sentence))
-      if (notifier.hasFaultListener)
-        notifier.log('info', { event: 'network', code, member }, sentence)
-    }
-    for (const { code, member, sentence } of without(before, this.present)) {
-      notifier.log('info', { event: 'network', code, member }, `resolved: ${sentence}`)
-    }
+    notifier.fault(new GyreError(code, sentence))
+    if (notifier.hasFaultListener)
+      notifier.log('info', { event: 'network', code, member }, sentence)
+  }
+
+  private reportEnd({ code, member, sentence }: NetworkFault): void {
+    this.deps.notifier.log('info', { event: 'network', code, member }, `resolved: ${sentence}`)
   }
 
   private diagnose(): NetworkFault[] {
@@ -236,7 +261,7 @@ export class NetworkDiagnosis {
     if (clocks.length === 0 || !clocks.every(([, seconds]) => isClockSkewed(seconds))) return []
     // A single peer is not enough to tell whose clock is wrong, so keep the previous result. If the
     // peer's clock is wrong, the peer reports the skew itself.
-    if (clocks.length < Math.min(2, others.length)) return this.present.filter(isSkew)
+    if (clocks.length < Math.min(2, others.length)) return this.diagnosed.filter(isSkew)
     const names = clocks.map(([id]) => id).join(' and ')
     const [[, seconds]] = clocks
     const apart = `${formatDuration(seconds)} ${seconds > 0 ? 'behind' : 'ahead of'} the clock`
@@ -342,7 +367,7 @@ export class NetworkDiagnosis {
     return others.flatMap(({ id: member, state, endpoint, rings }): NetworkFault[] => {
       // Keep a suspect member's existing faults until it refutes the suspicion or is declared
       // faulty.
-      if (state === 'suspect') return this.present.filter((fault) => fault.member === member)
+      if (state === 'suspect') return this.diagnosed.filter((fault) => fault.member === member)
       const { port } = splitEndpoint(endpoint)
       if (dialer.hasStandby(member)) {
         const help = `correct that member's advertised address, or open its port ${port}`

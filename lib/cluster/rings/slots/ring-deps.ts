@@ -55,6 +55,8 @@ export interface RingDeps {
   readonly background: BackgroundScheduler
   /** Syncs with the seeds that are not live members. */
   readonly contactSeeds: () => void
+  /** See `NetworkDiagnosis.addPortFault`. */
+  readonly addPortFault: (member: string, sentence: string) => () => void
   readonly roster: MemberRoster
   readonly isolation: IsolationDetector
   readonly processes: Pick<ProcessTracker, 'lostMembers' | 'stateOf' | 'survivalOf'>
