@@ -103,13 +103,15 @@ declare module '../entity-store.js' {
   interface EntityStore { builtInOpen?: EntityStore['open'] | undefined }
 }`,
   )
-  // The only other exception is the HTTP adapter, which must follow the ring's rules for repeating a request.
+  // The only other exception is the HTTP adapter, which must follow the ring's rules for repeating a request,
+  // and which reports an unreachable peer port as a network fault.
   const exception = join(dir, 'lib/adapters/http/exception.ts')
   writeFileSync(
     exception,
     `import type { IsolationCheck } from '../../base/crash-limit.js'
 declare module '../../cluster/rings/ring-peers.js' {
   interface RingPeers extends IsolationCheck {
+    addPortFault(member: string, sentence: string): () => void
     processState(id: string, instance: string): string
     wasBlockedSince(id: string, time: number): boolean
   }
@@ -123,10 +125,10 @@ declare module '../../cluster/rings/cluster-ring.js' {
   const users = new Set((await compile()).match(/lib\/\S+\.ts(?=\(\d+,\d+\): error)/g))
   t.same(
     [...users],
-    ['fetch-on-ring', 'owner-search', 'response-watch'].map(
+    ['fetch-on-ring', 'owner-search', 'peer-paths', 'response-watch'].map(
       (name) => `lib/adapters/http/${name}.ts`,
     ),
-    'only three files need the exception',
+    'only four files need the exception',
   )
   writeFileSync(
     join(dir, 'lib/adapters/http/bad.ts'),

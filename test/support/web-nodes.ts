@@ -6,12 +6,18 @@ import {
   type HttpHandler,
   type HttpOnRingOptions,
 } from '../../lib/adapters/http/index.js'
+import { NO_PORT } from '../../lib/adapters/http/peer-addresses.js'
 import {
   joinCluster,
   type Cluster,
   type ClusterOptions,
   type ClusterRing,
 } from '../../lib/index.js'
+
+/** Whether the members reach each other only through tunnels. */
+const HAS_TUNNELS = Boolean(process.env.HTTP_TUNNELS)
+/** The options of a test that needs `addressOf`, or a connection that outlasts a member's leave. */
+export const DIRECT_ONLY = { skip: HAS_TUNNELS && 'this test needs a direct connection' }
 
 /** A member that serves HTTP on a ring. */
 export interface WebNode {
@@ -47,7 +53,10 @@ export async function webNode(
     server.close()
   })
   const ring = cluster.ring('web', { slots: 64, drainMs })
-  const listener = httpOnRing(ring, { keyOf, addressOf, ...options }, handler)
+  const isTunnelled = HAS_TUNNELS && options.addressOf === undefined
+  const reach = isTunnelled ? { server } : { addressOf }
+  const listener = httpOnRing(ring, { keyOf, ...reach, ...options }, handler)
+  if (isTunnelled) ring.peers.handle('http-address', () => Buffer.from(NO_PORT))
   server.on('request', listener)
   server.on('upgrade', listener.upgrade)
   return { cluster, ring, server, port }

@@ -49,7 +49,8 @@ export interface HttpOnRingOptions {
   /**
    * The port on which this member accepts the requests that other members forward, unless
    * `addressOf` is set. The port is opened on the member's `bind` address. Choose a fixed port if a
-   * firewall separates the members. The value 0 selects a free port. Range 0…65,535.
+   * firewall separates the members, because requests use a tunnel while the port is unreachable. The
+   * value 0 selects a free port. Range 0…65,535.
    * @default 0
    */
   readonly peerPort?: number | undefined

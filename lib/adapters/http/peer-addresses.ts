@@ -5,6 +5,8 @@ import type { ClusterRing, Member } from '../../index.js'
  * the host at which the member's cluster port is reached.
  */
 const TOPIC = 'http-address'
+/** The response of a member that has no peer port, and that accepts only tunnels. */
+export const NO_PORT = ':0'
 
 /** Makes this member's HTTP address available to the other members. */
 export function publishAddress(ring: ClusterRing, address: () => string | Promise<string>): void {
@@ -15,6 +17,8 @@ interface KnownAddress {
   /** The member's incarnation when the address was requested. Undefined if it must be refreshed. */
   incarnation: number | undefined
   readonly address: Promise<string | undefined>
+  /** The latest address that the member has provided. */
+  latest: string | undefined
 }
 
 /** Requests and caches the HTTP addresses that the other members of a ring have published. */
@@ -42,10 +46,21 @@ export class PeerAddresses {
       if (this.ring.peers.live(other) === undefined) this.known.delete(other)
     const address = this.request(member).then((fresh) => {
       if (fresh === undefined) this.doubt(id)
+      else entry.latest = fresh
       return fresh ?? before?.address
     })
-    this.known.set(id, { incarnation, address })
+    const entry: KnownAddress = { incarnation, address, latest: before?.latest }
+    this.known.set(id, entry)
     return address
+  }
+
+  /** Returns the live member whose address has the given `host` as a URL, which omits the port 80. */
+  memberAt(host: string): { readonly id: string; readonly address: string } | undefined {
+    for (const [id, { latest: address }] of this.known) {
+      if (address === undefined || this.ring.peers.live(id) === undefined) continue
+      if (new URL(`http://${address}`).host === host) return { id, address }
+    }
+    return undefined
   }
 
   /** Causes a member's address to be requested again, because the member may have a new port. */

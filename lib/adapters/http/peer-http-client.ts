@@ -19,6 +19,7 @@ import {
 } from './headers.js'
 import { ResponseWatch } from './response-watch.js'
 import { PeerAddresses, isAddress } from './peer-addresses.js'
+import { PeerPaths } from './peer-paths.js'
 import { hashKey } from '../../rings/placement/index.js'
 
 /** A request that is being forwarded to another member. */
@@ -59,6 +60,8 @@ export class PeerHttpClient {
   private readonly ring: ClusterRing
   /** The application's `addressOf` function, or the cache of published addresses. */
   private readonly addresses: ((member: Member) => string) | PeerAddresses
+  /** Undefined with `addressOf`, whose connections are always direct. */
+  private readonly paths: PeerPaths | undefined
   readonly agent: Agent
   readonly responses: ResponseWatch
   private readonly scheme: string
@@ -77,7 +80,8 @@ export class PeerHttpClient {
     this.responses = new ResponseWatch(ring)
     this.addresses = addressOf ?? new PeerAddresses(ring)
     this.scheme = tls === undefined ? 'http' : 'https'
-    const connect = tls && connectorOf(tls)
+    if (this.addresses instanceof PeerAddresses) this.paths = new PeerPaths(ring, this.addresses)
+    const connect = tls ? connectorOf(tls) : this.paths?.connect
     this.agent = new Agent({ ...(connect && { connect }), ...RESPONSE_LIMITS })
   }
 
@@ -104,7 +108,7 @@ export class PeerHttpClient {
     const headers = forwardedRequestHeaders(request, token, body)
     headers.push(HASH_HEADER, `${hashKey(key)}`)
     return {
-      origin: `${this.scheme}://${address}`,
+      origin: this.paths?.originOf(owner.id, address) ?? `${this.scheme}://${address}`,
       // Use a fixed server name. Otherwise, undici would open a separate connection for each
       // distinct `Host` header.
       servername: address,

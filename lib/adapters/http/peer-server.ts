@@ -7,6 +7,7 @@ import { GyreError, errorMessage } from '../../base/error.js'
 import type { ClusterRing } from '../../index.js'
 import { MISDIRECTED, PEER_HEADER, ownerHeader } from './headers.js'
 import { ThrottledFaultReporter } from './throttled-fault-reporter.js'
+import { acceptTunnels } from './tunnels.js'
 import { endUnread, writeResponseHead } from './upgrade-router.js'
 
 /**
@@ -14,7 +15,7 @@ import { endUnread, writeResponseHead } from './upgrade-router.js'
  * limits of the application's server.
  */
 const LIMITS = { maxHeaderSize: 131_072, headersTimeout: 60_000, requestTimeout: 0 }
-/** How long idle connections stay open after the ring has closed. */
+/** How long idle connections and tunnels stay open after the ring has closed. */
 const LINGER_MS = 250
 /**
  * The headers of the response to a request without this member's token. A member that has an
@@ -31,7 +32,8 @@ export interface ForwardingTarget {
 /**
  * An HTTP server for the requests that other members forward. The application's own port cannot
  * serve this purpose, because several processes may share it. The server listens only where the
- * member itself listens, accepts only requests from members, and closes with the ring.
+ * member itself listens, accepts only requests from members, and closes with the ring. It also
+ * serves the tunnels of members that cannot reach its port.
  */
 export class PeerServer {
   private readonly ring: ClusterRing
@@ -59,11 +61,14 @@ export class PeerServer {
     this.server.on('error', (cause) => this.report(cause))
     // The ring can close while the port is still being opened.
     this.server.on('listening', () => this.closeWithRing())
-    ring.once('closed', () => this.closeWithRing())
-    void this.port()
+    const closeTunnels = acceptTunnels(ring, (socket) => this.server.emit('connection', socket))
+    ring.once('closed', () => {
+      this.closeWithRing()
+      setTimeout(closeTunnels, LINGER_MS).unref()
+    })
   }
 
-  /** Resolves with the port, or with undefined if it cannot be opened. The next call then retries. */
+  /** Opens the port, and resolves with its number. After a failure, the next call retries. */
   port(): Promise<number | undefined> {
     return (this.listening ??= new Promise((resolve) => {
       const { server } = this

@@ -4,7 +4,7 @@ import { GyreError } from '../../base/error.js'
 import { attached } from '../../base/package-copies.js'
 import type { ClusterRing } from '../../index.js'
 import type { HttpHandler, HttpOnRingOptions } from './listener-options.js'
-import { publishAddress } from './peer-addresses.js'
+import { NO_PORT, publishAddress } from './peer-addresses.js'
 import { type ForwardingTarget, PeerServer } from './peer-server.js'
 
 /** Returns whether a ring has a `PeerServer`, and the `server` option that it was created with. */
@@ -43,13 +43,6 @@ function problemOf(
     if ((peerPort ?? server) === undefined) return undefined
     return 'peerPort and server have no effect when addressOf is set; remove them, or remove addressOf'
   }
-  if (isSwarmAddress(ring.peers.boundEndpoint)) {
-    return (
-      'HTTP requests and WebSockets cannot be routed to this member, because only the swarm can reach it;' +
-      ' use ring.forward, entities and watch, which work over the swarm.' +
-      ' If the members can reach each other directly, set addressOf, or pass nat: false to openSwarm'
-    )
-  }
   if (tls !== undefined) {
     return 'tls requires addressOf, because peerPort serves plain HTTP; set addressOf to the address of your HTTPS server'
   }
@@ -85,6 +78,9 @@ export function makeReachable(
           upgrade: (...upgrade) => server.emit('upgrade', ...upgrade) || upgrade[1].destroy(),
         }
   const peerServer = new PeerServer(ring, peerPort, target)
+  // A member that only the swarm can reach has no address on which to listen.
+  if (isSwarmAddress(ring.peers.boundEndpoint)) return publishAddress(ring, () => NO_PORT)
+  void peerServer.port()
   publishAddress(ring, async () => {
     const port = await peerServer.port()
     return port === undefined ? '' : `:${port}`

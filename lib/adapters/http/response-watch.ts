@@ -2,6 +2,7 @@ import { performance } from 'node:perf_hooks'
 import { clearInterval, setInterval } from 'node:timers'
 import type { ClusterRing, Member, RingKey } from '../../index.js'
 import { CHECK_MS, PathMonitor } from './path-monitor.js'
+import { isTunnel } from './peer-paths.js'
 
 /** The interval for checking that the members with pending responses are still alive. */
 const POLL_MS = 100
@@ -56,6 +57,8 @@ interface WithdrawalProbe {
  * - The path of a stream has broken.
  * - The owner has lost its TCP traffic, and has given up its slots. A sent write keeps waiting,
  *   because the owner may still complete it.
+ *
+ * A tunnel needs no probes for the last two cases, because its link has pings of its own.
  */
 export class ResponseWatch {
   private readonly ring: ClusterRing
@@ -133,7 +136,7 @@ export class ResponseWatch {
     const { ring, probes } = this
     const isLost = new Map<string, boolean>()
     for (const [one, { id, origin, key }] of this.inFlight) {
-      if (!one.mayFollowSlot || ring.closed) continue
+      if (!one.mayFollowSlot || ring.closed || isTunnel(origin)) continue
       if (!isLost.has(id)) isLost.set(id, this.probeIfWithdrawn(id, origin))
       const hasMoved = isLost.get(id) && (ring.owner(key)?.member.id ?? id) !== id
       if (hasMoved) one.abort(`member "${id}" is unreachable, and has given up its slots`)
@@ -165,7 +168,7 @@ export class ResponseWatch {
     const { paths } = this
     const hasReceived = new Map<string, boolean>()
     for (const [{ streamedBytes }, awaited] of this.inFlight) {
-      if (streamedBytes === undefined) continue
+      if (streamedBytes === undefined || isTunnel(awaited.origin)) continue
       const isActive = streamedBytes !== awaited.streamedBytes
       hasReceived.set(awaited.origin, hasReceived.get(awaited.origin) || isActive)
       awaited.streamedBytes = streamedBytes

@@ -20,6 +20,7 @@ import { type ListenerDeps, otherOwner, runIfOwner } from './listener-options.js
 import { OwnerSearch } from './owner-search.js'
 import type { ForwardingOptions } from './peer-http-client.js'
 import type { PendingResponse } from './response-watch.js'
+import { TunnelSocket } from './tunnel-socket.js'
 import { UpgradedConnection, endUpgraded, hasAnswered } from './upgraded-connection.js'
 
 /**
@@ -250,6 +251,12 @@ export class UpgradeRouter {
         },
         onRequestUpgrade: (_controller, status, headers, upgraded) => {
           ownerSocket = upgraded
+          if (upgraded instanceof TunnelSocket) {
+            upgraded.once(
+              'end',
+              () => upgraded.linkEnd?.reason === 'lost' && this.disconnectClient(),
+            )
+          }
           joinSockets({ socket, head: this.head, upgrade }, upgraded, status, headers)
           settle(true)
         },

@@ -14,7 +14,7 @@ import { agent, ask } from '../../support/ask.js'
 import { echo, mounted } from './frameworks.js'
 import { raw } from '../../support/raw.js'
 import { until } from '../../support/until.js'
-import { pathOf, webNode, webNodes, type WebNode } from '../../support/web-nodes.js'
+import { DIRECT_ONLY, pathOf, webNode, webNodes, type WebNode } from '../../support/web-nodes.js'
 import '../../support/children.js'
 
 // Tests the HTTP data that one member forwards to another, comparing it byte for byte where
@@ -191,7 +191,7 @@ t.test('a 304 response may have a Content-Length header', async (t) => {
   for (const { port } of all) t.same(await ask(port, 'GET', path), { status: 304, body: '' })
 })
 
-t.test('a member that has left finishes its in-flight responses', async (t) => {
+t.test('a member that has left finishes its in-flight responses', DIRECT_ONLY, async (t) => {
   let isInFlight = false
   const answer = () => async (_incoming: unknown, response: ServerResponse) => {
     isInFlight = true
@@ -205,7 +205,7 @@ t.test('a member that has left finishes its in-flight responses', async (t) => {
   t.same(await asked, { status: 200, body: 'whole' })
 })
 
-t.test('a member that has left still forwards requests', async (t) => {
+t.test('a member that has left still forwards requests', DIRECT_ONLY, async (t) => {
   const all = await webNodes(t, 2, (id) => (_incoming, response) => response.end(id))
   const [{ cluster, ring, port }, other] = all
   const path = pathOf(ring, 'm1')
@@ -278,38 +278,44 @@ function certificate(dir: string): { readonly cert: Buffer; readonly key: Buffer
   return { cert: readFileSync(cert), key: readFileSync(key) }
 }
 
-t.test('members forward requests over TLS with client certificates', { skip }, async (t) => {
-  const pair = certificate(t.testdir())
-  const tls = { ca: pair.cert, ...pair }
-  const all = await webNodes(t, 2, (id) => (_incoming, response) => void response.end(id), { tls })
-  // Each server accepts only clients that present a certificate.
-  const servers = all.map(({ server }) => {
-    const [listener] = server.listeners('request')
-    const options = { ...tls, requestCert: true, rejectUnauthorized: true }
-    return createTls(options, listener as never)
-  })
-  const ports = await Promise.all(
-    servers.map(async (server) => {
-      await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve))
-      return (server.address() as AddressInfo).port
-    }),
-  )
-  t.teardown(() => servers.forEach((server) => (server.closeAllConnections(), server.close())))
-  const addresses = [`localhost:${ports[0]}`, `127.0.0.1:${ports[1]}`]
-  all.forEach(({ cluster }, i) => cluster.setMeta(Buffer.from(addresses[i])))
-  const seen = (by: number, of: number): string => {
-    return Buffer.from(all[by].cluster.member(`m${of}`)?.meta ?? '').toString()
-  }
-  await until(() => seen(0, 1) === addresses[1] && seen(1, 0) === addresses[0])
-  const agent = new Agent({ connect: { ...tls, checkServerIdentity: () => undefined } })
-  for (const [i, owner] of ['m1', 'm0'].entries()) {
-    const url = `https://127.0.0.1:${ports[i]}${pathOf(all[0].ring, owner)}`
-    // A member's certificate is checked against the member's address, not against the Host header.
-    const answer = await request(url, { dispatcher: agent, headers: { host: 'shop.example' } })
-    t.same([answer.statusCode, await answer.body.text()], [200, owner])
-  }
-  await agent.close()
-})
+t.test(
+  'members forward requests over TLS with client certificates',
+  { skip: skip || DIRECT_ONLY.skip },
+  async (t) => {
+    const pair = certificate(t.testdir())
+    const tls = { ca: pair.cert, ...pair }
+    const all = await webNodes(t, 2, (id) => (_incoming, response) => void response.end(id), {
+      tls,
+    })
+    // Each server accepts only clients that present a certificate.
+    const servers = all.map(({ server }) => {
+      const [listener] = server.listeners('request')
+      const options = { ...tls, requestCert: true, rejectUnauthorized: true }
+      return createTls(options, listener as never)
+    })
+    const ports = await Promise.all(
+      servers.map(async (server) => {
+        await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve))
+        return (server.address() as AddressInfo).port
+      }),
+    )
+    t.teardown(() => servers.forEach((server) => (server.closeAllConnections(), server.close())))
+    const addresses = [`localhost:${ports[0]}`, `127.0.0.1:${ports[1]}`]
+    all.forEach(({ cluster }, i) => cluster.setMeta(Buffer.from(addresses[i])))
+    const seen = (by: number, of: number): string => {
+      return Buffer.from(all[by].cluster.member(`m${of}`)?.meta ?? '').toString()
+    }
+    await until(() => seen(0, 1) === addresses[1] && seen(1, 0) === addresses[0])
+    const agent = new Agent({ connect: { ...tls, checkServerIdentity: () => undefined } })
+    for (const [i, owner] of ['m1', 'm0'].entries()) {
+      const url = `https://127.0.0.1:${ports[i]}${pathOf(all[0].ring, owner)}`
+      // A member's certificate is checked against the member's address, not against the Host header.
+      const answer = await request(url, { dispatcher: agent, headers: { host: 'shop.example' } })
+      t.same([answer.statusCode, await answer.body.text()], [200, owner])
+    }
+    await agent.close()
+  },
+)
 
 t.test('requests from an HTTP/2 client are forwarded', async (t) => {
   const slow = { now: false, asked: 0, gone: 0 }

@@ -6,7 +6,7 @@ import { simulate } from '../../../sim/index.js'
 import { agent, ask } from '../../support/ask.js'
 import { sessions } from '../../examples/sessions.js'
 import { until } from '../../support/until.js'
-import { pathOf, webNodes } from '../../support/web-nodes.js'
+import { DIRECT_ONLY, pathOf, webNodes } from '../../support/web-nodes.js'
 
 // Tests HTTP services on a ring over real sockets, and the visit counter in real processes.
 
@@ -48,39 +48,43 @@ t.test('httpOnRing', async (t) => {
     t.match(await ask(port, 'GET', '/x'), { status: 503 })
   })
 
-  t.test('a request for an unreachable owner fails with 503 after timeoutMs', async (t) => {
-    const hangs = { now: false }
-    const answer = (id: string) => (_incoming: unknown, response: ServerResponse) => {
-      if (!hangs.now) response.end(id)
-    }
-    const all = await webNodes(t, 2, answer, { timeoutMs: 1_500, keptBytes: 10 })
-    const [{ ring, port }, other] = all
-    const path = pathOf(ring, 'm1')
-    t.same(await ask(port, 'POST', path, 'x'), { status: 200, body: 'm1' })
-    other.server.closeAllConnections()
-    await new Promise((resolve) => other.server.close(resolve))
-    const late = { status: 503, body: 'no owner of the key accepted the request in time\n' }
-    const faults: string[] = []
-    all[0].cluster.on('fault', ({ code, message }) => void faults.push(`${code} ${message}`))
-    t.same(await ask(port, 'GET', path), late)
-    t.same(
-      await ask(port, 'POST', path, 'x'.repeat(50)),
-      late,
-      'a request with a body also fails with 503',
-    )
-    t.equal(faults.length, 1, 'the fault is reported once in 10 s')
-    const slot = `slot ${ring.slotOf(path)} of ring "web"`
-    t.match(
-      faults[0],
-      `UNOWNED no owner of ${slot} accepted the request within 1500 ms: "m1" could not be`,
-    )
-    await other.cluster.leave()
-    t.same(
-      await ask(port, 'POST', path, 'x'.repeat(50)),
-      { status: 200, body: 'm0' },
-      'the request is handled locally after the owner has left',
-    )
-  })
+  t.test(
+    'a request for an unreachable owner fails with 503 after timeoutMs',
+    DIRECT_ONLY,
+    async (t) => {
+      const hangs = { now: false }
+      const answer = (id: string) => (_incoming: unknown, response: ServerResponse) => {
+        if (!hangs.now) response.end(id)
+      }
+      const all = await webNodes(t, 2, answer, { timeoutMs: 1_500, keptBytes: 10 })
+      const [{ ring, port }, other] = all
+      const path = pathOf(ring, 'm1')
+      t.same(await ask(port, 'POST', path, 'x'), { status: 200, body: 'm1' })
+      other.server.closeAllConnections()
+      await new Promise((resolve) => other.server.close(resolve))
+      const late = { status: 503, body: 'no owner of the key accepted the request in time\n' }
+      const faults: string[] = []
+      all[0].cluster.on('fault', ({ code, message }) => void faults.push(`${code} ${message}`))
+      t.same(await ask(port, 'GET', path), late)
+      t.same(
+        await ask(port, 'POST', path, 'x'.repeat(50)),
+        late,
+        'a request with a body also fails with 503',
+      )
+      t.equal(faults.length, 1, 'the fault is reported once in 10 s')
+      const slot = `slot ${ring.slotOf(path)} of ring "web"`
+      t.match(
+        faults[0],
+        `UNOWNED no owner of ${slot} accepted the request within 1500 ms: "m1" could not be`,
+      )
+      await other.cluster.leave()
+      t.same(
+        await ask(port, 'POST', path, 'x'.repeat(50)),
+        { status: 200, body: 'm0' },
+        'the request is handled locally after the owner has left',
+      )
+    },
+  )
 
   t.test(
     'a request is handled locally with its body if its slot arrives after the body was read',

@@ -113,7 +113,7 @@ t.test('only unsent requests and unanswered reads leave an owner without TCP', a
     ask('unsentUpgrade', KINDS.upgrade)
     while (rings[OWNER].owned.length > 0) await world.sleep(100)
     // An unsent request can spend 5 s on requesting the owner's address again.
-    await world.sleep(8_000)
+    await world.sleep(10_000)
     t.same(outcomes, { ...WAITING, ...REPEATED_READS, unsentPost: 200, unsentUpgrade: 101 })
   })
 })

@@ -1,13 +1,10 @@
 import t from 'tap'
-import { httpOnRing } from '../../../lib/adapters/http/index.js'
 import { newHyperswarm } from '../../../lib/adapters/hyperswarm/hyperswarm-package.js'
 import { HyperswarmAdapter, openSwarm } from '../../../lib/adapters/hyperswarm/index.js'
 import { PeerConnection } from '../../../lib/adapters/hyperswarm/peer-connection.js'
 import { PeerTable } from '../../../lib/adapters/hyperswarm/peer-table.js'
 import { addressOf } from '../../../lib/adapters/hyperswarm/swarm-address.js'
 import { TopicLookup } from '../../../lib/adapters/hyperswarm/topic-lookup.js'
-import { Entity, entities } from '../../../lib/entities/index.js'
-import { entitySockets } from '../../../lib/entities/sockets/server/index.js'
 import { joinCluster } from '../../../lib/index.js'
 import { until } from '../../support/until.js'
 import { MockSwarm, connected, keyOf } from './mock-swarm.js'
@@ -192,24 +189,4 @@ t.test('an outage of the DHT is reported, and the key is registered again', asyn
   swarm.server.relayAddresses.push('node')
   lookup.checkDht()
   t.strictSame([lookup.failures(), reports, swarm.registrations], [[], 1, 5])
-})
-
-t.test('HTTP and WebSocket routing reject a member that only the swarm can reach', async (t) => {
-  class Room extends Entity {
-    state = {}
-  }
-  for (const nat of [true, false]) {
-    const { transport } = new HyperswarmAdapter(new MockSwarm(), keyOf(0), nat)
-    const cluster = await joinCluster({ transport, keys: keyOf(1) })
-    t.teardown(() => cluster.close())
-    const [ring, rooms] = [cluster.ring('web'), entities(cluster, 'rooms', Room)]
-    for (const setUp of [
-      (more: object) => httpOnRing(ring, { keyOf: () => 'a', ...more }, () => {}),
-      (more: object) => entitySockets(rooms, { keyOf: () => 'a', ...more }),
-    ]) {
-      if (nat)
-        t.throws(() => setUp({}), { code: 'BAD_OPTION', message: /forward, entities and watch/ })
-      t.doesNotThrow(() => setUp(nat ? { addressOf: () => '127.0.0.1:1' } : {}))
-    }
-  }
 })

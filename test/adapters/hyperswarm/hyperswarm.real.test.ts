@@ -1,12 +1,20 @@
+import { once } from 'node:events'
+import { createServer } from 'node:http'
 import { createRequire } from 'node:module'
+import { buffer } from 'node:stream/consumers'
 import t, { type Test } from 'tap'
+import { WebSocket } from 'ws'
+import { httpOnRing } from '../../../lib/adapters/http/index.js'
 import {
   HyperswarmAdapter,
   type SwarmOptions,
   openSwarm,
 } from '../../../lib/adapters/hyperswarm/index.js'
-import { joinCluster, type Cluster, type ClusterOptions } from '../../../lib/index.js'
+import { Entity, entities } from '../../../lib/entities/index.js'
+import { entitySockets } from '../../../lib/entities/sockets/server/index.js'
+import { joinCluster, newKey, type Cluster, type ClusterOptions } from '../../../lib/index.js'
 import { until } from '../../support/until.js'
+import { pathOf } from '../../support/web-nodes.js'
 import { MockSwarm } from './mock-swarm.js'
 
 const require = createRequire(import.meta.url)
@@ -81,6 +89,49 @@ t.test('members with and without NAT find each other through a topic', async (t)
   await clusters[3].close()
   await until(() => clusters.slice(0, 3).every(({ members }) => members.length === 3), 60_000)
   t.equal(hidden.stats.socketErrors, 0)
+})
+
+t.test('members that only the swarm can reach forward a large POST and a WebSocket', async (t) => {
+  class Room extends Entity {
+    state = {}
+    onConnect() {}
+    onMessage(socket, message) {
+      socket.send(`echo ${message}`)
+    }
+  }
+  const open = await testnet(t)
+  const [keys, keyOf] = [newKey(), ({ url }) => url]
+  const start = async (id: string) => {
+    const { transport, seeds } = open()
+    const protocol = { mtuBytes: 1_000, reconnectMs: 1_000 }
+    const cluster = await joinCluster({ id, keys, transport, seeds: [seeds], protocol })
+    const [ring, rooms] = [cluster.ring('web', { slots: 8 }), entities(cluster, 'rooms', Room)]
+    const server = createServer(
+      httpOnRing(ring, { keyOf }, async (request, response) => {
+        response.end(`${id} ${(await buffer(request)).length}`)
+      }),
+    )
+    t.teardown(() => cluster.close().then(() => server.close().closeAllConnections()))
+    server.on('upgrade', entitySockets(rooms, { keyOf })).listen(0, '127.0.0.1')
+    await once(server, 'listening')
+    return { cluster, rings: [ring, rooms.ring], host: `127.0.0.1:${server.address().port}` }
+  }
+  const members = await Promise.all(['m0', 'm1'].map(start))
+  const rings = members.flatMap((member) => member.rings)
+  await until(() => rings.every((ring) => ring.loads().size === 2), 60_000)
+  await Promise.all(rings.map((ring) => ring.settled()))
+  const [{ cluster, host }] = members
+
+  const post = { method: 'POST', body: Buffer.alloc(20e6) }
+  const response = await fetch(`http://${host}${pathOf(rings[0], 'm1')}`, post)
+  t.equal(await response.text(), 'm1 20000000')
+  const client = new WebSocket(`ws://${host}${pathOf(rings[1], 'm1')}`)
+  await once(client, 'open')
+  client.send('hello')
+  t.equal(String((await once(client, 'message'))[0]), 'echo hello')
+  client.close(1000)
+  t.equal((await once(client, 'close'))[0], 1000)
+  t.same(cluster.faults, [], 'a member without a peer port causes no network fault')
 })
 
 t.test('when two members use the same key seed, the earlier member shuts down', async (t) => {

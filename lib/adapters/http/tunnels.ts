@@ -1,0 +1,58 @@
+// Opens and accepts tunnels. A tunnel is a link that carries the bytes of one HTTP connection.
+import { attached } from '../../base/package-copies.js'
+import type { ClusterRing } from '../../index.js'
+import { TunnelSocket } from './tunnel-socket.js'
+
+const TOPIC = 'http-tunnel'
+/**
+ * The limit for all rings together. A connection between two members carries 4,096 links, and the
+ * tunnels of both directions must leave room for the links of entities.
+ */
+const MAX_TUNNELS_PER_PEER = 1_024
+
+/**
+ * Resolves once a member has accepted a new tunnel.
+ * @throws Error whose `cause` is the `reason` of the `LinkEnd`, if there is one
+ */
+export async function openTunnel({ peers }: ClusterRing, id: string): Promise<TunnelSocket> {
+  // All rings of a member share the object `tokens`.
+  const counts = attached(peers.tokens, 'tunnels', () => new Map<string, number>())
+  const count = counts.get(id) ?? 0
+  if (count >= MAX_TUNNELS_PER_PEER) throw new Error(`${count} tunnels to "${id}" are open`)
+  counts.set(id, count + 1)
+  const socket = new TunnelSocket(peers, (listener) => peers.openLink(id, TOPIC, listener)).ref()
+  socket.once('close', () => {
+    const left = (counts.get(id) ?? 1) - 1
+    if (left === 0) counts.delete(id)
+    else counts.set(id, left)
+  })
+  return new Promise((resolve, reject) => {
+    socket.once('connect', () => resolve(socket))
+    socket.on('error', ({ message }) =>
+      reject(new Error(message, { cause: socket.linkEnd?.reason })),
+    )
+  })
+}
+
+/**
+ * Passes the tunnels that members open to `serve`, until the ring closes. Returns a function that
+ * closes the open tunnels.
+ */
+export function acceptTunnels(
+  ring: ClusterRing,
+  serve: (socket: TunnelSocket) => void,
+): () => void {
+  const sockets = new Set<TunnelSocket>()
+  const stopAccepting = ring.peers.acceptLinks(TOPIC, (link) => {
+    const socket = new TunnelSocket(ring.peers, () => link)
+    if (ring.closed) return socket.destroy().listener
+    sockets.add(socket.once('close', () => sockets.delete(socket)))
+    socket.accept()
+    serve(socket)
+    return socket.listener
+  })
+  return () => {
+    for (const socket of sockets) socket.destroy()
+    stopAccepting()
+  }
+}
