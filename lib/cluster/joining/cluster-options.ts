@@ -222,10 +222,10 @@ export interface ClusterOptions {
   readonly signal?: AbortSignal | undefined
   /**
    * The cluster's encryption keys, each given as 32 bytes or in base64 (see `gyre keygen`). With
-   * keys, all traffic is encrypted and authenticated with AES-256-GCM. This member encrypts with
-   * the first key and accepts all of them, so that keys can be rotated at run time with
-   * `Cluster.keys`. Without keys, any process that can reach a member can join the cluster and
-   * accuse other members.
+   * keys, all traffic except forwarded HTTP is encrypted and authenticated with AES-256-GCM. This
+   * member encrypts with the first key and accepts all of them, so that keys can be rotated at run
+   * time with `Cluster.keys`. Without keys, any process that can reach a member can join the cluster
+   * and accuse other members.
    * @default none
    */
   readonly keys?: string | Uint8Array | readonly (string | Uint8Array)[] | undefined
