@@ -33,6 +33,19 @@ await withClients(async (clients) => {
   assert.equal(await valueOf(clients[0], 'select count(*) from pg_prepared_statements'), '0')
 })
 
+// A startup message may arrive in pieces.
+for (const bytes of [3, 20]) {
+  const faults = [{ kind: 'fragment', atMs: 0, forMs: 5, with: { bytes } }]
+  await simulate({ nodes: 1, faults, limitMs: 5_000 }, async (world) => {
+    servePglite(db).listen(5432, 'db.test')
+    await world.node(0).run(async () => {
+      const client = new Client('postgres://app@db.test/app')
+      await client.connect()
+      assert.equal(await valueOf(client, 'select 1'), 1)
+    })
+  })
+}
+
 // TypeORM's keys repeat, and do not conflict with the extension that normally provides them.
 const keys = () =>
   withClients(async ([client]) => {
