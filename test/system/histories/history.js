@@ -21,7 +21,7 @@ import pg from 'pg'
 import { NetworkNamespace } from '../../support/namespace.js'
 import { startPostgres } from '../../support/postgres.js'
 import { until } from '../../support/until.js'
-import { MemberProcess } from '../member-process.js'
+import { MemberProcess } from '../../support/member-process.js'
 
 const MEMBERS = 5
 /** Number of lists in each ring. */

@@ -7,7 +7,7 @@ import { redisGuard, sqlGuard } from 'gyre/guards'
 import { postgresLeases } from 'gyre/postgres'
 import { redisLeases } from 'gyre/redis'
 import pg from 'pg'
-import { report, serveCommands } from '../serve-commands.js'
+import { report, serveCommands } from '../../support/serve-commands.js'
 
 const { id, bind, seeds, dir, keys, generation, slots, voters, count, careless, postgres, redis } =
   JSON.parse(process.argv[2])

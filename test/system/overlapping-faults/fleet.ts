@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Test } from 'tap'
 import { NetworkNamespace } from '../../support/namespace.js'
 import type { PostgresServer } from '../../support/postgres.js'
-import { MemberProcess } from '../member-process.js'
+import { MemberProcess } from '../../support/member-process.js'
 
 const SUBNET = '10.79.0'
 export const DATABASE_IP: string = `${SUBNET}.254`

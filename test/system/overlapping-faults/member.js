@@ -4,7 +4,7 @@ import { createRequire } from 'node:module'
 import { joinCluster } from 'gyre'
 import { Entity, entities, memoryStore } from 'gyre/entities'
 import { postgresStore } from 'gyre/postgres'
-import { report, serveCommands } from '../serve-commands.js'
+import { report, serveCommands } from '../../support/serve-commands.js'
 
 const [id, bind, seeds, database] = process.argv.slice(2)
 

@@ -2,7 +2,7 @@
 // whose id is "web" hosts nothing.
 import { joinCluster } from 'gyre'
 import { Entity, entities } from 'gyre/entities'
-import { serveCommands } from '../serve-commands.js'
+import { serveCommands } from '../../support/serve-commands.js'
 
 const [id, bind, seeds] = process.argv.slice(2)
 const KEYS = Array.from({ length: 30 }, (_, index) => `price-${index}`)

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { joinCluster } from 'gyre'
 import { Entity, EntityTask, entities, memoryStore } from 'gyre/entities'
 import { openSwarm } from 'gyre/hyperswarm'
-import { serveCommands } from '../serve-commands.js'
+import { serveCommands } from '../../support/serve-commands.js'
 
 const { id, secret, bootstrap, hasRandomKey, ...direct } = JSON.parse(process.argv[2])
 

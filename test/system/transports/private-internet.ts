@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import type { Test } from 'tap'
 import { stopExample } from '../../support/example-process.js'
 import { NetworkNamespace } from '../../support/namespace.js'
-import { MemberProcess } from '../member-process.js'
+import { MemberProcess } from '../../support/member-process.js'
 
 /** How members reach each other: over UDP and TCP, over the swarm, or over the swarm behind NATs. */
 export type Setting = 'direct' | 'swarm' | 'nat'

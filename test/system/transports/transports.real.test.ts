@@ -4,7 +4,7 @@ import { withoutNamespaces } from '../../support/namespace.js'
 import { rounds } from '../../support/rounds.js'
 import { isSoak } from '../../support/soak.js'
 import { until } from '../../support/until.js'
-import type { MemberProcess } from '../member-process.js'
+import type { MemberProcess } from '../../support/member-process.js'
 import { untilAgreed, untilSettled } from './views.js'
 import { PrivateInternet, type Setting } from './private-internet.js'
 

@@ -1,7 +1,7 @@
 // Waits until the processes that run member.js report the expected view of the cluster.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { until } from '../../support/until.js'
-import type { MemberProcess } from '../member-process.js'
+import type { MemberProcess } from '../../support/member-process.js'
 
 const SLOTS = 32
 
