@@ -1,5 +1,6 @@
 import { GyreError } from '../../../base/error.js'
 import { IntegerMap } from '../../../base/integer-map.js'
+import { invariant } from '../../../base/invariant.js'
 import type { RingKey } from '../../../rings/placement/index.js'
 import { CoalescingTimer } from '../../../runtime/index.js'
 import type { SendProgress } from '../../messages/rpc-channel.js'
@@ -89,7 +90,11 @@ export class HungOwnerWatch {
   private check(): void {
     const { ring, ownerLookup } = this.deps.currentGeneration()
     for (const id of this.attempts.keys()) {
-      const attempt = this.attempts.get(id) as RemoteAttempt
+      const attempt = this.attempts.get(id)
+      DEV: invariant(
+        attempt !== undefined && !attempt.isWithdrawn,
+        'only attempts in flight to be watched',
+      )
       const { member, request, isSent } = attempt
       if (!this.mayFollowSlot(attempt)) continue
       const owner = ownerLookup.ownerOfSlot(ring.slotOf(request.key))?.member.id ?? member

@@ -1,4 +1,5 @@
 import { GyreError, errorMessage } from '../../../base/error.js'
+import { invariant } from '../../../base/invariant.js'
 import { type OptionSpecs, resolveOptions } from '../../../base/option-validation.js'
 import type { RingKey } from '../../../rings/placement/index.js'
 import {
@@ -86,6 +87,7 @@ export class LocalRouteHandler {
 
   /** Handles a request on a replica, because the key's owner is suspected of having failed. */
   handleAsReplica(call: RouteCall & Abortable): Uint8Array | Promise<Uint8Array> {
+    DEV: invariant(this.options.hedge === true, 'only a route with hedge to run without its slot')
     return this.handle({ ...call, own: undefined })
   }
 
@@ -129,6 +131,7 @@ export class LocalRouteHandler {
   }
 
   private async fail(request: HedgedRequest, cause: unknown): Promise<never> {
+    DEV: invariant(this.inFlight > 0, 'a call of the handler to finish once')
     this.inFlight--
     if (cause instanceof CallerVisibleError) throw cause
     const error = new GyreError('HANDLER_FAILED', errorMessage(cause), { cause })

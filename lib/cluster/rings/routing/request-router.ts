@@ -2,6 +2,7 @@ import * as envelope from '../../../network/wire/index.js'
 import { onAbort } from '../../../base/abort-listeners.js'
 import { CrashLimit, type IsolationCheck, type Process } from '../../../base/crash-limit.js'
 import { GyreError, type GyreErrorCode } from '../../../base/error.js'
+import { invariant } from '../../../base/invariant.js'
 import { type NamesOf, checkOptionNames, checkOption } from '../../../base/option-validation.js'
 import { RoomWaiters } from '../../../base/room-waiters.js'
 import { type RingKey, hashKey } from '../../../rings/placement/index.js'
@@ -302,6 +303,10 @@ export class RequestRouter {
 
   /** Sends the request to one member. */
   private attempt(to: string, request: OutboundRequest): Promise<envelope.ForwardReply> {
+    DEV: invariant(
+      request.idempotent || request.failure?.code !== 'CALL_LOST',
+      'only an idempotent request to be repeated after a loss',
+    )
     request.failure = undefined
     const reply = to === this.deps.id ? this.handleLocally(request) : this.sendToOwner(to, request)
     return request.abandoned?.race(reply) ?? reply
@@ -358,6 +363,10 @@ export class RequestRouter {
         reject(error)
       }
       const abandon = (error: GyreError): void => {
+        DEV: invariant(
+          request.idempotent || !progress.isSent,
+          'a sent request to be abandoned only if it is idempotent',
+        )
         if (progress.isSent) void (request.abandoned ??= new AbandonedAttempts()).add(reply)
         fail(error)
       }
@@ -465,11 +474,11 @@ export class RequestRouter {
   private crashError({ route, key, crashes }: OutboundRequest): GyreError {
     const slots = [this.deps.currentGeneration().ring.slotOf(key)]
     const problem = `a request on route "${route}" of ring "${this.name}" may have been handled, and is not retried`
-    const limit = crashes as CrashLimit
+    DEV: invariant(crashes !== undefined, 'only a request that has lost an owner to be in doubt')
     const advice = 'check whether the handler exhausts the memory, loops forever or exits'
-    const cause = limit.isUndecided(this.deps.peers)
-      ? limit.doubt
-      : `two members died or hung while it was in flight (${limit.names}); ${advice}`
+    const cause = crashes.isUndecided(this.deps.peers)
+      ? crashes.doubt
+      : `two members died or hung while it was in flight (${crashes.names}); ${advice}`
     return new GyreError('CALL_LOST', `${problem}, because ${cause}`, { ring: this.name, slots })
   }
 

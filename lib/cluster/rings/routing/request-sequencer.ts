@@ -1,4 +1,5 @@
 import { IntegerMap } from '../../../base/integer-map.js'
+import { invariant } from '../../../base/invariant.js'
 import type { Runtime } from '../../../runtime/index.js'
 
 /**
@@ -81,6 +82,7 @@ export class RequestSequencer {
    * earlier request as busy and then accept a later one, which would reorder them.
    */
   admit(ticket: RequestQueueEntry, target: string, window: number): boolean {
+    DEV: invariant(ticket.target === undefined, 'a request to have one attempt in flight')
     if (ticket.previous !== undefined && this.mustWait(ticket, target, window)) return false
     ticket.target = target
     ticket.isHeldByRoute = false
@@ -100,6 +102,10 @@ export class RequestSequencer {
    * new owner that gossip has not announced yet.
    */
   pause(ticket: RequestQueueEntry, ms: number): Promise<string | undefined> {
+    DEV: invariant(
+      ticket.target === undefined && ticket.wake === undefined,
+      'a request to pause once between two attempts',
+    )
     return new Promise((resolve) => {
       const wake = (hint?: string): void => {
         cancel()
@@ -115,6 +121,11 @@ export class RequestSequencer {
   /** Removes a request that has finished or has been overtaken. A second call does nothing. */
   leave(ticket: RequestQueueEntry): void {
     const { hash, previous, next } = ticket
+    DEV: invariant(
+      (previous === undefined || previous.next === ticket) &&
+        (next === undefined || next.previous === ticket),
+      'the queue of a key to be linked in both directions',
+    )
     ticket.previous = ticket.next = undefined
     if (previous !== undefined) previous.next = next
     if (next !== undefined) next.previous = previous
@@ -153,6 +164,10 @@ export class RequestSequencer {
       all++
       if (earlier.route === ticket.route) ofRoute++
     }
+    DEV: invariant(
+      all <= ticket.position,
+      'the position to be an upper bound on the earlier requests',
+    )
     ticket.position = all
     if (ofRoute < window) return false
     ticket.isHeldByRoute = true

@@ -1,5 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { IntegerMap } from '../../../base/integer-map.js'
+import { invariant } from '../../../base/invariant.js'
 import type { Abortable } from '../../../runtime/index.js'
 import { MAX_RUNS } from '../../../network/wire/index.js'
 
@@ -56,6 +57,7 @@ export class InFlightWorkTracker {
   }
 
   end(run: number): void {
+    DEV: invariant(this.active.get(run) !== undefined, 'a run to end once')
     this.active.delete(run)
   }
 

@@ -1,4 +1,5 @@
 import { GyreError } from '../../../base/error.js'
+import { invariant } from '../../../base/invariant.js'
 import { truncate } from '../../../base/truncate.js'
 import type { RingKey } from '../../../rings/placement/index.js'
 import type { Abortable } from '../../../runtime/index.js'
@@ -75,6 +76,10 @@ export class KeyLocks {
     // The lock is recorded before any user code runs, because that code may request the same lock.
     if (held === undefined) this.locks.set(id, lock)
     else await this.wait(lock, request, caller)
+    DEV: invariant(
+      this.locks.get(id) === lock && lock.holder === undefined,
+      'a lock to have one holder at a time',
+    )
     try {
       return await start(() => void (lock.holder = enclosingRunIds().at(-1)))
     } finally {
@@ -107,7 +112,7 @@ export class KeyLocks {
       const why = `${queueMax} requests are already waiting (queueMax)`
       throw this.error('BUSY', request, `is busy: ${why}`)
     }
-    const isNested = enclosingRunIds().includes(lock.holder as string)
+    const isNested = lock.holder !== undefined && enclosingRunIds().includes(lock.holder)
     // A run inherits the deadline of the request or run that started it, whereas a request has its
     // own deadline. If the lock is held by an enclosing run, the wait may be a deadlock, so every
     // enclosing deadline applies.
@@ -128,8 +133,9 @@ export class KeyLocks {
         resolve()
       }
       const giveUp = (): void => {
-        const { reason } = signals.find(({ aborted }) => aborted) as AbortSignal
-        fail(isNested ? this.deadlocked(request) : this.abandoned(request, reason))
+        const signal = signals.find(({ aborted }) => aborted)
+        DEV: invariant(signal !== undefined, 'only an abort to end the wait for a lock')
+        fail(isNested ? this.deadlocked(request) : this.abandoned(request, signal.reason))
       }
       const waiter = { request, grant, fail }
       if (signals.some(({ aborted }) => aborted)) return giveUp()

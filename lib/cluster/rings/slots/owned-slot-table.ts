@@ -1,3 +1,4 @@
+import { invariant } from '../../../base/invariant.js'
 import type { OwnershipProtocol, Term } from '../../../rings/ownership/index.js'
 import type { Runtime } from '../../../runtime/index.js'
 import type { InFlightWorkTracker } from './in-flight-work-tracker.js'
@@ -87,6 +88,10 @@ export class OwnedSlotTable {
   delete(own: OwnedSlot): void {
     const acquisition = this.acquisitions[own.slot]
     if (acquisition === undefined) return
+    DEV: invariant(
+      this.records.get(own.slot) === own,
+      'only the current record of a slot to be deleted',
+    )
     acquisition.records.delete(own)
     if (own.term >= (acquisition.released?.term ?? own.term)) acquisition.released = own
     this.acquisitions[own.slot] = undefined

@@ -1,3 +1,4 @@
+import { invariant } from '../../../base/invariant.js'
 import type { OwnershipProtocol, Reason, Term } from '../../../rings/ownership/index.js'
 import {
   CombinedAbortSignal,
@@ -154,6 +155,7 @@ export class OwnedSlot implements SlotContext {
 
   /** Increases the term without interrupting running work, which sees the new term. */
   raise(term: Term): void {
+    DEV: invariant(term >= this.term, 'the term of an owned slot never to decrease')
     this.term = term
     this.before?.raise(term)
   }
@@ -163,6 +165,7 @@ export class OwnedSlot implements SlotContext {
    * aborted.
    */
   outbid(term: Term): void {
+    DEV: invariant(term > this.term, 'a competing owner to be outbid with a higher term')
     const { current } = this
     this.current = undefined
     current?.end()

@@ -1,4 +1,5 @@
 import { GyreError } from '../../../base/error.js'
+import { invariant } from '../../../base/invariant.js'
 import { NO_MEMBER } from '../../../membership/core/index.js'
 import type {
   Conflict,
@@ -308,7 +309,9 @@ export class RingInstance implements SlotWork {
         this.ownershipDriver.drained(move, together)
       })
     }
-    this.drainer.handOff(this.ownSlots.of(slots), to, finish)
+    const owns = this.ownSlots.of(slots)
+    DEV: invariant(owns.length === slots.length, 'only owned slots to be drained')
+    this.drainer.handOff(owns, to, finish)
   }
 
   /**
@@ -385,7 +388,8 @@ export class RingInstance implements SlotWork {
     if (leavingMs >= LAST_FLIP_MS + 2 * this.deps.node.roundTripMs(NO_MEMBER)) return false
     const { claims } = this.ownership
     return [...this.announced].some(([slot, from]) => {
-      return [from, this.deps.id].includes(claims.holder(slot) as string)
+      const holder = claims.holder(slot)
+      return holder === from || holder === this.deps.id
     })
   }
 

@@ -1,9 +1,13 @@
+import { invariant } from '../../../base/invariant.js'
+
 /** Limits how many tasks run concurrently. Further tasks wait in the order of their arrival. */
 export class Semaphore {
+  private readonly permits: number
   private free: number
   private readonly queue: (() => void)[] = []
 
   constructor(permits: number) {
+    this.permits = permits
     this.free = permits
   }
 
@@ -12,6 +16,7 @@ export class Semaphore {
     if (this.free > 0) this.free--
     else await new Promise<void>((resolve) => void this.queue.push(resolve))
     return () => {
+      DEV: invariant(this.free < this.permits, 'each permit to be given back once')
       const next = this.queue.shift()
       if (next === undefined) this.free++
       else next()

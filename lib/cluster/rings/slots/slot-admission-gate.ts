@@ -1,3 +1,4 @@
+import { invariant } from '../../../base/invariant.js'
 import { type Abortable, isThenable, waitAtMost, type Runtime } from '../../../runtime/index.js'
 import { type InFlightWorkTracker, runInside } from './in-flight-work-tracker.js'
 
@@ -41,6 +42,11 @@ export class SlotAdmissionGate {
   get isOpen(): boolean {
     if (this.opening > 0 || this.packed) return false
     return !this.parked || this.activeRuns.isInsideLocalRun
+  }
+
+  /** Whether all runs are blocked, because the slot's state is being serialised or has been sent. */
+  get isPacked(): boolean {
+    return this.packed
   }
 
   /** Resolves when `isOpen` may have changed, or a run has ended. */
@@ -87,6 +93,8 @@ export class SlotAdmissionGate {
 
   /** Counts a run as in progress until the returned function is first called. */
   enter(): () => void {
+    DEV: invariant(this.opening === 0, 'no run to start before the state has been restored')
+    DEV: invariant(!this.packed, 'no run to start after the state has been serialised')
     const run = ++this.started
     let hasEnded = false
     this.active++
@@ -165,6 +173,10 @@ export class SlotAdmissionGate {
     const drains = (this.drains ??= new Set()).add(drain)
     await this.wait(endsAt, () => drain.left === 0)
     drains.delete(drain)
+    DEV: invariant(
+      drain.left >= 0 && drain.left <= this.active,
+      'a drain to count only runs in progress',
+    )
     return drain.left === 0
   }
 

@@ -1,3 +1,4 @@
+import { invariant } from '../../../base/invariant.js'
 import type { Reason } from '../../../rings/ownership/index.js'
 import { type Emitter, waitAtMost } from '../../../runtime/index.js'
 import type { OwnedSlot } from './owned-slot.js'
@@ -136,6 +137,10 @@ export class SlotDrainer {
     const { emitter, ownSlots } = this.deps
     const fresh = owns.filter((own) => !this.shutdowns.has(own))
     for (const own of fresh) {
+      DEV: invariant(
+        !own.isReleaseAnnounced || to === undefined,
+        'a slot to be handed off once in each period of ownership',
+      )
       own.isReleaseAnnounced = true
       own.leave(reason)
       if (ownSlots.workers.has(own)) own.abort(reason)
@@ -193,11 +198,8 @@ export class SlotDrainer {
       if (transfer !== undefined) await sender.reserve(transfer)
       const giveBack = transfer && (await this.sending.take())
       const isLast = isStuck || attemptsMs.length === 0 || runtime.now() >= sender.hurriesAt
-      const parkMs = isStuck
-        ? SHORT_RUNS_MS
-        : isLast
-          ? this.drainMs
-          : (attemptsMs.shift() as number)
+      const parkMs = isStuck ? SHORT_RUNS_MS : isLast ? this.drainMs : attemptsMs.shift()
+      DEV: invariant(parkMs !== undefined, 'an attempt that is not the last to have a time limit')
       if (isWanted()) await runs.quiesce(runtime.now() + parkMs)
       const isParked = isWanted() && (isLast || !runs.hasActiveRuns)
       if (isParked) await this.freezeAndSend(own, transfer)

@@ -1,3 +1,4 @@
+import { invariant } from '../../../base/invariant.js'
 import { type RunInContext, type Runtime, captureContext } from '../../../runtime/index.js'
 import { badOption } from '../../messages/message.js'
 import { TimedHookRunner } from './timed-hook-runner.js'
@@ -91,6 +92,10 @@ export class SlotFinalizers {
     why: Finalization,
     workEnded?: () => Promise<unknown>,
   ): Promise<boolean> {
+    DEV: invariant(
+      why.reason !== 'lost' || own.isGone,
+      'a lost slot to have ended before it is finalized',
+    )
     if (!this.hasHooks || this.finalized.has(own)) return false
     this.finalized.add(own)
     const earlier = Promise.all([this.pending.get(own.slot), workEnded?.()])

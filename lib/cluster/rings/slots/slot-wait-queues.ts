@@ -1,4 +1,5 @@
 import { AsyncResource } from 'node:async_hooks'
+import { invariant } from '../../../base/invariant.js'
 import type { Abortable } from '../../../runtime/index.js'
 import { abortedError } from '../../messages/message.js'
 
@@ -27,6 +28,10 @@ export class SlotWaitQueues {
     return new Promise((resolve, reject) => {
       const queue = this.queues.get(slot) ?? new Set()
       const leave = (): void => {
+        DEV: invariant(
+          this.queues.get(slot) === queue && queue.has(retry),
+          'waiting work to leave its queue once',
+        )
         queue.delete(retry)
         if (queue.size === 0) this.queues.delete(slot)
         signal?.removeEventListener('abort', giveUp)

@@ -1,3 +1,4 @@
+import { invariant } from '../../../base/invariant.js'
 import { CoalescingTimer, waitAtMost } from '../../../runtime/index.js'
 import { NOTICE, type SlotState, type StateNotice } from '../../../network/wire/index.js'
 import type { RingDeps } from './ring-deps.js'
@@ -176,9 +177,11 @@ export class StateReceiver {
       slots.filter((slot) => !missing.includes(slot)),
     )
     const resent = missing.length > 0 ? this.requestAgain(from, missing) : undefined
-    return slots.map(
-      async (slot) => complete.get(slot) ?? ((await resent)?.get(slot) as ReceivedState),
-    )
+    return slots.map(async (slot) => {
+      const received = complete.get(slot) ?? (await resent)?.get(slot)
+      DEV: invariant(received !== undefined, 'each collected slot to have a result')
+      return received
+    })
   }
 
   close(): void {
@@ -214,7 +217,8 @@ export class StateReceiver {
       const { incoming, free } = this.remove(slot)
       if (incoming?.from !== from) return [slot, { status: 'unknown', state: undefined, free }]
       if (!isComplete(incoming)) return [slot, { status: 'incomplete', state: undefined, free }]
-      const { isNone, parts } = incoming.state as NonNullable<IncomingTransfer['state']>
+      DEV: invariant(incoming.state !== undefined, 'a complete transfer to have a state')
+      const { isNone, parts } = incoming.state
       if (incoming.number > 0 && !isNone) confirmed.push(slot)
       return [slot, { status: 'complete', state: isNone ? undefined : Buffer.concat(parts), free }]
     })
@@ -249,6 +253,10 @@ export class StateReceiver {
     const incoming = this.incoming.get(slot)
     this.incoming.delete(slot)
     this.incomingBytes -= incoming?.state?.length ?? 0
+    DEV: invariant(
+      this.incoming.size > 0 ? this.incomingBytes >= 0 : this.incomingBytes === 0,
+      'only the states that are held to count towards the limit',
+    )
     const reservation = incoming?.reservation
     return { incoming, free: () => void reservation?.then((free) => free()) }
   }

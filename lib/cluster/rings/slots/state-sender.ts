@@ -1,3 +1,4 @@
+import { invariant } from '../../../base/invariant.js'
 import { CoalescingTimer, sleep } from '../../../runtime/index.js'
 import { NOTICE, encodeSlotState } from '../../../network/wire/index.js'
 import type { RingSettings } from '../options/ring-settings.js'
@@ -116,6 +117,7 @@ export class StateSender {
    * There is no overall time limit, but a transfer that stops making progress is abandoned.
    */
   async send(transfer: OutgoingStateTransfer): Promise<boolean> {
+    DEV: invariant(transfer.number > 0, 'capacity to be requested before a state is sent')
     if (transfer.state === undefined && !transfer.expectsReceipt) return true
     const { runtime } = this.deps
     const progress = { bytes: 0, at: runtime.now() }

@@ -1,3 +1,4 @@
+import { invariant } from '../../../base/invariant.js'
 import { SlotSet } from '../../../base/slot-set.js'
 import type { Reason } from '../../../rings/ownership/index.js'
 import { type Runtime, waitUntil } from '../../../runtime/index.js'
@@ -153,8 +154,16 @@ export class StateTransfer {
       for (const slot of slots) receiver.drop(slot)
       return undefined
     }
-    const received = reason === 'moved' ? receiver.collect(from as string, slots) : undefined
+    let received: Promise<ReceivedState>[] | undefined
+    if (reason === 'moved') {
+      DEV: invariant(from !== undefined, 'a handoff to have a sender')
+      received = receiver.collect(from, slots)
+    }
     return records().map((own, index) => {
+      DEV: invariant(
+        !this.custody.has(own.slot),
+        'the state of an earlier ownership to have been given up',
+      )
       const custody: Custody = {}
       this.custody.set(own.slot, custody)
       const arrival = received?.[index] ?? this.collectUnannounced(own.slot)
@@ -227,10 +236,15 @@ export class StateTransfer {
    * later, by `release`.
    */
   async send(own: OwnedSlot, transfer: OutgoingStateTransfer): Promise<void> {
+    DEV: invariant(own.runs.isPacked, 'all runs to be blocked before a state is sent')
     const custody = this.custody.get(own.slot)
     // The hooks were registered during this handoff, so the handoff will be restarted.
     if (custody === undefined) return this.deps.exchange.sender.cancel(transfer)
     await this.inOrder(own.slot, async () => {
+      DEV: invariant(
+        custody.transfer === undefined,
+        'a cancelled transfer to be forgotten before the next one',
+      )
       await this.pack(own, custody)
       transfer.state = custody.packed?.state
       if (custody.packed !== undefined && !(await this.deps.exchange.sender.send(transfer))) {
@@ -286,10 +300,15 @@ export class StateTransfer {
       const { transfer, failure } = custody
       if (transfer !== undefined && reason !== 'moved') exchange.sender.cancel(transfer)
       else if (transfer !== undefined && failure === undefined) {
+        DEV: invariant(
+          custody.packed !== undefined && custody.packed.state === transfer.state,
+          'a slot to move with its latest state, unless the loss is reported',
+        )
         exchange.sender.retain(transfer)
         continue
       }
-      const why = failure?.why ?? (LOSS_REASONS[reason] as string)
+      const why = failure?.why ?? LOSS_REASONS[reason]
+      DEV: invariant(why !== undefined, 'only a handoff, a takeover or a leave to end an ownership')
       const loss = losses.get(why) ?? { slots: [], cause: failure?.cause }
       losses.set(why, loss)
       loss.slots.push(slot)
@@ -318,6 +337,10 @@ export class StateTransfer {
   private async pack(own: OwnedSlot, custody: Custody): Promise<void> {
     const { holder } = custody
     if (holder === undefined || !this.isCurrent(own.slot, custody)) return
+    DEV: invariant(
+      custody.packed === undefined,
+      'a state to be either restored or serialised, but not both',
+    )
     custody.holder = undefined
     const result = await this.calls.release(holder, own)
     if (result.status === 'done') custody.packed = { state: result.value }
@@ -327,6 +350,10 @@ export class StateTransfer {
   private async unpack(own: OwnedSlot, custody: Custody, state?: Uint8Array): Promise<void> {
     const { runtime, faults } = this.deps
     const isNeeded = (): boolean => this.isCurrent(own.slot, custody)
+    DEV: invariant(
+      custody.holder === undefined || custody.blockedBy !== undefined || !isNeeded(),
+      'a state to be released before it is acquired again',
+    )
     custody.failure = custody.blockedBy = custody.packed = undefined
     // The hooks may have been removed briefly in order to be replaced.
     if (!this.hasHooks) {

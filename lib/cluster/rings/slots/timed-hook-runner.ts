@@ -1,4 +1,5 @@
 import { errorMessage } from '../../../base/error.js'
+import { invariant } from '../../../base/invariant.js'
 import { type Runtime, waitAtMost } from '../../../runtime/index.js'
 
 /**
@@ -44,8 +45,12 @@ export class TimedHookRunner {
     const earlier = running.get(slot)
     if (earlier !== undefined) await waitAtMost(runtime, drainMs, earlier)
     if (running.has(slot)) {
+      DEV: invariant(
+        earlier !== undefined && running.get(slot) === earlier,
+        'the calls for one slot to be made one after another',
+      )
       const skipped = 'was skipped because an earlier call is still running'
-      return { status: 'overdue', problem: skipped, blockedBy: earlier as Promise<void> }
+      return { status: 'overdue', problem: skipped, blockedBy: earlier }
     }
     let result: HookResult<Awaited<T>> | undefined
     const invoke = async (): Promise<void> => {
