@@ -24,7 +24,7 @@ import { TypeHosts } from './protocol/type-hosts.js'
 import { OwnerLinks } from './runner/owner-links.js'
 import { PlaceOffers } from './runner/place-offers.js'
 import { RunDrain } from './runner/run-drain.js'
-import { RunnerHealth, type Standing } from './runner/runner-health.js'
+import { RunnerHealth, type HealthState } from './runner/runner-health.js'
 import { RunTable } from './runner/run-table.js'
 
 const TICK_MS = 1_000
@@ -108,8 +108,8 @@ export class TaskSharing implements Sharing {
     return this.startDrain().mayContinueAlone && (this.runs.size > 0 || this.dispatcher.isFinishing)
   }
 
-  standingOf(name: string): Standing {
-    return this.health.standingOf(name)
+  healthStateOf(name: string): HealthState {
+    return this.health.healthStateOf(name)
   }
 
   /** Must be called after each change of the ring's members. */

@@ -173,7 +173,7 @@ export class Balancer {
       isPlacedHere: (slot) => this.targetOf(slot) === id,
     })
     judge.round(now)
-    if (judge.record.standing === 'barred') this.giveBack(meter)
+    if (judge.record.trustLevel === 'barred') this.giveBack(meter)
     const survey = this.survey(meter)
     if (survey === undefined) return
     const mean = this.board.meanWith(survey.load, meter.isCost)
@@ -276,7 +276,7 @@ export class Balancer {
     // The slots that complete this member's own trade leave it with less load than before.
     const mayGrow = !meter.isOverloaded || (lastOffer?.to === from && lastOffer.trade > 0)
     const hasRoom = mayGrow && (own.load === 0 || own.load < fairShare)
-    const isProbe = judge.record.standing === 'doubted'
+    const isProbe = judge.record.trustLevel === 'doubted'
     const trade = isProbe || !mayGrow ? 0 : offer.trade
     const tradable = cheapestFirst(own.slots, (slot) => reluctanceOf(meter, slot))
     const traded = fill(tradable, TRADE_FILL * trade, trade)

@@ -57,9 +57,9 @@ export class MoveJudge {
   }
 
   get refusal(): 'failures' | 'trial' | undefined {
-    const { standing } = this.record
-    if (standing === 'barred') return 'failures'
-    return standing === 'probing' || this.requested.length > 0 ? 'trial' : undefined
+    const { trustLevel } = this.record
+    if (trustLevel === 'barred') return 'failures'
+    return trustLevel === 'probing' || this.requested.length > 0 ? 'trial' : undefined
   }
 
   /** Watches slots that this member has accepted. An earlier release sends no baselines, and runs no retests. */
@@ -73,7 +73,7 @@ export class MoveJudge {
   mayRecover(drop: WorkTally): boolean {
     const { latest } = this.meter.work
     const isFailingToo = hasMoreFailures(latest, 0) && !hasMoreFailures(drop, failureRatio(latest))
-    return !isFailingToo && this.record.standing !== 'barred'
+    return !isFailingToo && this.record.trustLevel !== 'barred'
   }
 
   /** Measures the offered slots that this member has taken back. */

@@ -15,7 +15,7 @@ const FORGET_MS = 600_000
  * - `probing`: it accepts nothing until the probe has passed.
  * - `barred`: it accepts nothing, and gives back its pins.
  */
-type Standing = 'trusted' | 'doubted' | 'probing' | 'barred'
+type TrustLevel = 'trusted' | 'doubted' | 'probing' | 'barred'
 
 /**
  * Decides whether this member may receive slots. A strike is a move whose work has dropped here and has
@@ -26,10 +26,10 @@ type Standing = 'trusted' | 'doubted' | 'probing' | 'barred'
  *                            └─────pause───── barred
  */
 export class ReceiverRecord {
-  standing: Standing = 'trusted'
+  trustLevel: TrustLevel = 'trusted'
   private strikes = 0
   private struckAt = -Infinity
-  /** The time at which the standing ends. */
+  /** The time at which the current level of trust ends. */
   private endsAt = Infinity
   private probeWork = 0
 
@@ -43,21 +43,21 @@ export class ReceiverRecord {
   }
 
   accepted(now: number): void {
-    if (this.standing === 'doubted') this.enter('probing', now + PROBE_MS)
+    if (this.trustLevel === 'doubted') this.enter('probing', now + PROBE_MS)
   }
 
   /** `work` is what the most recently received slots have done in this round. */
   round(now: number, work: number): void {
     this.probeWork += work
     if (now < this.endsAt) return
-    if (this.standing === 'trusted') this.strikes = 0
-    else if (this.standing === 'probing' && this.probeWork >= MIN_PROBE_WORK) {
+    if (this.trustLevel === 'trusted') this.strikes = 0
+    else if (this.trustLevel === 'probing' && this.probeWork >= MIN_PROBE_WORK) {
       this.enter('trusted', now + FORGET_MS)
     } else this.enter('doubted', Infinity)
   }
 
-  private enter(standing: Standing, endsAt: number): void {
-    this.standing = standing
+  private enter(trustLevel: TrustLevel, endsAt: number): void {
+    this.trustLevel = trustLevel
     this.endsAt = endsAt
     this.probeWork = 0
   }

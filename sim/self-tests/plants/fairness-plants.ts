@@ -17,7 +17,7 @@ export const FAIRNESS_PLANTS: readonly Plant[] = [
     name: 'trusts-failing-runners',
     says: 'a runner whose attempts keep failing takes as many tasks as it can',
     finds,
-    plant: () => replace(RunnerHealth, 'standingOf', () => () => 'healthy'),
+    plant: () => replace(RunnerHealth, 'healthStateOf', () => () => 'healthy'),
   },
   {
     name: 'never-forgives-runners',

@@ -195,7 +195,7 @@ t.test('the pause of a barred member doubles, up to a limit', async (t) => {
   const minutes = Array.from({ length: 8 }, () => {
     const struckAt = ++now
     record.strike(now, now)
-    while (record.standing === 'barred') record.round((now += 60_000), 0)
+    while (record.trustLevel === 'barred') record.round((now += 60_000), 0)
     return (now - struckAt) / 60_000
   })
   t.same(minutes, [0, 1, 2, 4, 8, 16, 16, 16])
@@ -206,12 +206,12 @@ t.test('an idle probe proves nothing, and strikes are forgotten after ten minute
   const probe = (now: number, work: number): string => {
     record.accepted(now)
     record.round(now + 60_000, work)
-    return record.standing
+    return record.trustLevel
   }
   record.strike(0, 10)
   record.strike(5, 20)
-  t.same([record.standing, probe(100, 0), probe(100_000, 50)], ['doubted', 'doubted', 'trusted'])
+  t.same([record.trustLevel, probe(100, 0), probe(100_000, 50)], ['doubted', 'doubted', 'trusted'])
   record.round(760_000, 0)
   record.strike(770_000, 780_000)
-  t.equal(record.standing, 'doubted')
+  t.equal(record.trustLevel, 'doubted')
 })

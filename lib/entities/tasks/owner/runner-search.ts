@@ -141,7 +141,7 @@ export class RunnerSearch implements Search {
     const { hosts, health, demand, clock } = this.deps
     // A member that has started no such task lately may have had none to start.
     const hasWaited = clock.now() - (this.waitingSince as number) >= MIN_STALL_MS
-    const isHealthy = hosts.takesTasks && health.standingOf(demand.name) === 'healthy'
+    const isHealthy = hosts.takesTasks && health.healthStateOf(demand.name) === 'healthy'
     if (isHealthy && !(hasWaited && health.hasStalled(demand.name))) return
     const takesTasks = ({ id }: Member): boolean =>
       !refusals.has(id) || (refusals.get(id) === 'stalled' && !hasWaited)

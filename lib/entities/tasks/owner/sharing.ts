@@ -3,7 +3,7 @@ import type { Place } from '../../work/pool.js'
 import type { Declaration } from '../declaration/task-declarations.js'
 import type { Follower, RunOrder } from '../protocol/run-messages.js'
 import type { TypeHosts } from '../protocol/type-hosts.js'
-import type { Standing } from '../runner/runner-health.js'
+import type { HealthState } from '../runner/runner-health.js'
 
 /** The right to start a function. It is a place on the owner, or a runner's reservation. */
 export type Room =
@@ -46,7 +46,7 @@ export interface Sharing {
   /** Changes whenever a waiting task is seen to have started on another member. */
   readonly progress: number
   /** Returns whether this member takes fewer tasks of this name, because its attempts keep failing. */
-  standingOf(name: string): Standing
+  healthStateOf(name: string): HealthState
   /** Takes over a granted place of this member, and returns the id for a claim. */
   reserve(place: Place, name: string, declaration: Declaration): string
   search(demand: Demand): Search

@@ -275,7 +275,7 @@ export class TaskBacklog implements EntryServices, Reclaimable {
 
   private grant(queue: TaskQueue, next: Queued, place: Place): void {
     const { name, reach } = queue
-    const isProbe = reach === 'any' && this.sharing?.standingOf(name) === 'probing'
+    const isProbe = reach === 'any' && this.sharing?.healthStateOf(name) === 'probing'
     const task = isProbe ? queue.probeBeside(next) : next
     const declaration = findFunction(this.context.host, task.key, name)
     if (declaration) return queue.serve(task, this.roomAt(place, name, declaration, reach))
@@ -288,7 +288,9 @@ export class TaskBacklog implements EntryServices, Reclaimable {
     if (sharing === undefined) return true
     // The last host keeps its slots while it drains, and would abort the task afterwards.
     if (reach === 'owner') return !sharing.hosts.isLastHost
-    return sharing.hosts.takesTasks && (reach === 'local' || sharing.standingOf(name) !== 'paused')
+    return (
+      sharing.hosts.takesTasks && (reach === 'local' || sharing.healthStateOf(name) !== 'paused')
+    )
   }
 
   private roomAt(place: Place, name: string, declaration: Declaration, reach: Reach): Room {

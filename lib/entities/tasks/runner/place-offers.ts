@@ -9,7 +9,7 @@ import { type Declaration, findFunction } from '../declaration/task-declarations
 import type { MessageLink } from '../protocol/message-links.js'
 import { MAX_WANTED, type Message, RENEWAL_MS } from '../protocol/run-messages.js'
 import type { TypeHosts } from '../protocol/type-hosts.js'
-import type { RunnerHealth, Standing } from './runner-health.js'
+import type { RunnerHealth, HealthState } from './runner-health.js'
 
 /** How much older another member's task must be to overtake a local task, which needs no messages. */
 const LOCAL_ADVANTAGE_MS = 100
@@ -38,8 +38,8 @@ interface Demand {
   /** The ranks of the tasks for which no place has been offered yet. */
   readonly ranks: number[]
   readonly places: Set<Place>
-  /** The standing of this runner for which the places have been requested, unless they were released. */
-  standing: Standing | undefined
+  /** The health state of this runner for which the places have been requested, unless they were released. */
+  healthState: HealthState | undefined
   /** Whether the owner has last been told that this runner has stalled. */
   isStalled?: boolean
   readonly oldest: number
@@ -143,7 +143,7 @@ export class PlaceOffers {
       name,
       ranks,
       places: new Set(),
-      standing: 'healthy',
+      healthState: 'healthy',
       oldest,
       endsAt,
     }
@@ -151,11 +151,12 @@ export class PlaceOffers {
     this.requestPlaces(demand)
   }
 
-  /** Must be called when the standing of this runner may have changed. */
+  /** Must be called when the health state of this runner may have changed. */
   review(): void {
     for (const demand of this.demands.values()) {
-      if (demand.standing !== this.deps.health.standingOf(demand.name)) this.requestPlaces(demand)
-      else if (demand.standing === 'healthy' && demand.places.size > 0)
+      if (demand.healthState !== this.deps.health.healthStateOf(demand.name))
+        this.requestPlaces(demand)
+      else if (demand.healthState === 'healthy' && demand.places.size > 0)
         this.reportBusy(demand, false)
     }
   }
@@ -188,17 +189,17 @@ export class PlaceOffers {
     const { pool, health } = this.deps
     const { name, link, ranks, places } = demand
     const wanted = ranks.length
-    const standing = (demand.standing = health.standingOf(name))
+    const healthState = (demand.healthState = health.healthStateOf(name))
     this.releasePlaces(demand)
     // An offer that follows this refusal is a probe.
-    if (standing !== 'healthy') link.send({ type: 'busy', name, refusal: 'failing' })
-    for (const rank of ranks.slice(0, { healthy: wanted, probing: 1, paused: 0 }[standing])) {
+    if (healthState !== 'healthy') link.send({ type: 'busy', name, refusal: 'failing' })
+    for (const rank of ranks.slice(0, { healthy: wanted, probing: 1, paused: 0 }[healthState])) {
       const place = pool.request(rank)
       places.add(place)
       place.notify = this.offer.bind(this, demand, place)
       if (place.isGranted) place.notify()
     }
-    if (standing === 'healthy' && ranks.length === wanted) this.reportBusy(demand, true)
+    if (healthState === 'healthy' && ranks.length === wanted) this.reportBusy(demand, true)
   }
 
   private reportBusy(demand: Demand, isNew: boolean): void {
@@ -212,7 +213,7 @@ export class PlaceOffers {
     const { host, hosts, health, cluster } = this.deps
     const { name, link } = demand
     demand.places.delete(place)
-    if (hosts.takesTasks && health.standingOf(name) !== 'paused') {
+    if (hosts.takesTasks && health.healthStateOf(name) !== 'paused') {
       // The claim can wait behind a turn for `timeoutMs`.
       const endsAt = host.now() + host.definition.timeoutMs + RENEWAL_MS
       const lateAt = host.now() + HOLD_MS + (this.slowest.get(link)?.ms ?? 0)
@@ -224,7 +225,7 @@ export class PlaceOffers {
       if (!hosts.takesTasks) this.drop(id)
       else if (other.name === name) {
         // `review` must tell the owner about the pause, or request the places again if it has ended.
-        other.standing = undefined
+        other.healthState = undefined
         this.releasePlaces(other)
       }
     }

@@ -17,7 +17,7 @@ export const MIN_STALL_MS = 5_000
 const MAX_STALL_MS = 60_000
 
 /** A `probing` runner takes one task, and is then `paused` again. */
-export type Standing = 'healthy' | 'probing' | 'paused'
+export type HealthState = 'healthy' | 'probing' | 'paused'
 
 /** The statistics of this runner's attempts at the tasks of one name. */
 interface History {
@@ -51,7 +51,7 @@ export class RunnerHealth {
   private readonly byName = new Map<string, History>()
   private readonly timers = new Map<History, () => void>()
 
-  /** `changed` is called when a standing may have changed, except by the passing of `FAILING_MS`. */
+  /** `changed` is called when a health state may have changed, except by the passing of `FAILING_MS`. */
   constructor(clock: PeerClock, changed: () => void) {
     this.clock = clock
     this.changed = changed
@@ -59,10 +59,10 @@ export class RunnerHealth {
 
   /** The names of the tasks of which this runner takes fewer. */
   get failingNames(): string[] {
-    return [...this.byName.keys()].filter((name) => this.standingOf(name) !== 'healthy')
+    return [...this.byName.keys()].filter((name) => this.healthStateOf(name) !== 'healthy')
   }
 
-  standingOf(name: string): Standing {
+  healthStateOf(name: string): HealthState {
     const history = this.byName.get(name)
     if (history === undefined || !this.isFailing(history)) return 'healthy'
     return this.clock.now() < history.pausedUntil ? 'paused' : 'probing'
@@ -76,7 +76,7 @@ export class RunnerHealth {
 
   /** Reports that a place has been reserved for a task. */
   reserved(name: string): void {
-    if (this.standingOf(name) !== 'probing') return
+    if (this.healthStateOf(name) !== 'probing') return
     const history = this.byName.get(name) as History
     history.probes++
     this.pause(history)
@@ -106,7 +106,8 @@ export class RunnerHealth {
 
   /** Attributes the streak to the inputs, because no other member does better. */
   forgive(name: string): void {
-    if (this.standingOf(name) !== 'healthy') this.endStreak(this.byName.get(name) as History, true)
+    if (this.healthStateOf(name) !== 'healthy')
+      this.endStreak(this.byName.get(name) as History, true)
   }
 
   close(): void {

@@ -15,23 +15,23 @@ class Job extends Entity {
 }
 
 /** Returns the messages of a runner whose place becomes free in a pause, before the next review. */
-function messagesAfterPause(standingAtReview: string): string[] {
+function messagesAfterPause(stateAtReview: string): string[] {
   const [pool, sent] = [new Pool(1), [] as string[]]
-  let standing = 'healthy'
+  let healthState = 'healthy'
   const offers = new PlaceOffers({
     pool,
     host: { now: () => 0, definition: { Class: Job, version: 0, timeoutMs: 1_000 } },
     peers: { self: { id: 'runner', instance: 'a' } },
     hosts: { takesTasks: true },
-    health: { standingOf: () => standing, reserved: () => {}, hasStalled: () => false },
+    health: { healthStateOf: () => healthState, reserved: () => {}, hasStalled: () => false },
     cluster: {},
   } as never)
   const link = { peer: 'owner', send: ({ type, refusal }: any) => sent.push(refusal ?? type) }
   const running = pool.request()
   offers.want({ type: 'want', name: 'job', key: 'k', version: 0, startedAt: [0] }, link as never)
-  standing = 'paused'
+  healthState = 'paused'
   running.release()
-  standing = standingAtReview
+  healthState = stateAtReview
   offers.review()
   return sent
 }

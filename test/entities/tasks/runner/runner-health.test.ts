@@ -6,17 +6,17 @@ function setUp() {
   const health = new RunnerHealth({ now: () => time.now, after: () => () => {} } as never, () => {})
   const run = (outcomes: string) => {
     for (const one of outcomes) health.started('job')(one === 'x' ? 'failed' : 'completed')
-    return health.standingOf('job')
+    return health.healthStateOf('job')
   }
   return { time, health, run }
 }
 
 t.test('a runner pauses after four failures, for growing times, until one success', async (t) => {
   const { time, health, run } = setUp()
-  t.same([run('xxx'), run('x'), health.standingOf('other')], ['healthy', 'paused', 'healthy'])
+  t.same([run('xxx'), run('x'), health.healthStateOf('other')], ['healthy', 'paused', 'healthy'])
   const pauses = Array.from({ length: 6 }, () => {
     const from = time.now
-    while (health.standingOf('job') === 'paused') time.now += 50
+    while (health.healthStateOf('job') === 'paused') time.now += 50
     health.reserved('job')
     run('x')
     return time.now - from
