@@ -3,30 +3,30 @@ import { ReportThrottle } from '../../base/report-throttle.js'
 import type { EventNotifier, Runtime } from '../../runtime/index.js'
 import type { Broadcast } from '../../network/wire/index.js'
 import type { HandlerRegistry } from '../messages/handler-registry.js'
-import { type BroadcastThrottle, PAUSE_MS, laneOf } from './broadcast-throttle.js'
+import { type BroadcastThrottle, PAUSE_MS, queueNameOf } from './broadcast-throttle.js'
 
-/** Maximum number of handlers that run concurrently in one lane. */
+/** Maximum number of handlers that run concurrently for one queue. */
 const MAX_RUNNING = 256
 /** The memory that a waiting broadcast is assumed to need in addition to its body. */
 const OVERHEAD_BYTES = 256
 /** The senders are paused above the high-water mark, and resumed below the low-water mark. */
 const HIGH_WATER_BYTES = 4 * 1_024 * 1_024
 const LOW_WATER_BYTES = HIGH_WATER_BYTES / 2
-/** Broadcasts are dropped while this many bytes are waiting in their lane. */
+/** Broadcasts are dropped while this many bytes are waiting in their queue. */
 const MAX_WAITING_BYTES = 64 * 1_024 * 1_024
 /**
- * A lane in which no handler has finished for this long stops pausing its senders, so that one
+ * A queue for which no handler has finished for this long stops pausing its senders, so that one
  * member with hanging handlers cannot block the broadcasts of the whole cluster.
  */
 const STUCK_MS = 30_000
-/** Minimum interval between two reports of dropped broadcasts in one lane. */
+/** Minimum interval between two reports of dropped broadcasts in one queue. */
 const REPORT_INTERVAL_MS = 10_000
 
-/** The broadcasts that share a concurrency limit. See `laneOf`. */
-interface Lane {
+/** The broadcasts that share a concurrency limit. See `queueNameOf`. */
+interface HandlerQueue {
   readonly name: string
   running: number
-  /** A queue of two stacks, because removing the first element of a large array is slow. */
+  /** The waiting broadcasts form two stacks, because removing the first element of a large array is slow. */
   older: Broadcast[]
   newer: Broadcast[]
   bytes: number
@@ -50,27 +50,27 @@ interface BroadcastDispatcherDeps {
  */
 export class BroadcastDispatcher {
   private readonly deps: BroadcastDispatcherDeps
-  /** The lanes in which handlers are running. */
-  private readonly lanes = new Map<string, Lane>()
+  /** The queues for which handlers are running. */
+  private readonly queues = new Map<string, HandlerQueue>()
 
   constructor(deps: BroadcastDispatcherDeps) {
     this.deps = deps
   }
 
   dispatch(broadcast: Broadcast): void {
-    const name = laneOf(broadcast)
-    const lane = this.lanes.get(name)
-    if (lane !== undefined && lane.running >= MAX_RUNNING) return this.enqueue(lane, broadcast)
+    const name = queueNameOf(broadcast)
+    const queue = this.queues.get(name)
+    if (queue !== undefined && queue.running >= MAX_RUNNING) return this.enqueue(queue, broadcast)
     const running = this.run(broadcast)
-    if (running !== undefined) void this.work(this.lanes.get(name) ?? this.open(name), running)
+    if (running !== undefined) void this.work(this.queues.get(name) ?? this.open(name), running)
   }
 
   stop(): void {
-    for (const lane of this.lanes.values()) {
-      lane.cancelRenewal?.()
-      lane.paused.clear()
-      lane.older = []
-      lane.newer = []
+    for (const queue of this.queues.values()) {
+      queue.cancelRenewal?.()
+      queue.paused.clear()
+      queue.older = []
+      queue.newer = []
     }
   }
 
@@ -78,8 +78,8 @@ export class BroadcastDispatcher {
     return this.deps.handlers.deliver(topic, Buffer.from(body), origin, 'broadcast')
   }
 
-  private open(name: string): Lane {
-    const lane: Lane = {
+  private open(name: string): HandlerQueue {
+    const queue: HandlerQueue = {
       name,
       running: 0,
       older: [],
@@ -90,62 +90,62 @@ export class BroadcastDispatcher {
       paused: new Set(),
       cancelRenewal: undefined,
     }
-    this.lanes.set(name, lane)
-    return lane
+    this.queues.set(name, queue)
+    return queue
   }
 
-  /** Occupies one place in a lane until a handler has finished and no broadcast is waiting. */
-  private async work(lane: Lane, first: Promise<void>): Promise<void> {
-    lane.running++
+  /** Occupies one of the places of a queue until a handler has finished and no broadcast is waiting. */
+  private async work(queue: HandlerQueue, first: Promise<void>): Promise<void> {
+    queue.running++
     await first
-    for (let next = this.dequeue(lane); next !== undefined; next = this.dequeue(lane)) {
+    for (let next = this.dequeue(queue); next !== undefined; next = this.dequeue(queue)) {
       await this.run(next)
     }
-    if (--lane.running === 0) this.lanes.delete(lane.name)
+    if (--queue.running === 0) this.queues.delete(queue.name)
   }
 
-  private enqueue(lane: Lane, broadcast: Broadcast): void {
-    if (lane.bytes >= MAX_WAITING_BYTES) return this.reportDrop(lane, broadcast)
+  private enqueue(queue: HandlerQueue, broadcast: Broadcast): void {
+    if (queue.bytes >= MAX_WAITING_BYTES) return this.reportDrop(queue, broadcast)
     // Copy the body, which may be a view that keeps a much larger buffer alive.
-    lane.newer.push({ ...broadcast, body: new Uint8Array(broadcast.body) })
-    lane.bytes += OVERHEAD_BYTES + broadcast.body.length
+    queue.newer.push({ ...broadcast, body: new Uint8Array(broadcast.body) })
+    queue.bytes += OVERHEAD_BYTES + broadcast.body.length
     const { origin } = broadcast
-    if (lane.bytes < HIGH_WATER_BYTES || lane.paused.has(origin) || this.isStuck(lane)) return
-    lane.paused.add(origin)
-    this.deps.throttle.request(origin, lane.name, true)
-    lane.cancelRenewal ??= this.scheduleRenewal(lane)
+    if (queue.bytes < HIGH_WATER_BYTES || queue.paused.has(origin) || this.isStuck(queue)) return
+    queue.paused.add(origin)
+    this.deps.throttle.request(origin, queue.name, true)
+    queue.cancelRenewal ??= this.scheduleRenewal(queue)
   }
 
-  private dequeue(lane: Lane): Broadcast | undefined {
-    lane.progressAt = this.deps.runtime.now()
-    if (lane.older.length === 0) [lane.older, lane.newer] = [lane.newer.toReversed(), []]
-    const next = lane.older.pop()
-    if (next !== undefined) lane.bytes -= OVERHEAD_BYTES + next.body.length
-    if (lane.bytes < LOW_WATER_BYTES) this.resume(lane)
+  private dequeue(queue: HandlerQueue): Broadcast | undefined {
+    queue.progressAt = this.deps.runtime.now()
+    if (queue.older.length === 0) [queue.older, queue.newer] = [queue.newer.toReversed(), []]
+    const next = queue.older.pop()
+    if (next !== undefined) queue.bytes -= OVERHEAD_BYTES + next.body.length
+    if (queue.bytes < LOW_WATER_BYTES) this.resume(queue)
     return next
   }
 
-  private isStuck({ progressAt }: Lane): boolean {
+  private isStuck({ progressAt }: HandlerQueue): boolean {
     return this.deps.runtime.now() - progressAt >= STUCK_MS
   }
 
-  private scheduleRenewal(lane: Lane): () => void {
+  private scheduleRenewal(queue: HandlerQueue): () => void {
     return this.deps.runtime.after(PAUSE_MS / 4, () => {
-      if (this.isStuck(lane)) return this.resume(lane)
-      for (const origin of lane.paused) this.deps.throttle.request(origin, lane.name, true)
-      lane.cancelRenewal = this.scheduleRenewal(lane)
+      if (this.isStuck(queue)) return this.resume(queue)
+      for (const origin of queue.paused) this.deps.throttle.request(origin, queue.name, true)
+      queue.cancelRenewal = this.scheduleRenewal(queue)
     })
   }
 
-  private resume(lane: Lane): void {
-    lane.cancelRenewal?.()
-    lane.cancelRenewal = undefined
-    for (const origin of lane.paused) this.deps.throttle.request(origin, lane.name, false)
-    lane.paused.clear()
+  private resume(queue: HandlerQueue): void {
+    queue.cancelRenewal?.()
+    queue.cancelRenewal = undefined
+    for (const origin of queue.paused) this.deps.throttle.request(origin, queue.name, false)
+    queue.paused.clear()
   }
 
-  private reportDrop(lane: Lane, { topic }: Broadcast): void {
-    if (!lane.dropReports.admit(this.deps.runtime.now())) return
+  private reportDrop(queue: HandlerQueue, { topic }: Broadcast): void {
+    if (!queue.dropReports.admit(this.deps.runtime.now())) return
     const what = `broadcasts on "${topic}" are being dropped, because ${MAX_WAITING_BYTES} bytes are already waiting for a handler`
     const help = 'make sure that broadcast handlers finish, and that senders await broadcast()'
     this.deps.notifier.fault(new GyreError('BROADCASTS_LOST', `${what}; ${help}`))

@@ -2,23 +2,23 @@ import type { Runtime } from '../../runtime/index.js'
 import { type Broadcast, isValidTopic } from '../../network/wire/index.js'
 import type { Messenger } from '../messages/messenger.js'
 
-/** The internal topics on which a member asks a sender to pause or resume. The body names a lane. */
+/** The internal topics on which a member asks a sender to pause or resume. The body names a queue. */
 const PAUSE_TOPIC = 'pause'
 const RESUME_TOPIC = 'resume'
 /** A pause expires after this long unless it is renewed, because the member may have died. */
 export const PAUSE_MS = 2_000
-/** Maximum number of lanes that can be paused at one time. Further requests are ignored. */
-const MAX_PAUSED_LANES = 1_024
-const ORDERED_LANE = ''
+/** Maximum number of queues that can be paused at one time. Further requests are ignored. */
+const MAX_PAUSED_QUEUES = 1_024
+const ORDERED_QUEUE = ''
 const NO_BYTES = new Uint8Array(0)
 
 /**
- * Returns the name of the lane in which a broadcast waits for its handler. Each topic has its own
- * lane, so that a slow handler does not delay other topics. Ordered broadcasts share one lane,
+ * Returns the name of the queue in which a broadcast waits for its handler. Each topic has its own
+ * queue, so that a slow handler does not delay other topics. Ordered broadcasts share one queue,
  * because their order applies across topics.
  */
-export function laneOf({ topic, after }: Broadcast): string {
-  return after ? ORDERED_LANE : topic
+export function queueNameOf({ topic, after }: Broadcast): string {
+  return after ? ORDERED_QUEUE : topic
 }
 
 interface Pause {
@@ -46,43 +46,43 @@ export class BroadcastThrottle {
     handlers.addInternal(RESUME_TOPIC, (body, from) => this.receive(from, body, false))
   }
 
-  /** Asks a member to pause or resume a lane. Members of earlier releases ignore the request. */
-  request(origin: string, lane: string, isPaused: boolean): void {
+  /** Asks a member to pause or resume a queue. Members of earlier releases ignore the request. */
+  request(origin: string, queue: string, isPaused: boolean): void {
     const { id, messenger } = this.deps
-    if (origin === id) return this.apply(id, lane, isPaused)
+    if (origin === id) return this.apply(id, queue, isPaused)
     const topic = isPaused ? PAUSE_TOPIC : RESUME_TOPIC
-    messenger.callInternal(origin, topic, Buffer.from(lane), PAUSE_MS).catch(() => {})
+    messenger.callInternal(origin, topic, Buffer.from(queue), PAUSE_MS).catch(() => {})
   }
 
-  /** Returns a promise that resolves when the broadcast's lane resumes, if the lane is paused. */
+  /** Returns a promise that resolves when the broadcast's queue resumes, if the queue is paused. */
   resumed(broadcast: Broadcast): Promise<void> | undefined {
-    return this.pauses.get(laneOf(broadcast))?.ended
+    return this.pauses.get(queueNameOf(broadcast))?.ended
   }
 
   stop(): void {
-    for (const [lane, { requests }] of this.pauses) {
-      for (const from of requests.keys()) this.apply(from, lane, false)
+    for (const [queue, { requests }] of this.pauses) {
+      for (const from of requests.keys()) this.apply(from, queue, false)
     }
   }
 
   private receive(from: string, body: Uint8Array, isPaused: boolean): Uint8Array {
-    const lane = Buffer.from(body).toString()
-    if (lane === ORDERED_LANE || isValidTopic(lane)) this.apply(from, lane, isPaused)
+    const queue = Buffer.from(body).toString()
+    if (queue === ORDERED_QUEUE || isValidTopic(queue)) this.apply(from, queue, isPaused)
     else this.deps.messenger.counters.messagesMalformed++
     return NO_BYTES
   }
 
-  private apply(from: string, lane: string, isPaused: boolean): void {
-    if (!this.pauses.has(lane) && this.pauses.size >= MAX_PAUSED_LANES) return
-    const pause = this.pauses.get(lane) ?? newPause()
+  private apply(from: string, queue: string, isPaused: boolean): void {
+    if (!this.pauses.has(queue) && this.pauses.size >= MAX_PAUSED_QUEUES) return
+    const pause = this.pauses.get(queue) ?? newPause()
     const { requests } = pause
-    this.pauses.set(lane, pause)
+    this.pauses.set(queue, pause)
     requests.get(from)?.()
     requests.delete(from)
-    const expire = (): void => this.apply(from, lane, false)
+    const expire = (): void => this.apply(from, queue, false)
     if (isPaused) requests.set(from, this.deps.runtime.after(PAUSE_MS, expire))
     if (requests.size > 0) return
-    this.pauses.delete(lane)
+    this.pauses.delete(queue)
     pause.end()
   }
 }
