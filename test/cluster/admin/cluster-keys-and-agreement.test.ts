@@ -4,7 +4,7 @@ import {
   agree,
   handleViewRequest,
   VIEW_TOPIC,
-} from '../../../lib/cluster/diagnostics/cluster-diagnosis.js'
+} from '../../../lib/cluster/diagnostics/view-comparison.js'
 import { ClusterKeys } from '../../../lib/cluster/admin/cluster-keys.js'
 import { type Runtime, systemRuntime } from '../../../lib/runtime/index.js'
 import { parseKey, Keyring, newKey } from '../../../lib/network/encryption/index.js'

@@ -3,11 +3,11 @@ import t from 'tap'
 import type { Cluster, ClusterStatus, MemberStatus, RingStatus } from '../../../lib/index.js'
 import {
   ClusterDiagnosis,
-  handleViewRequest,
   diagnose,
   type Trouble,
 } from '../../../lib/cluster/diagnostics/cluster-diagnosis.js'
 import { readStatus } from '../../../lib/cluster/diagnostics/status.js'
+import { handleViewRequest } from '../../../lib/cluster/diagnostics/view-comparison.js'
 import { simulate } from '../../../sim/index.js'
 import { endpoint } from '../../membership/core/rig.js'
 
