@@ -1,3 +1,4 @@
+import { countOf } from '../../base/count-of.js'
 import type { StateName } from '../../membership/core/index.js'
 import type { LogFields, Runtime, EventNotifier } from '../../runtime/index.js'
 import { isLiveMember, type Member } from './member.js'
@@ -68,7 +69,7 @@ export class ClusterEventLogger {
    */
   slots(ring: string, what: SlotEvent, count: number, reason: string): void {
     this.count(`${ring} ${what} ${reason}`, count, (slots) => {
-      const message = `ring "${ring}": ${slots} slots ${what} (${reason})`
+      const message = `ring "${ring}": ${countOf(slots, 'slot')} ${what} (${reason})`
       this.deps.notifier.log('info', { event: 'ring', ring, what, slots, reason }, message)
     })
   }
