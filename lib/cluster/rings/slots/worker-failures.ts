@@ -153,7 +153,7 @@ function problemOf(
     message: `${failing.length} of the workers in ring "${ring}" ${verb} failing`,
     keys: `this affects ${subjects.join(', ')}${others}, and the latest error is ${jsonLine(latest.error)}`,
     effect: 'the workers are restarted with backoff, but their work is not being done',
-    help: 'restore the service that the workers need, deploy a fix, or remove the keys from the list',
+    help: 'restore the service that the workers need, deploy a fix, or remove the keys from the list; to find the keys, search the log of the member for "threw and will be restarted", or run gyre status --all --token-file FILE',
     urgent: false,
     sinceMs: now - failing[0].since,
   }
