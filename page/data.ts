@@ -24,6 +24,9 @@ export interface RingStatus {
   readonly voters: readonly string[]
   readonly shares: readonly RingShare[]
   readonly withoutBalance?: readonly string[]
+  /** The workers of `eachKey` on the reporting member. Absent unless that member has called `eachKey`. */
+  readonly runningKeys?: number
+  readonly hasKeyList?: boolean
 }
 
 interface RingShare {
@@ -143,6 +146,10 @@ export function formatRate(value: number | undefined): string {
   if (value === undefined) return '–'
   if (value > 0 && value < 0.05) return `< ${formatRate(0.1)}`
   return value.toLocaleString(undefined, { maximumFractionDigits: value < 10 ? 1 : 0 })
+}
+
+export function formatSlots(count: number): string {
+  return `${count} ${count === 1 ? 'slot' : 'slots'}`
 }
 
 export function formatSize(bytes: number): string {

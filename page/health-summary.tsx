@@ -14,24 +14,38 @@ import { FAILURE_GAUGES } from './entity-figures.ts'
 import { Id, Ids, Message } from './id.tsx'
 import { IdleMembers } from './idle-members.tsx'
 import { MemberHistory } from './members.tsx'
+import type { RingKeys } from './running-keys.ts'
 
 /** Maximum number of problems that are shown in full. The rest are only counted. */
 const MAX_PROBLEMS = 6
 
-export function headlineOf({ members, phase, troubles }: Status): string {
+/** Lists the members that own slots of a ring, but have not set its list of keys. */
+function membersWithoutList(keys: HealthSummaryProps['keys']): { ring: string; ids: string[] }[] {
+  return [...keys].flatMap(([ring, counts]) => {
+    const ids = [...counts.keys()].filter((id) => counts.get(id) === 'no list')
+    return ids.length > 0 ? [{ ring, ids }] : []
+  })
+}
+
+export function headlineOf(
+  { members, phase, troubles }: Status,
+  keys: HealthSummaryProps['keys'],
+): string {
   if (troubles.length > 0) return messageOf(troubles[0])
   const live = members.filter(isLive).length
   const leaving = phase === 'leaving' ? '; this member is leaving' : ''
   const withdrawn = members.filter(isWithdrawn).length
+  const noList = membersWithoutList(keys).length > 0 ? ', but a list of keys is missing' : ''
   const caveat =
     withdrawn > 0
       ? `, but ${withdrawn} ${withdrawn === 1 ? 'member has' : 'members have'} withdrawn`
-      : ''
+      : noList
   return `${live} ${live === 1 ? 'member' : 'members'} alive, no problems${caveat}${leaving}.`
 }
 
 interface HealthSummaryProps {
   readonly status: Status
+  readonly keys: ReadonlyMap<string, RingKeys>
   readonly pages: Pages
   act(request: ActionRequest): void
   /** Opens the keys of an entity type. */
@@ -41,18 +55,20 @@ interface HealthSummaryProps {
 /**
  * Summarises the cluster's health. Each problem is shown with its duration, its impact and advice.
  */
-export function HealthSummary({ status, pages, act, showType }: HealthSummaryProps) {
+export function HealthSummary({ status, keys, pages, act, showType }: HealthSummaryProps) {
   const { troubles } = status
   const [first, ...more] = troubles
   const drained = status.members.filter((one) => isLive(one) && one.weight === 0)
-  const isFine = first === undefined && !status.members.some(isWithdrawn)
+  const withoutList = membersWithoutList(keys)
+  const isFine =
+    first === undefined && !status.members.some(isWithdrawn) && withoutList.length === 0
   const tone = isFine ? 'fine' : first?.urgent ? 'bad' : 'busy'
   return (
     <section class={`card verdict ${tone}`}>
       <p class="headline">
         <span aria-hidden="true">{{ fine: '✓', busy: '◐', bad: '✕' }[tone]} </span>
         <b role="status">
-          <Message text={headlineOf(status)} ids={first?.members ?? []} />
+          <Message text={headlineOf(status, keys)} ids={first?.members ?? []} />
         </b>{' '}
         {first && <Since trouble={first} />}
       </p>
@@ -67,6 +83,16 @@ export function HealthSummary({ status, pages, act, showType }: HealthSummaryPro
           </p>
           <Advice trouble={trouble} act={act} showType={showType} />
         </div>
+      ))}
+      {withoutList.map(({ ring, ids }) => (
+        <p class="more">
+          <b>
+            No list of keys has been set on <Ids ids={ids} />
+          </b>
+          , so the keys of ring <bdi>{ring}</bdi> in {ids.length > 1 ? 'their' : 'its'} slots have
+          no workers. Load the list before opening the ring, and then call <code>eachKey</code> and{' '}
+          <code>set</code>.
+        </p>
       ))}
       <IdleMembers status={status} pages={pages} />
       {drained.length > 0 && (
@@ -110,7 +136,7 @@ function Advice({
   trouble,
   act,
   showType,
-}: Omit<HealthSummaryProps, 'status' | 'pages'> & { readonly trouble: Trouble }) {
+}: Omit<HealthSummaryProps, 'status' | 'keys' | 'pages'> & { readonly trouble: Trouble }) {
   const { code, effect, help, members, ring } = trouble
   const [why, setWhy] = useState<string>()
   const isOfMembers = code === 'MEMBERS_FAULTY' || code === 'MEMBERS_SUSPECT'

@@ -3,6 +3,7 @@ import type { ActionRequest } from './actions.tsx'
 import { compare, isLive, isWithdrawn, read, formatDuration } from './data.ts'
 import type { MemberStatus, Pages, RingStatus, Status } from './data.ts'
 import { Id, Ids } from './id.tsx'
+import type { RingKeys } from './running-keys.ts'
 
 const MARKS = { alive: '●', suspect: '◐', faulty: '✕', left: '○' } as const
 /**
@@ -96,7 +97,7 @@ export function columnOf(
 
 /** Displays a member's slots or load as a bar, with a mark at its fair share. */
 function Share({
-  column: { isLoad, owned, fair, most },
+  column: { ring, isLoad, owned, fair, most },
   id,
 }: {
   readonly column: Column
@@ -105,6 +106,8 @@ function Share({
   const [has, exact] = [owned.get(id) ?? 0, fair.get(id) ?? 0]
   const due = isLoad ? exact : Math.round(exact)
   const format = (value: number): string => (isLoad ? `${value.toFixed(1)}%` : `${value}`)
+  // A single slot cannot be shared, so it has no fair share.
+  if (ring.slots === 1 && !isLoad) return has > 0 ? <>owner</> : <span class="quiet">–</span>
   if (has === 0 && due === 0) return <span class="quiet">–</span>
   const style = { '--has': `${(100 * has) / most}%`, '--fair': `${(100 * due) / most}%` }
   return (
@@ -118,7 +121,7 @@ function Share({
   )
 }
 
-interface RowProps extends Pick<MembersProps, 'pages' | 'act'> {
+interface RowProps extends Pick<MembersProps, 'keys' | 'pages' | 'act'> {
   readonly member: MemberStatus
   readonly isSelf: boolean
   readonly columns: readonly Column[]
@@ -145,7 +148,7 @@ function stateOf(member: MemberStatus): string {
   return traits.filter(Boolean).join(', ')
 }
 
-function Row({ member, isSelf, columns, isOpen, toggle, pages, act }: RowProps) {
+function Row({ member, isSelf, columns, keys, isOpen, toggle, pages, act }: RowProps) {
   const { id, state, accusers, rttMs, weight, endpoint } = member
   const isDrained = isLive(member) && weight === 0
   return (
@@ -171,11 +174,14 @@ function Row({ member, isSelf, columns, isOpen, toggle, pages, act }: RowProps) 
             )}
           </td>
         ))}
+        {[...keys.values()].map((counts) => (
+          <td class="number">{counts.get(id)?.toLocaleString()}</td>
+        ))}
         <td class="number wide">{rttMs !== undefined && isLive(member) && `${rttMs} ms`}</td>
       </tr>
       {isOpen && (
         <tr>
-          <td colSpan={3 + columns.length}>
+          <td colSpan={3 + columns.length + keys.size}>
             <p>
               {endpoint}, weight {weight}
               {accusers.length > 0 && (
@@ -219,12 +225,13 @@ function byRank(one: MemberStatus, other: MemberStatus): number {
 
 interface MembersProps {
   readonly status: Status
+  readonly keys: ReadonlyMap<string, RingKeys>
   readonly pages: Pages
   act(request: ActionRequest): void
 }
 
 /** The member table, grouped by zone. Zones with unhealthy members come first. */
-export function Members({ status, pages, act }: MembersProps) {
+export function Members({ status, keys, pages, act }: MembersProps) {
   const { id: self, members, rings } = status
   const [open, setOpen] = useState<string>()
   const [search, setSearch] = useState('')
@@ -261,6 +268,7 @@ export function Members({ status, pages, act }: MembersProps) {
         <p class="quiet">
           Each bar shows how many slots a member owns
           {rings.some(hasLoad) && ', or its share of the load'}. The line marks its fair share.
+          {keys.size > 0 && ' Keys are counted while their worker is running.'}
         </p>
       )}
       {members.length > 12 && (
@@ -279,6 +287,11 @@ export function Members({ status, pages, act }: MembersProps) {
                   <bdi>{ring.name}</bdi> {isLoad ? 'load' : ring.slots.toLocaleString('en')}
                 </th>
               ))}
+              {[...keys.keys()].map((ring) => (
+                <th class="number" scope="col">
+                  <bdi>{ring}</bdi> keys
+                </th>
+              ))}
               <th class="number wide" scope="col">
                 Round trip
               </th>
@@ -288,7 +301,7 @@ export function Members({ status, pages, act }: MembersProps) {
             <tbody key={zone}>
               {hasZones && (
                 <tr class="zone">
-                  <th scope="rowgroup" colSpan={3 + columns.length}>
+                  <th scope="rowgroup" colSpan={3 + columns.length + keys.size}>
                     {zone === undefined ? (
                       'Needs attention'
                     ) : (
@@ -306,6 +319,7 @@ export function Members({ status, pages, act }: MembersProps) {
                   member={member}
                   isSelf={member.id === self}
                   columns={columns}
+                  keys={keys}
                   isOpen={open === member.id}
                   toggle={() => setOpen(open === member.id ? undefined : member.id)}
                   pages={pages}

@@ -20,6 +20,7 @@ import { Id } from './id.tsx'
 import { Members } from './members.tsx'
 import { usePolling } from './polling.ts'
 import { Rings } from './rings.tsx'
+import { useRunningKeys } from './running-keys.ts'
 import { useSelection } from './selection.ts'
 import { Links, NoResponse, HealthSummary, headlineOf } from './health-summary.tsx'
 
@@ -46,6 +47,7 @@ function Page() {
   const [selection, select] = useSelection()
   const [token, setToken] = useState('')
   const [now, setNow] = useState(Date.now())
+  const keys = useRunningKeys(seen?.status)
   usePolling(async () => {
     try {
       const status = await read<Status>('status')
@@ -98,7 +100,7 @@ function Page() {
   const types = samples.at(-1)?.types ?? []
   const status = withStoreTroubles(seen.status, types)
   const ageMs = Math.max(0, now - seen.at)
-  document.title = `${status.cluster}: ${lost === undefined ? headlineOf(status) : 'no response'}`
+  document.title = `${status.cluster}: ${lost === undefined ? headlineOf(status, keys) : 'no response'}`
   const act = (next: ActionRequest): void => setWish({ ...next })
   return (
     <>
@@ -108,6 +110,7 @@ function Page() {
           <HealthSummary
             pages={pages}
             status={status}
+            keys={keys}
             act={act}
             showType={(type) => select({ type })}
           />
@@ -125,7 +128,7 @@ function Page() {
       </header>
       <main class={lost === undefined ? '' : 'old'}>
         <div class="two">
-          <Members status={status} pages={pages} act={act} />
+          <Members status={status} keys={keys} pages={pages} act={act} />
           <Changes />
         </div>
         <AdminToken.Provider value={{ token, setToken }}>

@@ -1,5 +1,12 @@
 import { useState } from 'preact/hooks'
-import { messageOf, read, type MemberStatus, type RingStatus, type Status } from './data.ts'
+import {
+  formatSlots,
+  messageOf,
+  read,
+  type MemberStatus,
+  type RingStatus,
+  type Status,
+} from './data.ts'
 import { Id, Ids } from './id.tsx'
 import { columnOf, hasLoad } from './members.tsx'
 
@@ -26,7 +33,7 @@ function WhatIf({ ring }: { readonly ring: RingStatus }) {
     try {
       const { moves, loads } = await read<PlanSummary>(path)
       const most = Math.max(0, ...Object.values(loads))
-      setOutlook(`${moves} slots would move, and no member would own more than ${most}.`)
+      setOutlook(`${formatSlots(moves)} would move, and no member would own more than ${most}.`)
     } catch (error) {
       setOutlook(`The request failed: ${(error as Error).message}`)
     }
@@ -57,21 +64,39 @@ function balanceOf(ring: RingStatus, members: readonly MemberStatus[]): string {
   return `The most heavily loaded member owns ${percent}% more than its fair share.`
 }
 
+function standingOf({ slots, settled }: RingStatus): string {
+  if (slots === 1) return settled ? 'the slot is settled' : 'the slot is moving'
+  return settled ? 'all slots are settled' : 'slots are moving'
+}
+
+/** Names the owner of a ring's only slot, which is usually a leader. */
+function SoleOwner({ ring }: { readonly ring: RingStatus }) {
+  const owner = ring.shares.find(({ owned }) => owned > 0)
+  return owner ? (
+    <p>
+      The owner is <Id id={owner.id} />.
+    </p>
+  ) : null
+}
+
 export function Rings({ status: { members, rings, troubles } }: { readonly status: Status }) {
   return (
     <>
       {rings.map((ring) => {
         const trouble = troubles.find((one) => one.ring === ring.name)
-        const calm = ring.settled ? 'all slots are settled' : 'slots are moving'
         return (
           <section class="card" key={ring.name}>
             <h2>
               Ring <bdi>{ring.name}</bdi>
             </h2>
             <p role="status" class={trouble === undefined && ring.settled ? 'fine' : 'busy'}>
-              {ring.mode}, {ring.slots} slots: {trouble ? messageOf(trouble) : calm}
+              {ring.mode}, {formatSlots(ring.slots)}:{' '}
+              {trouble ? messageOf(trouble) : standingOf(ring)}
             </p>
-            <p>{balanceOf(ring, members)}</p>
+            {ring.slots === 1 && <SoleOwner ring={ring} />}
+            {ring.slots > 1 && ring.slots >= ring.shares.length && (
+              <p>{balanceOf(ring, members)}</p>
+            )}
             {ring.shares.map(
               ({ id, hotSlot }) =>
                 hotSlot !== undefined && (

@@ -42,7 +42,12 @@ const SAMPLE_CLUSTER = {
     rings: [
       {
         name: 'jobs',
-        shares: [{ id: 'a', load: 1, version: 1, markedSlots: 0 }],
+        slots: 1,
+        unowned: 0,
+        moving: 0,
+        conflicts: 0,
+        runningKeys: 0,
+        shares: [{ id: 'a', owned: 1, due: 1, load: 1, version: 1, markedSlots: 0 }],
         moves: { acquired: { join: 1 }, released: { moved: 1 } },
       },
     ],

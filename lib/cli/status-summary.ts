@@ -8,26 +8,36 @@ export interface StatusSummary {
   /** A hash of the member's view of the membership. */
   readonly seen: number
   readonly troubles: readonly (Trouble & { readonly isFault: boolean })[]
-  /** For each ring, the number of slots in total, on this member and without an owner. */
+  /** For each ring, the number of slots in total, on this member and without an owner, and the keys. */
   readonly owned: readonly {
     readonly name: string
     readonly slots: number
     readonly own: number
     readonly unowned: number
+    readonly runningKeys?: number | undefined
+    readonly hasKeyList?: boolean | undefined
   }[]
   readonly adapters: readonly AdapterStatus[]
   readonly idle: ClusterStatus['idle']
 }
 
 export function summaryOf(status: ClusterStatus): StatusSummary {
-  const { id, rings, faults, idle, adapters = [] } = status
-  const owned = rings.map(({ name, slots, shares, unowned }) => {
-    return { name, slots, unowned, own: shares.find((share) => share.id === id)?.owned ?? 0 }
-  })
+  const { id, faults, idle, adapters = [] } = status
+  const owned = ownedOf(status)
   const troubles = status.troubles.map((trouble) => {
     return { ...trouble, isFault: faults.some(({ code }) => code === trouble.code) }
   })
   return { id, seen: hash32String(serialiseView(status), 0), troubles, owned, adapters, idle }
+}
+
+export function ownedOf({
+  id,
+  rings,
+}: Pick<ClusterStatus, 'id' | 'rings'>): StatusSummary['owned'] {
+  return rings.map(({ name, slots, shares, unowned, runningKeys, hasKeyList }) => {
+    const own = shares.find((share) => share.id === id)?.owned ?? 0
+    return { name, slots, unowned, own, runningKeys, hasKeyList }
+  })
 }
 
 const MAX_LISTED_IDS = 3

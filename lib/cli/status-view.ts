@@ -13,7 +13,8 @@ import { adapterLines } from './adapter-figures.js'
 import { balanceNotes, formatShare, versionNotes } from './admin/load-view.js'
 import { UNAUTHENTICATED_WARNING } from './flags/key-files.js'
 import { idleNotes, keptSlotNotes } from './idle-notes.js'
-import { ID_ORDER } from './status-summary.js'
+import { RunningKeys } from './running-keys.js'
+import { ID_ORDER, type StatusSummary, ownedOf } from './status-summary.js'
 
 /** The size and capabilities of the screen. A width or height of 0 means that it is unlimited. */
 interface Screen extends Pick<Terminal, 'columns' | 'hasColours'> {
@@ -47,10 +48,10 @@ export function renderStatus(
     open,
     adapters = [],
     idle,
-    reporters = [{ id, idle }],
+    reporters = [{ id, idle, owned: ownedOf({ id, rings }) }],
     hasQueriedAll = false,
   }: ClusterStatus & {
-    readonly reporters?: Parameters<typeof idleNotes>[1]
+    readonly reporters?: readonly Pick<StatusSummary, 'id' | 'idle' | 'owned'>[]
     readonly hasQueriedAll?: boolean
   },
   notes: readonly string[] = [],
@@ -62,23 +63,27 @@ export function renderStatus(
   }
   const live = members.filter(({ state }) => state === 'alive')
   const withdrawn = live.filter(isWithdrawn).length
-  const headline =
-    withdrawn === 0
-      ? (['green', `${live.length} alive, no problems`] as const)
-      : ([
-          'yellow',
-          `${live.length} alive, no problems, but ${countOf(withdrawn, 'member has', 'members have')} withdrawn`,
-        ] as const)
+  const keysOf = ({ name }: RingStatus): RunningKeys => new RunningKeys(name, reporters)
+  const listNotes = rings.flatMap((ring) => keysOf(ring).notes())
+  const caveat =
+    withdrawn > 0
+      ? `${countOf(withdrawn, 'member has', 'members have')} withdrawn`
+      : listNotes.length > 0 && 'a list of keys is missing'
+  const verdict = `${live.length} alive, no problems`
+  const headline = caveat
+    ? (['yellow', `${verdict}, but ${caveat}`] as const)
+    : (['green', verdict] as const)
   const maxLines = rows === 0 ? Infinity : MAX_RING_LINES
   const summary: readonly (readonly [Colour | undefined, string])[] = [
     ['bold', `${cluster}, as seen by ${id} (${alone ? 'alone' : phase})`],
     ...notes.map((note) => ['red', note] as const),
     ...(notes.length === 0 ? [headline] : []),
+    ...listNotes.slice(0, maxLines).map((note) => ['yellow', note] as const),
     ...[...keptSlotNotes({ members, rings }), ...idleNotes(members, reporters, hasQueriedAll)]
       .slice(0, maxLines)
       .map(({ text, isUnusual }) => [isUnusual ? 'yellow' : undefined, text] as const),
     ...(open ? [['yellow', `open to the network: ${UNAUTHENTICATED_WARNING}`] as const] : []),
-    ...ringLines(rings, rows).map((line) => [undefined, line] as const),
+    ...ringLines(rings, keysOf, rows).map((line) => [undefined, line] as const),
     ...adapterLines(adapters, reporters.length > 1 ? `on ${reporters.length} members` : `on ${id}`)
       .slice(0, maxLines)
       .map((line) => [undefined, line] as const),
@@ -87,7 +92,7 @@ export function renderStatus(
     return wrapText(printable(text), columns).map((line) => paint(colour, line))
   })
   const sorted = members.toSorted(byUrgency)
-  const [names, ...all] = memberTable(sorted, rings, columns)
+  const [names, ...all] = memberTable(sorted, rings, keysOf, columns)
   const lines = all.map((line, place) => paint(colourOf(sorted[place]), line))
   const room = rows === 0 ? Infinity : Math.max(2, rows - head.length - 2)
   if (lines.length <= room) return [...head, paint('bold', names), ...lines]
@@ -184,10 +189,15 @@ function loadColumns({ name, slots, shares }: RingStatus): Column[] {
   return [{ head: `${name} slots / load`, cell }]
 }
 
+function keyColumns({ name }: RingStatus, keys: RunningKeys): Column[] {
+  return keys.needsColumn ? [{ head: `${name} keys`, cell: ({ id }) => keys.cell(id) }] : []
+}
+
 /** Renders the member table with as many columns as fit the terminal. */
 function memberTable(
   members: readonly MemberStatus[],
   rings: readonly RingStatus[],
+  keysOf: (ring: RingStatus) => RunningKeys,
   width: number,
 ): string[] {
   const needed: Column[] = [
@@ -200,7 +210,9 @@ function memberTable(
   const optional: Column[] = [
     ...rings
       .slice(0, MAX_RING_COLUMNS)
-      .flatMap((ring) => [ringColumn(ring)].concat(loadColumns(ring))),
+      .flatMap((ring) =>
+        [ringColumn(ring)].concat(keyColumns(ring, keysOf(ring)), loadColumns(ring)),
+      ),
     { head: 'weight', cell: ({ weight }) => `${weight}` },
     { head: 'address', cell: ({ endpoint }) => endpoint },
     { head: 'round trip', cell: roundTripLabel },
@@ -224,14 +236,18 @@ const NAME_WIDTH = 24
  */
 const MAX_RING_LINES = 3
 
-function ringLines(rings: readonly RingStatus[], rows: number): string[] {
+function ringLines(
+  rings: readonly RingStatus[],
+  keysOf: (ring: RingStatus) => RunningKeys,
+  rows: number,
+): string[] {
   const all = rings.toSorted((one, other) => Number(one.settled) - Number(other.settled))
   const shown =
     rows === 0 || rings.length <= MAX_RING_LINES ? rings : all.slice(0, MAX_RING_LINES - 1)
   const lines = shown.map((ring) => {
     const { name, mode, slots, settled, unowned } = ring
     const standing = settled ? 'settled' : `slots are moving, ${unowned} without an owner`
-    const notes = balanceNotes(ring).concat(versionNotes(ring))
+    const notes = keysOf(ring).totals().concat(balanceNotes(ring), versionNotes(ring))
     return [`ring ${name}: ${mode}, ${countOf(slots, 'slot')}, ${standing}`, ...notes].join('; ')
   })
   const more = rings.length - shown.length

@@ -1,3 +1,4 @@
+import { countOf } from '../base/count-of.js'
 import { jsonLine } from '../base/printable.js'
 import type { Trouble } from '../cluster/index.js'
 import { type Terminal, parseFlags } from '../terminal/index.js'
@@ -12,8 +13,8 @@ import { renderStatus } from './status-view.js'
 export const STATUS_HELP: string = `gyre status — show the members, rings and problems of a running cluster
 
 ${ADDRESS_HELP}
-  --all                 Query every live member, and report where their views differ and why a
-                        member owns no slots.
+  --all                 Query every live member, and report where their views differ, why a member
+                        owns no slots, and how many keys each member runs.
   --key-file FILE       File with the cluster's encryption keys, one per line. Required to query a
                         member of an encrypted cluster on its cluster port.
   --cluster NAME        Name of the cluster (default: gyre).
@@ -90,7 +91,10 @@ function doubleOwnershipNotes(all: readonly StatusSummary[]): string[] {
     rings.set(name, (rings.get(name) ?? -slots) + own)
   }
   const doubled = [...rings].filter(([, more]) => more > 0)
-  return doubled.map(([name, more]) => `${more} slots of ring "${name}" have two owners`)
+  return doubled.map(
+    ([name, more]) =>
+      `${countOf(more, 'slot')} of ring "${name}" ${more === 1 ? 'has' : 'have'} two owners`,
+  )
 }
 
 /**

@@ -173,12 +173,12 @@ function isUnexpectedlyAlone(cluster: Cluster): boolean {
   return cluster.alone && !known.haveLeft
 }
 
-/** Returns one sample per ring. */
-function byRing(cluster: Cluster, valueOf: (ring: RingStatus) => number): Sample[] {
-  return statusOf(cluster).rings.map((ring) => ({
-    value: valueOf(ring),
-    labels: { ring: ring.name },
-  }))
+/** Returns one sample for each ring that has a value. */
+function byRing(cluster: Cluster, valueOf: (ring: RingStatus) => number | undefined): Sample[] {
+  return statusOf(cluster).rings.flatMap((ring) => {
+    const value = valueOf(ring)
+    return value === undefined ? [] : [{ value, labels: { ring: ring.name } }]
+  })
 }
 
 /**
@@ -190,10 +190,7 @@ function ownShare({ id }: Cluster, { shares }: RingStatus): RingShare {
 
 /** Returns one sample for each ring in which this member's share has a value. */
 function byShare(cluster: Cluster, valueOf: (share: RingShare) => number | undefined): Sample[] {
-  return statusOf(cluster).rings.flatMap((ring) => {
-    const value = valueOf(ownShare(cluster, ring))
-    return value === undefined ? [] : [{ value, labels: { ring: ring.name } }]
-  })
+  return byRing(cluster, (ring) => valueOf(ownShare(cluster, ring)))
 }
 
 /** Returns one sample per ring and reason. */
@@ -437,6 +434,12 @@ const ALL: readonly Family[] = [
     type: 'counter',
     help: 'Slots that the balance option has moved to this member. They also count as acquired with the reason "moved".',
     samples: (cluster) => byRing(cluster, ({ balancedSlots = 0 }) => balancedSlots),
+  },
+  {
+    name: 'gyre_ring_keys_running',
+    type: 'gauge',
+    help: 'Number of workers of eachKey that are running on this member, without those that wait for a restart. Only rings with eachKey report it.',
+    samples: (cluster) => byRing(cluster, ({ runningKeys }) => runningKeys),
   },
   {
     name: 'gyre_ring_conflicts_total',

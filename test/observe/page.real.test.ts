@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import { chmodSync, existsSync } from 'node:fs'
 import { join as pathTo } from 'node:path'
 import { type Browser, type Page, chromium } from 'playwright-core'
@@ -215,5 +216,34 @@ t.test('the status page explains withdrawals, and a name stays text', { skip }, 
   await page.getByText('m1 has withdrawn from ring <i>jobs').waitFor()
   await page.getByRole('row', { name: /m1 alive, withdrawn/ }).waitFor()
   await fits(t, page)
+  t.same(page.errors, [])
+})
+
+t.test('the status page shows running keys, a missing list and a leader', { skip }, async (t) => {
+  const agent = await startAgent(t, 'm9', ['--observe', '127.0.0.1:0'])
+  const clusters = await Promise.all(
+    ['m0', 'm1'].map((id) => join(t, { id, seeds: [agent.endpoint], minMembers: 3 })),
+  )
+  const rings = clusters.map((cluster) => cluster.ring('feeds', { slots: 4 }))
+  for (const cluster of clusters) cluster.ring('leader', { slots: 1 })
+  const lists = rings.map((ring) => ring.eachKey(({ signal }) => once(signal, 'abort')))
+  const keys = Array.from({ length: 100 }, (_, at) => `feed-${at}`)
+  lists[0].set(keys)
+  const page = await openPage(t, agent.url)
+  await page.route('**/status', (route) => route.fulfill({ json: clusters[0].status() }))
+  await page.getByText('No list of keys has been set on m1').waitFor()
+  await page.getByText('no problems, but a list of keys is missing.').waitFor()
+  await page.getByRole('row', { name: /^m1 .* no list/ }).waitFor()
+  await fits(t, page)
+  lists[1].set(keys)
+  await page.getByText('No list of keys').waitFor({ state: 'detached' })
+  await until(async () => {
+    const cells = await page.locator('td.number:not(.wide)').allTextContents()
+    return `${cells}` === `${rings.map((ring) => keys.filter((key) => ring.owns(key)).length)},`
+  }, 30_000)
+  const leader = page.locator('section', { hasText: 'Ring leader' })
+  await leader.getByText('available, 1 slot: the slot is settled').waitFor()
+  await leader.getByText(/The owner is m[01]\./).waitFor()
+  t.notMatch(await leader.textContent(), 'fair share')
   t.same(page.errors, [])
 })

@@ -95,6 +95,13 @@ export class KeyWorkers {
     return workers.filter(({ awaitsRestart }) => awaitsRestart).length
   }
 
+  /** Returns the number of keys whose worker has neither finished nor is waiting for a restart. */
+  countWorking(): number {
+    let count = 0
+    for (const slot of this.open.keys()) count += this.countRunning(slot) - this.countFailing(slot)
+    return count
+  }
+
   /** Starts the workers of a slot that this member has acquired, or now owns under a new term. */
   begin(own: OwnedSlot): void {
     const { slot, currentContext: context } = own

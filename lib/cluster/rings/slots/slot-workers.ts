@@ -124,6 +124,14 @@ export class SlotWorkers {
     return [...this.registrations].some(({ keys }) => keys?.hasList === false)
   }
 
+  /** The fields of the ring's status that describe the workers of `eachKey`. */
+  get keyStatus(): { readonly hasKeyList: boolean; readonly runningKeys?: number } {
+    const lists = [...this.registrations].flatMap(({ keys }) => keys ?? [])
+    if (lists.length === 0) return { hasKeyList: false }
+    const runningKeys = lists.reduce((sum, keys) => sum + keys.countWorking(), 0)
+    return { hasKeyList: !this.lacksList, runningKeys }
+  }
+
   /** Returns the number of a slot's keys that have a running worker. */
   countKeys(slot: number): number {
     let count = 0
