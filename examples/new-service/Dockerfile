@@ -11,10 +11,12 @@ COPY --from=build /service .
 USER node
 # Listen on all interfaces so that the service is reachable from outside the container.
 ENV HOST=0.0.0.0
+# <entities>
 # A container's files do not outlive it. To keep the data, set STORE to a postgres:// URL, or to a
 # .db file on a volume that the user "node" can write.
 ENV STORE=memory
 # A rolling update must not stop the next container until this one has received its data.
+# </entities>
 HEALTHCHECK --interval=10s --start-period=5m \
   CMD ["node", "-e", "fetch(`http://127.0.0.1:${process.env.PORT ?? 3000}/readyz`).then((r) => process.exit(r.ok ? 0 : 1))"]
 # Run node directly as PID 1, so that it receives SIGTERM and leaves the cluster gracefully.

@@ -68,14 +68,18 @@ spec:
             - { name: HOST, value: '::' }
             - { name: NOTICE_MS, value: '5000' }
             - { name: SEEDS, value: 'new-service-members:7946' }
+            # <entities>
             # The memory store loses its data if all pods stop. To keep the data, run `npm install pg`,
             # and take a postgres:// URL from a secret instead.
             - { name: STORE, value: memory }
+            # </entities>
             - { name: KEY_FILE, value: /run/secrets/new-service/cluster.key }
           volumeMounts:
             - { name: key, mountPath: /run/secrets/new-service, readOnly: true }
+          # <entities>
           # A rollout stops the next pod only when this pod has received its data. Without this probe,
           # a rollout can erase the memory store.
+          # </entities>
           readinessProbe: { httpGet: { path: /readyz, port: 3000 }, periodSeconds: 2 }
           livenessProbe: { httpGet: { path: /healthz, port: 3000 }, periodSeconds: 10 }
       volumes:
@@ -85,6 +89,8 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata: { name: new-service }
 spec:
+  # <entities>
   # Evict one pod at a time, so that each pod hands off its users before the next one stops.
+  # </entities>
   maxUnavailable: 1
   selector: { matchLabels: { app: new-service } }

@@ -20,10 +20,19 @@ import { writeSecret } from './flags/key-files.js'
 
 export const INIT_HELP = `gyre init FOLDER — create a new service from a template
 
-Creates a TypeScript service that starts as one process with a SQLite file, and can grow to several
-hosts. The service includes an entity, tests, graceful shutdown, health checks, a Dockerfile, a
-Kubernetes manifest and an encryption key. FOLDER must be a new or empty folder. The service is
-named after it.`
+Creates a TypeScript service that starts as one process, and can grow to several hosts. The service
+includes tests, graceful shutdown, health checks, a Dockerfile, a Kubernetes manifest and an
+encryption key. FOLDER must be a new or empty folder. The service is named after it.
+
+  --template NAME       The kind of service (default: entities). "entities" keeps one object for
+                        each user in a SQLite file. "workers" divides a list of targets among the
+                        members, runs a worker for each target, and needs no database.`
+
+/** The folder of each template within `examples`. */
+const TEMPLATES: Readonly<Record<string, string>> = {
+  entities: 'new-service',
+  workers: 'workers-service',
+}
 
 /**
  * Maps placeholder file names in the template to the real names. The template cannot use the real
@@ -34,6 +43,10 @@ const RENAMED = {
   _gitignore: '.gitignore',
   _dockerignore: '.dockerignore',
 }
+/** The files that every template takes from the folder of the template `entities`. */
+const SHARED = [...Object.keys(RENAMED), 'Dockerfile', 'kubernetes.yaml', 'tsconfig.json']
+/** Matches the lines between the comments `# <NAME>` and `# </NAME>`, which only one template keeps. */
+const SECTION = /^ *# <(\w+)>\r?\n([^]*?)^ *# <\/\1>\r?\n/gm
 /** The placeholder service name that is used throughout the template. */
 const NAME = 'new-service'
 
@@ -51,8 +64,14 @@ export async function init(
   terminal: Terminal,
   gyre: string = ownFolder(),
 ): Promise<number> {
-  const { positionals } = parse(args, {})
+  const { positionals, values } = parse(args, { template: { type: 'string' } })
   if (positionals.length !== 1) throw new UsageError('expected one folder name as the argument')
+  const { template = 'entities' } = values
+  if (!Object.hasOwn(TEMPLATES, template)) {
+    throw new UsageError(
+      `--template: expected ${Object.keys(TEMPLATES).join(' or ')}, got "${template}"`,
+    )
+  }
   const folder = resolve(positionals[0])
   const name = basename(folder)
   // The name must be valid both as an npm package name and as a Kubernetes resource name.
@@ -68,7 +87,7 @@ export async function init(
         `folder "${positionals[0]}" is not empty; choose a new or empty folder`,
       )
     }
-    copyTemplate(folder, name, gyre)
+    copyTemplate(template, folder, name, gyre)
   } catch (cause) {
     if (cause instanceof GyreError) throw cause
     const { code } = cause as NodeJS.ErrnoException
@@ -84,7 +103,7 @@ export async function init(
  * Copies the template, substitutes the service's name, and makes the service depend on the given
  * gyre package.
  */
-function copyTemplate(folder: string, name: string, gyre: string): void {
+function copyTemplate(template: string, folder: string, name: string, gyre: string): void {
   const { version, files } = JSON.parse(
     readFileSync(join(gyre, 'package.json'), 'utf8'),
   ) as Manifest
@@ -94,7 +113,12 @@ function copyTemplate(folder: string, name: string, gyre: string): void {
   const isPublished = existsSync(join(gyre, 'dist/published'))
   mkdirSync(folder, { recursive: true })
   if (!isPublished) pack(gyre, files, folder)
-  copy(join(gyre, 'examples', NAME), folder)
+  copy(join(gyre, 'examples', TEMPLATES[template]), folder)
+  for (const file of SHARED) {
+    const text = readFileSync(join(gyre, 'examples', TEMPLATES.entities, file), 'utf8')
+    const own = text.replaceAll(SECTION, (_, owner, lines) => (owner === template ? lines : ''))
+    writeFileSync(join(folder, file), own)
+  }
   for (const [from, to] of Object.entries(RENAMED)) renameSync(join(folder, from), join(folder, to))
   for (const file of ['package.json', 'README.md', 'Dockerfile', 'kubernetes.yaml']) {
     edit(join(folder, file), (text) => text.replaceAll(NAME, name))

@@ -1,4 +1,4 @@
-import { chmodSync, cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { chmodSync, cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { init } from '../../lib/cli/init.js'
@@ -12,7 +12,9 @@ import { FakeTerminal } from './terminal.js'
 /** Creates a minimal gyre package that contains the files that `init` needs. */
 function packageIn(folder: string): string {
   const gyre = join(folder, 'gyre')
-  cpSync('examples/new-service', join(gyre, 'examples/new-service'), { recursive: true })
+  for (const template of ['examples/new-service', 'examples/workers-service']) {
+    cpSync(template, join(gyre, template), { recursive: true })
+  }
   mkdirSync(join(gyre, 'dist'))
   for (const file of ['README.md', 'LICENSE']) cpSync(file, join(gyre, file))
   const manifest = { name: 'gyre', version: '7.1.0', files: ['dist', 'examples'] }
@@ -31,6 +33,29 @@ t.test('a service created by a published gyre installs gyre from the registry', 
   t.match(readFileSync(join(folder, 'shop/.gitignore'), 'utf8'), /^cluster.key$/m)
   const manifest = readFileSync(join(folder, 'shop/kubernetes.yaml'), 'utf8')
   t.match(manifest, "{ name: CLUSTER, value: 'shop.$(POD_NAMESPACE)' }")
+})
+
+t.test('both templates have the deployment files, and only one mentions a store', async (t) => {
+  const folder = t.testdir()
+  const gyre = packageIn(folder)
+  writeFileSync(join(gyre, 'dist/published'), '')
+  const create = (name: string, ...flags: string[]) =>
+    init([join(folder, name), ...flags], new FakeTerminal(), gyre)
+  await create('shop')
+  await create('uptime', '--template', 'workers')
+  const read = (file: string): string => readFileSync(join(folder, file), 'utf8')
+  for (const file of ['Dockerfile', 'kubernetes.yaml']) {
+    t.match(read(`shop/${file}`), /STORE/)
+    t.notMatch(read(`shop/${file}`), /entities>/)
+    t.match(read(`uptime/${file}`), '/readyz')
+    t.notMatch(read(`uptime/${file}`), /store|entities|new-service/i)
+  }
+  const others = readdirSync(join(folder, 'shop')).filter((name) => name !== 'deployed')
+  t.same(readdirSync(join(folder, 'uptime')).toSorted(), [...others, 'targets.txt'].toSorted())
+  t.match(read('uptime/README.md'), '--seeds local:uptime')
+  await t.rejects(create('other', '--template', 'constructor'), {
+    message: '--template: expected entities or workers, got "constructor"',
+  })
 })
 
 t.test('init reports the reason when npm cannot pack gyre', posix, async (t) => {

@@ -109,6 +109,10 @@ export const CHECKS = {
   ],
   bundlers: ['--import=./test/typescript.mjs', 'test/package/bundlers.release.real.test.ts'],
   install: ['--import=./test/typescript.mjs', 'test/package/install.real.test.ts'],
+  'workers-service': [
+    '--import=./test/typescript.mjs',
+    'test/examples/workers-service.release.real.test.ts',
+  ],
   'new-service': [
     '--import=./test/typescript.mjs',
     'test/package/new-service.release.real.test.ts',

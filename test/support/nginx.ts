@@ -34,18 +34,9 @@ export async function startNginx(t: Test, upstream: number | readonly number[]):
     .flat()
     .map((one) => `server 127.0.0.1:${one} max_fails=0;`)
     .join(' ')
-  const dir = mkdtempSync(join(tmpdir(), 'gyre-nginx-'))
-  // As root, nginx runs its workers as another user.
-  chmodSync(dir, 0o755)
   const port = await freePort()
-  const folders = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi']
-  const configuration = `daemon off;
-    pid nginx.pid;
-    events {}
+  const configuration = `events {}
     http {
-      ${folders.map((name) => `${name}_temp_path ${name};`).join(' ')}
-      log_format short '$status $uri';
-      access_log access.log short;
       map $http_upgrade $upgrade { default upgrade; '' ''; }
       upstream any { ${servers} ${isBalancer ? 'keepalive 64;' : ''} }
       upstream sticky { hash $arg_user; ${servers} keepalive 64; }
@@ -57,7 +48,20 @@ export async function startNginx(t: Test, upstream: number | readonly number[]):
         ${isBalancer ? BALANCER : ''}
       }
     }`
-  writeFileSync(join(dir, 'nginx.conf'), configuration)
+  return runNginx(t, port, configuration)
+}
+
+/** Runs nginx in a temporary folder, with a configuration that listens on the given port. */
+export async function runNginx(t: Test, port: number, configuration: string): Promise<Nginx> {
+  const dir = mkdtempSync(join(tmpdir(), 'gyre-nginx-'))
+  // As root, nginx runs its workers as another user.
+  chmodSync(dir, 0o755)
+  const folders = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi']
+  const files = `${folders.map((name) => `${name}_temp_path ${name};`).join(' ')}
+    log_format short '$status $uri';
+    access_log access.log short;`
+  const local = configuration.replace('http {', (start) => start + files)
+  writeFileSync(join(dir, 'nginx.conf'), `daemon off; pid nginx.pid; ${local}`)
   const child = spawn(NGINX, ['-p', dir, '-c', 'nginx.conf', '-e', 'error.log'], {
     stdio: 'ignore',
   })

@@ -1,0 +1,24 @@
+// This file contains the job. Replace it with your own.
+
+/** The time from the start of one check of a target to the start of the next. */
+export const INTERVAL_MS = 10_000
+/** A check's signal is aborted after this time, which must be shorter than the interval. */
+export const TIMEOUT_MS = 5_000
+
+/** The outcome of a check. It must be JSON data, and the summary counts each `state`. */
+export interface Result {
+  readonly state: string
+  readonly detail?: string
+}
+
+/** Checks one target. If this function throws, the target's state is `error`. */
+export async function check(target: string, signal: AbortSignal): Promise<Result> {
+  const response = await fetch(target, { signal })
+  await response.body?.cancel()
+  return { state: response.ok ? 'up' : 'down', detail: `HTTP ${response.status}` }
+}
+
+/** Runs on the leader once in each interval, with the number of targets in each state. */
+export async function writeSummary(counts: Record<string, number>): Promise<void> {
+  console.log(`summary: ${JSON.stringify(counts)}`)
+}
