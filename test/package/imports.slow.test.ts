@@ -56,8 +56,8 @@ t.test('no entry point of the library creates a collator, which takes 15 ms', as
   t.equal(node('--no-warnings', '--input-type=module', '--eval', script), '')
 })
 
-t.test('undici is pinned, because gyre imports its private files', async (t) => {
-  t.match(dependencies.undici, /^\d+\.\d+\.\d+$/)
+t.test('undici is not pinned, so that users receive its security updates', async (t) => {
+  t.match(dependencies.undici, /^\^/)
 })
 
 t.test('a bundle omits the global pool of undici, and prints GyreError', async (t) => {

@@ -1,5 +1,5 @@
 // Declares the private files of undici that gyre imports. An update could move these files, so
-// package.json pins the version.
+// the release check proxies a request with the newest version that package.json allows.
 
 declare module 'undici/lib/core/connect.js' {
   export { buildConnector as default } from 'undici'
