@@ -9,6 +9,7 @@ import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
 import { formatFile } from '../build/format-file.js'
+import { exhaustDescriptors } from '../test/support/descriptor-shortage.js'
 import { sleep } from './report.js'
 
 const { values, positionals } = parseArgs({
@@ -28,6 +29,11 @@ const SLOW_MS = 1_000
 const SLOTS = 32
 /** The index of the member that fails. */
 const BAD = 0
+const KEYS = [Buffer.alloc(32, 1).toString('base64')]
+/** The round trips of a LAN take 0.1 to 0.2 ms, whereas the simulator's default is 1 to 2 ms. */
+const LAN = { latency: { kind: 'uniform', minMs: 0.05, maxMs: 0.1 } }
+/** Unused connections close within this time. */
+const IDLE_MS = 150_000
 
 const drop = (share, isHit) => (world) => {
   const judge = (packet) => {
@@ -55,6 +61,8 @@ async function reboot(world) {
   world.start(BAD)
 }
 
+const WRONG_MTU = { start: drop(1, ({ length }) => length > 1_400), bytes: 3_000 }
+
 /** The failures, by the first cell of their rows. */
 const FAILURES = {
   Crashes: { start: (world) => world.crash(BAD) },
@@ -63,8 +71,18 @@ const FAILURES = {
   'Loses 50 % of its output': { start: loseOutput(0.5) },
   'Loses 80 % of its output': { start: loseOutput(0.8) },
   'Loses 80 %, among three hosts': { start: loseOutput(0.8), nodes: 3 },
-  'Drops large packets': { start: drop(1, ({ length }) => length > 1_400), bytes: 3_000 },
+  'Drops large packets': WRONG_MTU,
+  'Drops large packets, among five hosts in three zones': {
+    ...WRONG_MTU,
+    zones: 3,
+    services: ['memory'],
+  },
   'Has no TCP': { start: drop(1, ({ stream }) => stream) },
+  'Runs out of file descriptors': { start: (world) => exhaustDescriptors(world, BAD) },
+  'Runs out of file descriptors while idle': {
+    start: (world) => exhaustDescriptors(world, BAD),
+    isIdle: true,
+  },
   'Loses its link to one peer': { start: drop(1, ({ source, target }) => source + target === 1) },
   'Is offline for 20 s in every 40': {
     start: repeat(20_000, 40_000, (world) => world.partition([[BAD], [1, 2, 3, 4]])),
@@ -131,7 +149,8 @@ function run(failure, seed) {
   const { start, nodes = 5, workMs = 0, bytes = 1, services = Object.keys(SERVICES) } = failure
   const members = []
   async function program(node) {
-    const cluster = (await node.join()).on('fault', () => {})
+    const zone = failure.zones && `zone-${node.index % failure.zones}`
+    const cluster = (await node.join({ keys: KEYS, zone })).on('fault', () => {})
     const member = (members[node.index] = { isBroken: false })
     async function work() {
       if (member.isBroken) throw new Error('the disk is full')
@@ -140,7 +159,15 @@ function run(failure, seed) {
     const host = { cluster, node, work, body: 'x'.repeat(bytes), hasLeases: failure.hasLeases }
     for (const service of services) member[service] = SERVICES[service](host)
   }
-  const options = { nodes, seed, program, durationMs: 1e9, limitMs: 1e9, checks: false }
+  const options = {
+    nodes,
+    seed,
+    program,
+    network: LAN,
+    durationMs: 1e9,
+    limitMs: 1e9,
+    checks: false,
+  }
   return simulate(options, async (world) => {
     await world.sleep(25_000)
     const keys = Object.fromEntries(services.map((one) => [one, keysOf(members, one)]))
@@ -163,6 +190,7 @@ function run(failure, seed) {
     }
     // These requests open a connection from every caller to every owner.
     await send(nodes * (nodes - 1), 20)
+    if (failure.isIdle) await world.sleep(IDLE_MS)
     void start(world, members)
     return send(REQUESTS, INTERVAL_MS)
   })
