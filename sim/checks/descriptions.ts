@@ -30,7 +30,7 @@ const OTHER_CHECKS = {
   R15: 'in "available" mode, two members never own the same slot unless they have been partitioned from each other, or one of them has withdrawn and awaits its next periodic exchange',
   R16: 'if two members have owned a slot at the same time, the member that gives up the slot is notified of the conflict',
   R17: 'in "majority" mode, each member correctly reports whether it can see a quorum of the voters',
-  R18: 'if all members can reach each other, directly or through a relay, every slot soon has exactly one owner',
+  R18: 'if all members can reach each other, directly or through a relay, every slot soon has exactly one owner, apart from a withdrawn member that awaits its next periodic exchange',
   R19: 'if all members can reach each other, every request reaches the owner of its slot (only in simulate())',
   R20: 'the state of a slot is transferred exactly once, or STATE_LOST is reported for the slot (only with slotChecks)',
   R21: 'no slot state is lost during planned membership changes if the state transfer hooks succeed in time (only with slotChecks)',

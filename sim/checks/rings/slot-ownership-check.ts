@@ -102,7 +102,8 @@ const MIN_LOOKUP_MS = 1_000
 const MAX_OVERLAP_MS = 3_000
 /**
  * The same limit, in gossip intervals, if the former owner has withdrawn. Such a member receives no
- * gossip about claims, so the limit is the longest time between two of its periodic exchanges.
+ * gossip about claims, so the limit is the longest time between two of its periodic exchanges,
+ * which lib/rings/ownership/claims/claim-sync.ts determines.
  */
 const MAX_WITHDRAWN_OVERLAP_INTERVALS = 300
 
@@ -153,8 +154,8 @@ export class SlotOwnershipCheck {
   private readonly unownedSince: Float64Array
   private readonly dualSince: Float64Array
   private readonly inFlight: Uint8Array
-  /** For each slot, the time until which a withdrawn member may remain its second owner. */
-  private readonly overlapAllowedUntil: Float64Array
+  /** The times until which withdrawn members may remain second owners, keyed by `holdingKey`. */
+  private readonly overlapAllowedUntil = new Map<number, number>()
   /** For each member's id, the last time at which the member owned slots while it was withdrawn. */
   private readonly withdrawnAt = new Map<string, number>()
   /**
@@ -194,7 +195,6 @@ export class SlotOwnershipCheck {
     this.holders = Array.from({ length: slots }, () => new Map<number, number>())
     this.unownedSince = new Float64Array(slots).fill(NaN)
     this.dualSince = new Float64Array(slots).fill(NaN)
-    this.overlapAllowedUntil = new Float64Array(slots)
     this.inFlight = new Uint8Array(slots)
     this.neverOwned = new Uint8Array(slots)
     this.lastTerm = Array<Term>(slots).fill(NO_TERM)
@@ -309,11 +309,7 @@ export class SlotOwnershipCheck {
       // `dualSince` is NaN unless the slot has two owners, so this comparison skips all other
       // slots.
       if (!(this.now - this.dualSince[slot] > MAX_OVERLAP_MS)) continue
-      if (this.now < this.overlapAllowedUntil[slot]) continue
-      const holders = [...this.holders[slot]].filter(
-        ([, since]) => this.now - since > MAX_OVERLAP_MS,
-      )
-      const owners = holders.map(([index]) => index)
+      const owners = this.lastingOwners(slot)
       for (const one of owners) {
         const other = owners.find(
           (index) => index > one && disturbances.wasNeverDisturbed(one, index),
@@ -423,6 +419,19 @@ export class SlotOwnershipCheck {
     this.report('R14', member.index, subject, what)
   }
 
+  /** Returns the owners of a slot that have had time to learn of a competing claim. */
+  private lastingOwners(slot: number): number[] {
+    const holders = [...this.holders[slot]].filter(([index, since]) => {
+      const allowedUntil = this.overlapAllowedUntil.get(this.holdingKey(index, slot)) ?? 0
+      return this.now - since > MAX_OVERLAP_MS && this.now >= allowedUntil
+    })
+    return holders.map(([index]) => index)
+  }
+
+  private holdingKey(index: number, slot: number): number {
+    return index * this.checkedRing.slots + slot
+  }
+
   /** Returns true if a member is withdrawn, or has returned so recently that a peer may not know it. */
   private mayAppearWithdrawn(member: CheckedMember): boolean {
     const withdrawnMs = this.withdrawnAt.get(member.id) ?? -Infinity
@@ -448,7 +457,8 @@ export class SlotOwnershipCheck {
     if (Number.isNaN(this.dualSince[slot])) this.dualSince[slot] = this.now
     if (!isExclusive && before !== undefined && this.mayAppearWithdrawn(before)) {
       const { gossipIntervalMs } = world.protocolOf(other)
-      this.overlapAllowedUntil[slot] = this.now + MAX_WITHDRAWN_OVERLAP_INTERVALS * gossipIntervalMs
+      const untilMs = this.now + MAX_WITHDRAWN_OVERLAP_INTERVALS * gossipIntervalMs
+      this.overlapAllowedUntil.set(this.holdingKey(other, slot), untilMs)
     }
     // A paused owner cannot release its slots, but it has stopped being an owner with its lease.
     if (history && isExclusive && !before?.acts(slot)) history.remove(this.now, other, slot, false)
@@ -493,7 +503,7 @@ export class SlotOwnershipCheck {
       const since = owners.length === 0 ? this.unownedSince[slot] : this.dualSince[slot]
       // Tolerate a short gap or overlap, because the slot may be in the middle of a handoff.
       if (owners.length === 1 || !(this.now - since > MAX_OVERLAP_MS)) continue
-      if (this.now < this.overlapAllowedUntil[slot]) continue
+      if (owners.length > 1 && this.lastingOwners(slot).length < 2) continue
       const isWanted = members.some(({ ring }) => ring.ownerOfSlot(slot) !== undefined)
       if (!isWanted || !canOwn(inRing, members, slot)) continue
       const [one = -1, other = -1] = owners
@@ -565,6 +575,7 @@ export class SlotOwnershipCheck {
   private removeOwner(index: number, slot: number, isHandoff: boolean): void {
     const holders = this.holders[slot]
     if (!holders.delete(index)) return
+    this.overlapAllowedUntil.delete(this.holdingKey(index, slot))
     this.checkedRing.history?.remove(this.now, index, slot, isHandoff)
     this.hasSeenHandoff ||= isHandoff
     if (holders.size === 1) this.endDualPeriod(slot)
@@ -596,7 +607,6 @@ export class SlotOwnershipCheck {
   private endDualPeriod(slot: number): void {
     const ms = this.now - this.dualSince[slot]
     this.dualSince[slot] = NaN
-    this.overlapAllowedUntil[slot] = 0
     if (!Number.isNaN(ms)) this.measure(ms, 'dualMaxMs', 'dualMs')
   }
 

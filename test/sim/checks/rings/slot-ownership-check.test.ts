@@ -77,7 +77,7 @@ t.test(
 
 t.test('a withdrawal excuses a takeover briefly, and an overlap for one exchange', async (t) => {
   /** Node 2 takes a slot from node 0, which has returned `returnedMs` earlier. */
-  function foundAfter(returnedMs: number, overlapMs: number) {
+  function foundAfter(returnedMs: number, overlapMs: number, hasRival = false) {
     const [one, other] = [actor(0, [1]), actor(2, [1])]
     const { check, world, found } = checked(false, [one, other])
     function run(ms: number) {
@@ -93,11 +93,13 @@ t.test('a withdrawal excuses a takeover briefly, and an overlap for one exchange
     one.ringMembers.isUnannounced = () => false
     run(returnedMs)
     check.acquired(other, [1], 2n, 'node-0', 'failure')
+    if (hasRival) check.acquired(actor(3, [1]), [1], 3n, 'node-0', 'failure')
     run(overlapMs)
     return [...new Set(found.map((text) => text.slice(0, 3)))].toSorted()
   }
   t.same(foundAfter(2_000, 29_000), [])
   t.same(foundAfter(2_000, 31_000), ['R15', 'R18'])
+  t.same(foundAfter(2_000, 4_000, true), ['R15', 'R18'], 'a second successor is not excused')
   t.same(foundAfter(3_000, 4_000), ['R14', 'R15', 'R18'])
 })
 
