@@ -10,8 +10,8 @@ export interface Channel {
   /** Discards all responses. Returns a function that breaks the connection. */
   loseResponses(): () => void
   /**
-   * Splits the latest write before its last `restBytes`. The receiver gets `end` when `ms` have
-   * passed since the first piece. Only a TCP connection has this method.
+   * Splits the latest write before its last `restBytes`. The receiver gets `end` after a delay of
+   * `ms`. Only a TCP connection has this method.
    */
   fragment?(restBytes: number, ms: number, end: FragmentEnd): void
 }

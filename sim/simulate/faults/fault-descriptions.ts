@@ -2,6 +2,7 @@ import { ringOfMajorities } from '../../network/partitions.js'
 import { others, type Plan } from '../../plans/plan.js'
 import { FAULTS } from '../../scenarios/faults.js'
 import { withDefaults } from '../../scenarios/fault-spec.js'
+import { MESSAGE_KINDS } from '../../scenarios/program-faults.js'
 import { bridgeCuts } from './bridge-cuts.js'
 import type { DescribedFault as Fault, InjectedFault } from './injected-faults.js'
 import type { FaultSpan } from './fault-recorder.js'
@@ -66,7 +67,7 @@ const TEMPLATES: Readonly<Record<Fault['kind'], string>> = {
   deploy: 'a rolling update of {nodes} starts',
   late: 'a message from {nodes} to {receiver} is held back',
   unanswered: 'a connection between {nodes} and {receiver} loses its responses',
-  fragment: 'a message between {nodes} and {receiver} {fragment}',
+  fragment: 'a message {fragment}',
   partition: '{sides}',
   bridge: '{bridge}',
   majorities: 'each node can reach only the majority formed by its nearest neighbours',
@@ -223,7 +224,8 @@ export function describeFault(fault: Fault, plan: Plan, namesTrigger: boolean = 
   const text = isSplit
     ? `a partition separates ${groups.map((side) => describeNodes(side, plan.nodes)).join(' from ')}`
     : phrase(fault, nodes, plan).replace(/,$/, '')
-  if (!namesTrigger || trigger === undefined || TEMPLATES[kind].includes('{receiver}')) return text
+  if (!namesTrigger || trigger === undefined || (kind !== 'rule' && MESSAGE_KINDS.includes(kind)))
+    return text
   if (trigger.on === 'file') return `${text}, just before a file operation`
   const content = trigger.text ? ` of "${trigger.text}"` : ''
   return `${text}, just ${PAUSES.has(kind) ? 'before' : 'after'} a write${content} to ${RECEIVERS[trigger.on]}`
@@ -247,7 +249,7 @@ function phrase(fault: Fault, nodes: readonly number[], plan: Plan): string {
     .replace('{bridge}', () => describeBridge(fault.nodes ?? [], total))
     .replace('{disk}', () => describeDisk(kind === 'join' ? fault.with?.memory : word('memory')))
     .replace('{step}', () => describeStep(number('seconds'), number('back')))
-    .replace('between {nodes} and {receiver} {fragment}', () => {
+    .replace('{fragment}', () => {
       const ends = word('way') === 'in' ? '{receiver} to {nodes}' : '{nodes} to {receiver}'
       return `from ${ends} ${FRAGMENT_ENDS[word('end')]} after byte ${number('bytes')}`
     })

@@ -56,9 +56,9 @@ t.test('a write is split at any byte, and each piece has at least one', async (t
   t.equal(await exchange([fragment({}, { on: 'any', text: '!' })]), 'request!@0 | RESPONSE@0')
 })
 
-t.test('several faults can split one write', async (t) => {
-  const faults = [5, 2, 2].map((bytes) => fragment({ bytes }))
-  t.equal(await exchange(faults), 're@0 que@4 st!@6 | RESPONSE@6')
+t.test('several faults can split one write, and their delays do not add up', async (t) => {
+  const faults = [5, 2, 2].map((bytes) => ({ ...fragment({ bytes }), forMs: 1_000 * bytes }))
+  t.equal(await exchange(faults), 're@0 que@2 st!@5 | RESPONSE@5')
 })
 
 t.test('a node can send or receive the split message, whoever is at the other end', async (t) => {
