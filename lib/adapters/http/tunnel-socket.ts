@@ -8,8 +8,11 @@ import type { LinkEnd, LinkListener, PeerLink, RingPeers } from '../../index.js'
  */
 const FRAME = { data: 0, end: 1, credit: 2 } as const
 const CREDIT_FRAME_BYTES = 5
-/** The initial credit of each direction. Each tunnel has its own, so a stalled reader blocks no other. */
-const WINDOW_BYTES = 256 * 1_024
+/**
+ * The credit that each end grants first. Each tunnel has its own, so a stalled reader blocks no other. A
+ * larger window would speed up one distant transfer, but ring requests can wait behind all windows.
+ */
+const WINDOW_BYTES = 128 * 1_024
 /** Frequent credit also shows the sender that a slow connection still works. */
 const MIN_CREDIT_BYTES = 32 * 1_024
 const MAX_DATA_BYTES = 64 * 1_024
@@ -36,9 +39,9 @@ export class TunnelSocket extends Duplex {
   private readonly peers: Pick<RingPeers, 'countMalformed'>
   private readonly link: PeerLink
   /** The number of bytes that this end may still send. */
-  private credit = WINDOW_BYTES
-  /** The number of bytes that have arrived since this end last granted credit. */
-  private owedBytes = 0
+  private credit = 0
+  /** The part of the window that the other end may not use until this end grants it. */
+  private owedBytes = WINDOW_BYTES
   private pending: { rest: Buffer; readonly done: Callback } | undefined
   private hasPeerEnded = false
   private idleTimer: NodeJS.Timeout | undefined
@@ -50,11 +53,6 @@ export class TunnelSocket extends Duplex {
     super({ highWaterMark: MAX_DATA_BYTES })
     this.peers = peers
     this.link = linkOf(this.listener)
-  }
-
-  /** Confirms the connection to the end that has opened the link. */
-  accept(): void {
-    this.connecting = false
     this.sendCredit()
   }
 

@@ -44,10 +44,12 @@ export function acceptTunnels(
 ): () => void {
   const sockets = new Set<TunnelSocket>()
   const stopAccepting = ring.peers.acceptLinks(TOPIC, (link) => {
+    if (ring.closed) {
+      link.close()
+      return { receive() {}, closed() {} }
+    }
     const socket = new TunnelSocket(ring.peers, () => link)
-    if (ring.closed) return socket.destroy().listener
     sockets.add(socket.once('close', () => sockets.delete(socket)))
-    socket.accept()
     serve(socket)
     return socket.listener
   })

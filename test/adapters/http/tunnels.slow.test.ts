@@ -151,7 +151,7 @@ t.test('the tunnels to one member are limited, so that other links have room', (
 
 t.test('a malformed frame is counted, and closes its tunnel', (t) =>
   withService(async ({ world, members }) => {
-    const tooMuch = Buffer.alloc(256 * 1_024 + 2)
+    const tooMuch = Buffer.alloc(128 * 1_024 + 2)
     const cases = [
       [Buffer.of()],
       [Buffer.of(9)],
