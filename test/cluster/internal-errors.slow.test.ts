@@ -11,7 +11,7 @@ import { simulate } from '../../sim/index.js'
 
 const driverOf = (cluster: Cluster): SwimNetworkAdapter => componentsOf(cluster).driver
 const partOf = (ring: ClusterRing): RingInstance['ownershipDriver'] => {
-  return (ring as unknown as { generation: RingInstance }).generation.ownershipDriver
+  return (ring as unknown as { ringInstance: RingInstance }).ringInstance.ownershipDriver
 }
 const fails = (): never => assert(false, 'a slot of the ring', 99) as never
 
@@ -124,7 +124,7 @@ t.test('an internal error while a ring switches to new options closes the ring',
     const ring = b.ring('jobs', { slots: 128, generation: 1 })
     const faults: string[] = []
     b.on('fault', ({ message }) => void faults.push(message))
-    const { generation } = ring as unknown as { generation: RingInstance }
+    const { ringInstance } = ring as unknown as { ringInstance: RingInstance }
     generation.leave = fails
     await a.leave()
     await world.until(() => ring.closed, 10_000)

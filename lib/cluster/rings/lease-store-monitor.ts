@@ -26,7 +26,7 @@ const MIN_CANCEL_INTERVAL_MS = 30_000
 
 interface LeaseStoreMonitorDeps extends Pick<RingDeps, 'cluster' | 'notifier' | 'runtime'> {
   readonly ring: WithdrawableRing
-  readonly currentGeneration: () => RingInstance
+  readonly ringInstance: () => RingInstance
   /** Returns whether this member holds state that a takeover of its slots could lose. */
   readonly holdsState: () => boolean
 }
@@ -81,8 +81,8 @@ export class LeaseStoreMonitor implements LeaseRequestMonitor {
   }
 
   private async probe(): Promise<boolean> {
-    const { cluster, currentGeneration } = this.deps
-    const { leases, ring } = currentGeneration()
+    const { cluster, ringInstance } = this.deps
+    const { leases, ring } = ringInstance()
     if (leases?.isProbeEarly && !this.withdrawal.needsOwnProbe) return false
     // The ring does not use this slot, in case a custom store ignores the names of rings.
     const slot = Math.min(ring.slots, MAX_SLOT)
@@ -97,7 +97,7 @@ export class LeaseStoreMonitor implements LeaseRequestMonitor {
 
   private cancelIfInTime(): void {
     const now = this.deps.runtime.now()
-    const { graceMs } = this.deps.currentGeneration().ringMembers.options
+    const { graceMs } = this.deps.ringInstance().ringMembers.options
     // The successors wait for the grace period, and both announcements take about equally long to arrive.
     const isInTime = now - this.withdrawnAt < graceMs
     if (!isInTime || now - this.cancelledAt < MIN_CANCEL_INTERVAL_MS) return
@@ -107,10 +107,10 @@ export class LeaseStoreMonitor implements LeaseRequestMonitor {
 
   /** No successor can take over before the leases have expired, whereas this member may recover. */
   private mayWithdraw(): boolean {
-    const { ring, currentGeneration, holdsState } = this.deps
+    const { ring, ringInstance, holdsState } = this.deps
     const silentMs = this.withdrawal.silentTicks * STORE_TICK_MS
     // Late grants of a slow store can keep the leases valid.
-    const hasExpired = silentMs >= currentGeneration().settings.takeAfterMs && !ring.owned.length
+    const hasExpired = silentMs >= ringInstance().settings.takeAfterMs && !ring.owned.length
     return hasExpired && !holdsState()
   }
 
@@ -136,7 +136,7 @@ export class LeaseStoreMonitor implements LeaseRequestMonitor {
 
   /** A handoff needs a valid lease, so this member keeps even the slots that are assigned to others. */
   private blocksSlots(): boolean {
-    const { ownership, ringMembers } = this.deps.currentGeneration()
+    const { ownership, ringMembers } = this.deps.ringInstance()
     const { id, claims } = ownership
     // The successors of a member that has withdrawn for another reason need no handoff.
     if (ringMembers.isUnannounced(id)) return false
@@ -153,9 +153,9 @@ export class LeaseStoreMonitor implements LeaseRequestMonitor {
   }
 
   private returned(hasRecovered: boolean): void {
-    const { currentGeneration, notifier, ring } = this.deps
+    const { ringInstance, notifier, ring } = this.deps
     // The member may get no slot back, and then sends no request that would end the reported outage.
-    if (hasRecovered) currentGeneration().leases?.recordSuccess()
+    if (hasRecovered) ringInstance().leases?.recordSuccess()
     const reason = hasRecovered ? 'the lease store responds again' : 'no other member can own them'
     const message = `this member takes back its slots of ring "${ring.name}", because ${reason}`
     notifier.log('info', { event: 'leases-returned', ring: ring.name }, message)

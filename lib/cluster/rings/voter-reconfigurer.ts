@@ -16,25 +16,25 @@ const MAX_VOTER_ID_BYTES = 400
  */
 export class VoterReconfigurer {
   private readonly ring: { readonly name: string; readonly closed: boolean }
-  private readonly currentGeneration: () => RingInstance
+  private readonly ringInstance: () => RingInstance
   private readonly runtime: Runtime
   /** Resolves once all previously requested changes have finished. */
   private last: Promise<unknown> = Promise.resolve()
 
   constructor(
     ring: { readonly name: string; readonly closed: boolean },
-    currentGeneration: () => RingInstance,
+    ringInstance: () => RingInstance,
     runtime: Runtime,
   ) {
     this.ring = ring
-    this.currentGeneration = currentGeneration
+    this.ringInstance = ringInstance
     this.runtime = runtime
   }
 
   change(ids: readonly string[], options: CallOptions): Promise<void> {
-    const { ring, currentGeneration } = this
+    const { ring, ringInstance } = this
     const of = `ring "${ring.name}"`
-    if (currentGeneration().ownership.voterConfig === undefined) {
+    if (ringInstance().ownership.voterConfig === undefined) {
       throw badOption(
         `${of}: changeVoters() requires mode "majority", and a member that is not an observer`,
       )
@@ -52,8 +52,8 @@ export class VoterReconfigurer {
   }
 
   private async changeTo(newVoters: readonly string[], options: CallOptions): Promise<void> {
-    const { ring, currentGeneration, runtime } = this
-    const { ownershipDriver, ownership } = currentGeneration()
+    const { ring, ringInstance, runtime } = this
+    const { ownershipDriver, ownership } = ringInstance()
     const voterConfig = ownership.voterConfig as NonNullable<typeof ownership.voterConfig>
     const missing = (): string => {
       const nonDurable = [...voterConfig.nonDurable].join(', ')

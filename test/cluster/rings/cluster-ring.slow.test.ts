@@ -323,7 +323,7 @@ t.test('the owner of a contested slot has the confidence "contested"', async (t)
 
 t.test('a ring message about a slot that does not exist is counted and dropped', async (t) => {
   await withRings(2, {}, async (world, clusters, rings) => {
-    const { ownershipDriver } = (rings[0] as unknown as { generation: RingInstance }).generation
+    const { ownershipDriver } = (rings[0] as unknown as { ringInstance: RingInstance }).ringInstance
     const owned = [...rings[1].owned]
     ownershipDriver.send('node-1', { kind: 'prepare', move: 1, slots: [64] })
     await world.until(() => clusters[1].stats.messagesMalformed === 1, 1_000)

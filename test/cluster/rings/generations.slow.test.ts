@@ -243,10 +243,10 @@ t.test('a ring that starts without waiting for a silent member reports a fault',
     const cluster = await world.join(0)
     const told: string[] = []
     cluster.on('fault', ({ code, message }) => void told.push(`${code}: ${message}`))
-    const { generation } = cluster.ring('jobs') as never as {
-      generation: { ownershipDriver: { bootstrappedWithout(ids: readonly string[]): void } }
+    const { ringInstance } = cluster.ring('jobs') as never as {
+      ringInstance: { ownershipDriver: { bootstrappedWithout(ids: readonly string[]): void } }
     }
-    generation.ownershipDriver.bootstrappedWithout(['node-7'])
+    ringInstance.ownershipDriver.bootstrappedWithout(['node-7'])
     await world.sleep(1)
     t.match(told, [/^MEMBER_SILENT: ring "jobs" started without waiting for "node-7", because /])
   })

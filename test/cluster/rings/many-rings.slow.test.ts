@@ -281,8 +281,8 @@ t.test('a short ring list is gossiped once per turn after its first few rings', 
     const { incarnation } = member.self
     const before = member.members
     const last = openRooms(member, 8)[7]
-    t.equal(last['instance'], undefined, 'the later rings of a loop start in the next turn')
-    t.ok(last['generation'].ownershipDriver.follower.busy, 'the pending refresh is known')
+    t.equal(last['createdInstance'], undefined, 'the later rings of a loop start in the next turn')
+    t.ok(last['ringInstance'].ownershipDriver.follower.busy, 'the pending refresh is known')
     t.equal(member.self.incarnation, incarnation + 5)
     t.not(member.members, before)
     t.equal(member.members.find(({ isSelf }) => isSelf)?.rings.length, 8)
@@ -309,7 +309,7 @@ t.test('callbacks can be registered on a ring that has not been used yet', async
     used.each(record('worker'))
     used.each(record('removed worker'))()
     used.finalize(record('finalize'))
-    t.equal(used['instance'], undefined, 'the callbacks do not start the ring')
+    t.equal(used['createdInstance'], undefined, 'the callbacks do not start the ring')
     twice.carry(hooks)
     t.throws(() => twice.carry(hooks), { message: /already has state transfer hooks/ })
     t.throws(() => badHooks.carry({} as never), { code: 'BAD_OPTION' })

@@ -31,7 +31,8 @@ export interface BackgroundWork {
   noteUse(): void
 }
 
-interface Lane {
+/** The jobs of one ring, and how much the ring is used. */
+interface UpkeepQueue {
   readonly jobs: (() => void)[]
   /** Until this time, the ring's jobs do not wait for idle rings. */
   urgentUntil: number
@@ -47,15 +48,15 @@ interface Lane {
  */
 export class BackgroundScheduler {
   private readonly runtime: Pick<Runtime, 'now' | 'soon' | 'after'>
-  /** The lanes that have jobs, in the order of their next turn. */
-  private readonly waiting = new Set<Lane>()
-  /** The lanes whose jobs a caller is waiting for. */
-  private readonly urgent = new Set<Lane>()
+  /** The queues that have jobs, in the order of their next turn. */
+  private readonly waiting = new Set<UpkeepQueue>()
+  /** The queues whose jobs a caller is waiting for. */
+  private readonly urgent = new Set<UpkeepQueue>()
   private readonly urgentJob = new CoalescedJob(
     (run) => this.runtime.soon(run),
     () => this.runUrgent(),
   )
-  private lanes = 0
+  private queues = 0
   /** The time that idle rings may still use, which is negative after a long job. */
   private creditMs = SLICE_MS
   private creditedAt = 0
@@ -67,41 +68,41 @@ export class BackgroundScheduler {
     this.runtime = runtime
   }
 
-  createLane(): BackgroundWork {
-    const lane: Lane = {
+  createQueue(): BackgroundWork {
+    const queue: UpkeepQueue = {
       jobs: [],
       urgentUntil: -Infinity,
       busyUntil: -Infinity,
       uses: 0,
       periodEndsAt: -Infinity,
     }
-    this.lanes++
+    this.queues++
     return {
-      run: (job) => this.run(lane, job),
-      after: (ms, job) => this.after(lane, ms, job),
-      noteUse: () => this.noteUse(lane),
+      run: (job) => this.run(queue, job),
+      after: (ms, job) => this.after(queue, ms, job),
+      noteUse: () => this.noteUse(queue),
     }
   }
 
-  private run(lane: Lane, job: () => void): void {
-    if (lane.jobs.length === 0 && this.lanes === 1) return job()
+  private run(queue: UpkeepQueue, job: () => void): void {
+    if (queue.jobs.length === 0 && this.queues === 1) return job()
     const now = this.runtime.now()
-    if (lane.jobs.length === 0 && now < lane.busyUntil) return job()
+    if (queue.jobs.length === 0 && now < queue.busyUntil) return job()
     if (this.waiting.size === 0 && this.refill(now, SLICE_MS) > 0) return this.spend(job)
     this.backloggedUntil = now + PERIOD_MS
-    lane.jobs.push(job)
-    this.waiting.add(lane)
-    if (lane.jobs.length > MAX_WAITING_JOBS) this.spend(this.take(lane))
-    if (now < lane.urgentUntil) this.hurry(lane)
+    queue.jobs.push(job)
+    this.waiting.add(queue)
+    if (queue.jobs.length > MAX_WAITING_JOBS) this.spend(this.take(queue))
+    if (now < queue.urgentUntil) this.hurry(queue)
     this.schedule(now)
   }
 
-  private after(lane: Lane, ms: number, job: () => void): () => void {
+  private after(queue: UpkeepQueue, ms: number, job: () => void): () => void {
     const now = this.runtime.now()
-    const isSlowed = now < this.backloggedUntil && now >= lane.urgentUntil
+    const isSlowed = now < this.backloggedUntil && now >= queue.urgentUntil
     let isCancelled = false
     const cancel = this.runtime.after(isSlowed ? Math.max(ms, SLOWED_TIMER_MS) : ms, () => {
-      this.run(lane, () => isCancelled || job())
+      this.run(queue, () => isCancelled || job())
     })
     return () => {
       isCancelled = true
@@ -109,30 +110,30 @@ export class BackgroundScheduler {
     }
   }
 
-  private noteUse(lane: Lane): void {
+  private noteUse(queue: UpkeepQueue): void {
     const now = this.runtime.now()
-    if (now >= lane.periodEndsAt) Object.assign(lane, { uses: 0, periodEndsAt: now + PERIOD_MS })
-    const isBusy = ++lane.uses >= BUSY_USES
-    if (isBusy) this.busyUntil = lane.busyUntil = now + PERIOD_MS
-    lane.urgentUntil = Math.max(lane.urgentUntil, now + (isBusy ? PERIOD_MS : SINGLE_USE_MS))
-    if (lane.jobs.length > 0) this.hurry(lane)
+    if (now >= queue.periodEndsAt) Object.assign(queue, { uses: 0, periodEndsAt: now + PERIOD_MS })
+    const isBusy = ++queue.uses >= BUSY_USES
+    if (isBusy) this.busyUntil = queue.busyUntil = now + PERIOD_MS
+    queue.urgentUntil = Math.max(queue.urgentUntil, now + (isBusy ? PERIOD_MS : SINGLE_USE_MS))
+    if (queue.jobs.length > 0) this.hurry(queue)
   }
 
   /** The jobs run later, because the caller may be running inside the ring's own state machine. */
-  private hurry(lane: Lane): void {
-    this.urgent.add(lane)
+  private hurry(queue: UpkeepQueue): void {
+    this.urgent.add(queue)
     this.urgentJob.schedule()
   }
 
   /** A starting service may use every ring at once, so urgent jobs also yield to the event loop. */
   private runUrgent(): void {
     const endsAt = this.runtime.now() + URGENT_SLICE_MS
-    for (const lane of [...this.urgent].sort((one, other) => other.uses - one.uses)) {
-      while (lane.jobs.length > 0) {
+    for (const queue of [...this.urgent].sort((one, other) => other.uses - one.uses)) {
+      while (queue.jobs.length > 0) {
         if (this.runtime.now() >= endsAt) return this.urgentJob.schedule()
-        this.take(lane)()
+        this.take(queue)()
       }
-      this.urgent.delete(lane)
+      this.urgent.delete(queue)
     }
   }
 
@@ -148,10 +149,10 @@ export class BackgroundScheduler {
     this.creditMs -= this.runtime.now() - startedAt
   }
 
-  private take(lane: Lane): () => void {
-    this.waiting.delete(lane)
-    if (lane.jobs.length > 1) this.waiting.add(lane)
-    return lane.jobs.shift() as () => void
+  private take(queue: UpkeepQueue): () => void {
+    this.waiting.delete(queue)
+    if (queue.jobs.length > 1) this.waiting.add(queue)
+    return queue.jobs.shift() as () => void
   }
 
   private schedule(now: number): void {
@@ -165,8 +166,8 @@ export class BackgroundScheduler {
   private readonly runSlice = (): void => {
     this.creditMs = Math.max(SLICE_MS, this.refill(this.runtime.now(), MAX_SLICE_MS))
     try {
-      for (const lane of this.waiting) {
-        this.spend(this.take(lane))
+      for (const queue of this.waiting) {
+        this.spend(this.take(queue))
         if (this.creditMs <= 0) break
       }
     } finally {

@@ -35,7 +35,7 @@ export interface RemoteAttempt extends SendProgress {
 
 interface HungOwnerWatchDeps extends Pick<RingDeps, 'id' | 'messenger' | 'roster' | 'runtime'> {
   readonly peers: BlockCheck
-  readonly currentGeneration: () => RingInstance
+  readonly ringInstance: () => RingInstance
   /** Name of the ring. */
   readonly name: string
 }
@@ -68,7 +68,7 @@ export class HungOwnerWatch {
   /** Returns whether a silent member has given up a slot that a successor is about to take. */
   isVacating(member: string, slot: number): boolean {
     if (member === this.deps.id || !this.isHanging(member) || this.responds(member)) return false
-    return this.deps.currentGeneration().ring.ownerOfSlot(slot) !== undefined
+    return this.deps.ringInstance().ring.ownerOfSlot(slot) !== undefined
   }
 
   /** Watches an attempt until `delete` is called with the returned id. */
@@ -88,7 +88,7 @@ export class HungOwnerWatch {
   }
 
   private check(): void {
-    const { ring, ownerLookup } = this.deps.currentGeneration()
+    const { ring, ownerLookup } = this.deps.ringInstance()
     for (const id of this.attempts.keys()) {
       const attempt = this.attempts.get(id)
       DEV: invariant(

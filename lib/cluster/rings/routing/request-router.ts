@@ -89,7 +89,7 @@ interface RequestRouterDeps extends Pick<
   readonly locks: KeyLocks
   readonly peers: IsolationCheck & BlockCheck & { hasLeft(id: string): boolean }
   /** Returns the current `RingInstance`, which is replaced when the ring's options change. */
-  readonly currentGeneration: () => RingInstance
+  readonly ringInstance: () => RingInstance
   /** Name of the ring. */
   readonly name: string
 }
@@ -123,7 +123,7 @@ export class RequestRouter {
       ring: name,
       runtime: deps.runtime,
       adapters: deps.adapters,
-      overloaded: () => deps.currentGeneration().ownershipDriver.meter?.reportOverload(),
+      overloaded: () => deps.ringInstance().ownershipDriver.meter?.reportOverload(),
     })
     // The prefix is not `ring:`, because an earlier version used that prefix for an incompatible
     // format. Colons are escaped so that ring `jobs:eu` with route `do` does not collide with ring
@@ -278,7 +278,7 @@ export class RequestRouter {
     { route, key, signal }: OutboundRequest,
     hint: string | undefined,
   ): string | undefined {
-    const { ring, ownerLookup } = this.deps.currentGeneration()
+    const { ring, ownerLookup } = this.deps.ringInstance()
     const slot = ring.slotOf(key)
     if (signal?.aborted) throw abortedError(`slot ${slot}`, signal)
     if (this.closed) throw new GyreError('CLOSED', `ring "${this.name}" is closed`)
@@ -317,7 +317,7 @@ export class RequestRouter {
     const route = this.routes.get(name)
     if (route === undefined)
       throw new GyreError('NO_HANDLER', `no handler is registered for route "${name}"`)
-    const { ring, ownSlots, ownershipDriver } = this.deps.currentGeneration()
+    const { ring, ownSlots, ownershipDriver } = this.deps.ringInstance()
     const slot = ring.slotOf(key)
     if (!request.counted) ownershipDriver.meter?.count(slot)
     const work = route.workFor({ key, body, from: this.deps.id, attempt: resent + 1 })
@@ -336,7 +336,7 @@ export class RequestRouter {
     const first = this.sendTo(to, request)
     if (!this.routes.get(request.route)?.options.hedge) return first
     const { roster } = this.deps
-    const replicas = this.deps.currentGeneration().ring.owners(request.key, 2)
+    const replicas = this.deps.ringInstance().ring.owners(request.key, 2)
     const replica = replicas.find((id) => id !== to && roster.isKnown(id))
     if (replica === undefined) return first
     const owner = this.processOf(to)
@@ -444,7 +444,7 @@ export class RequestRouter {
     if (hedged && route.options.hedge) {
       return route.handleAsReplica({ ...call, signal: message.signal })
     }
-    const { ring, ownSlots, ownershipDriver } = this.deps.currentGeneration()
+    const { ring, ownSlots, ownershipDriver } = this.deps.ringInstance()
     const slot = ring.slotOf(key)
     if (!counted) ownershipDriver.meter?.count(slot)
     return withEnclosingRuns(runs, () => {
@@ -459,7 +459,7 @@ export class RequestRouter {
     // Pass the error on to the caller without reporting a local fault. The route has already
     // reported any error from its handler, and any other error means that the handler did not run.
     if (error.code !== 'NOT_OWNER') throw new CallerVisibleError(error.code, error.message, error)
-    const { ring, ownerLookup } = this.deps.currentGeneration()
+    const { ring, ownerLookup } = this.deps.ringInstance()
     const owner = ownerLookup.ownerOfSlot(ring.slotOf(key))?.member.id
     return envelope.encodeForwardReply({ refused: owner ?? '' })
   }
@@ -472,7 +472,7 @@ export class RequestRouter {
   }
 
   private crashError({ route, key, crashes }: OutboundRequest): GyreError {
-    const slots = [this.deps.currentGeneration().ring.slotOf(key)]
+    const slots = [this.deps.ringInstance().ring.slotOf(key)]
     const problem = `a request on route "${route}" of ring "${this.name}" may have been handled, and is not retried`
     DEV: invariant(crashes !== undefined, 'only a request that has lost an owner to be in doubt')
     const advice = 'check whether the handler exhausts the memory, loops forever or exits'
@@ -488,7 +488,7 @@ export class RequestRouter {
     timeoutMs: number,
     isHeldByRoute: boolean,
   ): GyreError {
-    const { ring, ringMembers } = this.deps.currentGeneration()
+    const { ring, ringMembers } = this.deps.ringInstance()
     const slot = ring.slotOf(key)
     const about = { ring: this.name, slots: [slot] }
     if (failure?.code === 'NO_HANDLER') return failure

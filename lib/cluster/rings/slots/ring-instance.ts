@@ -33,7 +33,7 @@ import { QuorumWarning } from '../driver/quorum-warning.js'
 import { ShortLeaseWarning } from '../options/short-lease-warning.js'
 import type { RingDeps } from './ring-deps.js'
 
-export interface GenerationOptions
+export interface RingInstanceOptions
   extends OwnershipProtocolRunnerOptions, Pick<OwnershipDriverHost, 'failed' | 'votersChanged'> {
   /** The `ClusterRing` on which events are emitted. */
   readonly emitter: Emitter
@@ -95,7 +95,7 @@ export class RingInstance implements SlotWork {
   private readonly shortLease: ShortLeaseWarning
   private isClosed = false
 
-  constructor(deps: RingDeps, options: GenerationOptions) {
+  constructor(deps: RingDeps, options: RingInstanceOptions) {
     const { name, wireName, settings, latestTermMs, emitter, failed, votersChanged } = options
     const { id, incarnation, protocol, activeRuns, node, notifier } = deps
     const { driver, messenger, roster, runtime, voterMemories } = deps
@@ -401,7 +401,7 @@ export class RingInstance implements SlotWork {
 }
 
 /** Returns a runtime whose callbacks are scheduled by the ring's `BackgroundWork`, once it has one. */
-function withUpkeep(runtime: Runtime, upkeep: GenerationOptions['upkeep']): Runtime {
+function withUpkeep(runtime: Runtime, upkeep: RingInstanceOptions['upkeep']): Runtime {
   return {
     ...runtime,
     after: (ms, callback) => (upkeep() ?? runtime).after(ms, callback),
@@ -415,7 +415,7 @@ function withUpkeep(runtime: Runtime, upkeep: GenerationOptions['upkeep']): Runt
 /** Creates the client for the ring's lease store. Returns undefined unless the mode is `lease`. */
 function createLeaseClient(
   deps: RingDeps,
-  { name, settings, leaseMonitor: monitor }: GenerationOptions,
+  { name, settings, leaseMonitor: monitor }: RingInstanceOptions,
 ): LeaseClient | undefined {
   const { leases: store, takeAfterMs: ttlMs, stopAfterMs } = settings
   if (store === undefined) return undefined

@@ -5,7 +5,7 @@ import {
 } from '../../../../lib/cluster/rings/driver/background-work.js'
 
 /** A scheduler on a clock that advances only through jobs and timers. */
-function setUp(laneCount: number) {
+function setUp(queueCount: number) {
   let now = 10_000
   const timers: { at: number; callback: () => void }[] = []
   const after = (ms: number, callback: () => void) => {
@@ -14,7 +14,7 @@ function setUp(laneCount: number) {
   }
   const runtime = { now: () => now, soon: (callback: () => void) => void after(0, callback), after }
   const scheduler = new BackgroundScheduler(runtime)
-  const lanes = Array.from({ length: laneCount }, () => scheduler.createLane())
+  const queues = Array.from({ length: queueCount }, () => scheduler.createQueue())
   const ran: unknown[] = []
   const job = (name: unknown, ms: number) => () => {
     ran.push(name)
@@ -32,9 +32,9 @@ function setUp(laneCount: number) {
     while (timers.length > 0) turns.push(turn())
     return turns
   }
-  const makeBusy = (lane: BackgroundWork) => Array.from({ length: 8 }, () => lane.noteUse())
+  const makeBusy = (queue: BackgroundWork) => Array.from({ length: 8 }, () => queue.noteUse())
   return {
-    lanes,
+    queues,
     ran,
     job,
     turn,
@@ -46,17 +46,17 @@ function setUp(laneCount: number) {
 }
 
 t.test('the jobs of a single ring never wait', async (t) => {
-  const { lanes, ran, job } = setUp(1)
-  for (const name of 'abc') lanes[0].run(job(name, 50))
+  const { queues, ran, job } = setUp(1)
+  for (const name of 'abc') queues[0].run(job(name, 50))
   t.same(ran, [...'abc'])
 })
 
 t.test('idle rings take turns in short slices, and each keeps its order', async (t) => {
-  const { lanes, ran, job, finish, now } = setUp(2)
+  const { queues, ran, job, finish, now } = setUp(2)
   const startedAt = now()
-  lanes[0].run(job('first', 5))
-  for (const name of ['a1', 'a2', 'a3']) lanes[0].run(job(name, 1))
-  for (const name of ['b1', 'b2']) lanes[1].run(job(name, 1))
+  queues[0].run(job('first', 5))
+  for (const name of ['a1', 'a2', 'a3']) queues[0].run(job(name, 1))
+  for (const name of ['b1', 'b2']) queues[1].run(job(name, 1))
   t.same(ran, ['first'])
   t.ok(Math.max(...finish()) <= 4)
   t.same(ran, ['first', 'a1', 'b1', 'a2', 'b2', 'a3'])
@@ -64,41 +64,41 @@ t.test('idle rings take turns in short slices, and each keeps its order', async 
 })
 
 t.test('idle rings leave most of the time to a busy ring, whose jobs never wait', async (t) => {
-  const { lanes, ran, job, finish, makeBusy, now, pass } = setUp(25)
-  makeBusy(lanes[0])
+  const { queues, ran, job, finish, makeBusy, now, pass } = setUp(25)
+  makeBusy(queues[0])
   const startedAt = now()
-  for (const lane of lanes.slice(1)) lane.run(job('idle', 4))
-  lanes[0].run(job('busy', 0))
+  for (const queue of queues.slice(1)) queue.run(job('idle', 4))
+  queues[0].run(job('busy', 0))
   t.same(ran, ['idle', 'busy'])
   t.ok(Math.max(...finish()) <= 4)
   t.equal(ran.length, 25)
   const share = (24 * 4) / (now() - startedAt)
   t.ok(share > 0.2 && share < 0.3, `the idle rings used ${share} of the time`)
   pass(1_000)
-  lanes[1].run(job('idle', 4))
-  lanes[0].run(job('no longer busy', 0))
+  queues[1].run(job('idle', 4))
+  queues[0].run(job('no longer busy', 0))
   t.equal(ran.at(-1), 'idle')
 })
 
 t.test('one use runs the waiting jobs of a ring, but not from within the caller', async (t) => {
-  const { lanes, ran, job, turn, makeBusy } = setUp(3)
-  makeBusy(lanes[0])
-  for (const name of ['a', 'b']) lanes[1].run(job(name, 10))
-  for (const name of ['c', 'd']) lanes[2].run(job(name, 1))
-  lanes[2].noteUse()
-  lanes[2].run(job('e', 1))
+  const { queues, ran, job, turn, makeBusy } = setUp(3)
+  makeBusy(queues[0])
+  for (const name of ['a', 'b']) queues[1].run(job(name, 10))
+  for (const name of ['c', 'd']) queues[2].run(job(name, 1))
+  queues[2].noteUse()
+  queues[2].run(job('e', 1))
   t.same(ran, ['a'])
   for (let turns = 0; turns < 3; turns++) turn()
   t.same(ran, [...'acde'])
 })
 
 t.test('many rings that are used at once yield to I/O, and the most used runs first', async (t) => {
-  const { lanes, ran, job, finish, makeBusy, now } = setUp(11)
-  makeBusy(lanes[10])
+  const { queues, ran, job, finish, makeBusy, now } = setUp(11)
+  makeBusy(queues[10])
   const startedAt = now()
-  lanes[0].run(job('first', 3))
-  for (const lane of [...lanes, lanes[7]]) lane.noteUse()
-  lanes.slice(0, 10).forEach((lane, index) => lane.run(job(index, 1)))
+  queues[0].run(job('first', 3))
+  for (const queue of [...queues, queues[7]]) queue.noteUse()
+  queues.slice(0, 10).forEach((queue, index) => queue.run(job(index, 1)))
   t.same(ran, ['first', 0], 'the slice is used up')
   t.ok(Math.max(...finish()) <= 4)
   t.same(ran, ['first', 0, 7, 1, 2, 3, 4, 5, 6, 8, 9])
@@ -106,8 +106,8 @@ t.test('many rings that are used at once yield to I/O, and the most used runs fi
 })
 
 t.test('a slice grows with the other work, so that idle rings are not starved', async (t) => {
-  const { lanes, job, turn, pass } = setUp(2)
-  for (let i = 0; i < 200; i++) lanes[1].run(job('idle', 1))
+  const { queues, job, turn, pass } = setUp(2)
+  for (let i = 0; i < 200; i++) queues[1].run(job('idle', 1))
   pass(100)
   t.ok(turn() >= 24)
   pass(1_000)
@@ -115,37 +115,37 @@ t.test('a slice grows with the other work, so that idle rings are not starved', 
 })
 
 t.test('the timers of an idle ring are slowed down only after jobs have had to wait', async (t) => {
-  const { lanes, ran, job, finish, makeBusy, now, pass } = setUp(2)
-  const delayOf = (lane: BackgroundWork): number => {
+  const { queues, ran, job, finish, makeBusy, now, pass } = setUp(2)
+  const delayOf = (queue: BackgroundWork): number => {
     const startedAt = now()
-    lane.after(100, job('timer', 0))
+    queue.after(100, job('timer', 0))
     finish()
     return now() - startedAt
   }
-  t.equal(delayOf(lanes[1]), 100)
-  for (const name of 'ab') lanes[1].run(job(name, 10))
+  t.equal(delayOf(queues[1]), 100)
+  for (const name of 'ab') queues[1].run(job(name, 10))
   finish()
-  makeBusy(lanes[0])
-  t.same([delayOf(lanes[0]), delayOf(lanes[1])], [100, 500])
+  makeBusy(queues[0])
+  t.same([delayOf(queues[0]), delayOf(queues[1])], [100, 500])
   pass(1_000)
-  t.equal(delayOf(lanes[1]), 100)
+  t.equal(delayOf(queues[1]), 100)
   ran.length = 0
-  lanes[1].after(100, job('cancelled', 0))()
+  queues[1].after(100, job('cancelled', 0))()
   finish()
   t.same(ran, [], 'a timer that has already fired can still be cancelled')
 })
 
 t.test('a flood of messages cannot queue more than 256 jobs', async (t) => {
-  const { lanes, ran, job } = setUp(2)
-  for (let i = 0; i < 1_000; i++) lanes[1].run(job(i, 5))
+  const { queues, ran, job } = setUp(2)
+  for (let i = 0; i < 1_000; i++) queues[1].run(job(i, 5))
   t.same(ran, [...Array(1_000 - 256).keys()])
 })
 
 t.test('a job that throws does not stop the other jobs', async (t) => {
-  const { lanes, ran, job, turn, finish } = setUp(2)
-  lanes[0].run(job('a', 10))
-  lanes[0].run(() => JSON.parse('{'))
-  lanes[0].run(job('b', 1))
+  const { queues, ran, job, turn, finish } = setUp(2)
+  queues[0].run(job('a', 10))
+  queues[0].run(() => JSON.parse('{'))
+  queues[0].run(job('b', 1))
   t.throws(turn)
   finish()
   t.same(ran, ['a', 'b'])

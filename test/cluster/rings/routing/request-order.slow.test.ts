@@ -146,7 +146,7 @@ t.test(
       cluster.on('fault', ({ message }) => void faults.push(message))
       ring.handle('do', () => {})
       const { opened, open } = gate()
-      const { ownSlots } = (ring as unknown as { generation: RingInstance }).generation
+      const { ownSlots } = (ring as unknown as { ringInstance: RingInstance }).ringInstance
       void ownSlots.of([ring.slotOf('ann')])[0].runs.open(opened)
       const nested = (): Promise<void> => ring.run('ann', () => {})
       const waiting = upTo(4_097).map((i) => ring.run('ann', nested, { exclusive: i < 2 }))
@@ -163,7 +163,7 @@ t.test('requests wait at most a second for a handoff that does not arrive', asyn
   await withRings(2, {}, async (world, _clusters, rings) => {
     const [key] = keysOf(rings[0], 'node-1', 1)
     const slot = rings[0].slotOf(key)
-    const { runner } = (rings[0] as unknown as { generation: RingInstance }).generation.ownSlots
+    const { runner } = (rings[0] as unknown as { ringInstance: RingInstance }).ringInstance.ownSlots
     runner.expect([slot])
     const startedAt = world.now
     const calls = upTo(2).map(() => outcomeOf(runner.serveLocal(slot, () => {}, {})))

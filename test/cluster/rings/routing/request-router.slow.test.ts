@@ -75,7 +75,7 @@ t.test('a request sent to any member is handled by the owner', async (t) => {
 t.test('a request follows a slot that has just moved', async (t) => {
   await routed(2, telling, {}, async (_world, [ring]) => {
     const key = keyOf(ring, 'node-1')
-    const { ownerLookup } = (ring as unknown as { generation: RingInstance }).generation
+    const { ownerLookup } = (ring as unknown as { ringInstance: RingInstance }).ringInstance
     const { ownerOfSlot } = ownerLookup
     const elsewhere = ring.owner(keyOf(ring, 'node-0'))
     ownerLookup.ownerOfSlot = () => {

@@ -111,7 +111,7 @@ t.test('a slot is passed on only after the voters have granted it to its new own
   const options = { mode: 'majority', voters: ['node-0', 'node-1', 'node-2'] } as const
   await withState(5, options, async (world, members) => {
     const [giver, middle] = members.slice(3)
-    const { ownershipDriver } = (middle.ring as any).generation
+    const { ownershipDriver } = (middle.ring as any).ringInstance
     const send = ownershipDriver.send.bind(ownershipDriver)
     let asksAt = 0
     ownershipDriver.send = (to: string, message: { kind: string }) => {

@@ -178,7 +178,7 @@ t.test(
 
 t.test('state is still unpacked if the message that transfers ownership is lost', async (t) => {
   await withState(2, {}, async (world, [a, b]) => {
-    const { ownershipDriver } = (a.ring as any).generation
+    const { ownershipDriver } = (a.ring as any).ringInstance
     const send = ownershipDriver.send.bind(ownershipDriver)
     ownershipDriver.send = (to: string, message: { kind: string }) => {
       if (message.kind !== 'flip') send(to, message)

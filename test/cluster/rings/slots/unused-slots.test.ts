@@ -6,8 +6,9 @@ import type { ClusterRing, Share } from '../../../../lib/index.js'
 import { withRings } from '../with-rings.js'
 
 function countRecords(ring: ClusterRing): number {
-  return (ring as unknown as { generation: RingInstance }).generation.ownSlots['owned']['records']
-    .size
+  return (ring as unknown as { ringInstance: RingInstance }).ringInstance.ownSlots['owned'][
+    'records'
+  ].size
 }
 
 t.test('a slot gets a record only when it is used, also after a takeover', async (t) => {

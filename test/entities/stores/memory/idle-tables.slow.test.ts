@@ -139,7 +139,7 @@ t.test('a ring that has closed does not start the shared timer', async (t) => {
   await withTables({ nodes: 2 }, async (tables, world) => {
     const ring = await tables.on(0, async () => tables.hosts[0].cluster.ring('plain'))
     await world.sleep(1_000)
-    const { ownership } = (ring as any).generation
+    const { ownership } = (ring as any).ringInstance
     const pulses = t.capture(ownership, 'pulse')
     await tables.on(0, () => ring.leave().then(() => void ring.peers.backgroundWork()))
     await world.sleep(2_000)
