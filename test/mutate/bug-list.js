@@ -1,6 +1,9 @@
 import { readFileSync } from 'node:fs'
 
-/** Each bug replaces `before` with `after` in `file`, and the quick test `test` notices it. */
+/**
+ * Each bug replaces `before` with `after` in `file`, and the quick test `test` notices it. If a bug
+ * names an `invariant`, the violation of that invariant must be the test's first failure.
+ */
 export const BUGS = {
   // A call that may have run fails with BUSY, which states that it has had no effect.
   'busy-in-doubt': {
@@ -71,6 +74,38 @@ export const BUGS = {
     before: 'protocol.interrupt?.(item, end, false)',
     after: 'void item',
     test: 'test/entities/calls/call-link.test.ts',
+  },
+  // A nested run changes a slot's state after the state has been serialised for a handoff.
+  'run-after-release': {
+    file: 'lib/cluster/rings/slots/slot-admission-gate.ts',
+    before: 'this.opening > 0 || this.packed',
+    after: 'this.opening > 0',
+    test: 'test/cluster/rings/slots/state-transfer.slow.test.ts',
+    invariant: 'no run to start after the state has been serialised',
+  },
+  // A handoff reads the serialised state before the release hook has returned it.
+  'state-read-early': {
+    file: 'lib/cluster/rings/slots/state-transfer.ts',
+    before: 'await this.pack(own, custody)\n      transfer.state = custody.packed?.state',
+    after: 'transfer.state = custody.packed?.state\n      await this.pack(own, custody)',
+    test: 'test/cluster/rings/slots/state-transfer.slow.test.ts',
+    invariant: 'a slot to move with its latest state, unless the loss is reported',
+  },
+  // The transfer of a cancelled handoff still counts as the delivery of the slot's state.
+  'cancelled-transfer-kept': {
+    file: 'lib/cluster/rings/slots/state-transfer.ts',
+    before: '      custody.transfer = undefined\n',
+    after: '',
+    test: 'test/cluster/rings/slots/cancelled-handoffs.slow.test.ts',
+    invariant: 'a cancelled transfer to be forgotten before the next one',
+  },
+  // A received state still counts towards the receiver's memory limit after it has been collected.
+  'received-bytes-kept': {
+    file: 'lib/cluster/rings/slots/state-receiver.ts',
+    before: '    this.incomingBytes -= incoming?.state?.length ?? 0\n',
+    after: '',
+    test: 'test/cluster/rings/slots/cancelled-handoffs.slow.test.ts',
+    invariant: 'only the states that are held to count towards the limit',
   },
 }
 

@@ -1,5 +1,6 @@
 // Plausible bugs that the quick tests must notice: `node test/mutate/planted-bugs.js [NAME...]`. Each bug
-// is applied while the source is loaded, so no file changes. Exits with 1 if a bug passes its tests.
+// is applied while the source is loaded, so no file changes. Exits with 1 if a bug passes its test, or if
+// the bug names an invariant and fails elsewhere.
 import { spawnSync } from 'node:child_process'
 import { BUGS, mutantOf } from './bug-list.js'
 
@@ -19,13 +20,22 @@ function firstFailure(test, mutant) {
 }
 
 const controls = new Map()
-for (const name of names) {
-  const { test } = BUGS[name]
+
+/** Returns whether a bug is noticed as it should be, and the failure or the problem. */
+function verdictOn(name) {
+  const { test, invariant } = BUGS[name]
   if (!controls.has(test)) controls.set(test, firstFailure(test))
-  const [control, failure] = [controls.get(test), firstFailure(test, mutantOf(name))]
-  if (control !== undefined)
-    console.log(`not ok  ${name}: ${test} fails without the bug: ${control}`)
-  else if (failure === undefined) console.log(`not ok  ${name}: ${test} passes`)
-  else console.log(`ok      ${name}: ${failure}`)
-  if (control !== undefined || failure === undefined) process.exitCode = 1
+  const control = controls.get(test)
+  if (control !== undefined) return [false, `${test} fails without the bug: ${control}`]
+  const failure = firstFailure(test, mutantOf(name))
+  if (failure === undefined) return [false, `${test} passes`]
+  if (invariant !== undefined && !failure.includes(`is violated: expected ${invariant}`))
+    return [false, `${test} fails elsewhere than at the invariant: ${failure}`]
+  return [true, failure]
+}
+
+for (const name of names) {
+  const [isNoticed, text] = verdictOn(name)
+  console.log(`${isNoticed ? 'ok    ' : 'not ok'}  ${name}: ${text}`)
+  if (!isNoticed) process.exitCode = 1
 }

@@ -22,6 +22,22 @@ t.test('a cancelled handoff frees the memory of both members', async (t) => {
   })
 })
 
+t.test('a slot moves with its state after an earlier handoff was cancelled', async (t) => {
+  await withState(2, {}, async (world, [a, b]) => {
+    const { owned } = a.ring
+    a.ring.finalize(() => world.sleep(1_000))
+    a.cluster.setTraits({ weight: 0 })
+    await world.until(() => a.memory.size === 0, 2_000)
+    a.cluster.setTraits({ weight: 1 })
+    await world.sleep(3_000)
+    t.same(a.intact, owned, 'the first handoff has been cancelled')
+    a.cluster.setTraits({ weight: 0 })
+    await world.until(() => a.ring.owned.length === 0, 5_000)
+    await world.sleep(1_000)
+    t.same([b.intact.length, a.lost, b.lost], [64, [], []])
+  })
+})
+
 t.test(
   'a slot that is lost during its handoff is reported, and its transfer is cancelled',
   async (t) => {
