@@ -4,4 +4,4 @@
  */
 export type { LeafRun } from './cluster/index.js'
 export { STORE_PROBE_TIMEOUT_MS, STORE_TICK_MS, StoreWithdrawal } from './cluster/index.js'
-export { FieldReader, FieldWriter, readSafely } from './network/wire/index.js'
+export { FieldReader, FieldWriter, readSafely } from './wire/index.js'

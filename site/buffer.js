@@ -1,4 +1,4 @@
-/** A minimal browser replacement for Node's `Buffer`, with only the methods that lib/network/wire uses. */
+/** A minimal browser replacement for Node's `Buffer`, with only the methods that lib/wire uses. */
 export class Buffer extends Uint8Array {
   static alloc(length) {
     return new Buffer(length)

@@ -14,7 +14,7 @@ import {
   type Evidence,
   type MemberIndex,
 } from '../../lib/membership/core/index.js'
-import { decodeStream, encodeStream } from '../../lib/network/wire/index.js'
+import { decodeStream, encodeStream } from '../../lib/wire/index.js'
 import { draw } from '../network/draw.js'
 import type { SimulatedSwimProcess } from './simulated-swim-process.js'
 import type { ProcessScheduler } from './process-scheduler.js'

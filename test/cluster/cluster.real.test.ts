@@ -1,7 +1,7 @@
 import { parseEndpoint } from '../../lib/base/endpoint.js'
 import { type Member, newKey } from '../../lib/index.js'
 import { bindUdp, CheckedTransport } from '../../lib/network/transport/index.js'
-import { decodeStream, encodeStream } from '../../lib/network/wire/stream-codec.js'
+import { decodeStream, encodeStream } from '../../lib/wire/stream-codec.js'
 import { until } from '../support/until.js'
 import { once } from 'node:events'
 import { hostname } from 'node:os'

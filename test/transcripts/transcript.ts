@@ -9,7 +9,7 @@ import {
   type ProtocolEventLog,
 } from '../../lib/membership/core/index.js'
 import type { RingMessage } from '../../lib/rings/ownership/index.js'
-import { decodeStream, decodeUserPacket } from '../../lib/network/wire/index.js'
+import { decodeStream, decodeUserPacket } from '../../lib/wire/index.js'
 import { componentsOf } from '../support/components.js'
 import { simulate, type SimulatedWorld } from '../../sim/index.js'
 

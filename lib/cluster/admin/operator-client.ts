@@ -24,7 +24,7 @@ import {
   bindUdp,
 } from '../../network/transport/index.js'
 import { systemRuntime } from '../../runtime/index.js'
-import { decodeStream, encodeStream } from '../../network/wire/index.js'
+import { decodeStream, encodeStream } from '../../wire/index.js'
 import { open } from '../driver/tcp-exchange-runner.js'
 import type { Reached } from '../connectivity/peer-dialer.js'
 import { type Explanation, decodeExplanation } from '../diagnostics/explain-member.js'

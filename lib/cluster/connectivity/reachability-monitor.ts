@@ -1,7 +1,7 @@
 import type { Endpoint } from '../../membership/core/index.js'
 import { CoalescingTimer, type Runtime, sleep } from '../../runtime/index.js'
 import type { Stream, Transport } from '../../network/transport/index.js'
-import { decodeStream, encodeStream } from '../../network/wire/index.js'
+import { decodeStream, encodeStream } from '../../wire/index.js'
 import { MAX_TURNS } from '../driver/peer-timeouts.js'
 import type { SwimNetworkAdapter } from '../driver/swim-network-adapter.js'
 import type { MemberRoster } from '../members/member-roster.js'

@@ -8,7 +8,7 @@ import type {
 import { type Endpoint, endpointOf } from '../../membership/core/index.js'
 import { type Runtime, sleep } from '../../runtime/index.js'
 import type { Stream, Transport } from '../../network/transport/index.js'
-import { decodeStream, encodeStream, encodeUserPacket } from '../../network/wire/index.js'
+import { decodeStream, encodeStream, encodeUserPacket } from '../../wire/index.js'
 import type { SwimNetworkAdapter } from '../driver/swim-network-adapter.js'
 import type { MemberRoster } from '../members/member-roster.js'
 import { type PathAttempt, racePaths } from './path-race.js'

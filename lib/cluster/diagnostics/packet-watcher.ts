@@ -1,6 +1,6 @@
 import type { Endpoint } from '../../membership/core/index.js'
 import type { Runtime, EventNotifier } from '../../runtime/index.js'
-import { digestOf, type PacketDigest } from '../../network/wire/index.js'
+import { digestOf, type PacketDigest } from '../../wire/index.js'
 import type { SwimNetworkAdapter } from '../driver/swim-network-adapter.js'
 
 /** A datagram that a member has sent or received. */

@@ -1,5 +1,5 @@
 import { hash32String } from '../../base/hash.js'
-import { type Broadcast, broadcastBytes } from '../../network/wire/index.js'
+import { type Broadcast, broadcastBytes } from '../../wire/index.js'
 import type { SequencePoint } from './ordered-delivery.js'
 import { TransmitQueue } from './transmit-queue.js'
 

@@ -1,7 +1,7 @@
 import { GyreError } from '../../base/error.js'
 import { ReportThrottle } from '../../base/report-throttle.js'
 import type { EventNotifier, Runtime } from '../../runtime/index.js'
-import type { Broadcast } from '../../network/wire/index.js'
+import type { Broadcast } from '../../wire/index.js'
 import type { HandlerRegistry } from '../messages/handler-registry.js'
 import { type BroadcastThrottle, PAUSE_MS, queueNameOf } from './broadcast-throttle.js'
 

@@ -1,4 +1,4 @@
-import * as codec from '../../network/wire/index.js'
+import * as codec from '../../wire/index.js'
 import { type Runtime, sleep } from '../../runtime/index.js'
 import type { Messenger } from '../messages/messenger.js'
 import type { BroadcastBuffer } from './broadcast-buffer.js'

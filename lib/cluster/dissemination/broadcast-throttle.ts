@@ -1,5 +1,5 @@
 import type { Runtime } from '../../runtime/index.js'
-import { type Broadcast, isValidTopic } from '../../network/wire/index.js'
+import { type Broadcast, isValidTopic } from '../../wire/index.js'
 import type { Messenger } from '../messages/messenger.js'
 
 /** The internal topics on which a member asks a sender to pause or resume. The body names a queue. */

@@ -1,7 +1,7 @@
 import { GyreError } from '../../base/error.js'
 import { hash32String } from '../../base/hash.js'
 import { CoalescingTimer, sleep, waitUntil, type Runtime } from '../../runtime/index.js'
-import * as codec from '../../network/wire/index.js'
+import * as codec from '../../wire/index.js'
 import type { MemberRoster } from '../members/member-roster.js'
 import type { Messenger } from '../messages/messenger.js'
 import { Backoff } from '../../base/backoff.js'

@@ -1,5 +1,5 @@
 import { GyreError } from '../../base/error.js'
-import * as codec from '../../network/wire/index.js'
+import * as codec from '../../wire/index.js'
 import {
   type ProtocolOptions,
   SKEW_SECONDS_MAX,

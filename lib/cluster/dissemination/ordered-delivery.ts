@@ -1,5 +1,5 @@
 import type { Runtime } from '../../runtime/index.js'
-import type { Broadcast } from '../../network/wire/index.js'
+import type { Broadcast } from '../../wire/index.js'
 
 /** How long an ordered broadcast is held back while an earlier one is missing. */
 const HOLD_TIMEOUT_MS = 10_000

@@ -1,4 +1,4 @@
-import * as codec from '../../network/wire/index.js'
+import * as codec from '../../wire/index.js'
 import { CoalescingTimer, type Runtime } from '../../runtime/index.js'
 import type { Facts, SharedStateStore } from '../../state/index.js'
 import type { MemberRoster } from '../members/member-roster.js'

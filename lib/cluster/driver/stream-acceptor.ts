@@ -16,7 +16,7 @@ import {
 } from '../../membership/core/index.js'
 import { isEncryptedFrame, NO_KEYS_REFUSAL } from '../../network/encryption/index.js'
 import type { Stream } from '../../network/transport/index.js'
-import { decodeStream, encodeStream } from '../../network/wire/index.js'
+import { decodeStream, encodeStream } from '../../wire/index.js'
 import type { PeerTimeouts } from './peer-timeouts.js'
 import type { SwimEventLoop } from './swim-event-loop.js'
 import type { TcpExchangeRunner } from './tcp-exchange-runner.js'

@@ -13,7 +13,7 @@ import {
   StreamUnanswered,
   type Transport,
 } from '../../network/transport/index.js'
-import { decodeStream, encodeStream } from '../../network/wire/index.js'
+import { decodeStream, encodeStream } from '../../wire/index.js'
 import type { Peers, PeerTimeouts } from './peer-timeouts.js'
 import type { SwimEventLoop } from './swim-event-loop.js'
 

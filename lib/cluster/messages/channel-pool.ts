@@ -1,7 +1,7 @@
 import { GyreError } from '../../base/error.js'
 import type { ChannelOpened } from '../../membership/conversations/index.js'
 import { CoalescingTimer, type Runtime } from '../../runtime/index.js'
-import { decodeStream, encodeStream } from '../../network/wire/index.js'
+import { decodeStream, encodeStream } from '../../wire/index.js'
 import type { Link } from './link.js'
 import type { LinkSwitch } from './link-multiplexer.js'
 import { abortedError } from './message.js'

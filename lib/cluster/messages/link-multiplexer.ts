@@ -1,7 +1,7 @@
 import { appended } from '../../base/appended.js'
 import type { LinkPart } from '../../membership/conversations/index.js'
 import type { Stream } from '../../network/transport/index.js'
-import { LINK_END, LINK_MODULUS, MAX_LINK_ITEMS, encodeLinks } from '../../network/wire/index.js'
+import { LINK_END, LINK_MODULUS, MAX_LINK_ITEMS, encodeLinks } from '../../wire/index.js'
 import { Link, type LinkCarrier, type LinkServices } from './link.js'
 import type { LinkListener } from './peer-link.js'
 

@@ -1,6 +1,6 @@
 import type { LinkPart } from '../../membership/conversations/index.js'
 import type { Stream } from '../../network/transport/index.js'
-import { decodeLinks } from '../../network/wire/index.js'
+import { decodeLinks } from '../../wire/index.js'
 import type { Runtime } from '../../runtime/index.js'
 import type { ChannelPool } from './channel-pool.js'
 import { Link, type LinkServices } from './link.js'

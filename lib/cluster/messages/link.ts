@@ -1,6 +1,6 @@
 import { appended } from '../../base/appended.js'
 import type { LinkPart } from '../../membership/conversations/index.js'
-import { LINK_END, LINK_MODULUS } from '../../network/wire/index.js'
+import { LINK_END, LINK_MODULUS } from '../../wire/index.js'
 import type { Flush } from './flush.js'
 import { checkBody } from './message.js'
 import type { LinkEnd, LinkListener, PeerLink } from './peer-link.js'

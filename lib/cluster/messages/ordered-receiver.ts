@@ -12,7 +12,7 @@ import {
   type OrderedReply,
   decodeOrderedCall,
   encodeOrderedReply,
-} from '../../network/wire/index.js'
+} from '../../wire/index.js'
 import type { HandlerRegistry } from './handler-registry.js'
 import { CallerVisibleError, type MessageCounters, ReceivedMessage } from './message.js'
 import { MESSAGE_OVERHEAD_BYTES, distance } from './ordered-session.js'

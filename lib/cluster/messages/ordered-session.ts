@@ -7,7 +7,7 @@ import {
   type OrderedReply,
   decodeOrderedReply,
   encodeOrderedCall,
-} from '../../network/wire/index.js'
+} from '../../wire/index.js'
 import type { FailedSessions } from './failed-sessions.js'
 
 /** The memory that a queued message is assumed to need in addition to its body. */

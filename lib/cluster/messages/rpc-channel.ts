@@ -4,7 +4,7 @@ import { IntegerMap } from '../../base/integer-map.js'
 import { GyreError, assert } from '../../base/error.js'
 import type { Stream } from '../../network/transport/index.js'
 import type { Call, LinkPart, Reply } from '../../membership/conversations/index.js'
-import { decodeStream, encodeStream } from '../../network/wire/index.js'
+import { decodeStream, encodeStream } from '../../wire/index.js'
 import {
   type Abortable,
   LazyAbortSignal,

@@ -1,6 +1,6 @@
 import type { LinkPart } from '../../membership/conversations/index.js'
 import type { Stream } from '../../network/transport/index.js'
-import { encodeLinks } from '../../network/wire/index.js'
+import { encodeLinks } from '../../wire/index.js'
 import { CoalescingTimer, type Runtime, sleep, waitAtMost } from '../../runtime/index.js'
 import { LinkLiveness, type LinkPeer, QUIET_MS, UNPROVEN_MS } from './link-liveness.js'
 import type { LinkMultiplexer } from './link-multiplexer.js'

@@ -1,4 +1,4 @@
-import { encodeUserPacket } from '../../network/wire/index.js'
+import { encodeUserPacket } from '../../wire/index.js'
 import type { SwimNetworkAdapter } from '../driver/swim-network-adapter.js'
 import type { Member } from '../members/member.js'
 import type { MemberRoster } from '../members/member-roster.js'

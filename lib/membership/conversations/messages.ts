@@ -1,7 +1,7 @@
 import type { MemberRecord, SyncAnswer, SyncClose, SyncOffer, ToldView } from '../core/index.js'
 
 // These types describe the messages that members send over TCP. proto/gyre.proto documents their
-// fields, and lib/network/wire encodes them.
+// fields, and lib/wire encodes them.
 
 /**
  * A ping sent over TCP, for networks that drop UDP packets. `target` is the receiver's id in UTF-8.

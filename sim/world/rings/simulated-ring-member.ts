@@ -18,7 +18,7 @@ import type {
   VoterMemory,
 } from '../../../lib/rings/ownership/index.js'
 import type { Ring } from '../../../lib/rings/placement/index.js'
-import { decodeUserPacket } from '../../../lib/network/wire/index.js'
+import { decodeUserPacket } from '../../../lib/wire/index.js'
 import type { NodeTraits } from '../../plans/node-traits.js'
 import type { RingPlan } from '../../plans/ring-plan.js'
 import type { SimulatedSwimProcess } from '../simulated-swim-process.js'

@@ -1,7 +1,7 @@
 import type { Cluster } from '../../../lib/cluster/index.js'
 import { PeerDialer } from '../../../lib/cluster/connectivity/peer-dialer.js'
 import { systemRuntime } from '../../../lib/runtime/index.js'
-import { decodeStream, encodeStream } from '../../../lib/network/wire/index.js'
+import { decodeStream, encodeStream } from '../../../lib/wire/index.js'
 import { simulate, type SimulatedWorld } from '../../../sim/index.js'
 import { blockTcp } from '../../../sim/network/rules.js'
 import { HandStream, turns } from '../../support/hand-stream.js'

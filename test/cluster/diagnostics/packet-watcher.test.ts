@@ -2,7 +2,7 @@ import { gyre } from '#proto/gyre'
 import t from 'tap'
 import type { SeenPacket } from '../../../lib/cluster/index.js'
 import { LEFT, wordOf } from '../../../lib/membership/core/index.js'
-import { digestOf, encodeUserPacket } from '../../../lib/network/wire/index.js'
+import { digestOf, encodeUserPacket } from '../../../lib/wire/index.js'
 import { simulate } from '../../../sim/index.js'
 
 // These tests cover watchPackets(), which decodes datagrams for display.

@@ -5,7 +5,7 @@ import { simulate, type SimulatedWorld } from '../../../sim/index.js'
 import { BroadcastTree } from '../../../lib/cluster/dissemination/broadcast-tree.js'
 import { BroadcastBuffer } from '../../../lib/cluster/dissemination/broadcast-buffer.js'
 import type { Runtime } from '../../../lib/runtime/index.js'
-import { decodeBranch, encodeBranch, encodeBroadcasts } from '../../../lib/network/wire/index.js'
+import { decodeBranch, encodeBranch, encodeBroadcasts } from '../../../lib/wire/index.js'
 import { isSoak } from '../../support/soak.js'
 import { bridge } from '../../support/bridge.js'
 

@@ -9,7 +9,7 @@ import {
   decodeBroadcasts,
   decodeFactsPage,
   encodeUserPacket,
-} from '../../../lib/network/wire/user-packet-codec.js'
+} from '../../../lib/wire/user-packet-codec.js'
 import { simulate, type SimulatedWorld } from '../../../sim/index.js'
 import t from 'tap'
 import { fc } from '../../support/fast-check.js'

@@ -6,7 +6,7 @@ import { KIND, RpcChannel } from '../../../lib/cluster/messages/rpc-channel.js'
 import { labelOf, parseEndpoint } from '../../../lib/membership/core/index.js'
 import { PingResponder } from '../../../lib/membership/heartbeat/ping-responder.js'
 import { withChecksum, withoutChecksum } from '../../../lib/network/transport/index.js'
-import { encodeStream } from '../../../lib/network/wire/index.js'
+import { encodeStream } from '../../../lib/wire/index.js'
 import { systemRuntime } from '../../../lib/runtime/index.js'
 import { HandStream, turns } from '../../support/hand-stream.js'
 

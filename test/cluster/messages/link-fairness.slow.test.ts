@@ -3,7 +3,7 @@ import { Flush } from '../../../lib/cluster/messages/flush.js'
 import { LinkRegistry } from '../../../lib/cluster/messages/link-registry.js'
 import { KIND, RpcChannel, serveCalls } from '../../../lib/cluster/messages/rpc-channel.js'
 import type { PeerLink } from '../../../lib/index.js'
-import { decodeStream, encodeStream } from '../../../lib/network/wire/index.js'
+import { decodeStream, encodeStream } from '../../../lib/wire/index.js'
 import { systemRuntime as runtime } from '../../../lib/runtime/index.js'
 import { HandStream, turns } from '../../support/hand-stream.js'
 

@@ -2,7 +2,7 @@ import t from 'tap'
 import { Flush } from '../../../lib/cluster/messages/flush.js'
 import { LinkRegistry } from '../../../lib/cluster/messages/link-registry.js'
 import { RpcChannel, serveCalls } from '../../../lib/cluster/messages/rpc-channel.js'
-import { encodeLinks } from '../../../lib/network/wire/index.js'
+import { encodeLinks } from '../../../lib/wire/index.js'
 import { systemRuntime } from '../../../lib/runtime/index.js'
 import { HandStream, turns } from '../../support/hand-stream.js'
 

@@ -6,7 +6,7 @@ import {
   decodeOrderedCall,
   decodeOrderedReply,
   encodeOrderedCall,
-} from '../../../lib/network/wire/index.js'
+} from '../../../lib/wire/index.js'
 import { type SimulatedWorld, simulate } from '../../../sim/index.js'
 import { componentsOf } from '../../support/components.js'
 

@@ -3,7 +3,7 @@ import { RpcChannel, serveCalls } from '../../../lib/cluster/messages/rpc-channe
 import { labelOf } from '../../../lib/membership/core/index.js'
 import { systemRuntime, type Abortable } from '../../../lib/runtime/index.js'
 import type { Call } from '../../../lib/membership/conversations/index.js'
-import { decodeStream, encodeStream } from '../../../lib/network/wire/stream-codec.js'
+import { decodeStream, encodeStream } from '../../../lib/wire/stream-codec.js'
 import { simulate } from '../../../sim/index.js'
 import { HandStream, turns } from '../../support/hand-stream.js'
 import t from 'tap'

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { KIND, type Serve, serveCalls } from '../../../lib/cluster/messages/rpc-channel.js'
-import { encodeStream } from '../../../lib/network/wire/stream-codec.js'
+import { encodeStream } from '../../../lib/wire/stream-codec.js'
 import { systemRuntime } from '../../../lib/runtime/index.js'
 import { HandStream, turns } from '../../support/hand-stream.js'
 

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { LOST_PROBE, OUTAGE } from '../../../lib/cluster/outliers/outlier-rule.js'
 import { Entity, entities, memoryStore } from '../../../lib/entities/index.js'
-import { encodeUserPacket } from '../../../lib/network/wire/index.js'
+import { encodeUserPacket } from '../../../lib/wire/index.js'
 import { exportMetrics } from '../../../lib/observe/index.js'
 import { objectsOnRing } from '../../../lib/objects/index.js'
 import { simulate } from '../../../sim/index.js'

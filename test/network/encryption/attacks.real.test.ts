@@ -7,7 +7,7 @@ import { crc32 } from 'node:zlib'
 import t, { type Test } from 'tap'
 import { splitEndpoint } from '../../../lib/base/endpoint.js'
 import { systemRuntime } from '../../../lib/runtime/index.js'
-import { decodeStream, encodeStream } from '../../../lib/network/wire/stream-codec.js'
+import { decodeStream, encodeStream } from '../../../lib/wire/stream-codec.js'
 import {
   FAULTY,
   LEFT,

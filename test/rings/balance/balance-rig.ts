@@ -1,4 +1,4 @@
-import { decodeUserPacket, encodeUserPacket } from '../../../lib/network/wire/index.js'
+import { decodeUserPacket, encodeUserPacket } from '../../../lib/wire/index.js'
 import {
   type BalanceMessage,
   Balancer,

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { fromWireBalance } from '../../../lib/network/wire/balance-codec.js'
+import { fromWireBalance } from '../../../lib/wire/balance-codec.js'
 import type { BalanceMessage } from '../../../lib/rings/balance/index.js'
 import { ImbalanceDetector } from '../../../lib/rings/balance/imbalance-detector.js'
 import { planOffer } from '../../../lib/rings/balance/offer-planner.js'

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { decodeUserPacket, encodeUserPacket } from '../../../lib/network/wire/index.js'
+import { decodeUserPacket, encodeUserPacket } from '../../../lib/wire/index.js'
 import {
   type MarkMessage,
   type Participant,

@@ -26,7 +26,7 @@ import {
 } from '../../../rings/ownership/index.js'
 import { Ring, type Move } from '../../../rings/placement/index.js'
 import { soonOrAfter, type Runtime } from '../../../runtime/index.js'
-import { encodeUserPacket } from '../../../network/wire/index.js'
+import { encodeUserPacket } from '../../../wire/index.js'
 import type { RingSettings } from '../options/ring-settings.js'
 import { BalanceRunner } from './balance-runner.js'
 import { PlacementUpdater } from './placement-updater.js'

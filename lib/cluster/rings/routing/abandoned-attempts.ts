@@ -1,4 +1,4 @@
-import type { ForwardReply } from '../../../network/wire/index.js'
+import type { ForwardReply } from '../../../wire/index.js'
 
 /**
  * The attempts of one request that are still in flight on hung owners. Their responses still count,

@@ -1,4 +1,4 @@
-import * as envelope from '../../../network/wire/index.js'
+import * as envelope from '../../../wire/index.js'
 import { onAbort } from '../../../base/abort-listeners.js'
 import { CrashLimit, type IsolationCheck, type Process } from '../../../base/crash-limit.js'
 import { GyreError, type GyreErrorCode } from '../../../base/error.js'

@@ -2,7 +2,7 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import { IntegerMap } from '../../../base/integer-map.js'
 import { invariant } from '../../../base/invariant.js'
 import type { Abortable } from '../../../runtime/index.js'
-import { MAX_RUNS } from '../../../network/wire/index.js'
+import { MAX_RUNS } from '../../../wire/index.js'
 
 /**
  * Holds the ids of the `ring.run` calls and request handlers in which the current code is nested,

@@ -1,6 +1,6 @@
 import { invariant } from '../../../base/invariant.js'
 import { CoalescingTimer, waitAtMost } from '../../../runtime/index.js'
-import { NOTICE, type SlotState, type StateNotice } from '../../../network/wire/index.js'
+import { NOTICE, type SlotState, type StateNotice } from '../../../wire/index.js'
 import type { RingDeps } from './ring-deps.js'
 import { Semaphore } from './semaphore.js'
 import {

@@ -1,6 +1,6 @@
 import { invariant } from '../../../base/invariant.js'
 import { CoalescingTimer, sleep } from '../../../runtime/index.js'
-import { NOTICE, encodeSlotState } from '../../../network/wire/index.js'
+import { NOTICE, encodeSlotState } from '../../../wire/index.js'
 import type { RingSettings } from '../options/ring-settings.js'
 import type { RingDeps } from './ring-deps.js'
 import { Semaphore } from './semaphore.js'

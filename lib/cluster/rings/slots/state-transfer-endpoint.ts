@@ -4,7 +4,7 @@ import {
   decodeSlotState,
   decodeStateNotice,
   encodeSlotStateReply,
-} from '../../../network/wire/index.js'
+} from '../../../wire/index.js'
 import type { OwnershipProtocolRunnerOptions } from '../driver/ownership-protocol-runner.js'
 import type { RingDeps } from './ring-deps.js'
 import type { SlotFaultReporter } from './slot-fault-reporter.js'

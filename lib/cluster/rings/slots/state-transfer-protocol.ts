@@ -3,7 +3,7 @@ import {
   type StateReply,
   decodeSlotStateReply,
   encodeStateNotice,
-} from '../../../network/wire/index.js'
+} from '../../../wire/index.js'
 import { sleep, type Runtime } from '../../../runtime/index.js'
 import type { RingDeps } from './ring-deps.js'
 

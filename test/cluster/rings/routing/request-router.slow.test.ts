@@ -13,7 +13,7 @@ import {
   decodeForwardReply,
   encodeForwarded,
   encodeForwardReply,
-} from '../../../../lib/network/wire/index.js'
+} from '../../../../lib/wire/index.js'
 import { simulate, type SimulatedWorld } from '../../../../sim/index.js'
 import { componentsOf } from '../../../support/components.js'
 import t from 'tap'

@@ -7,7 +7,7 @@ import {
   encodeSlotState,
   encodeSlotStateReply,
   encodeStateNotice,
-} from '../../../../lib/network/wire/index.js'
+} from '../../../../lib/wire/index.js'
 import { type StatefulMember, forever, withState } from '../stateful-members.js'
 
 // Tests how state transfer handles malformed internal calls, failed calls, and members that run an

@@ -1,6 +1,6 @@
 import { gyre } from '#proto/gyre'
 import t from 'tap'
-import { decodeStream, encodeStream } from '../../../../lib/network/wire/stream-codec.js'
+import { decodeStream, encodeStream } from '../../../../lib/wire/stream-codec.js'
 import * as core from '../../../../lib/membership/core/index.js'
 import { PACKET, PacketReader } from '../../../../lib/membership/core/packets/packet-reader.js'
 import { PacketWriter } from '../../../../lib/membership/core/packets/packet-writer.js'

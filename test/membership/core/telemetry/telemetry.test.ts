@@ -6,7 +6,7 @@ import {
   encodeExplanation,
   type Explanation,
 } from '../../../../lib/cluster/diagnostics/explain-member.js'
-import { decodeStream, encodeStream } from '../../../../lib/network/wire/index.js'
+import { decodeStream, encodeStream } from '../../../../lib/wire/index.js'
 import * as core from '../../../../lib/membership/core/index.js'
 import { Histogram } from '../../../../lib/membership/core/telemetry/histogram.js'
 import { ProtocolEventLog } from '../../../../lib/membership/core/telemetry/protocol-event-log.js'

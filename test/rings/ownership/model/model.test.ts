@@ -11,7 +11,7 @@ import {
 } from '../../../../lib/rings/ownership/claims/claim-gossip-queue.js'
 import { LeaseQuorum } from '../../../../lib/rings/ownership/leases/lease-quorum.js'
 import { OwnershipTermGenerator } from '../../../../lib/rings/ownership/model/term.js'
-import { encodeUserPacket } from '../../../../lib/network/wire/user-packet-codec.js'
+import { encodeUserPacket } from '../../../../lib/wire/user-packet-codec.js'
 import t from 'tap'
 import { OutgoingHandoffs } from '../../../../lib/rings/ownership/handoff/outgoing-handoffs.js'
 import { deaf, enrolled, ONE_VOTER, rollOf, withOneVoter, type Host } from '../helpers.js'

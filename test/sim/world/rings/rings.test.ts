@@ -1,6 +1,6 @@
 import t from 'tap'
 import type { VoterMemory } from '../../../../lib/rings/ownership/index.js'
-import { encodeUserPacket } from '../../../../lib/network/wire/index.js'
+import { encodeUserPacket } from '../../../../lib/wire/index.js'
 import { SimulatedRing } from '../../../../sim/world/rings/simulated-ring.js'
 import { VoterDisk } from '../../../../sim/world/rings/voter-disk.js'
 import { VoterDiskWriter } from '../../../../sim/world/rings/voter-disk-writer.js'

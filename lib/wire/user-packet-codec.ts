@@ -1,5 +1,5 @@
-import type { Reverse } from '../../membership/conversations/index.js'
-import type { Fact, Facts } from '../../state/index.js'
+import type { Reverse } from '../membership/conversations/index.js'
+import type { Fact, Facts } from '../state/index.js'
 import { gyre } from '#proto/gyre'
 import { fromWireRing, toWireRing, type RingPacket } from './ring-packet-codec.js'
 import { safeDecode } from './safe-decode.js'

@@ -1,15 +1,10 @@
 import { gyre } from '#proto/gyre'
 import { deepStrictEqual } from 'node:assert'
 import t from 'tap'
-import {
-  MAX_LINK_ITEMS,
-  decodeStream,
-  encodeLinks,
-  encodeStream,
-} from '../../../lib/network/wire/index.js'
-import { damaged } from '../../support/damaged-bytes.js'
-import { fc } from '../../support/fast-check.js'
-import { rounds } from '../../support/rounds.js'
+import { MAX_LINK_ITEMS, decodeStream, encodeLinks, encodeStream } from '../../lib/wire/index.js'
+import { damaged } from '../support/damaged-bytes.js'
+import { fc } from '../support/fast-check.js'
+import { rounds } from '../support/rounds.js'
 
 const RUNS = { numRuns: rounds(100_000, 500) }
 const PARTS = fc.array(

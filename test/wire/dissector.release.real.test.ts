@@ -5,12 +5,12 @@ import { connect } from 'node:net'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
-import { run } from '../../../lib/cli/dispatch.js'
-import { FakeTerminal } from '../../cli/terminal.js'
-import '../../support/children.js'
-import { freePort } from '../../support/free-port.js'
-import { join as joinMember } from '../../support/real-cluster.js'
-import { until } from '../../support/until.js'
+import { run } from '../../lib/cli/dispatch.js'
+import { FakeTerminal } from '../cli/terminal.js'
+import '../support/children.js'
+import { freePort } from '../support/free-port.js'
+import { join as joinMember } from '../support/real-cluster.js'
+import { until } from '../support/until.js'
 
 // Tests the Wireshark dissector, deploy/gyre.lua, on packets from real members and on packets
 // exported by the simulator.

@@ -1,4 +1,4 @@
-import { incarnationOf, STATE_NAMES, stateOf, type StateName } from '../../membership/core/index.js'
+import { incarnationOf, STATE_NAMES, stateOf, type StateName } from '../membership/core/index.js'
 import { gyre } from '#proto/gyre'
 import { safeDecode } from './safe-decode.js'
 import { decodeUserPacket } from './user-packet-codec.js'

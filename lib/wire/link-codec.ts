@@ -1,5 +1,5 @@
-import { appended } from '../../base/appended.js'
-import type { LinkPart } from '../../membership/conversations/index.js'
+import { appended } from '../base/appended.js'
+import type { LinkPart } from '../membership/conversations/index.js'
 import {
   type FieldReader,
   FieldWriter,

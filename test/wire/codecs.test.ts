@@ -1,4 +1,4 @@
-import { isValidMessage, type RingMessage } from '../../../lib/rings/ownership/index.js'
+import { isValidMessage, type RingMessage } from '../../lib/rings/ownership/index.js'
 
 import {
   decodeFactsPage,
@@ -8,8 +8,8 @@ import {
   encodeForwarded,
   encodeForwardReply,
   encodeStream,
-} from '../../../lib/network/wire/index.js'
-import { decodeUserPacket, encodeUserPacket } from '../../../lib/network/wire/user-packet-codec.js'
+} from '../../lib/wire/index.js'
+import { decodeUserPacket, encodeUserPacket } from '../../lib/wire/user-packet-codec.js'
 import t from 'tap'
 import { gyre } from '#proto/gyre'
 

@@ -1,4 +1,4 @@
-import type { BalanceMessage, Refusal } from '../../rings/balance/index.js'
+import type { BalanceMessage, Refusal } from '../rings/balance/index.js'
 
 /** The position of each reason is its number on the wire. */
 const REFUSALS: readonly Refusal[] = ['unknown', 'memory', 'keys', 'overload', 'trial', 'failures']

@@ -1,5 +1,5 @@
-import { utf8Length } from '../../base/utf8.js'
-import type { Call, Reply, StreamMessage } from '../../membership/conversations/index.js'
+import { utf8Length } from '../base/utf8.js'
+import type { Call, Reply, StreamMessage } from '../membership/conversations/index.js'
 import { gyre } from '#proto/gyre'
 import { decodeLinks, encodeLinks, isLinksMessage } from './link-codec.js'
 import {

@@ -5,9 +5,9 @@ import {
   type MarkMessage,
   type RingMessage,
   type Term,
-} from '../../rings/ownership/index.js'
+} from '../rings/ownership/index.js'
 import type { gyre } from '#proto/gyre'
-import { type BalanceMessage, isBalanceMessage } from '../../rings/balance/index.js'
+import { type BalanceMessage, isBalanceMessage } from '../rings/balance/index.js'
 import { type WireBalance, fromWireBalance, toWireBalance } from './balance-codec.js'
 
 /**

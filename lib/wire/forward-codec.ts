@@ -1,4 +1,4 @@
-import type { RingKey } from '../../rings/placement/index.js'
+import type { RingKey } from '../rings/placement/index.js'
 import { gyre } from '#proto/gyre'
 import { FieldWriter, type FieldReader, readSafely } from './protobuf-fields.js'
 import { safeDecode } from './safe-decode.js'
