@@ -39,6 +39,16 @@ export function isPlaintext(frame: Uint8Array): boolean {
 }
 
 /**
+ * Gives a message its own memory. A handler that stores a body would otherwise retain the whole record,
+ * and a handler that transfers a body to a worker thread would detach the other messages.
+ */
+function copyOf(message: Uint8Array): Buffer {
+  const copy = Buffer.allocUnsafeSlow(message.length)
+  copy.set(message)
+  return copy
+}
+
+/**
  * Encrypts and decrypts the frames of one connection. The initiator's first message uses a key
  * derived from the initiator's salt. The response and all later frames use keys derived from both
  * sides' salts, so they cannot be replayed on another connection. The nonce is the frame's number in
@@ -107,7 +117,7 @@ export class ConnectionCipher {
     const plaintext = decrypt(params, head.length, frame)
     if (plaintext === undefined) return undefined
     this.received++
-    return frame[0] === RECORD ? splitMessages(plaintext) : [plaintext]
+    return frame[0] === RECORD ? splitMessages(plaintext)?.map(copyOf) : [plaintext]
   }
 
   private isExpected(frame: Uint8Array): boolean {

@@ -183,6 +183,7 @@ export class TcpStream implements Stream {
 
   useCipher(cipher: WriteCipher): void {
     const { arrivals } = this
+    // A frame that waits for a write has been encrypted already.
     this.write()
     this.cipher = cipher
     const frames: Uint8Array[] = []

@@ -109,7 +109,9 @@ for (const sender of ['initiator', 'responder']) {
     const largest = randomBytes(MAX_MESSAGE_BYTES - 17)
     to.socket.write(await from.write(largest).then((large) => Buffer.concat([record, large])))
     for (const text of ['first secret', '', 'second secret']) {
-      t.equal(String(await to.stream.receive(Infinity)), text)
+      const message = await to.stream.receive(Infinity)
+      t.equal(String(message), text)
+      t.equal(message?.buffer.byteLength, text.length, 'the message shares no memory')
     }
     t.ok(largest.equals((await to.stream.receive(Infinity))!), 'the largest message still fits')
     to.socket.end()
@@ -150,7 +152,11 @@ t.test('the frames that arrive together with the first frame are authenticated t
     const { initiator, responder } = await connectThroughProxy(t)
     responder.socket.write(await initiator.write(HELLO, say('a'), say('b')))
     await responder.stream.receive(Infinity)
-    const frames = [await responder.write(HELLO, say('c'), say('d')), await responder.write()]
+    // The first response must get its own frame even without `isLast`.
+    const frames = [
+      await responder.write(say('hello'), say('c'), say('d')),
+      await responder.write(),
+    ]
     initiator.socket.write(Buffer.concat(frames))
     t.equal(String(await initiator.stream.receive(Infinity)), 'hello')
     responder.socket.end(await initiator.write())
