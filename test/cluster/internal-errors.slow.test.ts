@@ -125,7 +125,7 @@ t.test('an internal error while a ring switches to new options closes the ring',
     const faults: string[] = []
     b.on('fault', ({ message }) => void faults.push(message))
     const { ringInstance } = ring as unknown as { ringInstance: RingInstance }
-    generation.leave = fails
+    ringInstance.leave = fails
     await a.leave()
     await world.until(() => ring.closed, 10_000)
     t.match(faults[0], /^ring "jobs" was closed after an internal error/)
