@@ -56,6 +56,9 @@ const MAX_CONCURRENCY = 8
  * lib/network/encryption.
  */
 const MAX_ENCRYPTED_SKEW_SECONDS = 43_200
+const SHORTAGE =
+  'this member has run out of file descriptors, so it cannot open or accept connections;' +
+  ' find the leak, or raise the limit with ulimit -n'
 
 interface NetworkDiagnosisDeps {
   readonly id: string
@@ -194,10 +197,13 @@ export class NetworkDiagnosis {
 
   /** Updates the list of faults, and reports the faults that have appeared or cleared. */
   private updateFaults(): void {
-    const before = this.diagnosed
+    // A shortage can come and go every few seconds, and has a rate-limited fault of its own.
+    const isReported = ({ sentence }: NetworkFault): boolean => sentence !== SHORTAGE
+    const before = this.diagnosed.filter(isReported)
     this.diagnosed = this.diagnose()
-    for (const fault of without(this.diagnosed, before)) this.reportStart(fault)
-    for (const fault of without(before, this.diagnosed)) this.reportEnd(fault)
+    const after = this.diagnosed.filter(isReported)
+    for (const fault of without(after, before)) this.reportStart(fault)
+    for (const fault of without(before, after)) this.reportEnd(fault)
   }
 
   private reportStart({ code, member, sentence }: NetworkFault): void {
@@ -322,12 +328,7 @@ export class NetworkDiagnosis {
   /** Returns the faults that concern this member's own address and ports. */
   private localPortFaults(others: readonly Member[]): NetworkFault[] {
     const { id: member, reachability } = this.deps
-    if (reachability.lacksDescriptors) {
-      const sentence =
-        'this member has run out of file descriptors, so it cannot open or accept connections;' +
-        ' find the leak, or raise the limit with ulimit -n'
-      return [{ code: 'NO_STREAMS', member, sentence }]
-    }
+    if (reachability.lacksDescriptors) return [{ code: 'NO_STREAMS', member, sentence: SHORTAGE }]
     const { endpoint } = this
     const { datagrams, streams } = reachability.reached ?? { datagrams: true, streams: true }
     if (datagrams && streams) return []

@@ -165,6 +165,7 @@ t.test('running out of file descriptors is reported at most once a minute', asyn
       /file descriptors while opening 2 connections/,
       /while opening 12 connections/,
     ])
+    t.equal(faults.length, 2)
   })
 })
 
