@@ -1,6 +1,6 @@
 import { draw } from './draw.js'
 import { entityService } from './entity-service.js'
-import { HOUR_MS, join, range } from './helpers.js'
+import { HOUR_MS, join, range, sleep } from './helpers.js'
 import { ringService } from './ring-service.js'
 
 const SERVICES = { entities: entityService, ring: ringService }
@@ -12,6 +12,9 @@ const EVENT_AT_MS = 5_000
 const HOUR_AT_MS = 10_000
 const AUDIT_AT_MS = 70_000
 const PUBLICATIONS = { count: 50, pauseMs: 400 }
+
+const KEYS = [Buffer.alloc(32, 1).toString('base64')]
+const LAN = { latency: { kind: 'uniform', minMs: 0.05, maxMs: 0.1 } }
 
 /** The seeds of a control repeat these orders, because both sides of a comparison get the same requests. */
 const ORDERS = 4
@@ -83,23 +86,30 @@ class GeneratedRun {
 
   async #start(index) {
     const { world, service, hosts } = this
-    const { slots, balance, mode } = this.program
-    const ring = { slots, balance, mode }
+    const { slots, balance, replicas, leaseMs, isEncrypted, zones } = this.program
+    const mode = leaseMs ? 'lease' : this.program.mode
+    const ring = { slots, balance, mode, ...(replicas && { replicas }) }
     if (mode === 'majority') ring.voters = range(hosts < 3 ? 1 : 3).map((voter) => `node-${voter}`)
     if (mode === 'lease') ring.leases = { acquire: (request) => this.#acquire(index, request) }
-    const cluster = await join(world, index, this.recorder, service.clusterOptions)
+    const cluster = await join(world, index, this.recorder, {
+      ...service.clusterOptions,
+      ...(isEncrypted && { keys: KEYS }),
+      ...(zones && { zone: `zone-${index % zones}` }),
+    })
     const node = world.node(index)
     this.#members[index] = node.run(() => service.start(cluster, node, ring, index < hosts))
   }
 
   async #acquire(index, request) {
     if (index === this.#hostWithoutLeases) throw new Error('wrong password')
+    if (this.program.leaseMs) await sleep(this.program.leaseMs)
     return this.world.node(index).store.leases.acquire(request)
   }
 
   async #runEvent() {
     const { gyre, world } = this
     const last = this.hosts - 1
+    const stop = this.#members[last]?.stop
     const others = range(nodesOf(this.program)).filter((index) => index !== last)
     const endAfter = (ms, end) => void world.at(world.now + ms, end)
     const isolate = (ms) => endAfter(ms, world.partition([others, [last]]))
@@ -117,7 +127,7 @@ class GeneratedRun {
     const events = {
       none() {},
       join: () => this.#start(last),
-      leave: () => this.#on(last, () => world.node(last).cluster.leave()),
+      leave: () => this.#on(last, () => stop?.() ?? world.node(last).cluster.leave()),
       kill: () => world.kill(last),
       partition: () => isolate(8_000),
       outage: () => isolate(1_500),
@@ -183,6 +193,7 @@ const nodesOf = (program) => hostsOf(program) + Number(program.hasWebMember ?? f
 export function scriptOf(program) {
   return {
     nodes: nodesOf(program),
+    network: program.isOnLan && LAN,
     run: (gyre, world, recorder) => new GeneratedRun(gyre, program, world, recorder).run(),
   }
 }

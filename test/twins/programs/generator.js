@@ -24,9 +24,28 @@ const COMMON = {
   mode: rarely(undefined, 'majority'),
 }
 
+/** How production clusters are configured. */
+const DEPLOYMENT = {
+  isEncrypted: [undefined, true, true],
+  isOnLan: [undefined, true, true],
+  zones: [undefined, undefined, 2, 3],
+}
+
+/** The features of plain rings that the programs below `FIRST_DEPLOYED` do not use. */
+const RING_FEATURES = {
+  replicas: [undefined, 3],
+  usesHttp: [undefined, true],
+  /** The duration of each call to the lease store. A ring with this ingredient is in `lease` mode. */
+  leaseMs: rarely(undefined, 400),
+}
+
+/** The programs with lower numbers draw none of the ingredients above, so that they keep their meaning. */
+const FIRST_DEPLOYED = 201
+
 export const INGREDIENTS = {
   entities: {
     ...COMMON,
+    ...DEPLOYMENT,
     // The store "full" is a memory store that is filled before the load begins.
     store: ['database', 'slow', 'slow', 'custom', 'wrapped', 'memory', 'full', 'full', 'full'],
     isShared: rarely(true, false),
@@ -50,6 +69,8 @@ export const INGREDIENTS = {
   },
   ring: {
     ...COMMON,
+    ...DEPLOYMENT,
+    ...RING_FEATURES,
     workMs: [0, 5, 200],
     bytes: [10, 2_000],
     failureRate: [0, 0, 0.1],
@@ -105,6 +126,7 @@ function generateMethods(number, store) {
 export function generate(number) {
   const program = { family: pick(`${number} family`, rarely('entities', 'ring')) }
   for (const [name, values] of Object.entries(INGREDIENTS[program.family])) {
+    if (number < FIRST_DEPLOYED && (name in DEPLOYMENT || name in RING_FEATURES)) continue
     program[name] = pick(`${number} ${name} value`, values)
   }
   if (program.family === 'entities') program.methods = generateMethods(number, program.store)
@@ -120,6 +142,8 @@ function composeWriter(second, choices) {
   const methods = Object.fromEntries(Object.keys(BARRED_STEPS).map((name) => [name, ['write']]))
   return compose('entities', { ...choices, methods: { ...methods, second } })
 }
+
+const DEPLOYED = { isEncrypted: true, isOnLan: true, nodes: 3 }
 
 /** Combines each fault and limit with the work that it endangers, which a few dozen draws would rarely do. */
 export const COMPOSED = Object.fromEntries([
@@ -138,6 +162,30 @@ export const COMPOSED = Object.fromEntries([
   ['yield-ring', compose('ring', { event: 'lossyMember', load: 'lasting', nodes: 3 })],
   ['yield-writes', composeWriter(['send'], { event: 'lossyMember', load: 'lasting', nodes: 3 })],
   ['yield-mtu', compose('ring', { event: 'wrongMtu', load: 'lasting', nodes: 3, bytes: 2_000 })],
+  [
+    'deployed-mtu',
+    compose('ring', { ...DEPLOYED, event: 'wrongMtu', load: 'lasting', bytes: 2_000 }),
+  ],
+  [
+    'deployed-http',
+    compose('ring', {
+      ...DEPLOYED,
+      event: 'leave',
+      load: 'sparse',
+      usesHttp: true,
+      workMs: 200,
+      zones: 3,
+    }),
+  ],
+  [
+    'deployed-leases',
+    compose('ring', { ...DEPLOYED, event: 'kill', leaseMs: 400, zones: 2, replicas: 3 }),
+  ],
+  [
+    'deployed-memory',
+    composeWriter(['send'], { ...DEPLOYED, event: 'kill', store: 'memory', zones: 3 }),
+  ],
+  ['deployed-writes', composeWriter(['nested'], { ...DEPLOYED, event: 'join', zones: 2 })],
   ['withdrawal', compose('ring', { event: 'lostLeaseStore', load: 'lasting', mode: 'lease' })],
   [
     'takeover',

@@ -1,9 +1,14 @@
+import { createServer } from 'node:http'
+import { text } from 'node:stream/consumers'
 import { draw } from './draw.js'
 import { decode, encode, range, sleep } from './helpers.js'
 import { openSequences } from './sequences.js'
 
-/** A service without entities, which uses a plain ring, broadcasts, shared state and a cache. */
-export function ringService({ cacheOnRing }, program, world, recorder) {
+const PORT = 8080
+
+/** A service without entities, which uses a plain ring, HTTP, broadcasts, shared state and a cache. */
+export function ringService(gyre, program, world, recorder) {
+  const { cacheOnRing, gracefulStop, httpOnRing, pathPart } = gyre
   const padding = 'x'.repeat(program.bytes)
 
   function workerFor(work) {
@@ -42,6 +47,30 @@ export function ringService({ cacheOnRing }, program, world, recorder) {
     return ring
   }
 
+  /** Returns the function that stops the server and leaves the cluster. */
+  function serveHttp(cluster, options) {
+    async function app(request, response) {
+      const body = await text(request).catch(() => undefined)
+      if (body === undefined) return
+      recorder.effect('post', JSON.parse(body)[0])
+      if (program.workMs > 0) await sleep(program.workMs)
+      response.end(padding)
+    }
+    const listener = httpOnRing(cluster.ring('web', options), { keyOf: pathPart(1) }, app)
+    return gracefulStop(cluster, createServer(listener).listen(PORT))
+  }
+
+  async function post(key, body) {
+    const signal = AbortSignal.timeout(30_000)
+    const response = await fetch(`http://127.0.0.1:${PORT}/${key}`, {
+      method: 'POST',
+      body,
+      signal,
+    })
+    await response.text()
+    if (!response.ok) throw new Error(`status ${response.status}`)
+  }
+
   async function load() {
     recorder.add('starts load')
     await sleep(program.workMs)
@@ -58,7 +87,8 @@ export function ringService({ cacheOnRing }, program, world, recorder) {
       cluster.on('state', ({ key, value }) => key === 'news' && value && receive('state', value))
       const cache = program.usesCache && cacheOnRing(cluster.ring('cache', options), { load })
       const sequences = openSequences(cluster, program, world, recorder)
-      return { cluster, cache, sequences, ring: openRing(cluster, options) }
+      const stop = program.usesHttp && serveHttp(cluster, options)
+      return { cluster, cache, sequences, stop, ring: openRing(cluster, options) }
     },
 
     publish: ({ sequences }, number) => sequences.publish(number),
@@ -80,6 +110,7 @@ export function ringService({ cacheOnRing }, program, world, recorder) {
         return ['publish', cluster.broadcast('news', body)]
       }
       if (cache && index % 5 === 2) return ['cache', cache.get(key)]
+      if (program.usesHttp && index % 5 > 2) return ['post', post(key, body)]
       return ['forward', ring.forward('work', key, body)]
     },
   }
