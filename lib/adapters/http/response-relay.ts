@@ -9,6 +9,7 @@ import {
 } from './headers.js'
 import type { DownstreamClient } from './downstream-client.js'
 import { isSubscription } from './event-streams.js'
+import { TUNNEL_LOST } from './tunnel-socket.js'
 
 /** The outcome of one attempt to forward a request. */
 export type RelayOutcome =
@@ -211,16 +212,17 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
     } else if (error.code === 'UND_ERR_INVALID_ARG') this.end({ outcome: 'malformed' })
     else if (UNREADABLE.test(String(error.code))) {
       this.end({ outcome: 'unreadable', why: error.message })
-    } else this.end({ outcome: 'failed', sent: this.mayHaveBegun })
+    } else this.end({ outcome: 'failed', sent: this.mayHaveBegun(error) })
   }
 
   /**
    * Whether the owner may have started handling the request, or may still start later (for example,
-   * if its process is paused).
+   * if its process is paused). On TCP, the acknowledgement leaves the process before the handler starts,
+   * whereas a tunnel can lose the acknowledgement in its queue.
    */
-  private get mayHaveBegun(): boolean {
+  private mayHaveBegun({ code }: NodeJS.ErrnoException): boolean {
     if (this.controller === undefined) return false
-    return !this.awaitsAck || this.aborted !== undefined
+    return !this.awaitsAck || this.aborted !== undefined || code === TUNNEL_LOST
   }
 
   private end(passed: RelayOutcome): void {

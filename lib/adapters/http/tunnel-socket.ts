@@ -17,14 +17,16 @@ const WINDOW_BYTES = 128 * 1_024
 const MIN_CREDIT_BYTES = 32 * 1_024
 const MAX_DATA_BYTES = 64 * 1_024
 
+/** The code of the error of a tunnel that has ended before all of the peer's data may have arrived. */
+export const TUNNEL_LOST = 'ERR_TUNNEL_LOST'
+
 type Callback = (error?: Error | null) => void
 
 /**
  * Makes a link look like a TCP socket to `node:http` and undici, and adds the flow control that a link
  * lacks. The socket emits `connect` when the first frame arrives.
  *
- * A link that ends looks like a peer whose process has exited. The data that has arrived can still be
- * read, and further writes fail.
+ * After the link has ended, the data that has arrived can still be read, and further writes fail.
  */
 export class TunnelSocket extends Duplex {
   readonly listener: LinkListener = {
@@ -129,7 +131,9 @@ export class TunnelSocket extends Duplex {
       this.sendPending()
     } else {
       this.peers.countMalformed()
-      return void this.destroy(new Error(`member "${this.link.peer}" sent a malformed frame`))
+      return void this.destroy(
+        errorOf(TUNNEL_LOST, `member "${this.link.peer}" sent a malformed frame`),
+      )
     }
     if (!this.connecting) return
     this.connecting = false
@@ -153,8 +157,9 @@ export class TunnelSocket extends Duplex {
     this.linkEnd = end
     if (this.connecting) return void this.destroy(new Error(end.message))
     // Both directions are closed, so the socket is finished once its data has been read.
-    if (this.readableEnded) return void this.destroy()
-    this.once('end', () => this.destroy())
+    const error = end.reason === 'lost' ? errorOf(TUNNEL_LOST, end.message) : undefined
+    if (this.readableEnded) return void this.destroy(error)
+    this.prependOnceListener('end', () => this.destroy(error))
     this.receiveEnd()
     this.sendPending()
   }
@@ -170,7 +175,7 @@ export class TunnelSocket extends Duplex {
     const { pending, linkEnd } = this
     if (pending === undefined) return
     if (linkEnd !== undefined) {
-      const error = Object.assign(new Error(linkEnd.message), { code: 'EPIPE' })
+      const error = errorOf(linkEnd.reason === 'lost' ? TUNNEL_LOST : 'EPIPE', linkEnd.message)
       // The error discards unread data, such as an early response to an upload, so the reader goes first.
       return void setImmediate(() => this.finishWrite(error))
     }
@@ -193,4 +198,8 @@ export class TunnelSocket extends Duplex {
     this.pending = undefined
     pending?.done(error)
   }
+}
+
+function errorOf(code: string, message: string): Error {
+  return Object.assign(new Error(message), { code })
 }

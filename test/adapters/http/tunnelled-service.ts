@@ -40,10 +40,11 @@ function upgrade({ headers }, socket) {
  */
 export function withService(test, { seed = 1, hasBlockedPorts = false } = {}) {
   const members = []
-  const seen = { handled: 0, written: 0, sockets: new Set(), faults: [] }
+  const seen = { handled: 0, written: 0, sockets: new Set(), faults: [], onHandled() {} }
   async function app(incoming, response) {
     const { 'x-work': workMs = 0, 'x-bytes': bytes, accept } = incoming.headers
     seen.handled++
+    seen.onHandled()
     seen.sockets.add(incoming.socket)
     response.setHeader('x-direct', String(incoming.socket instanceof Socket))
     response.setHeader('x-client', incoming.socket.remoteAddress)

@@ -103,6 +103,13 @@ t.test('an outage fails a tunnelled POST without repeating it, and closes a WebS
   }, BLOCKED),
 )
 
+t.test('a tunnelled POST is not repeated if its acknowledgement is lost with the owner', (t) =>
+  withService(async ({ world, seen, ask }) => {
+    seen.onHandled = () => world.partition([[OWNER], [1, 2]])
+    t.same([(await ask({ method: 'POST', body: 'x' })).status, seen.handled], [502, 1])
+  }, BLOCKED),
+)
+
 t.test('a client that disconnects closes the tunnel at the owner', (t) =>
   withService(async ({ world, seen, open }) => {
     const sent = open({ headers: { 'x-bytes': 64 * MIB } }).end()
