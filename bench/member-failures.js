@@ -78,6 +78,9 @@ const FAILURES = {
     services: ['memory'],
   },
   'Has no TCP': { start: drop(1, ({ stream }) => stream) },
+  'Accepts no new connections': {
+    start: drop(1, ({ target, stream, opens }) => target === BAD && stream && opens),
+  },
   'Runs out of file descriptors': { start: (world) => exhaustDescriptors(world, BAD) },
   'Runs out of file descriptors while idle': {
     start: (world) => exhaustDescriptors(world, BAD),
