@@ -80,16 +80,16 @@ export const BUGS = {
     file: 'lib/cluster/rings/slots/slot-admission-gate.ts',
     before: 'this.opening > 0 || this.packed',
     after: 'this.opening > 0',
-    test: 'test/cluster/rings/slots/state-transfer.slow.test.ts',
+    test: 'test/cluster/rings/slots/state-hooks.slow.test.ts',
     invariant: 'no run to start after the state has been serialised',
   },
-  // A handoff reads the serialised state before the release hook has returned it.
-  'state-read-early': {
-    file: 'lib/cluster/rings/slots/state-transfer.ts',
-    before: 'await this.pack(own, custody)\n      transfer.state = custody.packed?.state',
-    after: 'transfer.state = custody.packed?.state\n      await this.pack(own, custody)',
-    test: 'test/cluster/rings/slots/state-transfer.slow.test.ts',
-    invariant: 'a slot to move with its latest state, unless the loss is reported',
+  // A handoff sends a slot's state while the slot still admits nested runs.
+  'state-sent-while-open': {
+    file: 'lib/cluster/rings/slots/slot-drainer.ts',
+    before: '    own.runs.pack()\n',
+    after: '',
+    test: 'test/cluster/rings/slots/cancelled-handoffs.slow.test.ts',
+    invariant: 'all runs to be blocked before a state is sent',
   },
   // The transfer of a cancelled handoff still counts as the delivery of the slot's state.
   'cancelled-transfer-kept': {
