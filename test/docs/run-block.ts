@@ -35,6 +35,7 @@ const READERS: Readonly<Record<string, unknown>> = {
   follow: async () => {},
   book: () => ({ paid: true }),
   bytes,
+  carts: new Map(),
   free: nothing,
   importPage: nothing,
   insertJob: nothing,

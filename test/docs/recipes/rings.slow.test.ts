@@ -253,6 +253,30 @@ t.test('the carry example frees a moved slot, and a discarded cart is reported',
   })
 })
 
+t.test('with the carry example, the finalize example saves every cart exactly once', async (t) => {
+  const code = ['ring.carry', 'ring.finalize'].map((mark) =>
+    printed('docs/guides/state-transfer.md', mark),
+  )
+  const saved = []
+  const save = (_slot, _token, cart) => void saved.push(cart)
+  await simulate({ nodes: 2, seed: 1 }, async (world) => {
+    const clusters = await world.joinAll()
+    const start = new Function('ring', 'save', `${code.join('')}return carts`)
+    const all = clusters.map((cluster) => start(cluster.ring('carts', { slots: 8 }), save))
+    await world.sleep(10_000)
+    for (const carts of all) for (const cart of carts.values()) cart.ann = 'tea'
+    for (const cluster of clusters) await cluster.leave()
+    t.same(
+      saved,
+      Array.from({ length: 8 }, () => ({ ann: 'tea' })),
+    )
+    t.same(
+      all.map(({ size }) => size),
+      [0, 0],
+    )
+  })
+})
+
 const seeds = rounds(30, 0)
 sweepRecipe(t, 'carried state arrives once, or its loss is reported', carry, seeds, {
   without: ['outage'],
