@@ -98,7 +98,10 @@ export class KeyWorkers {
   /** Returns the number of keys whose worker has neither finished nor is waiting for a restart. */
   countWorking(): number {
     let count = 0
-    for (const slot of this.open.keys()) count += this.countRunning(slot) - this.countFailing(slot)
+    for (const { workers } of this.open.values()) {
+      for (const worker of workers.values())
+        if (!worker.hasFinished && !worker.awaitsRestart) count++
+    }
     return count
   }
 
