@@ -27,9 +27,10 @@ function membersWithoutList(keys: HealthSummaryProps['keys']): { ring: string; i
   })
 }
 
+/** The page's title omits `keys`, because a hidden tab does not refresh them. */
 export function headlineOf(
   { members, phase, troubles }: Status,
-  keys: HealthSummaryProps['keys'],
+  keys: HealthSummaryProps['keys'] = new Map(),
 ): string {
   if (troubles.length > 0) return messageOf(troubles[0])
   const live = members.filter(isLive).length

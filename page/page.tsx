@@ -100,7 +100,7 @@ function Page() {
   const types = samples.at(-1)?.types ?? []
   const status = withStoreTroubles(seen.status, types)
   const ageMs = Math.max(0, now - seen.at)
-  document.title = `${status.cluster}: ${lost === undefined ? headlineOf(status, keys) : 'no response'}`
+  document.title = `${status.cluster}: ${lost === undefined ? headlineOf(status) : 'no response'}`
   const act = (next: ActionRequest): void => setWish({ ...next })
   return (
     <>

@@ -22,10 +22,9 @@ export function useRunningKeys(status: Status | undefined): ReadonlyMap<string, 
   isNeeded.current = rings.length > 0 && live.size <= MAX_QUERIED_MEMBERS
   usePolling(async () => {
     if (!isNeeded.current) return 250
-    const responses = await read<{ status?: Status }[]>('cluster', undefined, TIMEOUT_MS).catch(
-      () => [],
-    )
-    setPeers(responses.flatMap((response) => response.status ?? []))
+    const request = read<{ status?: Status }[]>('cluster', undefined, TIMEOUT_MS)
+    const responses = await request.catch(() => undefined)
+    if (responses) setPeers(responses.flatMap((response) => response.status ?? []))
     return POLL_MS
   })
   const others = peers.filter(({ id }) => isNeeded.current && live.has(id) && id !== status?.id)
