@@ -4,6 +4,8 @@
 export const INTERVAL_MS = 10_000
 /** A check's signal is aborted after this time, which must be shorter than the interval. */
 export const TIMEOUT_MS = 5_000
+/** Further checks of a member wait, so that an overload delays checks instead of failing them. */
+export const MAX_CONCURRENT = 100
 
 /** The outcome of a check. It must be JSON data, and the summary counts each `state`. */
 export interface Result {
@@ -11,8 +13,11 @@ export interface Result {
   readonly detail?: string
 }
 
-/** Checks one target. If this function throws, the target's state is `error`. */
-export async function check(target: string, signal: AbortSignal): Promise<Result> {
+/** A list with an invalid line, such as an error page, is rejected as a whole. */
+export const isTarget = (line: string): boolean => /^https?:\/\/\S{1,2000}$/.test(line)
+
+/** Checks one target. If it throws, the previous result remains, with the state `error`. */
+export async function check(target: string, signal: AbortSignal, _last?: Result): Promise<Result> {
   const response = await fetch(target, { signal })
   await response.body?.cancel()
   return { state: response.ok ? 'up' : 'down', detail: `HTTP ${response.status}` }

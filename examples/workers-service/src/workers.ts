@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cluster } from 'gyre'
-import { check, INTERVAL_MS, type Result, TIMEOUT_MS, writeSummary } from './job.js'
+import { check, INTERVAL_MS, MAX_CONCURRENT, type Result, TIMEOUT_MS } from './job.js'
+import { startSummary } from './summary.js'
 import { loadTargets } from './targets.js'
 
 const RELOAD_MS = 10_000
@@ -35,44 +36,24 @@ export async function startWorkers(cluster: Cluster, source: string): Promise<Qu
       const checkedAt = own.get(key)?.checkedAt ?? Date.now() - Math.random() * INTERVAL_MS
       const waitMs = Math.min(checkedAt + INTERVAL_MS - Date.now(), INTERVAL_MS)
       await sleep(Math.max(0, waitMs), undefined, { signal })
-      own.set(key, await checkOnce(key, signal))
+      own.set(key, await checkOnce(key, signal, own.get(key)))
     }
   })
   workers.set(targets)
 
   async function reload(): Promise<void> {
-    const loaded = await loadTargets(source)
-    workers.set(loaded)
-    targets = loaded
+    const { size } = targets
+    workers.set((targets = await loadTargets(source)))
+    if (targets.size !== size) console.log(`the list has ${targets.size} targets, not ${size}`)
     for (const own of results.values()) {
       for (const target of own.keys()) if (!targets.has(target)) own.delete(target)
     }
+    setTimeout(reload, RELOAD_MS)
   }
-  const reloadLater = () =>
-    setTimeout(() => reload().catch(console.error).then(reloadLater), RELOAD_MS)
-  reloadLater()
+  setTimeout(reload, RELOAD_MS)
 
-  const counts = cluster.topic<null, Record<string, number>>('counts')
-  counts.handle(() => {
-    const total: Record<string, number> = {}
-    for (const { state } of ring.owned.flatMap((slot) => [
-      ...(results.get(slot)?.values() ?? []),
-    ])) {
-      total[state] = (total[state] ?? 0) + 1
-    }
-    return total
-  })
-  cluster.ring('leader', { slots: 1 }).each(async ({ signal }) => {
-    for (;;) {
-      await sleep(INTERVAL_MS, undefined, { signal })
-      const total: Record<string, number> = { targets: targets.size }
-      for await (const { body = {} } of counts.query(null, { signal })) {
-        for (const [state, count] of Object.entries(body))
-          total[state] = (total[state] ?? 0) + count
-      }
-      if (!signal.aborted) await writeSummary(total)
-    }
-  })
+  const ownResults = () => ring.owned.flatMap((slot) => [...(results.get(slot)?.values() ?? [])])
+  startSummary(cluster, ownResults, () => targets.size)
 
   const latest = ring.route<null, Awaited<ReturnType<Query>>>('latest')
   latest.handle(({ key, own }) => {
@@ -82,20 +63,25 @@ export async function startWorkers(cluster: Cluster, source: string): Promise<Qu
   return (target) => latest.forward(target, null, { idempotent: true })
 }
 
+let running = 0
+
 /** Runs one check with a timeout. Rejects only if the worker has to stop. */
-async function checkOnce(target: string, stop: AbortSignal): Promise<Checked> {
-  const checkedAt = Date.now()
-  const attempt = new AbortController()
-  const abort = () =>
-    attempt.abort(new Error(`the check was aborted after ${Date.now() - checkedAt} ms`))
+async function checkOnce(target: string, stop: AbortSignal, last?: Checked): Promise<Checked> {
+  while (running >= MAX_CONCURRENT) await sleep(Math.random() * 2_000, undefined, { signal: stop })
+  running++
+  const [checkedAt, attempt] = [Date.now(), new AbortController()]
+  const abort = () => attempt.abort(new Error('the check was aborted or has timed out'))
   const timer = setTimeout(abort, TIMEOUT_MS)
   stop.addEventListener('abort', abort)
   try {
-    return { ...(await check(target, attempt.signal)), checkedAt }
+    return { ...(await check(target, attempt.signal, last)), checkedAt }
   } catch (error) {
     stop.throwIfAborted()
-    return { state: 'error', detail: String((error as Error)?.cause ?? error), checkedAt }
+    const detail = String((error as Error)?.cause ?? error)
+    if (last?.state !== 'error') console.error(`the check of ${target} has failed: ${detail}`)
+    return { ...last, state: 'error', detail, checkedAt }
   } finally {
+    running--
     clearTimeout(timer)
     stop.removeEventListener('abort', abort)
   }
