@@ -57,7 +57,9 @@ t.test('a write is split at any byte, and each piece has at least one', async (t
 })
 
 t.test('several faults can split one write, and their delays do not add up', async (t) => {
-  const faults = [5, 2, 2].map((bytes) => ({ ...fragment({ bytes }), forMs: 1_000 * bytes }))
+  const faults = [5, 2, 2].map((bytes) =>
+    fragment({ bytes }, { on: 'any' }, { forMs: 1_000 * bytes }),
+  )
   t.equal(await exchange(faults), 're@0 que@2 st!@5 | RESPONSE@5')
 })
 
