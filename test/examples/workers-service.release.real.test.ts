@@ -134,5 +134,7 @@ t.test('the service scales, restarts and survives a kill', { skip: noNginx }, as
   await queries.stop()
   members[0].kill('SIGKILL')
   await once(members[0], 'exit')
-  t.pass(`after a kill, every target has resumed within ${await site.finishPhase()} ms`)
+  t.pass(
+    `after a kill, every target has resumed, and the longest gap is ${await site.finishPhase()} ms`,
+  )
 })

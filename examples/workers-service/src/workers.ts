@@ -63,13 +63,15 @@ export async function startWorkers(cluster: Cluster, source: string): Promise<Qu
   return (target) => latest.forward(target, null, { idempotent: true })
 }
 
-let running = 0
+const running = new Set<AbortController>()
 
 /** Runs one check with a timeout. Rejects only if the worker has to stop. */
 async function checkOnce(target: string, stop: AbortSignal, last?: Checked): Promise<Checked> {
-  while (running >= MAX_CONCURRENT) await sleep(Math.random() * 2_000, undefined, { signal: stop })
-  running++
+  while (running.size >= MAX_CONCURRENT) {
+    await sleep(Math.random() * 2_000, undefined, { signal: stop })
+  }
   const [checkedAt, attempt] = [Date.now(), new AbortController()]
+  running.add(attempt)
   const abort = () => attempt.abort(new Error('the check was aborted or has timed out'))
   const timer = setTimeout(abort, TIMEOUT_MS)
   stop.addEventListener('abort', abort)
@@ -81,7 +83,7 @@ async function checkOnce(target: string, stop: AbortSignal, last?: Checked): Pro
     if (last?.state !== 'error') console.error(`the check of ${target} has failed: ${detail}`)
     return { ...last, state: 'error', detail, checkedAt }
   } finally {
-    running--
+    running.delete(attempt)
     clearTimeout(timer)
     stop.removeEventListener('abort', abort)
   }
