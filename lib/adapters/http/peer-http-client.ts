@@ -20,6 +20,7 @@ import {
 import { ResponseWatch } from './response-watch.js'
 import { PeerAddresses, isAddress } from './peer-addresses.js'
 import { PeerPaths } from './peer-paths.js'
+import { tunnelLimitOf } from './tunnels.js'
 import { hashKey } from '../../rings/placement/index.js'
 
 /** A request that is being forwarded to another member. */
@@ -166,7 +167,8 @@ export class PeerHttpClient {
   unreached({ id }: Member): string {
     if (!(this.addresses instanceof PeerAddresses)) return ''
     this.addresses.doubt(id)
-    return ' (check that it calls httpOnRing, and that no firewall blocks its peerPort)'
+    const advice = 'check that it calls httpOnRing, and that no firewall blocks its peerPort'
+    return ` (${tunnelLimitOf(this.ring, id) ?? advice})`
   }
 
   private validAddress(owner: Member, address: string): string | undefined {

@@ -114,10 +114,10 @@ export class PeerPaths {
 
   private report(member: string, address: string): () => void {
     const { name, peers } = this.ring
-    const sentence =
+    const message =
       `the peer port of ${member} at ${address} is unreachable, so HTTP requests for ring "${name}" use a tunnel;` +
-      ' set peerPort to a fixed port, and open that port for TCP between the members'
-    return peers.addPortFault(member, sentence)
+      ' open that port for TCP between the members, and keep it fixed with peerPort'
+    return peers.addPortFault(member, message)
   }
 }
 

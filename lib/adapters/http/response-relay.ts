@@ -9,6 +9,7 @@ import {
 } from './headers.js'
 import type { DownstreamClient } from './downstream-client.js'
 import { isSubscription } from './event-streams.js'
+import { writeResponseChunk } from './response-chunks.js'
 import { TUNNEL_LOST } from './tunnel-socket.js'
 
 /** The outcome of one attempt to forward a request. */
@@ -183,10 +184,7 @@ export class ResponseRelay implements Dispatcher.DispatchHandler {
     // with the headers.
     if (isAnswer && chunk.length === this.length && chunk.length <= SHORT_BODY_BYTES) {
       this.whole = chunk
-    } else if (isAnswer && !response.write(chunk)) {
-      controller.pause()
-      response.once('drain', () => controller.resume())
-    }
+    } else if (isAnswer) writeResponseChunk(response, chunk, controller)
   }
 
   onResponseEnd(_controller: unknown, trailers: IncomingHttpHeaders = {}): void {

@@ -26,7 +26,8 @@ type Callback = (error?: Error | null) => void
  * Makes a link look like a TCP socket to `node:http` and undici, and adds the flow control that a link
  * lacks. The socket emits `connect` when the first frame arrives.
  *
- * After the link has ended, the data that has arrived can still be read, and further writes fail.
+ * If the peer closes the link, the data that has arrived can still be read, and further writes fail. A
+ * link that is lost destroys the socket, as a reset does.
  */
 export class TunnelSocket extends Duplex {
   readonly listener: LinkListener = {
@@ -50,11 +51,11 @@ export class TunnelSocket extends Duplex {
 
   constructor(
     peers: Pick<RingPeers, 'countMalformed'>,
-    linkOf: (listener: LinkListener) => PeerLink,
+    createLink: (listener: LinkListener) => PeerLink,
   ) {
     super({ highWaterMark: MAX_DATA_BYTES })
     this.peers = peers
-    this.link = linkOf(this.listener)
+    this.link = createLink(this.listener)
     this.sendCredit()
   }
 
@@ -123,8 +124,8 @@ export class TunnelSocket extends Duplex {
 
   private receive(frame: Uint8Array): void {
     const [kind] = frame
-    const fits = this.owedBytes + frame.length - 1 <= WINDOW_BYTES
-    if (kind === FRAME.data && fits && !this.hasPeerEnded) this.receiveData(frame.subarray(1))
+    const hasCredit = this.owedBytes + frame.length - 1 <= WINDOW_BYTES
+    if (kind === FRAME.data && hasCredit && !this.hasPeerEnded) this.receiveData(frame.subarray(1))
     else if (kind === FRAME.end) this.receiveEnd()
     else if (kind === FRAME.credit && frame.length === CREDIT_FRAME_BYTES) {
       this.credit += Buffer.from(frame).readUInt32BE(1)
@@ -155,11 +156,11 @@ export class TunnelSocket extends Duplex {
 
   private onLinkClosed(end: LinkEnd): void {
     this.linkEnd = end
+    if (end.reason === 'lost') return void this.destroy(errorOf(TUNNEL_LOST, end.message))
     if (this.connecting) return void this.destroy(new Error(end.message))
     // Both directions are closed, so the socket is finished once its data has been read.
-    const error = end.reason === 'lost' ? errorOf(TUNNEL_LOST, end.message) : undefined
-    if (this.readableEnded) return void this.destroy(error)
-    this.prependOnceListener('end', () => this.destroy(error))
+    if (this.readableEnded) return void this.destroy()
+    this.once('end', () => this.destroy())
     this.receiveEnd()
     this.sendPending()
   }
@@ -175,7 +176,7 @@ export class TunnelSocket extends Duplex {
     const { pending, linkEnd } = this
     if (pending === undefined) return
     if (linkEnd !== undefined) {
-      const error = errorOf(linkEnd.reason === 'lost' ? TUNNEL_LOST : 'EPIPE', linkEnd.message)
+      const error = errorOf('EPIPE', linkEnd.message)
       // The error discards unread data, such as an early response to an upload, so the reader goes first.
       return void setImmediate(() => this.finishWrite(error))
     }

@@ -1,6 +1,6 @@
 // Opens and accepts tunnels. A tunnel is a link that carries the bytes of one HTTP connection.
 import { attached } from '../../base/package-copies.js'
-import type { ClusterRing } from '../../index.js'
+import type { ClusterRing, RingPeers } from '../../index.js'
 import { TunnelSocket } from './tunnel-socket.js'
 
 const TOPIC = 'http-tunnel'
@@ -10,16 +10,27 @@ const TOPIC = 'http-tunnel'
  */
 const MAX_TUNNELS_PER_PEER = 1_024
 
+/** Returns the number of open tunnels by member id. All rings of a member share the object `tokens`. */
+function countsOf({ tokens }: RingPeers): Map<string, number> {
+  return attached(tokens, 'tunnels', () => new Map())
+}
+
+/** Returns the reason if no further tunnel to a member may be opened. */
+export function tunnelLimitOf({ peers }: ClusterRing, id: string): string | undefined {
+  if ((countsOf(peers).get(id) ?? 0) < MAX_TUNNELS_PER_PEER) return undefined
+  return `the limit of ${MAX_TUNNELS_PER_PEER} tunnels to that member is reached`
+}
+
 /**
  * Resolves once a member has accepted a new tunnel.
  * @throws Error whose `cause` is the `reason` of the `LinkEnd`, if there is one
  */
-export async function openTunnel({ peers }: ClusterRing, id: string): Promise<TunnelSocket> {
-  // All rings of a member share the object `tokens`.
-  const counts = attached(peers.tokens, 'tunnels', () => new Map<string, number>())
-  const count = counts.get(id) ?? 0
-  if (count >= MAX_TUNNELS_PER_PEER) throw new Error(`${count} tunnels to "${id}" are open`)
-  counts.set(id, count + 1)
+export async function openTunnel(ring: ClusterRing, id: string): Promise<TunnelSocket> {
+  const limit = tunnelLimitOf(ring, id)
+  if (limit !== undefined) throw new Error(limit)
+  const { peers } = ring
+  const counts = countsOf(peers)
+  counts.set(id, (counts.get(id) ?? 0) + 1)
   const socket = new TunnelSocket(peers, (listener) => peers.openLink(id, TOPIC, listener)).ref()
   socket.once('close', () => {
     const left = (counts.get(id) ?? 1) - 1

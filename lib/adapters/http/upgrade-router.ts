@@ -19,8 +19,9 @@ import {
 import { type ListenerDeps, otherOwner, runIfOwner } from './listener-options.js'
 import { OwnerSearch } from './owner-search.js'
 import type { ForwardingOptions } from './peer-http-client.js'
+import { writeResponseChunk } from './response-chunks.js'
 import type { PendingResponse } from './response-watch.js'
-import { TunnelSocket } from './tunnel-socket.js'
+import { TUNNEL_LOST } from './tunnel-socket.js'
 import { UpgradedConnection, endUpgraded, hasAnswered } from './upgraded-connection.js'
 
 /**
@@ -251,12 +252,9 @@ export class UpgradeRouter {
         },
         onRequestUpgrade: (_controller, status, headers, upgraded) => {
           ownerSocket = upgraded
-          if (upgraded instanceof TunnelSocket) {
-            upgraded.once(
-              'end',
-              () => upgraded.linkEnd?.reason === 'lost' && this.disconnectClient(),
-            )
-          }
+          upgraded.once('error', ({ code }: NodeJS.ErrnoException) => {
+            if (code === TUNNEL_LOST) this.disconnectClient()
+          })
           joinSockets({ socket, head: this.head, upgrade }, upgraded, status, headers)
           settle(true)
         },
@@ -346,20 +344,6 @@ export function writeResponseHead(
   })
   const first = `HTTP/1.1 ${status} ${STATUS_CODES[status] ?? ''}`
   socket.write(`${[first, ...lines].join('\r\n')}\r\n\r\n`)
-}
-
-/**
- * Writes a chunk of a response body to a raw socket, and pauses the upstream response under
- * backpressure.
- */
-export function writeResponseChunk(
-  socket: Duplex,
-  chunk: Buffer,
-  controller: Dispatcher.DispatchController,
-): void {
-  if (socket.write(chunk)) return
-  controller.pause()
-  socket.once('drain', () => controller.resume())
 }
 
 /**

@@ -8,7 +8,7 @@ import { DROP, PASS, type SimulatedWorld, simulate } from '../../../sim/index.js
 import { keysOf } from '../../cluster/rings/requests.js'
 
 export const [OWNER, FROM] = [0, 1]
-const CHUNK = Buffer.alloc(65_536)
+const CHUNK = Buffer.alloc(4_096)
 
 export const cutLink = (world: SimulatedWorld) =>
   world.rule({ judge: ({ source, target }) => (source + target === 1 ? DROP : PASS) })
@@ -48,6 +48,7 @@ export function withService(test, { seed = 1, hasBlockedPorts = false } = {}) {
     seen.sockets.add(incoming.socket)
     response.setHeader('x-direct', String(incoming.socket instanceof Socket))
     response.setHeader('x-client', incoming.socket.remoteAddress)
+    if (incoming.headers['x-unframed']) response.removeHeader('transfer-encoding')
     if (accept === 'text/event-stream') {
       response.writeHead(200, { 'content-type': accept }).write('data: 1\n\n')
       return void response.end(await sleep(Number(workMs), 'data: 2\n\n'))

@@ -96,9 +96,15 @@ t.test('an outage fails a tunnelled POST without repeating it, and closes a WebS
   withService(async ({ world, seen, ask, connect }) => {
     const received = (await connect('websocket')).toArray()
     const post = ask({ method: 'POST', body: 'x', headers: { 'x-work': 20_000 } })
+    const headers = { accept: 'text/event-stream', 'x-unframed': 1, 'x-work': 20_000 }
+    const unframed = t.rejects(
+      ask({ headers }),
+      'a response without framing does not look complete',
+    )
     await world.sleep(1_000)
     await world.sleep(7_000).then(dropTcp(world))
-    t.same([(await post).status, seen.handled], [502, 1])
+    await unframed
+    t.same([(await post).status, seen.handled], [502, 2])
     t.equal(Buffer.concat(await received).readUInt16BE(2), 1012)
   }, BLOCKED),
 )
