@@ -1,4 +1,4 @@
-import { execFileSync, spawn, type ChildProcess } from 'node:child_process'
+import { execFileSync, spawn, type ChildProcess, type StdioOptions } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import type { Test } from 'tap'
 import './children.js'
@@ -58,13 +58,14 @@ export class NamespaceAgent {
 export class NetworkNamespace {
   readonly name: string = `gyre-${process.pid}-${++made}`
   readonly agents: NamespaceAgent[] = []
+  private readonly children: ChildProcess[] = []
 
   constructor(t: Test) {
     execFileSync('ip', ['netns', 'add', this.name])
     t.teardown(async () => {
-      const left = this.agents.filter(({ child }) => (child.exitCode ?? child.signalCode) === null)
-      const gone = left.map(({ child }) => new Promise((resolve) => child.once('close', resolve)))
-      for (const { child } of left) child.kill('SIGKILL')
+      const left = this.children.filter((child) => (child.exitCode ?? child.signalCode) === null)
+      const gone = left.map((child) => new Promise((resolve) => child.once('close', resolve)))
+      for (const child of left) child.kill('SIGKILL')
       await Promise.all(gone)
       execFileSync('ip', ['netns', 'del', this.name])
     })
@@ -105,10 +106,16 @@ export class NetworkNamespace {
     execFileSync('ip', ['netns', 'exec', this.name, 'nft', '-f', '-'], { input })
   }
 
+  /** Starts a process in this namespace. The process is killed when the test ends. */
+  spawn(command: readonly string[], stdio: StdioOptions): ChildProcess {
+    const child = spawn('ip', ['netns', 'exec', this.name, ...command], { stdio })
+    this.children.push(child)
+    return child
+  }
+
   agent(id: string, ...flags: readonly string[]): NamespaceAgent {
-    const args = ['netns', 'exec', this.name, process.execPath, MAIN, 'agent', '--json', '--id', id]
-    const stdio: ['ignore', 'pipe', 'ignore'] = ['ignore', 'pipe', 'ignore']
-    const agent = new NamespaceAgent(id, spawn('ip', [...args, ...flags], { stdio }))
+    const command = [process.execPath, MAIN, 'agent', '--json', '--id', id, ...flags]
+    const agent = new NamespaceAgent(id, this.spawn(command, ['ignore', 'pipe', 'ignore']))
     this.agents.push(agent)
     return agent
   }
