@@ -171,7 +171,8 @@ groups:
           summary: 'Member "{{ $labels.member }}" has a network or clock fault ({{ $labels.code }})'
           description: >-
             Requests to the member may take a slower fallback path or fail. Run gyre links to find
-            out which port, address or clock needs to be fixed.
+            out which port, address or clock needs to be fixed. NO_STREAMS can also mean that the
+            member has run out of file descriptors.
           runbook: docs/operations/runbooks.md#gyredetour
       - alert: GyreFlapping
         # Fires if a member has restarted three times, has changed between faulty and alive three times, or

@@ -11,7 +11,7 @@ import type { IdleReport } from '../rings/idle-reasons.js'
 import type { RingRegistry } from '../rings/ring-registry.js'
 import type { RingStatus } from '../rings/slots/ring-status.js'
 import type { AdapterProblem, AdapterStatus } from './adapter-reports.js'
-import type { NetworkFault } from './network-diagnosis.js'
+import { DESCRIPTOR_SHORTAGE, type NetworkFault } from './network-diagnosis.js'
 import type { RemoteProblems } from './remote-problems.js'
 import { type Agreement, agree } from './view-comparison.js'
 
@@ -645,6 +645,13 @@ function lacksLeaseStore(ring: RingStatus, { id, idle = [] }: DiagnosedStatus): 
 /** The network faults that gyre can work around with a fallback path. */
 const FALLBACK_FAULTS: readonly NetworkFault['code'][] = ['NO_DATAGRAMS', 'NO_STREAMS']
 
+/** A shortage of file descriptors shares the code `NO_STREAMS`, but has no fallback path. */
+const SHORTAGE_ADVICE = {
+  effect:
+    'requests that need a new connection fail; after 60 s, the member may give up its slots and lose their carried state',
+  help: 'check the process for leaked sockets and files, or restart it with a higher limit of open files',
+} as const
+
 function networkProblem({ code, member, sentence: message }: NetworkFault): Problem {
   const isDetour = FALLBACK_FAULTS.includes(code)
   return {
@@ -657,6 +664,7 @@ function networkProblem({ code, member, sentence: message }: NetworkFault): Prob
       ? 'work continues over a fallback path or on other members'
       : 'other members may be unable to reach this member, or may reject its messages',
     help: 'run gyre links to see which members can reach each other',
+    ...(message === DESCRIPTOR_SHORTAGE && SHORTAGE_ADVICE),
     members: [member],
   }
 }

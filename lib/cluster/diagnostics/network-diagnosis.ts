@@ -56,7 +56,7 @@ const MAX_CONCURRENCY = 8
  * lib/network/encryption.
  */
 const MAX_ENCRYPTED_SKEW_SECONDS = 43_200
-const SHORTAGE =
+export const DESCRIPTOR_SHORTAGE: string =
   'this member has run out of file descriptors, so it cannot open or accept connections;' +
   ' find the leak, or raise the limit with ulimit -n'
 
@@ -198,7 +198,7 @@ export class NetworkDiagnosis {
   /** Updates the list of faults, and reports the faults that have appeared or cleared. */
   private updateFaults(): void {
     // A shortage can come and go every few seconds, and has a rate-limited fault of its own.
-    const isReported = ({ sentence }: NetworkFault): boolean => sentence !== SHORTAGE
+    const isReported = ({ sentence }: NetworkFault): boolean => sentence !== DESCRIPTOR_SHORTAGE
     const before = this.diagnosed.filter(isReported)
     this.diagnosed = this.diagnose()
     const after = this.diagnosed.filter(isReported)
@@ -328,7 +328,8 @@ export class NetworkDiagnosis {
   /** Returns the faults that concern this member's own address and ports. */
   private localPortFaults(others: readonly Member[]): NetworkFault[] {
     const { id: member, reachability } = this.deps
-    if (reachability.lacksDescriptors) return [{ code: 'NO_STREAMS', member, sentence: SHORTAGE }]
+    if (reachability.lacksDescriptors)
+      return [{ code: 'NO_STREAMS', member, sentence: DESCRIPTOR_SHORTAGE }]
     const { endpoint } = this
     const { datagrams, streams } = reachability.reached ?? { datagrams: true, streams: true }
     if (datagrams && streams) return []

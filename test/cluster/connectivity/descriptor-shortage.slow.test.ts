@@ -64,6 +64,7 @@ t.test('a longer shortage moves the slots, and no status ever blames a port', (t
     const recover = exhaustDescriptors(run.world, 0)
     await run.watch(90, () => Promise.all([run.call(0, 1), run.call(0, 2)]))
     t.same([ring.owned.length, run.moves, run.losses], [0, slots, slots], 'the state is lost')
+    t.match(run.clusters[0].status().troubles, [{ effect: /new connection fail/, help: /leak/ }])
     recover()
     await run.watch(40)
     t.same([ring.owned.length, run.problems(), [...run.reports]], [slots, [], [SHORTAGE]])
