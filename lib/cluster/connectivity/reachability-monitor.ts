@@ -231,8 +231,10 @@ export class ReachabilityMonitor {
       // the grace period even without a working connection, because idle connections close.
       this.recordLinks({ ...links, opens: links.opens ?? false, hasWorking: true }, startedAt)
     }
-    this.tryAt =
-      runtime.now() + TCP_CHECK_INTERVAL_MS - (this.blockedAt < Infinity ? TCP_CHECK_ADVANCE_MS : 0)
+    const delayMs = TCP_CHECK_INTERVAL_MS - (this.blockedAt < Infinity ? TCP_CHECK_ADVANCE_MS : 0)
+    // Without jitter, the checks could coincide with brief periodic shortages and see one long shortage.
+    const jitter = this.lacksDescriptors ? 0.5 + (runtime.random() >>> 0) / 2 ** 32 : 1
+    this.tryAt = runtime.now() + delayMs * jitter
   }
 
   /** Decides whether this member lacks TCP, and whether slot state can still be transferred. */

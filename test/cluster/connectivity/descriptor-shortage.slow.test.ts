@@ -115,3 +115,18 @@ t.test('a member forgets the shortage once it has no peers to test', (t) => {
     t.notOk(reachability.lacksDescriptors)
   })
 })
+
+// A failed check and the pause after it take about 5 s, so the checks can lock onto this period.
+t.test('a shortage of 1 s in every 5 s moves no slot', (t) => {
+  return withCluster({ startMs: 20_000 }, async (run) => {
+    const { reachability } = componentsOf(run.clusters[0])
+    for (let i = 0; i < 120; i++) {
+      const recover = exhaustDescriptors(run.world, 0)
+      await run.world.sleep(1_000)
+      recover()
+      // The period drifts until a check meets a shortage.
+      await run.world.sleep(reachability.lacksDescriptors ? 4_000 : 4_300)
+    }
+    t.equal(run.moves, 0)
+  })
+})
