@@ -195,7 +195,13 @@ export class AdminClient {
   }
 
   private async request(path: string, init: RequestInit): Promise<ParsedResponse> {
-    const answer = await this.fetch(path, { ...init, signal: AbortSignal.timeout(this.timeoutMs) })
+    // On Node.js 20, `fetch` can stay pending if the server closes the connection immediately. The
+    // signal's timer does not keep the process alive, so the command would exit silently with 0.
+    const keepAlive = setInterval(() => {}, this.timeoutMs)
+    const signal = AbortSignal.timeout(this.timeoutMs)
+    const answer = await this.fetch(path, { ...init, signal }).finally(() =>
+      clearInterval(keepAlive),
+    )
     const isData = answer.headers.get('content-type') === 'application/json'
     const text = await this.readBody(answer)
     return { isData, answer: isData ? JSON.parse(text) : text.trimEnd() }
