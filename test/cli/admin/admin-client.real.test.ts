@@ -1,6 +1,8 @@
+import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { promisify } from 'node:util'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import t, { type Test } from 'tap'
@@ -39,4 +41,17 @@ t.test('a response that never ends times out after a garbage collection', async 
   for (const path of ['status', 'rejected']) {
     await t.rejects(client.get(path), { code: 'UNREACHABLE', message: /abort/ }, path)
   }
+})
+
+t.test('a server that closes every connection immediately causes an error', async (t) => {
+  const server = createServer().on('connection', (socket) => socket.destroy())
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  t.teardown(() => server.close())
+  // The request needs a process of its own, which nothing else keeps alive.
+  const program = `import { AdminClient } from './lib/cli/admin/admin-client.ts'
+    const url = '127.0.0.1:${(server.address() as AddressInfo).port}'
+    new AdminClient({ url, timeoutMs: 800 }).get('status').catch(({ code }) => console.log(code))`
+  const args = ['--import=./test/typescript.mjs', '--input-type=module', '--eval', program]
+  const { stdout } = await promisify(execFile)(process.execPath, args)
+  t.equal(stdout.trim(), 'UNREACHABLE')
 })
