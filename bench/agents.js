@@ -1,8 +1,10 @@
 // Measures clusters of real processes on loopback: the time to form a cluster, the time to detect a
-// crash or a graceful leave, and the resources that an idle member uses. memberlist and Serf are
-// measured in the same run if they are installed.
-import { readFileSync, rmSync } from 'node:fs'
-import { dirname } from 'node:path'
+// crash or a graceful leave, and the resources that an idle member uses. gyre runs with `keys`.
+// memberlist and Serf are measured in the same run if they are installed, without encryption.
+import { randomBytes } from 'node:crypto'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { AgentProcess } from './agent-process.js'
 import { MemberProcess } from './member-process.js'
@@ -20,17 +22,14 @@ const STAGGER_MS = 3_000
 const EMBEDDED_MEMBER = fileURLToPath(new URL('./embedded-member.js', import.meta.url))
 
 /**
- * Measures gyre, memberlist and Serf concurrently, because on a shared machine the CPU cost of
- * waking an idle process varies from one minute to the next.
- * @param {{ nodes?: number, kills?: number, earlyKills?: number, leaves?: number, minuteSeconds?: number,
- *   profile?: string }} sizes
+ * Measures the failure detection of gyre, memberlist and Serf concurrently.
+ * @param {{ nodes?: number, kills?: number, earlyKills?: number, leaves?: number, profile?: string }} sizes
  */
 export async function benchAgents(sizes = {}) {
-  const { nodes = 32, kills = 100, earlyKills = 40, leaves = 10 } = sizes
-  const { minuteSeconds = 60, profile = 'lan' } = sizes
-  const settings = { nodes, kills, earlyKills, leaves, minuteSeconds, profile }
-  // memberlist and Serf get fewer trials, because their trials take many seconds each and should
-  // all finish before the second idle measurement. Graceful leaves are measured only for gyre.
+  const { nodes = 32, kills = 100, earlyKills = 40, leaves = 10, profile = 'lan' } = sizes
+  const settings = { nodes, kills, earlyKills, leaves, profile }
+  // memberlist and Serf get fewer trials, because their trials take many seconds each. Graceful
+  // leaves are measured only for gyre.
   const fewer = { kills: Math.min(kills, 15), earlyKills: Math.min(earlyKills, 3), leaves: 0 }
   const memberlist = await buildMemberlist()
   const serfVersion = (await canCreateNamespace()) ? await findSerfVersion() : undefined
@@ -42,7 +41,7 @@ export async function benchAgents(sizes = {}) {
   try {
     const runs = systems.map(async ({ version, ...own }, i) => {
       await sleep(i * STAGGER_MS)
-      const results = await runInNamespace(import.meta.url, 'measureSystem', {
+      const results = await runInNamespace(import.meta.url, 'measureFailures', {
         ...settings,
         ...own,
       })
@@ -56,15 +55,15 @@ export async function benchAgents(sizes = {}) {
 }
 
 /**
- * Measures only the idle cost in the first minute, for the agent, the library, memberlist and an
- * empty Node.js process at the same time.
+ * Measures the idle cost of the agent, the library, memberlist and an empty Node.js process at the
+ * same time, because the CPU cost of waking an idle process varies from one minute to the next.
  * @param {{ nodes?: number, minuteSeconds?: number }} sizes
  */
 export async function benchIdle({ nodes = 32, minuteSeconds = 60 } = {}) {
   const memberlist = await buildMemberlist()
-  const settings = { nodes, minuteSeconds, profile: 'lan', isIdleOnly: true, ...memberlist }
+  const settings = { nodes, minuteSeconds, profile: 'lan', ...memberlist }
   const measure = (system) =>
-    runInNamespace(import.meta.url, 'measureSystem', { ...settings, system })
+    runInNamespace(import.meta.url, 'measureIdleCosts', { ...settings, system })
   try {
     const systems = ['gyre', 'embedded', ...(memberlist ? ['memberlist'] : [])]
     const [empty, gyre, embedded, peer] = await Promise.all([
@@ -99,53 +98,64 @@ export function describeIdle({ nodes, empty, gyre, embedded, memberlist }) {
     const systems = [embedded, gyre, empty, memberlist]
     return [label, ...systems.map((system) => formatNumber(system?.[field], digits))]
   }
-  return table(`Idle cost per member in a new cluster of ${nodes} processes`, [
+  return table(`Idle cost per member in a cluster of ${nodes} processes, with \`keys\` for gyre`, [
     [
       'Measurement',
       'Embedded member',
       '`gyre agent`',
       'Empty Node.js',
-      `memberlist ${memberlist?.version ?? ''}`.trim(),
+      `memberlist ${memberlist?.version ?? ''}, unencrypted`,
     ],
     row('Idle CPU after 20 to 60 s (% of a core)', 'idleCpuPercent', 3),
+    row('Idle CPU after 1 to 3 minutes (% of a core)', 'laterCpuPercent', 3),
+    row('Idle traffic, including IP headers (bytes/s)', 'idleIpBytesPerSecond', 0),
     row('Resident memory of the largest member (MB)', 'residentMb', 0),
     row('Private memory of the largest member (MB)', 'privateMb', 0),
   ])
 }
 
-/** Measures one system, which is `gyre`, `embedded`, `memberlist` or `serf`. */
-export async function measureSystem(settings) {
-  const { system, nodes, minuteSeconds, profile, program } = settings
+/** Starts a cluster of `gyre`, `embedded`, `memberlist` or `serf`, and passes it to `work`. */
+async function withCluster({ system, nodes, profile, program }, work) {
+  const folder = mkdtempSync(join(tmpdir(), 'gyre-agents-'))
+  const keyFile = join(folder, 'cluster.key')
+  writeFileSync(keyFile, randomBytes(32).toString('base64'), { mode: 0o600 })
   let port = 20_000 + Math.floor(Math.random() * 10_000)
   const startMember = {
-    gyre: (id, seed) => new AgentProcess(id, seed, profile),
-    embedded: (id, seed) =>
-      new MemberProcess(id, process.execPath, [EMBEDDED_MEMBER, id, profile].concat(seed ?? [])),
+    gyre: (id, seed) => new AgentProcess(id, seed, profile, '--key-file', keyFile),
+    embedded: (id, seed) => {
+      const args = [EMBEDDED_MEMBER, id, profile, keyFile].concat(seed ?? [])
+      return new MemberProcess(id, process.execPath, args)
+    },
     memberlist: (id, seed) => new MemberProcess(id, program, [id, `${port++}`].concat(seed ?? [])),
     serf: (id, seed) => new SerfProcess(id, port++, seed),
   }[system]
-  return withCluster(startMember, async (idleCluster) => {
-    const joinMs = await idleCluster.growTo(nodes)
-    const startedAt = performance.now()
-    const measureIdleBetween = async (fromMinute, toMinute) => {
-      await sleep(Math.max(0, startedAt + 1_000 * fromMinute * minuteSeconds - performance.now()))
-      return measureIdle(idleCluster.members, (toMinute - fromMinute) * minuteSeconds)
-    }
-    // Idle cost is measured twice, because V8 keeps compiling code and releasing start-up memory for
-    // several minutes.
-    const early = await measureIdleBetween(1 / 3, 1)
-    if (settings.isIdleOnly) return early
-    // Crashes are measured in a second cluster. Members keep trying to reconnect to killed members,
-    // so a cluster that has lost members is not idle.
-    const failures = await withCluster(startMember, (cluster) => measureFailures(cluster, settings))
+  const cluster = new ProcessCluster(startMember)
+  try {
+    return await work(cluster, await cluster.growTo(nodes))
+  } finally {
+    await cluster.stop()
+    rmSync(folder, { recursive: true })
+  }
+}
+
+/** Measures twice, because V8 compiles code and releases start-up memory in the first minute. */
+export function measureIdleCosts({ minuteSeconds, ...settings }) {
+  return withCluster(settings, async ({ members }) => {
+    await sleep((1_000 * minuteSeconds) / 3)
+    const early = await measureIdle(members, (2 * minuteSeconds) / 3)
     // A window of two minutes includes every periodic task of a member.
-    const late = await measureIdleBetween(6, 8)
-    return { nodes, joinMs, youngIdleCpuPercent: early.idleCpuPercent, ...late, ...failures }
+    const { idleCpuPercent, idleIpBytesPerSecond } = await measureIdle(members, 2 * minuteSeconds)
+    return { ...early, laterCpuPercent: idleCpuPercent, idleIpBytesPerSecond }
   })
 }
 
-async function measureFailures(cluster, { nodes, kills, earlyKills, leaves }) {
-  await cluster.growTo(nodes)
+export function measureFailures(settings) {
+  return withCluster(settings, async (cluster, joinMs) => {
+    return { nodes: settings.nodes, joinMs, ...(await measureRemovals(cluster, settings)) }
+  })
+}
+
+async function measureRemovals(cluster, { kills, earlyKills, leaves }) {
   const early = await cluster.measureDetection({ rounds: earlyKills })
   const late = await cluster.measureDetection({ rounds: kills })
   const results = {
@@ -159,15 +169,6 @@ async function measureFailures(cluster, { nodes, kills, earlyKills, leaves }) {
     missed: [...early, ...late].filter((ms) => ms === Infinity).length,
   }
   return leaves === 0 ? results : { ...results, ...(await measureLeaves(cluster, leaves)) }
-}
-
-async function withCluster(startMember, work) {
-  const cluster = new ProcessCluster(startMember)
-  try {
-    return await work(cluster)
-  } finally {
-    await cluster.stop()
-  }
 }
 
 async function measureLeaves(cluster, leaves) {
@@ -220,8 +221,9 @@ export function describeAgents(results) {
   const row = (label, field, digits) => {
     return [label, ...systems.map((system) => formatNumber(system[field], digits))]
   }
-  return [
-    table(`Failure detection in a cluster of ${results.nodes} processes`, [
+  return table(
+    `Failure detection in a cluster of ${results.nodes} processes, with \`keys\` for gyre and unencrypted peers`,
+    [
       head,
       row('Crash detected by every survivor, median (ms)', 'killMedianMs'),
       row('Crash detected by every survivor, p99 (ms)', 'killP99Ms'),
@@ -233,14 +235,7 @@ export function describeAgents(results) {
       row('Healthy members declared faulty', 'falseFaulty'),
       row('Graceful leave seen by every member, median (ms)', 'leaveMedianMs'),
       row('Suspicions of a leaving member', 'leaverSuspected'),
-    ]),
-    table('Cluster formation and idle cost per member', [
-      head,
       row('Cluster formed after the last process was spawned (ms)', 'joinMs'),
-      row('Idle CPU after 20 to 60 s (% of a core)', 'youngIdleCpuPercent', 2),
-      row('Idle CPU after 6 to 8 minutes (% of a core)', 'idleCpuPercent', 2),
-      row('Idle traffic, including IP headers (bytes/s)', 'idleIpBytesPerSecond'),
-      row('Resident memory of the largest member (MB)', 'residentMb'),
-    ]),
-  ].flat()
+    ],
+  )
 }

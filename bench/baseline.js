@@ -11,7 +11,8 @@ export const COMPARED_RELEASE = '79058e3'
 
 /** Returns the folder of a release. The first call builds the release, which takes a minute. */
 export function baselineFolder(release = BASELINE) {
-  const folder = resolve('.released', release)
+  // `--set` passes a commit as a number if its name has only digits.
+  const folder = resolve('.released', String(release))
   if (!existsSync(folder)) {
     const args = ['--import=./test/typescript.mjs', 'test/released/build.ts', release]
     execFileSync(process.execPath, args, { stdio: ['ignore', 2, 2] })

@@ -14,7 +14,7 @@ const text = (x, y, content, fill, attributes = '') =>
 /** Draws an SVG bar chart of the median crash detection time of each system in the `agents` benchmark. */
 export function drawDetectionChart(systems) {
   const title = `Time until every survivor detects a killed process`
-  const subtitle = `Median in a cluster of ${systems[0].nodes} processes on one machine. Lower is better.`
+  const subtitle = `Median in a cluster of ${systems[0].nodes} processes on one machine. Only gyre encrypts. Lower is better.`
   const height = FIRST_ROW_TOP + systems.length * ROW_HEIGHT + 8
   const slowestMs = Math.max(...systems.map(({ killMedianMs }) => killMedianMs))
   const rows = systems.flatMap(({ label, kills, killMedianMs }, i) => {

@@ -16,7 +16,8 @@ const body = Buffer.alloc(100)
 const large = Buffer.alloc(LARGE_BYTES)
 
 async function connectGyre({ endpoint }) {
-  const cluster = await joinCluster({ id: 'client', seeds: [endpoint], profile: 'local' })
+  const keys = process.env.BENCH_KEY
+  const cluster = await joinCluster({ id: 'client', seeds: [endpoint], keys, profile: 'local' })
   const ring = cluster.ring('bench', { slots: 64, role: 'owner' })
   ring.handle('echo', () => undefined, { idempotent: true })
   while (ring.owner('x')?.member.id !== 'owner') await sleep(20)
@@ -42,9 +43,9 @@ async function connectTransport({ port }, kind) {
 }
 
 const [system, server] = process.argv.slice(2)
-const connectors = { gyre: connectGyre, earlier: connectGyre, moleculer: connectMoleculer }
-const connect = connectors[system] ?? connectTransport
-const { send, sendLarge } = await connect(JSON.parse(server), system)
+const peer = JSON.parse(server)
+const connectOther = system === 'moleculer' ? connectMoleculer : connectTransport
+const { send, sendLarge } = await ('endpoint' in peer ? connectGyre : connectOther)(peer, system)
 
 async function timeRequest(i) {
   const before = performance.now()

@@ -2,7 +2,8 @@
 import { loadBuild } from './entities/build.js'
 
 const { joinCluster } = await loadBuild(process.env.GYRE_BUILD, ['.'])
-const cluster = await joinCluster({ id: 'owner', roles: ['owner'], profile: 'local' })
+const keys = process.env.BENCH_KEY
+const cluster = await joinCluster({ id: 'owner', roles: ['owner'], keys, profile: 'local' })
 const ring = cluster.ring('bench', { slots: 64, role: 'owner' })
 ring.handle('echo', ({ body }) => body, { idempotent: true, inFlightMax: 100_000 })
 await ring.settled()

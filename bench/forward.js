@@ -1,11 +1,12 @@
 // Measures requests between two processes on loopback, with 100 bytes in each direction. gyre
 // forwards each request to the owner of a key, whereas the other libraries have no concept of
-// ownership. A plain TCP socket provides the baseline.
+// ownership. A plain TCP socket provides the baseline. Only the systems with `keys` are encrypted.
 //
 // Every system has its own client and server process, so that no system benefits from code that
 // another has warmed up. The systems take turns in short rounds, so that a change in the speed of
 // the machine affects all of them alike.
 import { execFileSync, fork, spawn } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { baselineFolder, COMPARED_RELEASE } from './baseline.js'
@@ -13,14 +14,18 @@ import { CURRENT_BUILD } from './entities/build.js'
 import { formatNumber, freePort, median, sleep, table } from './report.js'
 
 const HAS_PEERS = existsSync(new URL('./peers/node_modules', import.meta.url))
+const KEY = randomBytes(32).toString('base64')
+const GYRE = { server: 'forward-member.js', hasFixedRate: true, hasLargeBodies: true }
 
 /**
  * The systems to measure. Only gyre and Moleculer run the fixed-rate test, because the test would
  * only measure the growth of a queue if a system cannot sustain the rate.
  */
 const SYSTEMS = {
-  gyre: { server: 'forward-member.js', hasFixedRate: true, hasLargeBodies: true },
-  earlier: { server: 'forward-member.js', hasFixedRate: true, hasLargeBodies: true },
+  gyre: { ...GYRE, keys: KEY },
+  plain: GYRE,
+  earlier: { ...GYRE, keys: KEY, isEarlier: true },
+  earlierPlain: { ...GYRE, isEarlier: true },
   moleculer: { server: 'moleculer-member.js', hasFixedRate: true },
   zeromq: { isInstalled: () => HAS_PEERS },
   grpc: { isInstalled: () => HAS_PEERS },
@@ -30,7 +35,7 @@ const SYSTEMS = {
 
 const DEFAULT_SIZES = {
   warmUpRounds: 4,
-  rounds: 15,
+  rounds: 9,
   /** The duration of the throughput test in each round. */
   seconds: 0.4,
   concurrency: 128,
@@ -40,7 +45,9 @@ const DEFAULT_SIZES = {
   steadyRate: 10_000,
   burst: 10_000,
   largeRequests: 100,
-  /** With 1, the system `earlier` is measured too, which is the build that `release` names. */
+  /** The folder of the build to measure. */
+  build: CURRENT_BUILD,
+  /** With 1, the build that `release` names is measured too. */
   compare: 0,
   release: COMPARED_RELEASE,
 }
@@ -53,9 +60,9 @@ export async function benchForward({ only = Object.keys(SYSTEMS), ...given } = {
   const sizes = { ...DEFAULT_SIZES, ...given }
   const names = String(only)
     .split(',')
-    .filter((name) => name !== 'earlier' && (SYSTEMS[name].isInstalled?.() ?? true))
-    .concat(sizes.compare ? ['earlier'] : [])
-  const buildOf = (name) => (name === 'earlier' ? baselineFolder(sizes.release) : CURRENT_BUILD)
+    .filter((name) => !SYSTEMS[name].isEarlier && (SYSTEMS[name].isInstalled?.() ?? true))
+    .concat(sizes.compare ? ['earlier', 'earlierPlain'] : [])
+  const buildOf = (name) => (SYSTEMS[name].isEarlier ? baselineFolder(sizes.release) : sizes.build)
   const children = []
   try {
     const clients = await Promise.all(
@@ -75,7 +82,8 @@ export async function benchForward({ only = Object.keys(SYSTEMS), ...given } = {
 
 /** Starts the processes of a system, adds them to `children`, and returns the client process. */
 async function startSystem(name, build, children) {
-  const options = { stdio: 'inherit', execArgv: [], env: { ...process.env, GYRE_BUILD: build } }
+  const env = { ...process.env, GYRE_BUILD: build, BENCH_KEY: SYSTEMS[name].keys }
+  const options = { stdio: 'inherit', execArgv: [], env }
   const start = (file, args) => {
     const child = fork(new URL(file, import.meta.url), args, options)
     children.push(child)
@@ -158,8 +166,10 @@ function medians(rounds) {
 }
 
 const LABELS = {
-  gyre: 'gyre',
-  earlier: 'Earlier release',
+  gyre: 'gyre with `keys`',
+  plain: 'gyre without',
+  earlier: 'Earlier release with `keys`',
+  earlierPlain: 'Earlier release without',
   moleculer: 'Moleculer',
   zeromq: 'ZeroMQ',
   grpc: 'gRPC',
@@ -173,7 +183,7 @@ export function describeForward(results) {
     label,
     ...names.map((name) => formatNumber(results[name][field], digits)),
   ]
-  const measurements = table('Requests between two processes', [
+  const measurements = table('Requests between two processes, with unencrypted peers', [
     ['Measurement', ...names.map((name) => LABELS[name])],
     row('Requests/s with 128 in flight', 'perSecond'),
     row('Requests per CPU second of the client', 'perCpuSecond'),
@@ -188,7 +198,7 @@ export function describeForward(results) {
   if (gyre === undefined || moleculer === undefined) return measurements
   const ratio = (label, field) => [label, formatNumber(gyre[field] / moleculer[field], 2)]
   return measurements.concat(
-    table('gyre compared with Moleculer', [
+    table('gyre with `keys` compared with unencrypted Moleculer', [
       ['Measurement', 'gyre / Moleculer'],
       ratio('Requests per CPU second of the client', 'perCpuSecond'),
       ratio('Latency of sequential requests, median', 'p50Ms'),

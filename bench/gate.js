@@ -4,8 +4,9 @@
 //     npm run bench:gate -- [--skip=core,types,steady,postgres,leases] [--build=FOLDER]
 //
 // `--skip` leaves out groups of checks. The groups `steady` and `postgres` compare the costs of entities
-// with those of the previous release, which must have been built. With `--build`, they measure another
-// built checkout. bench/release-costs/workloads.js has their workloads and limits.
+// with those of the previous release, which must have been built. bench/release-costs/workloads.js has
+// their workloads and limits. With `--build`, these groups and the checks of requests measure another
+// built checkout.
 import { execFileSync } from 'node:child_process'
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
@@ -28,7 +29,14 @@ import { benchStart } from './start.js'
  * in every round.
  */
 const RATIOS = {
-  'Requests per CPU second: gyre / Moleculer': { minimum: 2, measure: forwardingRatio },
+  'Requests per CPU second: gyre / Moleculer': {
+    minimum: 2,
+    measure: () => forwardingRatio('plain'),
+  },
+  'Requests per CPU second: gyre with keys / unencrypted Moleculer': {
+    minimum: 1.5,
+    measure: () => forwardingRatio('gyre'),
+  },
   'CPU for 1 MB bodies: plain socket / gyre': { minimum: 0.5, measure: largeBodyRatio },
   'Start-up CPU: Node.js alone / with gyre imported': { minimum: 0.4, measure: startupRatio },
   'CPU per request: 128 in flight / 10,000 in flight': { minimum: 0.2, measure: burstRatio },
@@ -61,21 +69,24 @@ const SHORT = {
   largeRequests: 0,
 }
 
-async function forwardingRatio() {
-  const { gyre, moleculer } = await benchForward({ ...SHORT, only: ['gyre', 'moleculer'] })
-  return gyre.perCpuSecond / moleculer.perCpuSecond
+const measureRequests = (sizes) =>
+  benchForward({ ...SHORT, build: resolve(values.build), ...sizes })
+
+async function forwardingRatio(system) {
+  const results = await measureRequests({ only: [system, 'moleculer'] })
+  return results[system].perCpuSecond / results.moleculer.perCpuSecond
 }
 
 /** Checks that the CPU cost of a request stays roughly constant as more requests are in flight. */
 async function burstRatio() {
-  const { gyre } = await benchForward({ ...SHORT, burst: 10_000, only: ['gyre'] })
-  return 1e6 / gyre.perCpuSecond / gyre.burstCpuMicros
+  const { plain } = await measureRequests({ burst: 10_000, only: ['plain'] })
+  return 1e6 / plain.perCpuSecond / plain.burstCpuMicros
 }
 
 async function largeBodyRatio() {
-  const sizes = { ...SHORT, seconds: 0.02, largeRequests: 40, only: ['gyre', 'socket'] }
-  const { gyre, socket } = await benchForward(sizes)
-  return socket.cpuMsPerMb / gyre.cpuMsPerMb
+  const sizes = { seconds: 0.02, largeRequests: 40, only: ['plain', 'socket'] }
+  const { plain, socket } = await measureRequests(sizes)
+  return socket.cpuMsPerMb / plain.cpuMsPerMb
 }
 
 async function startupRatio() {

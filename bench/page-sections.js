@@ -11,19 +11,19 @@ import { TASK_PARTS } from './tasks/index.js'
  */
 export const SECTIONS = {
   agents: {
-    heading: 'Crash detection and idle cost',
+    heading: 'Crash detection',
     method: `Each system runs as a cluster of separate processes on loopback, with its default LAN settings and without a ring.
 The systems run at the same time in separate network namespaces. A trial kills a random process with SIGKILL, measures the time
-until the last survivor reports the failure, and then starts a replacement. The first trials after the cluster has formed are reported separately as crashes in a new cluster. Idle cost is measured in a second, undisturbed cluster.
+until the last survivor reports the failure, and then starts a replacement. The first trials after the cluster has formed are reported separately as crashes in a new cluster.
 
 The comparison needs the Debian packages \`golang-go\` and \`golang-github-hashicorp-memberlist-dev\` for memberlist, and \`serf\` for
 Serf. Debian 13 has the version of memberlist that was measured.`,
   },
   idle: {
-    heading: 'Idle cost in the first minute',
+    heading: 'Idle cost',
     method: `Embedded members, gyre agents and memberlist run at the same time,
 as in the benchmark of crash detection. The CPU time includes all threads of a process. The empty Node.js process runs only a timer.
-Private memory is the sum of \`Private_Clean\` and \`Private_Dirty\` in the process's \`smaps_rollup\`.
+Private memory is the sum of \`Private_Clean\` and \`Private_Dirty\` in the process's \`smaps_rollup\`. Memory is measured after one minute, and traffic in the following two minutes.
 
 Within a minute of startup, V8 normally runs two full garbage collections to shrink the heap, which take about 40 ms of CPU time. \`gyre agent\`
 disables them, which adds about 20 ms to its startup. The library leaves them enabled.`,
@@ -206,7 +206,7 @@ one of its keys, and subtract \`takeAfterMs\`. The result can be negative, becau
     peers: ['moleculer', 'zeromq', '@grpc/grpc-js', 'nats'],
     method: `One process sends requests of 100 bytes to another process on loopback, which echoes them. Every system has its own
 pair of processes, and the systems take turns. In each round, a system sends up to 5,000 sequential requests, and then keeps 128 requests
-in flight for 0.4 seconds. Bursts and 1 MB bodies have rounds of their own. Each of these figures is the median of 15 rounds, which follow 4 rounds of warm-up. The fixed rate is measured once, for 6 seconds.
+in flight for 0.4 seconds. Bursts and 1 MB bodies have rounds of their own. Each of these figures is the median of 9 rounds, which follow 4 rounds of warm-up. The fixed rate is measured once, for 3.6 seconds.
 
 To include ZeroMQ, gRPC and NATS, run
 \`npm ci --prefix bench/peers\` and install \`nats-server\`.`,

@@ -2,7 +2,7 @@
 // gyre, which helps to find a regression, but does not describe the product that a reader installs.
 
 /** The keys under which benchmarks store the results and the name of an earlier build. */
-const EARLIER_KEYS = new Set(['earlier', 'baseline', 'release'])
+const EARLIER_KEYS = new Set(['earlier', 'earlierPlain', 'baseline', 'release'])
 
 /** The hosts benchmark stores a list of named results, and marks the earlier build in the name. */
 const isEarlierRow = (row) => row?.name?.endsWith(', first release')

@@ -17,7 +17,7 @@ gyre detects a killed process quickly because the kernel closes the process's co
     heading: 'What does an idle member cost?',
     benchmark: 'idle',
     note: `An embedded member is a Node.js program that only calls \`joinCluster\`. Resident memory includes the program's binary, which the processes of a host share.
-Private memory is what each further process adds.`,
+Private memory is what each further process adds. The machine was busy with other work, so the CPU times are approximate.`,
   },
   {
     heading: 'How long does a call wait during a deploy or a failure?',
@@ -30,7 +30,10 @@ Private memory is what each further process adds.`,
     benchmark: 'forward',
     peers: ['moleculer', 'zeromq', '@grpc/grpc-js', 'nats'],
     note: `The libraries do different amounts of work. gyre looks up the owner of a key and sends bytes. Moleculer picks any node that offers the service and sends JSON.
-ZeroMQ and gRPC send to a fixed address, and NATS sends everything through a server. The plain socket has no routing and no timeouts.`,
+ZeroMQ and gRPC send to a fixed address, and NATS sends everything through a server. The plain socket has no routing and no timeouts.
+
+Concurrent requests [share their encryption](../internals/protocol.md#encrypted-connections), whereas a single request pays the whole cost, and is slower than with Moleculer.
+gyre's throughput varies by a third between runs, which can hide the cost of \`keys\`. Over a custom \`transport\`, each message is encrypted separately.`,
   },
   {
     heading: 'How fast is the memory store?',
@@ -38,7 +41,8 @@ ZeroMQ and gRPC send to a fixed address, and NATS sends everything through a ser
     part: 'steady',
     peers: ['redlock'],
     note: `With redlock, each call locks, reads, writes and unlocks a key on one Redis server without persistence. Many callers favour gyre, because its batches are larger.
-With few callers, redlock is slightly faster, and [gyre's largest cost is its socket writes](#where-does-a-write-spend-its-time).
+With few callers, hardly any messages share a socket write or its encryption, so gyre with \`keys\` is slower than unencrypted redlock.
+Without \`keys\`, [gyre's largest cost is its socket writes](#where-does-a-write-spend-its-time).
 gyre also loses after its first idle period, which is the worse end of its ranges in the last two rows. The later idle periods cost little.`,
   },
   {

@@ -22,7 +22,7 @@ function row(label, gyre, peers, format) {
 function detectionRow({ agents }) {
   const [gyre, ...peers] = listSystems(agents)
   return row(
-    `All survivors detect \`kill -9\` of 1 of ${gyre.nodes} processes (median)`,
+    `All survivors detect \`kill -9\` of 1 of ${gyre.nodes} processes (median, \`keys\`)`,
     gyre,
     Object.fromEntries(peers.map((peer) => [peer.label, peer])),
     ({ killMedianMs }) => `${formatNumber(killMedianMs)} ms`,
@@ -49,7 +49,7 @@ function failoverRow({ entities }) {
 
 function requestRow(run) {
   return row(
-    'Requests per second between two processes, 128 in flight',
+    'Requests per second between two processes, 128 in flight (`keys`)',
     run.forward.gyre,
     { [`Moleculer ${versionOf('moleculer', run)}`]: run.forward.moleculer },
     ({ perSecond }) => formatNumber(perSecond),
@@ -60,7 +60,7 @@ function writeRow(run) {
   const { current, redlock } = run.entities.steady
   const peers = { [`Redis with redlock ${versionOf('redlock', run)}`]: redlock }
   return row(
-    'Entity writes per second to 10,000 keys, 3 / 63 callers',
+    'Entity writes per second to 10,000 keys, 3 / 63 callers (`keys`)',
     current,
     peers,
     (results) => {
@@ -110,9 +110,19 @@ function postgresJobRow(run) {
   )
 }
 
+function idleCpuRow({ idle: { embedded, memberlist } }) {
+  return row(
+    'CPU time of an idle member, first minute / next two minutes (`keys`)',
+    embedded,
+    { [`memberlist ${memberlist?.version}`]: memberlist },
+    ({ idleCpuPercent, laterCpuPercent }) =>
+      `${formatNumber(idleCpuPercent, 3)} / ${formatNumber(laterCpuPercent, 3)} %`,
+  )
+}
+
 function memoryRow({ idle: { embedded, empty, memberlist } }) {
   return row(
-    'Memory of an idle member, resident / private',
+    'Memory of an idle member, resident / private (`keys`)',
     embedded,
     { 'Empty Node.js': empty, [`memberlist ${memberlist?.version}`]: memberlist },
     ({ residentMb, privateMb }) => `${formatNumber(residentMb)} / ${formatNumber(privateMb)} MB`,
@@ -129,6 +139,7 @@ const ROWS = [
   [postgresWriteRow, (run) => run.postgres?.calls],
   [jobRow, (run) => run.safety?.jobs],
   [postgresJobRow, (run) => run.postgres?.jobs],
+  [idleCpuRow, (run) => run.idle],
   [memoryRow, (run) => run.idle],
 ]
 
@@ -145,7 +156,7 @@ export function readmeRows(runs) {
     )
   }
   return [
-    [...setUps, 'gyre', 'Others, in the same run'],
+    [...setUps, 'gyre', 'Others, unencrypted, in the same run'],
     ...ROWS.map(([render], at) => render(sources[at])),
   ]
 }

@@ -88,21 +88,25 @@ async function alternate(services, settings) {
   return Object.fromEntries(systems.map(({ name, results }) => [name, results]))
 }
 
-/** Compares the memory store with Redis behind a lock. A failed call or a lost write is an error. */
+/**
+ * Compares the memory store, with and without `keys`, with Redis behind a lock. A failed call or a lost
+ * write is an error.
+ */
 export function measureSteady(settings) {
   return withServers(['redlock'], async ([redlock]) => {
-    const options = redlock ? { redlock } : {}
+    const options = { ...(redlock && { redlock }), plain: counters(1, { build: settings.build }) }
     for (const [name, build] of Object.entries(buildsOf(settings))) {
-      options[name] = counters(1, build)
+      options[name] = { ...counters(1, build), isEncrypted: true }
     }
     const results = await withServices(options, PROCESSES, (all) => alternate(all, settings))
     return { ...(settings.compare && { release: settings.release }), ...results }
   })
 }
 
-export function describeSteady({ current, redlock, earlier, release }) {
+export function describeSteady({ current, plain, redlock, earlier, release }) {
   const others = [
-    ['Redis with redlock', '÷ redlock', redlock],
+    ['Entities without', '÷ without', plain],
+    ['Redis with redlock, unencrypted', '÷ redlock', redlock],
     [`Release ${release}`, `÷ ${release}`, earlier],
   ].filter(([, , results]) => results !== undefined)
   const workloads = { ...WORKLOADS, afterIdle: WORKLOADS.manyCallers }
@@ -123,16 +127,12 @@ export function describeSteady({ current, redlock, earlier, release }) {
         row(`CPU time per write ${idle} (µs)`, 'cpuMicros'),
       ]
     }
-    // The benchmark of equal safety publishes the CPU time with a fixed number of callers.
-    if (callers) return [row('writes per second', 'perSecond')]
-    return [
-      row('median latency (ms)', 'medianMs', 2),
-      row('p99 latency (ms)', 'p99Ms', 1),
-      row('CPU time per write (µs)', 'cpuMicros'),
-    ]
+    const cpuRow = row('CPU time per write (µs)', 'cpuMicros')
+    if (callers) return [row('writes per second', 'perSecond'), cpuRow]
+    return [row('median latency (ms)', 'medianMs', 2), row('p99 latency (ms)', 'p99Ms', 1), cpuRow]
   })
   return table(`Writes from three processes, over ${current.highRate.length} runs`, [
-    ['Measurement', 'Entities, memory store', ...others.flatMap((other) => other.slice(0, 2))],
+    ['Measurement', 'Entities with `keys`', ...others.flatMap((other) => other.slice(0, 2))],
     ...rows,
   ])
 }
