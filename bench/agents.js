@@ -19,7 +19,7 @@ import { findSerfVersion, SerfProcess } from './serf-process.js'
  * during startup.
  */
 const STAGGER_MS = 3_000
-const EMBEDDED_MEMBER = fileURLToPath(new URL('./embedded-member.js', import.meta.url))
+const EMBEDDED_MEMBER = fileURLToPath(new URL('./children/embedded-member.js', import.meta.url))
 
 /**
  * Measures the failure detection of gyre, memberlist and Serf concurrently.

@@ -19,7 +19,7 @@ async function measureSkew({ members, warmUpSeconds, seconds }, balance) {
     while (children.length < members) {
       const settings = { id: `m${children.length}`, seeds, members, balance, workMs: WORK_MS }
       const child = fork(
-        new URL('balance-member.js', import.meta.url),
+        new URL('children/balance-member.js', import.meta.url),
         [JSON.stringify(settings)],
         { execArgv: [] },
       )

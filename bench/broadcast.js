@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
 import { formatNumber, sleep, table } from './report.js'
 
-const MEMBER = fileURLToPath(new URL('./broadcast-member.js', import.meta.url))
+const MEMBER = fileURLToPath(new URL('./children/broadcast-member.js', import.meta.url))
 
 /** @param {{ nodes?: number, seconds?: number }} sizes */
 export async function benchBroadcast({ nodes = 8, seconds = 5 } = {}) {

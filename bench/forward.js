@@ -15,7 +15,7 @@ import { formatNumber, freePort, median, sleep, table } from './report.js'
 
 const HAS_PEERS = existsSync(new URL('./peers/node_modules', import.meta.url))
 const KEY = randomBytes(32).toString('base64')
-const GYRE = { server: 'forward-member.js', hasFixedRate: true, hasLargeBodies: true }
+const GYRE = { server: 'children/forward-member.js', hasFixedRate: true, hasLargeBodies: true }
 
 /**
  * The systems to measure. Only gyre and Moleculer run the fixed-rate test, because the test would
@@ -26,7 +26,7 @@ const SYSTEMS = {
   plain: GYRE,
   earlier: { ...GYRE, keys: KEY, isEarlier: true },
   earlierPlain: { ...GYRE, isEarlier: true },
-  moleculer: { server: 'moleculer-member.js', hasFixedRate: true },
+  moleculer: { server: 'children/moleculer-member.js', hasFixedRate: true },
   zeromq: { isInstalled: () => HAS_PEERS },
   grpc: { isInstalled: () => HAS_PEERS },
   nats: { isInstalled: () => HAS_PEERS && hasNatsServer() },
@@ -90,8 +90,10 @@ async function startSystem(name, build, children) {
     return child
   }
   const port = name === 'nats' ? await startNatsServer(children) : 0
-  const server = await nextMessage(start(SYSTEMS[name].server ?? 'forward-peer.js', [name, port]))
-  const client = start('forward-client.js', [name, JSON.stringify(server)])
+  const server = await nextMessage(
+    start(SYSTEMS[name].server ?? 'children/forward-peer.js', [name, port]),
+  )
+  const client = start('children/forward-client.js', [name, JSON.stringify(server)])
   await nextMessage(client)
   return client
 }

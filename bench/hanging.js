@@ -9,7 +9,7 @@ import { AgentProcess } from './agent-process.js'
 import { sleep, table, waitUntil } from './report.js'
 
 const RING_FLAGS = ['--ring', 'patient:256', '--ring', 'quick:256']
-const MEMBER = fileURLToPath(new URL('./hanging-member.js', import.meta.url))
+const MEMBER = fileURLToPath(new URL('./children/hanging-member.js', import.meta.url))
 
 /** @param {{ nodes?: number, hanging?: number, seconds?: number, profile?: string }} sizes */
 export async function benchHanging(sizes = {}) {

@@ -12,7 +12,7 @@ import { parseKey, Keyring, newKey } from '../lib/network/encryption/index.js'
 import { DatagramCipher } from '../lib/network/encryption/datagram-cipher.js'
 import { sleep, table } from './report.js'
 
-const MEMBER = fileURLToPath(new URL('./hostile-member.js', import.meta.url))
+const MEMBER = fileURLToPath(new URL('./children/hostile-member.js', import.meta.url))
 const label = labelOf('gyre') >>> 0
 const random = () => Math.floor(Math.random() * 2 ** 32) | 0
 

@@ -21,7 +21,7 @@ const BLOCK_PORT = `nft 'add table ip bench; add chain ip bench input { type fil
 
 async function startMember(settings) {
   const child = fork(
-    new URL('http-tunnel-member.js', import.meta.url),
+    new URL('children/http-tunnel-member.js', import.meta.url),
     [JSON.stringify(settings)],
     {
       execArgv: [],

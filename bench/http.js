@@ -41,7 +41,9 @@ async function timeEachRoute(routes, send) {
 export async function benchHttp({ count = 2_000 } = {}) {
   const children = []
   const start = async (...args) => {
-    const child = fork(new URL('http-member.js', import.meta.url), args, { stdio: 'inherit' })
+    const child = fork(new URL('children/http-member.js', import.meta.url), args, {
+      stdio: 'inherit',
+    })
     children.push(child)
     return (await once(child, 'message'))[0]
   }

@@ -34,7 +34,7 @@ export async function benchRingCosts(sizes = {}) {
 async function withMembers(folder, work) {
   const children = []
   const start = async (options) => {
-    const program = new URL('ring-costs-member.js', import.meta.url)
+    const program = new URL('children/ring-costs-member.js', import.meta.url)
     const child = fork(program, [folder, JSON.stringify(options)], { execArgv: [] })
     const exited = once(child, 'exit')
     children.push({ child, exited })

@@ -9,7 +9,7 @@ import { baselineFolder, COMPARED_RELEASE } from './baseline.js'
 import { CURRENT_BUILD } from './entities/build.js'
 import { formatNumber, freePort, median, sleep, table } from './report.js'
 
-const MEMBER = new URL('./sharding-member.js', import.meta.url)
+const MEMBER = new URL('./children/sharding-member.js', import.meta.url)
 /** Whether @effect/cluster has been installed with `npm ci --prefix bench/peers`. */
 const hasEffect = existsSync(new URL('./peers/node_modules', import.meta.url))
 /** Keys that are used to check whether all members agree on the owners. */

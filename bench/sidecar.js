@@ -44,7 +44,7 @@ export async function benchSidecar({ seconds = 1, rounds = 11 } = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'gyre-sidecar-'))
   const [port, proxyPort] = [await freePort(), await freePort()]
   const path = join(folder, 'service.sock')
-  const service = spawn('python3', ['bench/counter-service.py', `${port}`, path])
+  const service = spawn('python3', ['bench/children/counter-service.py', `${port}`, path])
   /** Starts an agent in front of the service at `url`. Returns the process and its port. */
   const startAgent = async (name, url) => {
     const listen = await freePort()
@@ -60,7 +60,7 @@ export async function benchSidecar({ seconds = 1, rounds = 11 } = {}) {
     await startAgent('port.yaml', `http://127.0.0.1:${port}`),
     await startAgent('socket.yaml', `unix:${path}`),
   ]
-  const proxy = spawn(process.execPath, ['bench/bare-proxy.js', `${proxyPort}`, `${port}`])
+  const proxy = spawn(process.execPath, ['bench/children/bare-proxy.js', `${proxyPort}`, `${port}`])
   try {
     for (const { listen } of agents) await waitUntilServing(listen)
     const results = []

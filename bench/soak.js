@@ -11,7 +11,7 @@ import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { median, printTables, sleep, table } from './report.js'
 
-const MEMBER = fileURLToPath(new URL('./soak-member.js', import.meta.url))
+const MEMBER = fileURLToPath(new URL('./children/soak-member.js', import.meta.url))
 const { values } = parseArgs({
   options: {
     hours: { type: 'string', default: '1' },

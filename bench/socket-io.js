@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url'
 import { io } from 'socket.io-client'
 import { formatNumber, freePort, median, percentile, table, waitUntil } from './report.js'
 
-const SERVER = fileURLToPath(new URL('./socket-io-server.js', import.meta.url))
+const SERVER = fileURLToPath(new URL('./children/socket-io-server.js', import.meta.url))
 const SERVERS = 3
 const EVENT_BYTES = 100
 const LARGE_EVENT_BYTES = 1_000_000

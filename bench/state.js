@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url'
 import { MemberProcess } from './member-process.js'
 import { formatNumber, median, percentile, sleep, table, waitUntil } from './report.js'
 
-const MEMBER = fileURLToPath(new URL('./state-member.js', import.meta.url))
+const MEMBER = fileURLToPath(new URL('./children/state-member.js', import.meta.url))
 
 /** A member process that also reports the number of members whose state it has received in full. */
 class StateMemberProcess extends MemberProcess {

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 import { AgentProcess } from './agent-process.js'
 import { sleep, table, waitUntil } from './report.js'
 
-const BUSY_MEMBER = fileURLToPath(new URL('./busy-member.js', import.meta.url))
+const BUSY_MEMBER = fileURLToPath(new URL('./children/busy-member.js', import.meta.url))
 
 /**
  * @param {{ nodes?: number, stopped?: number, stopMs?: number, everyMs?: number, seconds?: number,

@@ -15,6 +15,6 @@ t.test('the public API matches test/surface.md', async (t) => {
 })
 
 t.test('the figures in the documentation match the latest measurements', async (t) => {
-  const args = ['--import=./test/typescript.mjs', 'bench/measured-page.js']
+  const args = ['--import=./test/typescript.mjs', 'bench/pages/measured-page.js']
   await t.resolves(run(process.execPath, args))
 })

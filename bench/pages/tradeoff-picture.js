@@ -2,7 +2,7 @@
 // longest pause that is tolerated. The input is the output of `gyre sim run detection-tradeoff
 // --json`. If no file is given, this script runs that experiment.
 //
-//     node bench/tradeoff-picture.js [RESULT.json]
+//     node bench/pages/tradeoff-picture.js [RESULT.json]
 import { execFileSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 

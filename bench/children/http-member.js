@@ -1,7 +1,7 @@
 // A server process for the `http` benchmark. `owner` owns all slots, `forwarder` is a member that
 // forwards requests to the owner, and `proxy` is a plain HTTP proxy.
 //
-//     node bench/http-member.js owner|forwarder|proxy [SEED or TARGET]
+//     node bench/children/http-member.js owner|forwarder|proxy [SEED or TARGET]
 import { joinCluster } from 'gyre'
 import { httpOnRing } from 'gyre/http'
 import { createProxyServer } from 'http-proxy-3'

@@ -1,4 +1,4 @@
-import { formatNumber } from './report.js'
+import { formatNumber } from '../report.js'
 
 const WIDTH = 640
 const BAR_LEFT = 170

@@ -1,8 +1,8 @@
-import { ENTITY_PARTS } from './entities/index.js'
-import { POSTGRES_PARTS } from './postgres/index.js'
-import { SAFETY_PARTS } from './safety/index.js'
-import { SERVICE_BUG_PARTS } from './service-bugs/index.js'
-import { TASK_PARTS } from './tasks/index.js'
+import { ENTITY_PARTS } from '../entities/index.js'
+import { POSTGRES_PARTS } from '../postgres/index.js'
+import { SAFETY_PARTS } from '../safety/index.js'
+import { SERVICE_BUG_PARTS } from '../service-bugs/index.js'
+import { TASK_PARTS } from '../tasks/index.js'
 
 /**
  * The benchmarks, in display order and keyed by name. `method` describes a benchmark as it runs with its

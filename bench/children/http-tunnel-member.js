@@ -2,7 +2,7 @@
 import { createServer } from 'node:http'
 import { joinCluster } from 'gyre'
 import { httpOnRing, pathPart } from 'gyre/http'
-import { sleep, waitUntil } from './report.js'
+import { sleep, waitUntil } from '../report.js'
 
 const CHUNK = Buffer.alloc(65_536)
 const INTERVAL_MS = 100

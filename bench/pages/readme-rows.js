@@ -1,11 +1,11 @@
 // Chooses the rows of the performance table in README.md. Each favourable case has its ordinary case
 // beside it, and the table includes measurements in which gyre does worse than the alternatives.
-import { listSystems } from './agents.js'
-import { valuesOf } from './entities/runs.js'
-import { QUEUES, withCleanUp } from './postgres/jobs.js'
-import { formatNumber, median } from './report.js'
-import { versionOf } from './results.js'
-import { withDeletion } from './safety/jobs.js'
+import { listSystems } from '../agents.js'
+import { valuesOf } from '../entities/runs.js'
+import { QUEUES, withCleanUp } from '../postgres/jobs.js'
+import { formatNumber, median } from '../report.js'
+import { versionOf } from '../results.js'
+import { withDeletion } from '../safety/jobs.js'
 
 const medianOf = (runs, field) => median(valuesOf(runs, field))
 const mediansOf = (unit, ...lists) =>

@@ -6,7 +6,7 @@ import Redis from 'ioredis'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { Server } from 'socket.io'
-import { sleep } from './report.js'
+import { sleep } from '../report.js'
 
 const [system, address] = process.argv.slice(2)
 let endpoint

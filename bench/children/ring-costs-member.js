@@ -2,7 +2,7 @@
 // the options of `joinCluster`. Each message from the parent names an action and gets one response.
 import { readFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
-import { cpuSeconds, sleep } from './report.js'
+import { cpuSeconds, sleep } from '../report.js'
 
 const [folder, options] = process.argv.slice(2)
 const { joinCluster } = await import(pathToFileURL(`${folder}/dist/lib/index.js`).href)

@@ -1,6 +1,6 @@
 // A member process for the `sharding` benchmark. The arguments are the library (`gyre` or `effect`)
 // and its options as JSON. The owner of each key keeps a counter for that key in memory.
-import { loadBuild } from './entities/build.js'
+import { loadBuild } from '../entities/build.js'
 
 const [library, json] = process.argv.slice(2)
 const options = JSON.parse(json)
@@ -33,7 +33,7 @@ async function startGyre({ build, id, port, seeds, options: ringOptions }) {
   }
 }
 
-const start = library === 'gyre' ? startGyre : (await import('./peers/counter.js')).start
+const start = library === 'gyre' ? startGyre : (await import('../peers/counter.js')).start
 const { add, where } = await start(options)
 
 const commands = {

@@ -1,7 +1,7 @@
 // A member of the `balance` benchmark. Its handler serves one request at a time, and the member also
 // sends its part of the requests, at a fixed rate and whatever the responses.
 import { joinCluster } from 'gyre'
-import { sleep } from './report.js'
+import { sleep } from '../report.js'
 
 const KEYS = 100_000
 const TICK_MS = 20

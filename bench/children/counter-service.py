@@ -1,6 +1,6 @@
 """Serves the counter from examples/sidecar on both a TCP port and a Unix socket.
 
-Usage: python3 bench/counter-service.py PORT PATH
+Usage: python3 bench/children/counter-service.py PORT PATH
 """
 
 import socketserver

@@ -1,5 +1,5 @@
 // The gyre server process for the `forward` benchmark. It owns all slots and echoes each request.
-import { loadBuild } from './entities/build.js'
+import { loadBuild } from '../entities/build.js'
 
 const { joinCluster } = await loadBuild(process.env.GYRE_BUILD, ['.'])
 const keys = process.env.BENCH_KEY

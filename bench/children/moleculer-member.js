@@ -1,7 +1,7 @@
 // The Moleculer server process for the `forward` benchmark. It echoes calls over Moleculer's TCP
 // transporter.
 import { ServiceBroker } from 'moleculer'
-import { freePort } from './report.js'
+import { freePort } from '../report.js'
 
 const urls = [`127.0.0.1:${await freePort()}/owner`, `127.0.0.1:${await freePort()}/client`]
 const optionsOf = (nodeID) => ({

@@ -42,7 +42,7 @@ function createBatchWriter(socket) {
 }
 
 const loadGrpc = async () => {
-  const grpc = (await import('./peers/grpc.js')).default
+  const grpc = (await import('../peers/grpc.js')).default
   const identity = (bytes) => bytes
   const method = {
     path: '/bench/echo',
@@ -56,9 +56,9 @@ const loadGrpc = async () => {
   return { grpc, service: { echo: method } }
 }
 
-const loadZeromq = async () => (await import('./peers/zeromq.js')).default
+const loadZeromq = async () => (await import('../peers/zeromq.js')).default
 
-const loadNats = async () => (await import('./peers/nats.js')).default
+const loadNats = async () => (await import('../peers/nats.js')).default
 
 /** Client factories by transport. `send` sends a request and resolves with the response. */
 const clients = {

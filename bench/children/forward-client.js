@@ -4,9 +4,9 @@
 // Every client loads both libraries, so that all clients have a heap of the same size. The cost of
 // garbage collection depends on that size, especially with large bodies.
 import { ServiceBroker } from 'moleculer'
-import { loadBuild } from './entities/build.js'
+import { loadBuild } from '../entities/build.js'
 import { connectTo } from './forward-peer.js'
-import { cpuSeconds, median, percentile, sleep } from './report.js'
+import { cpuSeconds, median, percentile, sleep } from '../report.js'
 
 const { joinCluster } = await loadBuild(process.env.GYRE_BUILD, ['.'])
 

@@ -1,6 +1,6 @@
 // A minimal HTTP proxy, which shows the lowest possible cost of proxying a request in Node.js.
 //
-//     node bench/bare-proxy.js LISTEN_PORT SERVICE_PORT
+//     node bench/children/bare-proxy.js LISTEN_PORT SERVICE_PORT
 import { createServer } from 'node:http'
 import { Agent } from 'undici'
 
