@@ -1,7 +1,6 @@
 import { ENTITY_PARTS } from '../entities/index.js'
 import { POSTGRES_PARTS } from '../postgres/index.js'
 import { SAFETY_PARTS } from '../safety/index.js'
-import { SERVICE_BUG_PARTS } from '../service-bugs/index.js'
 import { TASK_PARTS } from '../tasks/index.js'
 
 /**
@@ -307,15 +306,14 @@ one byte per byte received, it cannot be used to amplify traffic.`,
   },
   'service-bugs': {
     heading: 'Bugs that a sweep finds',
-    parts: SERVICE_BUG_PARTS,
     method: `Each service in bench/service-bugs runs on three simulated nodes, either with one planted bug or corrected. A client adds an id every 500 ms for a minute. Every
 acknowledged id must exist exactly once, and every node must accept writes after the faults. No bug appears without a fault.
 
-Each mix runs up to 60 seeds from 1,001, which were not used for tuning. A bug is found at the first seed that fails with the bug and passes without it. Each figure is therefore
-one sample, and other seeds may need several times as many runs. The CPU time covers \`simulate\` in one thread, without compilation. Each corrected service also runs 40 seeds of the service mix.
+Each service has 30 seeds of its own, from 1,001, which were not used for tuning, and every mix runs all of them. A seed counts as a failure if it fails with the bug and passes without it.
+The CPU time covers \`simulate\` in one thread, without compilation. The last row is the geometric mean over the bugs that both mixes find. A figure that rests on a few failures is mostly chance.
 
 A language model wrote all services. It wrote the first eight with knowledge of the default mix. For the other six, a separate instance of the model used search excerpts from summaries of
-published studies of failures, which each file cites. It knew the first eight services and the list of faults in version 0.3.0, but not the service mix.`,
+published studies of failures, which each file cites. It knew the first eight services and the list of faults in version 0.3.0, but not the service mix. The design of the glitches was chosen with knowledge of all 14 services.`,
   },
   'simulated-service': {
     heading: 'Speed of a simulated service',

@@ -100,16 +100,7 @@ The excess calls fail with \`DEADLINE\` by default, and with \`BUSY\` under [\`m
   {
     heading: 'Which bugs do random faults find?',
     benchmark: 'service-bugs',
-    part: 'tuning',
-    note: `The table shows the seeds and the CPU seconds until a simulation first fails, with \`swarm: {}\` and with the [service mix](../guides/simulator.md#test-against-random-faults).
-The bugs are planted in small services, so the results do not predict how many real bugs a sweep finds. The machine was busy, so the CPU times are approximate.`,
-  },
-  {
-    heading: 'Does the service mix find bugs that it was not tuned on?',
-    benchmark: 'service-bugs',
-    part: 'unseen',
-    note: `A language model planted these six bugs without knowledge of the service mix. The table shows their first result, and the mix was not tuned afterwards.
-The service mix finds no more of these bugs than the default mix. The bugs that it misses need an almost immediate restart, one failed write between successful ones, or a long backlog.
-A [written plan](../guides/simulator.md#write-a-plan) exposes each of them.`,
+    note: `The table compares \`swarm: {}\`, the [service mix](../guides/simulator.md#test-against-random-faults), and that mix with glitches, over 30 seeds for each bug. A dagger marks the bugs on which
+the service mix was tuned. The bugs are planted in small services, so the results do not predict how many real bugs a sweep finds. The machine was busy, so the CPU times are approximate.`,
   },
 ]

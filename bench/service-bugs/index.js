@@ -5,94 +5,83 @@ import { basename } from 'node:path'
 import { cpuSeconds, formatNumber, table } from '../report.js'
 import { failureOf } from './workload.js'
 
-/** Each part is a folder of services. */
-const TITLES = {
-  tuning: 'Planted bugs on which the service mix was tuned',
-  unseen: 'Planted bugs that were written after the tuning',
+/** The service mix was tuned on the services in the first folder. */
+const FOLDERS = ['tuning', 'unseen']
+const MIXES = {
+  protocol: {},
+  service: { mix: 'service' },
+  glitches: { mix: 'service', glitches: true },
 }
-export const SERVICE_BUG_PARTS = Object.keys(TITLES)
-const MIXES = ['protocol', 'service']
 
-/** The service mix was tuned on seeds below `from`. */
-export async function benchServiceBugs({
-  parts = SERVICE_BUG_PARTS.join(),
-  services,
-  from = 1_001,
-  seeds = 60,
-  correctedSeeds = 40,
-} = {}) {
-  const results = {}
-  for (const part of parts.split(',')) {
-    const names = readdirSync(new URL(part, import.meta.url)).map((file) => basename(file, '.js'))
-    for (const [at, name] of names.toSorted().entries()) {
-      if (services !== undefined && !services.split(',').includes(name)) continue
-      const service = `${part}/${name}`
-      // This run also compiles the service, which the CPU times therefore omit.
-      const cause = await failureOf(service, { hasBug: true })
-      if (cause) throw new Error(`${service} fails without any fault`, { cause })
-      const row = { name }
-      for (const mix of MIXES) row[mix] = await findBug(service, mix, from, seeds)
-      // A seed determines the faults, so separate seeds try more plans for false alarms.
-      row.corrected = await sweepCorrected(service, from + at * correctedSeeds, correctedSeeds)
-      results[part] = [...(results[part] ?? []), row]
+const SERVICES = FOLDERS.flatMap((folder) =>
+  readdirSync(new URL(folder, import.meta.url))
+    .toSorted()
+    .map((file) => ({ name: basename(file, '.js'), folder })),
+)
+
+/** The mixes were tuned on seeds below `from`. */
+export async function benchServiceBugs({ services, from = 1_001, seeds = 30 } = {}) {
+  const rows = []
+  for (const [at, { name, folder }] of SERVICES.entries()) {
+    if (services !== undefined && !services.split(',').includes(name)) continue
+    const service = `${folder}/${name}`
+    // This run also compiles the service, which the CPU times therefore omit.
+    const cause = await failureOf(service, { hasBug: true })
+    if (cause) throw new Error(`${service} fails without any fault`, { cause })
+    const results = Object.keys(MIXES).map((mix) => [mix, { seconds: 0, found: [], alarms: [] }])
+    // A seed determines the faults, so each service gets its own seeds. The mixes take turns, so that
+    // the compiler's warm-up and the machine's load affect all of them alike.
+    for (let run = 0; run < seeds; run++) {
+      for (const [mix, result] of results)
+        await runSeed(service, mix, from + at * seeds + run, result)
     }
+    rows.push({ name, isTuned: folder === FOLDERS[0], seeds, ...Object.fromEntries(results) })
   }
-  return results
+  return rows
 }
 
-const summaryOf = (error) => error.message.split('\n')[0]
-
-/** Stops at the first seed that fails with the bug and passes without it. */
-async function findBug(service, mix, from, seeds) {
+/** A seed finds the bug if it fails with the bug and passes without it. */
+async function runSeed(service, mix, seed, result) {
+  const options = { seed, swarm: MIXES[mix] }
   const started = cpuSeconds()
-  for (let runs = 1; runs <= seeds; runs++) {
-    const options = { seed: from + runs - 1, swarm: { mix } }
-    const error = await failureOf(service, { ...options, hasBug: true })
-    if (error === undefined) continue
-    const seconds = cpuSeconds() - started
-    const alarm = await failureOf(service, options)
-    if (alarm === undefined) return { runs, seconds, failure: summaryOf(error) }
-    console.error(
-      `${service} also fails ${mix} seed ${options.seed} without its bug: ${summaryOf(alarm)}`,
-    )
-  }
-  return { runs: seeds, seconds: cpuSeconds() - started }
+  const error = await failureOf(service, { ...options, hasBug: true })
+  result.seconds += cpuSeconds() - started
+  // With glitches, the corrected service runs every seed.
+  if (error === undefined && mix !== 'glitches') return
+  const alarm = await failureOf(service, options)
+  if (alarm) result.alarms.push({ seed, failure: alarm.message.split('\n')[0] })
+  else if (error) result.found.push(seed)
 }
 
-async function sweepCorrected(service, from, runs) {
-  const failures = []
-  for (let seed = from; seed < from + runs; seed++) {
-    const error = await failureOf(service, { seed, swarm: { mix: 'service' } })
-    if (error) failures.push({ seed, failure: summaryOf(error) })
-  }
-  return { runs, failures }
+const secondsPerFailure = ({ seconds, found }) => seconds / found.length
+
+function cellOf(result) {
+  const { length } = result.found
+  return length === 0 ? 'none' : `${formatNumber(secondsPerFailure(result), 1)} (${length})`
 }
 
-const cellsOf = ({ runs, seconds, failure }) =>
-  failure === undefined
-    ? [`none of ${runs}`, `over ${formatNumber(Math.floor(seconds))}`]
-    : [`${runs}`, formatNumber(seconds, 1)]
+function geometricMean(values) {
+  const sum = values.reduce((total, value) => total + Math.log(value), 0)
+  return values.length === 0 ? '' : formatNumber(Math.exp(sum / values.length), 2)
+}
 
-export function describeServiceBugs(results) {
-  return Object.entries(results).flatMap(([part, rows]) => {
-    const found = (mix) => rows.filter((row) => row[mix].failure !== undefined).length
-    return table(TITLES[part], [
+export function describeServiceBugs(rows) {
+  const mixes = Object.keys(MIXES)
+  const foundBy = (mix) => rows.filter((row) => row[mix].found.length > 0)
+  const ratiosOf = (mix) =>
+    foundBy(mix)
+      .filter(({ service }) => service.found.length > 0)
+      .map((row) => secondsPerFailure(row[mix]) / secondsPerFailure(row.service))
+  return table('CPU seconds per failure (failed seeds)', [
+    ['Service', 'Default mix', 'Service mix', 'With glitches', 'Corrected, with glitches'],
+    ...rows.map((row) =>
       [
-        'Service',
-        'Default mix: seeds',
-        'CPU s',
-        'Service mix: seeds',
-        'CPU s',
-        'Corrected: failed seeds',
-      ],
-      ...rows.map((row) =>
-        [
-          row.name,
-          MIXES.flatMap((mix) => cellsOf(row[mix])),
-          `${row.corrected.failures.length} of ${row.corrected.runs}`,
-        ].flat(),
-      ),
-      ['Bugs found', ...MIXES.flatMap((mix) => [`${found(mix)} of ${rows.length}`, '']), ''],
-    ])
-  })
+        row.isTuned ? `${row.name} †` : row.name,
+        mixes.map((mix) => cellOf(row[mix])),
+        `${row.glitches.alarms.length} of ${row.seeds} fail`,
+      ].flat(),
+    ),
+    ['Bugs found', ...mixes.map((mix) => `${foundBy(mix).length} of ${rows.length}`), ''],
+    ['Relative to the service mix', ...mixes.map((mix) => geometricMean(ratiosOf(mix))), ''],
+  ])
 }

@@ -94,8 +94,9 @@ t.test(
   'the benchmark of planted bugs finds one with the service mix',
   { timeout: 300_000 },
   async (t) => {
-    const tables = await runTiny('service-bugs', '--set=services=database-reset', '--set=seeds=5')
-    t.match(tables, /none of 5 .* 0 of 1\n.*Bugs found +0 of 1 +1 of 1/)
+    const settings = ['--set=services=database-reset', '--set=seeds=5', '--set=from=1026']
+    const tables = await runTiny('service-bugs', ...settings)
+    t.match(tables, /† +none .* 0 of 5 fail\n.*Bugs found +0 of 1 +1 of 1 +1 of 1/)
   },
 )
 
