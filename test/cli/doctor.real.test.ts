@@ -127,9 +127,9 @@ t.test('gyre doctor checks that other members can reach this host', async (t) =>
     new RegExp(`^0\n[^]*ok +other members can reach m2 at ${at}`),
   )
   const sentence = 'other members can reach this member over TCP only: open its port'
-  const present = [{ code: 'NO_DATAGRAMS', member: 'm2', sentence }]
+  const diagnosed = [{ code: 'NO_DATAGRAMS', member: 'm2', sentence }]
   // `dueAt` postpones the next diagnosis, which would overwrite the injected fault.
-  Object.assign(networkFaults, { present, dueAt: 1e15 })
+  Object.assign(networkFaults, { diagnosed, dueAt: 1e15 })
   t.match(
     await examine('--seed', seeds[0]),
     /^1\n[^]*FAIL +m2: other members can reach this member over TCP only: open its port/,

@@ -118,7 +118,7 @@ t.test('gyre status and gyre links report network faults and slots with two owne
     // Setting `dueAt` far in the future postpones the next diagnosis, which would overwrite the
     // injected fault.
     Object.assign(componentsOf(all[by]).networkFaults, {
-      present: [{ code, member, sentence }],
+      diagnosed: [{ code, member, sentence }],
       dueAt: 1e15,
     })
   }

@@ -36,8 +36,8 @@ t.test('/healthz fails only for problems that a restart would fix', async (t) =>
   t.ok((await get('metrics')).text.includes(info), info)
   const { networkFaults } = componentsOf(one)
   const has = (code: NetworkFault['code'], member: string): void => {
-    const present = [{ code, member, sentence: 'restart this member' }]
-    Object.assign(networkFaults, { present, dueAt: 1e15 })
+    const diagnosed = [{ code, member, sentence: 'restart this member' }]
+    Object.assign(networkFaults, { diagnosed, dueAt: 1e15 })
   }
   const codes = [
     'ADDRESS_SHARED',
