@@ -16,8 +16,11 @@ import {
 
 /** Whether the members reach each other only through tunnels. */
 const HAS_TUNNELS = Boolean(process.env.HTTP_TUNNELS)
-/** The options of a test that needs `addressOf`, or a connection that outlasts a member's leave. */
-export const DIRECT_ONLY = { skip: HAS_TUNNELS && 'this test needs a direct connection' }
+/**
+ * Returns the parent for a test that needs `addressOf`, or a connection that outlasts a member's leave.
+ * Such a test does not apply to tunnels, so this function returns undefined for them.
+ */
+export const ifDirect = <T>(parent: T): T | undefined => (HAS_TUNNELS ? undefined : parent)
 
 /** A member that serves HTTP on a ring. */
 export interface WebNode {

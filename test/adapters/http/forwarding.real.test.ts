@@ -14,7 +14,7 @@ import { agent, ask } from '../../support/ask.js'
 import { echo, mounted } from './frameworks.js'
 import { raw } from '../../support/raw.js'
 import { until } from '../../support/until.js'
-import { DIRECT_ONLY, pathOf, webNode, webNodes, type WebNode } from '../../support/web-nodes.js'
+import { ifDirect, pathOf, webNode, webNodes, type WebNode } from '../../support/web-nodes.js'
 import '../../support/children.js'
 
 // Tests the HTTP data that one member forwards to another, comparing it byte for byte where
@@ -191,7 +191,7 @@ t.test('a 304 response may have a Content-Length header', async (t) => {
   for (const { port } of all) t.same(await ask(port, 'GET', path), { status: 304, body: '' })
 })
 
-t.test('a member that has left finishes its in-flight responses', DIRECT_ONLY, async (t) => {
+ifDirect(t)?.test('a member that has left finishes its in-flight responses', async (t) => {
   let isInFlight = false
   const answer = () => async (_incoming: unknown, response: ServerResponse) => {
     isInFlight = true
@@ -205,7 +205,7 @@ t.test('a member that has left finishes its in-flight responses', DIRECT_ONLY, a
   t.same(await asked, { status: 200, body: 'whole' })
 })
 
-t.test('a member that has left still forwards requests', DIRECT_ONLY, async (t) => {
+ifDirect(t)?.test('a member that has left still forwards requests', async (t) => {
   const all = await webNodes(t, 2, (id) => (_incoming, response) => response.end(id))
   const [{ cluster, ring, port }, other] = all
   const path = pathOf(ring, 'm1')
@@ -278,9 +278,9 @@ function certificate(dir: string): { readonly cert: Buffer; readonly key: Buffer
   return { cert: readFileSync(cert), key: readFileSync(key) }
 }
 
-t.test(
+ifDirect(t)?.test(
   'members forward requests over TLS with client certificates',
-  { skip: skip || DIRECT_ONLY.skip },
+  { skip },
   async (t) => {
     const pair = certificate(t.testdir())
     const tls = { ca: pair.cert, ...pair }

@@ -8,7 +8,7 @@ import { SERVICE_RESTART } from '../../../lib/adapters/http/upgraded-connection.
 import type { SlotContext } from '../../../lib/index.js'
 import { agent, ask } from '../../support/ask.js'
 import { until } from '../../support/until.js'
-import { DIRECT_ONLY, pathOf, webNodes } from '../../support/web-nodes.js'
+import { ifDirect, pathOf, webNodes } from '../../support/web-nodes.js'
 
 // Tests long-running requests during a planned handoff.
 
@@ -259,7 +259,7 @@ t.test('an HTTP/1.0 client can tell that its stream was aborted', async (t) => {
   t.same(await Promise.all(endings), ['ECONNRESET', 'ECONNRESET'])
 })
 
-t.test('a proxying member that has left lets a POST stream finish', DIRECT_ONLY, async (t) => {
+ifDirect(t)?.test('a proxying member that has left lets a POST stream finish', async (t) => {
   const { proxy, streams, open } = await startStreams(t, 60_000)
   const { results } = await open(proxy.port)
   await proxy.cluster.leave()
