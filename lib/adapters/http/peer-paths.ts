@@ -10,7 +10,7 @@ import { openTunnel } from './tunnels.js'
 const TUNNEL_DOMAIN = '.invalid'
 /**
  * How long a direct connection attempt runs before a tunnel is tested. TCP repeats a lost SYN after 1 s
- * and 3 s. That is worth the wait, because a tunnel does not outlast an outage or either member's leave.
+ * and 3 s. That is worth the wait, because a tunnel does not survive an outage or either member's leave.
  */
 const HEAD_START_MS = 3_300
 /** The timeout for a probe of an unreachable peer port, and the pause between two probes. */
