@@ -57,37 +57,41 @@ export const counterClients = (pathOf, countOf) => (world) => {
   return { act, verify }
 }
 
+/**
+ * No process handles a POST twice. Unless an owner's acknowledgement can be lost, no second process
+ * handles the POST either, and status 503 means that it was not handled.
+ */
+export const routedClients = (canLoseAcks) => (world) => {
+  const statuses = []
+  async function act(n) {
+    const init = { ...POST, body: `${n}` }
+    const { ok, status, text } = await request(world, n % NODES, `/users/${n % 7}`, init)
+    statuses[n] = status
+    assert.ok([0, 200, 502, 503].includes(status), `request ${n} received ${status}`)
+    if (ok) assert.equal(text, `${n}`)
+    return ok
+  }
+  async function verify() {
+    // A request that has been given up could still arrive in a retransmission.
+    if (statuses.includes(503)) await world.sleep(20_000)
+    const repeated = printed(world).filter((line) => line.startsWith('repeated'))
+    assert.equal(repeated.length, 0, `one process ran a POST twice: ${repeated}`)
+    const handled = printed(world).filter((line) => line.startsWith('handled'))
+    if (!canLoseAcks) assertUnique(handled, 'a POST ran twice')
+    for (const [n, status] of statuses.entries()) {
+      if (status !== 200 && (status !== 503 || canLoseAcks)) continue
+      assert.equal(
+        handled.includes(`handled ${n}`),
+        status === 200,
+        `the status ${status} of request ${n} is wrong`,
+      )
+    }
+  }
+  return { act, verify }
+}
+
 export const HTTP_SERVICES = {
-  httpOnRing: {
-    file: 'test/sim/services/entries/routed.js',
-    clients(world) {
-      const statuses = []
-      return {
-        async act(n) {
-          const init = { ...POST, body: `${n}` }
-          const { ok, status, text } = await request(world, n % NODES, `/users/${n % 7}`, init)
-          statuses[n] = status
-          assert.ok([0, 200, 502, 503].includes(status), `request ${n} received ${status}`)
-          if (ok) assert.equal(text, `${n}`)
-          return ok
-        },
-        async verify() {
-          // A request that has been given up could still arrive in a retransmission.
-          if (statuses.includes(503)) await world.sleep(20_000)
-          const handled = printed(world).filter((line) => line.startsWith('handled'))
-          assertUnique(handled, 'a POST ran twice')
-          for (const [n, status] of statuses.entries()) {
-            if (status !== 200 && status !== 503) continue
-            assert.equal(
-              handled.includes(`handled ${n}`),
-              status === 200,
-              `the status ${status} of request ${n} is wrong`,
-            )
-          }
-        },
-      }
-    },
-  },
+  httpOnRing: { file: 'test/sim/services/entries/routed.js', clients: routedClients(false) },
 
   'new-service': {
     file: 'examples/new-service/src/main.ts',

@@ -13,7 +13,10 @@ const START_MS = 3_000
 const FAULTS_END_MS = 26_000
 /** TCP's backoff can outlast a fault by as long again, and a call may then need its whole timeout. */
 export const RECOVERY_MS = 60_000
-/** Only TCP keep-alive, after 60 s, reveals that an owner's host has rebooted unnoticed. */
+/**
+ * How long a request may wait after the faults have ended. Only TCP keep-alive, after 60 s, reveals
+ * that the owner's host has dropped the connection.
+ */
 const HANG_MS = 65_000
 const EXITS = ['kill', 'crash', 'leave', 'restart']
 
@@ -65,7 +68,7 @@ export async function runWorkload(world, { act, verify }, faultsEndMs, intervalM
 export async function request(world, node, path, init) {
   const host = world.processAt(node)
   const abandoned = new AbortController()
-  const timeout = AbortSignal.timeout(HANG_MS)
+  const timeout = AbortSignal.timeout(Math.max(0, world.durationMs - world.now) + HANG_MS)
   // A crashed host sends nothing, so waiting for the timeout would only prolong the run.
   const watch = setInterval(() => host.alive || abandoned.abort(), 2_000)
   try {

@@ -5,9 +5,12 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { joinCluster } from 'gyre'
 import { httpOnRing, pathPart } from 'gyre/http'
 
+const handled = new Set()
+
 async function handle(request, response) {
   const body = await text(request)
-  console.log(`handled ${body}`)
+  console.log(`${handled.has(body) ? 'repeated' : 'handled'} ${body}`)
+  handled.add(body)
   await sleep(200)
   response.end(body)
 }
