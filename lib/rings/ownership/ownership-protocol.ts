@@ -389,7 +389,7 @@ function createComponents(config: OwnershipConfig) {
   // These components replicate the claims.
   const conflicts = new ClaimConflictTracker(held, work, options.intervalMs)
   const healPolicy = new PartitionHealPolicy(held)
-  const claimSync = new ClaimSync({ id, options, claims, clock, host, view }, now)
+  const claimSync = new ClaimSync({ id, options, claims, clock, held, host, view }, now)
 
   // Leases are granted by voters or by a store. In `available` mode there are no leases, and a member keeps
   // a slot until it receives a higher claim.

@@ -29,7 +29,10 @@ const MAX_PAGES_PER_ROUND = 8
  */
 const MAX_SLOTS_PER_DIGEST = 8_192
 
-type ClaimSyncDeps = Pick<OwnershipContext, 'id' | 'options' | 'claims' | 'clock' | 'host' | 'view'>
+type ClaimSyncDeps = Pick<
+  OwnershipContext,
+  'id' | 'options' | 'claims' | 'clock' | 'held' | 'host' | 'view'
+>
 
 /**
  * A member is considered silent if it has sent no digest for `SILENT_MS`. One message lists at most
@@ -128,7 +131,7 @@ export class ClaimSync {
   private readonly foundingAt: number
   /** Whether this member has not yet seen any other member. */
   private hasMetNoPeer = true
-  /** The number of an observer's consecutive requests that have brought no new claim. */
+  /** The number of consecutive polls that have brought no new claim. */
   private idlePolls = 0
 
   constructor(deps: ClaimSyncDeps, now: number) {
@@ -216,7 +219,7 @@ export class ClaimSync {
     const { others } = this
     if (!this.hasSyncedClaims || this.mayBeStale) this.requestSync(now, others)
     const isDue = this.hasSyncedClaims && now >= this.digestAt
-    if (isDue && this.deps.options.isObserver) this.poll(now)
+    if (isDue && this.mustPoll) this.poll(now)
     else if (isDue) {
       const part = 0.5 + (this.deps.host.random() >>> 0) / 2 ** 32
       const { changes } = this.deps.claims
@@ -273,7 +276,17 @@ export class ClaimSync {
   }
 
   /**
-   * Requests the claims for an observer, to which nobody gossips. The delay grows while nothing
+   * Nobody gossips to an observer or a withdrawn member. With stale claims, a member that returns would
+   * take over slots that have since moved to a healthy owner. A withdrawn member that still owns slots
+   * does not poll, because learning of a takeover would abort work that can still finish.
+   */
+  private get mustPoll(): boolean {
+    const { id, options, held, view } = this.deps
+    return options.isObserver || (held.size === 0 && view.isUnannounced(id))
+  }
+
+  /**
+   * Requests the claims in place of gossip. The delay grows while nothing
    * changes, but stays short for as long as some slots have yet to move.
    */
   private poll(now: number): void {
