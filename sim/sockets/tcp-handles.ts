@@ -347,9 +347,9 @@ export function simulateServer(
   process.nextTick(() => clearInterval(privateField(server, /connectionsCheckingInterval/i)))
 }
 
-/** Node.js would take the `Date` header from the real clock. */
+/** Node.js would take the `Date` header from the real clock. A tunnel of `gyre/http` has no handle. */
 export function renderWithVirtualDate(message: Private, render: () => void): void {
-  if (!message.sendDate || !isSimulated(message.req?.socket)) return render()
+  if (!message.sendDate || isNative(Object(message.req?.socket))) return render()
   message.sendDate = false
   render()
   message.sendDate = true

@@ -84,6 +84,7 @@ export function withService(test, { seed = 1, hasBlockedPorts = false } = {}) {
       const { statusCode: status, headers } = response.on('error', () => {})
       await world.sleep(pauseMs)
       const text = Buffer.concat(await response.toArray()).toString()
+      seen.date = headers.date
       return { status, text, isDirect: headers['x-direct'] === 'true', client: headers['x-client'] }
     }
     async function connect(protocol = 'echo') {

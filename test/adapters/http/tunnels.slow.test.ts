@@ -55,6 +55,13 @@ for (const [name, start] of Object.entries(FAULTS)) {
   )
 }
 
+t.test('a simulated response through a tunnel has a virtual date, so that a run repeats', (t) =>
+  withService(async ({ seen, ask }) => {
+    t.match(await ask(), { isDirect: false })
+    t.ok(Math.abs(Date.parse(seen.date) - Date.now()) < 2_000, `the date is ${seen.date}`)
+  }, BLOCKED),
+)
+
 t.test('two lost SYNs do not select a tunnel', (t) =>
   withService(async ({ world, seen, ask }) => {
     await ask()
