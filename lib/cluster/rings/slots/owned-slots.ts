@@ -133,9 +133,9 @@ export class OwnedSlots {
       this.lapsed.delete(slot)
     }
     const records = this.owned.add(slots, term)
-    // Restart any handoff that was in progress when the lease expired. Work on the slot now
-    // resumes, so the state that was already sent will become outdated.
-    if (reason === 'kept') ownership.restartHandoffs(slots)
+    // Restart any handoff that was in progress when this member last lost the slot or its lease. Work on
+    // the slot now resumes, so the drain and the state that was already sent will become outdated.
+    ownership.restartHandoffs(slots)
     // Block runs on the slots before emitting the event, because listeners may start runs.
     const finalizing = (slot: number): Promise<unknown> | undefined => finalizers.pendingFor(slot)
     const unpacked = states.acquire(slots, () => this.of(slots), from, reason, finalizing)

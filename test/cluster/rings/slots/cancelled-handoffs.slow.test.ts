@@ -1,3 +1,4 @@
+import { EventEmitter, once } from 'node:events'
 import t from 'tap'
 import { simulate } from '../../../../sim/index.js'
 import { StatefulMember, forever, withState } from '../stateful-members.js'
@@ -142,5 +143,40 @@ t.test('a slot is passed on only after the voters have granted it to its new own
       [],
     )
     t.equal(members.flatMap(({ intact }) => intact).length, 64)
+  })
+})
+
+t.test('a drain from an earlier period of ownership completes no later handoff', async (t) => {
+  await simulate({ nodes: 3 }, async (world) => {
+    const clusters = await world.joinAll()
+    const rings = clusters.map((cluster) => cluster.ring('jobs', { slots: 1, drainMs: 120_000 }))
+    await world.sleep(20_000)
+    const a = rings.findIndex((ring) => ring.owned.length > 0)
+    const [b, c] = [(a + 1) % 3, (a + 2) % 3]
+    const assignTo = (owner: number) =>
+      clusters.forEach((cluster, at) => cluster.setTraits({ weight: Number(at === owner) }))
+    const untilOwner = (owner: number) =>
+      world.until(() => rings.every((ring, at) => ring.owns('key') === (at === owner)), 60_000)
+
+    const firstDrain = new EventEmitter()
+    const ended = once(firstDrain, 'end')
+    rings[a].on('release', () => ended)
+    assignTo(b)
+    await world.sleep(1_500)
+    const heal = world.partition([[a], [b, c]])
+    await world.until(() => rings[b].owns('key'), 60_000)
+    await world.sleep(8_000)
+    heal()
+    await untilOwner(b)
+    assignTo(a)
+    await untilOwner(a)
+
+    assignTo(b)
+    await world.sleep(1_500)
+    const run = rings[a].run('key', (own) => world.sleep(2_000).then(() => own.check()))
+    await world.sleep(500)
+    firstDrain.emit('end')
+    t.ok(await run, 'the run keeps its slot until it has finished')
+    await untilOwner(b)
   })
 })
