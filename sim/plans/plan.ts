@@ -84,9 +84,9 @@ export const DEFAULT_RATE = 0.1
 /** The write at which a fault begins, so that the fault lands inside an operation. */
 export interface FaultTrigger {
   /**
-   * Where the write goes. `store` is `node.store` or a host that the test plays, `peer` is a node, and
-   * `client` is a connection that the test has opened. `file` is any asynchronous file operation under
-   * `exec`. gyre's own messages, UDP and the requests of `node.serve` trigger nothing.
+   * The node's counterpart in the write. `store` is `node.store` or a host that the test plays, `peer` is
+   * a node, and `client` is a connection that the test has opened. `file` is any asynchronous file
+   * operation under `exec`. gyre's own messages, UDP and the requests of `node.serve` trigger nothing.
    */
   readonly on: 'store' | 'peer' | 'client' | 'file' | 'any'
   /**

@@ -168,8 +168,8 @@ function checkTrigger({ kind }: Fault, trigger: FaultTrigger): void {
   if (!Number.isInteger(nth) || nth < 1) reject(`${what}.nth`, 'a positive integer', nth)
 }
 
-function checkFragment({ with: given = {} }: Fault): void {
-  for (const [name, value] of Object.entries(given)) {
+function checkFragment({ with: given }: Fault): void {
+  for (const [name, value] of Object.entries(given ?? {})) {
     checkWord('fragment: with', name, Object.keys(FRAGMENT))
     if (value === undefined) continue
     const { unit } = FRAGMENT[name]
