@@ -194,7 +194,8 @@ export interface RouteOptions {
   readonly idempotent?: boolean | undefined
   /**
    * Whether a request is also sent to a replica once the key's owner is suspect. The first response
-   * wins. The replica handles the request without owning the slot. Requires `idempotent`.
+   * wins. The replica handles the request without owning the slot. Requires `idempotent`, and also applies
+   * to a call that passes `idempotent: false`.
    * @default false
    */
   readonly hedge?: boolean | undefined
