@@ -23,7 +23,9 @@ const visit = (node, user, timeoutMs = 2_000) =>
     .then((response) => response.json())
     .catch(() => {})
 
-export default simulation({ nodes: 3, swarm: { mix: 'service' }, program }, async (world) => {
+const swarm = { mix: 'service', glitches: true }
+
+export default simulation({ nodes: 3, swarm, program }, async (world) => {
   servePglite(db).listen(5432, 'db.test')
   // Ann's count reveals an overwrite, but an unacknowledged visit could hide a lost one.
   // Each guest therefore visits only once.
