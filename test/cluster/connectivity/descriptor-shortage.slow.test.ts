@@ -6,25 +6,21 @@ import { exhaustDescriptors } from '../../support/descriptor-shortage.js'
 const SLOTS = 16
 const SHORTAGE = 'node-0: NO_STREAMS this member has run out of file descriptors'
 
-/** Runs an idle cluster with carried state, in which node 0 will lack descriptors. */
-function withCluster({ nodes = 3, hasRing = true, startMs = 150_000 }, test) {
+/** Runs an idle cluster, in which node 0 will lack descriptors. */
+function withCluster({ nodes = 3, hasRing = true, hasState = false, startMs = 150_000 }, test) {
   return simulate({ nodes, durationMs: 1e9, limitMs: 1e9, checks: false }, async (world) => {
     const clusters = await world.joinAll()
-    const run = { world, clusters, moves: 0, losses: 0, reports: new Set() }
+    const run = { world, clusters, moves: 0, reports: new Set() }
     for (const cluster of clusters) {
       cluster.on('fault', () => {}).handle('echo', ({ body }) => body)
       if (!hasRing) continue
-      cluster.ring('carts', { slots: SLOTS }).carry({
-        release: () => Buffer.from('state'),
-        acquire(_, state) {
-          run.moves++
-          run.losses += Number(state === undefined)
-        },
-      })
+      const ring = cluster.ring('carts', { slots: SLOTS })
+      ring.on('acquire', ({ slots }) => void (run.moves += slots.length))
+      if (hasState) ring.carry({ release: () => Buffer.from('state'), acquire() {} })
     }
     // The connections that were opened at startup close in this time.
     await world.sleep(startMs)
-    run.moves = run.losses = 0
+    run.moves = 0
     const problemsOf = (cluster) =>
       cluster.status().troubles.map(({ code, message }) => {
         return `${cluster.self.id}: ${code} ${message.split(',')[0]}`
@@ -63,7 +59,7 @@ t.test('a longer shortage moves the slots, and no status ever blames a port', (t
     const slots = ring.owned.length
     const recover = exhaustDescriptors(run.world, 0)
     await run.watch(90, () => Promise.all([run.call(0, 1), run.call(0, 2)]))
-    t.same([ring.owned.length, run.moves, run.losses], [0, slots, slots], 'the state is lost')
+    t.same([ring.owned.length, run.moves], [0, slots])
     t.match(run.clusters[0].status().troubles, [{ effect: /new connection fail/, help: /leak/ }])
     recover()
     await run.watch(40)
@@ -71,13 +67,12 @@ t.test('a longer shortage moves the slots, and no status ever blames a port', (t
   })
 })
 
-t.test('a longer shortage transfers the state over the connections of the member', (t) => {
-  return withCluster({}, async (run) => {
-    const callAll = () => Promise.all([run.call(0, 1), run.call(0, 2)])
-    await callAll()
+t.test('a longer shortage moves no slot whose state would be lost', (t) => {
+  return withCluster({ hasState: true }, async (run) => {
+    await run.call(1, 0)
     exhaustDescriptors(run.world, 0)
-    await run.watch(90, callAll)
-    t.same([run.clusters[0].ring('carts').owned.length, run.losses], [0, 0])
+    await run.watch(90, () => run.call(1, 0))
+    t.same([run.moves, run.problems()], [0, [SHORTAGE]])
   })
 })
 
