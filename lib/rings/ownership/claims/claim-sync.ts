@@ -298,7 +298,9 @@ export class ClaimSync {
     this.comparedChanges = claims.changes
     this.undelayedDigestAt = now
     this.digestAt = now + Math.min(2 ** this.idlePolls, maxIntervals) * options.intervalMs
-    for (const to of this.sample(1)) this.sendDigest(to, true)
+    // A full digest that is marked as synced could wait in a stalled peer's socket, and then confirm its stale claims.
+    const parts = options.isObserver ? undefined : [claims.hash]
+    for (const to of this.sample(1)) this.sendDigest(to, true, parts)
   }
 
   /**

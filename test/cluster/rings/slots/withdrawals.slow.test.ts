@@ -39,3 +39,26 @@ for (const [name, depart] of Object.entries(DEPARTURES)) {
     }
   })
 }
+
+t.test("the polls of a withdrawn member do not confirm a stalled owner's claims", async (t) => {
+  for (const seed of [1, 2, 3]) {
+    await simulate({ nodes: 4, seed }, async (world) => {
+      const rings = (await world.joinAll()).map((cluster) => cluster.ring('jobs', { slots: SLOTS }))
+      await world.sleep(5_000)
+      rings[3].setWithdrawn(true)
+      await world.sleep(12_000)
+      let staleRuns = 0
+      rings[0].each(async ({ slot, signal }) => {
+        const isTaken = () => rings.slice(1).some((ring) => ring.owned.includes(slot))
+        while (!signal.aborted) {
+          await world.node(0).sleep(100)
+          await rings[0].runSlot(slot, () => (staleRuns += Number(isTaken()))).catch(() => {})
+        }
+      })
+      await world.sleep(500)
+      world.stall(0, 10_000)
+      await world.sleep(13_000)
+      t.equal(staleRuns, 0)
+    })
+  }
+})
