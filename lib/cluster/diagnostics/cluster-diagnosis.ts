@@ -648,7 +648,7 @@ const FALLBACK_FAULTS: readonly NetworkFault['code'][] = ['NO_DATAGRAMS', 'NO_ST
 /** A shortage of file descriptors shares the code `NO_STREAMS`, but has no fallback path. */
 const SHORTAGE_ADVICE = {
   effect:
-    'requests that need a new connection fail; after 60 s, the member may give up its slots and lose their carried state',
+    'requests that need a new connection fail; after 60 s, the member may give up its slots, except in rings with state hooks',
   help: 'check the process for leaked sockets and files, or restart it with a higher limit of open files',
 } as const
 
