@@ -121,7 +121,7 @@ export const suspicionTimeoutCheck: Check = {
     /**
      * The time until which each node's firewall refuses connections. A paused process behind such a
      * firewall appears to have exited, which shortens the suspicion even if the firewall disappears
-     * before the verdict (see docs/internals/protocol.md).
+     * before the verdict (see docs/internals/protocol.md). The evidence stands until that pause ends.
      */
     const refusedUntilMs = new Float64Array(world.nodes).fill(-Infinity)
     /**
@@ -142,7 +142,10 @@ export const suspicionTimeoutCheck: Check = {
           rejectedMs = world.now
         }
         if (name !== 'refuse') return
-        for (const node of nodes) refusedUntilMs[node] = begins ? Infinity : world.now
+        for (const node of nodes) {
+          const resumesAtMs = world.truth.stalledUntil[node] / 1_000
+          refusedUntilMs[node] = begins ? Infinity : Math.max(world.now, resumesAtMs)
+        }
       },
       booted(index) {
         verdicts[index] = 0

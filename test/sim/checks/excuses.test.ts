@@ -72,13 +72,14 @@ for (const check of [falseDeathCheck, suspicionTimeoutCheck]) {
 }
 
 t.test(
-  "S6 excuses an early verdict only if the suspect's firewall overlaps the suspicion or its probe",
+  "S6 excuses an early verdict only if the suspect's firewall overlaps the suspicion, its probe or its pause",
   async (t) => {
     const reportsOf = (order: string, node = 1) => {
       const { world, engine, running, changed, reports } = start(suspicionTimeoutCheck)
       for (const step of order.split(' ')) {
         if (step === 'suspect') changed(0, 1, ALIVE, SUSPECT)
         else if (step === 'wait') world.now += 1_000
+        else if (step === 'pause') world.truth.stalledUntil[node] = 1_000 * (world.now + 2_000)
         else running.fault?.('refuse', [node], step === 'refuse')
         world.now += 10
       }
@@ -90,6 +91,9 @@ t.test(
     t.same(reportsOf('refuse suspect admit'), [])
     t.same(reportsOf('refuse admit suspect'), [])
     t.same(reportsOf('refuse admit wait suspect'), ['S6'])
+    t.same(reportsOf('refuse pause admit wait suspect'), [], 'a pause preserves the evidence')
+    t.same(reportsOf('refuse admit pause wait suspect'), ['S6'])
+    t.same(reportsOf('refuse pause admit wait wait wait wait suspect'), ['S6'])
     t.same(reportsOf('refuse suspect admit', 0), ['S6'])
   },
 )
