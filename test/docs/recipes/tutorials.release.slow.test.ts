@@ -95,9 +95,32 @@ const billing: Recipe = {
   },
 }
 
+/** Prints each cart whose loss the memory store reports. */
+const PRINT_LOSSES = `cluster.on('fault', ({ code, slots }) => {
+  for (let cart = 0; code === 'STATE_LOST' && cart < 20; cart++)
+    if (slots.includes(carts.ring.slotOf(String(cart)))) console.log('lost', cart)
+})`
+
+/**
+ * Returns the carts whose loss the manual allows. The store must have reported the loss, and one member
+ * must have restarted just after another was declared faulty, which is before the backups are restored.
+ */
+function excusedCarts(world): number[] {
+  const eventsOf = (what: string) =>
+    world.output.lines
+      .filter(({ text }) => text.endsWith(what))
+      .map(({ text, atMs }) => ({ id: text.split(' ')[0], atMs }))
+  const hasSecondFault = eventsOf('is now faulty').some((first) =>
+    eventsOf('has started').some(
+      ({ id, atMs }) => id !== first.id && atMs >= first.atMs && atMs < first.atMs + 100,
+    ),
+  )
+  return hasSecondFault ? linesOf(world, 'lost').map(({ text }) => Number(text)) : []
+}
+
 const shop = (storeOf: (seed: number) => string): Recipe => ({
   // The admin server, which the tutorial appends later, is needed only to change the store.
-  files: { ...filesOf(SHOP), 'server.mjs': printed(SHOP, 'parseArgs') },
+  files: { ...filesOf(SHOP), 'server.mjs': printed(SHOP, 'parseArgs') + PRINT_LOSSES },
   command: ({ index }, seed) => [
     'server.mjs',
     `--number=${index + 1}`,
@@ -120,7 +143,7 @@ const shop = (storeOf: (seed: number) => string): Recipe => ({
           const { items } = await eventually(world, async () =>
             JSON.parse(await add(0, cart, `at-${world.now}`)),
           )
-          assertOnce(items, confirmed, `cart ${cart}`)
+          assertOnce(items, excusedCarts(world).includes(cart) ? [] : confirmed, `cart ${cart}`)
         }
       },
     }
