@@ -27,7 +27,7 @@ const COMMON = `import { setTimeout as sleep } from 'node:timers/promises'
 const PROGRAMS = {
   Express: `import express from 'express'
     const app = express().use(async ({ url }, response) => response.send(await work(url)))
-    ${printed(PAGE, 'gracefulStop').replace('8080', 'port, host')}`,
+    ${printed(PAGE, 'gracefulStop(cluster, server)').replace('8080', 'port, host')}`,
   Fastify: `import fastify from 'fastify'
     import { gracefulStop } from 'gyre/http'
     const app = fastify().post('/*', ({ url }) => work(url))
