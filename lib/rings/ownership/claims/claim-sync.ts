@@ -286,7 +286,7 @@ export class ClaimSync {
   }
 
   /**
-   * Requests the claims in place of gossip. The delay grows while nothing
+   * Polls a random participant for its claims. The delay grows while nothing
    * changes, but stays short for as long as some slots have yet to move.
    */
   private poll(now: number): void {
