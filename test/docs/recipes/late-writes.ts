@@ -182,7 +182,9 @@ const abandonedPorts = (): string[] => {
 
 /** Drops packets during write 2, so that the kernel itself delivers that write late. */
 async function runPacketLoss(names: string[]): Promise<void> {
-  const owners = await Promise.all(names.map((name) => ownerOf(FORMS[name], name)))
+  // The owners start in turn, because loading a client can block another's handshake past its timeout.
+  const owners: Owner[] = []
+  for (const name of names) owners.push(await ownerOf(FORMS[name], name))
   await Promise.all(owners.map(({ confirm }) => confirm(append(1))))
   setFirewall(`tcp dport { ${Object.values(ports)} } drop;`)
   const attempts = Promise.all(owners.map(({ attempt }) => attempt(append(2))))
