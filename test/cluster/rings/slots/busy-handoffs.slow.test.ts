@@ -79,6 +79,46 @@ t.test('the work that acquire has started stops together with the workers', asyn
   })
 })
 
+for (const hasWorker of [true, false]) {
+  const label = hasWorker ? 'stops before the release hook' : 'continues if the slot has no worker'
+  t.test(`the work that a finished run has started ${label}`, async (t) => {
+    await withRings(2, { slots: 8 }, async (world, _clusters, rings) => {
+      const [{ owned }, contexts, seen] = [rings[0], new Map(), []]
+      function release({ slot, signal }) {
+        const ofRun = contexts.get(slot)
+        seen.push([ofRun.signal.aborted, ofRun.check(), signal.aborted])
+      }
+      for (const ring of rings) ring.carry({ acquire() {}, release })
+      if (hasWorker) rings[0].each(stopsIn(0))
+      for (const slot of owned) await rings[0].runSlot(slot, (own) => void contexts.set(slot, own))
+      await leaveAndExit(world, 0)
+      t.ok(owned.length > 0)
+      t.same(
+        seen,
+        owned.map(() => [hasWorker, true, false]),
+      )
+    })
+  })
+}
+
+t.test('the work that invalidate has started stops together with the workers', async (t) => {
+  await withRings(3, { slots: 8 }, async (world, clusters, [ring, ...others]) => {
+    const signals = []
+    const hooks = { acquire() {}, release() {} }
+    for (const other of others) other.carry(hooks)
+    ring.carry({ ...hooks, invalidate: ({ signal }) => void signals.push(signal) })
+    ring.each(stopsIn(5_000))
+    const heal = world.partition([[0, 1], [2]])
+    await world.sleep(20_000)
+    heal()
+    await world.sleep(30_000)
+    clusters[0].setTraits({ weight: 0 })
+    await world.sleep(3_000)
+    t.ok(signals.length > 0 && ring.owned.length > 0)
+    t.ok(signals.every((signal) => signal.aborted))
+  })
+})
+
 t.test('a handoff does not abort an acquire hook that replaces another', async (t) => {
   await withRings(2, { slots: 8 }, async (world, clusters, rings) => {
     const faults = []
