@@ -12,8 +12,11 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Worker } from 'node:worker_threads'
 
-/** A run that never ends is stopped by its CPU time, which does not depend on the machine's load. */
-const MAX_CPU_SECONDS = 60
+/**
+ * A run that never ends is stopped by its CPU time, which does not depend on the machine's load. The
+ * limit leaves room for programs such as 265932132, whose alarms saturate the store during the audit.
+ */
+const MAX_CPU_SECONDS = 300
 const THREAD = fileURLToPath(new URL('build-thread.js', import.meta.url))
 const PROGRAMS = fileURLToPath(new URL('programs', import.meta.url))
 
