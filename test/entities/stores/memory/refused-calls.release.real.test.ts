@@ -67,7 +67,17 @@ t.test(`refused calls do not exhaust full heaps of ${HEAP_MIB} MiB`, async (t) =
     const share = memoryBytes / before[at].memoryLimitBytes
     t.ok(share <= 1.1, `a host uses ${share.toFixed(3)} of its earlier limit`)
   }
+  // A host with a full heap can pause for long enough to leave a read in doubt. That read then waits for
+  // room for its receipt until its deadline, whereas a new read needs no room.
+  async function sizeOf(key: string): Promise<number | void> {
+    try {
+      return await docs.get(key).size()
+    } catch (error) {
+      if (!/may or may not have taken effect: .* is full/.test(error.message)) throw error
+      return docs.get(key).size()
+    }
+  }
   let intact = 0
-  for (const key of stored) intact += Number((await docs.get(key).size()) === LENGTH)
+  for (const key of stored) intact += Number((await sizeOf(key)) === LENGTH)
   t.equal(intact, stored.length, `${intact} entities are intact`)
 })
