@@ -17,8 +17,7 @@ gyre detects a killed process quickly because the kernel closes the process's co
     heading: 'What does an idle member cost?',
     benchmark: 'idle',
     note: `An embedded member is a Node.js program that only calls \`joinCluster\`. Resident memory includes the program's binary, which the processes of a host share.
-Private memory is what each further process adds. gyre probes twice as often as memberlist, but [one ping tests both partners](../internals/protocol.md#probing-in-pairs).
-The machine was busy with other work, so the CPU times are approximate.`,
+Private memory is what each further process adds. gyre probes twice as often as memberlist, but [one ping tests both partners](../internals/protocol.md#probing-in-pairs).`,
   },
   {
     heading: 'What does an idle entity type cost?',
@@ -47,10 +46,10 @@ gyre's throughput varies by a third between runs, which can hide the cost of \`k
     benchmark: 'entities',
     part: 'steady',
     peers: ['redlock'],
-    note: `With redlock, each call locks, reads, writes and unlocks a key on one Redis server without persistence. Many callers favour gyre, because its batches are larger.
-With few callers, hardly any messages share a socket write or its encryption, so gyre with \`keys\` is slower than unencrypted redlock.
+    note: `With redlock, each call locks, reads, writes and unlocks a key on one Redis server without persistence. With \`keys\`, gyre is slower than redlock, although TLS removes most of that difference.
+Few callers widen the gap, because hardly any messages then share a socket write or its encryption.
 Without \`keys\`, [gyre's largest cost is its socket writes](#where-does-a-write-spend-its-time).
-gyre also loses after its first idle period, which is the worse end of its ranges in the last two rows. The later idle periods cost little.`,
+gyre is also slower after its first idle period, which is the worse end of its ranges in the last two rows. The later idle periods cost little.`,
   },
   {
     heading: 'What does a write cost with equal safety?',
