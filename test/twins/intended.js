@@ -9,12 +9,4 @@
  * @property {number} maxRatio How many times worse the figure may be. A value of 0 is treated as 1.
  * @property {(program: object) => boolean} appliesTo
  */
-export const INTENDED_DIFFERENCES = [
-  {
-    figure: 'repeats nested start',
-    reason:
-      'A member that returns soon after a takeover keeps its slots, which ends the turns of the interim owners.',
-    maxRatio: 3,
-    appliesTo: ({ event, load }) => event === 'outages' && load === 'overload',
-  },
-]
+export const INTENDED_DIFFERENCES = []
