@@ -225,6 +225,7 @@ const PACKAGE_ENTRIES = [
   'LICENSE',
   'README.md',
   'SECURITY.md',
+  'UPGRADING.md',
   'deploy',
   'dist',
   'docs',

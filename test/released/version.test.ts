@@ -14,7 +14,7 @@ import t from 'tap'
 import { VERSION } from '../../lib/base/version.js'
 import { ALL_RELEASES, built, nameOf, PREVIOUS_RELEASE } from './releases.js'
 
-const BUILDS_PAGE = join('docs', 'operations', 'early-builds.md')
+const UPGRADE_NOTES = 'UPGRADING.md'
 
 const read = (...path) => readFileSync(join(...path), 'utf8')
 const versionIn = (...path) => JSON.parse(read(...path)).version
@@ -37,22 +37,22 @@ t.test('the manual names the current and the previous release by version', async
     Array.from(rows, ([, version, status]) => [version, status]),
     [[VERSION, 'Current'], [before, 'Previous'], ...older.map((version) => [version, 'Older'])],
   )
-  t.match(read('docs/operations/upgrading.md'), `\n## From ${before} to ${VERSION}\n`)
+  t.match(read(UPGRADE_NOTES), `\n## From ${before} to ${VERSION}\n`)
 })
 
-t.test('only the page about 0.1.0 names the commits of releases', async (t) => {
+t.test('only the upgrade notes name the commits of releases', async (t) => {
   const manual = readdirSync('docs', { recursive: true }).map((file) => join('docs', file))
   const pages = [...readdirSync('.'), ...manual].filter((file) => file.endsWith('.md'))
   const commit = new RegExp(ALL_RELEASES.map(nameOf).join('|'))
   t.same(
     pages.filter((page) => commit.test(read(page))),
-    [BUILDS_PAGE],
+    [UPGRADE_NOTES],
   )
 })
 
-t.test('the page about 0.1.0 identifies each build of that version', async (t) => {
+t.test('the upgrade notes identify each build of 0.1.0', async (t) => {
   const builds = ALL_RELEASES.filter((commit) => versionOf(commit) === '0.1.0')
-  const rows = read(BUILDS_PAGE).matchAll(/^\| (\w{8}) +\| +(\d+) /gm)
+  const rows = read(UPGRADE_NOTES).matchAll(/^\| (\w{8}) +\| +(\d+) /gm)
   t.same(
     Array.from(rows, ([, name, size]) => [name, Number(size)]).toReversed(),
     builds.map((commit) => [commit.slice(0, 8), show(commit, 'README.md').length]),
