@@ -35,7 +35,9 @@ function differences(actual: readonly string[], expected: readonly string[]): st
   ]
 }
 
-const folderIndexes = ['bench', 'examples', 'extras', 'test'].map((folder) => `${folder}/README.md`)
+const folderIndexes = ['bench', 'examples', 'extras', 'sim/self-tests', 'test'].map(
+  (folder) => `${folder}/README.md`,
+)
 const documents = [...readdirSync('.'), ...listFiles('docs'), ...folderIndexes].filter((file) =>
   file.endsWith('.md'),
 )

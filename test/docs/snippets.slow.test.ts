@@ -174,7 +174,13 @@ t.test('the documented commands use only syntax that works in every supported sh
       .filter((name) => /\.(js|ts|py|md|yaml)$/.test(name))
       .map((name) => `${folder}/${name}`)
   })
-  const commands = [...DOCUMENTS, 'SECURITY.md', 'UPGRADING.md', ...beside].flatMap((name) => {
+  const commands = [
+    ...DOCUMENTS,
+    'SECURITY.md',
+    'UPGRADING.md',
+    'sim/self-tests/README.md',
+    ...beside,
+  ].flatMap((name) => {
     return commandsIn(readFileSync(name, 'utf8'))
   })
   t.ok(commands.length > 40)
