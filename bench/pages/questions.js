@@ -17,7 +17,9 @@ gyre detects a killed process quickly because the kernel closes the process's co
     heading: 'What does an idle member cost?',
     benchmark: 'idle',
     note: `An embedded member is a Node.js program that only calls \`joinCluster\`. Resident memory includes the program's binary, which the processes of a host share.
-Private memory is what each further process adds. gyre probes twice as often as memberlist, but [one ping tests both partners](../internals/protocol.md#probing-in-pairs).`,
+Private memory is what each further process adds. gyre probes twice as often as memberlist, but [one ping tests both partners](../internals/protocol.md#probing-in-pairs).
+
+An embedded member uses more CPU time in its first minute, because V8 runs two full garbage collections to shrink the heap after startup. That cost occurs once, so the second row shows the steady cost.`,
   },
   {
     heading: 'What does an idle entity type cost?',
@@ -52,14 +54,6 @@ Without \`keys\`, [gyre's largest cost is its socket writes](#where-does-a-write
 gyre is also slower after its first idle period, which is the worse end of its ranges in the last two rows. The later idle periods cost little.`,
   },
   {
-    heading: 'What does a write cost with equal safety?',
-    benchmark: 'safety',
-    part: 'writes',
-    peers: ['redlock'],
-    note: `The memory store keeps two copies, so the fair comparison is redlock with a replica. The second row shows the cost of a
-[small young generation](../guides/capacity.md#details-of-memory-use).`,
-  },
-  {
     heading: 'What does a job cost with equal safety?',
     benchmark: 'safety',
     part: 'jobs',
@@ -78,30 +72,6 @@ how much heap these receipts occupy in the whole cluster. Like BullMQ without a 
     benchmark: 'postgres',
     part: 'jobs',
     peers: ['pg-boss', 'graphile-worker'],
-  },
-  {
-    heading: 'How do tasks compare with BullMQ?',
-    benchmark: 'tasks',
-    part: 'bullmq',
-    note: `BullMQ also has priorities and dependencies between jobs, [which gyre lacks](../comparison.md#job-queues). In the tuned column, BullMQ's locks expire after 1 s instead of 30 s.`,
-  },
-  {
-    heading: 'How do costs grow with the number of hosts?',
-    benchmark: 'growth',
-    note: `These counts come from the simulator, with either a database or the memory store. A listing is counted each time the database returns an alarm or a task to a host that polls for work.
-[Many hosts](limits.md#many-hosts) explains the costs that grow.`,
-  },
-  {
-    heading: 'What happens under overload?',
-    benchmark: 'overload',
-    note: `![Line charts of the successful calls and their latency against the offered load](../pictures/overload.svg)
-
-The excess calls fail with \`DEADLINE\` by default, and with \`BUSY\` under [\`maxWaitMs\`](../guides/capacity.md#limit-the-wait).`,
-  },
-  {
-    heading: 'What does load balancing gain?',
-    benchmark: 'balance',
-    note: `The latency without balancing omits the requests that timed out on the overloaded member.`,
   },
   {
     heading: 'Which bugs do random faults find?',
