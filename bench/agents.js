@@ -20,7 +20,7 @@ import { findSerfVersion, SerfProcess } from './serf-process.js'
  */
 const STAGGER_MS = 3_000
 /** The default LAN settings, with which the systems run. */
-export const PROBE_PERIODS_MS = { gyre: 500, memberlist: 1_000 }
+const PROBE_PERIODS_MS = { gyre: 500, memberlist: 1_000 }
 const EMBEDDED_MEMBER = fileURLToPath(new URL('./children/embedded-member.js', import.meta.url))
 
 /**

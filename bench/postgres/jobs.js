@@ -3,7 +3,7 @@ import { formatRatio, formatRuns, inTurn } from '../entities/runs.js'
 import { formatNumber, table } from '../report.js'
 import { gyreFleets, withFleets } from './fleet.js'
 
-export const QUEUES = ['pg-boss', 'graphile-worker']
+const QUEUES = ['pg-boss', 'graphile-worker']
 const LABELS = { current: 'gyre', earlier: 'gyre, earlier release' }
 const WARM_UP_ROUNDS = 4
 /** Every system records that a job has finished only after its handler has returned. */
@@ -53,7 +53,7 @@ export function measureJobs(server, settings) {
 }
 
 /** Returns the CPU time per job in each round. graphile-worker deletes a job within the round. */
-export function withCleanUp({ runs, cleanUpMicros = 0 }) {
+function withCleanUp({ runs, cleanUpMicros = 0 }) {
   return runs.map(({ cpuMicros }) => cpuMicros + cleanUpMicros)
 }
 

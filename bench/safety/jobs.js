@@ -52,7 +52,7 @@ export async function measureJobs(stores, peers, { rounds, scale }) {
 }
 
 /** Returns the CPU time per job in each round. BullMQ deletes a job within the round. */
-export function withDeletion({ cpuMicros, deletionMicros = 0 }) {
+function withDeletion({ cpuMicros, deletionMicros = 0 }) {
   return cpuMicros.map((micros) => micros + deletionMicros)
 }
 
