@@ -31,24 +31,31 @@ To get started, run 'gyre demo --observe' to watch a cluster, or 'gyre init FOLD
   gyre help        show this overview; 'gyre help COMMAND' shows the help for one command
   gyre version     print the version of gyre
 
-These commands query a member on its cluster port or its admin server (--member HOST:PORT):
+These commands only read from a running member (--member HOST:PORT):
 
-  gyre status      show the members, rings and problems of a running cluster
-  gyre top         show the cluster's status, refreshed every second
-  gyre links       show which members can reach each other, and by which path
-  gyre explain     explain a member's state (alive, suspect, faulty or left)
-  gyre keys        list or rotate the encryption keys of a running cluster
+  gyre status                   show the members, rings and problems of a running cluster
+  gyre top                      show the cluster's status, refreshed every second
+  gyre links                    show which members can reach each other, and by which path
+  gyre explain                  explain a member's state (alive, suspect, faulty or left)
+  gyre monitor                  print cluster events as they occur
+${listAdminCommands({ isReadOnly: true })}
 
-These commands accept the same addresses, but the member must run an admin server (--observe):
+These commands can change the cluster or its data:
 
-  gyre monitor${' '.repeat(18)}print cluster events as they occur
-  gyre entities${' '.repeat(17)}list, inspect, repair, export or import entities
-  gyre tasks${' '.repeat(20)}list, pause, limit, retry or cancel the tasks of entities
-${Object.entries(ADMIN_COMMANDS)
-  .map(
-    ([name, { usage: takes, summary: says }]) => `  gyre ${`${name} ${takes}`.padEnd(24)} ${says}`,
-  )
-  .join('\n')}`
+  gyre keys                     list or rotate the encryption keys of a running cluster
+  gyre entities                 list, inspect, repair, export or import entities
+  gyre tasks                    list, pause, limit, retry or cancel the tasks of entities
+${listAdminCommands({ isReadOnly: false })}
+
+--member accepts a member's cluster port or its admin server. The member must run an admin server (--observe),
+except for status, top, links, explain and keys.`
+
+function listAdminCommands(group: { readonly isReadOnly: boolean }): string {
+  return Object.entries(ADMIN_COMMANDS)
+    .filter(([, { isReadOnly = false }]) => isReadOnly === group.isReadOnly)
+    .map(([name, { usage, summary }]) => `  gyre ${`${name} ${usage}`.padEnd(24)} ${summary}`)
+    .join('\n')
+}
 
 const HELP_HELP = 'gyre help [COMMAND] — list all commands, or show the help for one command'
 

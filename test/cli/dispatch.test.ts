@@ -28,6 +28,18 @@ t.test('gyre', async (t) => {
     }
   })
 
+  t.test('separates the commands that read from those that change something', async (t) => {
+    const terminal = new FakeTerminal()
+    await run(['--help'], terminal)
+    const groups = terminal.lines[0].split(/^These commands (?:only read|can change)/m)
+    const [, reading, changing] = groups.map((text) => text.match(/(?<=^ +gyre )\w+/gm).join(' '))
+    t.equal(reading, 'status top links explain monitor ring owner plan rtt metrics state debug')
+    t.equal(
+      changing,
+      'keys entities tasks set unset restore send broadcast query drain weight leave forget join traits',
+    )
+  })
+
   t.test('exits with 64 and prints one line when it is invoked incorrectly', async (t) => {
     for (const [args, message] of [
       [['dance'], /unknown command "dance"/],
