@@ -1,14 +1,14 @@
 import { readFileSync } from 'node:fs'
 
 /**
- * Each bug replaces `before` with `after` in `file`, and the quick test `test` notices it. If a bug
+ * Each bug replaces `before` with `after` in `file`, and the test file `test` notices it. If a bug
  * names an `invariant`, the violation of that invariant must be the test's first failure.
  */
 export const BUGS = {
   // A call that may have run fails with BUSY, which states that it has had no effect.
   'busy-in-doubt': {
     file: 'lib/entities/client/entity-client.ts',
-    before: ' || call.flags & FLAG.repeated) return Infinity',
+    before: " || call.effect !== 'none') return Infinity",
     after: ') return Infinity',
     test: 'test/entities/host/admission.slow.test.ts',
   },
@@ -29,8 +29,8 @@ export const BUGS = {
   // A dismissed task still counts as running in its group.
   'group-keeps-count': {
     file: 'lib/entities/tasks/owner/function-worker.ts',
-    before: '    this.uncount = void this.uncount?.()\n    this.freeRoom()',
-    after: '    this.freeRoom()',
+    before: '    this.uncount = void this.uncount?.(!isFenced && namesRunner(this.claim.run))\n',
+    after: '',
     test: 'test/entities/tasks/owner/task-groups.test.ts',
   },
   // The last frame that a lost link has sent is reported as certainly not delivered.
@@ -78,8 +78,8 @@ export const BUGS = {
   // A nested run changes a slot's state after the state has been serialised for a handoff.
   'run-after-release': {
     file: 'lib/cluster/rings/slots/slot-admission-gate.ts',
-    before: 'this.opening > 0 || this.packed',
-    after: 'this.opening > 0',
+    before: 'this.awaitingIdle || this.packed',
+    after: 'this.awaitingIdle',
     test: 'test/cluster/rings/slots/state-hooks.slow.test.ts',
     invariant: 'no run to start after the state has been serialised',
   },
@@ -112,8 +112,9 @@ export const BUGS = {
 /** Returns the bug in the form that test/typescript-hooks.mjs expects in the variable MUTANT. */
 export function mutantOf(name) {
   const { file, before, after } = BUGS[name]
-  const start = readFileSync(file, 'utf8').indexOf(before)
-  if (start < 0)
+  const code = readFileSync(file, 'utf8')
+  const start = code.indexOf(before)
+  if (start < 0 || start !== code.lastIndexOf(before))
     throw new Error(`the code of "${name}" has changed; update test/mutate/bug-list.js`)
   return { file, start, length: before.length, text: after }
 }

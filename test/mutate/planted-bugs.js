@@ -1,8 +1,8 @@
-// Plausible bugs that the quick tests must notice: `node test/mutate/planted-bugs.js [NAME...]`. Each bug
-// is applied while the source is loaded, so no file changes. Exits with 1 if a bug passes its test, or if
-// the bug names an invariant and fails elsewhere.
+// Plausible bugs that the tests must notice: `node test/mutate/planted-bugs.js [NAME...]`. Each bug
+// is applied while the source is loaded, so no file changes. Exits with 1 unless every bug is detected.
 import { spawnSync } from 'node:child_process'
 import { BUGS, mutantOf } from './bug-list.js'
+import { verdictOn } from './verdict.js'
 
 const names = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(BUGS)
 const unknown = names.find((name) => !Object.hasOwn(BUGS, name))
@@ -11,31 +11,20 @@ if (unknown !== undefined) {
   process.exit(64)
 }
 
-/** Returns the title of the first failed assertion, or undefined if the test passes. */
-function firstFailure(test, mutant) {
-  const env = { ...process.env, TAP_BAIL: '1', ...(mutant && { MUTANT: JSON.stringify(mutant) }) }
+function runTest(test, mutant) {
+  const env = { TAP_TIMEOUT: '600', ...process.env, TAP_BAIL: '1', MUTANT: JSON.stringify(mutant) }
+  // The form of the test that CI runs must detect the bug.
+  delete env.TEST_ROUNDS
   const args = ['--import=./test/typescript.mjs', test]
-  const { status, stdout } = spawnSync(process.execPath, args, { env, encoding: 'utf8' })
-  return /^ *not ok \d+ - (.*)/m.exec(stdout)?.[1] ?? (status === 0 ? undefined : 'a crash')
+  return spawnSync(process.execPath, args, { env, encoding: 'utf8', maxBuffer: Infinity })
 }
 
 const controls = new Map()
-
-/** Returns whether a bug is noticed as it should be, and the failure or the problem. */
-function verdictOn(name) {
-  const { test, invariant } = BUGS[name]
-  if (!controls.has(test)) controls.set(test, firstFailure(test))
-  const control = controls.get(test)
-  if (control !== undefined) return [false, `${test} fails without the bug: ${control}`]
-  const failure = firstFailure(test, mutantOf(name))
-  if (failure === undefined) return [false, `${test} passes`]
-  if (invariant !== undefined && !failure.includes(`is violated: expected ${invariant}`))
-    return [false, `${test} fails elsewhere than at the invariant: ${failure}`]
-  return [true, failure]
-}
-
 for (const name of names) {
-  const [isNoticed, text] = verdictOn(name)
-  console.log(`${isNoticed ? 'ok    ' : 'not ok'}  ${name}: ${text}`)
-  if (!isNoticed) process.exitCode = 1
+  const bug = BUGS[name]
+  if (!controls.has(bug.test)) controls.set(bug.test, runTest(bug.test))
+  const planted = runTest(bug.test, mutantOf(name))
+  const [isDetected, text] = verdictOn(bug, controls.get(bug.test), planted)
+  console.log(`${isDetected ? 'ok    ' : 'not ok'}  ${name}: ${text}`)
+  if (!isDetected) process.exitCode = 1
 }
