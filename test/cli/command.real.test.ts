@@ -56,7 +56,7 @@ t.test('The gyre command', async (t) => {
     t.ok(told.lines.length <= 14)
     t.match(told.lines.join('\n'), /suspected: (first|third)/)
     const json = await ask('--json')
-    t.match(JSON.parse(json.lines[0]), { id: 'first', state: 'alive', events: [] })
+    t.match(JSON.parse(json.lines[0]), { id: 'first', state: 'alive', events: { length: 0 } })
     t.match(await ask('nobody'), {
       code: 1,
       lines: [/^member "nobody" is unknown; run 'gyre status'/],
@@ -74,7 +74,11 @@ t.test('The gyre command', async (t) => {
       return driver.node.schedule(now)
     })
     const slow = await call(...only, '--key-file', join(dir, 'key'))
-    t.match(slow, { code: 0, lines: [/^only is alive and reports that it is slow/], errors: [] })
+    t.match(slow, {
+      code: 0,
+      lines: [/^only is alive and reports that it is slow/],
+      errors: { length: 0 },
+    })
     chmodSync(join(dir, 'key'), 0o644)
     const open = await call(...only, '--key-file', join(dir, 'key'))
     t.match(open, { code: 0, errors: [/^\S+ is world-readable \(mode 644\); run: chmod 600 \S+$/] })

@@ -81,7 +81,7 @@ t.test('gyre keygen writes the key to a new file that only its owner can read', 
     errors: [/can read the file: denied/],
   })
   writeFileSync(path('icacls'), `#!/bin/sh\necho "$@" > ${path('rights')}\n`, { mode: 0o755 })
-  t.match(await onWindows(() => call('keygen', path('closed'))), { code: 0, errors: [] })
+  t.match(await onWindows(() => call('keygen', path('closed'))), { code: 0, errors: { length: 0 } })
   t.equal(
     readFileSync(path('rights'), 'utf8'),
     `${path('closed')} /inheritance:r /grant:r *S-1-3-4:F\n`,

@@ -299,9 +299,17 @@ t.test(
       await world.sleep(1_000)
       const figures = await read('counters')
       t.match(figures, { silent: [third.id], members: { length: 2 } })
-      t.match(figures.members[1], { member: second.id, counters: { calls: 1 }, troubles: [] })
+      t.match(figures.members[1], {
+        member: second.id,
+        counters: { calls: 1 },
+        troubles: { length: 0 },
+      })
       members.openOn(0, 'others', Counter)
-      t.match(await read('others'), { members: [{ troubles: [] }] }, 'a type that has just opened')
+      t.match(
+        await read('others'),
+        { members: [{ troubles: { length: 0 } }] },
+        'a type that has just opened',
+      )
     })
   },
 )

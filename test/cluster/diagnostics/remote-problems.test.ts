@@ -29,7 +29,7 @@ t.test('a problem that several members broadcast is listed once, until it expire
   await simulate({ nodes: 3, seed: 1 }, async (world) => {
     const [a, b, c] = await world.joinAll()
     await announce(world, a, REPORT)
-    t.match(c.status().troubles, [{ ...PROBLEM, ring: 'carts', members: [] }])
+    t.match(c.status().troubles, [{ ...PROBLEM, ring: 'carts', members: { length: 0 } }])
     t.same(ringsOf(a), [], "the sender's own status is more recent than its broadcast")
     await announce(world, b, REPORT)
     await announce(world, b, { ...REPORT, name: 'games' })

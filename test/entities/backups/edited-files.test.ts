@@ -53,7 +53,10 @@ t.test('a reformatted file is imported, and its checksum still holds', async (t)
   for (const content of [indented, escaped, Buffer.from(`\ufeff${FIXTURE}`, 'utf16le').swap16()]) {
     t.strictSame(await importFile(content), [WRITES])
   }
-  t.match(await importFile(indented.replace('tea', 'tee')), [[], /changed since the export/])
+  t.match(await importFile(indented.replace('tea', 'tee')), [
+    { length: 0 },
+    /changed since the export/,
+  ])
 })
 
 t.test(

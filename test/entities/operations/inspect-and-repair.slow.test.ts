@@ -207,7 +207,7 @@ t.test('a stuck turn delays neither inspect nor a repair, and is then repeated',
     await sleep(1_000)
     world.isHanging = false
     const startedAt = Date.now()
-    t.match(await logs.inspect(key), { state: { lines: [] } })
+    t.match(await logs.inspect(key), { state: { lines: { length: 0 } } })
     await logs.repair(key, { action: 'replace', state: { lines: ['repaired'] } })
     t.same(await stuck, ['repaired', 'stuck'])
     t.ok(Date.now() - startedAt < 1_000)

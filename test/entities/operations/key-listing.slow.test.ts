@@ -53,7 +53,7 @@ t.test('a listing reads only as far as its consumer, and responds while it searc
 
     store.before = () => world.sleep(400)
     const page = await runOperation(clusters[0], 'carts', 'keys', { prefix: 'rare' })
-    t.match(page, { keys: [], cursor: String })
+    t.match(page, { keys: { length: 0 }, cursor: String })
   })
 })
 

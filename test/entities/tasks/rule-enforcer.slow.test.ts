@@ -24,7 +24,7 @@ for (const isInMemory of [false, true]) {
       await depot.submit('ann', 30)
       const result = await tasks.pause({ group: 'ann', reason: 'an outage' })
       const pausedAt = world.now
-      t.has(result, { isChanged: true, unconfirmed: [] })
+      t.has(result, { isChanged: true, unconfirmed: { length: 0 } })
       t.has(result.rules, [
         { paused: true, reason: 'an outage', runningTasks: 6, waitingTasks: 24 },
       ])

@@ -62,7 +62,7 @@ t.test('filling commits nothing until a method changes the state', async (t) => 
     const data = '{"format":1,"version":1,"receipts":[],"state":{"count":3}}'
     await members.put('devices', 'a', data)
     const [devices] = await members.open('devices', Device, { fillMissingFields })
-    t.match(await devices.get('a').read(), { count: 3, tags: [] })
+    t.match(await devices.get('a').read(), { count: 3, tags: { length: 0 } })
     t.same([members.writes, (await members.row('devices', 'a'))?.data], [0, data])
     await devices.get('a').tag('new')
     t.match(await devices.inspect('a'), { version: 1, state: { count: 3, tags: ['new'] } })

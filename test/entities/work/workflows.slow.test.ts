@@ -414,7 +414,7 @@ t.test('a failing alarm is rolled back and retried with backoff', async (t) => {
     // The jitter adds up to a quarter to the delays of 1, 2 and 4 seconds.
     t.match(times.join(), /^0,1,3,[78]$/)
     t.same(await nodes.get('a').read(), ['alarm'])
-    t.match(members.faults, [{ message: /will be retried: not yet/ }, {}, { code: 'DEADLINE' }])
+    t.match(members.faults, [{ message: /will be retried: not yet/ }, Object, { code: 'DEADLINE' }])
   })
 })
 

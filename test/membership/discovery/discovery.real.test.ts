@@ -49,7 +49,10 @@ t.test('A seed file', async (t) => {
   t.test('has one seed per line, and invalid lines are reported and skipped', async (t) => {
     const path = pathTo(directory(t), 'seeds')
     const missing = await fileSeeds(path).find()
-    t.match(missing, { endpoints: [], failures: [{ code: 'SEEDS_UNREADABLE', message: /ENOENT/ }] })
+    t.match(missing, {
+      endpoints: { length: 0 },
+      failures: [{ code: 'SEEDS_UNREADABLE', message: /ENOENT/ }],
+    })
     writeFileSync(path, '# ours\n127.0.0.1:1\n\n  127.0.0.1:2  \nhttp://a\n')
     const { endpoints, failures } = await fileSeeds(path).find()
     t.same(endpoints, ['127.0.0.1:1', '127.0.0.1:2'])
@@ -157,14 +160,14 @@ t.test('seeds are resolved from DNS SRV records', async (t) => {
   t.same(failures, [])
   const none = await srvSeeds('_other._udp.example.org', Local).find()
   t.match(none, {
-    endpoints: [],
+    endpoints: { length: 0 },
     failures: [{ code: 'SEED_UNRESOLVED', message: /srv:_other.*ENOTFOUND/ }],
   })
   // An SRV record with port 0 means that the service is unavailable, just like a record with the
   // target `.`.
   const off = await srvSeeds('_gyre._udp.example.org', await nameServer(t, 0)).find()
   t.match(off, {
-    endpoints: [],
+    endpoints: { length: 0 },
     failures: [{ message: /the SRV records do not list any available targets/ }],
   })
   t.throws(() => seedsOf(['srv:a b']), { code: 'BAD_ENDPOINT', message: /srv:a b/ })

@@ -158,7 +158,7 @@ t.test('each check reports a deliberately caused violation', async (t) => {
 t.test('a large simulation passes with the expensive checks skipped', async (t) => {
   const leave: Plan['faults'] = [{ kind: 'leave', atMs: 500, nodes: [3] }]
   const plan: Plan = { ...EMPTY_PLAN, nodes: 260, durationMs: 2_000, faults: leave }
-  t.match(run(plan, 1), { verdict: 'pass', met: [] })
+  t.match(run(plan, 1), { verdict: 'pass', met: { length: 0 } })
 })
 
 t.test('S16 detects a merge rule that depends on the order of updates', async (t) => {

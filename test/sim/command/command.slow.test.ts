@@ -57,7 +57,7 @@ t.test('run prints the result of a scenario or an experiment', async (t) => {
   t.match(json, {
     plan: { name: 'leave' },
     verdict: 'pass',
-    violations: [],
+    violations: { length: 0 },
     hash: /^[0-9a-f]{16}$/,
   })
   t.same((await call(['run', 'leave', '--quiet'])).out, [])
@@ -122,7 +122,7 @@ t.test('a failed run prints a token that can be replayed and shrunk', async (t) 
   const innocent = { ...decoded, plan: { ...decoded.plan, plant: undefined } }
   const { hash } = run(innocent.plan, decoded.seed)
   const passing = await call(['replay', other.encodeToken({ ...innocent, hash })])
-  t.match(passing, { code: 0, out: [] })
+  t.equal(passing.code, 0)
   t.match(passing.out.at(-1), /S5 did not fail/)
   t.equal((await call(['shrink', other.encodeToken({ ...innocent, hash })])).code, 2)
 })

@@ -20,7 +20,7 @@ t.test('every member can look up owners, but only members with the role own slot
     await world.until(() => jobs[1].owner('a')?.member.id === 'node-0', 5_000)
     t.same(jobs[1].owned, [])
     t.equal(jobs[0].owned.length, 16)
-    t.match(worker.member('node-1'), { zone: 'a', host: 'h', weight: 2, roles: [] })
+    t.match(worker.member('node-1'), { zone: 'a', host: 'h', weight: 2, roles: { length: 0 } })
     t.match(web.member('node-0'), { roles: ['worker'], rings: [{ name: 'jobs', leaving: false }] })
   })
 })

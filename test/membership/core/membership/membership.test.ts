@@ -216,7 +216,7 @@ t.test('refuting accusations', async (t) => {
     const rig = new Rig().start('b')
     rig.take()
     rig.receive('a', { ping: { sequence: 7, target: Buffer.from('a') } })
-    t.match(rig.of('ack'), [{ packet: { ack: { sequence: 7 }, updates: [] } }])
+    t.match(rig.of('ack'), [{ packet: { ack: { sequence: 7 }, updates: { length: 0 } } }])
   })
 
   t.test(
