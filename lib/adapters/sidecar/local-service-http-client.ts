@@ -1,6 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { buildConnector, type Dispatcher, Pool, request as ask } from 'undici/index.js'
+import { DEFAULT_DRAIN_MS } from '../../base/drain-timeout.js'
 import type { SlotContext } from '../../index.js'
 import {
   RESPONSE_LIMITS,
@@ -22,8 +23,6 @@ const CONNECT_MS = 1_000
  * health check always expires first.
  */
 const HEALTH_CONNECT_MS = 3_600_000
-/** Timeout for a slot hook. It equals the default of the ring's `drainMs` option. */
-const SLOT_HOOK_TIMEOUT_MS = 10_000
 /**
  * Maximum number of concurrent slot hook calls, because small servers refuse bursts of new
  * connections.
@@ -99,15 +98,21 @@ export class LocalServiceHttpClient {
    */
   private isSilent = false
   private readonly listeners: ServiceListeners
+  private readonly hookTimeoutMs: number
 
-  /** `url` has the form `http://HOST:PORT` or `unix:/PATH`. */
-  constructor(url: string, listeners: ServiceListeners = {}) {
+  /** `url` has the form `http://HOST:PORT` or `unix:/PATH`. `hookTimeoutMs` is the ring's `drainMs`. */
+  constructor(
+    url: string,
+    listeners: ServiceListeners = {},
+    hookTimeoutMs: number = DEFAULT_DRAIN_MS,
+  ) {
+    this.hookTimeoutMs = hookTimeoutMs
     this.listeners = listeners
     const isUnix = url.startsWith(UNIX)
     this.socketPath = isUnix ? url.slice(UNIX.length) : undefined
     this.url = isUnix ? 'http://localhost' : new URL(url).origin
     this.pool = this.newPool()
-    this.hookPool = this.newPool(SLOT_HOOK_TIMEOUT_MS, MAX_CONCURRENT_HOOKS)
+    this.hookPool = this.newPool(this.hookTimeoutMs, MAX_CONCURRENT_HOOKS)
     // A full accept queue means that the service is busy, not dead, so health checks keep waiting
     // to connect.
     this.healthPool = this.newPool(HEALTH_CONNECT_MS)
@@ -186,7 +191,7 @@ export class LocalServiceHttpClient {
         url,
         this.hookPool,
         asked,
-        this.isUnhealthy ? CONNECT_MS : SLOT_HOOK_TIMEOUT_MS,
+        this.isUnhealthy ? CONNECT_MS : this.hookTimeoutMs,
       )
     } catch (error) {
       if (!this.isUnhealthy) throw error
@@ -228,7 +233,7 @@ export class LocalServiceHttpClient {
     void this.pool.destroy()
     void this.hookPool.destroy()
     this.pool = this.newPool()
-    this.hookPool = this.newPool(SLOT_HOOK_TIMEOUT_MS, MAX_CONCURRENT_HOOKS)
+    this.hookPool = this.newPool(this.hookTimeoutMs, MAX_CONCURRENT_HOOKS)
   }
 
   close(): void {
