@@ -12,6 +12,7 @@ export interface MemberStatus {
   /** The rings that the member takes part in. With `host: false`, a type's ring is absent. */
   readonly rings?: readonly string[]
   readonly withdrawnFrom?: readonly string[]
+  readonly leavingFrom?: readonly string[]
   readonly rttMs?: number
   readonly accusers: readonly string[]
 }
@@ -27,6 +28,8 @@ export interface RingStatus {
   /** The workers of `eachKey` on the reporting member. Absent unless that member has called `eachKey`. */
   readonly runningKeys?: number
   readonly hasKeyList?: boolean
+  readonly slowHandlerMs?: number
+  readonly hasAbortedRuns?: boolean
 }
 
 interface RingShare {
@@ -165,6 +168,10 @@ export function messageOf({ message, sentence }: Trouble): string {
 
 export function isWithdrawn({ withdrawnFrom = [] }: MemberStatus): boolean {
   return withdrawnFrom.length > 0
+}
+
+export function isLeaving({ leavingFrom = [] }: MemberStatus): boolean {
+  return leavingFrom.length > 0
 }
 
 export function isLive({ state }: MemberStatus): boolean {

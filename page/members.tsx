@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks'
 import type { ActionRequest } from './actions.tsx'
-import { compare, isLive, isWithdrawn, read, formatDuration } from './data.ts'
+import { compare, isLeaving, isLive, isWithdrawn, read, formatDuration } from './data.ts'
 import type { MemberStatus, Pages, RingStatus, Status } from './data.ts'
 import { Id, Ids } from './id.tsx'
 import type { RingKeys } from './running-keys.ts'
@@ -86,7 +86,8 @@ export function columnOf(
   const owned = new Map(known.map((one) => [one.id, isLoad ? 100 * (one.load ?? 0) : one.owned]))
   const weights = [...owned.keys()].flatMap((id) => {
     const member = byId.get(id)
-    return member && isLive(member) ? [[id, member.weight] as const] : []
+    const isStaying = member && isLive(member) && !member.leavingFrom?.includes(ring.name)
+    return isStaying ? [[id, member.weight] as const] : []
   })
   const all = weights.reduce((sum, [, weight]) => sum + weight, 0) || 1
   const fair = new Map(
@@ -130,7 +131,7 @@ interface RowProps extends Pick<MembersProps, 'keys' | 'pages' | 'act'> {
 }
 
 function isIdle(member: MemberStatus): boolean {
-  return (isLive(member) && member.weight === 0) || isWithdrawn(member)
+  return (isLive(member) && member.weight === 0) || isWithdrawn(member) || isLeaving(member)
 }
 
 function stateOf(member: MemberStatus): string {
@@ -139,6 +140,7 @@ function stateOf(member: MemberStatus): string {
   const traits = [
     weight === 0 ? 'drained' : 'alive',
     isWithdrawn(member) && 'withdrawn',
+    isLeaving(member) && 'leaving',
     degraded && 'slow',
     weight !== 0 && weight !== 1 && `weight ${weight}`,
     // Omit the duration for an idle member, because `sinceMs` measures how long the member has

@@ -79,6 +79,24 @@ function SoleOwner({ ring }: { readonly ring: RingStatus }) {
   ) : null
 }
 
+function SlowHandlerNote({
+  ring: { slowHandlerMs, hasAbortedRuns },
+}: {
+  readonly ring: RingStatus
+}) {
+  if (slowHandlerMs === undefined && !hasAbortedRuns) return null
+  const finding =
+    slowHandlerMs === undefined
+      ? 'A handoff has aborted a slow handler or run on this member.'
+      : `A handler has taken ${slowHandlerMs} ms on this member, which is longer than a handoff waits.`
+  return (
+    <p role="note">
+      {finding} To let such code finish in a deploy, set or raise the ring's <code>slowestMs</code>{' '}
+      option (<code>--slowest</code> for a sidecar).
+    </p>
+  )
+}
+
 export function Rings({ status: { members, rings, troubles } }: { readonly status: Status }) {
   return (
     <>
@@ -126,6 +144,7 @@ export function Rings({ status: { members, rings, troubles } }: { readonly statu
                   </p>
                 ),
             )}
+            <SlowHandlerNote ring={ring} />
             {ring.withoutBalance && (
               <p>
                 The ring does not balance its load, because the option is off on{' '}

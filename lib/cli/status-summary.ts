@@ -16,6 +16,8 @@ export interface StatusSummary {
     readonly unowned: number
     readonly runningKeys?: number | undefined
     readonly hasKeyList?: boolean | undefined
+    readonly slowHandlerMs?: number | undefined
+    readonly hasAbortedRuns?: boolean | undefined
   }[]
   readonly adapters: readonly AdapterStatus[]
   readonly idle: ClusterStatus['idle']
@@ -34,9 +36,10 @@ export function ownedOf({
   id,
   rings,
 }: Pick<ClusterStatus, 'id' | 'rings'>): StatusSummary['owned'] {
-  return rings.map(({ name, slots, shares, unowned, runningKeys, hasKeyList }) => {
+  return rings.map(({ name, slots, shares, unowned, ...ring }) => {
+    const { runningKeys, hasKeyList, slowHandlerMs, hasAbortedRuns } = ring
     const own = shares.find((share) => share.id === id)?.owned ?? 0
-    return { name, slots, unowned, own, runningKeys, hasKeyList }
+    return { name, slots, unowned, own, runningKeys, hasKeyList, slowHandlerMs, hasAbortedRuns }
   })
 }
 

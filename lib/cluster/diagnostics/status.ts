@@ -44,6 +44,8 @@ export interface MemberStatus {
    * in `idle`. Absent if there is no such ring.
    */
   readonly withdrawnFrom?: readonly string[] | undefined
+  /** The rings that a live member has started to leave. Absent if there is no such ring. */
+  readonly leavingFrom?: readonly string[] | undefined
   /**
    * The most recent direct round-trip time in milliseconds, or undefined if there is no recent
    * measurement.
@@ -180,7 +182,9 @@ export function statusOf(deps: StatusDeps): Omit<ClusterStatus, 'troubles'> {
   const members = [...roster.live(), ...departed].map((member): MemberStatus => {
     const { id, endpoint, state, incarnation, degraded, weight, zone, host, roles } = member
     const memberIndex = node.table.findId(id)
-    const withdrawn = isLiveMember(member) ? member.rings.filter(({ hanging }) => hanging) : []
+    const parts = isLiveMember(member) ? member.rings : []
+    const withdrawnFrom = parts.filter(({ hanging }) => hanging).map(({ name }) => name)
+    const leavingFrom = parts.filter(({ leaving }) => leaving).map(({ name }) => name)
     const status = {
       id,
       endpoint,
@@ -196,8 +200,11 @@ export function statusOf(deps: StatusDeps): Omit<ClusterStatus, 'troubles'> {
       rttMs: roundTrips.get(memberIndex),
       accusers: accusersOf(driver, member, memberIndex),
     }
-    if (withdrawn.length === 0) return status
-    return Object.assign(status, { withdrawnFrom: withdrawn.map(({ name }) => name) })
+    return Object.assign(
+      status,
+      withdrawnFrom.length > 0 && { withdrawnFrom },
+      leavingFrom.length > 0 && { leavingFrom },
+    )
   })
   const viewHash = [node.viewHigh, node.viewLow].map((part) => {
     return (part >>> 0).toString(16).padStart(8, '0')
@@ -306,7 +313,9 @@ export function encodeStatus(status: ClusterStatus): Uint8Array {
 function hasValidIdleFields({ idle = [], members }: ClusterStatus): boolean {
   return (
     matchesTemplate(idle, [{ reason: '', message: '', rings: [''] }]) &&
-    members.every(({ withdrawnFrom = [] }) => matchesTemplate(withdrawnFrom, ['']))
+    members.every(({ withdrawnFrom = [], leavingFrom = [] }) => {
+      return matchesTemplate([withdrawnFrom, leavingFrom], [['']])
+    })
   )
 }
 
