@@ -62,7 +62,7 @@ export class StatefulMember {
 
   /** The ring's internal state transfer object, exposed so that tests can inspect it. */
   get exchange(): any {
-    return (this.ring as any).ringInstance.exchange
+    return (this.ring as any).ringInstance.transferEndpoint
   }
 }
 

@@ -140,10 +140,10 @@ export class SlotTaskExecutor {
   /** Like `runLeaf`, but creates promises only if the work must wait or is rejected. */
   enter(slot: number, run: LeafRun): void {
     const own = this.deps.owned.get(slot)
-    if (!own?.runs.isOpen || this.queues.lengthOf(slot) > 0 || !own.mayAct()) {
+    if (!own?.gate.isOpen || this.queues.lengthOf(slot) > 0 || !own.mayAct()) {
       return this.enterLater(slot, run)
     }
-    const end = own.runs.enter()
+    const end = own.gate.enter()
     try {
       run.start(own.currentContext, end)
     } catch (error) {
@@ -268,7 +268,7 @@ export class SlotTaskExecutor {
 
   private mustWait(slot: number, kind: Kind): boolean {
     const own = this.deps.owned.get(slot)
-    return own === undefined ? kind === 'request' && this.expected.has(slot) : !own.runs.isOpen
+    return own === undefined ? kind === 'request' && this.expected.has(slot) : !own.gate.isOpen
   }
 
   /**
@@ -296,17 +296,17 @@ export class SlotTaskExecutor {
     if (own?.mayAct() !== true) return Promise.reject(this.notOwner(slot))
     const { currentContext } = own
     const until = caller && currentContext.until(caller)
-    return own.runs.run(() => work(until ?? currentContext), kind === 'leaf', until, caller)
+    return own.gate.run(() => work(until ?? currentContext), kind === 'leaf', until, caller)
   }
 
   /** Arranges for a slot's queued work to be retried when the slot may have become available. */
   private watch(slot: number): void {
-    const runs = this.deps.owned.get(slot)?.runs
-    if (runs === undefined) return this.limitArrivalWait(slot)
-    if (this.watched.has(runs)) return
-    this.watched.add(runs)
-    void runs.change().then(() => {
-      this.watched.delete(runs)
+    const gate = this.deps.owned.get(slot)?.gate
+    if (gate === undefined) return this.limitArrivalWait(slot)
+    if (this.watched.has(gate)) return
+    this.watched.add(gate)
+    void gate.change().then(() => {
+      this.watched.delete(gate)
       return this.queues.flush(slot)
     })
   }

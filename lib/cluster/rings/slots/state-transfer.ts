@@ -53,7 +53,7 @@ interface Custody {
 interface StateTransferDeps {
   readonly runtime: Runtime
   readonly faults: SlotFaultReporter
-  readonly exchange: StateTransferEndpoint
+  readonly transferEndpoint: StateTransferEndpoint
   /** Name of the ring. */
   readonly name: string
   readonly drainMs: number
@@ -93,7 +93,7 @@ export class StateTransfer {
 
   constructor(deps: StateTransferDeps) {
     const { runtime, faults, drainMs } = deps
-    const { unpacking } = deps.exchange.receiver
+    const { unpacking } = deps.transferEndpoint.receiver
     this.deps = deps
     this.calls = new StateHookRunner(runtime, faults, unpacking, drainMs)
   }
@@ -107,7 +107,7 @@ export class StateTransfer {
    * @throws GyreError `BAD_OPTION`
    */
   carry(hooks: StateTransferHooks): () => void {
-    const { exchange } = this.deps
+    const { transferEndpoint } = this.deps
     if (this.registeredHooks !== undefined) {
       throw badOption(
         `ring "${this.deps.name}" already has state transfer hooks; remove them before calling carry() again`,
@@ -115,11 +115,11 @@ export class StateTransfer {
     }
     const registered = this.calls.register(hooks)
     this.registeredHooks = registered
-    exchange.acceptStates()
+    transferEndpoint.acceptStates()
     return () => {
       if (this.registeredHooks !== registered) return
       this.registeredHooks = undefined
-      exchange.refuseStates()
+      transferEndpoint.refuseStates()
     }
   }
 
@@ -145,7 +145,7 @@ export class StateTransfer {
     reason: Reason,
     after: (slot: number) => Promise<unknown> | undefined,
   ): Promise<void>[] | undefined {
-    const { receiver } = this.deps.exchange
+    const { receiver } = this.deps.transferEndpoint
     if (reason === 'kept') {
       const isTracked = this.hasHooks || slots.some((slot) => this.custody.has(slot))
       return isTracked ? records().map((own) => this.adopt(own, after(own.slot))) : undefined
@@ -186,7 +186,7 @@ export class StateTransfer {
    * received the slots in an earlier handoff or owned them before a restart.
    */
   takeOver(slots: readonly number[], isClaimed: boolean): void {
-    const { receiver } = this.deps.exchange
+    const { receiver } = this.deps.transferEndpoint
     const lost = slots.filter((slot) => !isClaimed || receiver.senderOf(slot) === undefined)
     // The sender may have cancelled its handoff and continued working, so the received state may be
     // stale.
@@ -218,7 +218,7 @@ export class StateTransfer {
       // state left for the `release` hook to serialise.
       if (custody.isSaved) custody.holder = undefined
       custody.isSaved = false
-      if (custody.transfer !== undefined) this.deps.exchange.sender.cancel(custody.transfer)
+      if (custody.transfer !== undefined) this.deps.transferEndpoint.sender.cancel(custody.transfer)
       custody.transfer = undefined
       if (!this.hasHooks || custody.holder === this.registeredHooks) return
       await this.pack(own, custody)
@@ -236,10 +236,10 @@ export class StateTransfer {
    * later, by `release`.
    */
   async send(own: OwnedSlot, transfer: OutgoingStateTransfer): Promise<void> {
-    DEV: invariant(own.runs.isPacked, 'all runs to be blocked before a state is sent')
+    DEV: invariant(own.gate.isPacked, 'all runs to be blocked before a state is sent')
     const custody = this.custody.get(own.slot)
     // The hooks were registered during this handoff, so the handoff will be restarted.
-    if (custody === undefined) return this.deps.exchange.sender.cancel(transfer)
+    if (custody === undefined) return this.deps.transferEndpoint.sender.cancel(transfer)
     await this.inOrder(own.slot, async () => {
       DEV: invariant(
         custody.transfer === undefined,
@@ -247,7 +247,10 @@ export class StateTransfer {
       )
       await this.pack(own, custody)
       transfer.state = custody.packed?.state
-      if (custody.packed !== undefined && !(await this.deps.exchange.sender.send(transfer))) {
+      if (
+        custody.packed !== undefined &&
+        !(await this.deps.transferEndpoint.sender.send(transfer))
+      ) {
         const why = `the state could not be sent to "${transfer.to}", which is unreachable or has not called ring.carry()`
         custody.failure = { why, cause: transfer.cause }
       }
@@ -261,7 +264,7 @@ export class StateTransfer {
   async invalidate(own: OwnedSlot): Promise<void> {
     // A slot that is already owned is not acquired, so nothing would collect the other owner's state
     // or free its capacity. That owner gets no receipt, and reports the loss.
-    this.deps.exchange.receiver.drop(own.slot)
+    this.deps.transferEndpoint.receiver.drop(own.slot)
     const custody = this.custody.get(own.slot)
     if (custody === undefined || this.registeredHooks?.hooks.invalidate === undefined) return
     await this.inOrder(own.slot, () => this.callInvalidate(own, custody))
@@ -290,7 +293,7 @@ export class StateTransfer {
    * were not transferred.
    */
   release(slots: readonly number[], reason: Reason): void {
-    const { exchange, faults } = this.deps
+    const { transferEndpoint, faults } = this.deps
     const losses = new Map<string, { slots: number[]; cause: unknown }>()
     for (const slot of slots) {
       const custody = this.custody.get(slot)
@@ -298,13 +301,13 @@ export class StateTransfer {
       this.takenOver.delete(slot)
       if (custody === undefined || custody.isSaved || this.isSilent) continue
       const { transfer, failure } = custody
-      if (transfer !== undefined && reason !== 'moved') exchange.sender.cancel(transfer)
+      if (transfer !== undefined && reason !== 'moved') transferEndpoint.sender.cancel(transfer)
       else if (transfer !== undefined && failure === undefined) {
         DEV: invariant(
           custody.packed !== undefined && custody.packed.state === transfer.state,
           'a slot to move with its latest state, unless the loss is reported',
         )
-        exchange.sender.retain(transfer)
+        transferEndpoint.sender.retain(transfer)
         continue
       }
       const why = failure?.why ?? LOSS_REASONS[reason]
@@ -329,7 +332,7 @@ export class StateTransfer {
    * `takeOver` has already discarded any state that may be stale.
    */
   private collectUnannounced(slot: number): Promise<ReceivedState> | undefined {
-    const { receiver } = this.deps.exchange
+    const { receiver } = this.deps.transferEndpoint
     const sender = receiver.senderOf(slot)
     return sender === undefined ? undefined : receiver.collect(sender, [slot])[0]
   }
@@ -391,7 +394,7 @@ export class StateTransfer {
       )
       await this.unpack(own, custody)
     })
-    return own.runs.open(step)
+    return own.gate.open(step)
   }
 
   private async callInvalidate(own: OwnedSlot, custody: Custody): Promise<void> {

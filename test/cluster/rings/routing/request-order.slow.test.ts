@@ -146,8 +146,8 @@ t.test(
       cluster.on('fault', ({ message }) => void faults.push(message))
       ring.handle('do', () => {})
       const { opened, open } = gate()
-      const { ownSlots } = (ring as unknown as { ringInstance: RingInstance }).ringInstance
-      void ownSlots.of([ring.slotOf('ann')])[0].runs.open(opened)
+      const { ownedSlots } = (ring as unknown as { ringInstance: RingInstance }).ringInstance
+      void ownedSlots.of([ring.slotOf('ann')])[0].gate.open(opened)
       const nested = (): Promise<void> => ring.run('ann', () => {})
       const waiting = upTo(4_097).map((i) => ring.run('ann', nested, { exclusive: i < 2 }))
       const rejected = ring.forward('do', 'ann', NOTHING, { timeoutMs: 300 })
@@ -163,12 +163,13 @@ t.test('requests wait at most a second for a handoff that does not arrive', asyn
   await withRings(2, {}, async (world, _clusters, rings) => {
     const [key] = keysOf(rings[0], 'node-1', 1)
     const slot = rings[0].slotOf(key)
-    const { runner } = (rings[0] as unknown as { ringInstance: RingInstance }).ringInstance.ownSlots
-    runner.expect([slot])
+    const { executor } = (rings[0] as unknown as { ringInstance: RingInstance }).ringInstance
+      .ownedSlots
+    executor.expect([slot])
     const startedAt = world.now
-    const calls = upTo(2).map(() => outcomeOf(runner.serveLocal(slot, () => {}, {})))
+    const calls = upTo(2).map(() => outcomeOf(executor.serveLocal(slot, () => {}, {})))
     const gone = { signal: AbortSignal.abort() }
-    t.equal(await outcomeOf(Promise.resolve(runner.serve(slot, () => {}, gone))), 'ABORTED')
+    t.equal(await outcomeOf(Promise.resolve(executor.serve(slot, () => {}, gone))), 'ABORTED')
     t.same(await Promise.all(calls), ['NOT_OWNER', 'NOT_OWNER'])
     t.ok(Math.abs(world.now - startedAt - 1_000) < 10)
   })

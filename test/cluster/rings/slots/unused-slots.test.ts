@@ -6,7 +6,7 @@ import type { ClusterRing, Share } from '../../../../lib/index.js'
 import { withRings } from '../with-rings.js'
 
 function countRecords(ring: ClusterRing): number {
-  return (ring as unknown as { ringInstance: RingInstance }).ringInstance.ownSlots['owned'][
+  return (ring as unknown as { ringInstance: RingInstance }).ringInstance.ownedSlots['owned'][
     'records'
   ].size
 }
