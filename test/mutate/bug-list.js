@@ -78,7 +78,7 @@ export const BUGS = {
   // A nested run changes a slot's state after the state has been serialised for a handoff.
   'run-after-release': {
     file: 'lib/cluster/rings/slots/slot-admission-gate.ts',
-    before: 'this.awaitingIdle || this.packed',
+    before: 'this.awaitingIdle || this.isPacked',
     after: 'this.awaitingIdle',
     test: 'test/cluster/rings/slots/state-hooks.slow.test.ts',
     invariant: 'no run to start after the state has been serialised',
@@ -86,7 +86,7 @@ export const BUGS = {
   // A handoff sends a slot's state while the slot still admits nested runs.
   'state-sent-while-open': {
     file: 'lib/cluster/rings/slots/slot-drainer.ts',
-    before: '    own.runs.pack()\n',
+    before: '    own.gate.pack()\n',
     after: '',
     test: 'test/cluster/rings/slots/cancelled-handoffs.slow.test.ts',
     invariant: 'all runs to be blocked before a state is sent',
