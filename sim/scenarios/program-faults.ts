@@ -111,7 +111,7 @@ export const PROGRAM_FAULTS: Readonly<Record<ProgramFault, FaultSpec>> = {
     },
   ),
   deploy: {
-    says: 'a rolling update starts; each process in turn receives SIGTERM, and SIGKILL after 30 s, and is replaced 1 s after its exit (only in `simulate`)',
+    says: 'a rolling update starts; each process in turn receives SIGTERM, and SIGKILL after `graceMs` (30 s), and is replaced 1 s after its exit (only in `simulate`)',
     about: 'nodes',
     lasts: false,
     takes: DEPLOY,

@@ -142,7 +142,7 @@ export class SlotChecks {
   }
 
   /** Listens to a cluster's `fault` events, and tracks its graceful shutdown. */
-  watchCluster(instance: UserProcess, cluster: Cluster, leaveMs: number): void {
+  watchCluster(instance: UserProcess, cluster: Cluster): void {
     const rings = new Map<string, RingCallbackMonitor>()
     const onFault = (fault: GyreError): void => {
       const { ring = '', slots = [] } = fault as { ring?: string; slots?: readonly number[] }
@@ -152,9 +152,12 @@ export class SlotChecks {
     TRUSTED_LISTENERS.add(onFault)
     cluster.on('fault', onFault)
     intercept(cluster, 'leave', (leave) => {
-      for (const { monitor } of this.membersOf(instance)) {
+      let leaveMs = 1
+      for (const { monitor, ring } of this.membersOf(instance)) {
         rings.set(monitor.ledger.name, monitor)
         monitor.isLeaving = true
+        // Only the ring knows the limit, because `slowestMs` raises its default.
+        leaveMs = ring?.peers.leaveMs ?? leaveMs
       }
       instance.after(leaveMs - 1, () => {
         if (this.membersOf(instance).length > 0) this.disturb()

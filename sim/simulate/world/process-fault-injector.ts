@@ -107,10 +107,11 @@ export class ProcessFaultInjector implements FaultyWorld, FaultablePrograms {
    */
   withdraw(index: number): void {
     const instance = this.world.processAt(index)
-    if (instance.entry !== undefined) {
+    if (instance.entry !== undefined || this.world.graceMs !== undefined) {
       instance.onEnd.add(() => this.scheduleRestart(index))
-      return void this.world.supervisor.stop(instance)
+      return this.deployer.stop(index)
     }
+    // Existing simulations of functions rely on a restart at a fixed time, which cuts a longer leave off.
     void runIn(instance, () => instance.cluster?.leave())
     this.scheduleRestart(index)
   }

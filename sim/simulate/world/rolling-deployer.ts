@@ -47,12 +47,19 @@ export class RollingDeployer {
         done()
       })
     })
+    this.stop(node)
+  }
+
+  /** Stops a process gracefully, and kills it at the end of its grace period. */
+  stop(node: number): void {
+    const { world } = this
+    const instance = world.processAt(node)
     if (instance.entry !== undefined) return void world.supervisor.stop(instance)
     // A function has no signal handler, so the simulator leaves the cluster on its behalf.
     const exitAfter = (ms: number): void =>
       world.at(world.now + ms, () => instance.alive && instance.kill())
     const exit = (): void => exitAfter(0)
     instance.when(() => void Promise.resolve(instance.cluster?.leave()).then(exit, exit))
-    exitAfter(GRACE_MS)
+    exitAfter(world.graceMs ?? GRACE_MS)
   }
 }

@@ -129,7 +129,7 @@ export const INCIDENTS: Readonly<Record<Exclude<ServiceIncident, MessageIncident
 
 /** Generates the faults of `swarm: { mix: 'service' }`, sorted by start time. */
 export function serviceFaults(options: SimulateOptions, seed: number): Fault[] {
-  const { nodes, swarm = {}, durationMs = DURATION_MS } = options
+  const { nodes, swarm = {}, durationMs = DURATION_MS, graceMs = GRACE_MS } = options
   // A process that exits because of the last fault must have time to restart before `healed()`.
   const marginMs = Math.floor(Math.min(RESTART_MS, durationMs / 4))
   const {
@@ -163,7 +163,7 @@ export function serviceFaults(options: SimulateOptions, seed: number): Fault[] {
     faults.push(...drawGlitches(seed, period, (name) => isAllowed(options, name)))
   }
   faults.sort((a, b) => a.atMs - b.atMs)
-  return swarm.without?.includes('outage') ? withoutOverlappingExits(faults) : faults
+  return swarm.without?.includes('outage') ? withoutOverlappingExits(faults, graceMs) : faults
 }
 
 /**
@@ -188,11 +188,11 @@ function isAllowed({ nodes, program, swarm }: SimulateOptions, name: string): bo
 }
 
 /** Drops each fault that could end a process before the previous one has restarted and recovered. */
-function withoutOverlappingExits(faults: readonly Fault[]): Fault[] {
+function withoutOverlappingExits(faults: readonly Fault[], graceMs: number): Fault[] {
   let recoveredMs = 0
   return faults.filter(({ kind, atMs, nodes = [], trigger, with: given }) => {
     const downMs =
-      kind === 'deploy' ? nodes.length * (GRACE_MS + REPLACE_MS + RECOVERY_MS) : given?.down
+      kind === 'deploy' ? nodes.length * (graceMs + REPLACE_MS + RECOVERY_MS) : given?.down
     if (downMs === undefined) return true
     if (atMs < recoveredMs) return false
     recoveredMs = atMs + (trigger?.withinMs ?? 0) + Number(downMs) + RECOVERY_MS

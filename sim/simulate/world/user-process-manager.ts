@@ -42,9 +42,6 @@ const SILENT_LOGGER = { info: nothing, warn: nothing, error: nothing }
 /** Maximum size of a UDP payload, in bytes. */
 const MAX_DATAGRAM_BYTES = 65_507
 
-/** The default of the cluster option `leaveMs`. */
-const LEAVE_MS = 25_000
-
 /** Cluster options that only make sense on a real network. A simulation ignores them. */
 const REAL_NETWORK_OPTIONS: ReadonlySet<string> = new Set([
   'advertise',
@@ -85,6 +82,8 @@ export abstract class UserProcessManager extends SafetyCheckAdapter {
   entries = 0
   /** @internal */
   hasHadPlannedFault = false
+  /** @internal The option of that name, if the simulation has set it. */
+  readonly graceMs: number | undefined
   /** @internal */
   readonly supervisor: EntrySupervisor = new EntrySupervisor(this)
   /** @internal */
@@ -105,9 +104,11 @@ export abstract class UserProcessManager extends SafetyCheckAdapter {
     readonly seed: number
     readonly profile?: ProfileName
     readonly network?: NetworkOptions
+    readonly graceMs?: number
   }) {
     super({ ...options, datagramBytes: MAX_DATAGRAM_BYTES })
     this.profile = options.profile
+    this.graceMs = options.graceMs
     this.rings = new OwnershipMonitor(this, (...found) => this.checks?.report(...found))
     for (let i = 0; i < this.nodes; i++) {
       const machine = new SimulatedMachine()
@@ -177,7 +178,7 @@ export abstract class UserProcessManager extends SafetyCheckAdapter {
     }
     instance.cluster = await runIn(instance, () => joinIn(surroundings, given))
     if (this.checks !== undefined) this.rings.watch(index, instance.cluster)
-    this.wrapCallbacks(instance, instance.cluster, options.leaveMs ?? LEAVE_MS)
+    this.wrapCallbacks(instance, instance.cluster)
     return instance.cluster
   }
 
@@ -226,7 +227,7 @@ export abstract class UserProcessManager extends SafetyCheckAdapter {
 
   /**
    * Stops a process that `node.exec` has started, as an orchestrator does: with SIGTERM, and with
-   * SIGKILL after 30 virtual seconds. Resolves with the exit code, which is 143 if the process has no
+   * SIGKILL after `graceMs` (30 s). Resolves with the exit code, which is 143 if the process has no
    * handler for SIGTERM, and 137 if it had to be killed. The process is not restarted.
    *
    * @example
@@ -422,9 +423,9 @@ export abstract class UserProcessManager extends SafetyCheckAdapter {
    * Wraps the user's callbacks for fault injection and for the checks. The checks form the outer
    * layer, so they observe the same behaviour as gyre does, including the injected faults.
    */
-  private wrapCallbacks(instance: UserProcess, cluster: Cluster, leaveMs: number): void {
+  private wrapCallbacks(instance: UserProcess, cluster: Cluster): void {
     const injector: CallbackFaultInjector | undefined = this.callbackFaults[instance.index]
-    this.slotChecks?.watchCluster(instance, cluster, leaveMs)
+    this.slotChecks?.watchCluster(instance, cluster)
     if (injector !== undefined) injectIntoCluster(cluster, injector)
     const wrapped = new WeakSet<ClusterRing>()
     intercept(cluster, 'ring', (open, ...args) => {
