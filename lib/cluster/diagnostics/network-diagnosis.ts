@@ -82,7 +82,7 @@ interface NetworkDiagnosisDeps {
     | 'clockWasSet'
   >
   readonly rings: Pick<RingRegistry, 'refusers'>
-  readonly joiner?: Pick<ClusterJoiner, 'remoteSeed'> | undefined
+  readonly joiner?: Pick<ClusterJoiner, 'remoteSeed' | 'foreignSeed'> | undefined
   readonly notifier: Pick<EventNotifier, 'fault' | 'hasFaultListener' | 'log'>
 }
 
@@ -220,6 +220,7 @@ export class NetworkDiagnosis {
   private diagnose(): NetworkFault[] {
     const others = this.deps.roster.live().filter(({ isSelf }) => !isSelf)
     const unusable = [...this.lostAddressFaults(), ...this.loopbackFaults()]
+    if (unusable.length === 0) unusable.push(...this.familyFaults())
     if (others.length === 0) return unusable
     // An unusable address also makes this member unreachable, so report only the root cause.
     const own = unusable.length > 0 ? unusable : this.localPortFaults(others)
@@ -301,6 +302,15 @@ export class NetworkDiagnosis {
     const sentence =
       `this member is on the loopback address ${this.endpoint}, but its seed ${seed} is on another host,` +
       ` which cannot reach that address; set bind (or --bind) to ${wildcard} or to a network address of this machine`
+    return [{ code: 'NOT_REACHED', member: this.deps.id, sentence }]
+  }
+
+  private familyFaults(): NetworkFault[] {
+    const seed = this.deps.joiner?.foreignSeed
+    if (seed === undefined) return []
+    const sentence =
+      `this member is on ${this.endpoint}, but the seed ${seed} uses the other address family;` +
+      ' set bind (or --bind) and the seeds so that all members use either IPv4 or IPv6'
     return [{ code: 'NOT_REACHED', member: this.deps.id, sentence }]
   }
 

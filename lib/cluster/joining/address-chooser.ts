@@ -138,6 +138,7 @@ export class AddressChooser {
     const candidates = inFamilies(ips, shared).filter((ip) => rankOf(ip) === ROUTABLE)
     const reaching = await this.reachingSeeds(candidates, remote, shared)
     if (reaching.length === 1) return reaching[0]
+    if (found.ownIp !== undefined && candidates.includes(found.ownIp)) return found.ownIp
     if (remote.length === 0 && !isIncomplete) {
       // A loopback seed with this member's port is the member itself, and says nothing about its
       // peers. On Debian, for example, the machine's own name resolves to 127.0.1.1.
@@ -175,6 +176,7 @@ export class AddressChooser {
     const found = await this.settings.discovery.find()
     const reaching = await this.reachingSeeds(candidates, found.endpoints, families)
     if (reaching.length === 1) return reaching[0]
+    if (found.ownIp !== undefined && candidates.includes(found.ownIp)) return found.ownIp
     // While a seed does not resolve, its address family is unknown. A member that guessed the family
     // could end up on a different one than the members that start later.
     const isIncomplete = found.failures.length > 0 && bestRank !== LOOPBACK

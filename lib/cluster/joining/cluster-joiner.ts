@@ -2,7 +2,13 @@ import { isLoopback, isWildcard, splitEndpoint } from '../../base/endpoint.js'
 import { GyreError } from '../../base/error.js'
 import type { SyncPolicy } from '../../membership/conversations/index.js'
 import type { Endpoint } from '../../membership/core/index.js'
-import { seedsOf, type Discovery, type Found, type Seed } from '../../membership/discovery/index.js'
+import {
+  seedsOf,
+  type Discovery,
+  type Found,
+  type Lookup,
+  type Seed,
+} from '../../membership/discovery/index.js'
 import { waitAtMost, type Runtime, type EventNotifier } from '../../runtime/index.js'
 import type { SwimNetworkAdapter } from '../driver/swim-network-adapter.js'
 import type { MemberRoster } from '../members/member-roster.js'
@@ -36,6 +42,8 @@ interface SilentSeed {
   readonly isFixed: boolean
   /** Whether an attempt to connect has finished. */
   readonly wasTried: boolean
+  /** Whether the seed comes from a registry, in which every running member keeps an entry. */
+  readonly isRegistered: boolean
 }
 
 interface ClusterJoinerDeps {
@@ -87,6 +95,8 @@ export class ClusterJoiner {
   private isLookupStale = false
   private quickRetries = 0
   private nextContactAt = -Infinity
+  private hasReportedRenewal = false
+  private hasReportedRejection = false
   private trying = false
   private stopped = false
   private cancelRetry: () => void = () => {}
@@ -275,6 +285,9 @@ export class ClusterJoiner {
   /** Contacts the seeds again after the discovery source has reported a change. */
   private async onSeedsChanged(): Promise<void> {
     if (this.stopped) return
+    const failure = this.renewalFailure
+    if (failure !== undefined && !this.hasReportedRenewal) this.deps.notifier.fault(failure)
+    this.hasReportedRenewal = failure !== undefined
     // A new lookup would only share the result of the lookup that is in flight.
     this.isLookupStale ||= this.lookupsInFlight > 0
     if (this.isAlone)
@@ -357,9 +370,24 @@ export class ClusterJoiner {
         isExplicit: explicit !== undefined,
       })
       return isAccepted
+    } catch (rejection) {
+      if (explicit === undefined) this.reportFirstRejection(seed, keyId, rejection)
+      throw rejection
     } finally {
       this.contacts.set(seed, isAccepted ? 'accepted' : isClosed ? 'closed' : 'failed')
     }
+  }
+
+  /**
+   * Members with the same wrong key find each other in a registry. Their joins succeed, so no attempt
+   * would report that the other members have rejected them.
+   */
+  private reportFirstRejection(seed: Endpoint, keyId: string | undefined, error: unknown): void {
+    const hasUntriedKeys =
+      this.isAlone && keyId !== this.deps.driver.transport.keyIds?.slice(1).at(-1)
+    if (this.hasReportedRejection || hasUntriedKeys || !this.registeredSeeds.includes(seed)) return
+    this.hasReportedRejection = true
+    this.deps.notifier.fault(error)
   }
 
   private async findSeeds(): Promise<Found> {
@@ -385,7 +413,7 @@ export class ClusterJoiner {
    * the snapshot are left out, because they are often obsolete after a restart of the whole cluster.
    */
   silentSeeds(): SilentSeed[] {
-    const { given, driver, roster } = this.deps
+    const { driver, roster } = this.deps
     const live = new Set(roster.live().map(({ endpoint }) => endpoint))
     const isSilent = (seed: Endpoint): boolean => {
       // `localhost` can resolve to an address family that this host has disabled.
@@ -393,16 +421,50 @@ export class ClusterJoiner {
       if (live.has(seed) || (isOtherFamily && isLoopback(seed))) return false
       return (this.contacts.get(seed) ?? 'failed') === 'failed'
     }
-    return (given.lookups?.() ?? []).flatMap(({ name, endpoints, isAnswered, isFixed = false }) => {
+    return this.lookups.flatMap(({ name, endpoints, isAnswered, registry, isFixed = false }) => {
+      const isRegistered = registry !== undefined
       const silent = this.withoutSelf(endpoints).filter(isSilent)
       const seeds = silent.map((one): SilentSeed => ({
         name: one,
         isFixed,
+        isRegistered,
         wasTried: this.contacts.has(one),
       }))
-      const lookup = { name: `the lookup of ${name}`, isFixed, wasTried: false }
+      const lookup = { name: `the lookup of ${name}`, isFixed, isRegistered, wasTried: false }
       return isAnswered ? seeds : seeds.concat(lookup)
     })
+  }
+
+  get hasRegistry(): boolean {
+    return this.lookups.some(({ registry }) => registry !== undefined)
+  }
+
+  /** The error with which this member keeps failing to renew its entry in a registry. */
+  get renewalFailure(): GyreError | undefined {
+    return this.lookups.map(({ registry }) => registry?.failure()).find(Boolean)
+  }
+
+  /** A seed that shows that other members use the address family that this member cannot reach. */
+  get foreignSeed(): Endpoint | undefined {
+    const { table, self } = this.deps.driver.node
+    const isIPv6 = table.endpoint(self).startsWith('[')
+    const isForeign = (seed: Endpoint): boolean => seed.startsWith('[') !== isIPv6
+    // A registry has one address for each member, whereas a host name can have one in each family.
+    const registered = this.withoutSelf(this.registeredSeeds.filter(isForeign))
+    if (registered.length > 0 || !this.isAlone) return registered[0]
+    const all = this.lookups.flatMap(({ endpoints }) => endpoints)
+    const others = this.withoutSelf(all)
+    // If only this host is listed, later members will look for this member at those addresses.
+    const seeds = others.length > 0 ? others : all.filter((seed) => !isLoopback(seed))
+    return seeds.every(isForeign) ? seeds[0] : undefined
+  }
+
+  private get lookups(): readonly Lookup[] {
+    return this.deps.given.lookups?.() ?? []
+  }
+
+  private get registeredSeeds(): Endpoint[] {
+    return this.lookups.flatMap(({ registry, endpoints }) => (registry ? endpoints : []))
   }
 
   private get isAlone(): boolean {

@@ -32,20 +32,28 @@ export interface Discovery {
    * first, because the choice depends on the seeds. gyre passes the member's id as `id`.
    */
   announce?(self: Endpoint, id?: string): () => void
+  /** @internal Marks a source in which every running member keeps an entry. A user's source may have a `registry` of its own. */
+  readonly gyreRegistry?: Registry
   /** @internal Returns the latest lookup of each source that this source combines. */
   lookups?(): readonly Lookup[]
   /** @internal Cancels the lookups of the combined sources, so that the process can exit. */
   readonly lookupControl?: AbortController
 }
 
+interface Registry {
+  /** Returns the error if this member keeps failing to renew its entry. */
+  failure(): GyreError | undefined
+}
+
 /** The latest finished lookup of one source. */
-interface Lookup {
+export interface Lookup {
   readonly name: string
   readonly endpoints: readonly Endpoint[]
   /** False if the source may know further endpoints, because it has failed or has not responded. */
   readonly isAnswered: boolean
   /** Whether the source is part of a fixed list, which may name hosts that do not exist. */
   readonly isFixed?: boolean
+  readonly registry?: Registry | undefined
 }
 
 /** The result of a seed lookup: the endpoints that were found, and any errors that occurred. */
@@ -57,6 +65,13 @@ export interface Found {
    * not join an unrelated process that has since taken over the endpoint.
    */
   readonly ids?: ReadonlyMap<Endpoint, readonly string[]> | undefined
+  /**
+   * @internal The IP address at which the source sees this host. A member whose `bind` option matches
+   * several addresses chooses this one, unless the seeds decide between them.
+   */
+  readonly ownIp?: string | undefined
+  /** @internal Whether a registry has been available for long enough to list every running member. */
+  readonly isComplete?: boolean
 }
 
 /**
@@ -80,7 +95,7 @@ export function combineSources(
   sources: readonly Discovery[],
   names: readonly string[] = [],
   stopped?: AbortSignal,
-): Required<Omit<Discovery, 'lookupControl'>> {
+): Required<Omit<Discovery, 'lookupControl' | 'gyreRegistry'>> {
   const wrapped = sources.map(
     (source, i) => new DiscoverySource(source, names[i] ?? 'a discovery source'),
   )
@@ -97,10 +112,12 @@ export function combineSources(
         await waitForLookups(wrapped, lookups, stopped)
       const found = wrapped.map((one) => one.takeResult())
       const ids = combineIds(found)
+      const ownIp = found.find((one) => one.ownIp !== undefined)?.ownIp
       return {
         endpoints: [...new Set(found.flatMap(({ endpoints }) => endpoints))],
         failures: found.flatMap(({ failures }) => failures),
         ...(ids.size > 0 && { ids }),
+        ...(ownIp !== undefined && { ownIp }),
       }
     },
     lookups: () => wrapped.map((one) => one.latest),
@@ -182,7 +199,10 @@ class DiscoverySource {
   }
 
   get latest(): Lookup {
-    return { name: this.name, endpoints: this.found.endpoints, isAnswered: this.isAnswered }
+    const { name, found } = this
+    const registry = this.source.gyreRegistry
+    const isAnswered = registry === undefined ? this.isAnswered : found.isComplete === true
+    return { name, endpoints: found.endpoints, isAnswered, registry }
   }
 
   refresh(): Promise<void> {
@@ -196,11 +216,11 @@ class DiscoverySource {
   takeResult(): Found {
     const { failures } = this
     this.failures = []
-    const { endpoints, ids } = this.found
+    const { endpoints, ids, ownIp } = this.found
     // While a lookup is still running, return the endpoints of the previous lookup. Report a
     // failure if there are no previous endpoints or the lookup has timed out.
     const isBridged = endpoints.length > 0 && performance.now() - this.startedAt < LOOKUP_TIMEOUT_MS
-    if (!this.isPending || isBridged) return { endpoints, failures, ids }
+    if (!this.isPending || isBridged) return { endpoints, failures, ids, ownIp }
     const silent = new GyreError(
       'SEEDS_UNREADABLE',
       `the seed lookup for ${this.name} has not finished yet`,

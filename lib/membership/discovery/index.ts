@@ -7,7 +7,7 @@ import { kubernetesSeeds } from './kubernetes.js'
 import { localSeeds } from './local.js'
 import { mdnsSeeds } from './mdns.js'
 
-export { combineSources, type Discovery, type Found } from './discovery.js'
+export { combineSources, type Discovery, type Found, type Lookup } from './discovery.js'
 export { resolveHost, withDefaultPort } from './dns.js'
 
 /**
@@ -36,8 +36,14 @@ export function seedsOf(
     ...combined,
     lookupControl,
     lookups: () => {
-      return combined.lookups().map(({ name, endpoints, isAnswered }, i) => {
-        return { name, endpoints, isAnswered, isFixed: isFixed(seeds[i], endpoints, isList) }
+      return combined.lookups().map(({ name, endpoints, isAnswered, registry }, i) => {
+        return {
+          name,
+          endpoints,
+          isAnswered,
+          registry,
+          isFixed: isFixed(seeds[i], endpoints, isList),
+        }
       })
     },
   }
@@ -71,11 +77,12 @@ export function isLocal(seed: Seed): boolean {
 }
 
 /**
- * Whether a seed is resolved through DNS, Kubernetes or the local registry. All of them can return
+ * Whether a seed is resolved through DNS, Kubernetes or a registry. All of them can return
  * the address of a dead process.
  */
 export function canBeStale(seed: Seed): boolean {
-  if (typeof seed !== 'string' || /^(file|mdns|localhost):/.test(seed)) return false
+  if (typeof seed !== 'string') return seed?.gyreRegistry !== undefined
+  if (/^(file|mdns|localhost):/.test(seed)) return false
   return /^(srv|k8s|local):/.test(seed) || isIP(parseHost(seed).host) === 0
 }
 

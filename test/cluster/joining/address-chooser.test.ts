@@ -175,3 +175,15 @@ t.test("a member's own address", async (t) => {
     }
   })
 })
+
+t.test('the address that a database sees decides, unless the seeds do', async (t) => {
+  const chosen = async (bind, ownIp, ...endpoints) => {
+    const seeds = [{ find: async () => ({ endpoints, failures: [], ownIp }) }]
+    return (await choose(TWO, { bind, seeds })).result
+  }
+  for (const bind of ['0.0.0.0:7946', '0.0.0.0/0:7946']) {
+    t.match(await chosen(bind, '10.1.0.5'), / as 10.1.0.5:7946$/)
+    t.match(await chosen(bind, '10.1.0.5', '172.17.0.9:7946'), / as 172.17.0.5:7946$/)
+    t.match(await chosen(bind, '192.0.2.1'), /cannot choose/, 'a proxy hides the address')
+  }
+})
