@@ -12,7 +12,10 @@ const MAX_NAMES = 5
 
 interface SilentPeersDeps {
   readonly runtime: Pick<Runtime, 'now'>
-  readonly joiner: Pick<ClusterJoiner, 'aloneSince' | 'contactMissing' | 'silentSeeds'>
+  readonly joiner: Pick<
+    ClusterJoiner,
+    'aloneSince' | 'contactMissing' | 'hasRegistry' | 'silentSeeds'
+  >
   readonly roster: Pick<MemberRoster, 'live'>
   readonly processes: Pick<ProcessTracker, 'lostMembers'>
   readonly ringListFetcher: Pick<RingListFetcher, 'lacks'>
@@ -33,9 +36,9 @@ export class SilentPeers {
    * ring's data, or returns undefined if there are none. Emits a fault if the wait has expired.
    */
   awaited(ring: string): string | undefined {
-    const { runtime, joiner, roster, ringListFetcher, notifier } = this.deps
-    const unlisted = roster.live().filter(({ id }) => ringListFetcher.lacks(id))
-    if (unlisted.length > 0) return listNames(unlisted.map(({ endpoint }) => endpoint))
+    const { runtime, joiner, roster, notifier } = this.deps
+    const unlisted = this.unlistedMembers()
+    if (unlisted.length > 0) return listNames(unlisted)
     // Once this member has been alone, a peer does not end the wait, because it may be isolated too.
     if (roster.live().length > 1 && joiner.aloneSince === Infinity) return undefined
     joiner.contactMissing()
@@ -50,10 +53,30 @@ export class SilentPeers {
     return undefined
   }
 
+  /**
+   * Names what must respond before this member has met every member of its registries, or returns
+   * undefined. Other sources cannot support such a wait, because they may list a silent address forever.
+   */
+  awaitedInRegistry(): string | undefined {
+    const { joiner } = this.deps
+    if (!joiner.hasRegistry) return undefined
+    const seeds = joiner.silentSeeds().filter(({ isRegistered }) => isRegistered)
+    if (seeds.length > 0) joiner.contactMissing()
+    return listNames([...seeds.map(({ name }) => name), ...this.unlistedMembers()])
+  }
+
   /** Returns whether this member has failed to reach a peer that may be a member of a ring. */
   hasUnreached(ring: string): boolean {
     const seeds = this.deps.joiner.silentSeeds()
     return seeds.some(({ wasTried }) => wasTried) || this.lostMembers(ring).length > 0
+  }
+
+  /** Returns the live members whose rings are not known yet. */
+  private unlistedMembers(): string[] {
+    const { roster, ringListFetcher } = this.deps
+    return roster
+      .live()
+      .flatMap(({ id, endpoint }) => (ringListFetcher.lacks(id) ? [endpoint] : []))
   }
 
   private lostMembers(ring: string): string[] {

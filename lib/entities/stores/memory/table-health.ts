@@ -176,10 +176,13 @@ export class TableHealth {
 
   /** Returns why a starting member is not ready yet, or undefined if it is ready. */
   readiness(): string | undefined {
-    const { ring, minMembers } = this.settings
+    const { ring, minMembers, type } = this.settings
     const { replica, directory, membership } = this.driver
     const { view, name } = replica
     const { hosts } = membership
+    const mayFound = view === undefined && (ring.peers.members.length === 0 || hosts.includes(name))
+    const unmet = mayFound ? this.registryObstacle() : undefined
+    if (unmet !== undefined) return `the memory store of "${type}" has no copies, and ${unmet}`
     if (ring.peers.members.length === 0) {
       // With a `minMembers` of 1, the application has chosen to let a member start a store alone.
       const isComplete = view === undefined ? minMembers === 1 : !this.copyingObstacle(view)
@@ -205,6 +208,12 @@ export class TableHealth {
     const awaited = cluster.silentPeers.awaited(ring.name)
     if (awaited === undefined) return undefined
     return `the memory store of "${type}" has not received its copies, and is waiting for a response from ${awaited}; check the network and the seeds`
+  }
+
+  private registryObstacle(): string | undefined {
+    const awaited = this.settings.cluster.silentPeers.awaitedInRegistry()
+    if (awaited === undefined) return undefined
+    return `a new store must wait for ${awaited}, because other members may be running; if this takes more than 30 s, check the database of the seeds and the network`
   }
 
   private copyingObstacle(view: View): string | undefined {
@@ -336,7 +345,8 @@ export class TableHealth {
     // With many types, or after a stall, the ring and the replica can take a while to read the members.
     if (ring.viewHash === '' || ring.viewHash !== this.driver.placementHash) return undefined
     const found = membership.hosts.length
-    if (found >= minMembers || directory.strangers.length > 0) return undefined
+    if (directory.strangers.length > 0) return undefined
+    if (found >= minMembers) return this.registryObstacle()
     return `a new store needs ${minMembers} members (minMembers), but found ${found}; start more members, check the seeds, or lower minMembers`
   }
 

@@ -66,10 +66,10 @@ export class ViewPlanner {
 
   /**
    * Safety rule: a second history is not started by a process that restarts in isolation, or while a
-   * live member might know the first history.
+   * live or registered member might know the first history.
    */
-  mayFound({ hosts, strangers }: Membership): boolean {
-    return hosts.length >= this.minMembers && strangers.length === 0
+  mayFound({ hosts, strangers, awaitsSeeds }: Membership): boolean {
+    return hosts.length >= this.minMembers && strangers.length === 0 && !awaitsSeeds
   }
 
   /** Returns the successor of `view`, or undefined if nothing needs to change. */

@@ -83,6 +83,8 @@ export interface Membership {
   readonly unheard: readonly string[]
   /** The ids of the live members that have not revealed yet whether they have a replica. */
   readonly strangers: readonly string[]
+  /** Whether the replica has no view, and the seeds may still lead to members that have one. */
+  readonly awaitsSeeds?: boolean
   /**
    * The ids of the members that have appeared since the live replicas lost their majority, and that
    * are now unreachable.
