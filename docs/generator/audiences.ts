@@ -20,7 +20,7 @@ export const COMMON_NAMES: readonly string[] = words(`
   exportMetrics observe AdminServer meterCluster traceMessages
   cacheOnRing RingCache runsOnRing RunsOnRing createAdapter createEmitter SocketIoAdapter SocketIoEmitter
   redisGuard sqlGuard RedisGuard SqlGuard StaleTokenError
-  postgresStore PostgresStore redisStore sqliteStore SqliteDatabase
+  postgresSeeds redisSeeds postgresStore PostgresStore redisStore sqliteStore SqliteDatabase
   Logger MemberEvent Mode RingKey Seed StateName Term Traits TypedAnswer TypedHandler TypedMessage
   TypedRequest
 `)

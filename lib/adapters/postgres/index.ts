@@ -4,6 +4,7 @@ export {
   type PostgresLeasesOptions,
   type PostgresPoolLeasesOptions,
 } from './postgres-leases.js'
+export { postgresSeeds, type PostgresSeedsOptions } from './postgres-seeds.js'
 export {
   postgresStore,
   type PostgresPoolStoreOptions,

@@ -4,6 +4,7 @@ export {
   type RedisClientLeasesOptions,
   type RedisLeasesOptions,
 } from './redis-leases.js'
+export { redisSeeds, type RedisSeedsOptions } from './redis-seeds.js'
 export {
   redisStore,
   type RedisClientStoreOptions,
