@@ -35,6 +35,26 @@ t.test('a service created by a published gyre installs gyre from the registry', 
   t.match(manifest, "{ name: CLUSTER, value: 'shop.$(POD_NAMESPACE)' }")
 })
 
+t.test("an image caches modules that its service imports, as the service's user", async (t) => {
+  const folder = t.testdir()
+  const gyre = packageIn(folder)
+  writeFileSync(join(gyre, 'dist/published'), '')
+  for (const template of ['entities', 'workers']) {
+    const service = join(folder, template)
+    await init([service, '--template', template], new FakeTerminal(), gyre)
+    const read = (...path) => readFileSync(join(service, ...path), 'utf8')
+    const source = readdirSync(join(service, 'src'))
+      .map((file) => read('src', file))
+      .join('\n')
+    const dockerfile = read('Dockerfile')
+    t.match(
+      dockerfile,
+      /^USER node$[^]*^ENV NODE_COMPILE_CACHE=\/home\/node\/.*\nRUN node --import=gyre /m,
+    )
+    for (const [, name] of dockerfile.matchAll(/--import=(\S+)/g)) t.match(source, `'${name}'`)
+  }
+})
+
 t.test('both templates have the deployment files, and only one mentions a store', async (t) => {
   const folder = t.testdir()
   const gyre = packageIn(folder)
