@@ -38,9 +38,12 @@ function differences(actual: readonly string[], expected: readonly string[]): st
 const folderIndexes = ['bench', 'examples', 'extras', 'sim/self-tests', 'test'].map(
   (folder) => `${folder}/README.md`,
 )
-const documents = [...readdirSync('.'), ...listFiles('docs'), ...folderIndexes].filter((file) =>
-  file.endsWith('.md'),
-)
+const documents = [
+  ...readdirSync('.'),
+  ...listFiles('docs'),
+  ...folderIndexes,
+  'bench/RESULTS.md',
+].filter((file) => file.endsWith('.md'))
 const codeFiles = ['lib', 'sim', 'page', 'test', 'bench', 'examples', 'proto']
   .flatMap(listFiles)
   .filter((file) => /\.(tsx?|m?js|proto)$/.test(file))
