@@ -1,4 +1,3 @@
-import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -6,13 +5,14 @@ import t, { type Test } from 'tap'
 import { newKey } from '../../lib/index.js'
 import { type HostOptions, type HostProcess, NamedHosts } from '../support/named-hosts.js'
 import { withoutNamespaces } from '../support/namespace.js'
+import { noPostgres, startPostgres } from '../support/postgres.js'
 import { isSoak } from '../support/soak.js'
 import { until } from '../support/until.js'
 import { blocksIn, documentsIn, sectionOf } from './platforms/files.js'
 import { compileService } from './platforms/new-service.js'
 
 // Models the network of each platform with namespaces and a DNS server, and runs two replicas with
-// the settings from the platform's page or manifest. Only file paths and the notice period are
+// the settings from the platform's page or manifest. Only file paths, secrets and the notice period are
 // replaced. By default, only the most demanding models run. `npm run test:soak platforms` runs all.
 
 type Variables = Record<string, string>
@@ -26,8 +26,8 @@ interface Replica {
 }
 
 interface Model {
-  /** The DNS name that the platform provides for all replicas. */
-  readonly name: string
+  /** The DNS name that the platform provides for all replicas. Without one, they use PostgreSQL. */
+  readonly name?: string
   /** Whether the name resolves only after the first replica has started. */
   readonly isLate?: boolean
   /** The command with which the platform checks that a replica is ready. */
@@ -125,9 +125,7 @@ const MODELS: Record<string, Model> = {
     replica: () => swarm,
   },
   'Amazon ECS': {
-    name: 'shop.prod.internal',
     healthCheck: ecs.healthCheck.command.slice(1),
-    isLate: true,
     host: (n) => ({ ...ipv4(n), decoy: '169.254.172.2/22' }),
     replica: () => ({ env: variablesOf(ecs.environment) }),
   },
@@ -137,20 +135,14 @@ const MODELS: Record<string, Model> = {
     replica: () => ({ env: assignmentsIn('Fly.io', 'toml') }),
   },
   Render: {
-    name: 'shop-discovery',
-    isLate: true,
     host: ipv4,
     replica() {
-      const [{ envVars, startCommand }] = documentsIn(sectionOf('Render'))[0].services
-      const env = { ...variablesOf(envVars), RENDER_DISCOVERY_SERVICE: 'shop-discovery' }
-      const print = startCommand.replace(/node .*/, 'printenv SEEDS')
-      const SEEDS = execFileSync('/bin/sh', ['-c', print], { env, encoding: 'utf8' }).trim()
-      return { env: { ...env, SEEDS }, probes: [10_000] }
+      const [{ envVars }] = documentsIn(sectionOf('Render'))[0].services
+      return { env: variablesOf(envVars), probes: [10_000] }
     },
   },
-  'Railway with IPv6': { name: 'shop.railway.internal', host: ipv6, replica: railway },
+  'Railway with IPv6': { host: ipv6, replica: railway },
   'Railway with dual stack': {
-    name: 'shop.railway.internal',
     host: (n) => ({ addresses: [...ipv4(n).addresses, ...ipv6(n).addresses] }),
     replica: railway,
   },
@@ -167,6 +159,16 @@ const MODELS: Record<string, Model> = {
     },
   },
 }
+for (const [title, name] of Object.entries({
+  'Amazon ECS': 'shop.prod.internal',
+  Render: 'shop-discovery',
+  'Railway with dual stack': 'shop.railway.internal',
+})) {
+  const replica: Model['replica'] = (...args) => {
+    return { env: { ...MODELS[title].replica(...args).env, STORE: '', SEEDS: `${name}:7946` } }
+  }
+  MODELS[`${title}, without a database`] = { ...MODELS[title], name, isLate: true, replica }
+}
 for (const [file, name] of Object.entries(MANIFESTS)) {
   for (const [family, host] of Object.entries({ IPv4: ipv4, IPv6: ipv6 })) {
     MODELS[`${file} on ${family} pods`] = { name, host, replica: (n, ip) => podOf(file, n, ip) }
@@ -181,6 +183,10 @@ async function prints(replica: HostProcess, pattern: RegExp): Promise<void> {
 }
 
 async function check(t: Test, model: Model): Promise<void> {
+  const database = model.name === undefined ? await startPostgres() : undefined
+  t.teardown(() => database?.stop())
+  // A Unix socket is reachable from every namespace, and hides the client's address as a pooler does.
+  const store = database && { STORE: `${database.url}?host=${database.dir}` }
   const network = new NamedHosts(t)
   const options = [1, 2].map((n) => model.host(n))
   const hosts = [await network.add(options[0]), await network.add(options[1])]
@@ -191,11 +197,15 @@ async function check(t: Test, model: Model): Promise<void> {
     const { args, env } = settings[at]
     const program = args ? ['dist/lib/cli/main.js', ...args, '--json'] : [join(dir, 'main.js')]
     const secret = env?.KEY_FILE === undefined && { CLUSTER_KEY: key }
-    const replica = network.start(hosts[at], [process.execPath, ...program], { ...secret, ...env })
+    const replica = network.start(hosts[at], [process.execPath, ...program], {
+      ...secret,
+      ...env,
+      ...store,
+    })
     await prints(replica, args ? /"event":"ready"/ : /listening on/)
     return replica
   }
-  if (!model.isLate) await network.publish(model.name, all)
+  if (model.name && !model.isLate) await network.publish(model.name, all)
   const first = await start(0)
   if (model.healthCheck) {
     const [code] = await once(network.start(hosts[0], model.healthCheck).child, 'exit')
@@ -209,7 +219,12 @@ async function check(t: Test, model: Model): Promise<void> {
     return prints(first, new RegExp(`${id}(","state":"|: \\w+ → )${state}`))
   }
   await t.resolves(reports('alive'), 'the replicas form a cluster')
-  if (!settings[0].args) t.match(first.output, 'kept in the memory store', 'no file is the store')
+  if (!settings[0].args)
+    t.match(
+      first.output,
+      database ? /kept in .*PostgreSQL/ : 'kept in the memory store',
+      'no file is the store',
+    )
   for (const port of settings[0].probes ?? []) {
     const probe = ['bash', '--norc', '-c', `: </dev/tcp/${ips[0]}/${port} && echo open`]
     t.equal(await network.run(hosts[1], probe), 'open\n', `port ${port} is reachable`)
@@ -224,7 +239,7 @@ const SELECTED = isSoak ? /./ : /Swarm|ECS|IPv6 pods/
 for (const [title, model] of Object.entries(MODELS).filter(([name]) => SELECTED.test(name))) {
   t.test(
     `replicas find each other: ${title}`,
-    { skip: withoutNamespaces(), timeout: 120_000 },
+    { skip: withoutNamespaces() || (!model.name && noPostgres), timeout: 120_000 },
     (t) => check(t, model),
   )
 }
