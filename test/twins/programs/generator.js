@@ -46,11 +46,24 @@ const HTTP_FEATURES = {
   hasFirewall: [undefined, true],
 }
 
+/** What a busy service does during a handoff, and how it encrypts forwarded HTTP. */
+const HANDOFF_FEATURES = {
+  /** The duration of every tenth request, for which the default timeouts still suffice. */
+  slowWorkMs: [undefined, 1_900],
+  /** A handler fails if its signal has been aborted. */
+  usesSignals: [undefined, true],
+  /** A handler ends by reading the cache. This ingredient matters only with `usesCache`. */
+  readsCache: [undefined, true],
+  /** This ingredient matters only with `usesHttp` and `isEncrypted`. */
+  tls: [undefined, 'keys'],
+}
+
 /** The first program that draws each group of ingredients. The programs with lower numbers keep their meaning. */
 const FIRST_NUMBERS = [
   [201, DEPLOYMENT],
   [201, RING_FEATURES],
   [301, HTTP_FEATURES],
+  [401, HANDOFF_FEATURES],
 ]
 
 export const INGREDIENTS = {
@@ -83,6 +96,7 @@ export const INGREDIENTS = {
     ...DEPLOYMENT,
     ...RING_FEATURES,
     ...HTTP_FEATURES,
+    ...HANDOFF_FEATURES,
     workMs: [0, 5, 200],
     bytes: [10, 2_000],
     failureRate: [0, 0, 0.1],
@@ -199,6 +213,23 @@ export const COMPOSED = Object.fromEntries([
       hasFirewall: true,
       bytes: 2_000,
     }),
+  ],
+  [
+    'deployed-busy',
+    compose('ring', {
+      ...DEPLOYED,
+      event: 'leave',
+      slowWorkMs: 1_900,
+      usesSignals: true,
+      usesEach: true,
+      usesCarry: true,
+      usesCache: true,
+      readsCache: true,
+    }),
+  ],
+  [
+    'deployed-tls',
+    compose('ring', { ...DEPLOYED, event: 'leave', load: 'sparse', usesHttp: true, tls: 'keys' }),
   ],
   [
     'deployed-leases',

@@ -22,14 +22,18 @@ export function ringService(gyre, program, world, recorder) {
     }
   }
 
-  function openRing(cluster, options) {
+  const workMsOf = (id) => (draw(`slow ${id}`) < 0.1 && program.slowWorkMs) || program.workMs
+
+  function openRing(cluster, options, cache) {
     const ring = cluster.ring('plain', options)
     const counts = new Map()
-    ring.handle('work', async ({ key, body }) => {
+    ring.handle('work', async ({ key, body, signal }) => {
       const [id] = decode(body)
       const slot = ring.slotOf(key)
       recorder.effect('forward', id)
-      if (program.workMs > 0) await sleep(program.workMs)
+      if (workMsOf(id) > 0) await sleep(workMsOf(id))
+      if (cache && program.readsCache) await cache.get(id)
+      if (program.usesSignals) signal.throwIfAborted()
       counts.set(slot, (counts.get(slot) ?? 0) + 1)
       if (draw(id) < program.failureRate) throw new Error('planned')
     })
@@ -52,11 +56,13 @@ export function ringService(gyre, program, world, recorder) {
     async function app(request, response) {
       const body = await text(request).catch(() => undefined)
       if (body === undefined) return
-      recorder.effect('post', JSON.parse(body)[0])
-      if (program.workMs > 0) await sleep(program.workMs)
+      const [id] = JSON.parse(body)
+      recorder.effect('post', id)
+      if (workMsOf(id) > 0) await sleep(workMsOf(id))
       response.end(padding)
     }
-    const listener = httpOnRing(cluster.ring('web', options), { keyOf: pathPart(1) }, app)
+    const tls = program.isEncrypted && program.tls
+    const listener = httpOnRing(cluster.ring('web', options), { keyOf: pathPart(1), tls }, app)
     return gracefulStop(cluster, createServer(listener).listen(PORT))
   }
 
@@ -89,7 +95,7 @@ export function ringService(gyre, program, world, recorder) {
       const cache = program.usesCache && cacheOnRing(cluster.ring('cache', options), { load })
       const sequences = openSequences(cluster, program, world, recorder)
       const stop = program.usesHttp && serveHttp(cluster, options)
-      return { cluster, cache, sequences, stop, ring: openRing(cluster, options) }
+      return { cluster, cache, sequences, stop, ring: openRing(cluster, options, cache) }
     },
 
     publish: ({ sequences }, number) => sequences.publish(number),
