@@ -57,7 +57,9 @@ export class RequestMonitor {
       } catch (error) {
         const slot = UNDELIVERED_CODES.has((error as GyreError).code) ? ring.slotOf(key) : -1
         const isFound = (handledMs.get(keyOf(route, slot)) ?? -1) >= since
-        if (slot >= 0 && !isFound) onUndelivered(ring.name, slot, world.now - since)
+        // With `slowestMs`, a handoff may hold a request for longer than a timeout that the program has set.
+        const mayBeHeld = world.now - since < ring.peers.slowRequests.extraMs
+        if (slot >= 0 && !isFound && !mayBeHeld) onUndelivered(ring.name, slot, world.now - since)
         throw error
       }
     }
