@@ -57,3 +57,10 @@ t.test('a signal ends the delays of all its loops, and cancels their timers', as
   t.match(await Promise.allSettled(loops), [{ reason: 'stopped' }, { reason: 'stopped' }])
   t.equal(timers, 0)
 })
+
+t.test('a lasting failure is retried until just before the deadline', async (t) => {
+  const failures = Array.from({ length: 999 }, () => ({ retry: 'store', isLasting: true }))
+  const { delays, now } = await run(30_000, failures)
+  t.equal(now, 30_000)
+  t.ok(Math.max(...delays.slice(-3)) <= 50 && delays.length < 100, `${delays.slice(-3)}`)
+})
