@@ -107,6 +107,18 @@ t.test('half of the members never defend a takeover against the other half', asy
   t.equal(a.owned(), 0)
 })
 
+t.test('half of the members defend a takeover against their own side', async (t) => {
+  for (const [claimant, owned] of Object.entries({ b: 0, c: 0, d: 16 })) {
+    const a = afterTakeover(t, ['a', 'b', 'c', 'd'])
+    a.wait(2_000)
+    a.change('c', FAULTY)
+    a.wait(30_000)
+    a.change(claimant, { state: 'alive' })
+    a.claim(claimant)
+    t.equal(a.owned(), owned, `the claim of ${claimant}`)
+  }
+})
+
 t.test('a takeover is defended against a process that has started since', async (t) => {
   for (const id of ['b', 'z']) {
     const a = afterTakeover(t, ['a', 'b'])
