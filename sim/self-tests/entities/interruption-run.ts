@@ -18,6 +18,8 @@ const KEYS = ['ann', 'bob', 'cat', 'dan', 'eve', 'fay', 'gus', 'hal']
 /** The default `timeoutMs` of a call, which the requests use too. */
 const TIMEOUT_MS = 30_000
 const [MIN_CUT_MS, MAX_CUT_MS] = [1_000, 25_000]
+/** A request that is lost at the very end times out 5 s later, and its call then needs one more attempt. */
+export const MAX_DATABASE_CUT_MS = 24_800
 /** The pauses between the calls of the interrupted member, and of each other member. */
 const [VICTIM_PAUSE_MS, OTHER_PAUSE_MS] = [400, 2_000]
 /** How long the calls continue after the interruption, while the members find each other. */
@@ -35,6 +37,8 @@ export interface Interruption {
   readonly forMs: number
   /** Whether the victim writes to every entity at the end, and is killed before the network returns. */
   readonly isFatal: boolean
+  /** Whether the victim also loses the database, which a cut between nodes leaves reachable. */
+  readonly cutsDatabase?: boolean
 }
 
 interface TallyEnv {
@@ -70,13 +74,20 @@ interface Display {
 
 function randomInterruption(): Interruption {
   const [store, victim] = [oneOf(['memory', 'database'] as const), oneOf(['web', 'host'] as const)]
+  const usesDatabase = store === 'database' && victim === 'host'
+  const isFatal = usesDatabase && Math.random() < 0.3
+  const cutsDatabase = usesDatabase && !isFatal && Math.random() < 0.7
+  const maxMs = cutsDatabase ? MAX_DATABASE_CUT_MS : MAX_CUT_MS
+  const anyMs = Math.round(MIN_CUT_MS + (maxMs - MIN_CUT_MS) * Math.random())
   return {
     hosts: oneOf([2, 3, 3, 3, 4, 4, 5, 6]),
     store,
     victim,
     ways: oneOf(['both', 'both', 'in', 'out'] as const),
-    forMs: Math.min(MAX_CUT_MS, Math.round(MIN_CUT_MS + MAX_CUT_MS * Math.random())),
-    isFatal: store === 'database' && victim === 'host' && Math.random() < 0.3,
+    // Only the longest interruptions reveal a slow recovery.
+    forMs: oneOf([anyMs, anyMs, maxMs]),
+    isFatal,
+    cutsDatabase,
   }
 }
 
@@ -135,6 +146,7 @@ export class InterruptionRun {
     const heals = [
       plan.ways === 'in' ? undefined : world.cut([victim], rest),
       plan.ways === 'out' ? undefined : world.cut(rest, [victim]),
+      plan.cutsDatabase ? world.storeTrouble.trouble([victim], Infinity) : undefined,
     ]
     if (!plan.isFatal) for (const key of KEYS) this.call(victim, key)
     await world.sleep(plan.forMs)

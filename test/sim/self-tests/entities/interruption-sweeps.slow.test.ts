@@ -1,9 +1,11 @@
+import t from 'tap'
 import {
   departureCheck,
   interruptionCheck,
 } from '../../../../sim/self-tests/entities/entity-sweeps.js'
+import { MAX_DATABASE_CUT_MS } from '../../../../sim/self-tests/entities/interruption-run.js'
 import { INTERRUPTION_PLANTS } from '../../../../sim/self-tests/plants/interruption-plants.js'
-import { type Finding, testBugs } from './bug-search.js'
+import { type Finding, testBugs, violationOf } from './bug-search.js'
 
 const CUT = { hosts: 3, store: 'database', ways: 'both', forMs: 8_000, isFatal: false } as const
 
@@ -25,3 +27,13 @@ const FINDINGS: Readonly<Record<string, Finding>> = {
 }
 
 testBugs(INTERRUPTION_PLANTS, FINDINGS)
+
+t.test('a host that also loses its database fails no call', async (t) => {
+  const check = interruptionCheck({
+    ...CUT,
+    victim: 'host',
+    forMs: MAX_DATABASE_CUT_MS,
+    cutsDatabase: true,
+  })
+  for (const seed of [1, 2]) t.equal(await violationOf(check, seed), undefined)
+})
