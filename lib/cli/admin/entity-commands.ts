@@ -1,6 +1,6 @@
 import { countOf } from '../../base/count-of.js'
 import { GyreError } from '../../base/error.js'
-import { shellQuote } from '../../base/printable.js'
+import { printable, shellQuote } from '../../base/printable.js'
 import { type BackupEndpoint, exportToFile, importFromFiles } from '../../entities/backups/index.js'
 import {
   type EntityDetails,
@@ -238,10 +238,14 @@ async function exportType(
   [type, file]: readonly string[],
 ): Promise<void> {
   const options = { overwrite: flags.overwrite, signal: terminal.interrupted }
-  const { exported } = await exportToFile(endpointOf(admin, type), type, file, options)
-  print({ type, exported }, [
-    `exported ${countOf(exported, 'entity', 'entities')} of "${type}" to ${file}`,
+  const result = await exportToFile(endpointOf(admin, type), type, file, options)
+  const repeats = result.hasRepeatedKeys
+    ? '; the count includes repeated keys, because Redis changed its server during the export'
+    : ''
+  print({ type, ...result }, [
+    `exported ${countOf(result.exported, 'entity', 'entities')} of "${type}" to ${file}${repeats}`,
   ])
+  if (result.warning !== undefined) terminal.err(printable(`warning: ${result.warning}`))
 }
 
 async function importFiles(

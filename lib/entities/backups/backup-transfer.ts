@@ -15,7 +15,7 @@ import {
   MAX_BATCH_LENGTH,
   type WriteMode,
 } from './backup-service.js'
-import { requestPatiently } from './owner-scan.js'
+import { type Continuity, requestPatiently } from './owner-scan.js'
 import { type ExportSink, PageImport, exportWithPages } from './page-transfer.js'
 import { withLargeRecords } from './part-transfer.js'
 import { type SavedPage, namedPagesOf } from './saved-pages.js'
@@ -38,6 +38,10 @@ export interface BackupOptions {
 export interface ExportResult {
   /** The number of entities in the file. */
   readonly exported: number
+  /** Present if the export has started again because Redis has changed its server. `exported` then counts some keys more than once. */
+  readonly hasRepeatedKeys?: true
+  /** Present if gyre could not verify that the file is complete. The message names the cause and the remedy. */
+  readonly warning?: string
 }
 
 /** The result of `importEntities` for one file. */
@@ -70,12 +74,12 @@ export async function exportToFile(
     throw unwritable(path, cause)
   })
   try {
-    const exported = await writeBackup(withLargeRecords(source), type, file, options).finally(() =>
+    const result = await writeBackup(withLargeRecords(source), type, file, options).finally(() =>
       file.close(),
     )
     await rename(partial, destination)
     await syncDirectory(dirname(destination))
-    return { exported }
+    return result
   } catch (cause) {
     await rm(partial, { force: true })
     throw failure(`the export of "${type}" failed, and ${path} was not written`, cause)
@@ -105,7 +109,7 @@ async function writeBackup(
   type: string,
   file: FileHandle,
   { signal }: BackupOptions,
-): Promise<number> {
+): Promise<ExportResult> {
   const encoder = new BackupEncoder()
   const { cluster, stateVersion } = await source.describe()
   const exportedAt = new Date().toISOString()
@@ -130,6 +134,7 @@ async function writeBackup(
     },
   }
   await append(encoder.header({ type, stateVersion, cluster, exportedAt }))
+  const reports = new Set<Continuity | undefined>()
   let cursor: string | undefined
   do {
     const request = { cursor, format: 2 } as const
@@ -141,12 +146,26 @@ async function writeBackup(
     const others = page.entities.filter((entity) => !paged.has(entity))
     await append(others.map((entity) => encoder.entity(entity)).join(''))
     for (const entity of paged) await exportWithPages(source, entity, sink)
+    reports.add(page.continuity)
     cursor = page.cursor
   } while (cursor !== undefined)
   await append(encoder.trailer())
   await file.write(encoder.finalHeader, 0)
   await file.sync()
-  return encoder.count
+  const warning = warningOf(type, reports)
+  return {
+    exported: encoder.count,
+    ...(reports.has('restarted') && { hasRepeatedKeys: true }),
+    ...(warning && { warning }),
+  }
+}
+
+function warningOf(type: string, reports: ReadonlySet<Continuity | undefined>): string | undefined {
+  const problem = `the completeness of the export of "${type}" is unverified`
+  if (reports.has(undefined))
+    return `${problem}, because a member runs gyre 0.6.0 or earlier, which omits entities if Redis restarts or fails over; if the entities are in Redis, finish the upgrade and export again`
+  if (!reports.has('unknown')) return undefined
+  return `${problem}, because gyre cannot detect a restart or a failover of Redis, which would omit entities; add +info to the ACL of the Redis user, let any custom store pass on all fields of the requests and pages of keys(), and export again`
 }
 
 /** Makes a rename durable. Windows and some file systems cannot sync a directory. */

@@ -30,6 +30,9 @@ export interface BuiltInStore {
 
 const stores = new WeakMap<EntityStore['open'], BuiltInStore>()
 
+/** The rings of the types that have opened a table in Redis, directly or through a custom store. */
+export const ringsOnRedis: WeakSet<EntityStoreContext['ring']> = new WeakSet()
+
 /** Returns the public `open` method of a built-in store. */
 export function publicOpen(store: BuiltInStore): EntityStore['open'] {
   const open = (context: EntityStoreContext): EntityTable => store.open(context)

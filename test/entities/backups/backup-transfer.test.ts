@@ -30,7 +30,7 @@ function entityFrom(from: number) {
 function endpointWith(overrides: object): any {
   return {
     describe: async () => ({ cluster: 'shop', stateVersion: 1 }),
-    read: async () => ({ entities: [entityFrom(0)] }),
+    read: async () => ({ entities: [entityFrom(0)], continuity: 'continued' }),
     ...overrides,
   }
 }
@@ -74,4 +74,16 @@ t.test('an export that cannot read a page or a slot leaves no file', async (t) =
   t.same([existsSync(file), readdirSync(folder)], [false, []])
   const nowhere = join(folder, 'missing/logs.jsonl')
   await t.rejects(exportToFile(lostPage, 'logs', nowhere, {}), { message: /cannot write/ })
+})
+
+t.test('the result of an export reports a doubt about any of its pages', async (t) => {
+  const folder = t.testdir()
+  const exportAfter = (continuity?: string) => {
+    const pages = [{ continuity, cursor: 'next' }, { continuity: 'continued' }]
+    const source = endpointWith({ read: async () => ({ entities: [], ...pages.shift() }) })
+    return exportToFile(source, 'logs', join(folder, `${continuity}.jsonl`), {})
+  }
+  t.strictSame(await exportAfter('restarted'), { exported: 0, hasRepeatedKeys: true })
+  t.match(await exportAfter('unknown'), { warning: /unverified.*add \+info/ })
+  t.match(await exportAfter(undefined), { warning: /unverified.*finish the upgrade/ })
 })
