@@ -95,7 +95,7 @@ const REPORTS: Readonly<Record<Exclude<FailureKind, 'call'>, Report>> = {
     alert: 'GyreTasksStuck',
     describe: (entities) => `the tasks of some ${entities} cannot start or cannot finish`,
     effect: 'the tasks and their callbacks are retried, but their work is not being done',
-    help: `fix the cause, then retry or cancel the tasks; if a task is unknown, ${UNKNOWN_NAME_ADVICE}`,
+    help: `fix the cause, then retry or cancel the tasks; a member in a crash loop also delays healthy tasks, so search the logs for "crash loop"; if a task is unknown, ${UNKNOWN_NAME_ADVICE}`,
   },
   run: {
     gauge: 'failingTasks',

@@ -283,11 +283,12 @@ const ALL: readonly Family[] = [
   {
     name: 'gyre_member_unreliable',
     type: 'gauge',
-    help: `1 for each member that its healthy peers keep failing to reach (at most ${MAX_NAMED_MEMBERS} series). The evidence is "lost probes", "outages" or "stalls", and the slots are "yielded" or "kept".`,
+    help: `1 for each member that its healthy peers keep failing to reach, or that is on probation after a crash loop (at most ${MAX_NAMED_MEMBERS} series). The evidence is "lost probes", "outages", "stalls" or "crashes", and the slots are "yielded" or "kept".`,
     samples({ members }) {
       const unreliable = members.filter(({ outlier }) => outlier).slice(0, MAX_NAMED_MEMBERS)
       return unreliable.map(({ id: member, outlier, rings }) => {
-        const evidence = outlier?.stalls ? 'stalls' : outlier?.outages ? 'outages' : 'lost probes'
+        const kinds = ['crashes', 'stalls', 'outages'] as const
+        const evidence = kinds.find((kind) => outlier?.[kind]) ?? 'lost probes'
         const slots = rings.every(({ hanging }) => hanging) ? 'yielded' : 'kept'
         return { value: 1, labels: { member, evidence, slots } }
       })
