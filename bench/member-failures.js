@@ -61,11 +61,25 @@ async function reboot(world) {
   world.start(BAD)
 }
 
+async function crashLoop(world) {
+  for (let at = 0; at < REQUESTS * INTERVAL_MS; at += 25_000) {
+    world.crash(BAD)
+    await world.sleep(5_000)
+    world.start(BAD)
+    await world.sleep(20_000)
+  }
+}
+
 const WRONG_MTU = { start: drop(1, ({ length }) => length > 1_400), bytes: 3_000 }
 
 /** The failures, by the first cell of their rows. */
 const FAILURES = {
   Crashes: { start: (world) => world.crash(BAD) },
+  'Crashes 20 s after each start': { start: crashLoop },
+  'Crashes 20 s after each start, with `crashProbation`': {
+    start: crashLoop,
+    options: { crashProbation: true },
+  },
   'Reboots during requests of 8 s': { start: reboot, workMs: 8_000, services: ['http'] },
   'Loses 30 % of its output': { start: loseOutput(0.3) },
   'Loses 50 % of its output': { start: loseOutput(0.5) },
@@ -153,7 +167,10 @@ function run(failure, seed) {
   const members = []
   async function program(node) {
     const zone = failure.zones && `zone-${node.index % failure.zones}`
-    const cluster = (await node.join({ keys: KEYS, zone })).on('fault', () => {})
+    const cluster = (await node.join({ keys: KEYS, zone, ...failure.options })).on(
+      'fault',
+      () => {},
+    )
     const member = (members[node.index] = { isBroken: false })
     async function work() {
       if (member.isBroken) throw new Error('the disk is full')

@@ -87,7 +87,8 @@ groups:
           summary: 'Member "{{ $labels.member }}" is unreliable ({{ $labels.evidence }}), and has {{ $labels.slots }} its slots'
           description: >-
             Its healthy peers keep failing to reach the member. Check it for packet loss, a flapping
-            link and long pauses. If it has kept its slots, run gyre status to find out why.
+            link and long pauses. If it has kept its slots, run gyre status to find out why. If the
+            evidence is crashes, the member is in a crash loop, so read its earlier logs instead.
           runbook: docs/operations/runbooks.md#gyrememberunreliable
       - alert: GyreSlow
         expr: >
