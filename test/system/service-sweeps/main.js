@@ -6,6 +6,7 @@
 //
 //     --build FOLDER   The built checkout to test. The default is a checked build of this one.
 //     --fresh COUNT    Adds this number of seeds, which start at a random number.
+//     --min-count N    Fails unless each kind of step or fault occurs this often, and almost no step is skipped.
 //     --only TEXT      Plays only the plans whose JSON contains the text, such as '"layer":"http"'.
 //     --set JSON       Overrides properties of each plan, even if the plan then breaks a condition.
 //     --shrink         Prints the simplest plan that has the first failure of each failing plan.
@@ -16,6 +17,7 @@ import { parseArgs } from 'node:util'
 import { loadBuild } from '../../../bench/entities/build.js'
 import { buildChecked } from '../../../build/checked.js'
 import * as changes from './changes/sweep.js'
+import { shortfallsOf } from './counts.js'
 import * as faults from './faults/sweep.js'
 import { range } from './helpers.js'
 import { play } from './run.js'
@@ -37,6 +39,7 @@ const { values, positionals } = parseArgs({
   options: {
     build: { type: 'string' },
     fresh: { type: 'string' },
+    'min-count': { type: 'string' },
     only: { type: 'string', default: '' },
     set: { type: 'string', default: '{}' },
     shrink: { type: 'boolean' },
@@ -78,6 +81,8 @@ async function check(plan) {
 
 if (!Object.hasOwn(SWEEPS, name)) exitWithUsage(`expected "changes" or "faults", got "${name}"`)
 const sweep = SWEEPS[name]
+const minCount = Number(values['min-count'] ?? 0)
+if (!(minCount >= 0)) exitWithUsage(`--min-count: expected a number, got "${values['min-count']}"`)
 if (values.fresh !== undefined) {
   const first = randomInt(1e6, 1e9)
   selection.push(`${first}..${first + Number(values.fresh) - 1}`)
@@ -104,4 +109,7 @@ const counted = Object.keys(totals).toSorted()
 console.log(`played: ${counted.map((what) => `${what} ${totals[what]}`).join(', ')}`)
 const cpuSeconds = Math.round(process.cpuUsage().user / 1e6)
 console.log(`${failed} of ${plans.length} plans fail (${cpuSeconds} s of CPU time)`)
-process.exitCode = Number(failed > 0)
+const demands = { kinds: sweep.KINDS, minCount, plans: plans.length }
+const shortfalls = minCount > 0 ? shortfallsOf(totals, demands) : []
+for (const shortfall of shortfalls) console.log(shortfall)
+process.exitCode = Number(failed + shortfalls.length > 0)

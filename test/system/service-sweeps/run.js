@@ -1,3 +1,4 @@
+import { START_CONFLICT } from './conditions.js'
 import { Dice, range, wait } from './helpers.js'
 import { Ledger } from './ledger.js'
 import { Member } from './member.js'
@@ -22,8 +23,12 @@ export async function play(gyre, sweep, plan, trace = () => {}) {
     })
   } catch (error) {
     result.failures.set('uncaught error', error.stack)
+    return result
   }
-  return result
+  if (!result.hasStartConflict) return result
+  const inTurn = await play(gyre, sweep, { ...plan, startGapMs: START_CONFLICT.startGapMs }, trace)
+  inTurn.counts['start conflict'] = 1
+  return inTurn
 }
 
 /** One simulation: the members, the parts of their service, the load and the failures. */
@@ -48,9 +53,13 @@ class Run {
   #inFlight = 0
   #lastId = 0
   #waiters = new Map()
+  /** The first owner of each slot, until the load starts. */
+  #firstOwners = new Map()
 
   constructor({ gyre, world, plan, limits, result, trace }) {
     Object.assign(this, { gyre, world, plan, limits })
+    /** The limits that the service passes to gyre, which derives the others. */
+    this.options = limits.given ?? limits
     this.#result = result
     this.#trace = trace
     this.uses = Object.fromEntries(plan.uses.map((name) => [name, true]))
@@ -144,7 +153,18 @@ class Run {
     )
   }
 
+  /** Records that a member has taken slots for which it knows no earlier owner. */
+  claimed(member, slots) {
+    if (this.#firstOwners === undefined || !START_CONFLICT.appliesTo(this.plan)) return
+    for (const slot of slots) {
+      const first = this.#firstOwners.get(slot) ?? member
+      this.#firstOwners.set(slot, first)
+      if (first !== member && this.#result.failures.size === 0) this.#result.hasStartConflict = true
+    }
+  }
+
   startLoad() {
+    this.#firstOwners = undefined
     this.isLoaded = true
     for (const part of this.parts) part.load?.()
   }

@@ -16,7 +16,7 @@ function sweep(...args: string[]): Promise<{ code: unknown; output: string }> {
 }
 
 t.test('planned changes fail no request and lose no state of a busy service', async (t) => {
-  const { code, output } = await sweep('changes', '1..80')
+  const { code, output } = await sweep('changes', '1..80', '--min-count', '3')
   t.equal(code, 0, output)
 })
 
@@ -30,6 +30,12 @@ for (const [title, plan] of Object.entries(regressions)) {
 }
 
 t.test("one member's fault loses no state of a healthy member", async (t) => {
-  const { code, output } = await sweep('faults', '1..70')
+  const { code, output } = await sweep('faults', '1..70', '--min-count', '1')
   t.equal(code, 0, output)
+})
+
+t.test('a sweep fails if it has not played every kind of fault', async (t) => {
+  const { code, output } = await sweep('faults', '1', '--min-count', '1')
+  t.equal(code, 1)
+  t.match(output, /0 of 1 plans fail.*the count of fault "[a-z ]+" is 0, but must be at least 1/s)
 })

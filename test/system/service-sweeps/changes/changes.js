@@ -48,7 +48,10 @@ async function changeVoters(member, run) {
   }
 }
 
-/** `vacates` marks the changes that take all slots from a member, and `closes` those that close its ring. */
+/**
+ * `vacates` marks the changes that take all slots from a member, and `closes` those that close its ring. `needs` names
+ * the feature that a change acts on.
+ */
 export const CHANGES = {
   join: { isPossible: (member) => !isRunning(member), apply: (member) => member.join() },
   leave: { vacates: true, closes: true, isPossible: isRunning, apply: leave },
@@ -83,11 +86,13 @@ export const CHANGES = {
     apply: (member, run) => setWithdrawn(member, false, run),
   },
   keys: {
+    needs: 'eachKey',
     isPossible: hasRing,
     apply: (_member, { parts }) => parts.forEach((part) => part.changeKeys?.()),
   },
   hooks: {
-    isPossible: (member) => hasRing(member) && member.local.replaceHooks !== undefined,
+    needs: 'carry',
+    isPossible: hasRing,
     apply: ({ node, local }) => node.run(local.replaceHooks),
   },
   generation: {

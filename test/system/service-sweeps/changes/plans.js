@@ -1,5 +1,8 @@
 import { Dice, range } from '../helpers.js'
-import { PLAN_CONDITIONS } from './conditions.js'
+import { CHANGES } from './changes.js'
+import { PLAN_CONDITIONS, setsTimeouts } from './conditions.js'
+import { durationsOf } from './durations.js'
+import { drawSteps } from './steps.js'
 
 const COMMON_FEATURES = {
   requests: 0.9,
@@ -73,7 +76,6 @@ const LAYERS = {
     changes: COMMON_CHANGES,
   },
 }
-const OPPOSITES = { leave: 'join', drain: 'weight', withdraw: 'return' }
 const CALLBACKS = [
   'release',
   'acquire',
@@ -84,31 +86,33 @@ const CALLBACKS = [
   'onPrepare',
   'onRelease',
 ]
-/** A step can wait for one of these events of a handoff, which a random time would rarely hit. */
-const MOMENTS = ['release', 'packs', 'finalizes', 'acquire', 'unpacks']
+/**
+ * How a service chooses its timeouts. Consecutive seeds take turns, so that every range has the same shares.
+ *
+ *     defaults    The service sets nothing, and its handlers take 1 to 2 s.
+ *     slowestMs   The service sets only that option.
+ *     extended    The service sets `slowestMs`, and the longer timeouts that its hooks or features need.
+ *     formulas    The service derives each timeout from its slowest handler, without `slowestMs`.
+ */
+const TIMEOUTS = [
+  'defaults',
+  'slowestMs',
+  'formulas',
+  'formulas',
+  'extended',
+  'slowestMs',
+  'formulas',
+  'formulas',
+]
+const HANDLERS_MS = [0, 100, 100, 500, 1_000, 1_700, 2_000, 2_000, 4_000, 8_000, 9_500, 30_000]
+const SLOWEST_MS = [100, 500, 2_000, 4_000, 8_000, 14_000, 20_000, 30_000]
+const RING_LAYERS = ['routes', 'routes', 'routes', 'http', 'http']
+/** A set of steps can rule out every service, as a new generation does with the default timeouts. */
+const MAX_SERVICES = 2_000
 
-function drawSteps(dice, members, changes) {
-  const kinds = range(2).map(() => dice.pick(changes))
-  // Most plans also need a change that moves slots.
-  const choices = [
-    ...kinds,
-    ...kinds.flatMap((kind) => OPPOSITES[kind] ?? []),
-    dice.pick(['restart', 'weight']),
-  ]
-  const longestGapMs = dice.pick([300, 3_000, 8_000])
-  return range(dice.pick([3, 5, 8])).map(() => ({
-    change: dice.pick(choices),
-    member: dice.below(members),
-    afterMs: Math.round(dice.next() ** 2 * longestGapMs),
-    moment: dice.next() < 0.3 ? dice.pick(MOMENTS) : undefined,
-  }))
-}
-
-function drawService(dice, layer) {
+function drawService(dice, layer, fixedHandlerMs) {
   const uses = dice.some(LAYERS[layer].features)
-  const handler = dice.pick([
-    0, 100, 100, 500, 1_000, 1_700, 2_000, 2_000, 4_000, 8_000, 9_500, 30_000,
-  ])
+  const handler = fixedHandlerMs ?? dice.pick(HANDLERS_MS)
   const slowShare = layer === 'entities' ? 0 : dice.pick([0, 0.2, 0.4])
   const slow = CALLBACKS.filter(() => dice.next() < slowShare)
   const slowMs = Object.fromEntries(
@@ -125,12 +129,24 @@ function drawService(dice, layer) {
   }
 }
 
-export const isAllowed = (plan) => PLAN_CONDITIONS.every(({ holds }) => holds(plan))
+function fitsTimeouts(plan) {
+  const { handlerMs } = durationsOf(plan)
+  if (plan.timeouts === 'defaults') return handlerMs >= 1_000
+  if (plan.timeouts === 'slowestMs') return !setsTimeouts(plan)
+  return plan.timeouts !== 'extended' || (handlerMs > 0 && setsTimeouts(plan))
+}
+
+const hasNeededFeatures = ({ steps, uses }) =>
+  steps.flatMap(({ change }) => CHANGES[change].needs ?? []).every((name) => uses.includes(name))
+
+export const isAllowed = (plan) =>
+  hasNeededFeatures(plan) && PLAN_CONDITIONS.every(({ holds }) => holds(plan))
 
 /** Each plan uses only some features and changes, so that none of them hides the failures of the others. */
 export function draw(seed) {
   const dice = new Dice(seed)
-  const layer = dice.pick(['routes', 'routes', 'routes', 'http', 'http', 'entities'])
+  const timeouts = TIMEOUTS[seed % TIMEOUTS.length]
+  const layer = timeouts === 'formulas' && dice.below(3) === 0 ? 'entities' : dice.pick(RING_LAYERS)
   const mode = dice.pick(['available', 'majority', 'lease'])
   const members = dice.pick([mode === 'majority' ? 4 : 2, 3, 3, 4, 5])
   const cluster = {
@@ -139,19 +155,22 @@ export function draw(seed) {
     latencyMs: dice.pick([0.2, 1, 1, 20]),
     startGapMs: dice.pick([0, 1_100, 1_100, 2_500]),
   }
-  const steps = drawSteps(dice, members, LAYERS[layer].changes)
-  for (;;) {
+  // Quick handlers meet more conditions, so they would prevail if each attempt drew the duration again.
+  const handlerMs = timeouts === 'slowestMs' ? dice.pick(SLOWEST_MS) : undefined
+  for (let steps, attempt = 0; ; attempt++) {
+    if (attempt % MAX_SERVICES === 0) steps = drawSteps(dice, cluster, LAYERS[layer].changes)
     const plan = {
       seed,
       layer,
+      timeouts,
       ring: `ring-${seed % 1_000}`,
       ...cluster,
-      ...drawService(dice, layer),
+      ...drawService(dice, layer, handlerMs),
       steps,
     }
     // The memory store has no modes.
     if (layer === 'entities' && !plan.uses.includes('database')) plan.mode = 'available'
-    if (isAllowed(plan)) return plan
+    if (isAllowed(plan) && fitsTimeouts(plan)) return plan
   }
 }
 

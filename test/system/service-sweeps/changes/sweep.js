@@ -2,18 +2,15 @@
 // callback, overlap, lost state or `fault` event fails the plan.
 import { range, wait } from '../helpers.js'
 import { CHANGES } from './changes.js'
-import {
-  ANNOUNCED_FAULTS,
-  EXPIRED_CRON_RUN,
-  FAILED_COMMIT,
-  ROLLBACK,
-  STEP_CONDITIONS,
-} from './conditions.js'
+import { ANNOUNCED_FAULTS, EXPIRED_CRON_RUN, FAILED_COMMIT, ROLLBACK } from './conditions.js'
+import { canApply } from './steps.js'
 
 export { limitsOf } from './conditions.js'
 export { draw, isAllowed, simplify } from './plans.js'
 
-/** How long a step waits for its moment, or for a member on which it is allowed. */
+export const KINDS = [...Object.keys(CHANGES), 'stopAll'].map((change) => `change ${change}`)
+
+/** How long a step waits for its moment, and for a suitable member once the earlier changes have finished. */
 const MAX_DELAY_MS = 4_000
 const BALANCE_WARM_UP_MS = 25_000
 
@@ -22,8 +19,7 @@ function memberFor({ change, member: first }, run, busy) {
   const { members } = run
   return range(members.length)
     .map((offset) => members[(first + offset) % members.length])
-    .filter((member) => !busy.has(member) && CHANGES[change].isPossible(member, run))
-    .find((member) => STEP_CONDITIONS.every(({ allows }) => allows(change, member, run)))
+    .find((member) => !busy.has(member) && canApply(change, member, run))
 }
 
 async function applySteps(run) {
@@ -37,12 +33,12 @@ async function applySteps(run) {
   }
   for (const step of run.plan.steps) {
     await wait(step.afterMs)
-    const endsAt = run.world.now + MAX_DELAY_MS
     if (step.moment) await Promise.race([run.nextEvent(step.moment), wait(MAX_DELAY_MS)])
-    const isPossible = () =>
-      run.members.some((member) => CHANGES[step.change].isPossible(member, run))
-    while (!memberFor(step, run, busy) && isPossible() && run.world.now < endsAt) await wait(100)
+    const isBlocked = () => memberFor(step, run, busy) === undefined
+    if (isBlocked()) await run.eventually('change hangs', () => !isBlocked() || busy.size === 0)
+    for (let ms = 0; ms < MAX_DELAY_MS && isBlocked(); ms += 100) await wait(100)
     const member = memberFor(step, run, busy)
+    if (member === undefined) run.count('skipped step')
     const applied = member && apply(step.change, member)
     if (!run.uses.overlap || run.uses.settles) await applied
     if (run.uses.settles) await wait(1_000).then(() => run.settle())
@@ -77,6 +73,7 @@ export async function direct(run) {
   }
   await run.startMembers()
   await run.settle()
+  run.count(`plan with ${run.plan.timeouts ?? 'formulas'}`)
   run.startLoad()
   await wait(run.uses.balance ? BALANCE_WARM_UP_MS : 1_000 + handlerMs)
   await applySteps(run)

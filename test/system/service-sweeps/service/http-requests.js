@@ -16,8 +16,8 @@ function requestOf(path) {
 
 /** Serves HTTP and WebSockets behind a load balancer, and stops with `gracefulStop`. */
 export function httpRequests(run) {
-  const { uses, gyre, limits } = run
-  const { timeoutMs } = limits
+  const { uses, gyre } = run
+  const { timeoutMs } = run.options
   const clients = new SocketClients(run)
   const received = new Map(SOCKET_KEYS.map((key) => [key, []]))
 

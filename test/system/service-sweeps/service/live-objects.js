@@ -1,6 +1,6 @@
 /** Keeps a counter for each key in a live object, which loads it from a database and saves it there. */
 export function liveObjects(run) {
-  const { uses, ledger, limits } = run
+  const { uses, ledger, options } = run
   const database = new Map()
   const keys = new Set()
   const nameOf = (key) => `the object "${key}"`
@@ -9,7 +9,7 @@ export function liveObjects(run) {
     if (!uses.objects) return
     member.local.objects = run.gyre.objectsOnRing(member.ring, {
       idleMs: 3_000,
-      timeoutMs: limits.drainMs,
+      timeoutMs: options.drainMs,
       async open(key, { slot, signal }) {
         keys.add(key)
         let count = database.get(key)
