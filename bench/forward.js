@@ -24,6 +24,7 @@ const GYRE = { server: 'children/forward-member.js', hasFixedRate: true, hasLarg
 const SYSTEMS = {
   gyre: { ...GYRE, keys: KEY },
   plain: GYRE,
+  slowest: { ...GYRE, keys: KEY, slowestMs: 20_000, isOptional: true },
   earlier: { ...GYRE, keys: KEY, isEarlier: true },
   earlierPlain: { ...GYRE, isEarlier: true },
   moleculer: { server: 'children/moleculer-member.js', hasFixedRate: true },
@@ -32,6 +33,8 @@ const SYSTEMS = {
   nats: { isInstalled: () => HAS_PEERS && hasNatsServer() },
   socket: { hasLargeBodies: true },
 }
+
+const DEFAULT_SYSTEMS = Object.keys(SYSTEMS).filter((name) => !SYSTEMS[name].isOptional)
 
 const DEFAULT_SIZES = {
   warmUpRounds: 4,
@@ -56,7 +59,7 @@ const DEFAULT_SIZES = {
  * Measures the systems that are named in `only`, or all installed systems by default.
  * @param {Partial<typeof DEFAULT_SIZES> & { only?: string[] | string }} given
  */
-export async function benchForward({ only = Object.keys(SYSTEMS), ...given } = {}) {
+export async function benchForward({ only = DEFAULT_SYSTEMS, ...given } = {}) {
   const sizes = { ...DEFAULT_SIZES, ...given }
   const names = String(only)
     .split(',')
@@ -82,7 +85,13 @@ export async function benchForward({ only = Object.keys(SYSTEMS), ...given } = {
 
 /** Starts the processes of a system, adds them to `children`, and returns the client process. */
 async function startSystem(name, build, children) {
-  const env = { ...process.env, GYRE_BUILD: build, BENCH_KEY: SYSTEMS[name].keys }
+  const { keys, slowestMs } = SYSTEMS[name]
+  const env = {
+    ...process.env,
+    GYRE_BUILD: build,
+    BENCH_KEY: keys,
+    BENCH_RING: JSON.stringify({ slowestMs }),
+  }
   const options = { stdio: 'inherit', execArgv: [], env }
   const start = (file, args) => {
     const child = fork(new URL(file, import.meta.url), args, options)
@@ -172,6 +181,7 @@ const LABELS = {
   plain: 'gyre without',
   earlier: 'Earlier release with `keys`',
   earlierPlain: 'Earlier release without',
+  slowest: 'gyre with keys and slowestMs',
   moleculer: 'Moleculer',
   zeromq: 'ZeroMQ',
   grpc: 'gRPC',

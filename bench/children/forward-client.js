@@ -18,7 +18,11 @@ const large = Buffer.alloc(LARGE_BYTES)
 async function connectGyre({ endpoint }) {
   const keys = process.env.BENCH_KEY
   const cluster = await joinCluster({ id: 'client', seeds: [endpoint], keys, profile: 'local' })
-  const ring = cluster.ring('bench', { slots: 64, role: 'owner' })
+  const ring = cluster.ring('bench', {
+    slots: 64,
+    role: 'owner',
+    ...JSON.parse(process.env.BENCH_RING ?? '{}'),
+  })
   ring.handle('echo', () => undefined, { idempotent: true })
   while (ring.owner('x')?.member.id !== 'owner') await sleep(20)
   const options = { timeoutMs: 60_000 }

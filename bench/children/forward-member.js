@@ -4,7 +4,11 @@ import { loadBuild } from '../entities/build.js'
 const { joinCluster } = await loadBuild(process.env.GYRE_BUILD, ['.'])
 const keys = process.env.BENCH_KEY
 const cluster = await joinCluster({ id: 'owner', roles: ['owner'], keys, profile: 'local' })
-const ring = cluster.ring('bench', { slots: 64, role: 'owner' })
+const ring = cluster.ring('bench', {
+  slots: 64,
+  role: 'owner',
+  ...JSON.parse(process.env.BENCH_RING ?? '{}'),
+})
 ring.handle('echo', ({ body }) => body, { idempotent: true, inFlightMax: 100_000 })
 await ring.settled()
 process.send({ endpoint: cluster.self.endpoint })
