@@ -45,6 +45,7 @@ const READERS: Readonly<Record<string, unknown>> = {
   model: nothing,
   oldLock: (_name: string, work: () => unknown) => work(),
   openCopy: (_key: string, state: object) => ({ state, save: nothing }),
+  openSlotClient: () => ({ close: nothing }),
   processNextJob: (_slot: number, signal: AbortSignal) => untilAborted(signal),
   save: nothing,
   show: nothing,

@@ -42,6 +42,30 @@ const titled = (page: Page, title: string): Promise<void> => {
   return until(async () => (await page.title()) === title, 30_000)
 }
 
+t.test('the status page marks a leaving member, and notes slow handlers', { skip }, async (t) => {
+  const first = await startAgent(t, 'm0', ['--observe', '127.0.0.1:0'])
+  const second = await join(t, { id: 'm1', seeds: [first.endpoint] })
+  const ring = second.ring('jobs', { slots: 256, slowestMs: 120_000 })
+  await until(() => ring.owned.length > 0, 30_000)
+  void ring.runSlot(ring.owned[0], ({ signal }) => once(signal, 'abort'))
+  void second.leave()
+  const page = await openPage(t, first.url)
+  await page.getByRole('row', { name: /m1.*alive, leaving.*fair share 0/ }).waitFor()
+  await page.getByText('owns 0% more than its fair share').waitFor()
+  t.equal(await page.getByRole('note').count(), 0)
+
+  const added = { hasAbortedRuns: true }
+  await page.route('**/status', async (route) => {
+    const json = await (await route.fetch()).json()
+    Object.assign(json.rings[0], added)
+    await route.fulfill({ json })
+  })
+  await page.getByText(/A handoff has aborted a slow handler.*slowestMs/).waitFor()
+  Object.assign(added, { slowHandlerMs: 15_000 })
+  await page.getByText(/A handler has taken 15000 ms.*slowestMs/).waitFor()
+  t.same(page.errors, [])
+})
+
 t.test('the status page explains a crash and what to do about it', { skip }, async (t) => {
   const first = await startAgent(t, 'm0', ['--observe', '127.0.0.1:0'])
   const others = await Promise.all(

@@ -8,14 +8,19 @@ import '../support/children.js'
 // Restarts three real processes in turn, while slow handlers keep their slots busy.
 
 const [KEYS, REQUEST_INTERVAL_MS] = [12, 25]
-/** The settings for 8 s follow "Choose the timeouts" in docs/guides/state-transfer.md. */
+/** The service with handlers of 8 s sets the timeouts that the manual of 0.6.0 prescribed. */
 const SERVICES = [
   { handlerMs: 2_000, settings: {} },
   { handlerMs: 8_000, settings: { timeoutMs: 20_000, drainMs: 20_000, leaveMs: 45_000 } },
+  { handlerMs: 20_000, minMs: 5_000, settings: { slowestMs: 20_000 } },
 ]
 
+/** The process manager kills a member after this time. */
+const graceMsOf = ({ slowestMs }) => (slowestMs ? 2 * slowestMs + 10_000 : 600_000)
+
 t.setTimeout(600_000)
-for (const { handlerMs, settings } of SERVICES) {
+t.jobs = SERVICES.length
+for (const { handlerMs, minMs = 0, settings } of SERVICES) {
   const title = `a rolling restart with handlers of ${handlerMs} ms fails no request and loses no state`
   t.test(title, { timeout: 600_000 }, async (t) => {
     const keys = randomBytes(32).toString('base64')
@@ -36,7 +41,7 @@ for (const { handlerMs, settings } of SERVICES) {
     }
     const addItem = async () => {
       const key = Math.floor(Math.random() * KEYS)
-      const ms = Math.random() < 0.5 ? handlerMs : Math.random() * handlerMs
+      const ms = Math.random() < 0.5 ? handlerMs : minMs + Math.random() * (handlerMs - minMs)
       const response = await call(`${key}/${ms}`, 'POST')
       const text = await response.text()
       if (response.ok) acknowledged[key]++
@@ -49,13 +54,18 @@ for (const { handlerMs, settings } of SERVICES) {
     }, REQUEST_INTERVAL_MS)
     t.teardown(() => clearInterval(load))
     for (let restarts = 0; restarts < 3; restarts++) {
-      await sleep(2 * handlerMs)
+      // With `slowestMs`, each leave overlaps the handoffs to the previous member's successor.
+      await sleep(settings.slowestMs ? handlerMs / 2 : 2 * handlerMs)
       const { child } = members.shift()
       child.kill('SIGTERM')
+      const stoppedAt = Date.now()
+      const kill = setTimeout(() => child.kill('SIGKILL'), graceMsOf(settings))
       t.same(await once(child, 'exit'), [0, null])
+      clearTimeout(kill)
+      t.comment(`the stop took ${Date.now() - stoppedAt} ms`)
       await start()
     }
-    await sleep(5 * handlerMs)
+    await sleep(Math.min(5 * handlerMs, 40_000))
     clearInterval(load)
     await Promise.all(requests)
 

@@ -6,8 +6,25 @@ import { printed } from '../blocks.js'
 
 const AsyncFunction = (async () => {}).constructor
 
-t.test("the guide's timeouts let a rolling restart finish every handler of 30 s", async (t) => {
-  const code = printed('docs/guides/state-transfer.md', 'buildReport').replace(/^import .*/, '')
+/** The recipe that the manual of 0.6.0 printed. */
+const EXPLICIT_TIMEOUTS = `
+  const cluster = await joinCluster({ leaveMs: 160_000 })
+  const reports = cluster.ring('reports', { drainMs: 65_000 })
+  reports.finalize(() => {})
+  const build = reports.route('build')
+  build.handle(({ key, signal }) => buildReport(key, signal))
+  const requestReport = (key) => build.forward(key, undefined, { timeoutMs: 65_000 })
+`
+const PRINTED = `const cluster = await joinCluster()\n${printed('docs/guides/state-transfer.md', 'buildReport')}`
+
+t.test("the guide's option lets a rolling restart finish every handler of 20 s", (t) =>
+  restartAll(t, PRINTED, 20_000),
+)
+t.test('explicit timeouts let a rolling restart finish every handler of 30 s', (t) =>
+  restartAll(t, EXPLICIT_TIMEOUTS, 30_000),
+)
+
+async function restartAll(t, code, handlerMs) {
   const start = new AsyncFunction(
     'joinCluster',
     'buildReport',
@@ -15,7 +32,7 @@ t.test("the guide's timeouts let a rolling restart finish every handler of 30 s"
   )
   const [members, faults] = [[], []]
   const program = async ({ index }) => {
-    const member = await start(joinCluster, (_key, signal) => query(30_000, signal))
+    const member = await start(joinCluster, (_key, signal) => query(handlerMs, signal))
     member.cluster.on('fault', ({ message }) => void faults.push(message))
     member.reports.each(stopsIn(1_000))
     members[index] = member
@@ -34,4 +51,4 @@ t.test("the guide's timeouts let a rolling restart finish every handler of 30 s"
     }
     t.same(faults, [])
   })
-})
+}

@@ -9,12 +9,12 @@ import { cacheOnRing } from 'gyre/cache'
 import { gracefulStop, httpOnRing, pathPart } from 'gyre/http'
 
 const WORKER_STOP_MS = 500
-const { keys, seeds, leaveMs, drainMs, timeoutMs } = JSON.parse(process.argv[2])
+const { keys, seeds, leaveMs, drainMs, timeoutMs, slowestMs } = JSON.parse(process.argv[2])
 
 const cluster = await joinCluster({ keys, seeds, leaveMs })
 cluster.on('fault', ({ code, message }) => process.send({ fault: `${code}: ${message}` }))
 
-const ring = cluster.ring('carts', { drainMs })
+const ring = cluster.ring('carts', { drainMs, slowestMs })
 const carts = new Map()
 ring.carry({
   release({ slot }) {

@@ -1,0 +1,123 @@
+import { createServer } from 'node:http'
+import t from 'tap'
+import {
+  fetchOnRing,
+  gracefulStop,
+  httpOnRing,
+  pathPart,
+} from '../../../../lib/adapters/http/index.js'
+import { leaveAndExit, query } from '../../../cluster/rings/slow-code.js'
+import { SLOWEST_MS, withSlowRing } from '../../../cluster/rings/slow-ring.js'
+
+/** Serves `/KEY/MS`, which takes that time, and `/KEY/MS/events`, which is an event stream. */
+function serve(ring, options = {}) {
+  const handle = async ({ url }, response, { signal }) => {
+    if (url.endsWith('/events'))
+      response.writeHead(200, { 'content-type': 'text/event-stream' }).flushHeaders()
+    await query(Number(url.split('/')[2]), signal)
+    response.end('done')
+  }
+  return createServer(httpOnRing(ring, { keyOf: pathPart(1), ...options }, handle)).listen(80)
+}
+
+function visit(index, path, method = 'POST') {
+  return fetch(`http://node-${index}/${path}`, { method })
+    .then((response) => response.text())
+    .catch(() => 'aborted')
+}
+
+for (const addressOf of [undefined, ({ id }) => `${id}:80`]) {
+  t.test(
+    `a stop ${addressOf ? 'with' : 'without'} addressOf hands off first, and finishes slow requests`,
+    (t) => {
+      const setUp = (ring, cluster) => gracefulStop(cluster, serve(ring, { addressOf }))
+      return withSlowRing({ setUp }, async ({ world, rings, parts, keyOf, faults }) => {
+        const own = keyOf(0)
+        const visits = [own, keyOf(1)].flatMap((key) => [
+          visit(0, `${key}/${SLOWEST_MS}`),
+          visit(0, `${key}/${SLOWEST_MS}/events`),
+        ])
+        await world.sleep(100)
+        const stopped = world
+          .node(0)
+          .run(parts[0])
+          .then(() => world.kill(0))
+        await world.sleep(1_000)
+        t.same(rings[0].owned, [rings[0].slotOf(own)], 'only the busy slot remains')
+        visits.push(visit(1, `${own}/${SLOWEST_MS}`))
+        await stopped
+        t.same([await Promise.all(visits), faults], [Array(5).fill('done'), []])
+      })
+    },
+  )
+}
+
+t.test('beforeLeave runs after the requests, while the member owns its slots', (t) => {
+  let seen
+  const setUp = (ring, cluster) =>
+    gracefulStop(cluster, serve(ring), {
+      beforeLeave: () => (seen = { owned: ring.owned, at: Date.now() }),
+    })
+  return withSlowRing({ setUp }, async ({ world, rings, parts, keyOf }) => {
+    const [{ owned }, sentAt] = [rings[0], world.node(0).run(() => Date.now())]
+    const visited = visit(0, `${keyOf(1)}/${SLOWEST_MS}`)
+    await world.sleep(100)
+    await world.node(0).run(parts[0])
+    t.same([await visited, seen.owned], ['done', owned])
+    t.ok(seen.at - sentAt >= SLOWEST_MS)
+  })
+})
+
+t.test('a leave waits for a forwarded request, but not for a subscription', (t) => {
+  return withSlowRing({ setUp: (ring) => serve(ring) }, async ({ world, keyOf }) => {
+    const visits = [visit(0, `${keyOf(1)}/10000`), visit(0, `${keyOf(1)}/100000/events`, 'GET')]
+    await world.sleep(100)
+    t.ok((await leaveAndExit(world, 0)) < 12_000)
+    t.same(await Promise.all(visits), ['done', 'aborted'])
+  })
+})
+
+t.test('a request of fetchOnRing can wait for a handoff, and then be slow itself', (t) => {
+  const setUp = (ring) =>
+    fetchOnRing(ring, { keyOf: () => 'key' }, ({ signal }) =>
+      query(SLOWEST_MS, signal).then(() => new Response()),
+    )
+  return withSlowRing({ setUp }, async ({ world, rings, parts }) => {
+    const owner = rings.findIndex((ring) => ring.owns('key'))
+    const send = () => parts[1 - owner](new Request('http://shop/', { method: 'POST' }))
+    const responses = [send(), world.sleep(1_000).then(send)]
+    await world.sleep(100)
+    await leaveAndExit(world, owner)
+    t.same(
+      (await Promise.all(responses)).map(({ status }) => status),
+      [200, 200],
+    )
+  })
+})
+
+t.test('a short timeoutMs causes a warning at startup, even if the ring opens later', (t) => {
+  return withSlowRing({ nodes: 1 }, ({ world, clusters: [cluster], rings: [ring], warnings }) => {
+    world
+      .node(0)
+      .run(() => gracefulStop(cluster, serve(ring, { timeoutMs: 9_000 }), { timeoutMs: 5_000 }))
+    cluster.ring('later', { slowestMs: 30_000 })
+    t.same(
+      warnings.map((warning) => warning.split(',')[0]),
+      [
+        'gyre: ring "reports": the timeoutMs of httpOnRing is 9000',
+        'gyre: ring "reports": the timeoutMs of gracefulStop is 5000',
+        'gyre: ring "later": the timeoutMs of gracefulStop is 5000',
+      ],
+    )
+  })
+})
+
+t.test('the status notes a slow HTTP handler, but not a subscription', (t) => {
+  const settings = { nodes: 1, options: { slowestMs: 0 }, setUp: (ring) => serve(ring) }
+  return withSlowRing(settings, async ({ rings: [ring] }) => {
+    await visit(0, 'key/30000/events', 'GET')
+    t.equal(ring.status.slowHandlerMs, undefined)
+    await visit(0, 'key/15000', 'GET')
+    t.equal(Math.round(ring.status.slowHandlerMs / 1_000), 15)
+  })
+})
