@@ -8,6 +8,7 @@ import { inlinePackages } from './inline-packages.js'
 import { NEEDS_REQUIRE, REQUIRE_SHIM } from './require-shim.js'
 
 const TARGET = 'node20.19'
+const SOURCE_MAPS = { sourcemap: 'external', sourcesContent: false }
 
 /** Returns the relative URL by which the file `from` refers to the file or folder `to`. */
 const relativeUrl = (from, to) => {
@@ -71,15 +72,20 @@ export function prepareForBundlers(path, text) {
   return `import ${JSON.stringify(relativeUrl(path, REQUIRE_SHIM))};\n${code}`
 }
 
+/** Prints code again, with a source map that still leads to the original sources. */
+function reprint({ code, map }, minifyWhitespace) {
+  const url = `data:application/json;base64,${Buffer.from(map).toString('base64')}`
+  const options = { ...SOURCE_MAPS, target: TARGET, legalComments: 'inline', minifyWhitespace }
+  return transform(`${code}\n//# sourceMappingURL=${url}`, options)
+}
+
 /**
  * Removes the comments, which Node.js would have to read at every start, except those that name the source file of
  * the code below them. esbuild drops comments only together with the whitespace, so a second pass restores the layout.
  */
-async function removeComments(text) {
-  const options = { target: TARGET, legalComments: 'inline' }
-  const marked = text.replaceAll(/^\/\/ (?=\S+\.[cm]?[jt]s$)/gm, '//! ')
-  const { code } = await transform(marked, { ...options, minifyWhitespace: true })
-  return (await transform(code, options)).code
+async function removeComments({ code, map }) {
+  const marked = code.replaceAll(/^\/\/ (?=\S+\.[cm]?[jt]s$)/gm, '//! ')
+  return reprint(await reprint({ code: marked, map }, true), false)
 }
 
 /**
@@ -97,7 +103,7 @@ function restoreClassNames(text) {
 /**
  * Bundles the given source files. Resolves with the output files as `modules`, which list their imports and still
  * contain placeholders, and with the `metafiles` of all builds that have contributed code. If `isChecked` is true,
- * the code keeps its invariants.
+ * the code keeps its invariants. Otherwise, each module has a source map, so later edits must not move its lines.
  */
 export async function bundle(entryPoints, isChecked = false) {
   const embedded = []
@@ -121,16 +127,22 @@ export async function bundle(entryPoints, isChecked = false) {
       markRelativeUrls,
       inlinePackages,
     ],
+    ...(!isChecked && SOURCE_MAPS),
     metafile: true,
     write: false,
   })
   const rename = chunkRenamer(metafile.outputs)
-  const files = outputFiles.map(async ({ path: absolute, text }) => {
+  const texts = new Map(outputFiles.map(({ path, text }) => [path, text]))
+  const scripts = [...texts.keys()].filter((path) => path.endsWith('.js'))
+  const files = scripts.map(async (absolute) => {
+    const bundled = { code: texts.get(absolute), map: texts.get(`${absolute}.map`) }
+    const { code, map } = isChecked ? bundled : await removeComments(bundled)
     const path = relative('.', absolute).replaceAll('\\', '/')
     const imports = metafile.outputs[path].imports.filter(({ external }) => !external)
     return {
       path: rename(path),
-      text: rename(restoreClassNames(isChecked ? text : await removeComments(text))),
+      text: rename(restoreClassNames(code)),
+      map,
       imports: imports.map((one) => rename(one.path)),
     }
   })

@@ -34,7 +34,7 @@ function candidateNames(inputs) {
  * file names of the chunks in a path or in code.
  */
 export function chunkRenamer(outputs) {
-  const chunks = Object.entries(outputs).filter(([path]) => path.startsWith('dist/chunks/'))
+  const chunks = Object.entries(outputs).filter(([path]) => /^dist\/chunks\/.*\.js$/.test(path))
   const names = new Map()
   for (const [path, { inputs, entryPoint }] of chunks.sort(([, a], [, b]) => b.bytes - a.bytes)) {
     const candidates = entryPoint

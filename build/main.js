@@ -7,13 +7,14 @@
 import { spawnSync } from 'node:child_process'
 import { chmodSync, cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { bundle, placeIn, prepareForBundlers } from './bundle.js'
 import { commonJsCopy } from './commonjs.js'
 import { DATA_FOLDERS, entries, sources } from './contents.js'
 import { removeUnreachableDeclarations } from './declarations.js'
 import { licenceNotices, NOTICES_FILE } from './licence-notices.js'
 import { REQUIRE_SHIM, REQUIRE_SHIM_SOURCE } from './require-shim.js'
+import { reduceToLines } from './source-maps.js'
 import { LAYERS } from '../rules.js'
 
 // The `typescript` package must stay at version 6 for tap. The build uses the native TypeScript
@@ -31,6 +32,12 @@ const write = (path, text) => {
   writeFileSync(path, text)
 }
 
+const writeModule = ({ path, text, map }) => {
+  const code = prepareForBundlers(path, placeIn(path, text))
+  write(path, `${code}//# sourceMappingURL=${basename(path)}.map\n`)
+  write(`${path}.map`, reduceToLines(map, code.split('\n').length - text.split('\n').length))
+}
+
 if (process.argv.includes('--check')) {
   compile('tsconfig.json')
   compile('page')
@@ -41,7 +48,7 @@ if (process.argv.includes('--check')) {
   compile('tsconfig.build.json')
   removeUnreachableDeclarations(JSON.parse(readFileSync('package.json', 'utf8')).exports)
   const { modules, metafiles } = await bundle(sources)
-  for (const { path, text } of modules) write(path, prepareForBundlers(path, placeIn(path, text)))
+  for (const module of modules) writeModule(module)
   for (const [path, text] of await commonJsCopy(entries, modules)) write(path, text)
   write(NOTICES_FILE, licenceNotices(metafiles))
   write(REQUIRE_SHIM, REQUIRE_SHIM_SOURCE)
