@@ -1,7 +1,7 @@
 // Lists, retries and cancels 5,000 tasks with the `gyre` command, among 100,000 entities on three hosts
 // with PostgreSQL. Every entity has an alarm. Prints the durations, and fails if a task has been missed.
 //
-//     node --import=./test/typescript.mjs bench/tasks/many-tasks.js
+//     node --import=./test/typescript.mjs bench/tasks/many-tasks.js [--entities 100000] [--tasks 5000]
 import assert from 'node:assert/strict'
 import { execFile, fork } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
@@ -9,13 +9,20 @@ import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { promisify } from 'node:util'
+import { parseArgs, promisify } from 'node:util'
 import pg from 'pg'
 import { startPostgres } from '../../test/support/postgres.js'
 import { CURRENT_BUILD, loadBuild } from '../entities/build.js'
 
 const gyre = await loadBuild(CURRENT_BUILD, ['.', './entities', './postgres', './observe'])
-const [ENTITIES, TASKS, BATCH] = [100_000, 5_000, 500]
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: {
+    entities: { type: 'string', default: '100000' },
+    tasks: { type: 'string', default: '5000' },
+  },
+})
+const [ENTITIES, TASKS, BATCH] = [Number(values.entities), Number(values.tasks), 500]
 const DAY_MS = 86_400_000
 const logger = { debug() {}, info() {}, warn() {}, error() {} }
 
@@ -49,8 +56,10 @@ async function host(url, tokenFile, ...seeds) {
 }
 
 async function inBatches(count, action) {
-  for (let from = 0; from < count; from += BATCH)
-    await Promise.all(Array.from({ length: BATCH }, (_, offset) => action(from + offset)))
+  for (let from = 0; from < count; from += BATCH) {
+    const length = Math.min(BATCH, count - from)
+    await Promise.all(Array.from({ length }, (_, offset) => action(from + offset)))
+  }
 }
 
 async function measure(server, pool, children) {
@@ -92,7 +101,7 @@ async function measure(server, pool, children) {
   assert.equal(await count('failed', 'stopped'), TASKS)
 }
 
-if (process.argv.length > 2) await host(...process.argv.slice(2))
+if (positionals.length > 0) await host(...positionals)
 else {
   const server = await startPostgres(undefined, { fsync: 'on' })
   const [pool, children] = [new pg.Pool({ connectionString: server.url }), []]

@@ -5,12 +5,12 @@ import { promisify } from 'node:util'
 import t from 'tap'
 import { entryOf } from '../sim/exec/programs.js'
 import '../support/children.js'
-import { isSoak } from '../support/soak.js'
+import { isFullSize } from '../support/soak.js'
 import { built, PREVIOUS_RELEASE } from './releases.js'
 
 // Replays the tokens of a user's simulation. stored.test.ts does the same for scenarios.
 
-const SEEDS = isSoak ? 12 : 1
+const SEEDS = isFullSize ? 12 : 1
 const PROJECT = {
   'commands.mjs': `import { simCommand } from 'gyre/sim'
     const terminal = { out: console.log, err: console.error, columns: 0 }

@@ -8,7 +8,7 @@ import { gzipSync } from 'node:zlib'
 import { chromium, type Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import '../support/children.js'
-import { isSoak } from '../support/soak.js'
+import { isFullSize } from '../support/soak.js'
 
 // Opens the output of `npm run site` in a browser, in both colour schemes and at narrow and wide
 // viewports. The short form generates the whole API reference, but renders only the pages that it opens.
@@ -24,7 +24,7 @@ const TYPES: Readonly<Record<string, string>> = {
   '.woff2': 'font/woff2',
 }
 const LONG_PAGES = ['README', 'docs/operations/runbooks', 'docs/reference/configuration']
-const PAGES = ['', 'docs/guides/requests', 'api/', ...(isSoak ? LONG_PAGES : []), 'playground']
+const PAGES = ['', 'docs/guides/requests', 'api/', ...(isFullSize ? LONG_PAGES : []), 'playground']
 const sourceOf = (path: string): string => `${path.replace(/(?<=^|\/)$/, 'index')}.md`
 
 /** A static file server that appends `.html` to paths without an extension, as web hosts do. */
@@ -92,7 +92,7 @@ t.test(
   'the site is accessible, fits a phone screen, and has a working playground',
   { skip: existsSync(CHROMIUM) ? false : 'needs Debian’s chromium' },
   async (t) => {
-    const selection = isSoak ? [] : PAGES.map(sourceOf)
+    const selection = isFullSize ? [] : PAGES.map(sourceOf)
     await promisify(execFile)('npm', ['run', 'site', '--', ...selection], { maxBuffer: 1e8 })
     await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve))
     t.teardown(() => server.close().closeAllConnections())
@@ -128,7 +128,7 @@ t.test(
           await page.screenshot({ path: `${name}-1280.png` })
         }
       }
-      if (isSoak || colorScheme === 'light') await plays(t, page)
+      if (isFullSize || colorScheme === 'light') await plays(t, page)
       t.same(errors, [], 'no error, and no request to another host')
       await page.close()
     }

@@ -8,7 +8,7 @@ const matches = (pattern, name) =>
  * names end at `--`, or at the first word that names no check.
  */
 export function parseSelection(words, known) {
-  const selection = { names: [], args: [], budgetMs: Infinity, isResumed: false }
+  const selection = { names: [], args: [], budgetMs: Infinity, isResumed: false, isSmallest: false }
   const rest = [...words]
   let takesNames = true
   while (rest.length > 0) {
@@ -16,6 +16,7 @@ export function parseSelection(words, known) {
     const named = takesNames ? known.filter((name) => matches(word, name)) : []
     if (word === '--budget') selection.budgetMs = Number(rest.shift()) * 60_000
     else if (word === '--resume') selection.isResumed = true
+    else if (word === '--smallest') selection.isSmallest = true
     else if (named.length > 0) selection.names.push(...named)
     else {
       takesNames = false
@@ -25,7 +26,7 @@ export function parseSelection(words, known) {
   const { names, args, budgetMs } = selection
   if (!(budgetMs > 0)) return { error: '--budget: expected a positive number of minutes' }
   // Flags without the name of a check apply to the memory check.
-  if (names.length === 0 && args[0]?.startsWith('--')) names.push('memory')
+  if (names.length === 0 && !selection.isSmallest && args[0]?.startsWith('--')) names.push('memory')
   if (args.length > 0 && names.length !== 1) {
     return { error: `expected one of ${known.join(', ')}, got "${args[0]}"` }
   }

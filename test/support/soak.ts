@@ -1,2 +1,5 @@
-/** Whether tests run in their long form, as they do in `npm run test:soak`. CI runs the short form. */
-export const isSoak: boolean = process.env.TEST_ROUNDS === 'all'
+/** Whether tests run at their full size, as they do in `npm run test:soak`. */
+export const isFullSize: boolean = process.env.TEST_ROUNDS === 'all'
+
+/** Whether tests include the cases that CI omits, as they do in the soak at either of its sizes. */
+export const isSoak: boolean = isFullSize || process.env.TEST_ROUNDS === 'smallest'

@@ -230,7 +230,9 @@ console.log(`      ${'network, moment, mode'.padEnd(54)}   owned  failed  with  
 const isInShortForm = (_, index) =>
   index % MODES.length === Math.floor(index / MODES.length) % MODES.length
 const selected = values.short ? titles.filter(isInShortForm) : titles
-for (const [title, cell] of selected.filter(([name]) => name.includes(values.only))) {
+const cells = selected.filter(([name]) => name.includes(values.only))
+if (cells.length === 0) throw new Error(`found no combination that contains "${values.only}"`)
+for (const [title, cell] of cells) {
   await cell.perform(seed)
   if (!cell.isWell) process.exitCode = 1
   const columns = [cell.isWell ? 'well' : 'RED ', title.padEnd(54), ...cell.columns]

@@ -52,7 +52,9 @@ async function serve(folder) {
 }
 
 async function compare(given = '-', ...names) {
-  const { readScenario } = await import('gyre/sim')
+  const { readScenario, shippedScenarios } = await import('gyre/sim')
+  const unknown = names.find((name) => !shippedScenarios().some((one) => one.name === name))
+  if (unknown !== undefined) throw new Error(`found no scenario "${unknown}"`)
   const folders = [await buildChecked(), given === '-' ? baselineFolder() : given]
   const workers = folders.map(
     (folder) => new Worker(new URL(import.meta.url), { workerData: folder }),

@@ -6,7 +6,7 @@ import type { Fault } from '../../../sim/plans/plan.js'
 import { World } from '../../../sim/world/world.js'
 import { componentsOf } from '../../support/components.js'
 import { HandStream } from '../../support/hand-stream.js'
-import { isSoak } from '../../support/soak.js'
+import { isFullSize } from '../../support/soak.js'
 import t from 'tap'
 import { bridge } from '../../support/bridge.js'
 
@@ -23,7 +23,7 @@ t.test('an overloaded cluster recovers within ten seconds after the cause has go
     cpu([0], 0.003, 10_000, 3_000),
     cpu([0], 0.05, 13_001, 45_000),
   ]
-  for (let seed = 1; seed <= (isSoak ? 40 : 3); seed++) {
+  for (let seed = 1; seed <= (isFullSize ? 40 : 3); seed++) {
     await simulate({ seed, nodes, faults, checks: false }, async (world) => {
       const [target, ...others] = await world.joinAll()
       target.handle('echo', ({ body }) => body)

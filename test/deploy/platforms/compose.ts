@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import t from 'tap'
-import { documentsIn, programNamed, sectionOf } from './files.js'
+import { programNamed } from '../../support/programs.js'
+import { documentsIn, sectionOf } from './files.js'
 
 // Validates the Compose files with Docker Compose, which needs no container engine for this. To run
 // this file, use `npm run test:soak compose`.

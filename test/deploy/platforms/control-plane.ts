@@ -11,7 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Test } from 'tap'
 import { freePort } from '../../support/free-port.js'
 import { until } from '../../support/until.js'
-import { programNamed } from './files.js'
+import { programNamed } from '../../support/programs.js'
 
 /** A response of the API server. `warning` includes violations of a Pod Security Standard. */
 export interface ApiResponse {

@@ -2,11 +2,12 @@
 // The short form is in test/adapters/hyperswarm/hyperswarm.real.test.ts.
 import t from 'tap'
 import { withoutNamespaces } from '../../support/namespace.js'
+import { rounds } from '../../support/rounds.js'
 import { until } from '../../support/until.js'
 import { untilAgreed } from './views.js'
 import { PrivateInternet } from './private-internet.js'
 
-const CRASHES = 50
+const CRASHES = rounds(50, 3)
 const options = { skip: withoutNamespaces(), timeout: 1_800_000 }
 
 for (const hasRandomKey of [false, true]) {
@@ -25,7 +26,7 @@ for (const hasRandomKey of [false, true]) {
         await crashing.kill()
       }
       await untilAgreed(running)
-      for (let join = 0; join < 6; join++) {
+      for (let join = 0; join < rounds(6, 1); join++) {
         const joining = network.startMember(2, { id: `new${join}` })
         const ms = await untilAgreed([...running, joining])
         t.equal((await joining.run('seen')).ownedAlone, 0, `a new process joined after ${ms} ms`)

@@ -1,6 +1,6 @@
 // Compares services behind gyre with the same services running standalone: `npm run test:soak --
 // services [FRAMEWORK...]`. Prints a table, and exits with 1 if a client could observe a
-// difference. `--short` requires only Node.js.
+// difference, or if a framework is not installed. `--short` requires only Node.js.
 import { createHash } from 'node:crypto'
 import { setMaxListeners } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -191,7 +191,7 @@ async function show(name, hasAgents) {
   const service = SERVICES[name]
   if (service.prepare?.(folder) === false) {
     line(name, 'not installed', ...columns.map(() => ''))
-    return true
+    return false
   }
   const rows = await compare(service, hasAgents)
   for (const [i, row] of rows.entries()) {

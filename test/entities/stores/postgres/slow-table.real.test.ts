@@ -4,11 +4,11 @@ import { postgresStore } from '../../../../lib/adapters/postgres/index.js'
 import { Entity, entities } from '../../../../lib/entities/index.js'
 import { noPostgres, startPostgres } from '../../../support/postgres.js'
 import { cluster } from '../../../support/real-cluster.js'
-import { isSoak } from '../../../support/soak.js'
+import { isFullSize } from '../../../support/soak.js'
 import { sleep } from '../../members.js'
 
 // The short form scales the store's timeout and the periods down together.
-const [timeoutMs, PERIOD_MS] = isSoak ? [undefined, 10_000] : [1_500, 3_000]
+const [timeoutMs, PERIOD_MS] = isFullSize ? [undefined, 10_000] : [1_500, 3_000]
 const ROWS_PER_SECOND = 50
 /** Each of three members has two batches of loads, two batches of commits, and a poll in flight. */
 const MAX_STATEMENTS = 15
@@ -45,7 +45,7 @@ t.test(
     await pool.query(TRIGGER)
 
     let [keys, successes, mostStatements] = [0, 0, 0]
-    for (const load of isSoak ? [2, 2, 2, 2, 0.4, 0.4, 0.4] : [2, 2, 2, 0.4]) {
+    for (const load of isFullSize ? [2, 2, 2, 2, 0.4, 0.4, 0.4] : [2, 2, 2, 0.4]) {
       const [startedAt, firstKey] = [performance.now(), keys]
       for (successes = 0; performance.now() < startedAt + PERIOD_MS; await sleep(50)) {
         const due = firstKey + (load * ROWS_PER_SECOND * (performance.now() - startedAt)) / 1_000
@@ -60,7 +60,7 @@ t.test(
         mostStatements = Math.max(mostStatements, (await pool.query(RUNNING)).rows[0].count)
       }
       // The short form shares the machine with other tests, so it demands only progress.
-      const least = isSoak ? (0.7 * Math.min(1, load) * ROWS_PER_SECOND * PERIOD_MS) / 1_000 : 1
+      const least = isFullSize ? (0.7 * Math.min(1, load) * ROWS_PER_SECOND * PERIOD_MS) / 1_000 : 1
       t.ok(successes >= least, `${successes} calls have succeeded at ${load} times the capacity`)
     }
     t.ok(mostStatements <= MAX_STATEMENTS, `at most ${mostStatements} statements ran at once`)
