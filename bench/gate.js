@@ -4,23 +4,26 @@
 //     npm run bench:gate -- [--skip=core,types,idle,steady,postgres,leases] [--build=FOLDER]
 //
 // `--skip` leaves out groups of checks. The groups `steady` and `postgres` compare the costs of entities
-// with those of the previous release, which must have been built. bench/release-costs/workloads.js has
+// with those of the previous release, which is built if it is missing. bench/release-costs/workloads.js has
 // their workloads and limits. With `--build`, these groups, the group `idle` and the checks of requests
-// measure another built checkout.
+// and of the start-up measure another built checkout.
 import { execFileSync } from 'node:child_process'
-import { resolve } from 'node:path'
+import { existsSync } from 'node:fs'
+import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { Ring } from 'gyre/ring'
-import { built, nameOf, PREVIOUS_RELEASE } from '../test/released/releases.js'
+import { nameOf, PREVIOUS_RELEASE } from '../test/released/releases.js'
+import { findMissing } from '../test/support/requirements.js'
+import { baselineFolder } from './baseline.js'
 import { CURRENT_BUILD } from './entities/build.js'
 import { counters } from './entities/runs.js'
 import { withServices } from './entities/service.js'
 import { measureIdle } from './entities/types.js'
 import { benchForward } from './forward.js'
 import { isWithinLimit, measureReleaseCosts } from './release-costs/index.js'
-import { cpuSeconds, formatNumber, printTables, table } from './report.js'
+import { cpuSeconds, formatNumber, median, printTables, table } from './report.js'
 import { benchRing } from './ring.js'
-import { benchStart } from './start.js'
+import { measureProcess } from './start.js'
 
 /**
  * The ratios to check, and the minimum that each must reach. The minimums are well below the
@@ -38,7 +41,10 @@ const RATIOS = {
     measure: () => forwardingRatio('gyre'),
   },
   'CPU for 1 MB bodies: plain socket / gyre': { minimum: 0.5, measure: largeBodyRatio },
-  'Start-up CPU: Node.js alone / with gyre imported': { minimum: 0.4, measure: startupRatio },
+  'Start-up CPU with gyre imported: previous release / this build': {
+    minimum: 0.85,
+    measure: startupRatio,
+  },
   'CPU per request: 128 in flight / 10,000 in flight': { minimum: 0.2, measure: burstRatio },
   'Initial ring computation: equal weights / unequal weights': {
     minimum: 0.35,
@@ -56,6 +62,7 @@ const LEASE_RATIOS = {
 /** The limit in docs/guides/partitions.md. Timeouts determine the recovery, not the CPU. */
 const MAX_LEASE_RECOVERY_MS = 5_000
 const ROUNDS = 4
+const STARTUP_PAIRS = 9
 const MANY_TYPES = 25
 const IDLE_SECONDS = [12, 20]
 
@@ -79,8 +86,7 @@ const SHORT = {
   largeRequests: 0,
 }
 
-const measureRequests = (sizes) =>
-  benchForward({ ...SHORT, build: resolve(values.build), ...sizes })
+const measureRequests = (sizes) => benchForward({ ...SHORT, build, ...sizes })
 
 async function forwardingRatio(system) {
   const results = await measureRequests({ only: [system, 'moleculer'] })
@@ -99,9 +105,13 @@ async function largeBodyRatio() {
   return socket.cpuMsPerMb / plain.cpuMsPerMb
 }
 
-async function startupRatio() {
-  const { bare, loaded } = await benchStart({ rounds: 3, agents: 0 })
-  return bare.cpuMs / loaded.cpuMs
+/** An empty process is no yardstick, because its cost depends on the version of Node.js. */
+function startupRatio() {
+  const ratios = Array.from({ length: STARTUP_PAIRS }, () => {
+    const [current, previous] = builds.map((folder) => measureProcess(`import 'gyre'`, folder))
+    return previous.cpuMs / current.cpuMs
+  })
+  return median(ratios)
 }
 
 function weightRatio() {
@@ -129,62 +139,87 @@ function leaseRecoveryRatio() {
   return MAX_LEASE_RECOVERY_MS / Math.max(...durations)
 }
 
-const rows = [['Ratio', 'Measured', 'Minimum']]
+const format = (value) => formatNumber(value, value < 10 ? 2 : 0)
 
-async function check(checks) {
-  for (const [name, { minimum, measure, rounds = ROUNDS }] of Object.entries(checks)) {
-    const ratios = []
-    while (ratios.length < rounds && !ratios.some((ratio) => ratio >= minimum))
-      ratios.push(await measure())
-    const ratio = Math.max(...ratios)
-    // A ratio is infinite if its divisor was not measured.
-    if (!Number.isFinite(ratio) || ratio < minimum) process.exitCode = 1
-    rows.push([name, ratio.toFixed(2), minimum.toFixed(2)])
+function verdictOf(isPassed) {
+  if (!isPassed) process.exitCode = 1
+  return isPassed ? 'passed' : 'FAILED'
+}
+
+/** Reports a measurement that throws, so that the other measurements can continue. */
+async function attempt(name, measure) {
+  try {
+    return await measure()
+  } catch (error) {
+    console.error(`${name}: ${verdictOf(false)} with ${error.stack}\n${error.stdout ?? ''}`)
+    return NaN
   }
 }
 
-/** Idle clusters need time but hardly any CPU, so they are first measured during the other checks. */
-function checkWithIdleMemory(checks) {
-  return withServices({ one: counters(1), many: counters(MANY_TYPES) }, 3, async (services) => {
-    const measureBoth = () =>
-      Promise.all(Object.values(services).map((one) => measureIdle(one, IDLE_SECONDS)))
-    const rounds = [(await Promise.all([measureBoth(), check(checks)]))[0]]
+async function checkRatios(title, checks) {
+  const rows = [['Ratio', 'Measured', 'Minimum', 'Verdict']]
+  for (const [name, { minimum, measure, rounds = ROUNDS }] of Object.entries(checks)) {
+    const ratios = []
+    while (ratios.length < rounds && ratios.every((ratio) => ratio < minimum))
+      ratios.push(await attempt(name, measure))
+    const ratio = Math.max(...ratios)
+    // A ratio is infinite if its divisor was not measured.
+    const verdict = verdictOf(Number.isFinite(ratio) && ratio >= minimum)
+    rows.push([name, ratio.toFixed(2), minimum.toFixed(2), verdict])
+  }
+  printTables(table(title, rows))
+}
+
+function checkIdleMemory() {
+  return withServices({ one: counters(1), many: counters(MANY_TYPES) }, 3, (services) => {
     async function measure() {
-      const [one, many] = rounds.pop() ?? (await measureBoth())
+      const results = Object.values(services).map((service) => measureIdle(service, IDLE_SECONDS))
+      const [one, many] = await Promise.all(results)
       return one.idleMb / many.idleMb
     }
     const name = `Resident memory: 1 entity type / ${MANY_TYPES} entity types`
-    await check({ [name]: { minimum: 0.48, measure } })
+    return checkRatios('Memory of idle entity types', { [name]: { minimum: 0.48, measure } })
   })
 }
 
-const idleRows = [['Per type, member and second', 'Measured', 'Maximum', 'Verdict']]
-
-function checkIdleTypes(build) {
+function checkIdleTypes() {
+  const rows = [['Per type, member and second', 'Measured', 'Maximum', 'Verdict']]
   const args = ['--max-opt=1', 'bench/idle-types.js', build]
   const counts = JSON.parse(execFileSync(process.execPath, args, { encoding: 'utf8' }))
   for (const [store, limits] of Object.entries(IDLE_TYPE_LIMITS)) {
     for (const [cost, maximum] of Object.entries(limits)) {
       const value = counts[store][cost]
-      const isPassed = value <= maximum
-      if (!isPassed) process.exitCode = 1
-      const figures = [value, maximum].map((one) => formatNumber(one, one < 10 ? 2 : 0))
-      idleRows.push([`${store}: ${cost}`, ...figures, isPassed ? 'passed' : 'FAILED'])
+      rows.push([`${store}: ${cost}`, format(value), format(maximum), verdictOf(value <= maximum)])
     }
   }
+  printTables(table('Costs of an idle entity type', rows))
 }
 
-const costRows = [['Cost of each operation', 'Release', 'Current', 'Ratio', 'Maximum', 'Verdict']]
-
-async function checkCosts(group, builds) {
+async function checkCosts(group) {
+  const rows = [['Cost of each operation', 'Release', 'Current', 'Ratio', 'Maximum', 'Verdict']]
   for (const result of await measureReleaseCosts(group, builds)) {
     const { name, previous, current, ratio, maxRatio } = result
-    if (!isWithinLimit(result)) process.exitCode = 1
-    const figures = [previous, current, ratio, maxRatio].map((value) => {
-      return formatNumber(value, value < 10 ? 2 : 0)
-    })
-    costRows.push([name, ...figures, isWithinLimit(result) ? 'passed' : 'FAILED'])
+    const figures = [previous, current, ratio, maxRatio].map(format)
+    rows.push([name, ...figures, verdictOf(isWithinLimit(result))])
   }
+  printTables(table(`Costs beside ${nameOf(PREVIOUS_RELEASE)} (${group})`, rows))
+}
+
+const GROUPS = {
+  core: { check: () => checkRatios('Requests, rings and start-up', RATIOS), usesRelease: true },
+  types: { check: checkIdleMemory },
+  idle: { check: checkIdleTypes },
+  steady: { check: () => checkCosts('steady'), usesRelease: true },
+  postgres: { check: () => checkCosts('postgres'), usesRelease: true, needs: ['postgres'] },
+  leases: {
+    check: () => checkRatios('Lease stores', LEASE_RATIOS),
+    needs: ['postgres', 'pgbouncer', 'redis'],
+  },
+}
+
+function exitWithUsage(message) {
+  console.error(message)
+  process.exit(64)
 }
 
 const { values } = parseArgs({
@@ -194,22 +229,20 @@ const { values } = parseArgs({
   },
 })
 const skipped = values.skip.split(',').filter(Boolean)
-const unknown = skipped.find(
-  (group) => !['core', 'types', 'idle', 'steady', 'postgres', 'leases'].includes(group),
-)
-if (unknown !== undefined) {
-  console.error(
-    `expected the groups core, types, idle, steady, postgres or leases, got "${unknown}"`,
-  )
-  process.exit(64)
-}
-const costGroups = ['steady', 'postgres'].filter((group) => !skipped.includes(group))
-const builds = costGroups.length === 0 ? [] : [resolve(values.build), built(PREVIOUS_RELEASE)]
-const core = skipped.includes('core') ? {} : RATIOS
-await (skipped.includes('types') ? check(core) : checkWithIdleMemory(core))
-if (!skipped.includes('idle')) checkIdleTypes(resolve(values.build))
-for (const group of costGroups) await checkCosts(group, builds)
-if (!skipped.includes('leases')) await check(LEASE_RATIOS)
-if (rows.length > 1) printTables(table('Performance regression checks', rows))
-if (idleRows.length > 1) printTables(table('Costs of an idle entity type', idleRows))
-if (costRows.length > 1) printTables(table(`Costs beside ${nameOf(PREVIOUS_RELEASE)}`, costRows))
+const unknown = skipped.find((name) => !Object.hasOwn(GROUPS, name))
+if (unknown !== undefined)
+  exitWithUsage(`expected one of the groups ${Object.keys(GROUPS).join(', ')}, got "${unknown}"`)
+const groups = Object.entries(GROUPS).filter(([name]) => !skipped.includes(name))
+const missing = groups.flatMap(([name, { needs }]) => {
+  return findMissing(needs).map((reason) => {
+    return `cannot run the group "${name}" (${reason}); install the program, or add the group to --skip`
+  })
+})
+if (missing.length > 0) exitWithUsage(missing.join('\n'))
+const build = resolve(values.build)
+if (!existsSync(join(build, 'dist')))
+  exitWithUsage(`--build: expected a built checkout, got "${build}"`)
+const builds = [build]
+if (groups.some(([, { usesRelease }]) => usesRelease))
+  builds.push(baselineFolder(nameOf(PREVIOUS_RELEASE)))
+for (const [name, { check }] of groups) await attempt(name, check)

@@ -9,9 +9,9 @@ const { user, system } = process.cpuUsage()
 console.log(JSON.stringify({ cpuMs: (user + system) / 1e3, residentMb: process.memoryUsage.rss() / 2 ** 20 }))`
 
 /** Returns the CPU time and memory that a new process has used after running `code`. */
-function measureProcess(code) {
+export function measureProcess(code, cwd) {
   const flags = ['--input-type=module', '-e', `${code}\n${PRINT_USAGE}`]
-  return JSON.parse(execFileSync(process.execPath, flags, { encoding: 'utf8' }))
+  return JSON.parse(execFileSync(process.execPath, flags, { cwd, encoding: 'utf8' }))
 }
 
 async function measureAgentMemory() {

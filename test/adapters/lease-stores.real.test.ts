@@ -175,7 +175,7 @@ t.test('a member recovers from PostgreSQL outages', { skip: noPostgres }, async 
     }
   }
   await sql('create role service login', 'create database pooled')
-  databases.push('pooled')
+  if (noBouncer === undefined) databases.push('pooled')
   const forAll = 'grant create on schema public to service'
   await sql(forAll, 'create table jobs (id int, result text)', 'grant all on jobs to service')
   const env = { PGHOST: '127.0.0.1', PGUSER: 'service' }
@@ -186,7 +186,7 @@ t.test('a member recovers from PostgreSQL outages', { skip: noPostgres }, async 
     t.teardown(() => bouncer.stop())
     const pooled = { ...env, PGPORT: String(bouncer.port), PGDATABASE: 'pooled' }
     members.push(new Member(t, 'pg', pooled, 'PgBouncer'))
-  } else t.skip(`behind PgBouncer: ${noBouncer}`, () => {})
+  } else t.pass('behind PgBouncer', { skip: noBouncer })
   await outlast(t, members, 'its start', () => {
     return until(() => members.every((member) => member.wroteAfter(0)))
   })
