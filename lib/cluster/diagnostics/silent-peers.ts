@@ -14,7 +14,7 @@ interface SilentPeersDeps {
   readonly runtime: Pick<Runtime, 'now'>
   readonly joiner: Pick<
     ClusterJoiner,
-    'aloneSince' | 'contactMissing' | 'hasRegistry' | 'silentSeeds'
+    'aloneSince' | 'contactMissing' | 'hasRegistry' | 'silentSeeds' | 'unmetInRegistry'
   >
   readonly roster: Pick<MemberRoster, 'live'>
   readonly processes: Pick<ProcessTracker, 'lostMembers'>
@@ -60,9 +60,9 @@ export class SilentPeers {
   awaitedInRegistry(): string | undefined {
     const { joiner } = this.deps
     if (!joiner.hasRegistry) return undefined
-    const seeds = joiner.silentSeeds().filter(({ isRegistered }) => isRegistered)
+    const seeds = joiner.unmetInRegistry()
     if (seeds.length > 0) joiner.contactMissing()
-    return listNames([...seeds.map(({ name }) => name), ...this.unlistedMembers()])
+    return listNames([...seeds, ...this.unlistedMembers()])
   }
 
   /** Returns whether this member has failed to reach a peer that may be a member of a ring. */

@@ -95,6 +95,7 @@ export class ClusterJoiner {
   private isLookupStale = false
   private quickRetries = 0
   private nextContactAt = -Infinity
+  private hasMetRegistry = false
   private hasReportedRenewal = false
   private hasReportedRejection = false
   private trying = false
@@ -400,6 +401,7 @@ export class ClusterJoiner {
     }
     const current = new Set(found.endpoints)
     for (const seed of this.contacts.keys()) if (!current.has(seed)) this.contacts.delete(seed)
+    this.hasMetRegistry ||= !this.hasRegistry || this.unmetInRegistry().length === 0
     return found
   }
 
@@ -433,6 +435,15 @@ export class ClusterJoiner {
       const lookup = { name: `the lookup of ${name}`, isFixed, isRegistered, wasTried: false }
       return isAnswered ? seeds : seeds.concat(lookup)
     })
+  }
+
+  /**
+   * Names the silent members and the incomplete lookups of the registries. Once a lookup has left none,
+   * the result stays empty, so that a running member does not depend on the database.
+   */
+  unmetInRegistry(): string[] {
+    const seeds = this.hasMetRegistry ? [] : this.silentSeeds()
+    return seeds.filter(({ isRegistered }) => isRegistered).map(({ name }) => name)
   }
 
   get hasRegistry(): boolean {

@@ -72,6 +72,20 @@ t.test('an incomplete list delays a new store, but not a member that receives co
   }),
 )
 
+t.test('running members can open a new store during an outage of the registry', (t) =>
+  withTables({ nodes: 3, started: 0 }, async (tables, world) => {
+    const source = registryOf(world, [0, 1, 2])
+    const clusters = await Promise.all([0, 1, 2].map((at) => world.join(at, { seeds: [source] })))
+    await world.sleep(15_000)
+    source.isComplete = false
+    world.crash(2)
+    await world.sleep(15_000)
+    for (const at of [0, 1]) tables.open(at, clusters[at])
+    await tables.fill(0, 5)
+    t.same(await tables.survey(1, 5), { 1: 5 })
+  }),
+)
+
 t.test("a user's source that keeps failing does not delay a new store", (t) =>
   withTables({ nodes: 2, started: 0 }, async (tables, world) => {
     const broken = { registry: 'consul', find: () => Promise.reject(new Error('down')) }
