@@ -13,9 +13,9 @@ export function withLargeRecords(endpoint: BackupEndpoint): BackupEndpoint {
   return {
     describe: () => endpoint.describe(),
     async read(request) {
-      const { entities, ...rest } = await endpoint.read({ ...request, acceptsParts: true })
+      const { entities, cursor, ...rest } = await endpoint.read({ ...request, acceptsParts: true })
       const whole = await Promise.all(entities.map((one) => downloadOrReload(endpoint, one)))
-      return { entities: whole.filter((one) => one !== undefined), ...rest }
+      return { entities: whole.filter((one) => one !== undefined), cursor, ...rest }
     },
     async write({ entities, mode }) {
       return endpoint.write({
