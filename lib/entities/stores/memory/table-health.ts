@@ -211,7 +211,7 @@ export class TableHealth {
   }
 
   private registryObstacle(): string | undefined {
-    const awaited = this.settings.cluster.silentPeers.awaitedInRegistry()
+    const awaited = this.settings.cluster.awaitedInRegistry()
     if (awaited === undefined) return undefined
     return `a new store must wait for ${awaited}, because other members may be running; if this takes more than 30 s, check the database of the seeds and the network`
   }
