@@ -1,5 +1,4 @@
 import { fork } from 'node:child_process'
-import { once } from 'node:events'
 import t from 'tap'
 import { until } from '../support/until.js'
 import { built } from './releases.js'
@@ -23,7 +22,7 @@ async function runLoop(t, builds, hasNewIds = false) {
     const child = fork('test/cluster/outliers/stateful-member.js', args, { execArgv: [] })
     t.teardown(() => child.kill('SIGKILL'))
     children[index] = child.on('message', (report) => (reports[index] = report))
-    await once(child, 'message')
+    await until(() => index in reports)
     await everySlotHasAnOwner()
   }
   for (const index of builds.keys()) await start(index)
