@@ -155,6 +155,16 @@ t.test('an id that looks like a number is preserved exactly as written', async (
   t.same(agentFile(path), { weight: '5', notice: '5' }, 'a number may be written in several forms')
 })
 
+t.test('a flag without a value is true or false in the configuration file', async (t) => {
+  const path = join(t.testdir(), 'gyre.yaml')
+  function read(typed: string): unknown {
+    writeFileSync(path, `crash-probation: ${typed}\n`)
+    return readConfig(path, ['crash-probation'], [], { ON: 'true' }).flags['crash-probation']
+  }
+  t.strictSame(['true', 'false', '"false"', '${ON}'].map(read), [true, false, false, true])
+  t.throws(() => read('yes'), /gyre.yaml:1:18: crash-probation: expected true or false/)
+})
+
 t.test('the sidecar example gives each instance its own addresses', async (t) => {
   process.env.N = '4'
   t.teardown(() => delete process.env.N)
