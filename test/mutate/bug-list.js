@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs'
 
 /**
- * Each bug replaces `before` with `after` in `file`, and the test file `test` notices it. If a bug
- * names an `invariant`, the violation of that invariant must be the test's first failure.
+ * Each bug replaces `before` with `after` in `file`, and is detected by the test in the file `test`
+ * that matches `title`. If a bug names an `invariant`, its violation must be the test's first failure.
  */
 export const BUGS = {
   // A call that may have run fails with BUSY, which states that it has had no effect.
@@ -11,6 +11,7 @@ export const BUGS = {
     before: " || call.effect !== 'none') return Infinity",
     after: ') return Infinity',
     test: 'test/entities/host/admission.slow.test.ts',
+    title: /maxWaitMs fails no call in doubt/,
   },
   // The cache keeps the charge of an entity that was evicted by name.
   'evict-keeps-charge': {
@@ -18,6 +19,7 @@ export const BUGS = {
     before: 'this.cache.delete(entity)\n    this.chargeCache(-entity.bytes)',
     after: 'this.cache.delete(entity)',
     test: 'test/entities/backups/backup-service.slow.test.ts',
+    title: /an import keeps existing entities/,
   },
   // A member that is short of memory accepts offered slots.
   'full-member-accepts': {
@@ -25,6 +27,7 @@ export const BUGS = {
     before: ' || host.refusesSlots()) return\n',
     after: ') return\n',
     test: 'test/rings/balance/balancer.slow.test.ts',
+    title: /short of memory accepts nothing/,
   },
   // A dismissed task still counts as running in its group.
   'group-keeps-count': {
@@ -32,6 +35,7 @@ export const BUGS = {
     before: '    this.uncount = void this.uncount?.(!isFenced && namesRunner(this.claim.run))\n',
     after: '',
     test: 'test/entities/tasks/owner/task-groups.test.ts',
+    title: /no longer counts against its group/,
   },
   // The last frame that a lost link has sent is reported as certainly not delivered.
   'last-frame-unsent': {
@@ -39,6 +43,7 @@ export const BUGS = {
     before: 'id < this.written - end.unsent',
     after: 'id + 1 < this.written - end.unsent',
     test: 'test/entities/calls/call-link.test.ts',
+    title: /only if its own frame may have been delivered/,
   },
   // An update about an earlier run changes the claim of the current run.
   'stale-finding': {
@@ -46,6 +51,7 @@ export const BUGS = {
     before: "run !== this.run || this.state === 'ended'",
     after: "this.state === 'ended'",
     test: 'test/entities/tasks/owner/claim.test.ts',
+    title: /each sequence of events leads to its state/,
   },
   // The pins of a restarted member's earlier process stay in force.
   'pins-outlive-process': {
@@ -53,6 +59,7 @@ export const BUGS = {
     before: '!== this.balanceIds.get(member)) this.pages',
     after: '=== undefined) this.pages',
     test: 'test/rings/balance/balancer.slow.test.ts',
+    title: /pins end with their process/,
   },
   // A turn that awaits a nested call never takes back the place that it has lent.
   'lender-stays': {
@@ -60,6 +67,7 @@ export const BUGS = {
     before: 'isWaiting ? 1 : -1',
     after: 'isWaiting ? 1 : 0',
     test: 'test/entities/host/admission.slow.test.ts',
+    title: /do not deadlock under maxTurns/,
   },
   // The room that a commit was granted in the memory store is never returned.
   'room-not-released': {
@@ -67,6 +75,7 @@ export const BUGS = {
     before: 'this.board.grantedBytes -= bytes',
     after: 'void bytes',
     test: 'test/entities/stores/memory/full-store.slow.test.ts',
+    title: /a full store refuses only growth/,
   },
   // A call that a lost link was holding back is never interrupted.
   'backlog-forgotten': {
@@ -74,6 +83,7 @@ export const BUGS = {
     before: 'protocol.interrupt?.(item, end, false)',
     after: 'void item',
     test: 'test/entities/calls/call-link.test.ts',
+    title: /only if its own frame may have been delivered/,
   },
   // A nested run changes a slot's state after the state has been serialised for a handoff.
   'run-after-release': {
@@ -81,6 +91,7 @@ export const BUGS = {
     before: 'this.awaitingIdle || this.isPacked',
     after: 'this.awaitingIdle',
     test: 'test/cluster/rings/slots/state-hooks.slow.test.ts',
+    title: /nested runs also wait while the state/,
     invariant: 'no run to start after the state has been serialised',
   },
   // A handoff sends a slot's state while the slot still admits nested runs.
@@ -89,6 +100,7 @@ export const BUGS = {
     before: '    own.gate.pack()\n',
     after: '',
     test: 'test/cluster/rings/slots/cancelled-handoffs.slow.test.ts',
+    title: /a cancelled handoff frees the memory/,
     invariant: 'all runs to be blocked before a state is sent',
   },
   // The transfer of a cancelled handoff still counts as the delivery of the slot's state.
@@ -97,6 +109,7 @@ export const BUGS = {
     before: '      custody.transfer = undefined\n',
     after: '',
     test: 'test/cluster/rings/slots/cancelled-handoffs.slow.test.ts',
+    title: /after an earlier handoff was cancelled/,
     invariant: 'a cancelled transfer to be forgotten before the next one',
   },
   // A received state still counts towards the receiver's memory limit after it has been collected.
@@ -105,6 +118,7 @@ export const BUGS = {
     before: '    this.incomingBytes -= incoming?.state?.length ?? 0\n',
     after: '',
     test: 'test/cluster/rings/slots/cancelled-handoffs.slow.test.ts',
+    title: /a cancelled handoff frees the memory/,
     invariant: 'only the states that are held to count towards the limit',
   },
 }

@@ -11,20 +11,23 @@ if (unknown !== undefined) {
   process.exit(64)
 }
 
-function runTest(test, mutant) {
-  const env = { TAP_TIMEOUT: '600', ...process.env, TAP_BAIL: '1', MUTANT: JSON.stringify(mutant) }
+function runTest({ test, title }, mutant) {
+  const env = {
+    TAP_TIMEOUT: '600',
+    ...process.env,
+    TAP_BAIL: '1',
+    TAP_GREP: String(title),
+    MUTANT: JSON.stringify(mutant),
+  }
   // The form of the test that CI runs must detect the bug.
   delete env.TEST_ROUNDS
   const args = ['--import=./test/typescript.mjs', test]
   return spawnSync(process.execPath, args, { env, encoding: 'utf8', maxBuffer: Infinity })
 }
 
-const controls = new Map()
 for (const name of names) {
   const bug = BUGS[name]
-  if (!controls.has(bug.test)) controls.set(bug.test, runTest(bug.test))
-  const planted = runTest(bug.test, mutantOf(name))
-  const [isDetected, text] = verdictOn(bug, controls.get(bug.test), planted)
+  const [isDetected, text] = verdictOn(bug, runTest(bug), runTest(bug, mutantOf(name)))
   console.log(`${isDetected ? 'ok    ' : 'not ok'}  ${name}: ${text}`)
   if (!isDetected) process.exitCode = 1
 }

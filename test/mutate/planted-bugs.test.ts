@@ -1,13 +1,13 @@
-import { existsSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { BUGS, mutantOf } from './bug-list.js'
 import { verdictOn } from './verdict.js'
 
 // Only the soak plants these bugs, so a change of their code would otherwise go unnoticed.
 t.test('every planted bug matches one place in its source file, and has a test', async (t) => {
-  for (const [name, { test }] of Object.entries(BUGS)) {
+  for (const [name, { test, title }] of Object.entries(BUGS)) {
     t.doesNotThrow(() => mutantOf(name), name)
-    t.ok(existsSync(test), test)
+    t.ok(title.test(readFileSync(test, 'utf8')), `${test} has the test ${title}`)
   }
 })
 
