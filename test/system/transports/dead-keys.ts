@@ -8,13 +8,12 @@ import { untilAgreed } from './views.js'
 import { PrivateInternet } from './private-internet.js'
 
 const CRASHES = rounds(50, 3)
-const options = { skip: withoutNamespaces(), timeout: 1_800_000 }
 
 for (const hasRandomKey of [false, true]) {
   const keys = hasRandomKey ? 'random keys' : 'a stable seed'
   t.test(
     `no new member owns a slot alone after ${CRASHES} crashes with ${keys}`,
-    options,
+    { skip: withoutNamespaces(), timeout: 1_800_000 },
     async (t) => {
       const network = new PrivateInternet(t, 'swarm')
       await network.startDht()
