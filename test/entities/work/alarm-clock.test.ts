@@ -30,7 +30,7 @@ function withNewcomer(
   hosts: number,
   leadSeconds: number,
   body: (scene: Scene) => Promise<void>,
-  prepare: (members: Members) => void = () => {},
+  prepare: (members: Members, world: World) => void = () => {},
 ): Promise<void> {
   return withMembers(hosts, async (members, world) => {
     const env = { fired: [], failures: 0 }
@@ -40,11 +40,19 @@ function withNewcomer(
     for (let at = 0; at < 12; at++) await others[0].get(`old ${at}`).expireIn(100_000)
     await world.sleep(11_000)
     world.stepClock(0, leadSeconds)
-    prepare(members)
+    prepare(members, world)
     const newcomer = open(0)
     await newcomer.ring.settled()
     await body({ members, world, env, newcomer })
   })
+}
+
+/** Keeps the hosts from the index `first` onwards from reporting their time. */
+function silenceFrom(first: number) {
+  return ({ clusters }: Members): void => {
+    for (const cluster of clusters.slice(first))
+      cluster.ring('sessions').peers.handle('entities.clock', () => new Promise(() => {}))
+  }
 }
 
 t.test('a host with a fast clock runs inherited alarms by the clocks of its peers', async (t) => {
@@ -103,4 +111,35 @@ t.test('a host trusts its clock without a majority of samples against it', async
     await world.sleep(42_000)
     t.ok(env.fired.length > 0, 'a lead of less than a minute')
   })
+})
+
+t.test('two hosts that respond suffice, however many others are silent', async (t) => {
+  const check = async ({ world, env }: Scene): Promise<void> => {
+    await world.sleep(80_000)
+    t.same(env.fired, [])
+    await world.sleep(11_000)
+    t.equal(env.fired.length, 12)
+  }
+  await withNewcomer(5, 2 * HOUR_S, check, silenceFrom(3))
+})
+
+t.test('a host that blocks its event loop as it starts still compares the clocks', async (t) => {
+  for (const blockMs of [3_500, 11_000]) {
+    const block = (_: Members, world: World): void => queueMicrotask(() => world.stall(0, blockMs))
+    const check = async ({ world, env }: Scene): Promise<void> => {
+      await world.sleep(60_000)
+      t.same(env.fired, [], `${blockMs} ms`)
+      await world.sleep(30_000)
+      t.equal(env.fired.length, 12)
+    }
+    await withNewcomer(3, 2 * HOUR_S, check, block)
+  }
+})
+
+t.test('inherited alarms wait for at most two rounds of samples', async (t) => {
+  const check = async ({ world, env }: Scene): Promise<void> => {
+    await world.sleep(7_000)
+    t.ok(env.fired.length > 0)
+  }
+  await withNewcomer(3, 2 * HOUR_S, check, silenceFrom(1))
 })
