@@ -16,6 +16,8 @@ const MIN_OVERDUE_MS = 500
 /** A faster failure, such as a refused connection, is not a timeout of the client. */
 const MIN_CLIENT_TIMEOUT_MS = 100
 const PROBE_INTERVAL_MS = 250
+/** How often a probe discards its connection. A new session for every probe would burden the server. */
+const RECONNECT_INTERVAL_MS = 1_000
 const TICK_MS = 100
 /** If no probe succeeds for this long, statements are sent again, because only the probes may be failing. */
 const MAX_UNKNOWN_MS = 30_000
@@ -67,7 +69,8 @@ interface Held {
  *     held ──► in flight ─┬─► finished
  *                         └─► abandoned ──► missing from pg_stat_activity
  *
- * After a failover, the probe reaches a server that runs none of the statements, so the gate opens.
+ * After a failover, the probe reaches a server that runs none of the statements, so the gate opens. The probes
+ * must keep reconnecting, because a deposed primary can respond to them while its commits wait for ever.
  */
 export class StatementGate {
   private readonly driver: Driver
@@ -82,6 +85,7 @@ export class StatementGate {
   private probes = 0
   private probedAt = -Infinity
   private countedAt = -Infinity
+  private reconnectedAt = -Infinity
   private ticker: NodeJS.Timeout | undefined
 
   constructor(driver: Driver, poolSize: number | undefined) {
@@ -212,8 +216,12 @@ export class StatementGate {
 
   /** Resolves with infinity if the probe fails, because nothing is known then. */
   private async countWaiting(values: unknown[], ageMs: number, timeoutMs: number): Promise<number> {
+    const closesConnection =
+      Math.min(ageMs, this.probedAt - this.reconnectedAt) >= RECONNECT_INTERVAL_MS
+    if (closesConnection) this.reconnectedAt = this.probedAt
     try {
-      const { rows } = await withTimeout(this.driver(PROBE, values, timeoutMs), timeoutMs)
+      const response = this.driver(PROBE, values, timeoutMs, closesConnection)
+      const { rows } = await withTimeout(response, timeoutMs)
       this.countedAt = performance.now()
       return Number(rows[0].waiting)
     } catch {

@@ -18,11 +18,11 @@ async function sql({ url }: PostgresServer, text: string): Promise<pg.QueryResul
   return client.query(text).finally(() => client.end())
 }
 
-const options = { skip: noPostgres, timeout: 180_000 }
+const options = { skip: noPostgres, timeout: 240_000 }
 t.setTimeout(options.timeout)
 
 t.test(
-  "the guide's pools recover from a dead, a hung and a demoted primary",
+  "the guide's pools recover from a dead, a hung, a running and a demoted primary",
   options,
   async (t) => {
     let primary = await startPostgres()
@@ -72,6 +72,16 @@ t.test(
       'a hung primary',
       () => hung.hang(true),
       () => sleep(3_000),
+    )
+    await failOver(
+      'a primary that keeps waiting for its standby',
+      () => {},
+      async () => {
+        const waiting = "select from pg_stat_activity where wait_event = 'SyncRep'"
+        await until(async () => (await sql(primary, waiting)).rowCount >= 20, 60_000)
+        // Both pools of pg are full. Their statements must time out before the probes start.
+        await sleep(12_000)
+      },
     )
     await failOver(
       'a demoted primary',
