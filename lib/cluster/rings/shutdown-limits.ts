@@ -1,5 +1,5 @@
 import { TIMEOUT_MS } from '../messages/message.js'
-import type { SlowRequests } from './slow-requests.js'
+import type { SlowRequests } from './routing/slow-requests.js'
 
 /**
  * Derives the time limits of this member's shutdown from its ring with the highest `slowestMs`. The

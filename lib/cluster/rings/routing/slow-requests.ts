@@ -1,5 +1,5 @@
-import { IntegerMap } from '../../base/integer-map.js'
-import type { EventNotifier } from '../../runtime/index.js'
+import { IntegerMap } from '../../../base/integer-map.js'
+import type { EventNotifier } from '../../../runtime/index.js'
 
 const ALWAYS = (): boolean => true
 
