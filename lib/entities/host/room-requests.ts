@@ -85,7 +85,9 @@ export class RoomRequests {
     const bytes = bytesOfTasks(changes.tasks) - bytesOfTasks(record.tasks)
     const growth = { bytes, reserveShare: RESERVE_SHARE.accepted }
     const shortage = this.counted(this.request(lane, growth))
-    return shortage && { retry: shortage.reason, isLasting: shortage.isFull }
+    return (
+      shortage && { retry: shortage.reason, isLasting: shortage.isFull, isFull: shortage.isFull }
+    )
   }
 
   forRewrite(lane: Requester, growth: Growth): Failure | Retry | undefined {

@@ -42,6 +42,8 @@ import { WriteProof } from './write-proof.js'
 const PROMPT_DENIALS = 2
 /** A run that starts later than this after its task has a trace of its own. */
 const MAX_TRACED_DELAY_MS = 60_000
+/** An estimate of the memory of a worker and its run, without the arguments and the outcome. */
+const WORKER_BYTES = 4_096
 
 /** The dependencies that the functions of one type share. */
 export interface FunctionServices extends TaskServices, ExecutionServices {
@@ -66,6 +68,8 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
   private room: Room | undefined
   /** The task's entry in the queue, while this worker waits for room. */
   private entry: WaitingTask | undefined
+  /** The memory that is counted while the outcome waits for room in a full store. */
+  private unstoredBytes = 0
   private denials = 0
   /** Covers the run of the current claim. */
   private proof = new WriteProof()
@@ -233,6 +237,17 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
   protected override vacate(): void {
     super.vacate()
     if (this.claim.state !== 'running') this.uncount = void this.uncount?.()
+    if (this.unstoredBytes > 0) this.shared.backlog.countUnstored(this.name, -this.unstoredBytes)
+    this.unstoredBytes = 0
+  }
+
+  protected override pauseAfter(outcome: Outcome): Promise<void> {
+    const { end } = this.claim
+    if (end !== undefined && isRetry(outcome) && outcome.isFull && this.unstoredBytes === 0) {
+      this.unstoredBytes = WORKER_BYTES + JSON.stringify([end.outcome, this.item.args]).length
+      this.shared.backlog.countUnstored(this.name, this.unstoredBytes)
+    }
+    return super.pauseAfter(outcome)
   }
 
   protected override proposalFailed(): void {

@@ -24,6 +24,8 @@ const MAX_ENTRIES = 200_000
 const EVICTED_SHARE = 0.25
 /** How long no member may take the tasks of a queue before that is reported, and then reported again. */
 const UNTAKEN_MS = 60_000
+/** How much memory the outcomes of one name may occupy while they wait for room in a full store. */
+const MAX_UNSTORED_BYTES = 1_048_576
 
 /**
  * Holds the waiting tasks of an owner, and gives them this member's places. The entries are a cache of
@@ -58,6 +60,8 @@ export class TaskBacklog implements EntryServices, Reclaimable {
   private removals = 0
   /** The number of entries that evictions have left, for each throttle and for the tasks without one. */
   private readonly evicted = new Map<Throttle | undefined, number>()
+  /** The memory of the outcomes that wait for room in a full store, for each name. */
+  private readonly unstored = new Map<string, number>()
   private isLoading = false
   private isReviewing = false
 
@@ -96,6 +100,7 @@ export class TaskBacklog implements EntryServices, Reclaimable {
 
   /** Returns room for a new task, unless other tasks are waiting for it. */
   findRoom(key: string, name: string): Room | undefined {
+    if (this.isBlocked(name)) return undefined
     const hasRoom = this.pool.hasRoom && !this.isLoading && !this.throttleOf(key, name)
     const declaration = hasRoom ? findFunction(this.context.host, key, name) : undefined
     if (declaration === undefined || !this.mayRunHere(name, declaration.runOn)) return undefined
@@ -125,6 +130,20 @@ export class TaskBacklog implements EntryServices, Reclaimable {
   free(room: Room | undefined): void {
     if (room?.run === undefined) room?.place.release()
     else this.sharing?.stop(room.run)
+  }
+
+  /**
+   * Adds or subtracts the memory of an outcome that a full store has rejected. Its run has freed its place,
+   * so the results of the whole backlog would otherwise fill the heap. Tasks of other names keep starting,
+   * because they may delete data.
+   */
+  countUnstored(name: string, bytes: number): void {
+    this.unstored.set(name, (this.unstored.get(name) ?? 0) + bytes)
+    for (const queue of this.queues.filter((one) => one.name === name)) {
+      queue.isBlocked = this.isBlocked(name)
+      queue.search?.changed()
+    }
+    this.review()
   }
 
   /** Must be called about once per second. */
@@ -219,6 +238,7 @@ export class TaskBacklog implements EntryServices, Reclaimable {
     if (known !== undefined) return known
     const queue = new TaskQueue(name, reach, this.groups, () => this.context.host.wallMs())
     if (reach === 'any') queue.search = this.sharing?.search(queue)
+    queue.isBlocked = this.isBlocked(name)
     this.queues.push(queue)
     return queue
   }
@@ -237,6 +257,10 @@ export class TaskBacklog implements EntryServices, Reclaimable {
   granted(entry: WaitingTask): void {
     this.promotions.push(entry)
     this.promoteSoon()
+  }
+
+  private isBlocked(name: string): boolean {
+    return (this.unstored.get(name) ?? 0) > MAX_UNSTORED_BYTES
   }
 
   private hasDrained(): boolean {

@@ -56,6 +56,8 @@ export class TaskQueue implements Demand {
   size = 0
   /** Present if the reach is `any`. */
   search: Search | undefined
+  /** Whether no task of the queue may start. See `TaskBacklog.countUnstored`. */
+  isBlocked = false
   private readonly groups: TaskGroups
   private readonly wallMs: () => number
   private readonly lines = new RankedHeap<Line>()
@@ -112,6 +114,7 @@ export class TaskQueue implements Demand {
   }
 
   next(member: string): Candidate | undefined {
+    if (this.isBlocked) return undefined
     const line = this.lines.first as Line | undefined
     const task = line?.tasks.first
     if (task?.avoided === member) return this.upcoming(member)[0]
@@ -119,6 +122,7 @@ export class TaskQueue implements Demand {
   }
 
   upcoming(member: string): Candidate[] {
+    if (this.isBlocked) return []
     const lines = this.lines.lowest(MAX_WANTED)
     const candidates = lines.flatMap((line) => {
       return line.tasks.lowest(Math.ceil(MAX_WANTED / lines.length)).map((task, ahead) => {
@@ -128,8 +132,8 @@ export class TaskQueue implements Demand {
     if (lines.length > 1) candidates.sort((one, other) => one.rank - other.rank)
     const willing = candidates.filter(({ task }) => task.avoided !== member)
     // Retries that avoid a member must not keep that member from the tasks behind them.
-    const isBlocked = willing.length === 0 && this.size > candidates.length
-    return (isBlocked ? candidates : willing).slice(0, MAX_WANTED)
+    const allAvoid = willing.length === 0 && this.size > candidates.length
+    return (allAvoid ? candidates : willing).slice(0, MAX_WANTED)
   }
 
   offer(member: string, run: string, isProbe: boolean): boolean {
