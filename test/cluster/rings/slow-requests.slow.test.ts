@@ -49,6 +49,19 @@ for (const mode of ['available', 'majority', 'lease']) {
   })
 }
 
+t.test('more busy slots than one message can name wait at the same time', (t) => {
+  const ledger = new StateLedger()
+  const settings = { options: { slots: 1_024 }, setUp: (ring) => ledger.carry(ring) }
+  return withSlowRing(settings, async ({ world, rings: [ring], faults }) => {
+    const keepBusy = async (slot) => {
+      for (;;) await ring.runSlot(slot, () => query(SLOWEST_MS))
+    }
+    for (const slot of ring.owned) void outcomeOf(keepBusy(slot))
+    t.ok((await leaveAndExit(world, 0)) < SLOWEST_MS + 3_000)
+    t.same([faults, [...ledger.lost]], [[], []])
+  })
+})
+
 t.test('a slot stays held if its receiver leaves too', (t) => {
   const ledger = new StateLedger()
   const setUp = (ring) => ledger.carry(ring)
