@@ -157,10 +157,11 @@ export class ShutdownCoordinator {
     const { joiner, rings, driver, runtime, protocol, notifier } = this.deps
     this.draining = true
     joiner.stop()
-    const learnt = this.deps.messenger.tokens.learnAll()
+    void this.deps.messenger.tokens.learnAll()
     // Continue leaving even if the handoff fails.
     await rings.leaveAll().catch((error: unknown) => notifier.fault(error))
-    await waitAtMost(runtime, FINISH_CALLS_TIMEOUT_MS, learnt)
+    // A request may yet be redirected to a member that has joined during the handoff.
+    await waitAtMost(runtime, FINISH_CALLS_TIMEOUT_MS, this.deps.messenger.tokens.learnAll())
     this.draining = false
     rings.close(false)
     // Flush messages first, because peers ignore messages from a member that has left.

@@ -26,7 +26,7 @@ export interface PendingResponse {
   abort(why: string): void
   /**
    * Called repeatedly after this member has left the ring. Closes a long-lived response so that its
-   * client reconnects to another member. `isOverdue` is true once `drainMs` has passed.
+   * client reconnects to another member. `isOverdue` is true after `drainMs` plus `slowestMs`.
    */
   leave(isOverdue: boolean): void
 }
@@ -193,6 +193,8 @@ export class ResponseWatch {
 
   private isOverdue(): boolean {
     this.closedAt ??= performance.now()
-    return performance.now() - this.closedAt >= this.ring.peers.drainMs
+    // The stream may have started late, because the owner's handoff has held its request.
+    const { drainMs, slowRequests } = this.ring.peers
+    return performance.now() - this.closedAt >= drainMs + slowRequests.slowestMs
   }
 }
