@@ -6,6 +6,7 @@ import {
   httpOnRing,
   pathPart,
 } from '../../../../lib/adapters/http/index.js'
+import { outcomeOf } from '../../../cluster/rings/requests.js'
 import { leaveAndExit, query } from '../../../cluster/rings/slow-code.js'
 import { SLOWEST_MS, withSlowRing } from '../../../cluster/rings/slow-ring.js'
 
@@ -52,6 +53,43 @@ for (const addressOf of [undefined, ({ id }) => `${id}:80`]) {
   )
 }
 
+t.test('members with addressOf that stop together wait only for their requests', (t) => {
+  const setUp = (ring, cluster) =>
+    gracefulStop(cluster, serve(ring, { addressOf: ({ id }) => `${id}:80` }))
+  return withSlowRing({ setUp }, async ({ world, parts, keyOf }) => {
+    const [visited, sentAt] = [visit(0, `${keyOf(1)}/3000`), world.now]
+    await world.sleep(100)
+    await Promise.all(parts.map((stop, index) => world.node(index).run(stop)))
+    t.equal(await visited, 'done')
+    t.ok(world.now - sentAt < 6_000)
+  })
+})
+
+t.test('a ring that has handed off early stays open for requests and for other rings', (t) => {
+  const outcomes = []
+  const setUp = (ring, cluster) => {
+    const use = (afterMs) => outcomeOf(query(afterMs).then(() => ring.route('work').forward(1, 1)))
+    cluster.ring('other', { slots: 4 }).finalize(async () => void outcomes.push(await use(1_000)))
+    const server = createServer(async (_, response) => response.end(await use(60_000)))
+    return gracefulStop(cluster, server.listen(80), { timeoutMs: 90_000 })
+  }
+  return withSlowRing({ setUp }, async ({ world, parts }) => {
+    const visited = visit(0, 'upload')
+    await world.sleep(100)
+    outcomes.length = 0
+    await world.node(0).run(parts[0])
+    t.same([await visited, [...new Set(outcomes)]], ['ok', ['ok']])
+  })
+})
+
+t.test('idleMs may be as long as the extended default of timeoutMs', (t) => {
+  return withSlowRing({ nodes: 1 }, ({ clusters: [cluster] }) => {
+    const withIdleMs = (idleMs) => () => gracefulStop(cluster, createServer(), { idleMs })
+    t.doesNotThrow(withIdleMs(45_000))
+    t.throws(withIdleMs(45_001), { code: 'BAD_OPTION' })
+  })
+})
+
 t.test('beforeLeave runs after the requests, while the member owns its slots', (t) => {
   let seen
   const setUp = (ring, cluster) =>
@@ -74,6 +112,21 @@ t.test('a leave waits for a forwarded request, but not for a subscription', (t) 
     await world.sleep(100)
     t.ok((await leaveAndExit(world, 0)) < 12_000)
     t.same(await Promise.all(visits), ['done', 'aborted'])
+  })
+})
+
+t.test('a member that has left relays a result stream that another handoff has held', (t) => {
+  // Like a sidecar, the server accepts requests during the leave, and finishes them afterwards.
+  const setUp = (ring) => serve(ring, { addressOf: ({ id }) => `${id}:80` })
+  return withSlowRing({ nodes: 3, setUp }, async ({ world, clusters, keyOf }) => {
+    const key = keyOf(1)
+    const visits = [visit(2, `${keyOf(0)}/5000`), visit(2, `${key}/${SLOWEST_MS}`)]
+    await world.sleep(100)
+    clusters[1].setTraits({ weight: 0 })
+    void clusters[0].leave()
+    await world.sleep(3_000)
+    visits.push(visit(0, `${key}/${SLOWEST_MS}/events`))
+    t.same(await Promise.all(visits), ['done', 'done', 'done'])
   })
 })
 
