@@ -109,13 +109,14 @@ t.test(
   },
 )
 
-t.test('a member that stops during an outage does not wait for the database', async (t) => {
+t.test('a member that stops during an outage sends no further request', async (t) => {
   const { advance, db, source, withdraw } = register(t)
   db.before = hang
   await advance(8_000)
-  await withdraw()
+  void source.find()
+  void withdraw()
   await advance(60_000)
-  t.same(db.log, ['write 0', 'write 0'])
+  t.same(db.log, ['write 0', 'write 0', 'write 0'])
   db.before = () => {}
   t.same((await source.find()).failures, [], 'an unknown client address is not a failure')
 })
