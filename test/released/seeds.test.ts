@@ -14,7 +14,7 @@ import { fixturesOf } from './releases.js'
 
 const OWN = '10.0.0.3:7946'
 const fixture = (file) => readFileSync(`${fixturesOf('seeds')}/${file}`, 'utf8')
-const options = { skip, timeout: 120_000 }
+const timeout = 120_000
 t.setTimeout(120_000)
 t.jobs = 2
 
@@ -34,7 +34,7 @@ async function check(t, sourceOf) {
   t.same((await sourceOf('blog').find()).endpoints, ['10.0.0.9:7946'], 'other names are untouched')
 }
 
-t.test('the table of seeds keeps its layout', options, async (t) => {
+t.test('the table of seeds keeps its layout', { skip, timeout }, async (t) => {
   const pool = new pg.Pool({ connectionString: (await DATABASES.PostgreSQL(t)).url })
   t.teardown(() => pool.end())
   await pool.query(fixture('postgres.sql'))
@@ -50,7 +50,7 @@ t.test('the table of seeds keeps its layout', options, async (t) => {
   )
 })
 
-t.test('the hash of seeds keeps its layout', options, async (t) => {
+t.test('the hash of seeds keeps its layout', { skip, timeout }, async (t) => {
   const client = new Redis((await DATABASES.Redis(t)).address.port, '127.0.0.1')
   t.teardown(() => client.disconnect())
   for (const command of JSON.parse(fixture('redis.json'))) await client.call(...command)

@@ -11,7 +11,7 @@ import { DATABASES, skip } from './databases.js'
 import { checkSource } from './source-contract.js'
 
 const keys = newKey()
-const options = { skip, timeout: 300_000 }
+const timeout = 300_000
 t.setTimeout(900_000)
 t.jobs = 2
 
@@ -46,32 +46,36 @@ async function add(member) {
 }
 
 for (const [name, open] of Object.entries(DATABASES)) {
-  t.test(`every supported client works with ${name}`, options, async (t) => {
+  t.test(`every supported client works with ${name}`, { skip, timeout }, async (t) => {
     const { address } = await open(t)
     for (const library of address.url ? POSTGRES_CLIENTS : REDIS_CLIENTS) {
-      // That version has no Sentinel client.
-      if (name === 'Sentinel' && library === 'node-redis-4') continue
+      // As for the stores, Sentinel needs ioredis or node-redis 6.
+      if (name === 'Sentinel' && library.startsWith('node-redis-')) continue
       await t.test(library, (t) => checkSource(t, library, address))
     }
   })
 }
 
 for (const name of ['PostgreSQL', 'PgBouncer', 'Redis', 'Redis Cluster']) {
-  t.test(`eight processes that start together on ${name} form one cluster`, options, async (t) => {
-    const database = await DATABASES[name](t)
-    const first = start(t, database, 8)
-    await formed(first)
-    t.same([await add(first[0]), await add(first[7])], [1, 2])
+  t.test(
+    `eight processes that start together on ${name} form one cluster`,
+    { skip, timeout },
+    async (t) => {
+      const database = await DATABASES[name](t)
+      const first = start(t, database, 8)
+      await formed(first)
+      t.same([await add(first[0]), await add(first[7])], [1, 2])
 
-    // A suspended process leaves a silent address, which delays the store until its entry has expired.
-    first.forEach(({ child }, at) => child.kill(at < 4 ? 'SIGKILL' : 'SIGSTOP'))
-    const second = start(t, database, 3)
-    await t.resolves(formed(second), 'stale entries do not prevent a new cluster')
-    for (const [at, { child, exited }] of second.entries()) {
-      child.kill(at === 0 ? 'SIGTERM' : 'SIGINT')
-      t.same(await exited, [0, null], 'the process exits by itself')
-    }
-  })
+      // A suspended process leaves a silent address, which delays the store until its entry has expired.
+      first.forEach(({ child }, at) => child.kill(at < 4 ? 'SIGKILL' : 'SIGSTOP'))
+      const second = start(t, database, 3)
+      await t.resolves(formed(second), 'stale entries do not prevent a new cluster')
+      for (const [at, { child, exited }] of second.entries()) {
+        child.kill(at === 0 ? 'SIGTERM' : 'SIGINT')
+        t.same(await exited, [0, null], 'the process exits by itself')
+      }
+    },
+  )
 }
 
 /** PostgreSQL empties an unlogged table after a crash, as a failover to a lagging standby might. */
@@ -82,7 +86,7 @@ async function makeVolatile(connectionString) {
 
 for (const name of ['PostgreSQL', 'Redis']) {
   for (const fault of ['is down', 'hangs']) {
-    t.test(`nothing changes while ${name} ${fault} for a minute`, options, async (t) => {
+    t.test(`nothing changes while ${name} ${fault} for a minute`, { skip, timeout }, async (t) => {
       const database = await DATABASES[name](t)
       if (fault === 'hangs') t.teardown(() => database.hang(false))
       const running = start(t, database, 3)

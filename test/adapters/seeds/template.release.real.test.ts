@@ -10,7 +10,7 @@ import { until } from '../../support/until.js'
 import { DATABASES, skip } from './databases.js'
 
 const CLUSTER_KEY = newKey()
-const options = { skip, timeout: 180_000 }
+const timeout = 180_000
 t.setTimeout(400_000)
 const dir = t.testdir()
 compileService(dir)
@@ -40,29 +40,37 @@ async function start(t, file, variables) {
   }
 }
 
-t.test('three processes with a database URL and no seeds share one counter', options, async (t) => {
-  const { url: STORE } = await DATABASES.PostgreSQL(t)
-  const all = await Promise.all([0, 1, 2].map(() => start(t, 'main.js', { STORE })))
-  for (const one of all) await until(async () => (await one.size()) === 3)
-  for (const [at, one] of all.entries()) t.equal(await one.visit(), at + 1)
-})
+t.test(
+  'three processes with a database URL and no seeds share one counter',
+  { skip, timeout },
+  async (t) => {
+    const { url: STORE } = await DATABASES.PostgreSQL(t)
+    const all = await Promise.all([0, 1, 2].map(() => start(t, 'main.js', { STORE })))
+    for (const one of all) await until(async () => (await one.size()) === 3)
+    for (const [at, one] of all.entries()) t.equal(await one.visit(), at + 1)
+  },
+)
 
-t.test('a running cluster switches to the database in two deploys', options, async (t) => {
-  const { url: STORE } = await DATABASES.PostgreSQL(t)
-  const running = [await start(t, 'old.js', { STORE })]
-  running.push(await start(t, 'old.js', { STORE, SEEDS: running[0].endpoint }))
-  const direct = await start(t, 'main.js', { STORE })
-  t.equal(await direct.size(), 1, 'a direct switch would split the cluster')
-  await direct.stop()
+t.test(
+  'a running cluster switches to the database in two deploys',
+  { skip, timeout },
+  async (t) => {
+    const { url: STORE } = await DATABASES.PostgreSQL(t)
+    const running = [await start(t, 'old.js', { STORE })]
+    running.push(await start(t, 'old.js', { STORE, SEEDS: running[0].endpoint }))
+    const direct = await start(t, 'main.js', { STORE })
+    t.equal(await direct.size(), 1, 'a direct switch would split the cluster')
+    await direct.stop()
 
-  let visits = 0
-  for (const SEEDS of [running.map(({ endpoint }) => endpoint).join(), '']) {
-    for (const at of [0, 1]) {
-      const next = await start(t, 'main.js', { STORE, SEEDS })
-      t.ok((await next.size()) >= 3, 'the new process has joined before it serves')
-      await running[at].stop()
-      running[at] = next
-      for (const one of running) t.equal(await one.visit(), ++visits)
+    let visits = 0
+    for (const SEEDS of [running.map(({ endpoint }) => endpoint).join(), '']) {
+      for (const at of [0, 1]) {
+        const next = await start(t, 'main.js', { STORE, SEEDS })
+        t.ok((await next.size()) >= 3, 'the new process has joined before it serves')
+        await running[at].stop()
+        running[at] = next
+        for (const one of running) t.equal(await one.visit(), ++visits)
+      }
     }
-  }
-})
+  },
+)
