@@ -35,11 +35,11 @@ for (const port of [3000, 3001, 3002, 7101, 7102, 9701, 9702]) {
   ports.set(`${port}`, `${await freePort()}`)
 }
 
-/** Returns the arguments of the README's commands that start with `prefix`. */
+/** Returns the arguments of the README's commands for one host that start with `prefix`. */
 function commandsOf(prefix: string): string[][] {
   const lines = read('README.md').split('\n')
   return lines
-    .filter((line) => line.startsWith(`${prefix} `))
+    .filter((line) => line.startsWith(`${prefix} `) && !line.includes('DATABASE_HOST'))
     .map((line) => line.slice(prefix.length + 1).replaceAll(/\b\d{4}\b/g, (one) => ports.get(one)!))
     .map((line) => line.split(' '))
 }
