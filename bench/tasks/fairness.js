@@ -1,14 +1,19 @@
 // Measures what a broken worker, bad inputs and a burst cost the healthy tasks, and fails beyond the limits.
 //
-//     node bench/tasks/fairness.js [FOLDER]
+//     node bench/tasks/fairness.js [--short] [FOLDER]
 //
 // FOLDER is a built checkout of another version, which is measured too. The bad inputs may then cost at most
 // 1.2 times as much as in that version, instead of in a queue without latency.
+import { parseArgs } from 'node:util'
 import { CURRENT_BUILD, loadBuild } from '../entities/build.js'
 import { formatNumber, median, printTables, table } from '../report.js'
 
 const ENTRY_POINTS = ['.', './entities', './sim']
-const SEEDS = [1, 2, 3]
+const {
+  values: flags,
+  positionals: [folder],
+} = parseArgs({ allowPositionals: true, options: { short: { type: 'boolean' } } })
+const SEEDS = flags.short ? [1] : [1, 2, 3]
 const range = (count) => Array.from({ length: count }, (_, at) => at)
 const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms))
 const taskGroup = (key) => key.split(':')[0]
@@ -49,16 +54,24 @@ function withHosts(gyre, { hosts, seed, options, work, retries = 0 }, body) {
   })
 }
 
-function countFailures(gyre, seed, retries) {
-  const work = async ({ env }) => {
+/**
+ * Until a worker has completed a task, it counts as stalled after 5 s, which ends the broken worker's pause.
+ * docs/guides/tasks.md states that limit, so each worker first completes a task unless `isCold` is set.
+ */
+function countFailures(gyre, seed, retries, isCold = false) {
+  const earlier = range(isCold ? 0 : 20).map((at) => `earlier-${at}`)
+  const work = async ({ env, key }) => {
+    if (earlier.includes(key)) return sleep(30_000)
     await sleep(env.index === 0 ? 20 : 30_000)
     if (env.index === 0) throw new Error('the disk is full')
   }
   const keys = range(200).map(String)
   const settings = { hosts: 10, seed, options: { maxTasks: 2 }, work, retries }
   return withHosts(gyre, settings, async ({ start, finish, ends }) => {
-    await start(keys)
-    await finish(keys)
+    for (const batch of [earlier, keys]) {
+      await start(batch)
+      await finish(batch)
+    }
     return [...ends.values()].filter(({ status }) => status === 'failed').length
   })
 }
@@ -135,13 +148,14 @@ async function measure(gyre) {
   return {
     failedWithRetries: await worst((seed) => countFailures(gyre, seed, 3)),
     failedWithout: await worst((seed) => countFailures(gyre, seed, 0)),
+    failedCold: await countFailures(gyre, 1, 0, true),
     badInputs: await worst((seed) => timeBesideBadInputs(gyre, seed)),
     ...(await measureBurst(gyre, false)),
   }
 }
 
 const gyre = await loadBuild(CURRENT_BUILD, ENTRY_POINTS)
-const other = process.argv[2] && (await measure(await loadBuild(process.argv[2], ENTRY_POINTS)))
+const other = folder && (await measure(await loadBuild(folder, ENTRY_POINTS)))
 const own = await measure(gyre)
 const grouped = await measureBurst(gyre, true)
 // The first run lets the JIT compiler optimise the code.
@@ -154,6 +168,7 @@ const rows = [
     other?.failedWithRetries,
   ],
   ['The same without retries', own.failedWithout, 20, other?.failedWithout],
+  ['The same before any task has completed', own.failedCold, undefined, other?.failedCold],
   [
     'Time beside 30 % bad inputs ÷ ideal',
     own.badInputs,
@@ -176,4 +191,4 @@ printTables(
     ...cells,
   ]),
 )
-process.exitCode = Number(!rows.every(([, value, limit]) => value <= limit))
+process.exitCode = Number(!rows.every(([, value, limit = Infinity]) => value <= limit))
