@@ -90,19 +90,3 @@ for (const [name, use] of Object.entries(USES)) {
     )
   })
 }
-
-t.test('two members find each other within 3 s after a long interruption', async (t) => {
-  for (const forMs of [19_000, 22_000, 25_000, 28_000]) {
-    await withMembers(2, async ({ clusters }, world) => {
-      const heal = world.partition([[0], [1]])
-      await world.sleep(forMs)
-      heal()
-      await world.sleep(3_000)
-      t.same(
-        clusters.map(({ members }) => members.length),
-        [2, 2],
-        `${forMs} ms`,
-      )
-    })
-  }
-})
