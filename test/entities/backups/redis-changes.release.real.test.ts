@@ -26,7 +26,7 @@ const HOST = '127.0.0.1'
 const KEYS = numbers(0, 800)
   .map((n) => `key-${n}`)
   .toSorted()
-const OPTIONS = { skip: noRedis, timeout: 120_000 }
+const options = () => ({ skip: noRedis, timeout: 120_000 })
 const ring = { slots: 16 }
 t.setTimeout(600_000)
 
@@ -116,7 +116,7 @@ async function startHosts(
 
 const CHANGES = { restart, switchover, 'move between shards': shardMove }
 for (const [name, start] of Object.entries(CHANGES)) {
-  t.test(`an export during a ${name} restores every entity with its log`, OPTIONS, async (t) => {
+  t.test(`an export during a ${name} restores every entity with its log`, options(), async (t) => {
     const { client, change } = await start(t)
     const { member, type, beforePage } = await startHosts(t, Notebook, client)
     const logs = KEYS.map((_, at) => numbers(at, at + (at % 4 === 0 ? 7 : 1)))
@@ -139,7 +139,7 @@ for (const [name, start] of Object.entries(CHANGES)) {
   })
 }
 
-t.test('listings survive a restart, and the command qualifies its result', OPTIONS, async (t) => {
+t.test('listings survive a restart, and the command qualifies its result', options(), async (t) => {
   const { client, change } = await restart(t)
   const { member, type, beforePage } = await startHosts(t, Job, client)
   await Promise.all(KEYS.map((key) => type.get(key).submit()))
@@ -174,7 +174,7 @@ const WRAPPERS: Record<string, (table: any, page: any) => Promise<any>> = {
   pages: (table, page) => table.keys(page).then(({ keys, cursor }: any) => ({ keys, cursor })),
 }
 for (const [name, keys] of Object.entries(WRAPPERS)) {
-  t.test(`an export warns if a custom store drops fields of ${name}`, OPTIONS, async (t) => {
+  t.test(`an export warns if a custom store drops fields of ${name}`, options(), async (t) => {
     const { client } = await startServer(t)
     const wrap = (store: EntityStore): EntityStore => ({
       open(context) {
