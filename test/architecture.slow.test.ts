@@ -174,6 +174,7 @@ t.test('within a layer, a folder imports only the folders that are listed before
         const isGroup = order.some((listed) => isInside(listed, name))
         return isGroup ? readdirSync(`${root}/${name}`).map((part) => `${name}/${part}`) : name
       })
+      .filter((name) => !name.endsWith('/README.md'))
       .filter((name) => LAYERS.every(({ path }) => path !== `${root}/${name}`))
     const unlisted = folders
       .filter((name) => !order.includes(name))
