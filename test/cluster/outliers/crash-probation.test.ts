@@ -58,6 +58,14 @@ function responseOf(crashes, lifetimeMs) {
   return response
 }
 
+t.test('members with a weight of 0 neither cause a probation nor prevent one', async (t) => {
+  const { run, request, warnings } = createMember()
+  run('abc', 20, { weight: 0 })
+  t.same([request('d'), warnings], [NO_LOOP, []])
+  run('ee', 20, { weight: 1 })
+  t.same(request('e'), [2, 20])
+})
+
 t.test('a loop needs two crashes under one id, or under ids that never return', async (t) => {
   for (const [crashed, id, expected] of [
     ['a', 'a', NO_LOOP],
