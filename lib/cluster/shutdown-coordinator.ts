@@ -160,6 +160,7 @@ export class ShutdownCoordinator {
     void this.deps.messenger.tokens.learnAll()
     // Continue leaving even if the handoff fails.
     await rings.leaveAll().catch((error: unknown) => notifier.fault(error))
+    joiner.deregister()
     // A request may yet be redirected to a member that has joined during the handoff.
     await waitAtMost(runtime, FINISH_CALLS_TIMEOUT_MS, this.deps.messenger.tokens.learnAll())
     this.draining = false

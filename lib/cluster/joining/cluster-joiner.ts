@@ -302,13 +302,22 @@ export class ClusterJoiner {
     this.cancelRetry()
     this.cancelWatch()
     this.cancelRefresh()
-    for (const runCleanup of [this.stopDiscovery, this.withdraw]) this.runCleanup(runCleanup)
-    this.stopDiscovery = this.withdraw = () => {}
+    this.runCleanup(this.stopDiscovery)
+    this.stopDiscovery = () => {}
+    // A registry must list this member while it owns slots, or a new member could acquire them too.
+    if (!this.hasRegistry) this.deregister()
+  }
+
+  /** Removes this member's address from the discovery sources. */
+  deregister(): void {
+    this.runCleanup(this.withdraw)
+    this.withdraw = () => {}
   }
 
   /** Also cancels the lookups, which `stop` spares so that `joinVia` can finish during a leave. */
   close(): void {
     this.stop()
+    this.deregister()
     this.deps.given.lookupControl?.abort()
   }
 

@@ -2,6 +2,7 @@ import t from 'tap'
 import { GyreError, newKey } from '../../../lib/index.js'
 import { withTables } from '../../entities/stores/memory/memory-tables.js'
 import { rounds } from '../../support/rounds.js'
+import { query } from '../rings/slow-code.js'
 
 const isReady = ({ cluster }) => cluster.readiness().ready
 const troublesOf = ({ cluster }) => cluster.status().troubles
@@ -117,6 +118,34 @@ t.test('failing renewals cause one fault in each outage, and a problem while the
       )
       t.same([tables.faults.length, isReady(host)], [faults, true])
     }
+  }),
+)
+
+t.test('a member that starts during the leave of the last member waits for its hooks', (t) =>
+  withTables({ nodes: 2, started: 0 }, async (_, world) => {
+    const source = registryOf(world, [])
+    source.announce = (endpoint) => {
+      source.listed.push(endpoint)
+      return () => (source.listed = source.listed.filter((one) => one !== endpoint))
+    }
+    const steps = []
+    async function start(at) {
+      const cluster = await world.join(at, { seeds: [source] })
+      world.node(at).run(() => {
+        const ring = cluster.ring('work', { slots: 1 })
+        ring.on('acquire', () => steps.push(`load ${at}`))
+        ring.finalize(() => query(6_000).then(() => void steps.push(`save ${at}`)))
+      })
+      return cluster
+    }
+    const first = await start(0)
+    await world.sleep(5_000)
+    void first.leave()
+    await world.sleep(500)
+    await start(1)
+    await world.sleep(10_000)
+    t.same(steps, ['load 0', 'save 0', 'load 1'])
+    t.same(source.listed, [world.node(1).endpoint])
   }),
 )
 
