@@ -9,6 +9,8 @@ const MAX_OUTPUT_BYTES = 256 * 2 ** 20
 const [MIN_CALL_SHARE, MIN_SPARE_SHARE] = [0.03, 0.01]
 /** The share of the heap for the logs of failures. They are part of the application's memory. */
 const FAILURE_SHARE = 0.02
+/** The heap that garbage and bursts of work need beyond the live data. */
+const WORKING_BYTES = 16 * 2 ** 20
 /** The share of the limit from which a process is short of memory. */
 export const SHORT_SHARE = 0.7
 /** Without the `u` flag, V8 knows without a scan that a one-byte string cannot match. */
@@ -57,6 +59,7 @@ export class MemoryAccount {
   private outgoing = 0
   private output = 0
   private cached = 0
+  private unstored = 0
   private limit = 0
   private reserve = 0
   private heapBytes = DEFAULT_HEAP_BYTES
@@ -117,6 +120,12 @@ export class MemoryAccount {
     return this.storedBytes >= SHORT_SHARE * this.limitBytes
   }
 
+  /** Whether the outcomes that wait for a full store take over half of the free heap, whatever the limit is. */
+  get hasTooMuchUnstored(): boolean {
+    const freeBytes = this.heapBytes - this.applicationBytes - this.usedBytes - WORKING_BYTES
+    return this.unstored > freeBytes / 2
+  }
+
   /** Half of the free memory, because a turn also holds its data in decoded form. */
   get maxServingBytes(): number {
     return Math.max((this.spaceBytes - this.storedBytes) / 2, MIN_CALL_SHARE * this.capacityBytes)
@@ -150,6 +159,11 @@ export class MemoryAccount {
 
   chargeOutgoing(bytes: number): void {
     this.outgoing += bytes
+  }
+
+  /** These outcomes are not part of `usedBytes`, so the measurements attribute them to the application. */
+  chargeUnstored(bytes: number): void {
+    this.unstored += bytes
   }
 
   /** The holder must be in `outputs`, and must call `reclaim` after it has grown. */

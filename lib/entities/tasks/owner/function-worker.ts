@@ -1,5 +1,6 @@
 import { GyreError } from '../../../base/error.js'
 import { invariant } from '../../../base/invariant.js'
+import { textBytes } from '../../../base/memory-account.js'
 import { type Outcome, isRetry } from '../../calls/call.js'
 import { type Failure, errorOf, failureOf } from '../../calls/failure.js'
 import { backgroundDelayMs } from '../../calls/retry-delays.js'
@@ -244,7 +245,7 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
   protected override pauseAfter(outcome: Outcome): Promise<void> {
     const { end } = this.claim
     if (end !== undefined && isRetry(outcome) && outcome.isFull && this.unstoredBytes === 0) {
-      this.unstoredBytes = WORKER_BYTES + JSON.stringify([end.outcome, this.item.args]).length
+      this.unstoredBytes = WORKER_BYTES + textBytes(JSON.stringify([end.outcome, this.item.args]))
       this.shared.backlog.countUnstored(this.name, this.unstoredBytes)
     }
     return super.pauseAfter(outcome)

@@ -24,7 +24,7 @@ const MAX_ENTRIES = 200_000
 const EVICTED_SHARE = 0.25
 /** How long no member may take the tasks of a queue before that is reported, and then reported again. */
 const UNTAKEN_MS = 60_000
-/** How much memory the outcomes of one name may occupy while they wait for room in a full store. */
+/** How much memory the outcomes of one name may occupy in a nearly full heap while they wait for the store. */
 const MAX_UNSTORED_BYTES = 1_048_576
 
 /**
@@ -134,21 +134,19 @@ export class TaskBacklog implements EntryServices, Reclaimable {
 
   /**
    * Adds or subtracts the memory of an outcome that a full store has rejected. Its run has freed its place,
-   * so the results of the whole backlog would otherwise fill the heap. Tasks of other names keep starting,
-   * because they may delete data.
+   * so the results of the whole backlog would otherwise fill the heap. Any task may delete data, so only
+   * the tasks of this name are held back, and only if the heap is nearly full.
    */
   countUnstored(name: string, bytes: number): void {
     this.unstored.set(name, (this.unstored.get(name) ?? 0) + bytes)
-    for (const queue of this.queues.filter((one) => one.name === name)) {
-      queue.isBlocked = this.isBlocked(name)
-      queue.search?.changed()
-    }
-    this.review()
+    this.context.host.memory.chargeUnstored(bytes)
+    this.updateBlocks()
   }
 
   /** Must be called about once per second. */
   tick(): void {
     const { wakes } = this.context.host
+    this.updateBlocks()
     for (const queue of this.queues) this.reportIfUntaken(queue)
     if (wakes.isIncomplete && !this.hasDrained()) return
     if (wakes.isIncomplete) wakes.sweepSoon()
@@ -260,7 +258,17 @@ export class TaskBacklog implements EntryServices, Reclaimable {
   }
 
   private isBlocked(name: string): boolean {
-    return (this.unstored.get(name) ?? 0) > MAX_UNSTORED_BYTES
+    const { memory } = this.context.host
+    return (this.unstored.get(name) ?? 0) > MAX_UNSTORED_BYTES && memory.hasTooMuchUnstored
+  }
+
+  private updateBlocks(): void {
+    for (const queue of this.queues) {
+      if (queue.isBlocked === this.isBlocked(queue.name)) continue
+      queue.isBlocked = !queue.isBlocked
+      queue.search?.changed()
+      this.review()
+    }
   }
 
   private hasDrained(): boolean {

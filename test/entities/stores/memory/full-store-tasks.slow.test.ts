@@ -1,9 +1,10 @@
 import t from 'tap'
-import { Entity, EntityTask, entities } from '../../../../lib/entities/index.js'
+import { Entity, EntityTask, entities, memoryStore } from '../../../../lib/entities/index.js'
 import { simulate } from '../../../../sim/index.js'
 
 const KEYS = Array.from({ length: 80 }, (_, at) => `k${at}`)
 const MAX_TASKS = 2
+const TIGHT_HEAP_BYTES = 16 * 2 ** 20
 /** Eleven such results exceed what an owner holds for one name. */
 const RESULT = 'x'.repeat(100_000)
 
@@ -47,6 +48,7 @@ for (const runOn of ['owner', 'any'] as const) {
       const clusters = await world.joinAll({ maxMemoryBytes: 1_048_576 })
       const [reports] = clusters.map((cluster, index) => {
         cluster.on('fault', () => {})
+        cluster.memory.measured(TIGHT_HEAP_BYTES, 0)
         const options = { maxTasks: MAX_TASKS, ring: { slots: 16 } }
         return world.node(index).run(() => entities(cluster, 'reports', Report, options))
       })
@@ -63,6 +65,47 @@ for (const runOn of ['owner', 'any'] as const) {
       for (const key of full) await reports.get(key).clear()
       await world.until(() => stored.size === KEYS.length, 120_000)
       t.equal(runs, KEYS.length, 'every task runs once when there is room')
+    })
+  })
+}
+
+for (const isTight of [false, true]) {
+  const when = isTight ? 'as soon as' : 'while'
+  t.test(`later tasks of the same name free a full store ${when} the heap has room`, async (t) => {
+    await simulate({ nodes: 1, checks: false }, async (world) => {
+      const ended = new Set<string>()
+      const transfer = async (_: unknown, upload: string): Promise<string> => {
+        await new Promise((resolve) => setTimeout(resolve, 500))
+        return upload ? '' : RESULT
+      }
+      class File extends Entity {
+        state = { text: '' }
+        transfer = new EntityTask(this, 'transfer', transfer, ({ result }) => {
+          this.state.text = result ?? ''
+          ended.add(this.key)
+        })
+        start(upload: string) {
+          this.transfer.start(upload)
+        }
+      }
+      const [cluster] = await world.joinAll({ maxMemoryBytes: 3_300_000 })
+      cluster.on('fault', () => {})
+      if (isTight) cluster.memory.measured(TIGHT_HEAP_BYTES, 0)
+      const options = { maxTasks: 1, ring: { slots: 16 }, store: memoryStore({ minMembers: 1 }) }
+      const files = entities(cluster, 'files', File, options)
+      const [downloads, uploads] = [KEYS.slice(0, 24), KEYS.slice(24, 48)]
+      await Promise.all(downloads.map((key) => files.get(key).start('')))
+      await Promise.all(uploads.map((key) => files.get(key).start('x'.repeat(120_000))))
+      await world.sleep(30_000)
+      if (isTight) {
+        t.notOk(
+          uploads.some((key) => ended.has(key)),
+          'the uploads are held back',
+        )
+        cluster.memory.measured(16 * TIGHT_HEAP_BYTES, 0)
+      }
+      await world.sleep(90_000)
+      t.equal(ended.size, downloads.length + uploads.length, 'every task finishes')
     })
   })
 }
