@@ -3,6 +3,7 @@ import { mkdirSync, symlinkSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import t from 'tap'
+import { decodeToken } from '../../sim/runs/token.js'
 import { entryOf } from '../sim/exec/programs.js'
 import '../support/children.js'
 import { isFullSize } from '../support/soak.js'
@@ -59,10 +60,20 @@ async function resultsOf(t, build, commands) {
     })
 }
 
-t.test("the previous release's seeds and tokens give the same run of a service", async (t) => {
-  const runs = Array.from({ length: SEEDS }, (_, i) => `run a.sim.mjs --seed=${i + 1}`)
-  const old = await resultsOf(t, built(PREVIOUS_RELEASE), runs)
-  for (const { responses } of old) t.match(responses, /stored,.*Error.*stored,/)
-  const replays = old.map(({ token }) => `replay ${token}`)
-  t.same(await resultsOf(t, process.cwd(), [...replays, runs[0]]), [...old, old[0]])
-})
+t.test(
+  "the previous release's tokens are rejected if and only if their runs have changed",
+  async (t) => {
+    const runs = Array.from({ length: SEEDS }, (_, i) => `run a.sim.mjs --seed=${i + 1}`)
+    const old = await resultsOf(t, built(PREVIOUS_RELEASE), runs)
+    for (const { responses } of old) t.match(responses, /stored,.*Error.*stored,/)
+    const current = await resultsOf(t, process.cwd(), runs)
+    const hasChanged = old.some(
+      ({ hash, responses }, at) => hash !== current[at].hash || responses !== current[at].responses,
+    )
+    const advice = 'runs have changed: raise VERSION in sim/runs/token.ts'
+    if (hasChanged) t.throws(() => decodeToken(old[0].token), /older version of gyre/, advice)
+    const replayable = hasChanged ? current : old
+    const replays = replayable.map(({ token }) => `replay ${token}`)
+    t.same(await resultsOf(t, process.cwd(), replays), replayable)
+  },
+)
