@@ -1,4 +1,5 @@
-import DefaultTheme from 'vitepress/theme'
+// The theme's own fonts would add 140 kB to the home page.
+import DefaultTheme from 'vitepress/theme-without-fonts'
 import './custom.css'
 import Playground from './playground.vue'
 

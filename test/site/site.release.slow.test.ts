@@ -27,6 +27,9 @@ const LONG_PAGES = ['README', 'docs/operations/runbooks', 'docs/reference/config
 const PAGES = ['', 'docs/guides/requests', 'api/', ...(isFullSize ? LONG_PAGES : []), 'playground']
 const sourceOf = (path: string): string => `${path.replace(/(?<=^|\/)$/, 'index')}.md`
 
+/** The compressed size of the current page's files, because web servers compress their responses. */
+let bytes = 0
+
 /** A static file server that appends `.html` to paths without an extension, as web hosts do. */
 const server = createServer((request, response) => {
   const path = decodeURIComponent(new URL(`http://x${request.url}`).pathname)
@@ -34,7 +37,9 @@ const server = createServer((request, response) => {
   const file = existsSync(place) && extname(place) !== '' ? place : `${place}.html`
   const found = existsSync(file)
   response.writeHead(found ? 200 : 404, { 'content-type': TYPES[extname(file)] ?? 'text/plain' })
-  response.end(found ? readFileSync(file) : '')
+  const body = found ? readFileSync(file) : ''
+  bytes += gzipSync(body).length
+  response.end(body)
 })
 
 interface Violation {
@@ -104,14 +109,9 @@ t.test(
       // The test runs at a low priority, so a busy machine can delay the browser for a long time.
       page.setDefaultTimeout(180_000)
       const errors: string[] = []
-      let bytes = 0
       page.on('pageerror', ({ message }) => void errors.push(message))
       page.on('request', (request) => {
         if (!request.url().startsWith(`http://127.0.0.1:${port}/`)) errors.push(request.url())
-      })
-      page.on('response', async (answer) => {
-        // Count the compressed size, because web servers compress their responses.
-        bytes += gzipSync(await answer.body().catch(() => Buffer.of())).length
       })
       for (const path of PAGES) {
         bytes = 0
