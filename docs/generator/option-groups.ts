@@ -251,6 +251,16 @@ export const OPTION_GROUPS: readonly OptionGroup[] = [
     'Pass these options to `redisLeases` from `gyre/redis`, with either `client` or [`evaluate`](../guides/entity-stores.md#evaluate).',
   ),
   group(
+    'PostgreSQL seeds',
+    ['gyre/postgres', 'PostgresSeedsOptions'],
+    'Pass these options to `postgresSeeds` from `gyre/postgres`, with either `pool` or [`query`](../guides/entity-stores.md#query).',
+  ),
+  group(
+    'Redis seeds',
+    ['gyre/redis', 'RedisSeedsOptions'],
+    'Pass these options to `redisSeeds` from `gyre/redis`, with either `client` or [`evaluate`](../guides/entity-stores.md#evaluate).',
+  ),
+  group(
     'SQL guard',
     ['gyre/guards', 'SqlGuardOptions'],
     'Pass this option to `sqlGuard` from `gyre/guards`.',
