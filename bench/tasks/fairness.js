@@ -14,6 +14,18 @@ const {
   positionals: [folder],
 } = parseArgs({ allowPositionals: true, options: { short: { type: 'boolean' } } })
 const SEEDS = flags.short ? [1] : [1, 2, 3]
+/**
+ * How many of 200 tasks a broken worker may fail. Its pause ends once the other workers have stalled, which takes
+ * only 5 s until they have completed a task. docs/guides/tasks.md states that time, and the last two limits.
+ */
+const BROKEN_WORKER_CASES = [
+  { isWarm: true, taskMs: 30_000, retries: 3, limit: 2 },
+  { isWarm: true, taskMs: 30_000, retries: 0, limit: 20 },
+  { isWarm: false, taskMs: 4_900, retries: 3, limit: 2 },
+  { isWarm: false, taskMs: 4_900, retries: 0, limit: 20 },
+  { isWarm: false, taskMs: 30_000, retries: 3, limit: 25 },
+  { isWarm: false, taskMs: 30_000, retries: 0, limit: 182 },
+]
 const range = (count) => Array.from({ length: count }, (_, at) => at)
 const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms))
 const taskGroup = (key) => key.split(':')[0]
@@ -54,15 +66,12 @@ function withHosts(gyre, { hosts, seed, options, work, retries = 0 }, body) {
   })
 }
 
-/**
- * Until a worker has completed a task, it counts as stalled after 5 s, which ends the broken worker's pause.
- * docs/guides/tasks.md states that limit, so each worker first completes a task unless `isCold` is set.
- */
-function countFailures(gyre, seed, retries, isCold = false) {
-  const earlier = range(isCold ? 0 : 20).map((at) => `earlier-${at}`)
+/** If `isWarm` is set, the workers first complete some tasks, from which they learn the usual duration. */
+function countFailures(gyre, seed, { isWarm, taskMs, retries }) {
+  const earlier = range(isWarm ? 20 : 0).map((at) => `earlier-${at}`)
   const work = async ({ env, key }) => {
-    if (earlier.includes(key)) return sleep(30_000)
-    await sleep(env.index === 0 ? 20 : 30_000)
+    if (earlier.includes(key)) return sleep(taskMs)
+    await sleep(env.index === 0 ? 20 : taskMs)
     if (env.index === 0) throw new Error('the disk is full')
   }
   const keys = range(200).map(String)
@@ -146,9 +155,9 @@ async function inSeries(values, measure) {
 async function measure(gyre) {
   const worst = async (one) => Math.max(...(await inSeries(SEEDS, one)))
   return {
-    failedWithRetries: await worst((seed) => countFailures(gyre, seed, 3)),
-    failedWithout: await worst((seed) => countFailures(gyre, seed, 0)),
-    failedCold: await countFailures(gyre, 1, 0, true),
+    failed: await inSeries(BROKEN_WORKER_CASES, (one) =>
+      worst((seed) => countFailures(gyre, seed, one)),
+    ),
     badInputs: await worst((seed) => timeBesideBadInputs(gyre, seed)),
     ...(await measureBurst(gyre, false)),
   }
@@ -161,14 +170,12 @@ const grouped = await measureBurst(gyre, true)
 // The first run lets the JIT compiler optimise the code.
 const [, many, few] = await inSeries([10, 10_000, 10], (groups) => cpuPerTask(gyre, groups))
 const rows = [
-  [
-    'Failed of 200 beside a broken worker, with 3 retries',
-    own.failedWithRetries,
-    2,
-    other?.failedWithRetries,
-  ],
-  ['The same without retries', own.failedWithout, 20, other?.failedWithout],
-  ['The same before any task has completed', own.failedCold, undefined, other?.failedCold],
+  ...BROKEN_WORKER_CASES.map(({ isWarm, taskMs, retries, limit }, at) => [
+    `Failed of 200 beside a broken worker (${isWarm ? 'warm' : 'cold'}, ${taskMs / 1_000} s, ${retries} retries)`,
+    own.failed[at],
+    limit,
+    other?.failed[at],
+  ]),
   [
     'Time beside 30 % bad inputs ÷ ideal',
     own.badInputs,
@@ -191,4 +198,4 @@ printTables(
     ...cells,
   ]),
 )
-process.exitCode = Number(!rows.every(([, value, limit = Infinity]) => value <= limit))
+process.exitCode = Number(!rows.every(([, value, limit]) => value <= limit))
