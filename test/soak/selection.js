@@ -26,8 +26,9 @@ export function parseSelection(words, known) {
   const { names, args, budgetMs } = selection
   if (!(budgetMs > 0)) return { error: '--budget: expected a positive number of minutes' }
   // Flags without the name of a check apply to the memory check.
-  if (names.length === 0 && !selection.isSmallest && args[0]?.startsWith('--')) names.push('memory')
-  if (args.length > 0 && names.length !== 1) {
+  if (names.length === 0 && args[0]?.startsWith('--')) names.push('memory')
+  // The smallest sizes are fixed, so an unknown word is a misspelt name, whose check would be left out.
+  if (args.length > 0 && (names.length !== 1 || selection.isSmallest)) {
     return { error: `expected one of ${known.join(', ')}, got "${args[0]}"` }
   }
   // The list has the order in which the checks depend on each other.

@@ -34,12 +34,12 @@ async function runCheck({ needs, smallest }, step, log) {
 
 /** Returns whether every check has passed. No check starts after the budget has been spent. */
 export async function runSmallestSoak(checks, selection, { folder, build, print }) {
-  const { names, args, budgetMs, isResumed } = selection
+  const { names, budgetMs, isResumed } = selection
   const startedAt = performance.now()
   const summary = { 'passed earlier': [], passed: [], 'left out': [], 'not run': [], FAILED: [] }
   // All records are opened first, so that an interrupted run leaves no result of an older run.
   const all = names.map((name) => {
-    const steps = stepsOf(checks[name].smallest, args, join(folder, name), build)
+    const steps = stepsOf(checks[name].smallest, [], join(folder, name), build)
     return Object.assign(openProgress(join(folder, name), steps, isResumed), { name })
   })
 

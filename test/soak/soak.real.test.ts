@@ -31,7 +31,8 @@ t.test('the command line selects checks by name or prefix, and rejects mistakes'
   t.has(parse('b -- memory 7'), { names: ['b'], args: ['memory', '7'] })
   t.has(parse('--hours 8'), { names: ['memory'], args: ['--hours', '8'] })
   t.has(parse('--resume'), { names: known, isResumed: true })
-  for (const text of ['c', 'a-* c', 'b --budget soon']) t.match(parse(text), { error: /expected/ })
+  for (const text of ['c', 'a-* c', 'b --budget soon', '--smallest b c'])
+    t.match(parse(text), { error: /expected/ })
 })
 
 for (const [title, ...flags] of [['soak'], ['smallest soak', '--smallest']]) {
