@@ -99,12 +99,23 @@ t.test('extensions without access to the internals use only the published types'
     join(dir, 'lib/entities/stores/batching/hints.ts'),
     `import type {} from '../entity-store.js'
 declare module '../entity-store.js' {
-  interface KeyPageRequest { slots?: readonly number[] | undefined; containing?: string | undefined }
+  interface KeyPageRequest { slots?: readonly number[] | undefined; containing?: string | undefined; order?: string | undefined }
+  interface KeyPage { continuity?: unknown }
   interface EntityStore { builtInOpen?: EntityStore['open'] | undefined }
+}`,
+  )
+  // The database seeds tell a member its own address, and whether their list may be incomplete.
+  writeFileSync(
+    join(dir, 'lib/adapters/postgres/seed-hints.ts'),
+    `import type {} from '../../index.js'
+declare module '../../membership/discovery/discovery.js' {
+  interface Discovery { gyreRegistry?: unknown }
+  interface Found { ownIp?: string | undefined; isComplete?: boolean }
 }`,
   )
   // The only other exception is the HTTP adapter, which must follow the ring's rules for repeating a request,
   // reports an unreachable peer port as a network fault, and needs keys that no program should read.
+  // It also takes part in the timeouts and the shutdown of a ring with `slowestMs`.
   const exception = join(dir, 'lib/adapters/http/exception.ts')
   writeFileSync(
     exception,
@@ -113,9 +124,20 @@ declare module '../../cluster/rings/ring-peers.js' {
   interface RingPeers extends IsolationCheck {
     readonly peerPortKeys: { activeId(): string; derive(id: string): Buffer | undefined } | undefined
     readonly reportsBlocks: boolean
+    readonly advisor: { readonly limitMs: number; recordHandler(durationMs: number): void }
+    readonly slowRequests: {
+      timeoutOf(setting: string, givenMs: number | undefined, defaultMs: number): number
+      track(isAwaited: () => boolean): (() => void) | undefined
+    }
     addPortFault(member: string, sentence: string): () => void
     processState(id: string, instance: string): string
     wasBlockedSince(id: string, time: number): boolean
+  }
+}
+declare module '../../cluster/cluster.js' {
+  interface Cluster {
+    defineShutdownLimit(setting: string, givenMs: number | undefined, defaultMs: number): () => number
+    handOffSlowRings(): { hasGivenUp(ring: string): boolean; allowClosing(): void }
   }
 }
 declare module '../../cluster/rings/cluster-ring.js' {
@@ -129,7 +151,9 @@ declare module '../../cluster/rings/cluster-ring.js' {
     [...users],
     [
       'fetch-on-ring',
+      'graceful-stop',
       'http-request-router',
+      'listener-options',
       'owner-search',
       'peer-http-client',
       'peer-paths',
