@@ -194,7 +194,7 @@ export class ResponseWatch {
   private isOverdue(): boolean {
     this.closedAt ??= performance.now()
     // The stream may have started late, because the owner's handoff has held its request.
-    const { drainMs, slowRequests } = this.ring.peers
-    return performance.now() - this.closedAt >= drainMs + slowRequests.slowestMs
+    const { drainMs, slowestMs } = this.ring.peers
+    return performance.now() - this.closedAt >= drainMs + slowestMs
   }
 }
