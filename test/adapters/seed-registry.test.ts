@@ -174,3 +174,37 @@ t.test('the functions `query` and `evaluate` receive names only as parameters', 
     ])
   }
 })
+
+t.test('a lookup reports a failed write, even if the entries can be read', async (t) => {
+  const { advance, db, source } = register(t)
+  db.before = () => db.log.at(-1) !== 'read' && refuse()
+  await advance(5_000)
+  const { endpoints, failures } = await source.find()
+  t.same(endpoints, [OTHER, OWN])
+  t.match(failures, { length: 1, 0: { message: /cannot write this member's entry/ } })
+})
+
+t.test('each kind of Redis client is asked for its address in its own way', async (t) => {
+  const command = ['CLIENT', 'INFO']
+  for (const [traits, method, expected] of [
+    [{ status: 'ready' }, 'call', command],
+    [{ isOpen: true }, 'sendCommand', [command]],
+    [{ isOpen: true, masters: [] }, 'sendCommand', [undefined, false, command]],
+    [{ isOpen: true, getMasterNode() {} }, 'sendCommand', [false, command]],
+  ]) {
+    let sent
+    const send = async (...args) => {
+      sent = args
+      return args.flat().includes('EVAL') ? [] : 'id=7 addr=10.0.0.1:50000 laddr=10.0.0.9:6379 '
+    }
+    const client = {
+      ...traits,
+      [method]: send,
+      eval: async () => [],
+      duplicate() {},
+      on: () => client,
+    }
+    t.equal((await redisSeeds({ client, name: 'shop' }).find()).ownIp, '10.0.0.1')
+    t.strictSame(sent, expected)
+  }
+})
