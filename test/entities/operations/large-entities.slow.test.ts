@@ -1,4 +1,5 @@
 import t from 'tap'
+import { MAX_BATCH_LENGTH } from '../../../lib/entities/backups/backup-service.js'
 import { runOperation } from '../../../lib/entities/backups/index.js'
 import { PageLoader } from '../../../lib/entities/operations/page-loader.js'
 import { withMembers } from '../members.js'
@@ -43,6 +44,19 @@ t.test('listings and exports read large entities about once, over a slow link', 
       cursor = page.cursor
     } while (cursor !== undefined)
     check('export', exported)
+  })
+})
+
+t.test('an export fills its pages with entities of a few kilobytes', (t) => {
+  return withMembers(1, async (members, world) => {
+    const [jobs] = await members.open('jobs', Job, { env: new Site() })
+    await jobs.get(KEYS[0]).submit()
+    await world.sleep(1_000)
+    const row = (await members.row('jobs', KEYS[0]))!
+    const data = row.data.replace('"ends":', `"text":"${'x'.repeat(4_200)}",$&`)
+    for (const key of KEYS) await members.put('jobs', key, data, row.wakeAt)
+    const page: any = await runOperation(members.clusters[0], 'jobs', 'read', { format: 2 })
+    t.ok(page.entities.length * data.length > 0.85 * MAX_BATCH_LENGTH, `${page.entities.length}`)
   })
 })
 
