@@ -123,6 +123,20 @@ t.test('two hosts that respond suffice, however many others are silent', async (
   await withNewcomer(5, 2 * HOUR_S, check, silenceFrom(3))
 })
 
+t.test('a few fast hosts with adjacent ids do not outvote the other hosts', async (t) => {
+  const reportFastClocks = ({ clusters }: Members): void => {
+    const fastTime = () => Buffer.from(String(Date.now() + 2_000 * HOUR_S))
+    for (const cluster of clusters.slice(1, 4))
+      cluster.ring('sessions').peers.handle('entities.clock', fastTime)
+  }
+  const check = async ({ world, env, newcomer }: Scene): Promise<void> => {
+    t.ok(Array.from({ length: 12 }).some((_, at) => newcomer.ring.owns(`old ${at}`)))
+    await world.sleep(60_000)
+    t.same(env.fired, [])
+  }
+  await withNewcomer(10, 2 * HOUR_S, check, reportFastClocks)
+})
+
 t.test('a host that blocks its event loop as it starts still compares the clocks', async (t) => {
   for (const blockMs of [3_500, 11_000]) {
     const block = (_: Members, world: World): void => queueMicrotask(() => world.stall(0, blockMs))
