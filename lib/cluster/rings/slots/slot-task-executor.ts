@@ -311,11 +311,17 @@ export class SlotTaskExecutor {
     })
   }
 
+  /**
+   * Rejects the waiting requests if the slot does not arrive in time. The slot then stays expected,
+   * because a member that has just joined can send a request while the old owner is still draining.
+   */
   private limitArrivalWait(slot: number): void {
     if (this.expected.get(slot) !== undefined) return
     const cancel = this.deps.runtime.after(MAX_ARRIVAL_WAIT_MS, () => {
-      this.stopExpecting(slot)
+      this.expected.delete(slot)
+      this.queues.flush(slot)
       this.released()
+      this.expect([slot])
     })
     this.expected.set(slot, cancel)
   }
