@@ -46,6 +46,8 @@ class Run {
   maySkipCronRuns = false
   /** Whether an entity's turn may be repeated after it has finished. */
   mayFailCommits = false
+  /** Whether the requests that have waited for a slot's first owner may be overtaken. */
+  mayReorderUnowned = false
   /** The members that may send requests. */
   senders
   #result
@@ -55,6 +57,8 @@ class Run {
   #waiters = new Map()
   /** The first owner of each slot, until the load starts. */
   #firstOwners = new Map()
+  /** The id of the last request before the latest claim of each slot. */
+  #lastIdsBeforeClaim = new Map()
 
   constructor({ gyre, world, plan, limits, result, trace }) {
     Object.assign(this, { gyre, world, plan, limits })
@@ -155,12 +159,17 @@ class Run {
 
   /** Records that a member has taken slots for which it knows no earlier owner. */
   claimed(member, slots) {
+    for (const slot of slots) this.#lastIdsBeforeClaim.set(slot, this.#lastId)
     if (this.#firstOwners === undefined || !START_CONFLICT.appliesTo(this.plan)) return
     for (const slot of slots) {
       const first = this.#firstOwners.get(slot) ?? member
       this.#firstOwners.set(slot, first)
       if (first !== member && this.#result.failures.size === 0) this.#result.hasStartConflict = true
     }
+  }
+
+  mayBeOvertaken(id, slot) {
+    return this.mayReorderUnowned && id <= this.#lastIdsBeforeClaim.get(slot)
   }
 
   startLoad() {

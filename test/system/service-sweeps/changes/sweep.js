@@ -2,7 +2,13 @@
 // callback, overlap, lost state or `fault` event fails the plan.
 import { range, wait } from '../helpers.js'
 import { CHANGES } from './changes.js'
-import { ANNOUNCED_FAULTS, EXPIRED_CRON_RUN, FAILED_COMMIT, ROLLBACK } from './conditions.js'
+import {
+  ANNOUNCED_FAULTS,
+  EXPIRED_CRON_RUN,
+  FAILED_COMMIT,
+  ROLLBACK,
+  UNOWNED_SLOT,
+} from './conditions.js'
 import { canApply } from './steps.js'
 
 export { limitsOf } from './conditions.js'
@@ -65,6 +71,7 @@ export async function direct(run) {
   run.voters = run.ringConfig.voters
   run.mayRollBack = ROLLBACK.appliesTo(run.plan)
   run.maySkipCronRuns = EXPIRED_CRON_RUN.appliesTo(run.plan)
+  run.mayReorderUnowned = UNOWNED_SLOT.appliesTo(run.plan)
   run.mayFailCommits = FAILED_COMMIT.appliesTo(run.plan)
   run.onFault = (member, fault) => {
     if (ANNOUNCED_FAULTS.some(({ matches }) => matches(fault, run.plan)))
