@@ -73,9 +73,8 @@ for (const { title, edit, program, figure } of FAULTS) {
 }
 
 t.test('a violated invariant fails a sweep of the soak', async (t) => {
-  const checks = {
-    sweep: { name: 'entities-restarts', seeds: 2, flags: ['--quiet', '--jobs', '2'] },
-  }
+  const sim = 'sweep entities-restarts --seeds 1..2 --quiet --jobs 2'.split(' ')
+  const checks = { sweep: { full: { sim, seeds: 2 } } }
   const selection = { names: ['sweep'], args: [], budgetMs: Infinity }
   const [build, folder] = [await plant(t, VIOLATION), t.testdirName]
   t.notOk(await runSoak(checks, selection, { folder, build, print() {} }))
