@@ -55,7 +55,7 @@ const READERS: Readonly<Record<string, unknown>> = {
 }
 
 /** The variable names that code blocks may use for a ring without opening that ring themselves. */
-const RINGS = ['ring', 'jobs', 'users']
+const RINGS = ['ring', 'jobs', 'queues', 'users']
 
 type Program = (names: Readonly<Record<string, unknown>>) => Promise<unknown>
 
