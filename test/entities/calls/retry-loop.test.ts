@@ -64,3 +64,16 @@ t.test('a lasting failure is retried until just before the deadline', async (t) 
   t.equal(now, 30_000)
   t.ok(Math.max(...delays.slice(-3)) <= 50 && delays.length < 100, `${delays.slice(-3)}`)
 })
+
+t.test(
+  'a full store gets no further attempts near the deadline, because each runs the method',
+  async (t) => {
+    const failures = Array.from({ length: 999 }, () => ({
+      retry: 'full',
+      isLasting: true,
+      isFull: true,
+    }))
+    const { delays } = await run(30_000, failures)
+    t.same(delays.slice(-3, -1), [2_000, 2_000])
+  },
+)
