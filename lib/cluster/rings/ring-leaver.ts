@@ -1,0 +1,181 @@
+import { GyreError } from '../../base/error.js'
+import { sleep, waitUntil } from '../../runtime/index.js'
+import type { ClusterRing } from './cluster-ring.js'
+import { type RingConfig, otherParticipants } from './options/rule-negotiation.js'
+import type { RingWorkQueue } from './ring-work-queue.js'
+import type { RingDeps } from './slots/ring-deps.js'
+
+const POLL_MS = 10
+/**
+ * The fraction of `leaveMs` that remains for the finalize hooks of a member without a successor.
+ * Until then, the member keeps its slots to serve its own requests.
+ */
+const FINALIZE_SHARE = 0.5
+
+/** The part of an open ring that a leave reads and changes. */
+export interface LeavableRing {
+  readonly ring: ClusterRing
+  /** The configuration that currently applies. */
+  readonly config: RingConfig
+  /**
+   * A promise that is created when this member starts to leave the ring, and resolves when the
+   * member has left.
+   */
+  leaving?: Promise<void>
+  /** Whether the program has called `ring.leave()`, for which the work of another ring may be waiting. */
+  isLeaveAwaited?: boolean
+}
+
+/** The leave of the rings with `slowestMs`, which starts before the member's own leave. */
+export interface EarlyHandoff {
+  /** Whether no further slot of such a ring will move, because it has no successor or no time left. */
+  hasGivenUp(ring: string): boolean
+  allowClosing(): void
+}
+
+interface RingLeaverDeps extends Pick<
+  RingDeps,
+  'id' | 'leaveMs' | 'notifier' | 'roster' | 'runtime'
+> {
+  readonly opened: ReadonlyMap<string, LeavableRing>
+  readonly queue: RingWorkQueue
+  /** Publishes the current entries of the given rings in this member's metadata. */
+  readonly announce: (names: readonly string[]) => void
+  /** Removes a closed ring from `opened`. */
+  readonly remove: (name: string, ring: ClusterRing) => void
+  /** Whether all rings have been closed without a leave. */
+  readonly isClosed: () => boolean
+}
+
+/**
+ * Leaves the rings of this member gracefully. All rings leave concurrently, each in these steps:
+ *
+ * 1. Announce the leave, so that the other members place the slots elsewhere.
+ * 2. Hand off the slots or shut them down, which is the job of `RingDeparture`.
+ * 3. Run the `beforeLeave` hooks.
+ * 4. Wait for the runs in progress, and for this member's requests if the ring has `slowestMs`.
+ * 5. Stay open while the work of this member may still send requests through the ring.
+ * 6. Close the ring.
+ *
+ * The steps share one deadline, `leaveMs`. Only step 5 of an early handoff has no deadline.
+ */
+export class RingLeaver {
+  private readonly deps: RingLeaverDeps
+  /** The rings that this member has started to leave without having announced it yet. */
+  private readonly unannounced: string[] = []
+  /** The leaving rings whose slots or hooks may still be running the user's code. */
+  private readonly draining = new Set<LeavableRing>()
+  private isLeavingAll = false
+
+  constructor(deps: RingLeaverDeps) {
+    this.deps = deps
+  }
+
+  /** Starts to leave the rings that have `slowestMs`, but keeps them open for this member's requests. */
+  handOffSlowRings(): EarlyHandoff {
+    let isKeptOpen = true
+    const early = new Map<string, LeavableRing>()
+    for (const [name, opened] of this.deps.opened) {
+      // The server can send a request at any time, so it is awaited like a request in flight.
+      if (opened.ring.peers.slowRequests.track(() => isKeptOpen) === undefined) continue
+      early.set(name, opened)
+      opened.leaving ??= this.run(name, opened, () => isKeptOpen)
+    }
+    return {
+      hasGivenUp: (name) => {
+        const opened = early.get(name)
+        return opened !== undefined && !(this.draining.has(opened) && this.hasSuccessors(name))
+      },
+      allowClosing: () => void (isKeptOpen = false),
+    }
+  }
+
+  async leaveAll(): Promise<void> {
+    this.isLeavingAll = true
+    await Promise.all([...this.deps.opened].map(([name, opened]) => this.leave(name, opened)))
+  }
+
+  /** Starts to leave one ring, or joins the leave that is in progress. */
+  leave(name: string, opened: LeavableRing): Promise<void> {
+    opened.ring.peers.slowRequests.ignoreLaterRequests()
+    return (opened.leaving ??= this.run(name, opened))
+  }
+
+  /** Only an early handoff passes `isKeptOpen`. */
+  private async run(name: string, opened: LeavableRing, isKeptOpen?: () => boolean): Promise<void> {
+    const { runtime, notifier, queue, announce, remove } = this.deps
+    const leaveMs = this.deps.leaveMs()
+    const { ring } = opened
+    this.unannounced.push(name)
+    this.draining.add(opened)
+    // Yield to the event loop first, so that the caller can set `opened.leaving` before the ring's
+    // metadata is published.
+    await sleep(runtime, 0)
+    if (this.unannounced.length > 0) announce(this.unannounced.splice(0))
+    this.warnIfQuorumLost(name, ring.voters, opened.config.settings.takeAfterMs)
+
+    const endsAt = runtime.now() + leaveMs
+    const finalizesAt = endsAt - FINALIZE_SHARE * leaveMs
+    const hasSuccessors = (): boolean => this.hasSuccessors(name)
+    const hasRequests = (): boolean => !ring.closed && ring.peers.slowRequests.isAwaited
+    const needsSlots = (): boolean => hasRequests() && runtime.now() < finalizesAt
+    const left = await queue.call(() => ring.vacate(hasSuccessors, endsAt, needsSlots))
+    if (left > 0) {
+      const message = `timed out leaving ring "${name}": ${left} of this member's slots could not be handed off; increase leaveMs or make the handoffs faster`
+      notifier.fault(new GyreError('SLOTS_LEFT', message))
+    }
+
+    const runsEndAt = Math.min(endsAt, runtime.now() + opened.config.settings.drainMs)
+    await ring.leaveHooks.run(endsAt)
+
+    // A slot that is never idle moves while runs are in progress, and their callers await responses.
+    await this.waitWhile(() => !ring.closed && ring.hasRecentRuns, runsEndAt)
+    if (hasRequests()) await this.waitWhile(hasRequests, endsAt)
+    this.draining.delete(opened)
+
+    const isNeeded = (): boolean => this.isNeededByOtherRings(name, opened)
+    if (isKeptOpen === undefined) await this.waitWhile(isNeeded, endsAt)
+    // The server's requests and the later leaves of the other rings have their own time limits.
+    else await this.waitWhile(() => !ring.closed && (isKeptOpen() || isNeeded()), Infinity)
+
+    await queue.call(() => {
+      ring.end(false)
+      remove(name, ring)
+      if (!this.isLeavingAll) announce([name])
+    })
+  }
+
+  /** Returns whether the work of the other rings may still send requests through this ring. */
+  private isNeededByOtherRings(name: string, { isLeaveAwaited }: LeavableRing): boolean {
+    const mayBeUsed = this.isLeavingAll && !isLeaveAwaited && this.draining.size > 0
+    return mayBeUsed && this.hasSuccessors(name)
+  }
+
+  private hasSuccessors(name: string): boolean {
+    const { roster, isClosed } = this.deps
+    return !isClosed() && otherParticipants(roster, name).some((other) => !other.leaving)
+  }
+
+  private waitWhile(condition: () => boolean, endsAt: number): Promise<unknown> {
+    const { runtime } = this.deps
+    const timeoutMs = endsAt - runtime.now()
+    return waitUntil(runtime, () => !condition(), { intervalMs: POLL_MS, timeoutMs })
+  }
+
+  /**
+   * Emits a fault if the ring will lose its quorum when this member leaves. A voter that started
+   * less than `takeAfterMs` ago does not count, because it grants no leases yet.
+   */
+  private warnIfQuorumLost(name: string, voters: readonly string[], takeAfterMs: number): void {
+    const { id, roster, notifier, runtime } = this.deps
+    const grants = (voter: string): boolean => {
+      return roster.isLive(voter) && runtime.now() - roster.since(voter) >= takeAfterMs
+    }
+    const live = voters.filter((voter) => voter === id || grants(voter)).length
+    const hadMost = voters.includes(id) && 2 * live > voters.length
+    if (!hadMost || 2 * (live - 1) > voters.length) return
+    const ready = `${live - 1} of ${voters.length} voters ready`
+    const message = `ring "${name}" will lose its quorum when this member leaves (${ready}); its slots will have no owner until another voter is ready`
+    notifier.fault(new GyreError('VOTERS_LOST', message))
+  }
+}
