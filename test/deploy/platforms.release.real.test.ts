@@ -64,6 +64,7 @@ function podOf(file: string, n: number, ip: string): Replica {
   const fields: Variables = {
     'metadata.name': `pod-${n}`,
     'metadata.namespace': 'shop',
+    'spec.nodeName': `node-${n}`,
     'status.podIP': ip,
   }
   const variables: Variables = {}
