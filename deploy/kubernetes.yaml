@@ -69,8 +69,8 @@ spec:
             - --ring=jobs
             - --observe=[::]:9700
             - --notice=5
-            # A pod in a crash loop gets no slots, so the other pods need the capacity for the whole load.
-            - --crash-probation
+            # Add --crash-probation only if no pod is a voter. See
+            # docs/operations/member-failures.md#crash-loops.
           env:
             - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: POD_NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
