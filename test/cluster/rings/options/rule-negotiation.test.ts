@@ -18,6 +18,7 @@ import {
   otherParticipants,
 } from '../../../../lib/cluster/rings/options/rule-negotiation.js'
 import {
+  RING_OPTION_SPECS,
   ringSettings,
   rulesOf,
   applyRules,
@@ -247,4 +248,14 @@ t.test('a role whose name looks like a mode is not mistaken for one', async (t) 
     undefined,
     'the voters are not compared once they have been changed',
   )
+})
+
+t.test("a new local option keeps its value under another member's rules", async (t) => {
+  const specs = RING_OPTION_SPECS as Record<string, unknown>
+  specs.sendingMax = { range: [1, 64], whole: true, default: 8 }
+  t.teardown(() => void delete specs.sendingMax)
+  const local = { sendingMax: 2, balance: true, slowestMs: 20_000, hangMs: 500, minorityWaitMs: 9 }
+  const given = ringSettings('jobs', { ...local, slots: 64, role: 'big', generation: 1 })
+  const earlier = rulesOf(ringSettings('jobs', { slots: 16 }))
+  t.strictSame(applyRules('jobs', earlier, given), ringSettings('jobs', { ...local, slots: 16 }))
 })
