@@ -26,6 +26,8 @@ function pageLists(file) {
 export default defineConfig({
   title: 'gyre',
   description: 'Leaderless cluster membership and work assignment for Node.js',
+  // GitHub Pages serves a project's site under the name of its repository.
+  base: process.env.SITE_BASE ?? '/',
   cleanUrls: true,
   markdown: {
     theme: { light: 'github-light-high-contrast', dark: 'github-dark-high-contrast' },
