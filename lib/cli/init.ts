@@ -50,7 +50,13 @@ const RENAMED = {
   _dockerignore: '.dockerignore',
 }
 /** The files that every template takes from the folder of the template `entities`. */
-const SHARED = [...Object.keys(RENAMED), 'Dockerfile', 'kubernetes.yaml', 'tsconfig.json']
+const SHARED = [
+  ...Object.keys(RENAMED),
+  'Dockerfile',
+  'kubernetes.yaml',
+  'src/settings.ts',
+  'tsconfig.json',
+]
 /** Matches the lines between the comments `# <NAME>` and `# </NAME>`, which only one template keeps. */
 const SECTION = /^ *# <(\w+)>\r?\n([^]*?)^ *# <\/\1>\r?\n/gm
 /** The placeholder service name that is used throughout the template. */

@@ -74,6 +74,7 @@ t.test('both templates have the deployment files, and only one mentions a store'
   t.same(readdirSync(join(folder, 'uptime')).toSorted(), [...others, 'targets.txt'].toSorted())
   t.same(Object.keys(JSON.parse(read('shop/package.json')).dependencies), ['gyre'])
   t.same(Object.keys(JSON.parse(read('uptime/package.json')).dependencies), ['gyre', 'p-limit'])
+  t.equal(read('uptime/src/settings.ts'), read('shop/src/settings.ts'))
   t.match(read('uptime/README.md'), /^# uptime\n/)
   await t.rejects(create('other', '--template', 'constructor'), {
     message: '--template: expected entities or workers, got "constructor"',

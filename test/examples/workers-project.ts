@@ -11,7 +11,8 @@ export async function compileWorkers(
 ): Promise<string> {
   const cwd = project(t, { 'package.json': '{"type":"module"}' })
   cpSync('examples/workers-service', cwd, { recursive: true })
-  cpSync('examples/new-service/tsconfig.json', join(cwd, 'tsconfig.json'))
+  for (const shared of ['tsconfig.json', 'src/settings.ts'])
+    cpSync(join('examples/new-service', shared), join(cwd, shared))
   const file = join(cwd, 'src', name)
   writeFileSync(file, edit(readFileSync(file, 'utf8')))
   await run(TSC, [], { cwd })
