@@ -5,7 +5,11 @@ import { joinCluster } from '../../lib/index.js'
 import { redisLeases } from '../../lib/adapters/redis/index.js'
 import { redisGuard, sqlGuard, tokenKeyOf, type Evaluate } from '../../lib/adapters/guards.js'
 import { freePort } from '../support/free-port.js'
-import { checkLeaseContract, checkClockSetBack } from '../support/lease-store-contract.js'
+import {
+  checkLeaseBatches,
+  checkLeaseContract,
+  checkClockSetBack,
+} from '../support/lease-store-contract.js'
 import { noPostgres, startPostgres } from '../support/postgres.js'
 import { noRedis, startRedis } from '../support/redis.js'
 import { until } from '../support/until.js'
@@ -173,6 +177,7 @@ t.test('redisGuard and redisLeases', { skip: noRedis }, async (t) => {
       const evaluate: Evaluate = (script, keys, args) =>
         client.eval(script, { keys, arguments: args })
       await checkLeaseContract(t, redisLeases({ evaluate }))
+      await checkLeaseBatches(t, redisLeases({ evaluate }))
       await checkClockSetBack(t, (seconds) => {
         const frozen: Evaluate = (script, keys, args) => {
           return evaluate(script.replace("redis.call('TIME')", `{ ${seconds}, 0 }`), keys, args)

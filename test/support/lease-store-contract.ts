@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Test } from 'tap'
+import { batchFunctionOf } from '../../lib/base/lease-batches.js'
 import type { LeaseStore } from '../../lib/index.js'
 
 /**
@@ -54,4 +55,44 @@ export async function checkLeaseContract(t: Test, leases: LeaseStore): Promise<v
   t.same(await leases.acquire(one), { slots: [4], seen: 2n ** 62n })
   const other = { ...one, ring: 'c/other', slots: [3] }
   t.same(await leases.acquire(other), { slots: [3], seen: 0n }, 'each ring has its own leases')
+}
+
+/** Checks that a built-in store decides each slot of a batch by the token and the giver of its own term. */
+export async function checkLeaseBatches(t: Test, leases: LeaseStore): Promise<void> {
+  const ring = 'c/batches'
+  const holder = 'self/1'
+  const holders = [holder, 'NULL', 'a "b", {c}\\ é/2']
+  const tokens = [9n, 10n, 2n ** 62n]
+  const stored = holders.flatMap((owner) => {
+    return [1, 60_000].map((ttlMs) => ({ holder: owner, token: 10n, ttlMs }))
+  })
+  const requested = ['', ...holders].flatMap((giver) => tokens.map((token) => ({ giver, token })))
+  // Each term meets each stored lease, and one slot without a lease. The slots of the terms interleave.
+  const slotOf = (lease: number, term: number): number => (lease + 1) * requested.length - term
+  for (const [at, lease] of stored.entries()) {
+    const slots = requested.map((_, term) => slotOf(at, term))
+    await leases.acquire({ ring, giver: '', slots, ...lease })
+  }
+  await sleep(10)
+  const terms = requested.map(({ giver, token }, term) => {
+    return { giver, token, slots: [...stored, undefined].map((_, at) => slotOf(at, term)) }
+  })
+  const expected = terms.map(({ giver, token, slots }) => {
+    return slots.filter((_, at) => {
+      const lease = stored[at]
+      if (lease === undefined || (lease.holder === holder && lease.token === token)) return true
+      return lease.holder === giver
+        ? token >= lease.token
+        : lease.ttlMs === 1 && token > lease.token
+    })
+  })
+
+  const grant = await batchFunctionOf(leases.acquire)!({ ring, holder, ttlMs: 60_000, terms })
+  t.strictSame(new Set(grant.slots), new Set(expected.flat()))
+  t.equal(await grant.seen, 10n)
+  for (const [term, slots] of expected.entries()) {
+    const { token } = terms[term]
+    const renewed = await leases.acquire({ ring, holder, giver: '', token, slots, ttlMs: 60_000 })
+    t.same(renewed.slots, slots, `the leases of term ${term} have its token`)
+  }
 }

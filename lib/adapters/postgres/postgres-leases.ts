@@ -1,6 +1,7 @@
+import { createAcquire, type BatchGrant, type LeaseBatch } from '../../base/lease-batches.js'
 import { checkOptionNames } from '../../base/option-validation.js'
 import { resolveTimeout } from '../../entities/stores/batching/index.js'
-import type { LeaseGrant, LeaseRequest, LeaseStore } from '../../index.js'
+import type { LeaseStore } from '../../index.js'
 import {
   gateOf,
   queryCreatingTable,
@@ -57,21 +58,30 @@ export function postgresLeases(options: Omit<PostgresPoolLeasesOptions, 'pool'>)
   const table = quoteTableName(name)
   const query = gate.queryFor(name, resolveTimeout(timeoutMs))
   const schema = createTable(table)
-  return {
-    schema,
-    async acquire(request: LeaseRequest): Promise<LeaseGrant> {
-      const { ring, holder, giver, token, ttlMs } = request
-      // Sort the slots so that all members lock rows in the same order, which prevents deadlocks.
-      const wanted = request.slots.toSorted((a, b) => a - b)
-      const values = [ring, wanted, holder, token.toString(), ttlMs, giver]
-      const { rows } = await queryCreatingTable(query, schema, acquireRows(table), values)
-      const slots = rows.map((row) => Number(row.slot))
-      if (slots.length === wanted.length) return { slots, seen: 0n }
-      const refused = wanted.filter((slot) => !slots.includes(slot))
-      const highest = await query(highestToken(table), [ring, refused, ttlMs])
-      return { slots, seen: BigInt((highest.rows[0]?.seen as string | null) ?? 0) }
-    },
+
+  async function acquireBatch({ ring, holder, ttlMs, terms }: LeaseBatch): Promise<BatchGrant> {
+    // Sort the slots across all terms so that all members lock rows in the same order, which prevents deadlocks.
+    const entries = terms
+      .flatMap(({ slots }, index) => slots.map((slot) => ({ slot, position: index + 1 })))
+      .sort((a, b) => a.slot - b.slot)
+    const wanted = entries.map(({ slot }) => slot)
+    const positions = entries.map(({ position }) => position)
+    const tokens = terms.map(({ token }) => token.toString())
+    const givers = terms.map(({ giver }) => giver)
+    const values = [ring, wanted, holder, tokens, ttlMs, givers, positions]
+    const { rows } = await queryCreatingTable(query, schema, acquireRows(table), values)
+    const slots = rows.map((row) => Number(row.slot))
+    if (slots.length === wanted.length) return { slots, seen: 0n }
+    const refused = wanted.filter((slot) => !slots.includes(slot))
+    return { slots, seen: findSeen(ring, refused, ttlMs) }
   }
+
+  async function findSeen(ring: string, refused: number[], ttlMs: number): Promise<bigint> {
+    const { rows } = await query(highestToken(table), [ring, refused, ttlMs])
+    return BigInt((rows[0]?.seen as string | null) ?? 0)
+  }
+
+  return { schema, acquire: createAcquire(acquireBatch) }
 }
 
 function createTable(table: string): string {
@@ -93,15 +103,18 @@ function createTable(table: string): string {
  * - The holder renews the lease with the same token.
  * - The holder hands off the slot, and the new token is at least as high.
  * - The lease has expired, and the new token is higher.
+ *
+ * For each slot in `$2`, `$7` contains the position of its token in `$4` and of its giver in `$6`.
  */
 function acquireRows(table: string): string {
+  const giver = '($6::text[])[($7::int[])[array_position($2::int[], lease.slot)]]'
   return `insert into ${table} as lease (ring, slot, holder, token, ends)
-    select $1, slot, $3, $4::bigint, clock_timestamp() + $5 * interval '1 millisecond'
-      from unnest($2::int[]) as slot
+    select $1, slot, $3, ($4::text[])[term]::bigint, clock_timestamp() + $5 * interval '1 millisecond'
+      from unnest($2::int[], $7::int[]) as wanted (slot, term)
     on conflict (ring, slot) do update
       set holder = excluded.holder, token = excluded.token, ends = excluded.ends
       where (lease.holder = excluded.holder and lease.token = excluded.token)
-         or (lease.holder = $6 and lease.token <= excluded.token)
+         or (lease.holder = ${giver} and lease.token <= excluded.token)
          or (lease.ends <= clock_timestamp() and lease.token < excluded.token)
     returning slot`
 }

@@ -1,7 +1,8 @@
+import { createAcquire } from '../../base/lease-batches.js'
 import { checkOptionNames } from '../../base/option-validation.js'
 import { resolveTimeout } from '../../entities/stores/batching/index.js'
 import { evaluateOf, type RedisClientStoreOptions } from '../../entities/stores/redis/index.js'
-import type { LeaseGrant, LeaseRequest, LeaseStore } from '../../index.js'
+import type { LeaseStore } from '../../index.js'
 import type { Evaluate } from '../guards.js'
 
 export interface RedisLeasesOptions {
@@ -33,7 +34,8 @@ const TOKEN_DIGITS = 19
 /**
  * The Lua script that acquires leases, using the same rules as the PostgreSQL store. Each slot is a
  * hash field that contains the token, the expiry time in milliseconds on the server's clock, and
- * the holder.
+ * the holder. The arguments are the holder and the lease period, followed by the token, the giver and
+ * the slots of each term.
  *
  * If the server's clock is set back, a lease may expire more than one lease period from now. The
  * script shortens such a lease, which would otherwise block the slot until the clock caught up.
@@ -41,25 +43,28 @@ const TOKEN_DIGITS = 19
 const ACQUIRE = `
 local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
-local holder, giver, token = ARGV[1], ARGV[2], ARGV[3]
-local latest = string.format('%.0f', now + ARGV[4])
-local mine = token .. ' ' .. latest .. ' ' .. holder
+local holder = ARGV[1]
+local latest = string.format('%.0f', now + ARGV[2])
 local granted, seen = {}, ''
-for i = 5, #ARGV do
-  local lease = redis.call('HGET', KEYS[1], ARGV[i])
-  local free = not lease
-  if lease then
-    local was, ends, who = string.match(lease, '^(%d+) (%d+) (.*)$')
-    free = (who == holder and was == token) or (who == giver and was <= token)
-      or (tonumber(ends) <= now and was < token)
-    if not free and was > seen then seen = was end
-    if not free and tonumber(ends) > tonumber(latest) then
-      redis.call('HSET', KEYS[1], ARGV[i], was .. ' ' .. latest .. ' ' .. who)
+for i = 3, #ARGV, 3 do
+  local token, giver = ARGV[i], ARGV[i + 1]
+  local mine = token .. ' ' .. latest .. ' ' .. holder
+  for slot in string.gmatch(ARGV[i + 2], '%S+') do
+    local lease = redis.call('HGET', KEYS[1], slot)
+    local free = not lease
+    if lease then
+      local was, ends, who = string.match(lease, '^(%d+) (%d+) (.*)$')
+      free = (who == holder and was == token) or (who == giver and was <= token)
+        or (tonumber(ends) <= now and was < token)
+      if not free and was > seen then seen = was end
+      if not free and tonumber(ends) > tonumber(latest) then
+        redis.call('HSET', KEYS[1], slot, was .. ' ' .. latest .. ' ' .. who)
+      end
     end
-  end
-  if free then
-    redis.call('HSET', KEYS[1], ARGV[i], mine)
-    granted[#granted + 1] = ARGV[i]
+    if free then
+      redis.call('HSET', KEYS[1], slot, mine)
+      granted[#granted + 1] = slot
+    end
   end
 end
 return { seen, granted }
@@ -87,12 +92,13 @@ export function redisLeases(options: Omit<RedisClientLeasesOptions, 'client'>): 
   checkOptionNames<object>({ client: true, evaluate: true, prefix: true, timeoutMs: true }, options)
   const { prefix = 'gyre:leases:' } = options
   return {
-    async acquire({ ring, holder, giver, token, ttlMs, slots }: LeaseRequest): Promise<LeaseGrant> {
-      const digits = token.toString().padStart(TOKEN_DIGITS, '0')
-      const args = [holder, giver, digits, String(Math.ceil(ttlMs)), ...slots.map(String)]
+    acquire: createAcquire(async ({ ring, holder, ttlMs, terms }) => {
+      const args = [holder, String(Math.ceil(ttlMs))]
+      for (const { token, giver, slots } of terms)
+        args.push(token.toString().padStart(TOKEN_DIGITS, '0'), giver, slots.join(' '))
       const found = await evaluate(ACQUIRE, [`${prefix}${ring}`], args)
       const [seen, granted] = found as readonly [string, readonly string[]]
       return { slots: granted.map(Number), seen: BigInt(seen || 0) }
-    },
+    }),
   }
 }

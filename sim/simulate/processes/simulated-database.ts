@@ -1,7 +1,8 @@
 import type { EntityStore } from '../../../lib/entities/index.js'
 import { NEVER } from '../context/never.js'
 import { GyreError } from '../../../lib/base/error.js'
-import type { LeaseGrant, LeaseRequest, LeaseStore } from '../../../lib/cluster/index.js'
+import { createAcquire, type LeaseBatch } from '../../../lib/base/lease-batches.js'
+import type { LeaseGrant, LeaseStore } from '../../../lib/cluster/index.js'
 import { LeaseGrantTable } from '../../../lib/rings/ownership/index.js'
 import type { LeaseStoreFaults } from '../../world/lease-store-faults.js'
 import type { Channel, Write } from '../../world/write-watchers.js'
@@ -51,7 +52,7 @@ export interface WriteOptions {
 export class SimulatedDatabase {
   /** A lease store to pass as the `leases` option of a ring in `lease` mode. */
   readonly leases: LeaseStore = {
-    acquire: (request) => this.call(`lease ${request.ring}`, () => this.lease(request)),
+    acquire: createAcquire((batch) => this.call(`lease ${batch.ring}`, () => this.lease(batch))),
   }
   /** A store to pass as the `store` option of `entities`, instead of PostgreSQL or Redis. */
   readonly entities: EntityStore
@@ -129,12 +130,18 @@ export class SimulatedDatabase {
     })
   }
 
-  private lease({ ring, holder, giver, slots, token, ttlMs }: LeaseRequest): LeaseGrant {
+  private lease({ ring, holder, ttlMs, terms }: LeaseBatch): LeaseGrant {
     const options = { slots: MAX_SLOTS, takeAfterMs: ttlMs, opensAt: 0 }
     const ballot = this.data.leases.get(ring) ?? new LeaseGrantTable(options)
     this.data.leases.set(ring, ballot)
-    const wants = [{ term: token, slots }]
-    return ballot.answer(this.client.virtualMs, { wants, asker: holder, giver })
+    const grants = terms.map(({ giver, token, slots }) => {
+      const wants = [{ term: token, slots }]
+      return ballot.answer(this.client.virtualMs, { wants, asker: holder, giver })
+    })
+    return {
+      slots: grants.flatMap(({ slots }) => slots),
+      seen: grants.reduce((highest, { seen }) => (seen > highest ? seen : highest), 0n),
+    }
   }
 
   /**

@@ -1,10 +1,15 @@
 import pg from 'pg'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
+import { batchFunctionOf } from '../../../lib/base/lease-batches.js'
 import { joinCluster, type GyreError } from '../../../lib/index.js'
 import { postgresLeases } from '../../../lib/adapters/postgres/index.js'
 import { startExample, stopExample } from '../../support/example-process.js'
-import { checkLeaseContract, checkClockSetBack } from '../../support/lease-store-contract.js'
+import {
+  checkLeaseBatches,
+  checkLeaseContract,
+  checkClockSetBack,
+} from '../../support/lease-store-contract.js'
 import { noPostgres, startPostgres } from '../../support/postgres.js'
 import { until } from '../../support/until.js'
 
@@ -59,6 +64,30 @@ t.test('postgresLeases with a real server', { skip: noPostgres }, async (t) => {
       await checkLeaseContract(t, postgresLeases({ query }))
     },
   )
+
+  t.test('each term of a batch is decided separately', (t) => {
+    return checkLeaseBatches(t, postgresLeases({ query }))
+  })
+
+  t.test('a batch locks its rows in ascending order, as every release does', async (t) => {
+    const leases = postgresLeases({ query, table: 'ordered' })
+    const request = { ring: 'c/r', holder: 'a/1', giver: '', token: 5n, ttlMs: 60_000 }
+    await leases.acquire({ ...request, slots: [1, 2, 3, 4, 5] })
+    const blocker = await pool.connect()
+    t.teardown(() => blocker.release())
+    await blocker.query('begin; select from ordered where slot = 3 for update')
+    const terms = [
+      [4, 2],
+      [5, 3, 1],
+    ].map((slots) => ({ giver: '', token: 5n, slots }))
+    const granting = batchFunctionOf(leases.acquire)!({ ...request, terms })
+    const waits = `select from pg_stat_activity where wait_event_type = 'Lock'`
+    await until(async () => (await pool.query(waits)).rowCount === 1)
+    const free = await blocker.query('select slot from ordered order by 1 for update skip locked')
+    await blocker.query('commit')
+    t.same(free.rows, [{ slot: 3 }, { slot: 4 }, { slot: 5 }])
+    t.same((await granting).slots, [1, 2, 3, 4, 5])
+  })
 
   t.test("leases expire on time even if the server's clock is set back", async (t) => {
     await checkClockSetBack(t, (seconds) => {
