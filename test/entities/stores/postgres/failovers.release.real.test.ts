@@ -2,12 +2,18 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import pg from 'pg'
-import t from 'tap'
+import t, { type Test } from 'tap'
 import { postgresLeases, postgresStore } from '../../../../lib/adapters/postgres/index.js'
 import type { ClusterRing } from '../../../../lib/index.js'
 import { Endpoint } from '../../../support/endpoint.js'
-import { guidePool } from '../../../support/guide-clients.js'
-import { noPostgres, startPostgres, type PostgresServer } from '../../../support/postgres.js'
+import { guidePool, type PostgresLibrary } from '../../../support/guide-clients.js'
+import {
+  noBouncer,
+  noPostgres,
+  startBouncer,
+  startPostgres,
+  type PostgresServer,
+} from '../../../support/postgres.js'
 import { cluster } from '../../../support/real-cluster.js'
 import { until } from '../../../support/until.js'
 import { checkResumed, CounterLoad } from '../counter-load.js'
@@ -16,6 +22,13 @@ async function sql({ url }: PostgresServer, text: string): Promise<pg.QueryResul
   const client = new pg.Client(url)
   await client.connect()
   return client.query(text).finally(() => client.end())
+}
+
+async function waitForStandby(primary: PostgresServer): Promise<void> {
+  await sql(primary, "alter system set synchronous_standby_names = '*'")
+  await sql(primary, 'select pg_reload_conf()')
+  const synchronous = "select from pg_stat_replication where sync_state = 'sync'"
+  await until(async () => (await sql(primary, synchronous)).rowCount === 1)
 }
 
 const options = { skip: noPostgres, timeout: 240_000 }
@@ -49,10 +62,7 @@ t.test(
     const failOver = async (event: string, fail: () => unknown, meanwhile: () => unknown) => {
       const standby = await startPostgres(primary)
       servers.push(standby)
-      await sql(primary, "alter system set synchronous_standby_names = '*'")
-      await sql(primary, 'select pg_reload_conf()')
-      const synchronous = "select from pg_stat_replication where sync_state = 'sync'"
-      await until(async () => (await sql(primary, synchronous)).rowCount === 1)
+      await waitForStandby(primary)
       await fail()
       standby.promote()
       await meanwhile()
@@ -98,5 +108,48 @@ t.test(
       [],
       'no acknowledged call is lost',
     )
+  },
+)
+
+/** Starts a primary and its synchronous standby behind one address. The role `app` acts as `owner`. */
+async function startPair(t: Test) {
+  const primary = await startPostgres()
+  t.teardown(() => primary.stop())
+  await sql(primary, 'create role owner; create role app login in role owner')
+  await sql(primary, 'alter role app set role = owner; grant all on schema public to owner')
+  const standby = await startPostgres(primary)
+  t.teardown(() => standby.stop())
+  await waitForStandby(primary)
+  let current = primary
+  const { port } = await Endpoint.open(t, () => Number(new URL(current.url).port))
+  return { primary, standby, port, moveAddress: () => void (current = standby) }
+}
+
+async function startLoads(t: Test, library: PostgresLibrary, port: number): Promise<CounterLoad[]> {
+  const members = await cluster(t, 1, { profile: 'lan' })
+  members[0].on('fault', () => {})
+  const { pool, close } = await guidePool(library, `postgres://app@127.0.0.1:${port}/postgres`)
+  t.teardown(close)
+  const stores = [postgresStore({ pool })]
+  const loads = ['a', 'b'].map((type) => new CounterLoad(t, type, members, stores))
+  await Promise.all(loads.map((load) => load.resumed()))
+  return loads
+}
+
+t.test(
+  'pg leaves a deposed primary behind PgBouncer',
+  { ...options, skip: noPostgres ?? noBouncer },
+  async (t) => {
+    const { primary, standby, port, moveAddress } = await startPair(t)
+    const bouncer = await startBouncer(port, 'app')
+    t.teardown(() => bouncer.stop())
+    const loads = await startLoads(t, 'pg', bouncer.port)
+    standby.promote()
+    const waiting = "select from pg_stat_activity where wait_event = 'SyncRep'"
+    await until(async () => (await sql(primary, waiting)).rowCount >= 10, 60_000)
+    // The pool is full. Its statements must time out before the probes start.
+    await sleep(12_000)
+    moveAddress()
+    await checkResumed(t, loads, 'the failover')
   },
 )
