@@ -1,6 +1,5 @@
 import type { Bottleneck } from '../../base/overload-detector.js'
 import type { Retry } from '../calls/call.js'
-import { describeWait } from '../reports/overload-monitor.js'
 import type { Job, LaneHost } from './lane-host.js'
 import type { Lane } from './lane-scheduler.js'
 
@@ -72,8 +71,9 @@ export class LaneWaits {
 
   /** Counts the refusal of a job that has waited for too long. The lane must not have left the queue yet. */
   refuse({ call, arrivedAt }: Job, now: number, isLasting?: boolean): Retry {
+    const { overload } = this.host
     const bottleneck = this.bottleneckSince(arrivedAt)
-    const refusal = { retry: describeWait(bottleneck), isLasting }
-    return this.host.overload.refuse(call, now, bottleneck, refusal)
+    const refusal = { retry: overload.describeWait(bottleneck), isLasting }
+    return overload.refuse(call, now, bottleneck, refusal)
   }
 }

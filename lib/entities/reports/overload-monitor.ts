@@ -35,9 +35,15 @@ export class OverloadMonitor {
   refusals = 0
   readonly detector: OverloadDetector
   private readonly definition: EntityDefinition
+  private readonly isStoreSilent: () => boolean
 
-  constructor(definition: EntityDefinition, runningTurns: () => number) {
+  constructor(
+    definition: EntityDefinition,
+    runningTurns: () => number,
+    isStoreSilent: () => boolean,
+  ) {
     this.definition = definition
+    this.isStoreSilent = isStoreSilent
     this.detector = new OverloadDetector(runningTurns)
   }
 
@@ -66,7 +72,17 @@ export class OverloadMonitor {
   }
 
   refuseForMemory(call: Call, now: number): Retry {
-    return this.refuse(call, now, 'memory', { retry: describeWait('memory'), isLasting: true })
+    return this.refuse(call, now, 'memory', { retry: this.describeWait('memory'), isLasting: true })
+  }
+
+  /** Describes a bottleneck for the error of a call. */
+  describeWait(bottleneck: Bottleneck | undefined): string {
+    if (bottleneck === undefined) return 'the entity is slow to load'
+    if (bottleneck === 'key') return 'the entity is busy with earlier calls'
+    const wait = `the call has waited for ${ADVICE[bottleneck][0]}`
+    return bottleneck === 'store' && this.isStoreSilent()
+      ? `${wait}, whose database is unreachable or is not responding`
+      : `the entity's owner is busy, and ${wait}`
   }
 
   problems(now: number): AdapterProblem[] {
@@ -82,12 +98,4 @@ export class OverloadMonitor {
 interface Explainer {
   /** Returns what a job that arrived at this time has mostly waited for, or undefined for a handoff. */
   bottleneckSince(arrivedAt: number): Bottleneck | undefined
-}
-
-/** Describes a bottleneck for the error of a call. */
-export function describeWait(bottleneck: Bottleneck | undefined): string {
-  if (bottleneck === undefined) return 'the entity is slow to load'
-  return bottleneck === 'key'
-    ? 'the entity is busy with earlier calls'
-    : `the entity's owner is busy, and the call has waited for ${ADVICE[bottleneck][0]}`
 }

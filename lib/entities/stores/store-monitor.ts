@@ -46,6 +46,11 @@ export class StoreMonitor {
     if (isMonitored) this.cancelTick = ring.peers.clock.after(STORE_TICK_MS, this.tick)
   }
 
+  /** Whether the database has responded to nothing for a whole tick, which distinguishes an outage from an overload. */
+  get isSilent(): boolean {
+    return this.withdrawal.silentTicks > 1
+  }
+
   problems(): AdapterProblem[] {
     const { isOutage, isWithdrawn } = this.withdrawal
     if (!isWithdrawn && !isOutage) return []

@@ -100,6 +100,7 @@ export class IsolatedType implements Receiver {
       deliver: async () => {},
       memory: new MemoryAccount(),
       storeResponded: ignore,
+      isStoreSilent: () => false,
       log: ignore,
       tick: ignore,
     })

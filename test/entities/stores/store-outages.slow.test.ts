@@ -387,3 +387,30 @@ for (const [code, link] of Object.entries<Link>({
     })
   })
 }
+
+for (const [title, link, reason] of [
+  [
+    'does not respond',
+    silent,
+    /: the call has waited for the store, whose database is unreachable/,
+  ],
+  [
+    'rejects each connection after a delay',
+    (real, method) => sleep(2_000).then(() => rejecting(real, method)),
+    /: the call has waited for the store, whose database is unreachable/,
+  ],
+  [
+    'is only slow to load',
+    (real, method) => (method === 'load' ? sleep(5_000).then(real) : real()),
+    /: the entity's owner is busy, and the call has waited for the store$/,
+  ],
+] as [string, Link, RegExp][]) {
+  t.test(`a call that exceeds maxWaitMs names the cause if the database ${title}`, async (t) => {
+    const body = async (outage: Outage, world: World): Promise<void> => {
+      outage.links[0] = link
+      await world.sleep(3_000)
+      await t.rejects(outage.types[0].get('ann').add(), { code: 'BUSY', message: reason })
+    }
+    await withOutage(1, body, () => ({ maxWaitMs: 1_000 }))
+  })
+}
