@@ -20,7 +20,12 @@ function register(t) {
   const source = seedRegistry(
     { database: 'Redis', name: 'shop', timeoutMs: 2_000 },
     {
-      write: (endpoint, id, expiryMs) => run(`write ${expiryMs}`, () => db.rows.set(endpoint, id)),
+      write: (endpoint, id, expiryMs) =>
+        run(`write ${expiryMs}`, () => {
+          const replaced = db.rows.get(endpoint)
+          db.rows.set(endpoint, id)
+          return replaced
+        }),
       read: () => run('read', () => [...db.rows]),
       remove: (endpoint) => run('remove', () => db.rows.delete(endpoint)),
       clientIp: refuse,
@@ -132,6 +137,27 @@ t.test(
     t.same((await source.find()).endpoints, [OTHER, OWN, '127.0.0.1:1', '127.0.0.1:2'])
   },
 )
+
+for (const [title, overwrites, expected] of [
+  ['a rival is named at its fourth overwrite, until it has stopped', 'xxxx....', '---rrr--'],
+  ['a rival is named even if some writes miss it', 'x.x..xx.x', '------rrr'],
+  ['occasional overwrites name no rival', 'xxx...xxx...x', '-------------'],
+]) {
+  t.test(title, async (t) => {
+    const { advance, db, source } = register(t)
+    await advance(20_000)
+    db.changes = 0
+    let named = ''
+    for (const step of overwrites) {
+      if (step === 'x') db.rows.set(OWN, 'r')
+      await advance(5_000)
+      named += source.gyreRegistry.rivalAt(OWN) ?? '-'
+    }
+    t.equal(named, expected)
+    t.equal(db.changes, expected.match(/-+|r+/g).length - 1, 'each change causes a lookup')
+    t.equal(source.gyreRegistry.rivalAt(OTHER), undefined)
+  })
+}
 
 t.test('invalid options are rejected immediately', async (t) => {
   const common = [

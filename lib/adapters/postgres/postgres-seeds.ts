@@ -60,12 +60,16 @@ export function postgresSeeds(
   const source = seedRegistry(
     { database: 'PostgreSQL', name, timeoutMs },
     {
-      write: (endpoint, id, expiryMs) => run(writeRow(table), endpoint, id, expiryMs),
+      async write(endpoint, id, expiryMs) {
+        const rows = await run(writeRow(table), endpoint, id, expiryMs)
+        return rows[0]?.replaced?.toString()
+      },
       async read() {
         const rows = await run(
-          `select endpoint, id from ${table} where name = $1 order by seen desc`,
+          `select endpoint, id, extract(epoch from seen)::text as stamp from ${table}
+            where name = $1 order by seen desc`,
         )
-        return rows.map(({ endpoint, id }) => [String(endpoint), String(id)])
+        return rows.map(({ endpoint, id, stamp }) => [endpoint, id, stamp].map(String))
       },
       remove: (endpoint, id) =>
         run(`delete from ${table} where name = $1 and endpoint = $2 and id = $3`, endpoint, id),
@@ -80,7 +84,8 @@ export function postgresSeeds(
 
 /**
  * A row from the future expires too, because the database's clock may have been set back. Locked rows
- * are skipped, so that members that delete each other's rows cannot deadlock.
+ * are skipped, so that members that delete each other's rows cannot deadlock. The last subquery
+ * sees the table as it was before the statement.
  */
 function writeRow(table: string): string {
   return `with expired as (
@@ -89,5 +94,6 @@ function writeRow(table: string): string {
           and abs(extract(epoch from now() - seen)) * 1000 > $4::int
           for update skip locked))
     insert into ${table} (name, endpoint, id, seen) values ($1, $2, $3, now())
-      on conflict (name, endpoint) do update set id = excluded.id, seen = excluded.seen`
+      on conflict (name, endpoint) do update set id = excluded.id, seen = excluded.seen
+      returning (select id from ${table} where name = $1 and endpoint = $2) as replaced`
 }

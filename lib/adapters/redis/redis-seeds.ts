@@ -32,13 +32,15 @@ export interface RedisSeedsOptions extends Partial<Pick<RedisClientStoreOptions,
 const WRITE = `
 local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
+local replaced = string.match(redis.call('HGET', KEYS[1], ARGV[1]) or '', '^%d+ (.*)$')
 redis.call('HSET', KEYS[1], ARGV[1], string.format('%.0f', now) .. ' ' .. ARGV[2])
-if ARGV[3] == '0' then return end
+if ARGV[3] == '0' then return replaced end
 local all = redis.call('HGETALL', KEYS[1])
 for i = 1, #all, 2 do
   local seen = string.match(all[i + 1], '^(%d+) ')
   if seen and math.abs(now - seen) > tonumber(ARGV[3]) then redis.call('HDEL', KEYS[1], all[i]) end
-end`
+end
+return replaced`
 const READ = `
 local all, entries = redis.call('HGETALL', KEYS[1]), {}
 for i = 1, #all, 2 do
@@ -79,7 +81,8 @@ export function redisSeeds(options: RedisSeedsOptions): Discovery {
   return seedRegistry(
     { database: 'Redis', name, timeoutMs },
     {
-      write: (endpoint, id, expiryMs) => run(WRITE, endpoint, id, String(expiryMs)),
+      write: async (endpoint, id, expiryMs) =>
+        (await run(WRITE, endpoint, id, String(expiryMs)))?.toString(),
       read: async () => ((await run(READ)) as unknown[][]).map((entry) => entry.map(String)),
       remove: (endpoint, id) => run(REMOVE, endpoint, id),
       async clientIp() {

@@ -14,6 +14,7 @@ import type { SwimNetworkAdapter } from '../driver/swim-network-adapter.js'
 import type { MemberRoster } from '../members/member-roster.js'
 import type { RememberedPeers } from './remembered-peers.js'
 import { SeedRanking } from './seed-ranking.js'
+import { type Split, SplitDetector } from './split-detector.js'
 import { Backoff } from '../../base/backoff.js'
 
 /**
@@ -57,7 +58,7 @@ interface ClusterJoinerDeps {
   readonly hasSources: boolean
   readonly runtime: Runtime
   readonly driver: Pick<SwimNetworkAdapter, 'node' | 'syncWith' | 'transport'>
-  readonly roster: Pick<MemberRoster, 'live'>
+  readonly roster: Pick<MemberRoster, 'get' | 'isLive' | 'live'>
   readonly notifier: Pick<EventNotifier, 'fault'>
   readonly remembered: Pick<RememberedPeers, 'expectedAt'>
   /** The merge detector, which stops together with the joiner. */
@@ -89,6 +90,7 @@ export class ClusterJoiner {
   private readonly backoff = new Backoff(RETRY_DELAY_MS, MAX_RETRY_DELAY_MS)
   /** The outcome of the latest finished sync with each current seed. */
   private readonly contacts = new Map<Endpoint, 'accepted' | 'closed' | 'failed'>()
+  private readonly splits: SplitDetector
   private areSeedsClosed = false
   private lookupsInFlight = 0
   /** Whether the seeds have changed during a lookup, whose result may therefore be outdated. */
@@ -108,6 +110,7 @@ export class ClusterJoiner {
 
   constructor(deps: ClusterJoinerDeps) {
     this.deps = deps
+    this.splits = new SplitDetector(deps)
   }
 
   /**
@@ -385,6 +388,7 @@ export class ClusterJoiner {
       throw rejection
     } finally {
       this.contacts.set(seed, isAccepted ? 'accepted' : isClosed ? 'closed' : 'failed')
+      if (!isAccepted) this.splits.contactFailed(seed)
     }
   }
 
@@ -411,6 +415,8 @@ export class ClusterJoiner {
     const current = new Set(found.endpoints)
     for (const seed of this.contacts.keys()) if (!current.has(seed)) this.contacts.delete(seed)
     this.hasMetRegistry ||= !this.hasRegistry || this.unmetInRegistry().length === 0
+    const { table, self } = this.deps.driver.node
+    if (!this.stopped) this.splits.update(this.lookups, table.endpoint(self))
     return found
   }
 
@@ -462,6 +468,11 @@ export class ClusterJoiner {
   /** The error with which this member keeps failing to renew its entry in a registry. */
   get renewalFailure(): GyreError | undefined {
     return this.lookups.map(({ registry }) => registry?.failure()).find(Boolean)
+  }
+
+  /** The split that the entries of a registry prove. A member that is leaving no longer reads them. */
+  get split(): Split | undefined {
+    return this.stopped ? undefined : this.splits.split
   }
 
   /** A seed that shows that other members use the address family that this member cannot reach. */

@@ -43,6 +43,18 @@ export interface Discovery {
 interface Registry {
   /** Returns the error if this member keeps failing to renew its entry. */
   failure(): GyreError | undefined
+  /** Returns the entries that the latest successful lookup has read. */
+  entries(): readonly RegistryEntry[]
+  /** Returns the id of another member that keeps overwriting this member's entry for `self`. */
+  rivalAt(self: Endpoint): string | undefined
+}
+
+/** The entry of one member in a registry. */
+export interface RegistryEntry {
+  readonly endpoint: Endpoint
+  readonly id: string
+  /** Changes with every renewal. */
+  readonly stamp: string
 }
 
 /** The latest finished lookup of one source. */

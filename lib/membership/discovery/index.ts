@@ -7,7 +7,13 @@ import { kubernetesSeeds } from './kubernetes.js'
 import { localSeeds } from './local.js'
 import { mdnsSeeds } from './mdns.js'
 
-export { combineSources, type Discovery, type Found, type Lookup } from './discovery.js'
+export {
+  combineSources,
+  type Discovery,
+  type Found,
+  type Lookup,
+  type RegistryEntry,
+} from './discovery.js'
 export { resolveHost, withDefaultPort } from './dns.js'
 
 /**

@@ -1,6 +1,7 @@
 import { postgresSeeds } from '../../../lib/adapters/postgres/index.js'
 import { redisSeeds } from '../../../lib/adapters/redis/index.js'
 import { guideClient, guidePool } from '../../support/guide-clients.js'
+import { until } from '../../support/until.js'
 
 const [A, B] = ['10.0.0.1:7946', '[2001:db8::2]:7946']
 const NAMES = [
@@ -50,4 +51,29 @@ export async function checkSource(t, library, { url, deployment, port }) {
   running.push(await register('shop', B, 'b'))
   t.strictSame(await listed(reader), { [A]: ['new'], [B]: ['b'] }, "a successor's entry stays")
   await Promise.all(running.map((stop) => stop()))
+}
+
+/** Checks what a real database shows of members that are running, and that share an address. */
+export async function checkRenewals(t, library, { url, deployment, port }) {
+  const { close, ...client } = await (url
+    ? guidePool(library, url)
+    : guideClient(library, deployment, [port]))
+  const options = { ...client, name: `renewals of ${library}`, timeoutMs: 30_000 }
+  const [first, second, third] = [0, 1, 2].map(() => (url ? postgresSeeds : redisSeeds)(options))
+  const stampOfB = async () => {
+    await first.find()
+    return first.gyreRegistry.entries().find(({ endpoint }) => endpoint === B).stamp
+  }
+  const stops = [first.announce(A, 'first'), third.announce(B, 'third')]
+  t.teardown(() => Promise.all(stops.map((stop) => stop())).then(close))
+  await Promise.all([first.find(), third.find()])
+  const stamp = await stampOfB()
+  stops.push(second.announce(A, 'second'))
+  const rivals = () => [first, second].map(({ gyreRegistry }) => gyreRegistry.rivalAt(A))
+  await until(() => rivals().every(Boolean), 90_000)
+  t.same(rivals(), ['second', 'first'])
+  t.equal(third.gyreRegistry.rivalAt(B), undefined)
+  t.not(await stampOfB(), stamp, 'a renewal changes the stamp')
+  const stamps = [await stampOfB(), await stampOfB(), await stampOfB()]
+  t.ok(new Set(stamps).size < 3, 'a lookup does not change the stamp')
 }

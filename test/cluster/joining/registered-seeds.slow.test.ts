@@ -12,7 +12,7 @@ function registryOf(world, listed, isComplete = true) {
   const source = {
     listed,
     isComplete,
-    gyreRegistry: { failure: () => source.failure },
+    gyreRegistry: { failure: () => source.failure, entries: () => [], rivalAt() {} },
     watch: (changed) => void (source.changed = changed),
     async find() {
       const endpoints = source.listed.map((one) =>
