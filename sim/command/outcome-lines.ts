@@ -6,6 +6,7 @@ import { summaryOf } from '../report/summary.js'
 import { failuresOf, formatFinding } from '../runs/failures.js'
 import { runWarnings } from '../runs/fault-coverage.js'
 import { formatFaultCount, formatMeasured, tokenOf, type Outcome } from '../runs/outcome.js'
+import { prepareReplay } from '../runs/token-file.js'
 import { EXIT } from './exit-codes.js'
 import { plainText } from '../simulate/plain-text.js'
 
@@ -39,7 +40,7 @@ export function outcomeLines(outcome: Outcome, recorder?: RunEventRecorder): str
     `  ${events} events, trace ${hash}${met.length > 0 ? `, ${met.length} situations covered` : ''}`,
     ...(recorder === undefined ? [] : runWarnings(outcome, recorder.faultSpans)).map(warningLine),
     ...(violations.length > 0
-      ? [`  to reproduce: gyre sim replay ${tokenOf(outcome)}`]
+      ? [`  to reproduce: ${prepareReplay(tokenOf(outcome))}`]
       : ['  pass']),
   ]
 }

@@ -1,6 +1,7 @@
 import { prepareOutputs, writeAll } from '../report/outputs.js'
 import { perform } from '../runs/perform.js'
 import { type Token, decodeToken } from '../runs/token.js'
+import { readTokenArgument } from '../runs/token-file.js'
 import { comparesRuns, withTwins } from '../runs/twins.js'
 import { SimError } from '../plans/sim-error.js'
 import type { SimFlags } from './flags.js'
@@ -9,12 +10,12 @@ import { printOutcome } from './run-command.js'
 import type { Terminal } from '../../lib/terminal/index.js'
 import { EXIT } from './exit-codes.js'
 
-/** Decodes the token argument of a command. Throws a `USAGE` error if it is missing or invalid. */
+/** Decodes a command's token or token file. Throws a `USAGE` error if it is missing or invalid. */
 export function tokenFrom(text: string | undefined): Token {
   if (text === undefined) {
     throw new SimError('USAGE', "missing replay token; copy it from a run's output or report")
   }
-  return decodeToken(text)
+  return decodeToken(readTokenArgument(text))
 }
 
 /**

@@ -1,6 +1,7 @@
 import { perform } from '../runs/perform.js'
 import { shrink } from '../runs/shrink.js'
 import { encodeToken } from '../runs/token.js'
+import { prepareReplay } from '../runs/token-file.js'
 import { SimError } from '../plans/sim-error.js'
 import type { SimFlags } from './flags.js'
 import { exitCodeOf, failureLines, logLines } from './outcome-lines.js'
@@ -38,7 +39,7 @@ export async function shrinkCommand(
     for (const fault of faults) terminal.out(`  ${JSON.stringify(fault)}`)
     for (const line of [...failureLines(outcome.violations), ...logLines(outcome)])
       terminal.out(line)
-    terminal.out(`  to reproduce: gyre sim replay ${token}`)
+    terminal.out(`  to reproduce: ${prepareReplay(token)}`)
   }
   return failed ? exitCodeOf(outcome) : EXIT.unknown
 }

@@ -10,6 +10,7 @@ import {
   type SweepReport,
   type RunSummary,
 } from '../runs/sweep.js'
+import { prepareReplay } from '../runs/token-file.js'
 import { EXIT } from './exit-codes.js'
 import { warningLine } from './outcome-lines.js'
 import { plainText } from '../simulate/plain-text.js'
@@ -88,6 +89,6 @@ function runLines({ seed, first, token, repetition }: FailedRun): string[] {
           `      its repetition failed differently, ${headline(repetition)}`,
           '      look for files or other state that outlive a run, and remove them before a replay',
         ]),
-    `      to reproduce: gyre sim replay ${token}`,
+    `      to reproduce: ${prepareReplay(token)}`,
   ]
 }

@@ -1,6 +1,7 @@
 import { STATE_NAMES } from '../../lib/membership/core/index.js'
 import { failuresOf, formatFinding } from '../runs/failures.js'
 import { tokenOf, type Outcome } from '../runs/outcome.js'
+import { replayInstructions } from '../runs/token-file.js'
 import type { Message, MessageRecorder } from './message-recorder.js'
 import { escapeXml } from './escape-xml.js'
 import { appliedFaults, lasts } from '../simulate/faults/fault-descriptions.js'
@@ -21,7 +22,7 @@ export interface TestCase {
 export function junit(outcome: Outcome): string {
   const { plan, seed, violations, virtualMs } = outcome
   const name = `${plan.name} seed ${seed}`
-  const again = `to reproduce: gyre sim replay ${tokenOf(outcome)}`
+  const again = `to reproduce: ${replayInstructions(tokenOf(outcome))}`
   const failures = failuresOf(violations).map(({ check, rule, found }): TestCase => {
     const details = [...found.map(formatFinding), again].join('\n')
     return { name: `${name} ${check}`, failure: { rule: `${check}: ${rule}`, details } }

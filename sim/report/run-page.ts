@@ -3,6 +3,7 @@ import { createRequire } from 'node:module'
 import { formatFigure, formatTime, FIGURES, isWithinLimit } from '../plans/figures.js'
 import { runWarnings } from '../runs/fault-coverage.js'
 import { formatMeasured, formatFaultCount, tokenOf, type Outcome } from '../runs/outcome.js'
+import { replayInstructions } from '../runs/token-file.js'
 import { causalDiagram } from './causal-diagram.js'
 import { chartsOf } from './charts.js'
 import { escapeXml } from './escape-xml.js'
@@ -126,7 +127,7 @@ function readUplotFile(file: string): string {
 }
 
 function failureSection(outcome: Outcome, timelineId: string | undefined): string {
-  const again = commandOf(`gyre sim replay ${tokenOf(outcome)}`)
+  const again = commandOf(replayInstructions(tokenOf(outcome)))
   const body = `${failedChecks(outcome.violations, timelineId)}<p>To reproduce this run:</p>${again}`
   return `<section id="failed" class="alarm"><h2>What failed</h2>${body}</section>`
 }
@@ -146,7 +147,7 @@ function runDetails(
     ['situations covered', met.join(', ')],
     ['trace hash', outcome.hash],
   ]
-  const again = `<p>To reproduce this run:</p>${commandOf(`gyre sim replay ${tokenOf(outcome)}`)}`
+  const again = `<p>To reproduce this run:</p>${commandOf(replayInstructions(tokenOf(outcome)))}`
   const known = facts.filter(([, value]) => value !== '')
   return `${tableOf(['', ''], known)}${violations.length > 0 ? '' : again}`
 }

@@ -8,6 +8,7 @@ import {
   type SweepEvaluation,
   type SweepReport,
 } from '../runs/sweep.js'
+import { replayInstructions } from '../runs/token-file.js'
 import { suite, type TestCase } from './exports.js'
 import { escapeXml } from './escape-xml.js'
 import { commandOf, pageOf, warningOf } from './page.js'
@@ -80,7 +81,7 @@ function describeSweep(report: SweepReport, { wanted }: SweepEvaluation): string
 function failedRuns(check: string, runs: readonly FailedRun[]): string {
   const items = runs.slice(0, MAX_FAILED_RUNS).map(({ seed, first, token }) => {
     const says = `seed ${seed}, ${formatLocation(first)}: ${plainText(first.what)}`
-    return `<details><summary>${escapeXml(says)}</summary>${commandOf(`gyre sim replay ${token}`)}</details>`
+    return `<details><summary>${escapeXml(says)}</summary>${commandOf(replayInstructions(token))}</details>`
   })
   const more = runs.length - MAX_FAILED_RUNS
   const rest = more > 0 ? `<p>and ${more} more. Use --csv to list every seed.</p>` : ''
@@ -183,8 +184,8 @@ export function sweepJunit(report: SweepReport, { spent, unmet, wanted }: SweepE
   const { scenario, runs } = report
   const seeds = runs.map(({ seed, first, token }): TestCase => {
     const name = `${scenario} seed ${seed}`
-    if (first === undefined) return { name }
-    const details = `${formatLocation(first)}: ${first.what}\nto reproduce: gyre sim replay ${token}`
+    if (first === undefined || token === undefined) return { name }
+    const details = `${formatLocation(first)}: ${first.what}\nto reproduce: ${replayInstructions(token)}`
     return { name, failure: { rule: `${first.check}: ${ruleOf(first.check)}`, details } }
   })
   const budget = spent.map((one): TestCase => {
