@@ -48,7 +48,8 @@ export class FaultScheduler {
       world.awaitTrigger?.(fault, trigger, (write, resolved) => {
         const named = MESSAGE_KINDS.includes(kind) ? undefined : fault.nodes
         const nodes = FAULTS[kind].about === 'nodes' ? (named ?? [write.node]) : undefined
-        const actual = { atMs: world.now, nodes, trigger: { ...trigger, on: write.to } }
+        const { to: on, peer } = write
+        const actual = { atMs: world.now, nodes, peer, trigger: { ...trigger, on } }
         this.begin({ ...fault, ...resolved, ...actual }, salt, write.channel)
       })
     })

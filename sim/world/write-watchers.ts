@@ -24,6 +24,8 @@ export interface Write {
   /** The number of bytes that a TCP connection has accepted. */
   readonly length?: number
   readonly to: Exclude<FaultTrigger['on'], 'any'>
+  /** The other node, if `to` is `peer`. */
+  readonly peer?: number | undefined
   readonly content: { includes(text: string): boolean }
   /** A file operation has no channel. */
   readonly channel?: Channel

@@ -2,7 +2,11 @@ import type { Fault, FaultKind } from '../../plans/plan.js'
 import { activityListeners } from '../context/activity-listener.js'
 
 /** A fault of a plan, or the custom network rule of a test. */
-export type DescribedFault = Omit<Fault, 'kind'> & { readonly kind: FaultKind | 'rule' }
+export type DescribedFault = Omit<Fault, 'kind'> & {
+  readonly kind: FaultKind | 'rule'
+  /** The other node of the write that has triggered the fault. */
+  readonly peer?: number | undefined
+}
 
 /** A fault that a test has injected by calling a method of its world, rather than through its plan. */
 export interface InjectedFault {

@@ -1,4 +1,5 @@
 import { createServer } from 'node:http'
+import net from 'node:net'
 import t from 'tap'
 import { EMPTY_PLAN, simulate } from '../../../sim/index.js'
 import { bridge } from '../../../sim/network/partitions.js'
@@ -158,5 +159,25 @@ t.test('the description of any set of bridges lists exactly the links that are c
       return String(listed.toSorted()) !== String(cut)
     })
     t.same(wrong, [], `${total} nodes`)
+  }
+})
+
+t.test('the log of a fault on a connection names both nodes', async (t) => {
+  const trigger = { on: 'peer' }
+  for (const [fault, text] of [
+    [{ kind: 'unanswered' }, 'a connection between node 0 and node 2 loses its responses'],
+    [{ kind: 'late' }, 'a message from node 0 to node 2 is held back'],
+    [{ kind: 'fragment', with: { way: 'in' } }, 'a message from node 0 to node 2 is split'],
+    [{ kind: 'refuse' }, 'connections to node 0, just after a write to node 2'],
+  ]) {
+    const faults = [{ ...fault, atMs: 0, trigger }]
+    const error = await simulate({ nodes: 3, faults }, async (world) => {
+      await world.sleep(10)
+      world.node(2).run(() => net.createServer((socket) => socket.on('error', String)).listen(80))
+      world.node(0).run(() => net.connect(80, 'node-2').on('error', String).write('hello'))
+      await world.sleep(100)
+      throw new Error('failed')
+    }).catch(Object)
+    t.match(error.stack, text)
   }
 })
