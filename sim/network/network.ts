@@ -17,8 +17,8 @@ export interface NetworkOptions {
    */
   readonly loss?: number | undefined
   /**
-   * The virtual time, in milliseconds, at which `loss` stops. By default, it stops when all faults
-   * end.
+   * The virtual time, in milliseconds, at which `loss` stops. By default, it stops when the
+   * faults of a scenario end, and never stops in a simulation.
    */
   readonly lossUntilMs?: number | undefined
   /**

@@ -117,7 +117,8 @@ export interface Fault {
   readonly forMs?: number | undefined
   /**
    * If true, the fault lasts until the membership views have settled. The views are settled once
-   * they have stayed unchanged for three times the longest suspicion timeout.
+   * they have stayed unchanged for three times the longest suspicion timeout. In `simulate`, the
+   * fault lasts 30 s instead.
    */
   readonly untilSettled?: boolean | undefined
   /**

@@ -1,5 +1,8 @@
+import type { Fault } from '../plans/plan.js'
 import { appliedFaults, hadEffect } from '../simulate/faults/fault-descriptions.js'
 import type { FaultSpan } from '../simulate/faults/fault-recorder.js'
+import { cutOff } from '../simulate/world/plan-gaps.js'
+import type { Gap } from '../simulate/world/usage-warnings.js'
 import type { Outcome } from './outcome.js'
 
 /** The faults that a run has tested. A run that has timed out, or an older result file, has no such fields. */
@@ -12,6 +15,8 @@ export interface FaultCoverage {
   readonly isUntested?: boolean
   /** Describes the first process that has failed before any fault. */
   readonly earlyFailure?: string
+  /** The ways in which the run has done less than its test has asked for. */
+  readonly gaps?: readonly Gap[]
 }
 
 type CoveredRun = FaultCoverage & Pick<Outcome, 'seed' | 'virtualMs'>
@@ -26,12 +31,20 @@ export function coverageOf(outcome: Outcome, faultSpans: readonly FaultSpan[]): 
   const missedFaults = planned.filter(
     ({ atMs }) => virtualMs < atMs && atMs <= plan.durationMs,
   ).length
+  const gaps = plan.module === undefined ? scenarioGaps(planned, plan.durationMs) : outcome.gaps
   return {
     faults,
+    ...(gaps && { gaps }),
     ...(missedFaults > 0 && { missedFaults }),
     ...(planned.length > 0 && faultSpans.length === 0 && { isUntested: true }),
     ...(log?.earlyFailure && { earlyFailure: log.earlyFailure }),
   }
+}
+
+/** A scenario file rejects a late fault, but the builder and `--set durationMs` do not. */
+function scenarioGaps(faults: readonly Fault[], durationMs: number): Gap[] | undefined {
+  const late = faults.find(({ atMs }) => atMs > durationMs)
+  return late && [cutOff(`the fault "${late.kind}" is planned for ${late.atMs} ms`, durationMs)]
 }
 
 /** Adds up the faults of several runs, starting with the most frequent kind. */
@@ -79,6 +92,12 @@ export function coverageWarnings(runs: readonly CoveredRun[]): string[] {
       `in ${share(failing)}, a process failed before any fault (seed ${seed}: ${earlyFailure}); ` +
         "check in the log of 'gyre sim run' that the service starts",
     )
+  }
+  for (const code of new Set(runs.flatMap(({ gaps = [] }) => gaps.map((gap) => gap.code)))) {
+    const gapOf = ({ gaps }: CoveredRun): Gap | undefined => gaps?.find((gap) => gap.code === code)
+    const alike = runs.filter(gapOf)
+    const [first] = alike
+    warnings.push(`${code} in ${share(alike)} (seed ${first.seed}): ${gapOf(first)?.message}`)
   }
   return warnings
 }

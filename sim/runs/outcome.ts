@@ -3,6 +3,7 @@ import type { LimitTimer } from '../checks/limit-timer.js'
 import { FIGURES, formatFigure, isWithinLimit, NEVER_MS } from '../plans/figures.js'
 import type { InjectedFault } from '../simulate/faults/injected-faults.js'
 import type { RunLog } from '../simulate/run-log.js'
+import type { Gap } from '../simulate/world/usage-warnings.js'
 import type { Plan } from '../plans/plan.js'
 import type { RunMeasurements } from './run-measurements.js'
 import { encodeToken } from './token.js'
@@ -42,6 +43,8 @@ export interface Outcome {
   readonly measures: RunMeasurements
   /** @internal The faults that the code of a simulation has injected in addition to its plan. */
   readonly injected?: readonly InjectedFault[]
+  /** @internal The ways in which a simulation has done less than its test has asked for. */
+  readonly gaps?: readonly Gap[]
   /** @internal A scenario has no log. */
   readonly log?: RunLog | undefined
 }

@@ -49,7 +49,7 @@ export class FaultScheduler {
         const named = MESSAGE_KINDS.includes(kind) ? undefined : fault.nodes
         const nodes = FAULTS[kind].about === 'nodes' ? (named ?? [write.node]) : undefined
         const { to: on, peer } = write
-        const actual = { atMs: world.now, nodes, peer, trigger: { ...trigger, on } }
+        const actual = { atMs: world.now, nodes, peer, planned: fault, trigger: { ...trigger, on } }
         this.begin({ ...fault, ...resolved, ...actual }, salt, write.channel)
       })
     })

@@ -6,6 +6,8 @@ export type DescribedFault = Omit<Fault, 'kind'> & {
   readonly kind: FaultKind | 'rule'
   /** The other node of the write that has triggered the fault. */
   readonly peer?: number | undefined
+  /** The fault as it was planned, before its trigger determined the time and the nodes. */
+  readonly planned?: Fault
 }
 
 /** A fault that a test has injected by calling a method of its world, rather than through its plan. */

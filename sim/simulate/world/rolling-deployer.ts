@@ -8,6 +8,8 @@ export const REPLACE_MS = 1_000
 export class RollingDeployer {
   /** Whether a process has been asked to stop, and its replacement has not started yet. */
   isReplacing = false
+  /** The nodes that a cancelled deploy has not replaced, by the time of its start. */
+  readonly cancelled: Map<number, readonly number[]> = new Map()
   private readonly world: UserProcessManager
 
   constructor(world: UserProcessManager) {
@@ -33,7 +35,10 @@ export class RollingDeployer {
       this.replace(node, () => world.at(world.now + gapMs, next))
     }
     next()
-    return () => void left.splice(0)
+    return () => {
+      const spared = left.splice(0).filter(isService)
+      if (spared.length > 0) this.cancelled.set(fromMs, spared)
+    }
   }
 
   private replace(node: number, done: () => void): void {

@@ -158,7 +158,7 @@ export abstract class UserProcessManager extends SafetyCheckAdapter {
     const given = { profile: this.profile, ...own, ...chosen, bind: instance.endpoint }
     const isKnown = this.registerIdentity(index, given.id, given.cluster)
     // The safety checks identify members by id, so they are disabled once an id becomes ambiguous.
-    if (!isKnown) this.checks = undefined
+    if (!isKnown) this.disableChecks(index, given.id)
     const engineOf = (engine: SwimNodeOptions): SwimNode => {
       return isKnown ? new InstrumentedSwimNode(engine, this, index) : new SwimNode(engine)
     }
@@ -222,6 +222,10 @@ export abstract class UserProcessManager extends SafetyCheckAdapter {
    */
   start(index: number, memory: Memory = 'kept'): void {
     this.record(this.instances[index]?.alive ? 'restart' : 'join', index, { with: { memory } })
+    if (!['kept', 'synced', 'stale', 'lost'].includes(memory)) {
+      const message = `start keeps the disk; expected one of kept, synced, stale, lost, got ${inspect(memory)}`
+      this.warnings.warnOfGaps([{ code: 'GYRE_IGNORED_OPTION', message }])
+    }
     this.boot(index, memory)
   }
 
@@ -381,6 +385,9 @@ export abstract class UserProcessManager extends SafetyCheckAdapter {
       this.callbackFaults.push(new CallbackFaultInjector(() => this.instances[index]))
     }
   }
+
+  /** Ends the checks, because they cannot identify the member that has joined on this node. */
+  protected abstract disableChecks(index: number, id: string): void
 
   /** Runs the user's program in the node's current process instance. */
   protected abstract begin(index: number): void

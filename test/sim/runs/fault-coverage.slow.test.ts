@@ -63,8 +63,12 @@ t.test('a fault counts only if it has begun and has found its target', async (t)
   ]`
   const main = "await world.sleep(50); await world.node(1).store.set('a', 1); world.stall(1, 5)"
   const counts = '3 faults began: 2 stall, 1 kill'
-  t.equal(await summaryOf(t, options, `${main}; await world.healed()`), counts)
-  t.equal(await summaryOf(t, options, `${main}; throw new Error('lost')`), counts)
+  t.match((await summaryOf(t, options, `${main}; await world.healed()`)).split('\n'), [
+    new RegExp(`^${counts}$`),
+    /^GYRE_FAULT_CUT_OFF .*"step"/,
+    /^GYRE_FAULT_SKIPPED .*"kill" at 20 ms/,
+  ])
+  t.match(await summaryOf(t, options, `${main}; throw new Error('lost')`), `${counts}\n`)
   t.match(await summaryOf(t, options, main), `${counts}\nthe run ended before the last`)
 })
 
@@ -92,6 +96,33 @@ t.test('a deploy counts only after it has stopped a process', async (t) => {
     { kind: 'deploy', atMs: 20, nodes: [0, 1] },
   ]`
   const wait = 'await world.sleep(3_000)'
-  t.equal(await summaryOf(t, options, wait), '1 fault began: 1 kill')
+  t.match(await summaryOf(t, options, wait), /^1 fault began: 1 kill\n.*"deploy" .* no effect/)
   t.match(await summaryOf(t, options, `${wait}; world.start(0); ${wait}`), '1 deploy')
+})
+
+t.test('the summary and the JSON of a sweep list what its runs have omitted', async (t) => {
+  const file = simulationFile(
+    t,
+    "faults: [{ kind: 'isolate', atMs: 0, forMs: 300_000, nodes: [0] }]",
+    'await world.until(() => world.sleep(1_500 * world.seed).then(() => true), 1_000)',
+  )
+  const result = join(file, '..', 'result.json')
+  const args = ['sweep', file, '--seeds=1..3', '--jobs=1', '--result', result]
+  const swept = await call(args, { command: simCommand })
+  const warnings = [
+    /GYRE_FAULT_CUT_OFF in 3 of 3 runs \(seed 1\): .* increase durationMs$/,
+    /GYRE_LATE_CONDITION in 2 of 3 runs \(seed 2\): .* after 3000 ms/,
+  ]
+  t.match([swept.code, ...swept.out.slice(2)], [0, ...warnings])
+  t.match(JSON.parse(readFileSync(result, 'utf8')), { warnings })
+  t.match((await call(['merge', result])).out.slice(2), warnings)
+  t.match(
+    (await call(['run', file, '--set=durationMs=300000'])).out.join('\n'),
+    /trace.*\n {2}pass$/,
+  )
+})
+
+t.test('a scenario that is too short for its faults causes a warning', async (t) => {
+  const { code, out } = await call(['run', 'rolling-restart', '--set=durationMs=8000'])
+  t.match([code, out.join('\n')], [0, 'warning: GYRE_FAULT_CUT_OFF in the run'])
 })
