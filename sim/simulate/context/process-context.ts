@@ -31,6 +31,8 @@ export interface EntryContext {
   readonly globals: Globals
   /** The referenced timers and sockets, which keep the process from exiting. */
   readonly handles: Set<object>
+  /** The referenced broadcast channels, which keep the process from exiting unless it is stopped. */
+  readonly channels: Set<object>
   readonly jobs: ProcessJobs
   readonly output: readonly string[]
   /** Undefined if the process is running, or if a fault has killed it. */
@@ -55,6 +57,8 @@ export interface ProcessContext {
   readonly simulation: object
   readonly tcp: TcpStack
   readonly entry?: EntryContext | undefined
+  /** The functions to call when the process ends. The test function has no process. */
+  readonly onEnd?: Set<() => void>
   /** Returns the wall-clock time, in milliseconds since the Unix epoch. */
   wallMs(): number
   /** Returns the time on a monotonic clock, in milliseconds. */

@@ -11,6 +11,7 @@ import {
   virtualHrtime,
   type AnyFunction,
 } from '../context/global-replacements.js'
+import { replaceChannels } from './broadcast-channels.js'
 import { currentFrameTable } from './frame-table.js'
 import { currentContext } from '../context/process-context.js'
 import { hasRunEntries } from './entry-replacements.js'
@@ -81,6 +82,7 @@ function installReplacements(): void {
   replaceTemporalClock()
   replaceRandomFunctions()
   replaceSockets()
+  replaceChannels()
   detectRealWork()
   replace(process, 'exit', forbiddenExit)
   replace(process as unknown as Record<string, AnyFunction>, 'emit', guardedEmit)
