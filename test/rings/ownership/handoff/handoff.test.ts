@@ -18,7 +18,7 @@ const view = { participants: ['z'], isGone: () => false }
  * Creates a `HandoffSender` for member z, which owns `slots`. Its messages and callbacks are
  * recorded in `log`.
  */
-function sending(slots: readonly number[], heard: Partial<Host> = {}) {
+function sending(slots: readonly number[], heard: Partial<Host> = {}, ownView = view) {
   const log: string[] = []
   const held = new Map<number, HeldSlot>(slots.map((slot) => [slot, { slot, term: 1n }]))
   const moves = new OutgoingHandoffs(0)
@@ -36,11 +36,14 @@ function sending(slots: readonly number[], heard: Partial<Host> = {}) {
         if (staying.length > 0) log.push(`keep ${staying}`)
       },
     },
-    claimSync: { claim: (given, to) => log.push(`${given} are of ${to}`) > 0 },
+    claimSync: {
+      claim: (given, to) => log.push(`${given} are of ${to}`) > 0,
+      sendClaims: (to, given) => void log.push(`claims ${given} ${to}`),
+    },
     leases: undefined,
     host: { ...deaf, send: (to, { kind }) => void log.push(`${kind} ${to}`), ...heard },
     work: { ...deaf, drain: (_move, going, to) => void log.push(`drain ${going} ${to}`) },
-    view,
+    view: ownView,
   })
   return { log, moves, sender }
 }
@@ -145,6 +148,16 @@ t.test('the owner keeps its slots while the next owner refuses their term', asyn
   t.same(sender.refusers, [])
   t.equal(sender.dueAt, Infinity)
   t.same(log, [])
+})
+
+t.test("a leaving owner sends each new claim to the slot's heir", async (t) => {
+  const successor = (_now, slot) => (slot === 1 ? 'b' : 'c')
+  const { log, moves, sender } = sending([1, 2, 3], {}, { ...view, participants: [], successor })
+  for (const slot of [1, 2, 3]) moves.plan(slot, 'b')
+  sender.start(0)
+  sender.ready(0, 'b', 1)
+  sender.drained(0, 1, [1, 2, 3])
+  t.same(log.slice(-2), ['flip b', 'claims 2,3 c'])
 })
 
 t.test('a slot whose destination changes during a handoff is not transferred', async (t) => {
