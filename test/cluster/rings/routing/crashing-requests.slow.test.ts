@@ -142,6 +142,35 @@ t.test('owners that leave during a request do not count', async (t) => {
   })
 })
 
+t.test('the loss of a zone costs a request only one owner', async (t) => {
+  await simulate({ nodes: 9, checks: false }, async (world) => {
+    const clusters = await Promise.all(
+      Array.from({ length: 9 }, (_, index) => world.join(index, { zone: `zone-${index % 3}` })),
+    )
+    const [ring] = clusters.map((cluster, index) => {
+      return world.node(index).run(() => {
+        const own = cluster.ring('jobs', { slots: 128 })
+        own.handle('work', () => NOTHING, { idempotent: true })
+        return own
+      })
+    })
+    const sendAll = (): Promise<unknown[]> => {
+      const send = (key) => ring.forward('work', `${key}`, NOTHING, { timeoutMs: 30_000 })
+      const outcomeOf = (_, key) =>
+        send(key).then(
+          () => 'ok',
+          ({ code }) => code,
+        )
+      return world.node(0).run(() => Promise.all(Array.from({ length: 300 }, outcomeOf)))
+    }
+    await world.sleep(5_000)
+    // A request counts a member as lost only if it was sent over an open connection.
+    await sendAll()
+    for (const index of [1, 4, 7]) world.crash(index)
+    t.same(new Set(await sendAll()), new Set(['ok']))
+  })
+})
+
 t.test('single crashes and a rolling restart fail no request', async (t) => {
   const handlerMs = 2_000
   // This is the shortest timeout that the guide recommends.
