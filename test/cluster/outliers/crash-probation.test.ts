@@ -103,6 +103,51 @@ t.test('hosts that have run side by side do not form a loop', async (t) => {
   t.same(warnings, [])
 })
 
+t.test('new hosts that are lost with their zone do not form a loop', async (t) => {
+  // A member that has just joined sees all hosts start at the same time.
+  for (const [startGap, suspicionGap] of [
+    [0.2, 0.5],
+    [0, 2.5],
+  ]) {
+    const { start, change, wait, request, warnings } = createMember()
+    for (const id of 'ab') {
+      start(id)
+      wait(startGap)
+    }
+    wait(1)
+    for (const id of 'ab') {
+      change(id, { state: 'suspect' })
+      wait(suspicionGap)
+    }
+    t.same(request('c'), NO_LOOP)
+    start('d')
+    t.same(warnings, [])
+  }
+})
+
+t.test('hosts that were already suspect when this member joined do not form a loop', async (t) => {
+  const { start, change, wait, warnings } = createMember()
+  for (const id of 'ab') {
+    start(id)
+    change(id, { state: 'suspect' })
+    wait(0.001)
+  }
+  start('c')
+  t.same(warnings, [])
+})
+
+t.test('a replacement that is seen just before the crash continues the loop', async (t) => {
+  const { start, crash, wait, request } = createMember()
+  start('a')
+  wait(20)
+  start('b')
+  wait(1)
+  crash('a')
+  wait(4)
+  crash('b')
+  t.same(request('c'), [2, 5])
+})
+
 t.test('only one new id inherits a loop', async (t) => {
   const { run, start, request } = createMember()
   run('ab')
