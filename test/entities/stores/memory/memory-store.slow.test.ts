@@ -139,6 +139,55 @@ t.test('a leaving member gives its last copies to a drained member', async (t) =
   })
 })
 
+for (const nodes of [2, 4]) {
+  t.test(`the last of ${nodes} hosts receives all copies although it has withdrawn`, async (t) => {
+    await withTables({ nodes }, async (tables, world) => {
+      const [last, ...others] = tables.hosts.toReversed()
+      await tables.fill(0, 50)
+      last.ring.setWithdrawn(true)
+      await world.sleep(5_000)
+      await Promise.all(others.map(({ cluster }) => cluster.leave()))
+      await world.sleep(5_000)
+      last.ring.setWithdrawn(false)
+      await world.sleep(3_000)
+      t.same(await tables.survey(nodes - 1, 50), { 1: 50 })
+      t.same(tables.losses, [])
+    })
+  })
+}
+
+t.test('overlapping leaves never leave a slot without its backup', async (t) => {
+  for (const gapMs of [40, 60, 80, 100]) {
+    await withTables({ nodes: 8, ring: { slots: 64 }, checks: false }, async (tables, world) => {
+      await tables.fill(0, 200)
+      await tables.settled()
+      const [staying, leaving] = [tables.hosts.slice(0, 4), tables.hosts.slice(4)]
+      const leaves = leaving.map(({ cluster }, at) => {
+        return world.sleep(at * gapMs).then(() => cluster.leave())
+      })
+      let exposed = 0
+      for (let ms = 0; ms < 4 * gapMs; ms += 2) {
+        await world.sleep(2)
+        const counts = staying.map((host) => tables.status(host).gauges.slotsWithoutBackup)
+        exposed = Math.max(exposed, ...counts)
+      }
+      await Promise.all(leaves)
+      t.equal(exposed, 0, `${gapMs} ms apart`)
+    })
+  }
+})
+
+t.test("a leave does not wait for the ring's batchMs", async (t) => {
+  await withTables({ nodes: 5, ring: { batchMs: 30_000 } }, async (tables, world) => {
+    await world.sleep(31_000)
+    await tables.fill(0, 100)
+    const startedAt = world.now
+    await Promise.all(tables.hosts.slice(3).map(({ cluster }) => cluster.leave()))
+    t.ok(world.now - startedAt < 2_000, `${world.now - startedAt} ms`)
+    t.same(await tables.survey(0, 100), { 1: 100 })
+  })
+})
+
 for (const [end, agoMs, rows, waitMs] of [
   ['crash', 10_000, 10, 17_000],
   ['crash', 10_000, 0, 0],
