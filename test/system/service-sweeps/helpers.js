@@ -36,6 +36,12 @@ export class Dice {
     return values[this.below(values.length)]
   }
 
+  /** Returns the values in a random order. */
+  shuffle(values) {
+    const ranks = new Map(values.map((value) => [value, this.next()]))
+    return values.toSorted((one, other) => ranks.get(one) - ranks.get(other))
+  }
+
   /** Returns some keys of an object, whose values are the probabilities. */
   some(shares) {
     return Object.keys(shares).filter((name) => this.next() < shares[name])

@@ -3,6 +3,8 @@ export class Ledger {
   #run
   #counters = new Map()
   #working = new Set()
+  /** The same work by its name and by its slot, because a fleet has thousands of workers. */
+  #rivals = new Map()
   #started = new Set()
 
   constructor(run) {
@@ -36,7 +38,8 @@ export class Ledger {
    */
   async occupy(member, name, slot, work) {
     const mine = { member, name, slot }
-    for (const other of this.#isCovered(mine) ? this.#working : []) {
+    const groups = this.#groupsOf(mine)
+    for (const other of this.#isCovered(mine) ? groups.flatMap((group) => [...group]) : []) {
       const sharesSlot = slot !== undefined && other.slot === slot && other.member !== member
       if (!(sharesSlot || other.name === name) || !this.#isCovered(other)) continue
       this.#run.fail(
@@ -44,11 +47,11 @@ export class Ledger {
         `${name} on ${member} and ${other.name} on ${other.member} (slot ${slot})`,
       )
     }
-    this.#working.add(mine)
+    for (const group of [this.#working, ...groups]) group.add(mine)
     try {
       return await work()
     } finally {
-      this.#working.delete(mine)
+      this.#remove(mine)
     }
   }
 
@@ -62,8 +65,18 @@ export class Ledger {
   /** Forgets the unfinished work of a process that has exited, and returns its names. */
   abandon(member) {
     const abandoned = [...this.#working].filter((work) => work.member === member)
-    for (const work of abandoned) this.#working.delete(work)
+    for (const work of abandoned) this.#remove(work)
     return abandoned.map(({ name }) => name)
+  }
+
+  #groupsOf({ name, slot }) {
+    return [name, ...(slot === undefined ? [] : [`slot ${slot}`])].map((key) => {
+      return this.#rivals.get(key) ?? this.#rivals.set(key, new Set()).get(key)
+    })
+  }
+
+  #remove(work) {
+    for (const group of [this.#working, ...this.#groupsOf(work)]) group.delete(work)
   }
 
   #isCovered({ member, slot }) {

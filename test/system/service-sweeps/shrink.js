@@ -1,4 +1,4 @@
-import { play } from './run.js'
+import { play } from './play.js'
 
 /** Returns the simplest plan that still has a kind of failure, and that meets the sweep's conditions. */
 export async function shrink(gyre, sweep, plan, kind) {

@@ -11,10 +11,13 @@ import {
 } from './conditions.js'
 import { canApply } from './steps.js'
 
+export { ServiceRun as Run } from '../service-run.js'
 export { limitsOf } from './conditions.js'
 export { draw, isAllowed, simplify } from './plans.js'
 
 export const KINDS = [...Object.keys(CHANGES), 'stopAll'].map((change) => `change ${change}`)
+
+export const describe = ({ layer, mode }) => `${layer}, ${mode}`
 
 /** How long a step waits for its moment, and for a suitable member once the earlier changes have finished. */
 const MAX_DELAY_MS = 4_000

@@ -1,0 +1,39 @@
+// Everything that restricts the sweep of fleets. Each restriction quotes docs/reference/guarantees.md, and
+// conditions.test.ts checks the quotes. A plan without a fault has only the conditions of any planned change.
+import { OWN_SLOTS as OF_ONE_MEMBER } from '../faults/conditions.js'
+
+/** The state of a slot is not checked if a failing pod owns the slot, or sends or receives it. */
+export const OWN_SLOTS = {
+  quote: OF_ONE_MEMBER.quote,
+  involves: ({ owners, sender, receiver }) => [...owners, sender, receiver],
+}
+
+/** The voters keep running through planned changes, and each has a machine and a zone of its own if possible. */
+export const VOTERS = { quote: 'A quorum of the voters must keep running', count: 3 }
+
+/** A fault takes a smaller part of the fleet if it would otherwise take half of the pods or of the voters. */
+export const MINORITY = {
+  quote: 'provided that more than half of the members and of the voters remain',
+  allows(failing, running) {
+    const voters = failing.filter(({ isVoter }) => isVoter)
+    return 2 * failing.length < running.length && 2 * voters.length < VOTERS.count
+  },
+}
+
+/** In a plan with a fault, requests are idempotent and have this timeout. */
+export const RETRIES = {
+  quote: 'A single crash fails no request that is marked `idempotent`',
+  timeoutMs: 30_000,
+}
+
+/** A partitioned pod can still reach the lease store, so no other pod can serve its slots. */
+export const KEPT_LEASES = {
+  quote: 'In `lease` mode, partitioned members keep their slots while they reach the lease store',
+  appliesTo: ({ fault }, { mode }) => fault === 'partition' && mode === 'lease',
+}
+
+/** The conditions that the pods meet by construction, with the file that is responsible. */
+export const HABITS = [
+  { quote: 'A member waits for its own requests before it leaves', file: 'fleets/pod.js' },
+  { quote: 'Members that start at the same time set `minMembers`', file: 'fleets/fleet-run.js' },
+]

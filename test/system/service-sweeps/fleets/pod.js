@@ -1,0 +1,99 @@
+import { wait } from '../helpers.js'
+import { DEREGISTRATION_MS, KEYS, SILENT } from '../member.js'
+
+/** The number of addresses that a headless service returns. */
+const SEEDS = 8
+
+/** One process of a fleet. Each pod has a new id and a new address. */
+export class Pod {
+  cluster
+  /** What the parts of the service keep in the process. */
+  local = {}
+  isRunning = true
+  isServing = false
+  isTerminating = false
+  /** Whether the plan's fault has hit this pod. */
+  hasFailed = false
+  #run
+  #calls = new Set()
+  #onExit
+  #exited = new Promise((resolve) => (this.#onExit = resolve))
+
+  constructor(run, { index, id, machine, isVoter }) {
+    Object.assign(this, { index, id, machine, isVoter })
+    this.#run = run
+    this.node = run.world.node(index)
+  }
+
+  toString() {
+    return this.id
+  }
+
+  /** Resolves when the process is ready, or has been lost. */
+  start(options) {
+    return Promise.race([this.#start(options), this.#exited])
+  }
+
+  /** Runs a call in the process. The call resolves with nothing if the pod is lost. */
+  call(send) {
+    const call = Promise.race([this.node.run(send), this.#exited])
+    this.#calls.add(call)
+    return call.finally(() => this.#calls.delete(call))
+  }
+
+  /** Finishes the pod's own requests, leaves, and exits as soon as `leave` resolves. */
+  async leave() {
+    const run = this.#run
+    this.isTerminating = true
+    this.isServing = false
+    await wait(DEREGISTRATION_MS + 200 * run.dice.next())
+    await Promise.allSettled(this.#calls)
+    if (!this.isRunning) return
+    run.log(this, 'leaves')
+    await this.call(() => this.cluster.leave())
+    for (const name of this.exit('kill')) run.fail('exit during work', `${name} on ${this}`)
+  }
+
+  /** Ends the process with a method of the world, and returns the names of its unfinished work. */
+  exit(method) {
+    const run = this.#run
+    if (!this.isRunning) return []
+    run.log(this, 'exits', method)
+    this.isRunning = this.isServing = false
+    run.world[method](this.index)
+    for (const part of run.parts) part.exited?.(this)
+    this.cluster = undefined
+    this.local = {}
+    this.#onExit()
+    return run.ledger.abandon(this)
+  }
+
+  async #start(options) {
+    const run = this.#run
+    const { name: host, zone } = this.machine
+    const warn = ({ event }, message) => run.onWarning(this, event, message)
+    const seeds = run.dice.shuffle(run.serving).slice(0, SEEDS)
+    const joining = run.world.join(this.index, {
+      id: this.id,
+      host,
+      zone,
+      seeds: seeds.map(({ node }) => node.endpoint),
+      logger: { ...SILENT, warn },
+      keys: run.uses.keys ? KEYS : undefined,
+      snapshot: this.isVoter ? 'snapshot' : undefined,
+      ...options,
+    })
+    const cluster = await joining.catch((error) => {
+      if (!this.hasFailed) run.fail(`join ${error.code}`, `${this}: ${error.message}`)
+      this.exit('kill')
+    })
+    if (!this.isRunning) return
+    this.cluster = cluster
+    cluster.on('fault', (fault) => run.onFault(this, fault))
+    this.node.run(() => run.parts.forEach((part) => part.open(this)))
+    const isReady = () => !this.isRunning || cluster.readiness().ready
+    await run.eventually('never ready', isReady, () => JSON.stringify(cluster.readiness()), 60_000)
+    this.isServing = this.isRunning && !this.hasFailed
+    run.log(this, 'is ready')
+  }
+}

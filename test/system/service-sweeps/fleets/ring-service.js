@@ -1,0 +1,102 @@
+import { range, wait } from '../helpers.js'
+import { KEPT_LEASES, RETRIES } from './conditions.js'
+import { SlotOwners } from './slot-owners.js'
+
+/** A ring with a route, and optionally with a worker and a carried counter for each slot. */
+export function ringService(run, name, options) {
+  const { ledger, plan } = run
+  const { slots, mode, hasState, hasWorkers, stopMs } = options
+  const owners = new SlotOwners(run, name, slots)
+  /** The contexts of each slot's workers, by pod. */
+  const workers = range(slots).map(() => new Map())
+  const idempotent = plan.fault !== undefined
+
+  function write(pod, slot) {
+    const { counters } = pod.local[name]
+    const slotName = owners.nameOf(slot)
+    counters.set(slot, ledger.increment(slotName, counters.get(slot), pod, slotName))
+  }
+
+  function carry(pod, { ring, counters }) {
+    ring.carry({
+      release({ slot }) {
+        const state = Buffer.from(`${counters.get(slot) ?? 0}`.padEnd(100))
+        counters.delete(slot)
+        return state
+      },
+      acquire({ slot }, state) {
+        counters.set(slot, state && Number(Buffer.from(state)))
+        write(pod, slot)
+      },
+    })
+  }
+
+  /** A lease rules out a second owner even for the slots of a failing pod. */
+  function checkLease(pod, slot) {
+    for (const [other, own] of mode === 'available' ? [] : workers[slot]) {
+      if (other !== pod && other.node.run(() => own.check()))
+        run.fail('two owners', `${owners.nameOf(slot)} on ${pod} and ${other}`)
+    }
+  }
+
+  async function work(pod, own) {
+    const { slot, signal } = own
+    const slotName = owners.nameOf(slot)
+    checkLease(pod, slot)
+    workers[slot].set(pod, own)
+    await ledger.occupy(pod, `the worker of ${slotName}`, slotName, async () => {
+      if (!signal.aborted) await new Promise((resolve) => signal.addEventListener('abort', resolve))
+      // A worker whose slot is lost or gets a new fencing token stops immediately.
+      if (stopMs > 0 && own.check()) await wait(stopMs * run.dice.next())
+    })
+    if (workers[slot].get(pod) === own) workers[slot].delete(pod)
+  }
+
+  function open(pod) {
+    const ring = pod.cluster.ring(name, run.ringOptions(pod, options))
+    const local = (pod.local[name] = { ring, route: ring.route('write'), counters: new Map() })
+    owners.follow(pod, ring)
+    if (hasState) carry(pod, local)
+    if (hasWorkers) ring.each((own) => work(pod, own))
+    const handle = ({ body: id, own }) => {
+      if (!idempotent) ledger.startOnce('request', id, pod)
+      if (hasState) write(pod, own.slot)
+    }
+    local.route.handle(handle, { idempotent })
+  }
+
+  async function send(pod, id) {
+    const { ring, route } = pod.local[name]
+    const key = `k${run.dice.below(100_000)}`
+    const timeoutMs = idempotent ? RETRIES.timeoutMs : undefined
+    try {
+      await pod.call(() => route.forward(key, id, { timeoutMs }))
+    } catch (error) {
+      const isExposed = run.exposed.has(owners.nameOf(ring.slotOf(key)))
+      if (!pod.hasFailed && !(isExposed && KEPT_LEASES.appliesTo(plan, options))) throw error
+    }
+  }
+
+  /** Gives every slot a state that an empty slot cannot be mistaken for. */
+  function fill() {
+    for (const slot of range(hasState ? slots : 0)) write(owners.ownerOf(slot), slot)
+  }
+
+  function exited(pod) {
+    owners.exited(pod)
+    for (const ofSlot of workers) ofSlot.delete(pod)
+  }
+
+  function verify() {
+    for (const slot of range(slots)) {
+      const [owner, slotName] = [owners.ownerOf(slot), owners.nameOf(slot)]
+      const working = [...workers[slot].keys()]
+      if (hasWorkers && `${working}` !== `${owner}`)
+        run.fail('workers differ', `${slotName} of ${owner} has workers on [${working}]`)
+      if (hasState && owner && run.covers(owner, slotName))
+        ledger.verify(slotName, owner.local[name].counters.get(slot), owner)
+    }
+  }
+
+  return { owners, open, send, fill, exited, verify }
+}

@@ -1,0 +1,65 @@
+// The sweep of fleets. Between 16 and 100 pods go through the changes that an orchestrator makes, and some plans also
+// lose a machine or a zone. No request may fail, and only the slots of failed pods may lose their state.
+import { wait } from '../helpers.js'
+import { CHANGES } from './changes.js'
+import { FAULTS } from './faults.js'
+
+export { FleetRun as Run } from './fleet-run.js'
+export { draw, simplify } from './plans.js'
+
+export const KINDS = [
+  ...Object.keys(CHANGES).map((change) => `change "${change}"`),
+  ...Object.keys(FAULTS).map((fault) => `fault "${fault}"`),
+]
+
+/** Every pod has the default timeouts. */
+export const limitsOf = () => ({})
+export const isAllowed = () => true
+export const describe = ({ members, steps, fault }) =>
+  [`${members} members`, ...steps, fault].filter(Boolean).join(', ')
+
+const PACKET_LOSS = 0.01
+/** The mean time between two requests of the whole fleet. */
+const REQUEST_GAP_MS = 40
+
+async function applySteps(run) {
+  for (const step of run.plan.steps) {
+    run.log('STEP', step)
+    run.count(`change "${step}"`)
+    if (run.plan.members >= 64) run.count(`change "${step}" of 64 or more`)
+    await CHANGES[step].apply(run)
+    await wait(run.plan.pauseMs)
+  }
+}
+
+async function applyFault(run) {
+  const { fault, faultAfterMs, steps } = run.plan
+  if (fault === undefined) return
+  await wait(steps.length > 0 ? faultAfterMs : 500)
+  run.count(`fault "${fault}"`)
+  await FAULTS[fault].apply(run)
+}
+
+export async function direct(run) {
+  const { plan, parts } = run
+  run.onFault = (pod, { code, message }) => {
+    // After a fault, the pods rightly report the absent members and the loss of their state.
+    if (run.isJudged && plan.fault === undefined) run.fail(`fault ${code}`, `${pod}: ${message}`)
+    else run.log(pod, code, message)
+  }
+  run.onWarning = (pod, event, message) => {
+    // No plan has a crash loop.
+    if (event === 'crash-loop') run.fail('false warning', `${pod}: ${message}`)
+  }
+  await run.startFleet()
+  if (run.result.failures.size > 0) return
+  run.isJudged = true
+  if (plan.members >= 64) run.count('plan with 64 or more')
+  await Promise.all(parts.map((part) => part.fill()))
+  run.startLoad()
+  void run.sendSteadily('request', REQUEST_GAP_MS, (pod, id) => run.dice.pick(parts).send(pod, id))
+  if (run.uses.loss) run.world.lose(PACKET_LOSS)
+  await Promise.all([applySteps(run), applyFault(run)])
+  await run.settle()
+  await run.finish(0)
+}

@@ -1,0 +1,81 @@
+import { START_CONFLICT } from './conditions.js'
+import { range, wait } from './helpers.js'
+import { Member } from './member.js'
+import { Run } from './run.js'
+import { partsOf } from './service/parts.js'
+
+/** A simulation of a few members, which run every feature of the service on one ring. */
+export class ServiceRun extends Run {
+  /** The options that the next member passes to its ring. */
+  ringConfig = { generation: 0, voters: [0, 1, 2] }
+  /** Whether a handoff may abort and repeat an entity's turn. */
+  mayRollBack = false
+  /** Whether a handoff may take longer than a cron run waits. */
+  maySkipCronRuns = false
+  /** Whether an entity's turn may be repeated after it has finished. */
+  mayFailCommits = false
+  /** Whether the requests that have waited for a slot's first owner may be overtaken. */
+  mayReorderUnowned = false
+  /** The first owner of each slot, until the load starts. */
+  #firstOwners = new Map()
+  /** The id of the last request before the latest claim of each slot. */
+  #lastIdsBeforeClaim = new Map()
+
+  constructor(setup) {
+    super(setup)
+    this.members = range(this.plan.members).map((index) => new Member(this, index))
+    this.senders = this.members
+    this.parts = partsOf(this)
+  }
+
+  /** Starts the members in the given order, and resolves when all of them are ready. */
+  async startMembers(order = this.members) {
+    const { startGapMs, members } = this.plan
+    const options = startGapMs === 0 ? { minMembers: members } : {}
+    await Promise.all(
+      order.map((member, at) => wait(at * startGapMs).then(() => member.join(options))),
+    )
+  }
+
+  /** Records that a member has taken slots for which it knows no earlier owner. */
+  claimed(member, slots) {
+    for (const slot of slots) this.#lastIdsBeforeClaim.set(slot, this.lastId)
+    if (this.#firstOwners === undefined || !START_CONFLICT.appliesTo(this.plan)) return
+    for (const slot of slots) {
+      const first = this.#firstOwners.get(slot) ?? member
+      this.#firstOwners.set(slot, first)
+      if (first !== member && this.result.failures.size === 0) this.result.hasStartConflict = true
+    }
+  }
+
+  mayBeOvertaken(id, slot) {
+    return this.mayReorderUnowned && id <= this.#lastIdsBeforeClaim.get(slot)
+  }
+
+  startLoad() {
+    this.#firstOwners = undefined
+    super.startLoad()
+  }
+
+  /** Waits until every slot has exactly one owner, on which all members agree. */
+  settle() {
+    const rings = () => this.members.flatMap(({ ring }) => ring ?? [])
+    const isSettled = (slot) => {
+      const owners = rings().map((ring) => ring.ownerOfSlot(slot))
+      const isAgreed = owners.every(
+        (owner) => owner?.member.id === owners[0]?.member.id && owner?.confidence !== 'converging',
+      )
+      return isAgreed && rings().filter(({ owned }) => owned.includes(slot)).length === 1
+    }
+    const unsettled = () => range(this.plan.slots).filter((slot) => !isSettled(slot))
+    const describe = () => `slots ${unsettled()}`
+    // Unless their owner is leaving, busy slots with state drain only eight at a time.
+    const drainsMs = Math.ceil(this.plan.slots / 8) * (this.plan.slowMs.handler ?? 0)
+    return this.eventually(
+      'unsettled',
+      () => unsettled().length === 0,
+      describe,
+      2 * (this.limits.leaveMs + drainsMs),
+    )
+  }
+}
