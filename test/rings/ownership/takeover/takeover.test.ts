@@ -110,3 +110,21 @@ t.test('a slot that was claimed in the meantime is requested under a higher term
   const alive = new TakeoverPolicy('a', claims, rollOf([enrolled('a'), enrolled('b')]))
   t.equal(alive.onWin(1_000, 3, 10n), 'drop', 'the lease is dropped if the owner is alive')
 })
+
+t.test('a member revokes its stale claim without beating a newer takeover', async (t) => {
+  const view = rollOf([enrolled('a', { weight: 0 }), enrolled('b')])
+  const host: Host = { ...deaf, wallMs: () => 1_800_000_000_000 }
+  const options = { ...ONE_VOTER, mode: 'available', voters: [] } as const
+  const own = { id: 'a', incarnation: 1, slots: 16, options, now: 0 }
+  const protocol = new OwnershipProtocol({ host, work: host, view, ...own })
+  const receive = (now, holder, term) => {
+    protocol.receive(now, 'b', { kind: 'claims', claims: [{ holder, term, slots: [1] }] })
+  }
+  receive(0, 'a', 1n << 20n)
+  const parts = protocol.claims.digest()
+  protocol.receive(0, 'b', { kind: 'digest', informed: true, asks: false, parts, voters: 0 })
+  for (let now = 0; now < 10_000; now += 10) protocol.tick(now)
+  t.equal(protocol.claims.holder(1), undefined, 'the claim is revoked')
+  receive(10_000, 'b', 2n << 20n)
+  t.equal(protocol.claims.holder(1), 'b', 'the takeover wins')
+})
