@@ -123,6 +123,25 @@ t.test('a hung handler delays a leave by slowestMs and a second, and the state m
   )
 })
 
+t.test('a hung handler does not get its time again when the next owner changes', (t) => {
+  const ledger = new StateLedger()
+  return withSlowRing(
+    { nodes: 4, setUp: (ring) => ledger.carry(ring) },
+    async ({ world, clusters, rings, keyOf }) => {
+      const key = keyOf(0)
+      const drainNextOwner = () => {
+        const [{ id }] = rings[3].preferenceListOfSlot(rings[3].slotOf(key), 1)
+        clusters.find((cluster) => cluster.id === id).setTraits({ weight: 0 })
+      }
+      void rings[0].run(key, () => new Promise(() => {}))
+      for (const ms of [8_000, 16_000]) void world.sleep(ms).then(drainNextOwner)
+      const leaveMs = await leaveAndExit(world, 0)
+      t.ok(leaveMs < SLOWEST_MS + 3_000, `${leaveMs} ms`)
+      t.same([...ledger.lost], [])
+    },
+  )
+})
+
 t.test('a leave waits for the earlier requests of its member, but not for later ones', (t) => {
   return withSlowRing({}, async ({ world, keyOf, send }) => {
     const key = keyOf(1)
