@@ -1,0 +1,57 @@
+// Measures what a cold start, a rollout and the loss of a zone cost a whole service, in the simulator. Apart
+// from the CPU times, the results do not depend on the machine.
+import { CURRENT_BUILD, loadBuild } from '../entities/build.js'
+import { formatNumber, table } from '../report.js'
+import { measureFleet } from './scenario.js'
+
+const DEFAULTS = {
+  /** The numbers of members, separated by commas. "30x3" means 30 members with three rings. */
+  sizes: '30,30x3,100',
+  slots: 1_024,
+  seed: 1,
+  /** The folder of the build to measure. */
+  build: CURRENT_BUILD,
+}
+
+const EVENT_LABELS = { coldStart: 'Cold start', rollout: 'Rollout', zoneLoss: 'Loss of a zone' }
+
+/** @param {Partial<typeof DEFAULTS>} overrides */
+export async function benchFleet(overrides = {}) {
+  const { sizes, slots, seed, build } = { ...DEFAULTS, ...overrides }
+  const { simulate } = await loadBuild(build, ['./sim'])
+  const results = []
+  for (const size of String(sizes).split(',')) {
+    const [members, rings = 1] = size.split('x').map(Number)
+    // A large fleet takes minutes, so each event is reported as soon as it is over.
+    const report = (event, figures) => console.error(JSON.stringify({ size, event, ...figures }))
+    const events = await measureFleet(simulate, { members, rings, slots, seed }, report)
+    results.push({ members, rings, ...events })
+  }
+  return results
+}
+
+const seconds = (ms) => formatNumber(ms / 1_000, 1)
+const formatSpread = ({ median, busiest }, unit, digits) =>
+  `${formatNumber(median / unit, digits)}; ${formatNumber(busiest / unit, digits)}`
+
+const COLUMNS = [
+  ['Longest time without an owner (s)', ({ vacantMs }) => seconds(vacantMs)],
+  ['Last move (s)', ({ lastMoveMs }) => seconds(lastMoveMs)],
+  ['Moves ÷ minimum', ({ moves, minMoves }) => formatNumber(moves / minMoves, 2)],
+  ['Failed requests', ({ failed, requests }) => `${failed} of ${formatNumber(requests)}`],
+  ['Slowest request (s)', ({ slowestMs }) => seconds(slowestMs)],
+  ['Slots that lost state', ({ lostSlots }) => formatNumber(lostSlots)],
+  ['MB sent: median; busiest', ({ bytes }) => formatSpread(bytes, 1e6, 2)],
+  ['CPU ms: median; busiest', ({ cpuMs }) => formatSpread(cpuMs, 1, 0)],
+]
+
+export function describeFleet(results) {
+  const rows = Object.entries(EVENT_LABELS).flatMap(([event, label]) =>
+    results.map(({ members, rings, [event]: figures }) => [
+      `${label}, ${members} members${rings > 1 ? `, ${rings} rings` : ''}`,
+      ...COLUMNS.map(([, format]) => format(figures)),
+    ]),
+  )
+  const header = ['Event', ...COLUMNS.map(([label]) => label)]
+  return table('A whole service in the simulator', [header, ...rows])
+}
