@@ -98,7 +98,7 @@ const STORES = {
 
 function incrementUnderLock(client, replicas = 0) {
   const Redlock = require('redlock')
-  lockServer = client
+  redisClient = client
   const locks = new Redlock([client], { retryCount: -1, retryDelay: 5, retryJitter: 5 })
   return async (key) => {
     const lock = await locks.lock(`lock:${key}`, 30_000)
@@ -109,6 +109,37 @@ function incrementUnderLock(client, replicas = 0) {
     await lock.unlock()
     return state.count
   }
+}
+
+/** Needs two round trips. `WATCH` applies to a connection, so each call in flight has its own. */
+function incrementOptimistically({ connection }, name) {
+  const idle = []
+  return async (key) => {
+    const client = idle.pop() ?? connectRedis(undefined, connection)
+    const stored = `${name}:${key}`
+    for (;;) {
+      const [, [error, text]] = await client.pipeline().watch(stored).get(stored).exec()
+      if (error) throw error
+      const state = JSON.parse(text ?? '{"count":0}')
+      state.count++
+      if ((await client.multi().set(stored, JSON.stringify(state)).exec()) === null) continue
+      idle.push(client)
+      return state.count
+    }
+  }
+}
+
+/** Needs one round trip, but the logic must run inside Redis. */
+function incrementInScript({ connection }, name) {
+  const lua = `local state = cjson.decode(redis.call('GET', KEYS[1]) or '{"count":0}')
+state.count = state.count + 1
+redis.call('SET', KEYS[1], cjson.encode(state))
+return state.count`
+  redisClient = connectRedis(undefined, {
+    ...connection,
+    scripts: { add: { lua, numberOfKeys: 1 } },
+  })
+  return (key) => redisClient.add(`${name}:${key}`)
 }
 
 /** The peers by name. Each returns a function that increments a counter and returns its value. */
@@ -123,6 +154,8 @@ const PEERS = {
     const add = incrementUnderLock(connectRedis(undefined, connection), replicas)
     return (key) => add(`${name}:${key}`)
   },
+  watch: incrementOptimistically,
+  script: incrementInScript,
   workerd(address) {
     const pool = new (require('undici').Pool)(address)
     return async (key) => {
@@ -134,7 +167,7 @@ const PEERS = {
   },
 }
 
-let cluster, ring, getLog, increment, handle, table, listing, lockServer, arrivals
+let cluster, ring, getLog, increment, handle, table, listing, redisClient, arrivals
 const faults = []
 
 /** Runs `task` for the numbers from `from` up to `to`, in steps of `step`, 256 at a time. */
@@ -425,12 +458,22 @@ const COMMANDS = {
     return (user + system) / 1_000
   },
 
-  /** Returns the CPU time of the Redis server that holds the locks, or 0 if there is none. */
+  /** Returns the CPU time of the peer's Redis server, or 0 if there is none. */
   async serverCpuMs() {
-    if (lockServer === undefined) return 0
-    const info = await lockServer.info('cpu')
+    if (redisClient === undefined) return 0
+    const info = await redisClient.info('cpu')
     const seconds = (kind) => Number(new RegExp(`^used_cpu_${kind}:(.+)`, 'm').exec(info)[1])
     return 1_000 * (seconds('user') + seconds('sys'))
+  },
+
+  /** Returns the durations of sequential round trips to the Redis server. */
+  async ping({ count }) {
+    const latencies = []
+    for (let at = now(); latencies.length < count; at = now()) {
+      await redisClient.ping()
+      latencies.push(now() - at)
+    }
+    return latencies
   },
 
   residentBytes: () => process.memoryUsage.rss(),

@@ -15,13 +15,15 @@ export class AppProcess {
   #pending = new Map()
   #nextId = 0
 
-  constructor(build, execPath, onOperations, program = MEMBER, flags = []) {
+  constructor(build, execPath, onOperations, program = MEMBER, flags = [], namespace) {
     // If ENTITY_PROFILES names a folder, each process that is not killed writes a CPU profile there.
     const folder = process.env.ENTITY_PROFILES
     const profile = folder === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${folder}`]
+    const node = [execPath ?? process.execPath, '--expose-gc', ...flags, ...profile]
+    const command = namespace === undefined ? node : ['ip', 'netns', 'exec', namespace, ...node]
     this.child = fork(program, [build], {
-      execPath,
-      execArgv: ['--expose-gc', ...flags, ...profile],
+      execPath: command[0],
+      execArgv: command.slice(1),
       stdio: [0, 2, 2, 'ipc'],
     })
     this.exited = once(this.child, 'exit')
@@ -71,10 +73,14 @@ export class Service {
   #load
   #options
   #flags
+  #hosts
   #nextMember = 0
   #arrivals = { calls: 0, errors: [] }
 
-  /** `system` names a store or a peer in member.js, and `address` is the address of its server. */
+  /**
+   * `system` names a store or a peer in member.js, and `address` is the address of its server. `hosts`
+   * gives a network `namespace` and an `address` to each of the first processes.
+   */
   constructor({
     system,
     address,
@@ -83,9 +89,11 @@ export class Service {
     build = CURRENT_BUILD,
     flags,
     isEncrypted,
+    hosts = [],
   }) {
     this.build = build
     this.#flags = flags
+    this.#hosts = hosts
     const name = `bench-${randomUUID().slice(0, 8)}`
     const keys = isEncrypted ? randomBytes(32).toString('base64') : undefined
     this.#options = { system, address, workload, types, keys, cluster: name, type: name }
@@ -102,13 +110,15 @@ export class Service {
   #spawn() {
     const node = this.#options.system === 'sqlite' ? NODE_WITH_SQLITE : process.execPath
     const record = (operations) => this.operations.push(...operations)
-    const app = new AppProcess(this.build, node, record, MEMBER, this.#flags)
+    const { namespace } = this.#hosts[this.#processes.length] ?? {}
+    const app = new AppProcess(this.build, node, record, MEMBER, this.#flags, namespace)
     this.#processes.push(app)
     return app
   }
 
   async #newIdentity() {
-    return { id: `m${this.#nextMember++}`, bind: `127.0.0.1:${await reservePort()}` }
+    const { address = '127.0.0.1' } = this.#hosts[this.#nextMember] ?? {}
+    return { id: `m${this.#nextMember++}`, bind: `${address}:${await reservePort()}` }
   }
 
   async #join(member, identity, seeds) {

@@ -45,12 +45,18 @@ async function callInLoops(service, callers, ms) {
   return { calls, perSecond: (1_000 * calls) / Math.max(...valuesOf(results, 'ms')) }
 }
 
-async function runWorkload(service, { perSecond, callers, ms }, timeScale) {
+export async function runWorkload(service, { perSecond, callers, ms }, timeScale) {
   const before = await cpuMsOf(service)
   const result = await (callers === undefined
     ? callAtRate(service, perSecond, ms * timeScale)
     : callInLoops(service, callers, ms * timeScale))
   return { ...result, cpuMicros: (1_000 * ((await cpuMsOf(service)) - before)) / result.calls }
+}
+
+/** Throws if a write has been lost or repeated. */
+export async function checkCounters({ name, service, calls }) {
+  const total = await service.members[0].call('sumCounters', { keys: KEYS })
+  if (total !== calls) throw new Error(`${name}: the counters total ${total} after ${calls} calls`)
 }
 
 async function alternate(services, settings) {
@@ -80,11 +86,7 @@ async function alternate(services, settings) {
     }
   }
   for (const system of systems) await measureAfterIdle(system)
-  for (const { name, service, calls } of systems) {
-    const total = await service.members[0].call('sumCounters', { keys: KEYS })
-    if (total !== calls)
-      throw new Error(`${name}: the counters total ${total} after ${calls} calls`)
-  }
+  for (const system of systems) await checkCounters(system)
   return Object.fromEntries(systems.map(({ name, results }) => [name, results]))
 }
 
