@@ -12,10 +12,8 @@ import { describeEnvironment, saveRun } from './results.js'
 
 const DEFAULT_BENCHMARKS = [
   'ring',
-  'ring-refresh',
   'forward',
   'start',
-  'http',
   'encryption',
   'simulator',
   'agents',

@@ -4,7 +4,7 @@ import { formatNumber, table } from '../report.js'
 import { CAPACITY, withService } from './service.js'
 
 const LOADS = [0.5, 0.9, 2, 3, 5]
-export const VARIANTS = {
+const VARIANTS = {
   standard: 'Default',
   limited: 'maxWaitMs: 500',
   earlier: 'Previous release',
