@@ -312,6 +312,33 @@ t.test('a ring bootstraps without a live member that is silent to the majority',
   )
 })
 
+t.test('a new member favours the lowest id only while no new claims arrive', async (t) => {
+  let receivers: string[] = []
+  const host: Host = {
+    ...deaf,
+    wallMs: () => 1_800_000_000_000,
+    send: (to, { kind }) => void (kind === 'digest' && receivers.push(to)),
+  }
+  const view = rollOf(['a', 'b', 'c'].map((id) => enrolled(id)))
+  const options = { ...ONE_VOTER, mode: 'available', voters: [] } as const
+  const own = { id: 'c', incarnation: 1, slots: 16, options, now: 0 }
+  const machine = new OwnershipProtocol({ host, work: host, view, ...own })
+  let now = 0
+  /** The random choice of this host is always "b". */
+  const receiversOfSixRounds = (receivesClaims: boolean): string => {
+    receivers = []
+    for (let round = 0; round < 6; round++) {
+      const claims = [{ holder: 'b', term: BigInt(now + 1), slots: [0] }]
+      if (receivesClaims) machine.receive(now, 'b', { kind: 'claims', claims })
+      machine.tick((now += options.intervalMs))
+    }
+    return receivers.join('')
+  }
+  t.equal(receiversOfSixRounds(false), 'ababab')
+  t.equal(receiversOfSixRounds(true), 'bbbbbb')
+  t.equal(receiversOfSixRounds(false), 'bbabab', 'the lowest id can bootstrap the ring again')
+})
+
 t.test('a new member waits for the participants that its synced peer knows', async (t) => {
   const syncsAt = (peerKnows: readonly string[], isAllOwned = false): number => {
     const options = { ...ONE_VOTER, mode: 'available', voters: [] } as const
