@@ -28,6 +28,13 @@ async function alternate(services, setDelay, { runs, timeScale }) {
     system.calls += result.calls
     return result
   }
+  async function takeTurn(system, results) {
+    for (const [name, workload] of Object.entries(WORKLOADS).toReversed()) {
+      // The CPU time is omitted, because a process is also charged for the work of the virtual link.
+      const { medianMs, p99Ms, perSecond } = await measure(system, workload)
+      results[name] = [...(results[name] ?? []), { medianMs, p99Ms, perSecond }]
+    }
+  }
   for (const system of systems) {
     const run = (callers, ms) => measure(system, { callers, ms }, 1)
     await warmUp(system, run, WARM_UP_SCALE * timeScale)
@@ -38,14 +45,7 @@ async function alternate(services, setDelay, { runs, timeScale }) {
     const link = { roundTripMs: [] }
     for (let run = 0; run < runs; run++) {
       link.roundTripMs.push(median(await services.script.members[0].call('ping', { count: PINGS })))
-      for (const system of inTurn(systems, run)) {
-        const results = (link[system.name] ??= {})
-        for (const [name, workload] of Object.entries(WORKLOADS).toReversed()) {
-          // The CPU time is omitted, because the sender's kernel also does the work of the virtual link.
-          const { medianMs, p99Ms, perSecond } = await measure(system, workload)
-          ;(results[name] ??= []).push({ medianMs, p99Ms, perSecond })
-        }
-      }
+      for (const system of inTurn(systems, run)) await takeTurn(system, (link[system.name] ??= {}))
     }
     links.push(link)
   }
