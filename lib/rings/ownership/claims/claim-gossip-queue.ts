@@ -72,7 +72,7 @@ export class ClaimGossipQueue {
    * Decrements the remaining transmissions of each picked claim.
    */
   pick(): Claim[] {
-    const [claims] = pages(this.claims, this.leastSent())
+    const [claims] = pages(this.claims, this.ofFirstHolders(this.leastSent()))
     for (const { slots } of claims) {
       for (const slot of slots) this.add(slot, this.left[slot] - 1)
     }
@@ -92,28 +92,47 @@ export class ClaimGossipQueue {
     }
     return slots
   }
+
+  /**
+   * Omits the slots of the holders that have no room in the first datagram. In a large cluster, that
+   * applies to most slots, and grouping them into claims would be wasted.
+   */
+  private ofFirstHolders(slots: readonly number[]): number[] {
+    const holders = new Set<string | undefined>()
+    let room = MAX_CLAIMS_BYTES
+    return slots.filter((slot) => {
+      const holder = this.claims.holder(slot)
+      if (holders.has(holder)) return true
+      if (room <= 0) return false
+      holders.add(holder)
+      // No string has fewer bytes than characters.
+      room -= CLAIM_BYTES + (holder?.length ?? 0) + SLOT_BYTES
+      return true
+    })
+  }
 }
 
 /**
- * Splits the claims on the given slots into datagram-sized pages. Returns one empty page if there
+ * Splits the claims on the given slots into datagram-sized pages. Yields one empty page if there
  * are no claims.
  */
-export function pages(claims: ClaimTable, slots: readonly number[]): Claim[][] {
-  const all: Claim[][] = [[]]
+export function* pages(claims: ClaimTable, slots: readonly number[]): Generator<Claim[], void> {
+  let page: Claim[] = []
   let room = MAX_CLAIMS_BYTES
   for (const claim of claims.claimsOn(slots)) {
     const frame = CLAIM_BYTES + utf8Length(claim.holder ?? '')
     for (let at = 0; at < claim.slots.length;) {
       if (room < frame + SLOT_BYTES) {
-        all.push([])
+        yield page
+        page = []
         room = MAX_CLAIMS_BYTES
       }
       const count = Math.floor((room - frame) / SLOT_BYTES)
       const part = claim.slots.slice(at, at + count)
-      all.at(-1)?.push({ ...claim, slots: part })
+      page.push({ ...claim, slots: part })
       room -= frame + SLOT_BYTES * part.length
       at += part.length
     }
   }
-  return all
+  yield page
 }
