@@ -34,6 +34,12 @@ An embedded member uses more CPU time in its first minute, because V8 runs two f
     note: 'The entities use the memory store.',
   },
   {
+    heading: 'What does a large fleet cost?',
+    benchmark: 'fleet',
+    note: `The simulator runs a whole service with \`keys\`, three zones, workers, carried state and requests. In a rollout, a slot moves about twice, because it can go to an old member, or to a new
+member before its final owner has started. The slots of a lost zone restart empty, because carried state has no backup. [Many hosts](limits.md#many-hosts) explains the costs that grow.`,
+  },
+  {
     heading: 'How fast are requests between members?',
     benchmark: 'forward',
     peers: ['moleculer', 'zeromq', '@grpc/grpc-js', 'nats'],
@@ -52,6 +58,13 @@ gyre's throughput varies by a third between runs, which can hide the cost of \`k
 Few callers widen the gap, because hardly any messages then share a socket write or its encryption.
 Without \`keys\`, [gyre's largest cost is its socket writes](#where-does-a-write-spend-its-time).
 gyre is also slower after its first idle period, which is the worse end of its ranges in the last two rows. The later idle periods cost little.`,
+  },
+  {
+    heading: 'How fast is the memory store across a network?',
+    benchmark: 'delayed-writes',
+    peers: ['redlock'],
+    note: `Loopback hides round trips. An entity write needs at most two, to the owner and to its backup. Redlock needs four, and \`WATCH\` with \`MULTI\` needs two. A Lua script needs one, which is the floor,
+but its logic must run inside Redis. The Redis server has no encryption, persistence or replica. All processes and the relay that delays the packets share two cores, so CPU time limits the rows with 63 callers.`,
   },
   {
     heading: 'What does a job cost with equal safety?',

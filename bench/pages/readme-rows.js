@@ -2,11 +2,14 @@
 // includes measurements in which gyre does worse than the alternatives.
 import { readFileSync } from 'node:fs'
 import { listSystems } from '../agents.js'
+import { formatRoundTrip } from '../delayed-writes/index.js'
 import { valuesOf } from '../entities/runs.js'
 import { formatNumber, median } from '../report.js'
 import { versionOf } from '../results.js'
 
 const formatMedian = (runs, field) => formatNumber(median(valuesOf(runs, field)))
+const setUpOf = ({ environment: { node, cores, cpu } }) =>
+  `Node.js ${node} on ${cores} cores (${cpu})`
 
 /** Formats the results of gyre, and those of its peer if the peer was measured. */
 function row(label, gyre, [name, peer], format) {
@@ -47,13 +50,20 @@ function requestRow(run) {
   )
 }
 
-function writeRow(run) {
+/** Adds the figures for the longest network delay, if that has been measured on the same machine. */
+function writeRow(run, runs) {
   const { current, redlock } = run.entities.steady
+  const delayed = runs.findLast((one) => one['delayed-writes'] && setUpOf(one) === setUpOf(run))
+  const links = delayed?.['delayed-writes'].slice(-1) ?? []
+  const networks = links.map((link) => `: on loopback; with ${formatRoundTrip(link)} round trips`)
   return row(
-    'Entity writes per second in the memory store, 3 callers (`keys`)',
-    current,
-    [`Redis with redlock ${versionOf('redlock', run)}`, redlock],
-    ({ fewCallers }) => formatMedian(fewCallers, 'perSecond'),
+    `Entity writes per second in the memory store, 3 callers (\`keys\`)${networks.join('')}`,
+    [current, ...links.map((link) => link.gyre)],
+    [
+      `Redis with redlock ${versionOf('redlock', run)}`,
+      redlock && [redlock, ...links.map((link) => link.redlock)],
+    ],
+    (all) => all.map(({ fewCallers }) => formatMedian(fewCallers, 'perSecond')).join('; '),
   )
 }
 
@@ -88,11 +98,7 @@ const ROWS = [
 
 export function readmeRows(runs) {
   const sources = ROWS.map(([, resultsOf]) => runs.findLast(resultsOf))
-  const setUps = new Set(
-    sources.map(
-      ({ environment: { node, cores, cpu } }) => `Node.js ${node} on ${cores} cores (${cpu})`,
-    ),
-  )
+  const setUps = new Set(sources.map(setUpOf))
   if (setUps.size > 1) {
     throw new Error(
       `the README's rows mix ${[...setUps].join(' and ')}; measure all rows on one machine`,
@@ -101,6 +107,6 @@ export function readmeRows(runs) {
   const versions = [...new Set(sources.map(({ environment }) => environment.gyre))].sort()
   return [
     [...setUps, `gyre ${versions.join(', ')}`, 'Comparison in the same run, unencrypted'],
-    ...ROWS.map(([render], at) => render(sources[at])),
+    ...ROWS.map(([render], at) => render(sources[at], runs)),
   ]
 }
