@@ -50,14 +50,13 @@ async function wrongCounts(expected) {
   return (await Promise.all(counts)).filter((count) => count !== `${expected}\n`).length
 }
 
-/** Fills the store, disconnects some of six pods for good, and returns how many users have lost their count. */
+/** Fills the store, disconnects some of six pods for good, and returns how many visits then go wrong. */
 async function usersLost(program, lost, seed = 1) {
   let result
   await simulate({ nodes: 6, seed, program }, async (world) => {
     await world.sleep(8_000)
     if ((await wrongCounts(1)) > 0) throw new Error('the service has not started')
     for (const pod of lost) world.crash(pod)
-    await world.sleep(10_000)
     result = await wrongCounts(2)
   })
   return result
