@@ -1,12 +1,17 @@
 // Measures what a cold start, a rollout and the loss of a zone cost a whole service, in the simulator. Apart
-// from the CPU times, the results do not depend on the machine.
+// from the CPU times, the results do not depend on the machine. `--set parts=large` measures 300 members.
 import { CURRENT_BUILD, loadBuild } from '../entities/build.js'
 import { formatNumber, table } from '../report.js'
 import { measureFleet } from './scenario.js'
 
+/** The numbers of members in each part. "30x3" means 30 members with three rings. */
+const PARTS = { medium: '30,30x3,100', large: '300' }
+export const FLEET_PARTS = Object.keys(PARTS)
+
 const DEFAULTS = {
-  /** The numbers of members, separated by commas. "30x3" means 30 members with three rings. */
-  sizes: '30,30x3,100',
+  parts: 'medium',
+  /** Replaces the sizes of a part. */
+  sizes: undefined,
   slots: 1_024,
   seed: 1,
   /** The folder of the build to measure. */
@@ -17,15 +22,23 @@ const EVENT_LABELS = { coldStart: 'Cold start', rollout: 'Rollout', zoneLoss: 'L
 
 /** @param {Partial<typeof DEFAULTS>} overrides */
 export async function benchFleet(overrides = {}) {
-  const { sizes, slots, seed, build } = { ...DEFAULTS, ...overrides }
+  const { parts, sizes, build, ...settings } = { ...DEFAULTS, ...overrides }
+  const names = parts.split(',')
+  const unknown = names.find((part) => !FLEET_PARTS.includes(part))
+  if (unknown !== undefined) {
+    throw new Error(`expected one of the parts ${FLEET_PARTS}, got "${unknown}"`)
+  }
   const { simulate } = await loadBuild(build, ['./sim'])
-  const results = []
-  for (const size of String(sizes).split(',')) {
-    const [members, rings = 1] = size.split('x').map(Number)
-    // A large fleet takes minutes, so each event is reported as soon as it is over.
-    const report = (event, figures) => console.error(JSON.stringify({ size, event, ...figures }))
-    const events = await measureFleet(simulate, { members, rings, slots, seed }, report)
-    results.push({ members, rings, ...events })
+  const results = {}
+  for (const part of names) {
+    results[part] = []
+    for (const size of String(sizes ?? PARTS[part]).split(',')) {
+      const [members, rings = 1] = size.split('x').map(Number)
+      // A large fleet takes minutes, so each event is reported as soon as it is over.
+      const report = (event, figures) => console.error(JSON.stringify({ size, event, ...figures }))
+      const events = await measureFleet(simulate, { members, rings, ...settings }, report)
+      results[part].push({ members, rings, ...events })
+    }
   }
   return results
 }
@@ -45,7 +58,7 @@ const COLUMNS = [
   ['CPU ms: median; busiest', ({ cpuMs }) => formatSpread(cpuMs, 1, 0)],
 ]
 
-export function describeFleet(results) {
+function describeSizes(results) {
   const rows = Object.entries(EVENT_LABELS).flatMap(([event, label]) =>
     results.map(({ members, rings, [event]: figures }) => [
       `${label}, ${members} members${rings > 1 ? `, ${rings} rings` : ''}`,
@@ -55,3 +68,5 @@ export function describeFleet(results) {
   const header = ['Event', ...COLUMNS.map(([label]) => label)]
   return table('A whole service in the simulator', [header, ...rows])
 }
+
+export const describeFleet = (results) => Object.values(results).flatMap(describeSizes)
