@@ -21,9 +21,9 @@ export interface Token {
  * produce a different run than in the last release. Old tokens are then rejected. `npm run
  * released` detects such changes.
  */
-const VERSION = 11
+const VERSION = 12
 /** Scenarios have given the same runs since this version. Increase it too if one of them changes. */
-const MIN_SCENARIO_VERSION = 11
+const MIN_SCENARIO_VERSION = 12
 const PREFIX = 'gyre'
 
 /**

@@ -26,11 +26,11 @@ t.test('a replay token survives encoding, and invalid tokens are rejected', asyn
   t.throws(() => decodeToken('gyre0.AAAA'), {
     message: /from an older version of gyre/,
   })
-  t.throws(() => decodeToken('gyre11.AAAA'), { message: /corrupted/ })
+  t.throws(() => decodeToken('gyre12.AAAA'), { message: /corrupted/ })
 })
 
-t.test('a token of 0.6.0 is rejected for a scenario and for a simulation file', async (t) => {
-  const oldToken = (plan) => encodeToken({ plan, seed: 3 }).replace(/^gyre\d+/, 'gyre10')
+t.test('a token of 0.7.0 is rejected for a scenario and for a simulation file', async (t) => {
+  const oldToken = (plan) => encodeToken({ plan, seed: 3 }).replace(/^gyre\d+/, 'gyre11')
   t.throws(() => decodeToken(oldToken(EMPTY_PLAN)), /older version/)
   t.throws(() => decodeToken(oldToken({ ...EMPTY_PLAN, module: 'a.sim.js' })), /older version/)
 })
