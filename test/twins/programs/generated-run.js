@@ -98,13 +98,21 @@ class GeneratedRun {
   async #start(index) {
     const { world, service, hosts } = this
     const { slots, balance, replicas, leaseMs, isEncrypted, zones } = this.program
+    const { slowestMs, crashProbation } = this.program
     const mode = leaseMs ? 'lease' : this.program.mode
-    const ring = { slots, balance, mode, ...(replicas && { replicas }) }
+    const ring = {
+      slots,
+      balance,
+      mode,
+      ...(replicas && { replicas }),
+      ...(slowestMs && { slowestMs }),
+    }
     if (mode === 'majority') ring.voters = range(hosts < 3 ? 1 : 3).map((voter) => `node-${voter}`)
     if (mode === 'lease') ring.leases = { acquire: (request) => this.#acquire(index, request) }
     const cluster = await join(world, index, this.recorder, {
       ...service.clusterOptions,
       ...(isEncrypted && { keys: KEYS }),
+      ...(crashProbation && { crashProbation }),
       ...(zones && { zone: `zone-${index % zones}` }),
     })
     const node = world.node(index)

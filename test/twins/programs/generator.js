@@ -58,18 +58,27 @@ const HANDOFF_FEATURES = {
   tls: [undefined, 'keys'],
 }
 
+/** The options that protect slow handlers and contain crash loops. */
+const RESILIENCE = {
+  /** Entity types reject this option, so it applies only to plain rings. */
+  slowestMs: [undefined, 2_000, 20_000],
+  crashProbation: [undefined, true],
+}
+
 /** The first program that draws each group of ingredients. The programs with lower numbers keep their meaning. */
 const FIRST_NUMBERS = [
   [201, DEPLOYMENT],
   [201, RING_FEATURES],
   [301, HTTP_FEATURES],
   [401, HANDOFF_FEATURES],
+  [501, RESILIENCE],
 ]
 
 export const INGREDIENTS = {
   entities: {
     ...COMMON,
     ...DEPLOYMENT,
+    crashProbation: RESILIENCE.crashProbation,
     // The store "full" is a memory store that is filled before the load begins.
     store: ['database', 'slow', 'slow', 'custom', 'wrapped', 'memory', 'full', 'full', 'full'],
     isShared: rarely(true, false),
@@ -97,6 +106,7 @@ export const INGREDIENTS = {
     ...RING_FEATURES,
     ...HTTP_FEATURES,
     ...HANDOFF_FEATURES,
+    ...RESILIENCE,
     workMs: [0, 5, 200],
     bytes: [10, 2_000],
     failureRate: [0, 0, 0.1],
@@ -225,6 +235,18 @@ export const COMPOSED = Object.fromEntries([
       usesCarry: true,
       usesCache: true,
       readsCache: true,
+    }),
+  ],
+  [
+    'deployed-slow',
+    compose('ring', {
+      ...DEPLOYED,
+      event: 'leave',
+      slowWorkMs: 1_900,
+      slowestMs: 2_000,
+      crashProbation: true,
+      usesSignals: true,
+      usesCarry: true,
     }),
   ],
   [
