@@ -20,6 +20,15 @@ async function restart(depot: Depot, host: number): Promise<void> {
   await depot.start(host)
 }
 
+/** Returns the mean of a count over several seeds, because one run varies by about 1 %. */
+async function meanOf(options, count: (depot: Depot) => Promise<number>): Promise<number> {
+  const seeds = rounds(30, 6)
+  let sum = 0
+  for (let seed = 1; seed <= seeds; seed++)
+    await withDepot({ ...options, seed }, async (depot) => void (sum += await count(depot)))
+  return sum / seeds
+}
+
 t.test('a low rate spreads its starts during a deploy, and with skewed clocks', async (t) => {
   for (let seed = 1; seed <= rounds(30, 1); seed++) {
     const rate = seed % 2 ? 1 : 0.2
@@ -69,14 +78,14 @@ t.test('tasks that need bookings under two rates can use both rates', async (t) 
   })
 })
 
-t.test('ten owners use their whole rate on a slow store', async (t) => {
-  await withDepot({ nodes: 10, taskLimits: [{ rate: 5 }] }, async (depot) => {
+t.test('ten owners use nearly their whole rate on a slow store', async (t) => {
+  const starts = await meanOf({ nodes: 10, taskLimits: [{ rate: 5 }] }, async (depot) => {
     await depot.submit('ann', 400, 50, 'local')
     depot.database.maxLatencyMs = 40
     await depot.world.sleep(40_000)
-    const { length } = depot.startsOf({}, depot.world.now - 30_000)
-    t.ok(length >= 0.95 * 150, `${length} of 150 starts`)
+    return depot.startsOf({}, depot.world.now - 30_000).length
   })
+  t.ok(starts >= 0.95 * 150, `${starts} of 150 starts`)
 })
 
 t.test('steady arrivals just below the rate do not queue behind unused bookings', async (t) => {
@@ -126,10 +135,13 @@ t.test('owners that wait for their bookings keep their shares, and rarely write'
 })
 
 t.test('owners that also wait for places do not book later gaps than they can use', async (t) => {
-  await withDepot({ nodes: 10, taskLimits: [{ rate: 4, running: 8 }] }, async (depot) => {
-    await depot.submit('ann', 300, 1_800, 'local')
-    await depot.world.sleep(30_000)
-    const { length } = depot.starts
-    t.ok(length >= 0.96 * 120, `${length} of 120 starts`)
-  })
+  const starts = await meanOf(
+    { nodes: 10, taskLimits: [{ rate: 4, running: 8 }] },
+    async (depot) => {
+      await depot.submit('ann', 300, 1_800, 'local')
+      await depot.world.sleep(30_000)
+      return depot.starts.length
+    },
+  )
+  t.ok(starts >= 0.96 * 120, `${starts} of 120 starts`)
 })
