@@ -18,7 +18,7 @@ const view = { participants: ['z'], isGone: () => false }
  * Creates a `HandoffSender` for member z, which owns `slots`. Its messages and callbacks are
  * recorded in `log`.
  */
-function sending(slots: readonly number[], heard: Partial<Host> = {}, ownView = view) {
+function sending(slots: readonly number[], heard: Partial<Host> = {}, deps = {}) {
   const log: string[] = []
   const held = new Map<number, HeldSlot>(slots.map((slot) => [slot, { slot, term: 1n }]))
   const moves = new OutgoingHandoffs(0)
@@ -43,7 +43,8 @@ function sending(slots: readonly number[], heard: Partial<Host> = {}, ownView = 
     leases: undefined,
     host: { ...deaf, send: (to, { kind }) => void log.push(`${kind} ${to}`), ...heard },
     work: { ...deaf, drain: (_move, going, to) => void log.push(`drain ${going} ${to}`) },
-    view: ownView,
+    view,
+    ...deps,
   })
   return { log, moves, sender }
 }
@@ -151,13 +152,24 @@ t.test('the owner keeps its slots while the next owner refuses their term', asyn
 })
 
 t.test("a leaving owner sends each new claim to the slot's heir", async (t) => {
-  const successor = (_now, slot) => (slot === 1 ? 'b' : 'c')
-  const { log, moves, sender } = sending([1, 2, 3], {}, { ...view, participants: [], successor })
+  const leaving = { ...view, participants: [], successor: (_now, slot) => (slot === 1 ? 'b' : 'c') }
+  const { log, moves, sender } = sending([1, 2, 3], {}, { view: leaving })
   for (const slot of [1, 2, 3]) moves.plan(slot, 'b')
   sender.start(0)
   sender.ready(0, 'b', 1)
   sender.drained(0, 1, [1, 2, 3])
   t.same(log.slice(-2), ['flip b', 'claims 2,3 c'])
+})
+
+t.test("the wait for a former owner's objection restarts when the members change", async (t) => {
+  const deps = { options: { intervalMs: 100 }, healPolicy: { bypassedOwner: () => 'former' } }
+  const { log, moves, sender } = sending([1], {}, deps)
+  const stepAt = (now) => (sender.ready(now, 'b', 1), log.at(-1))
+  moves.plan(1, 'b')
+  sender.start(0)
+  t.equal(stepAt(0), 'claims 1 former')
+  sender.postpone(1_900, 100)
+  t.same([2_000, 3_900, 4_000].map(stepAt), ['claims 1 former', 'claims 1 former', 'drain 1 b'])
 })
 
 t.test('a slot whose destination changes during a handoff is not transferred', async (t) => {
