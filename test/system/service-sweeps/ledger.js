@@ -2,6 +2,7 @@
 export class Ledger {
   #run
   #counters = new Map()
+  #forgotten = new Set()
   #working = new Set()
   /** The same work by its name and by its slot, because a fleet has thousands of workers. */
   #rivals = new Map()
@@ -13,7 +14,7 @@ export class Ledger {
 
   /** Checks a member's copy of a counter, which is undefined if the member has none. */
   verify(name, value, place) {
-    const expected = this.#counters.get(name) ?? 0
+    const expected = this.#forgotten.has(name) ? (value ?? 0) : (this.#counters.get(name) ?? 0)
     if ((value ?? 0) === expected) return
     this.#run.fail('state lost', `${name} is ${value} on ${place}, expected ${expected}`)
   }
@@ -22,8 +23,14 @@ export class Ledger {
   increment(name, value, member, slot) {
     if (!this.#run.covers(member, slot)) return value
     this.verify(name, value, member)
+    this.#forgotten.delete(name)
     this.#counters.set(name, (value ?? 0) + 1)
     return this.#counters.get(name)
+  }
+
+  /** Accepts any value of a counter until its next increment. */
+  forget(name) {
+    this.#forgotten.add(name)
   }
 
   /** Records the start of work that must not be repeated. */
@@ -66,7 +73,7 @@ export class Ledger {
   abandon(member) {
     const abandoned = [...this.#working].filter((work) => work.member === member)
     for (const work of abandoned) this.#remove(work)
-    return abandoned.map(({ name }) => name)
+    return abandoned.filter((work) => this.#isCovered(work)).map(({ name }) => name)
   }
 
   #groupsOf({ name, slot }) {

@@ -3,6 +3,10 @@ import t from 'tap'
 import { draw, limitsOf } from './changes/sweep.js'
 // @ts-expect-error -- The sweeps have no type declarations.
 import { shortfallsOf } from './counts.js'
+// @ts-expect-error -- The sweeps have no type declarations.
+import * as faults from './faults/sweep.js'
+// @ts-expect-error -- The sweeps have no type declarations.
+import * as fleets from './fleets/sweep.js'
 
 t.test("CI's plans include the defaults, and slowestMs as the only option", async (t) => {
   const plans = Array.from({ length: 80 }, (_, index) => draw(index + 1))
@@ -21,4 +25,24 @@ t.test('rare steps, skipped steps and frequent start conflicts are shortfalls', 
     'the count of skipped step is 4, but must be at most 3',
     'the count of start conflict is 2, but must be at most 1',
   ])
+})
+
+t.test(
+  'a third of the single faults meet a planned change, and some abort slow handlers',
+  async (t) => {
+    const plans = Array.from({ length: 90 }, (_, index) => faults.draw(index + 1))
+    t.equal(plans.filter(({ change }) => change).length, 30)
+    t.ok(plans.filter(({ uses }) => uses.includes('signals')).length >= 20)
+  },
+)
+
+t.test('any 120 consecutive fleets include large fleets, rings and services', async (t) => {
+  for (const first of [1, 1_000_007]) {
+    const plans = Array.from({ length: 120 }, (_, index) => fleets.draw(first + index))
+    const large = plans.filter(({ members }) => members >= 64)
+    t.ok(large.length >= 8 && plans.every(({ members }) => members >= 16 && members <= 100))
+    t.ok(large.filter(({ steps }) => steps.includes('rollout')).length >= 2)
+    t.ok(plans.some(({ rings }) => rings.some(({ slots }) => slots === 8_192)))
+    t.ok(plans.some(({ rings }) => rings.length === 5))
+  }
 })

@@ -8,6 +8,10 @@ import { partsOf } from './service/parts.js'
 export class ServiceRun extends Run {
   /** The options that the next member passes to its ring. */
   ringConfig = { generation: 0, voters: [0, 1, 2] }
+  /** Receives a member, the name of an event of its ring, and the event's slots. */
+  onShare
+  /** Whether a request of a member for a slot must succeed. */
+  mustServe = (member, slot, _request) => this.covers(member, slot)
   /** Whether a handoff may abort and repeat an entity's turn. */
   mayRollBack = false
   /** Whether a handoff may take longer than a cron run waits. */

@@ -30,7 +30,7 @@ for (const [title, plan] of Object.entries(regressions)) {
 }
 
 t.test("one member's fault loses no state of a healthy member", async (t) => {
-  const { code, output } = await sweep('faults', '1..70', '--min-count', '1')
+  const { code, output } = await sweep('faults', '1..90', '--min-count', '1')
   t.equal(code, 0, output)
 })
 

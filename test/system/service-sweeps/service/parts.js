@@ -2,6 +2,7 @@
 //
 //     open(member)     Registers the part's code in a new process.
 //     load()           Starts the part's clients.
+//     adopted(slot)    Forgets the state of a slot that a failing member has owned.
 //     exited(member)   Forgets a process that has exited.
 //     verify()         Checks the results, after the load has stopped and the cluster has settled.
 //     verifySaved()    Checks the database, after all members have left.

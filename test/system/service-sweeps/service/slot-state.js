@@ -73,5 +73,5 @@ export function slotState(run) {
     }
   }
 
-  return { open, verify, verifySaved }
+  return { open, adopted: (slot) => ledger.forget(nameOf(slot)), verify, verifySaved }
 }
