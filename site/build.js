@@ -34,6 +34,14 @@ cpSync(join(root, 'docs'), join(pages, 'docs'), {
   recursive: true,
   filter: (path) => !path.endsWith('.ts'),
 })
+// Add the pages from other folders that the documents link to, such as the templates' READMEs.
+for (const name of readdirSync(pages, { recursive: true }).filter((one) => one.endsWith('.md'))) {
+  const links = readFileSync(join(pages, name), 'utf8').matchAll(/\]\(([\w./-]+\.md)[#)]/g)
+  for (const [, link] of links) {
+    const target = join(dirname(name), link)
+    cpSync(join(root, target), join(pages, target), { force: false })
+  }
+}
 // The documents link to these folders, so generate a page for each folder that shows its files.
 const linkedExamples = ['chat', 'presence', 'prices', 'sidecar'].map((name) => `examples/${name}`)
 for (const folder of ['deploy', 'examples', ...linkedExamples]) {
