@@ -76,7 +76,7 @@ function fitBudget(dice, plan, keeps) {
 
 /** Returns the features that make a plan extreme. Consecutive seeds take turns, so that every range has each kind. */
 function drawExtreme(dice, seed) {
-  const rings = (count, slots) => range(count).map(() => ({ ...drawRing(dice), slots }))
+  const rings = (count, slots) => range(count).map(() => Object.assign(drawRing(dice), { slots }))
   if (seed % 15 === 0) {
     const script = seed % 60 === 0 ? { steps: ['rollout'] } : dice.pick(LARGE_SCRIPTS)
     const members = dice.pick([64, 64, 80, 100])
