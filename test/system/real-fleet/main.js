@@ -96,7 +96,9 @@ await step('doubling', () => startSome(size - running.size))
 await step('replacement', replaceAll)
 const problems = findProblems()
 const countOf = (name) => events.filter(({ kind }) => kind === name).length
-console.log(`${countOf('request')} requests have succeeded, and ${countOf('start')} workers have started`)
+console.log(
+  `${countOf('request')} requests have succeeded, and ${countOf('start')} workers have started`,
+)
 for (const name of new Set(problems.map(([kind]) => kind))) {
   const found = problems.filter(([kind]) => kind === name)
   console.log(`${name}: ${found.length}, such as ${found[0][1]}`)
