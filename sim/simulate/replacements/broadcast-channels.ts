@@ -3,6 +3,7 @@
 // its messages are copied to the other names that may receive them.
 import { createRequire } from 'node:module'
 import { BroadcastChannel, threadId } from 'node:worker_threads'
+import { HAS_NODE_INTERNALS } from '../../sockets/node-internals.js'
 import { currentContext, type ProcessContext, runOutside } from '../context/process-context.js'
 import { divert, replace } from '../context/replaced-properties.js'
 
@@ -23,6 +24,8 @@ let ownerCount = 0
 
 /** Makes each channel belong to the process or the test that creates it. */
 export function replaceChannels(): void {
+  // A mock of a built-in module may lack any member, and other runtimes have other channels.
+  if (!HAS_NODE_INTERNALS || RealChannel === undefined) return
   const value = new Proxy(RealChannel, {
     construct(real, args, target) {
       const owner = currentContext()
