@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
-import { readFileSync } from 'node:fs'
 import { isBuiltin } from 'node:module'
 import { join } from 'node:path'
 import t from 'tap'
 import { assertUnique, eventually, linesOf, NODES } from '../../sim/services/service-run.js'
 import { rounds } from '../../support/rounds.js'
 import { printed } from '../blocks.js'
+import { filesOf } from '../tutorial-files.js'
 import { assertOnce, DATABASE_URL, prepareRecipe, type Recipe, sweepRecipe } from './recipe-run.js'
 
 const JOBS = 'docs/tutorial-jobs.md'
@@ -21,18 +21,6 @@ function post(url: string): Promise<string | undefined> {
       return response.ok ? text : undefined
     })
     .catch(() => undefined)
-}
-
-/** Returns the files that a reader has at the end of a tutorial. */
-function filesOf(page: string): Record<string, string> {
-  const text = readFileSync(page, 'utf8')
-  const blocks = /(?:Save\sthis\sas|Append\sthis\sto)\s`([\w.]+)`[^]*?```js\n([^]*?)```/g
-  const changes = /In\s`([\w.]+)`,\schange\s`(.*?)`\sto\s`(.*?)`/g
-  const files = {}
-  for (const [, name, code] of text.matchAll(blocks)) files[name] = (files[name] ?? '') + code
-  for (const [, name, from, to] of text.matchAll(changes))
-    files[name] = files[name].replace(from, to)
-  return files
 }
 
 const readme: Recipe = {

@@ -91,6 +91,7 @@ t.test('the PostgreSQL recipe of the guide passes and repeats', { timeout }, asy
   const inShop = folder('shop', tool('gyre/examples/simulated-postgres'))
   const result = await inShop(newest, [...SIM, 'run', 'postgres.sim.js', '--twins'])
   t.equal(result.code, 0, 'the runs pass', result)
+  t.notMatch(result.text, 'warning: ')
 })
 
 t.test('the PostgreSQL recipe drops only the schemas of earlier runs', { timeout }, async (t) => {
