@@ -70,9 +70,9 @@ interface GossipDisseminatorDeps {
 
 /**
  * Disseminates broadcasts and shared state to all members. In each gossip interval, this class
- * sends one datagram to each of `fanout` random members. A member that misses an update fetches it
- * from a peer. The rounds and datagrams are separate from those of the membership protocol, so that
- * application traffic and membership updates never delay each other.
+ * sends one datagram of each kind to each of `fanout` random members. A member that misses an update
+ * fetches it from a peer. The rounds and datagrams are separate from those of the membership
+ * protocol, so that application traffic and membership updates never delay each other.
  */
 export class GossipDisseminator {
   readonly states: SharedStateStore
@@ -318,16 +318,15 @@ export class GossipDisseminator {
   }
 
   private round(): void {
-    const { roster, node } = this.deps
+    const { roster, node, messenger } = this.deps
     const budget = rumourBudget('ln', node.liveCount)
+    const room = node.messageBytesMax
     for (const to of roster.sample(this.deps.protocol.fanout)) {
-      const room = node.messageBytesMax
+      // Each kind has its own datagram, because a busy kind would otherwise leave no room for the other.
       const broadcasts = this.broadcasts.pick(room, budget, this.isFor(to))
-      const used = broadcasts.reduce((sum, one) => sum + codec.broadcastBytes(one), 0)
-      const facts = this.rumours.pick(room - used, budget)
-      if (broadcasts.length > 0 || facts.length > 0) {
-        this.deps.messenger.post(to, codec.encodeUserPacket({ broadcasts, facts }))
-      }
+      if (broadcasts.length > 0) messenger.post(to, codec.encodeUserPacket({ broadcasts }))
+      const facts = this.rumours.pick(room, budget)
+      if (facts.length > 0) messenger.post(to, codec.encodeUserPacket({ facts }))
     }
     // A member without peers keeps its queue for members that join later, and does not schedule
     // another round.

@@ -31,3 +31,23 @@ for (const [title, { writer, noiseMs }] of Object.entries(CASES)) {
     }
   })
 }
+
+t.test('broadcasts that fill every datagram do not delay shared state', async (t) => {
+  await simulate({ nodes: 8, checks: false }, async (world) => {
+    const clusters = []
+    for (let at = 0; at < world.nodes; at++) {
+      // With a long id, not even the notice of an update fits into the rest of a full datagram.
+      const cluster = await world.join(at, { id: `shop-${at}`.padEnd(60, '-') })
+      clusters.push(cluster)
+      cluster.handle('price', () => {})
+      world.node(at).run(() => setInterval(() => cluster.broadcast('price', Buffer.of(1)), 100))
+    }
+    await world.sleep(2_000)
+    for (const { id, state } of clusters.slice(0, 3)) {
+      const setAt = world.now
+      state.set('status', Buffer.of(1))
+      await world.until(() => clusters.every((one) => one.state.get('status', id)), 45_000)
+      t.ok(world.now - setAt < 1_000, `the update has spread in ${world.now - setAt} ms`)
+    }
+  })
+})
