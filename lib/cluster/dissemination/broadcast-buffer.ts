@@ -289,9 +289,14 @@ export class BroadcastBuffer {
 
   /**
    * Returns the retained broadcasts that are missing from a member's digest. Their total size is
-   * limited to `maxBytes`.
+   * limited to `maxBytes`. The second argument of `isFor` is true if the broadcast is ordered, and the
+   * member has its predecessor or receives that predecessor now.
    */
-  lacking(digest: Uint8Array, maxBytes: number, isFor: IsFor = () => true): Broadcast[] {
+  lacking(
+    digest: Uint8Array,
+    maxBytes: number,
+    isFor: (retained: RetainedBroadcast, hasPredecessor: boolean) => boolean = () => true,
+  ): Broadcast[] {
     const theirs = new Set<string>()
     for (let at = 0; at + NAME_BYTES <= digest.length; at += NAME_BYTES) {
       theirs.add(Buffer.from(digest.subarray(at, at + NAME_BYTES)).toString('hex'))
@@ -306,11 +311,14 @@ export class BroadcastBuffer {
     const lacking: Broadcast[] = []
     let bytes = 0
     for (const [at, retained] of this.retained.entries()) {
-      if ((at < first && !retained.isGossiped) || theirs.has(nameOf(retained)) || !isFor(retained))
-        continue
+      if ((at < first && !retained.isGossiped) || theirs.has(nameOf(retained))) continue
+      const { origin, run, after = 0 } = retained.broadcast
+      const hasPredecessor = after > 0 && theirs.has(hashOf({ origin, run, sequence: after }))
+      if (!isFor(retained, hasPredecessor)) continue
       bytes += retained.bytes
       if (bytes > maxBytes) break
       lacking.push(retained.broadcast)
+      theirs.add(nameOf(retained))
     }
     return lacking
   }
@@ -337,7 +345,7 @@ function nameOf(retained: RetainedBroadcast): string {
   return retained.name
 }
 
-function hashOf({ origin, run, sequence }: Broadcast): string {
+function hashOf({ origin, run, sequence }: SequencePoint): string {
   const name = Buffer.alloc(NAME_BYTES)
   const text = `${origin} ${run} ${sequence}`
   name.writeInt32BE(hash32String(text, 1), 0)

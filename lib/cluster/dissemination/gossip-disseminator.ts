@@ -304,7 +304,9 @@ export class GossipDisseminator {
     if (digest.length > 0 && !this.broadcasts.hasRetained) void this.fetchMissed(from)
     const isFor = this.isFor(from)
     const before = this.deps.runtime.now() - IN_FLIGHT_MS
-    const lacks = (kept: RetainedBroadcast): boolean => kept.since <= before && isFor(kept)
+    // A new member can receive a broadcast from just before its start, and then waits for the next one.
+    const lacks = (kept: RetainedBroadcast, hasPredecessor: boolean): boolean =>
+      kept.since <= before && (hasPredecessor || isFor(kept))
     return codec.encodeBroadcasts(this.broadcasts.lacking(digest, REPAIR_BYTES, lacks))
   }
 

@@ -1,5 +1,5 @@
 import { OrderedDelivery } from '../../../lib/cluster/dissemination/ordered-delivery.js'
-import { simulate } from '../../../sim/index.js'
+import { PASS, simulate } from '../../../sim/index.js'
 import t from 'tap'
 
 const bytes = (text: string): Uint8Array => Buffer.from(text)
@@ -69,16 +69,48 @@ t.test('a new member does not wait for broadcasts that were sent before it joine
   })
 })
 
+t.test('a new member that has received an earlier broadcast gets its successors', async (t) => {
+  await simulate({ nodes: 3 }, async (world) => {
+    const [sender] = [await world.join(0, { seeds: [] }), await world.join(1)]
+    const say = (text: string) => sender.broadcast('step', bytes(text), { ordered: true })
+    await world.sleep(40_000)
+    // The first broadcast reaches the peer after the join, and the second, which uses TCP, before it.
+    const removeDelay = world.rule({
+      judge(packet) {
+        if (packet.source === 0 && !packet.stream) packet.delayUs += 300_000
+        return PASS
+      },
+    })
+    await Promise.all([say('a'), say('b'.padEnd(3_000))])
+    await world.sleep(200)
+    removeDelay()
+    const [got, faults] = [[], []]
+    const newcomer = await world.join(2)
+    newcomer.on('fault', ({ code }) => faults.push(code))
+    newcomer.handle('step', ({ body }) => void got.push(String(Buffer.from(body)).trim()))
+    await world.sleep(1_000)
+    t.same(got, ['a'])
+    await say('c')
+    await world.sleep(4_000)
+    t.same(got, ['a', 'b', 'c'])
+    await world.sleep(10_000)
+    t.same(faults, [])
+  })
+})
+
 t.test('a member that joins under load receives all later broadcasts in order', async (t) => {
   await simulate({ nodes: 6, profile: 'lan', network: { loss: 0.05 } }, async (world) => {
     const senders = [await world.join(0, { seeds: [] }), await world.join(1), await world.join(2)]
     const got = new Map<string, number[]>()
-    let joinedAt = Infinity
+    // A lost packet can delay the join itself by a second.
+    let [joinedAt, joinedStep] = [Infinity, 0]
     let firstAt = 0
-    for (let step = 1; step <= 400; step++) {
+    let step = 1
+    for (; step <= 400; step++) {
       if (step === 200) {
         void world.join(3).then((newcomer) => {
           joinedAt = world.now
+          joinedStep = step
           newcomer.handle('step', ({ body, from }) => {
             firstAt ||= world.now
             got.set(from, (got.get(from) ?? []).concat(Number(String(body))))
@@ -92,7 +124,7 @@ t.test('a member that joins under load receives all later broadcasts in order', 
     t.equal(got.size, 3)
     for (const steps of got.values()) {
       const [first] = steps
-      t.ok(first > 1 && first < 220, `the first broadcast is number ${first}`)
+      t.ok(first > 1 && first < joinedStep + 20, `the first broadcast is number ${first}`)
       t.same(
         steps,
         Array.from({ length: 401 - first }, (_, i) => first + i),
