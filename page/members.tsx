@@ -3,7 +3,7 @@ import type { ActionRequest } from './actions.tsx'
 import { compare, isLeaving, isLive, isWithdrawn, read, formatDuration } from './data.ts'
 import type { MemberStatus, Pages, RingStatus, Status } from './data.ts'
 import { Id, Ids } from './id.tsx'
-import type { RingKeys } from './running-keys.ts'
+import { MAX_QUERIED_MEMBERS, type RingKeys } from './running-keys.ts'
 
 const MARKS = { alive: '●', suspect: '◐', faulty: '✕', left: '○' } as const
 /**
@@ -225,6 +225,25 @@ function byRank(one: MemberStatus, other: MemberStatus): number {
   return rankOf(one) - rankOf(other) || compare(one.id, other.id)
 }
 
+/** Counts the unhealthy members of each zone, which shows whether a whole zone has been lost. */
+function AffectedZones({ members }: { readonly members: readonly MemberStatus[] }) {
+  const present = members.filter(({ state }) => state !== 'left')
+  const zones = [...Map.groupBy(present, ({ zone }) => zone || 'no zone')]
+    .map(([zone, all]) => ({ zone, all, unhealthy: all.filter((one) => rankOf(one) < 3).length }))
+    .filter(({ unhealthy }) => unhealthy > 0)
+    .toSorted((one, other) => other.unhealthy - one.unhealthy || compare(one.zone, other.zone))
+  return (
+    <span class="quiet">
+      {zones.map(({ zone, all, unhealthy }, at) => (
+        <>
+          {at > 0 && ', '}
+          {unhealthy} of {all.length} in <bdi>{zone}</bdi>
+        </>
+      ))}
+    </span>
+  )
+}
+
 interface MembersProps {
   readonly status: Status
   readonly keys: ReadonlyMap<string, RingKeys>
@@ -271,6 +290,9 @@ export function Members({ status, keys, pages, act }: MembersProps) {
           Each bar shows how many slots a member owns
           {rings.some(hasLoad) && ', or its share of the load'}. The line marks its fair share.
           {keys.size > 0 && ' Keys are counted while their worker is running.'}
+          {keys.size > 0 &&
+            members.filter(isLive).length > MAX_QUERIED_MEMBERS &&
+            ` With more than ${MAX_QUERIED_MEMBERS} members, only this member's keys are shown.`}
         </p>
       )}
       {members.length > 12 && (
@@ -305,7 +327,9 @@ export function Members({ status, keys, pages, act }: MembersProps) {
                 <tr class="zone">
                   <th scope="rowgroup" colSpan={3 + columns.length + keys.size}>
                     {zone === undefined ? (
-                      'Needs attention'
+                      <>
+                        Needs attention <AffectedZones members={members} />
+                      </>
                     ) : (
                       <>
                         <bdi>{zone || 'no zone'}</bdi>{' '}

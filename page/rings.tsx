@@ -79,6 +79,28 @@ function SoleOwner({ ring }: { readonly ring: RingStatus }) {
   ) : null
 }
 
+/** Lists the hosts of each version while the hosts of an entity type run different versions. */
+function Versions({ ring }: { readonly ring: RingStatus }) {
+  const known = ring.shares.filter(({ version }) => version !== undefined)
+  const versions = [...Map.groupBy(known, ({ version }) => version as number)]
+  return (
+    <>
+      {versions
+        .toSorted(([one], [other]) => one - other)
+        .map(([version, hosts]) => {
+          const marked = hosts.reduce((sum, { markedSlots = 0 }) => sum + markedSlots, 0)
+          const [runs, owns] = hosts.length === 1 ? ['runs', 'owns'] : ['run', 'own']
+          return (
+            <p key={version}>
+              <Ids ids={hosts.map(({ id }) => id)} /> {runs} version {version}
+              {marked > 0 && `, and ${owns} ${marked} marked ${marked === 1 ? 'slot' : 'slots'}`}.
+            </p>
+          )
+        })}
+    </>
+  )
+}
+
 function SlowHandlerNote({
   ring: { slowHandlerMs, hasAbortedRuns },
 }: {
@@ -133,17 +155,7 @@ export function Rings({ status: { members, rings, troubles } }: { readonly statu
                   </p>
                 ),
             )}
-            {ring.shares.map(
-              ({ id, version, markedSlots = 0 }) =>
-                version !== undefined && (
-                  <p key={id}>
-                    <Id id={id} /> runs version {version}
-                    {markedSlots > 0 &&
-                      `, and owns ${markedSlots} marked ${markedSlots === 1 ? 'slot' : 'slots'}`}
-                    .
-                  </p>
-                ),
-            )}
+            <Versions ring={ring} />
             <SlowHandlerNote ring={ring} />
             {ring.withoutBalance && (
               <p>

@@ -3,7 +3,7 @@ import { isLive, read, type RingStatus, type Status } from './data.ts'
 import { usePolling } from './polling.ts'
 
 /** The size of `/cluster` grows with the square of the members, so a larger cluster is not queried. */
-const MAX_QUERIED_MEMBERS = 50
+export const MAX_QUERIED_MEMBERS = 50
 const POLL_MS = 3_000
 /** The response waits for a hung member until the request to that member has timed out. */
 const TIMEOUT_MS = 15_000

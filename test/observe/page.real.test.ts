@@ -197,6 +197,38 @@ t.test('the page handles many members with long ids, and unowned slots', { skip 
   t.same(page.errors, [])
 })
 
+t.test('the page of a fleet names a lost zone, and groups the versions', { skip }, async (t) => {
+  const { url } = await startAgent(t, 'm0', ['--observe', '127.0.0.1:0'])
+  const page = await openPage(t, 'about:blank')
+  await page.route('**/status', async (route) => {
+    const status = (await (await route.fetch()).json()) as ClusterStatus
+    const members = Array.from({ length: 100 }, (_, i) => {
+      const state = i % 3 === 1 ? 'faulty' : 'alive'
+      return { ...status.members[0], id: `m${i}`, zone: `zone-${i % 3}`, degraded: false, state }
+    })
+    const shares = members
+      .filter(({ state }) => state === 'alive')
+      .map(({ id }, i) => ({
+        id,
+        owned: 1,
+        due: 1,
+        version: i < 60 ? 1 : 2,
+        markedSlots: +(i > 60),
+      }))
+    const ring = { name: 'feeds', mode: 'available', slots: 67, voters: [], shares, runningKeys: 5 }
+    await route.fulfill({ json: { ...status, members, rings: [ring] } })
+  })
+  await page.goto(url)
+  await page.getByText('Needs attention 33 of 33 in zone-1').waitFor()
+  await page.getByText("With more than 50 members, only this member's keys are shown.").waitFor()
+  t.same(await page.getByText(/runs? version/).allTextContents(), [
+    'm0, m2, m3 and 57 more run version 1.',
+    'm90, m92, m93 and 4 more run version 2, and own 6 marked slots.',
+  ])
+  await fits(t, page)
+  t.same(page.errors, [])
+})
+
 t.test(
   'the status page shows the figures of entities, and a name stays text',
   { skip },
