@@ -1,5 +1,5 @@
 import t from 'tap'
-import { createAcquire } from '../../../../lib/base/lease-batches.js'
+import { batchFunctionOf, createAcquire } from '../../../../lib/base/lease-batches.js'
 import { LeaseClient } from '../../../../lib/cluster/rings/driver/lease-client.js'
 import { systemRuntime } from '../../../../lib/runtime/index.js'
 import { simulate } from '../../../../sim/index.js'
@@ -138,5 +138,19 @@ t.test('a copy of a store still receives batches', (t) =>
   withClient({ wrap: (store) => ({ ...store }) }, async ({ renew, batches }) => {
     await renew([1], [2], [3])
     t.equal(batches.length, 1)
+  }),
+)
+
+t.test('the simulated store decides batches, as the real stores do', (t) =>
+  simulate({ nodes: 1 }, async (world) => {
+    const { acquire } = world.node(0).store.leases
+    const request = { ring: 'gyre/jobs', ttlMs: 3_000 }
+    await acquire({ ...request, holder: 'b/1', giver: '', token: 5n, slots: [1, 2] })
+    const terms = [
+      { giver: '', token: 6n, slots: [1, 3] },
+      { giver: 'b/1', token: 7n, slots: [2] },
+    ]
+    const grant = await batchFunctionOf(acquire)({ ...request, holder: 'a/1', terms })
+    t.strictSame(grant, { slots: [3, 2], seen: 5n })
   }),
 )
