@@ -155,16 +155,20 @@ t.test(
 )
 
 for (const library of ['postgres', 'postgres-3'] as const) {
-  t.test(`${library} leaves a demoted primary after SET ROLE`, options, async (t) => {
-    const { primary, standby, port, moveAddress } = await startPair(t)
-    const loads = await startLoads(t, library, port)
-    await primary.down()
-    standby.promote()
-    writeFileSync(join(primary.dir, 'data', 'standby.signal'), '')
-    await primary.up()
-    // Every connection of the pool has time to reach the read-only server.
-    await sleep(8_000)
-    moveAddress()
-    await checkResumed(t, loads, 'the switchover')
-  })
+  t.test(
+    `${library} leaves a demoted primary after SET ROLE`,
+    { ...options, skip: noPostgres },
+    async (t) => {
+      const { primary, standby, port, moveAddress } = await startPair(t)
+      const loads = await startLoads(t, library, port)
+      await primary.down()
+      standby.promote()
+      writeFileSync(join(primary.dir, 'data', 'standby.signal'), '')
+      await primary.up()
+      // Every connection of the pool has time to reach the read-only server.
+      await sleep(8_000)
+      moveAddress()
+      await checkResumed(t, loads, 'the switchover')
+    },
+  )
 }
