@@ -1,19 +1,8 @@
-import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import '../../support/children.js'
+import { sweep } from './sweep-process.js'
 
 // The short forms of `npm run test:soak -- planned-changes single-faults`.
-
-/** Resolves with the exit code and the output of a sweep. */
-function sweep(...args: string[]): Promise<{ code: unknown; output: string }> {
-  return new Promise((resolve) => {
-    const command = ['test/system/service-sweeps/main.js', ...args]
-    execFile(process.execPath, command, (error, stdout, stderr) => {
-      resolve({ code: error?.code ?? error?.signal ?? 0, output: stdout + stderr })
-    })
-  })
-}
 
 t.test('planned changes fail no request and lose no state of a busy service', async (t) => {
   const { code, output } = await sweep('changes', '1..80', '--min-count', '3')
