@@ -75,7 +75,9 @@ export async function runTrial(settings) {
     const rollout = await fleet.measure((deadline) => fleet.rollOut(deadline))
     // A slot that is still in transit has not lost its state.
     const after = [...(await fleet.origins())].filter(([slot]) => before.has(slot))
-    rollout.lostStates = after.filter(([slot, origin]) => before.get(slot) !== origin).length
+    // Before a cold start has settled, a slot can have several states.
+    if (coldStart.seconds !== undefined)
+      rollout.lostStates = after.filter(([slot, origin]) => before.get(slot) !== origin).length
     return { bufferKib: fleet.bufferKib, coldStart, rollout }
   } finally {
     await fleet.kill()
