@@ -3,7 +3,13 @@ import type { Member } from '../members/member.js'
 import type { MemberRoster } from '../members/member-roster.js'
 import type { OutlierEvidence } from '../members/outlier-report.js'
 import type { Messenger } from '../messages/messenger.js'
-import { type Crash, CrashHistory, MAX_LIFETIME_MS, canReplace } from './crash-history.js'
+import {
+  type Crash,
+  CrashHistory,
+  MAX_LIFETIME_MS,
+  canReplace,
+  mayShareFailure,
+} from './crash-history.js'
 
 /** The internal topic on which a new process asks whether it continues a crash loop. */
 const CRASHES_TOPIC = 'crashes'
@@ -124,7 +130,7 @@ export class CrashProbation {
   private warnOnce(loop: readonly Crash[]): void {
     const { isEnabled, notifier } = this.deps
     // With the option, only the third process can be on probation.
-    if (loop.length < (isEnabled ? 3 : 2)) return
+    if (loop.length < (isEnabled ? 3 : 2) || mayShareFailure(loop)) return
     const { id, wasOnProbation } = loop[loop.length - 1]
     if (wasOnProbation) return
     const isLogged = loop.some((crash) => this.logged.has(crash))

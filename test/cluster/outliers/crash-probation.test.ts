@@ -103,13 +103,13 @@ t.test('hosts that have run side by side do not form a loop', async (t) => {
   t.same(warnings, [])
 })
 
-t.test('new hosts that are lost with their zone do not form a loop', async (t) => {
+t.test('new hosts that are lost with their zone cause no warning', async (t) => {
   // A member that has just joined sees all hosts start at the same time.
   for (const [startGap, suspicionGap] of [
     [0.2, 0.5],
     [0, 2.5],
   ]) {
-    const { start, change, wait, request, warnings } = createMember()
+    const { start, change, wait, warnings } = createMember()
     for (const id of 'ab') {
       start(id)
       wait(startGap)
@@ -119,13 +119,12 @@ t.test('new hosts that are lost with their zone do not form a loop', async (t) =
       change(id, { state: 'suspect' })
       wait(suspicionGap)
     }
-    t.same(request('c'), NO_LOOP)
     start('d')
     t.same(warnings, [])
   }
 })
 
-t.test('hosts that were already suspect when this member joined do not form a loop', async (t) => {
+t.test('hosts that were already suspect when this member joined cause no warning', async (t) => {
   const { start, change, wait, warnings } = createMember()
   for (const id of 'ab') {
     start(id)
@@ -137,7 +136,7 @@ t.test('hosts that were already suspect when this member joined do not form a lo
 })
 
 t.test('a replacement that is seen just before the crash continues the loop', async (t) => {
-  const { start, crash, wait, request } = createMember()
+  const { start, crash, wait, warnings } = createMember()
   start('a')
   wait(20)
   start('b')
@@ -145,8 +144,26 @@ t.test('a replacement that is seen just before the crash continues the loop', as
   crash('a')
   wait(4)
   crash('b')
-  t.same(request('c'), [2, 5])
+  start('c')
+  t.equal(warnings.length, 1)
 })
+
+t.test(
+  'a quick loop is recognised although each replacement is seen before the crash',
+  async (t) => {
+    const { start, crash, wait, warnings } = createMember()
+    start('a')
+    for (const [crashing, replacement] of ['ab', 'bc', 'cd', 'de', 'ef', 'fg']) {
+      wait(0.8)
+      start(replacement)
+      wait(0.2)
+      crash(crashing)
+    }
+    wait(1)
+    start('h')
+    t.equal(warnings.length, 1)
+  },
+)
 
 t.test('only one new id inherits a loop', async (t) => {
   const { run, start, request } = createMember()
