@@ -3,12 +3,16 @@
  * loop miss a few ticks without being treated as stalled.
  */
 const TICKS_PER_STALL_LIMIT = 4
+/** A few blocks of this share of the stall limit can already prevent the renewal of a lease. */
+const BLOCK_SHARE = 1 / 3
 
 /**
  * Detects that the process was paused, by measuring the time between consecutive inputs to the
  * protocol (messages and timer ticks).
  */
 export class StallDetector {
+  /** The end of the latest block of the event loop, which may have been too short to be a stall. */
+  blockedAt: number = -Infinity
   private readonly limitMs: number
   private lastInputAt: number
 
@@ -37,6 +41,7 @@ export class StallDetector {
   /** Records an input. Returns true if the process had stalled before this input. */
   recordInput(now: number): boolean {
     const isStalled = this.isStalled(now)
+    if (now - this.lastInputAt > BLOCK_SHARE * this.limitMs) this.blockedAt = now
     this.lastInputAt = now
     return isStalled
   }

@@ -7,14 +7,14 @@ import { withSlowRing } from '../slow-ring.js'
 const HANDLER_MS = 8_000
 
 /** Returns a service whose route "build" counts its runs by their body, and the counts. */
-function service(handle) {
+function service(handle, options = {}) {
   const runs = {}
   const setUp = (ring, cluster) => {
     const route = ring.route('build')
     route.handle((request) => {
       runs[request.body] = (runs[request.body] ?? 0) + 1
       return handle(request, Number(cluster.id.at(-1)))
-    })
+    }, options)
     return route
   }
   return { runs, setUp }
@@ -48,20 +48,44 @@ for (const mode of ['available', 'majority']) {
       })
     })
   }
+}
 
-  t.test(`a handler that blocks its own caller runs once in ${mode} mode`, (t) => {
+for (const [mode, blockMs] of [
+  ['available', 6_000],
+  ['majority', 6_000],
+  ['lease', 1_950],
+]) {
+  t.test(`a handler that blocks for ${blockMs} ms runs once in ${mode} mode`, (t) => {
     let stall
     const { runs, setUp } = service(async ({ signal }, index) => {
       stall(index)
-      await query(100)
-      await query(100)
+      await query(1)
+      await query(200)
       signal.throwIfAborted()
     })
     return withSlowRing({ nodes: 3, mode, setUp }, async ({ world, parts, keyOf }) => {
-      stall = (index) => world.at(world.now, () => world.stall(index, 6_000))
+      stall = (index) => world.at(world.now, () => world.stall(index, blockMs))
       const options = { idempotent: true, timeoutMs: 60_000 }
-      await outcomeOf(world.node(0).run(() => parts[0].forward(keyOf(0), 'blocks', options)))
-      t.same(runs, { blocks: 1 })
+      const sent = world.node(0).run(() => parts[0].forward(keyOf(0), 'blocks', options))
+      t.same([await outcomeOf(sent), runs], ['HANDLER_FAILED', { blocks: 1 }])
     })
   })
 }
+
+t.test('an interrupted request of an exclusive route does not overwrite later requests', (t) => {
+  const writes = []
+  const write = async ({ body, signal }) => {
+    await query(body === 1 ? 5_000 : 10)
+    signal.throwIfAborted()
+    writes.push(body)
+  }
+  const { setUp } = service(write, { exclusive: true, idempotent: true })
+  return withSlowRing({ nodes: 3, mode: 'majority', setUp }, async ({ world, parts, keyOf }) => {
+    const send = (body) => outcomeOf(world.node(1).run(() => parts[1].forward(keyOf(0), body)))
+    const outcomes = Promise.all([1, 2, 3].map(send))
+    await world.sleep(100)
+    await world.sleep(2_200).then(world.partition([[0], [1, 2]]))
+    t.same(await outcomes, ['HANDLER_FAILED', 'ok', 'ok'])
+    t.same(writes, [2, 3])
+  })
+})
