@@ -4,6 +4,18 @@ import { Ledger } from './ledger.js'
 /** Longer than any plan needs, so that reaching this time means that something hangs. */
 const PATIENCE_MS = 900_000
 const POLL_MS = 100
+/** The codes that report lost state, an aborted handler, or an unreachable member or store. */
+const CONSEQUENCES = [
+  'STATE_LOST',
+  'HANDLER_FAILED',
+  'VOTERS_LOST',
+  'LEASES_DOWN',
+  'NO_STREAMS',
+  'NO_DATAGRAMS',
+  'NOT_REACHED',
+  'SEED_UNREACHED',
+  'MEMBER_SILENT',
+]
 
 /** The load and the failures of one simulation. A subclass adds the `members`, their `parts` and `settle`. */
 export class Run {
@@ -53,6 +65,12 @@ export class Run {
     const { failures } = this.result
     this.log('FAILURE', kind, detail)
     if (!failures.has(kind)) failures.set(kind, `at ${Math.round(this.world.now)} ms: ${detail}`)
+  }
+
+  /** Handles a `fault` event of a plan in which a member fails. Only the consequences of that failure may be reported. */
+  expectFailure = (member, { code, message }) => {
+    if (CONSEQUENCES.includes(code)) this.log(member, code, message)
+    else this.fail(`fault ${code}`, `${member}: ${message}`)
   }
 
   /** Waits for a condition, and records a failure if the condition stays false. */

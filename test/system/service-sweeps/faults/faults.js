@@ -14,6 +14,9 @@ const stopWith = (method, options) => (run, victim) => {
   return () => victim.join(options)
 }
 
+/** The faults that end the victim's process. */
+export const ENDING_FAULTS = ['killed', 'rebooted', 'replaced']
+
 export const FAULTS = {
   offline: (run, victim, healthy) => cutBothWays(run, [victim.index], indexesOf(healthy)),
   'receives nothing': ({ world }, victim, healthy) => world.cut(indexesOf(healthy), [victim.index]),

@@ -26,12 +26,6 @@ export const RETRIES = {
   timeoutMs: 30_000,
 }
 
-/** A partitioned pod can still reach the lease store, so no other pod can serve its slots. */
-export const KEPT_LEASES = {
-  quote: 'In `lease` mode, partitioned members keep their slots while they reach the lease store',
-  appliesTo: ({ fault }, { mode }) => fault === 'partition' && mode === 'lease',
-}
-
 /** The conditions that the pods meet by construction, with the file that is responsible. */
 export const HABITS = [
   { quote: 'A member waits for its own requests before it leaves', file: 'fleets/pod.js' },

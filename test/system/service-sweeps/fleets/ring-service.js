@@ -1,5 +1,5 @@
 import { range, wait } from '../helpers.js'
-import { KEPT_LEASES, RETRIES } from './conditions.js'
+import { RETRIES } from './conditions.js'
 import { SlotOwners } from './slot-owners.js'
 
 /** A ring with a route, and optionally with a worker and a carried counter for each slot. */
@@ -66,14 +66,13 @@ export function ringService(run, name, options) {
   }
 
   async function send(pod, id) {
-    const { ring, route } = pod.local[name]
+    const { route } = pod.local[name]
     const key = `k${run.dice.below(100_000)}`
     const timeoutMs = idempotent ? RETRIES.timeoutMs : undefined
     try {
       await pod.call(() => route.forward(key, id, { timeoutMs }))
     } catch (error) {
-      const isExposed = run.exposed.has(owners.nameOf(ring.slotOf(key)))
-      if (!pod.hasFailed && !(isExposed && KEPT_LEASES.appliesTo(plan, options))) throw error
+      if (!pod.hasFailed) throw error
     }
   }
 

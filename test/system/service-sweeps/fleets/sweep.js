@@ -42,10 +42,9 @@ async function applyFault(run) {
 
 export async function direct(run) {
   const { plan, parts } = run
-  run.onFault = (pod, { code, message }) => {
-    // After a fault, the pods rightly report the absent members and the loss of their state.
-    if (run.isJudged && plan.fault === undefined) run.fail(`fault ${code}`, `${pod}: ${message}`)
-    else run.log(pod, code, message)
+  run.onFault = (pod, fault) => {
+    if (!run.isJudged || plan.fault !== undefined) run.expectFailure(pod, fault)
+    else run.fail(`fault ${fault.code}`, `${pod}: ${fault.message}`)
   }
   run.onWarning = (pod, event, message) => {
     // No plan has a crash loop.
