@@ -13,7 +13,7 @@ import { DEFAULT_SWARM, DURATION_MS, type SimulateOptions } from './simulate-opt
 import type { Gap } from './usage-warnings.js'
 
 /** A fault that is planned for longer than a day is meant to last until all faults end. */
-const ENDLESS_MS = 86_400_000
+export const ENDLESS_MS = 86_400_000
 /** A fault with `untilSettled` lasts this long, because only a scenario can tell when views settle. */
 export const SETTLED_MS = 30_000
 
@@ -104,7 +104,7 @@ function isValid({ unit }: Argument, value: number | string): boolean {
 }
 
 function* swarmGaps({ swarm, program, durationMs = DURATION_MS }: SimulateOptions): Generator<Gap> {
-  if (swarm === undefined) return
+  if (swarm === undefined || swarm.faults === 0) return
   // The service mix fits its default period into the duration.
   const isService = swarm.mix === 'service'
   const { fromMs = 0, untilMs = isService ? 0 : DEFAULT_SWARM.untilMs, forMs } = swarm

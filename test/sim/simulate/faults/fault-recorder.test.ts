@@ -61,3 +61,10 @@ t.test('the default limit leaves time after hours of faults', async (t) => {
   await t.resolves(simulate({ nodes: 1, durationMs, faults }, main))
   await t.rejects(simulate({ nodes: 1, durationMs, faults, limitMs: durationMs }, main), /limitMs/)
 })
+
+t.test('a stuck test with an endless duration still fails after an hour', async (t) => {
+  for (const durationMs of [1e9, Infinity]) {
+    const stuck = (world) => world.sleep(4_000_000)
+    await t.rejects(simulate({ nodes: 1, durationMs }, stuck), /still waiting at 3600000 ms/)
+  }
+})
