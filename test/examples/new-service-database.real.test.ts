@@ -136,6 +136,11 @@ t.test('a process waits until it can write, and then stays ready', options, asyn
   const next = await start(t, { STORE: database.urlOf('secret') })
   t.equal((await next.get('/visits/ada')).text, '2\n', 'existing tables need no such permission')
 
+  await database.sql('revoke all on gyre_seeds from app')
+  const blind = await start(t, { STORE: database.urlOf('secret') })
+  await until(() => /cannot use the database: .*gyre_seeds/.test(blind.output()))
+  t.notOk(await blind.isReady(), 'a process that cannot register among the seeds waits too')
+
   await database.down()
   await until(() => /cannot reach the database/.test(service.output()))
   t.ok(await service.isReady())
