@@ -71,7 +71,7 @@ gyre is also slower after its first idle period, which is the worse end of its r
     benchmark: 'delayed-writes',
     peers: ['redlock'],
     note: `Loopback hides round trips. An entity write needs at most two, to the owner and to its backup. Redlock needs four, and \`WATCH\` with \`MULTI\` needs two. A Lua script needs one, which is the floor,
-but its logic must run inside Redis. The Redis server has no encryption, persistence or replica. All processes and the relay that delays the packets share two cores, so CPU time limits the rows with 63 callers.`,
+but its logic must run inside Redis. The Redis server has no encryption, persistence or replica. All processes and the relay that delays the packets share two cores, so CPU time also limits the rows with 63 callers.`,
   },
   {
     heading: 'What does a job cost with equal safety?',

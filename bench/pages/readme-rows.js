@@ -50,14 +50,15 @@ function requestRow(run) {
   )
 }
 
-/** Adds the figures for the longest network delay, if that has been measured on the same machine. */
+/** Adds the figures with a network delay, if they have been measured on the same machine. */
 function writeRow(run, runs) {
   const { current, redlock } = run.entities.steady
   const delayed = runs.findLast((one) => one['delayed-writes'] && setUpOf(one) === setUpOf(run))
-  const links = delayed?.['delayed-writes'].slice(-1) ?? []
-  const networks = links.map((link) => `: on loopback; with ${formatRoundTrip(link)} round trips`)
+  const links = delayed?.['delayed-writes'] ?? []
+  const roundTrips = links.map(formatRoundTrip).join('; ')
+  const networks = delayed ? `: on loopback; with round trips of ${roundTrips}` : ''
   return row(
-    `Entity writes per second in the memory store, 3 callers (\`keys\`)${networks.join('')}`,
+    `Entity writes per second in the memory store, 3 callers (\`keys\`)${networks}`,
     [current, ...links.map((link) => link.gyre)],
     [
       `Redis with redlock ${versionOf('redlock', run)}`,
