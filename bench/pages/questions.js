@@ -38,7 +38,8 @@ An embedded member uses more CPU time in its first minute, because V8 runs two f
     benchmark: 'fleet',
     part: 'medium',
     note: `The simulator runs a whole service with \`keys\`, three zones, workers, carried state and requests. In a rollout, a slot moves about twice, because it can go to an old member, or to a new
-member before its final owner has started. The slots of a lost zone restart empty, because carried state has no backup. [Many hosts](limits.md#many-hosts) explains the costs that grow.`,
+member before its final owner has started. The slots of a lost zone restart empty, because carried state has no backup.
+They wait until their owner is declared faulty, and the last of those verdicts varies by seconds with the order of the probes. [Many hosts](limits.md#many-hosts) explains the costs that grow.`,
   },
   {
     heading: 'What changes with 300 members?',
