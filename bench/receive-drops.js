@@ -23,19 +23,21 @@ const POLL_MS = 500
 
 /**
  * `buffers` lists the size of the receive buffer for each trial, in KiB as Linux reports it. The default
- * of Linux is 208, and 0 leaves the size to gyre. `limitSeconds` applies to each phase.
+ * of Linux is 208, and 0 leaves the size to gyre. `limitSeconds` applies to each phase. `stretch` multiplies the
+ * protocols' timings, so that two cores can run all processes. The bursts of a gossip round keep their size.
  *
  * @param {{ members?: number, rings?: number, slots?: number, buffers?: string | number,
- *   limitSeconds?: number }} sizes
+ *   limitSeconds?: number, stretch?: number }} sizes
  */
 export async function benchReceiveDrops(sizes = {}) {
-  const { members = 50, rings = 3, slots = 1_024, buffers = '208,8192', limitSeconds = 90 } = sizes
+  const { members = 50, rings = 3, slots = 256, buffers = '208,8192' } = sizes
+  const { limitSeconds = 180, stretch = 4 } = sizes
   const trials = []
   for (const bufferKib of String(buffers).split(',').map(Number)) {
-    const settings = { members, rings, slots, bufferKib, limitSeconds }
+    const settings = { members, rings, slots, bufferKib, limitSeconds, stretch }
     trials.push(await runInNamespace(import.meta.url, 'runTrial', settings))
   }
-  return { members, rings, slots, trials }
+  return { members, rings, slots, stretch, trials }
 }
 
 export function describeReceiveDrops({ members, rings, trials }) {
@@ -149,7 +151,8 @@ class Fleet {
   }
 
   coldStart() {
-    for (const member of this.#processes.slice(0, this.#settings.members)) this.#join(member)
+    const { members: minMembers } = this.#settings
+    for (const member of this.#processes.slice(0, minMembers)) this.#join(member, minMembers)
   }
 
   /**
@@ -189,14 +192,18 @@ class Fleet {
     return this.#processes.filter(({ state }) => states.includes(state))
   }
 
-  #join(member) {
+  #join(member, minMembers = 2) {
     const { id, endpoint: bind, zone, child } = member
     member.state = 'joining'
-    setTimeout(() => {
-      const peers = [...this.#in('ready'), ...this.#in('joining')].slice(0, SEEDS)
-      const options = { id, bind, zone, keys: this.#keys, seeds: peers.map((one) => one.endpoint) }
-      if (child.connected) child.send({ action: 'join', options, ...this.#settings })
-    }, Math.random() * START_MS)
+    setTimeout(
+      () => {
+        const peers = [...this.#in('ready'), ...this.#in('joining')].slice(0, SEEDS)
+        const seeds = peers.map((one) => one.endpoint)
+        const options = { id, bind, zone, keys: this.#keys, seeds, minMembers }
+        if (child.connected) child.send({ action: 'join', options, ...this.#settings })
+      },
+      Math.random() * START_MS * this.#settings.stretch,
+    )
   }
 
   #receive(member, { accused, report, ...fields }) {
@@ -245,8 +252,12 @@ async function runMember() {
   let cluster
   let moves = 0
 
-  function openRing(name, slots) {
-    const ring = cluster.ring(name, { slots })
+  function openRing(name, slots, stretch) {
+    const ring = cluster.ring(name, {
+      slots,
+      stopAfterMs: 2_000 * stretch,
+      drainMs: 10_000 * stretch,
+    })
     ring.on('acquire', () => void moves++)
     ring.carry({
       release: ({ slot }) => Buffer.from(origins.get(`${name} ${slot}`)),
@@ -259,15 +270,21 @@ async function runMember() {
 
   let rings = []
   const actions = {
-    async join({ options, bufferKib, rings: length, slots }) {
+    async join({ options, bufferKib, rings: length, slots, stretch }) {
       const delays = monitorEventLoopDelay({ resolution: 50 })
       delays.enable()
       resizeBuffer(bufferKib)
-      cluster = await joinCluster({ ...options, logger: { info() {}, warn() {}, error() {} } })
+      const protocol = {
+        gossipIntervalMs: 100 * stretch,
+        periodMs: 500 * stretch,
+        probeTimeoutMs: 150 * stretch,
+      }
+      const logger = { info() {}, warn() {}, error() {} }
+      cluster = await joinCluster({ ...options, protocol, leaveMs: 25_000 * stretch, logger })
       cluster.on('member', ({ id, state }) => {
         if (state === 'suspect' || state === 'faulty') process.send({ accused: { id, state } })
       })
-      rings = Array.from({ length }, (_, at) => openRing(`ring-${at}`, slots))
+      rings = Array.from({ length }, (_, at) => openRing(`ring-${at}`, slots, stretch))
       for (let isReady = false; ; await sleep(POLL_MS)) {
         isReady ||= cluster.readiness().ready
         const owned = rings.reduce((sum, ring) => sum + ring.owned.length, 0)
