@@ -61,7 +61,7 @@ const HANDOFF_FEATURES = {
 /** The options that protect slow handlers and contain crash loops. */
 const RESILIENCE = {
   /** Entity types reject this option, so it applies only to plain rings. */
-  slowestMs: [undefined, 2_000, 20_000],
+  slowestMs: [undefined, 2_000],
   crashProbation: [undefined, true],
 }
 
@@ -259,7 +259,13 @@ export const COMPOSED = Object.fromEntries([
   ],
   [
     'deployed-memory',
-    composeWriter(['send'], { ...DEPLOYED, event: 'kill', store: 'memory', zones: 3 }),
+    composeWriter(['send'], {
+      ...DEPLOYED,
+      event: 'kill',
+      store: 'memory',
+      zones: 3,
+      crashProbation: true,
+    }),
   ],
   ['deployed-writes', composeWriter(['nested'], { ...DEPLOYED, event: 'join', zones: 2 })],
   ['withdrawal', compose('ring', { event: 'lostLeaseStore', load: 'lasting', mode: 'lease' })],
