@@ -1,8 +1,7 @@
-import { join } from 'node:path'
+import { resolve } from 'node:path'
 import { simulate } from 'gyre/sim'
 import t from 'tap'
 import { documentsIn } from '../deploy/platforms/files.js'
-import { compileService } from '../deploy/platforms/new-service.js'
 import { rounds } from '../support/rounds.js'
 
 // Runs the entity template with the variables of its manifest, in pods that share machines. The
@@ -11,8 +10,7 @@ import { rounds } from '../support/rounds.js'
 const USERS = 100
 const CLUSTER_KEY = Buffer.alloc(32, 1).toString('base64')
 const ZONE_LABEL = "metadata.labels['topology.kubernetes.io/zone']"
-const dir = t.testdir()
-compileService(dir)
+const MAIN = resolve('examples/new-service/src/main.ts')
 
 const manifest = documentsIn('examples/new-service/kubernetes.yaml')
 const [{ env: VARIABLES }] = manifest.find(({ kind }) => kind === 'StatefulSet').spec.template.spec
@@ -38,7 +36,7 @@ function pods(variables, placeOf) {
         value?.replaceAll(/\$\((\w+)\)/g, (_, other) => env[other]) ??
         fields[valueFrom.fieldRef.fieldPath]
     }
-    node.exec(join(dir, 'main.js'), { env })
+    node.exec(MAIN, { env })
   }
 }
 
