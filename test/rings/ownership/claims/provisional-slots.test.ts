@@ -12,9 +12,9 @@ const FAULTY = { state: 'faulty' }
  * Creates the oldest member, `a`, in a settled ring in which `b` owns every slot. Only `a` and `b`
  * have a weight, so `a` is the successor. A gossip interval is 10 ms, and the grace period is 100 ms.
  */
-function settledMember(ids) {
+function settledMember(ids, { ageMs = 4_000, since = 0 } = {}) {
   const members = new Map(
-    ids.map((id, at) => [id, enrolled(id, { since: at, weight: at < 2 ? 1 : 0 })]),
+    ids.map((id, at) => [id, enrolled(id, { since: at || since, weight: at < 2 ? 1 : 0 })]),
   )
   const sent = []
   const drained = []
@@ -34,6 +34,7 @@ function settledMember(ids) {
     drained,
     owned: () => protocol.heldSlots.size,
     receive: (from, message) => protocol.receive(now, from, message),
+    prepared: (from, move) => protocol.prepared(now, from, move),
     wait(ms) {
       for (const end = now + ms; now < end;) protocol.tick((now += 10))
     },
@@ -61,7 +62,7 @@ function settledMember(ids) {
     parts: protocol.claims.digest(),
     voters: 0,
   })
-  member.wait(4_000)
+  member.wait(ageMs)
   return member
 }
 
@@ -203,3 +204,22 @@ t.test(
     }
   },
 )
+
+t.test('a takeover is yielded to a newer process if the former owner has returned', async (t) => {
+  const a = afterTakeover(t, ['a', 'b'])
+  a.change('z', { state: 'alive', since: 100 })
+  a.change('b', { state: 'alive' })
+  a.claim('z')
+  t.equal(a.owned(), 0)
+})
+
+t.test('a newcomer defends the slots that it has received by handoff', async (t) => {
+  const a = settledMember(['a', 'b', 'c'], { ageMs: 100, since: 100 })
+  const handoff = { move: 1, slots: SLOTS, term: 1n << 30n }
+  a.receive('b', { kind: 'prepare', ...handoff })
+  a.prepared('b', 1)
+  a.receive('b', { kind: 'flip', ...handoff, prepared: 1, remainingMs: Infinity, giver: 'b/1' })
+  t.equal(a.owned(), 16)
+  a.claim('c')
+  t.equal(a.owned(), 16)
+})
