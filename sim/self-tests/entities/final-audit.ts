@@ -16,6 +16,8 @@ const PATIENCE_MS = 10_000
 const POLL_MS = 500
 /** The longest documented delay of a message after two counted attempts have not finished. */
 const SECOND_CRASH_DELAY_MS = 150_000
+/** The documented time for which an owner that most hosts do not answer waits before it restarts a task. */
+const ISOLATED_OWNER_WAIT_MS = 120_000
 
 /** The time in which the members connect to a new process, and in which they confirm its exit. */
 const WATCH_MS = 1_500
@@ -144,6 +146,9 @@ export class FinalAudit {
       const unsettled = findUnsettled(states, (key) => this.expectationFor(key) !== 'linearizable')
       if (unsettled !== undefined) return unsettled
       const ofTasks = await this.service.tasks.findProblem(journals, table, this.expectationFor)
+      // Many crashes under new ids leave the survivors looking like the minority of a partition.
+      if (ofTasks !== undefined && journals.ring.peers.isIsolated())
+        this.limitMs = Math.max(this.limitMs, RECOVERY_MS + ISOLATED_OWNER_WAIT_MS)
       if (ofTasks !== undefined) return ofTasks
       const isServing = await workload.writeAll(journals)
       forbid(
