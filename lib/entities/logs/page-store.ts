@@ -1,8 +1,9 @@
 import { GyreError } from '../../base/error.js'
+import { parseRecord } from '../records/record-parser.js'
 import { type Page, type StoredLog, isPage } from '../records/stored-logs.js'
 import type { EntityRow, EntityTable } from '../stores/entity-store.js'
 import { pageKey } from '../stores/page-rows.js'
-import { endOfPage } from './log-changes.js'
+import { endOfPage, logNamed } from './log-changes.js'
 
 /** The number of pages that one entity writes, loads or deletes concurrently. */
 export const CONCURRENT_PAGES = 16
@@ -20,6 +21,8 @@ export interface ReadBudget {
 interface PageStoreDeps {
   /** Returns the table of pages. It is first called when a page is needed. */
   readonly table: () => PageTable
+  /** The table of the entities whose records name the pages. */
+  readonly records: Pick<EntityTable, 'load'>
   /** Runs an operation of the store with a time limit. */
   readonly run: <T>(operation: () => Promise<T>) => Promise<T>
   readonly newEtag: () => string
@@ -146,6 +149,13 @@ export class PageStore {
   /** Returns whether the store still holds the row that `write` has stored. */
   holds(key: string, id: string, number: number, etag: string): Promise<boolean> {
     return this.commit(pageKey(key, id, number), etag)
+  }
+
+  /** Returns whether the stored record has trimmed a page or dropped its log, whichever member has written it. */
+  async isReleased(key: string, name: string, id: string, number: number): Promise<boolean> {
+    const row = await this.deps.run(() => this.deps.records.load(key))
+    const log = logNamed(row && parseRecord(row.data).logs, name)
+    return log?.id !== id || number < log.from
   }
 
   async delete(key: string, id: string, number: number): Promise<void> {

@@ -56,6 +56,8 @@ async function isNeeded(host: WorkHost, key: string, sealed: SealedPage): Promis
     const range = { id, from: number, to: number + 1 }
     return { logs: { ...logs, [name]: withRecheck(log, range, host.wallMs()) } }
   }
-  // If the record is out of reach, a superfluous page is better than a missing page.
-  return typeof (await host.request(key, { kind: 'edit', edit })) !== 'string' || isNamed
+  if (typeof (await host.request(key, { kind: 'edit', edit })) === 'string') return isNamed
+  // Another owner may have deleted the page. If the record is out of reach, a superfluous page is better
+  // than a missing page.
+  return !(await host.pages.isReleased(key, name, id, number).catch(() => false))
 }
