@@ -1,5 +1,7 @@
-// Compares the costs of the current build with those of a release. Both builds take turns in many short
-// rounds, so a change in the machine's load affects both, and each ratio is the median of the rounds.
+// Compares the costs of the current build with those of a release. Both builds take turns on one core in many
+// short rounds, so a change in the machine's load affects both, and each ratio is the median of the rounds.
+import { execFileSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
 import { inTurn } from '../entities/runs.js'
 import { AppProcess } from '../entities/service.js'
 import { withServer } from '../postgres/server.js'
@@ -15,6 +17,15 @@ const WARM_UP_ROUNDS = 10
 /** V8 optimises each process differently, so a service that exceeds a limit is measured in further processes. */
 const MAX_ATTEMPTS = 3
 
+/**
+ * Moves a process to the first core that this process may use. Otherwise, each build would stay on a core of its
+ * own, and the speeds of a virtual machine's cores differ for seconds at a time.
+ */
+function moveToFirstCore(pid) {
+  const [, core] = /Cpus_allowed_list:\s*(\d+)/.exec(readFileSync('/proc/self/status', 'utf8'))
+  execFileSync('taskset', ['--all-tasks', '--cpu-list', '--pid', core, String(pid)])
+}
+
 /** The process that runs one service on one build. */
 class Subject {
   #process
@@ -28,6 +39,7 @@ class Subject {
     this.#database = await server?.createDatabase()
     await this.#process.call('open', { ...service, url: this.#database?.url })
     await this.#process.call('run', warmUp)
+    moveToFirstCore(this.#process.child.pid)
   }
 
   /** Runs one round, and returns the costs of each of its operations. */
