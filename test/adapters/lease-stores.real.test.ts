@@ -233,7 +233,7 @@ t.test('a member recovers from PostgreSQL outages', { skip: noPostgres }, async 
     })
     old.hang(true)
     server = standby
-    standby.promote()
+    await standby.promote()
   })
   for (const member of members) await member.leave(t)
 })

@@ -50,7 +50,7 @@ export interface PostgresServer {
    */
   hang(hangs: boolean): void
   /** Promotes a standby to primary. */
-  promote(): void
+  promote(): Promise<unknown>
   /** Stops the server and removes its files. */
   stop(): Promise<void>
 }
@@ -105,7 +105,7 @@ export async function startPostgres(
       const all = [...children.trim().split(' ').map(Number), parent]
       for (const pid of all) process.kill(pid, hangs ? 'SIGSTOP' : 'SIGCONT')
     },
-    promote: () => void execFileSync(`${bin}/pg_ctl`, ['promote', '-D', data], options),
+    promote: () => run(`${bin}/pg_ctl`, ['promote', '-D', data], options),
     async stop() {
       // SIGTERM waits for clients to disconnect, so fall back to a fast shutdown after three
       // seconds.

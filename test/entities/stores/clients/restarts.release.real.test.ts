@@ -110,7 +110,7 @@ t.test('every client of PostgreSQL survives', { skip: noPostgres, timeout }, asy
       )
     }
     await shutDown(primary)
-    standby.promote()
+    await standby.promote()
     await setReadOnly(standby, false)
     // For a second, the address leads to the old primary, which keeps those connections as a standby.
     writeFileSync(join(primary.dir, 'data', 'standby.signal'), '')

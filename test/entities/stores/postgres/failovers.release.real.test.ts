@@ -64,7 +64,7 @@ t.test(
       servers.push(standby)
       await waitForStandby(primary)
       await fail()
-      standby.promote()
+      await standby.promote()
       await meanwhile()
       primary = standby
       await checkResumed(t, loads, event)
@@ -144,7 +144,7 @@ t.test(
     const bouncer = await startBouncer(port, 'app')
     t.teardown(() => bouncer.stop())
     const loads = await startLoads(t, 'pg', bouncer.port)
-    standby.promote()
+    await standby.promote()
     const waiting = "select from pg_stat_activity where wait_event = 'SyncRep'"
     await until(async () => (await sql(primary, waiting)).rowCount >= 10, 60_000)
     // The pool is full. Its statements must time out before the probes start.
@@ -162,7 +162,7 @@ for (const library of ['postgres', 'postgres-3'] as const) {
       const { primary, standby, port, moveAddress } = await startPair(t)
       const loads = await startLoads(t, library, port)
       await primary.down()
-      standby.promote()
+      await standby.promote()
       writeFileSync(join(primary.dir, 'data', 'standby.signal'), '')
       await primary.up()
       // Every connection of the pool has time to reach the read-only server.

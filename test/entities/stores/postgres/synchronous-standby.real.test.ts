@@ -116,7 +116,7 @@ t.test('nothing is exposed that a promotion then loses', { skip: noPostgres }, a
   exposed.length = 0
   await primary.down()
   await standby.up()
-  standby.promote()
+  await standby.promote()
   pool = pools[1]
   t.equal(await retry, 2)
   t.equal(await retried.read(), 2)

@@ -190,7 +190,7 @@ for (const isQuiet of [true, false]) {
       const goBack = async (): Promise<void> => {
         await primary.down()
         await standby.up()
-        standby.promote()
+        await standby.promote()
         current = standby
       }
       await check(t, { ...database, backUp, goBack }, isQuiet)
