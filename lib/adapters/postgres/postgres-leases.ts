@@ -62,12 +62,13 @@ export function postgresLeases(options: Omit<PostgresPoolLeasesOptions, 'pool'>)
   async function acquireBatch({ ring, holder, ttlMs, terms }: LeaseBatch): Promise<BatchGrant> {
     // Sort the slots across all terms so that all members lock rows in the same order, which prevents deadlocks.
     const entries = terms
-      .flatMap(({ slots }, index) => slots.map((slot) => ({ slot, position: index + 1 })))
+      .flatMap(({ slots }, position) => slots.map((slot) => ({ slot, position })))
       .sort((a, b) => a.slot - b.slot)
     const wanted = entries.map(({ slot }) => slot)
     const positions = entries.map(({ position }) => position)
-    const tokens = terms.map(({ token }) => token.toString())
-    const givers = terms.map(({ giver }) => giver)
+    // These lists are sent as JSON, because a user's `query` function may encode only arrays of integers.
+    const tokens = JSON.stringify(terms.map(({ token }) => token.toString()))
+    const givers = JSON.stringify(terms.map(({ giver }) => giver))
     const values = [ring, wanted, holder, tokens, ttlMs, givers, positions]
     const { rows } = await queryCreatingTable(query, schema, acquireRows(table), values)
     const slots = rows.map((row) => Number(row.slot))
@@ -105,11 +106,12 @@ function createTable(table: string): string {
  * - The lease has expired, and the new token is higher.
  *
  * For each slot in `$2`, `$7` contains the position of its token in `$4` and of its giver in `$6`.
+ * Those two parameters have the type `text`, because postgres.js would encode a `jsonb` parameter again.
  */
 function acquireRows(table: string): string {
-  const giver = '($6::text[])[($7::int[])[array_position($2::int[], lease.slot)]]'
+  const giver = '($6::text::jsonb ->> ($7::int[])[array_position($2::int[], lease.slot)])'
   return `insert into ${table} as lease (ring, slot, holder, token, ends)
-    select $1, slot, $3, ($4::text[])[term]::bigint, clock_timestamp() + $5 * interval '1 millisecond'
+    select $1, slot, $3, ($4::text::jsonb ->> term)::bigint, clock_timestamp() + $5 * interval '1 millisecond'
       from unnest($2::int[], $7::int[]) as wanted (slot, term)
     on conflict (ring, slot) do update
       set holder = excluded.holder, token = excluded.token, ends = excluded.ends

@@ -69,6 +69,12 @@ t.test('postgresLeases with a real server', { skip: noPostgres }, async (t) => {
     return checkLeaseBatches(t, postgresLeases({ query }))
   })
 
+  t.test('a query function that can encode only arrays of integers decides a batch', (t) => {
+    const encode = (value: unknown) => (Array.isArray(value) ? `{${value.join()}}` : value)
+    const joining = (text: string, values: unknown[]) => query(text, values.map(encode))
+    return checkLeaseBatches(t, postgresLeases({ query: joining, table: 'joined' }))
+  })
+
   t.test('a batch locks its rows in ascending order, as every release does', async (t) => {
     const leases = postgresLeases({ query, table: 'ordered' })
     const request = { ring: 'c/r', holder: 'a/1', giver: '', token: 5n, ttlMs: 60_000 }
