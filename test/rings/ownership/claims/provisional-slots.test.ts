@@ -213,13 +213,34 @@ t.test('a takeover is yielded to a newer process if the former owner has returne
   t.equal(a.owned(), 0)
 })
 
-t.test('a newcomer defends the slots that it has received by handoff', async (t) => {
+/** Creates a member that opened the ring at the time 100, and has just received every slot from `b`. */
+function newcomer(t) {
   const a = settledMember(['a', 'b', 'c'], { ageMs: 100, since: 100 })
   const handoff = { move: 1, slots: SLOTS, term: 1n << 30n }
   a.receive('b', { kind: 'prepare', ...handoff })
   a.prepared('b', 1)
   a.receive('b', { kind: 'flip', ...handoff, prepared: 1, remainingMs: Infinity, giver: 'b/1' })
   t.equal(a.owned(), 16)
+  return a
+}
+
+t.test('a newcomer defends the slots that it has received by handoff', async (t) => {
+  const a = newcomer(t)
+  a.receive('z', { kind: 'claims', claims: [{ holder: 'z', term: 1n, slots: SLOTS }] })
   a.claim('c')
   t.equal(a.owned(), 16)
+})
+
+t.test('a newcomer yields to an unknown claimant only if the claimant is older', async (t) => {
+  for (const [since, owned] of [
+    [50, 0],
+    [150, 16],
+  ]) {
+    const a = newcomer(t)
+    a.claim('z')
+    t.equal(a.owned(), 16, 'the claim is postponed')
+    a.change('z', { since })
+    a.claim('z')
+    t.equal(a.owned(), owned)
+  }
 })
