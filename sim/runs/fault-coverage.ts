@@ -69,8 +69,11 @@ export function describeCoverage(runs: readonly FaultCoverage[]): string[] {
 
 /** Returns one warning for each reason why the runs may have tested less than their author expects. */
 export function coverageWarnings(runs: readonly CoveredRun[]): string[] {
-  const share = ({ length }: readonly CoveredRun[]): string =>
-    runs.length === 1 ? 'the run' : `${length} of ${runs.length} runs`
+  return [...weakTestWarnings(runs), ...gapWarnings(runs)]
+}
+
+/** Returns the `warnings` of a sweep's JSON. CI jobs require an empty list, so a new kind would fail them. */
+export function weakTestWarnings(runs: readonly CoveredRun[]): string[] {
   const warnings: string[] = []
   const short = runs.filter(({ missedFaults }) => missedFaults !== undefined)
   const failing = runs.filter(({ earlyFailure }) => earlyFailure !== undefined)
@@ -78,7 +81,7 @@ export function coverageWarnings(runs: readonly CoveredRun[]): string[] {
     const [{ seed, virtualMs }] = short
     const which = short.every(({ isUntested }) => isUntested) ? 'first' : 'last'
     warnings.push(
-      `${share(short)} ended before the ${which} planned fault (seed ${seed} at ${virtualMs / 1_000} s); ` +
+      `${share(short, runs)} ended before the ${which} planned fault (seed ${seed} at ${virtualMs / 1_000} s); ` +
         'send requests until world.now reaches durationMs, and then await world.healed()',
     )
   } else if (runs.length > 0 && runs.every(({ isUntested }) => isUntested)) {
@@ -89,17 +92,26 @@ export function coverageWarnings(runs: readonly CoveredRun[]): string[] {
   if (failing.length > 0) {
     const [{ seed, earlyFailure }] = failing
     warnings.push(
-      `in ${share(failing)}, a process failed before any fault (seed ${seed}: ${earlyFailure}); ` +
+      `in ${share(failing, runs)}, a process failed before any fault (seed ${seed}: ${earlyFailure}); ` +
         "check in the log of 'gyre sim run' that the service starts",
     )
   }
+  return warnings
+}
+
+function gapWarnings(runs: readonly CoveredRun[]): string[] {
+  const warnings: string[] = []
   for (const code of new Set(runs.flatMap(({ gaps = [] }) => gaps.map((gap) => gap.code)))) {
     const gapOf = ({ gaps }: CoveredRun): Gap | undefined => gaps?.find((gap) => gap.code === code)
     const alike = runs.filter(gapOf)
     const [first] = alike
-    warnings.push(`${code} in ${share(alike)} (seed ${first.seed}): ${gapOf(first)?.message}`)
+    warnings.push(`${code} in ${share(alike, runs)} (seed ${first.seed}): ${gapOf(first)?.message}`)
   }
   return warnings
+}
+
+function share({ length }: readonly CoveredRun[], runs: readonly CoveredRun[]): string {
+  return runs.length === 1 ? 'the run' : `${length} of ${runs.length} runs`
 }
 
 /** Returns the warnings about a single run. */

@@ -114,7 +114,9 @@ t.test('the summary and the JSON of a sweep list what its runs have omitted', as
     /GYRE_LATE_CONDITION in 2 of 3 runs \(seed 2\): .* after 3000 ms/,
   ]
   t.match([swept.code, ...swept.out.slice(2)], [0, ...warnings])
-  t.match(JSON.parse(readFileSync(result, 'utf8')), { warnings })
+  const json = JSON.parse(readFileSync(result, 'utf8'))
+  t.match(json.runs[1].gaps, [{ code: 'GYRE_FAULT_CUT_OFF' }, { code: 'GYRE_LATE_CONDITION' }])
+  t.same(json.warnings, [], 'a CI job that requires no warnings keeps passing')
   t.match((await call(['merge', result])).out.slice(2), warnings)
   t.match(
     (await call(['run', file, '--set=durationMs=300000'])).out.join('\n'),
