@@ -32,5 +32,5 @@ for (const [name, title] of Object.entries(GUARANTEES)) {
   const { clients, intervalMs, isInMemory, nodes = NODES } = services[name]
   const options = { nodes, program: programOf(services[name]), durationMs: 40_000 }
   const { without = isInMemory ? ['outage'] : [] } = services[name]
-  sweepRecipe(t, title, { clients, intervalMs, options }, rounds(30, 1), { without })
+  sweepRecipe(t, title, { clients, intervalMs, isInMemory, options }, rounds(30, 1), { without })
 }

@@ -8,6 +8,7 @@ import type { Test } from 'tap'
 import { servePglite } from '../../../examples/simulated-postgres/serve-pglite.js'
 import { project } from '../../package/consumers/project.js'
 import { assertUnique, NODES, runWorkload } from '../../sim/services/service-run.js'
+import { watchRepairWindow } from './repair-window.js'
 
 // Runs code from the manual or from examples/ as simulated processes, and judges it by its guarantee.
 // CI runs the written plans, and the soak also runs the sweeps. To run other seeds:
@@ -32,6 +33,8 @@ export interface Recipe {
   readonly env?: Readonly<Record<string, string>>
   /** Whether the service gets an empty database, which DATABASE_URL and the PG variables name. */
   readonly needsPostgres?: boolean
+  /** Whether the memory store has the only copies of the service's data. */
+  readonly isInMemory?: boolean
   /** The time between two operations. */
   readonly intervalMs?: number
   readonly options?: Partial<SimulateOptions>
@@ -42,6 +45,8 @@ export const DATABASE_URL = 'postgres://app@db.test/app'
 const POSTGRES_ENV = { DATABASE_URL, PGHOST: 'db.test', PGUSER: 'app' }
 /** A run in which fewer operations succeed has tested too little. */
 const MIN_SUCCESS_SHARE = 0.1
+/** A further seed replaces each run that fails after an exit which the memory store cannot survive. */
+const MAX_EXCUSED_RUNS = 2
 const MEMBER = readFileSync(new URL('member.js', import.meta.url), 'utf8')
 
 let database: Promise<PGlite> | undefined
@@ -56,7 +61,7 @@ export function prepareRecipe(t: Test, recipe: Recipe) {
   const env = { ...(needsPostgres && POSTGRES_ENV), ...recipe.env }
   const defaults = { nodes: NODES, seed: 1, durationMs: 60_000, limitMs: 600_000 }
 
-  return async (plan: Partial<SimulateOptions> = {}) => {
+  return async (plan: Partial<SimulateOptions> = {}, watch?: (world: SimulatedWorld) => void) => {
     const db = needsPostgres && (await (database ??= PGlite.create()))
     const options = { ...defaults, ...recipe.options, ...plan }
     function program(node: SimulatedNode) {
@@ -64,6 +69,7 @@ export function prepareRecipe(t: Test, recipe: Recipe) {
       node.exec(resolve(folder, file), { args, env })
     }
     return simulate({ program, ...options }, async (world) => {
+      watch?.(world)
       if (db) servePglite(db).listen(5432, 'db.test')
       const pool = new pg.Pool({ connectionString: DATABASE_URL }).on('error', () => {})
       const sql: Sql = async (text, values) => (await pool.query(text, values)).rows
@@ -90,12 +96,24 @@ export function sweepRecipe(
   if (last < first) return
   void parent.test(`under random faults, ${title}`, async (t) => {
     const run = prepareRecipe(t, recipe)
-    for (let seed = first; seed <= last; seed++) {
-      await run({ seed, swarm: { mix: 'service', glitches: true, ...swarm } }).then(
-        (work) =>
-          t.pass(`seed ${seed}: ${work.successes} of ${work.operations} operations succeed`),
-        (error) => t.fail(`seed ${seed}: ${error.message.split('\n')[0]}`, { log: error.message }),
-      )
+    const mix = { mix: 'service', glitches: true, ...swarm } as const
+    let excused = 0
+    for (let seed = first; seed <= last + excused; seed++) {
+      let isExcluded = false
+      function watch(world: SimulatedWorld): void {
+        if (recipe.isInMemory) watchRepairWindow(world, () => (isExcluded = true))
+      }
+      try {
+        const work = await run({ seed, swarm: mix }, watch)
+        t.pass(`seed ${seed}: ${work.successes} of ${work.operations} operations succeed`)
+      } catch (error) {
+        const { message } = error as Error
+        const summary = `seed ${seed}: ${message.split('\n')[0]}`
+        if (isExcluded && excused < MAX_EXCUSED_RUNS) {
+          excused++
+          t.comment(`${summary}, after a second fault before the backups were restored`)
+        } else t.fail(summary, { log: message })
+      }
     }
   })
 }

@@ -156,7 +156,13 @@ const IN_MEMORY = { without: ['outage'] }
 const folder = t.testdir()
 const onSqlite = shop((seed) => join(folder, `${seed}.db`))
 const onPostgres = { ...shop(() => DATABASE_URL), needsPostgres: true }
-sweepRecipe(t, 'the cart of the README loses no item', readme, seeds, IN_MEMORY)
+sweepRecipe(
+  t,
+  'the cart of the README loses no item',
+  { ...readme, isInMemory: true },
+  seeds,
+  IN_MEMORY,
+)
 sweepRecipe(t, 'no invoice repeats, and only the latest leader sends reminders', billing, seeds)
 // The soak runs on the newest Node.js, but the release check may run on one without SQLite.
 if (isBuiltin('node:sqlite')) {
@@ -166,7 +172,7 @@ sweepRecipe(t, 'the shop stores each item once in PostgreSQL', onPostgres, seeds
 sweepRecipe(
   t,
   'the shop stores each item once in memory',
-  shop(() => 'memory'),
+  { ...shop(() => 'memory'), isInMemory: true },
   seeds,
   IN_MEMORY,
 )
