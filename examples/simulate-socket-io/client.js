@@ -1,4 +1,4 @@
-// Follows the updates of server.js, and reports its state over HTTP.
+// Follows the updates of service.js, and reports its state over HTTP.
 import { createServer } from 'node:http'
 import { io } from 'socket.io-client'
 

@@ -5,7 +5,7 @@ import { simulation } from 'gyre/sim'
 const nodes = 4
 const env = { SERVER: 'http://node-0:3000' }
 const program = (node) =>
-  node.exec(new URL(node.index === 0 ? 'server.js' : 'client.js', import.meta.url), { env })
+  node.exec(new URL(node.index === 0 ? 'service.js' : 'client.js', import.meta.url), { env })
 
 // A restart would reset the connections, and the service has no store.
 const restarts = ['kill', 'crash', 'deploy', 'outage']

@@ -39,9 +39,6 @@ const SERVERS: Readonly<Record<string, ServerExample>> = {
   'webhooks/server.js': { path: '/acme/failures', args: webhookArguments },
 }
 
-/** This server does not use gyre, and runs only in the simulator. */
-const SIMULATED_SERVER = 'simulate-socket-io/server.js'
-
 const MALFORMED_TARGETS = ['/%', '/a/%ff/%00?%=%', '//[', 'http://[', '*', `/${'a'.repeat(9_000)}`]
 const HOST = 'HTTP/1.1\r\nhost: x\r\n'
 const UPGRADE = `${HOST}connection: upgrade\r\nupgrade: websocket\r\nsec-websocket-version: 13\r\n`
@@ -131,7 +128,7 @@ t.test('every example with a server is listed', async (t) => {
   const servers = files.filter((file) => file.endsWith('/server.js'))
   t.same(
     servers.filter((file) => !(file in SERVERS)),
-    [SIMULATED_SERVER],
+    [],
   )
 })
 

@@ -14,7 +14,7 @@ t.test('the example is tested with the versions that it names', async (t) => {
 })
 
 t.test('a sweep finds the bug, shrink explains it, and the workaround passes', async (t) => {
-  const files = ['server.js', 'client.js', 'updates.sim.js'].map((name) => [name, read(name)])
+  const files = ['service.js', 'client.js', 'updates.sim.js'].map((name) => [name, read(name)])
   const cwd = project(t, { 'package.json': '{"type":"module"}', ...Object.fromEntries(files) })
   async function gyre(...args) {
     const command = [resolve('dist/lib/cli/main.js'), 'sim', ...args]
@@ -32,7 +32,7 @@ t.test('a sweep finds the bug, shrink explains it, and the workaround passes', a
   t.match(shrunk, failure)
   t.match(shrunk.text, /→ \d faults[^]* (\S+) recovered[^]* \1 recovered[^]* \1 disconnected/)
 
-  appendFileSync(join(cwd, 'server.js'), /```js\n([^`]*)/.exec(README)[1])
+  appendFileSync(join(cwd, 'service.js'), /```js\n([^`]*)/.exec(README)[1])
   t.match(await gyre('replay', shrunk.token), { text: /^ {2}pass$/m })
   t.match(await gyre(...sweep), { code: 0, text: '40 of 40 runs, 0 failed' })
 })
