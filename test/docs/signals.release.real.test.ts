@@ -6,7 +6,7 @@ import t, { type Test } from 'tap'
 import '../support/children.js'
 import { project } from '../package/consumers/project.js'
 import { BLOCKS } from './blocks.js'
-import { joinCluster } from '../../lib/index.js'
+import { joinCluster, type Member } from '../../lib/index.js'
 import { silentSeed } from '../support/silent-seed.js'
 import { until } from '../support/until.js'
 
@@ -77,7 +77,8 @@ for (const [name, argsFor] of Object.entries(PROGRAMS)) {
         t.teardown(() => child.kill('SIGKILL'))
         child.stdout.resume()
         const states: string[] = []
-        const note = ({ state }: { readonly state: string }): void => void states.push(state)
+        // On a busy machine, the observer also reports that it has become degraded itself.
+        const note = ({ state, isSelf }: Member): void => void (isSelf || states.push(state))
         cluster.on('member', note)
         await until(() => states.includes('alive'))
         // Give the process time to install its signal handlers and acquire slots.
