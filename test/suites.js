@@ -41,6 +41,8 @@ export function processOf(file) {
 }
 
 function slowProcessOf(file) {
+  // V8 discards the coverage data of a whole process when a debugger detaches.
+  if (file === 'test/sim/exec/debugger.slow.test.ts') return file
   if (/^test\/entities\/(stores|trouble)\//.test(file)) return 'slow/stores'
   if (file.startsWith('test/sim/self-tests/entities/')) return 'slow/entity-sweeps'
   if (file.startsWith('test/sim/self-tests/exhaustive/')) return 'slow/searches'
