@@ -152,12 +152,15 @@ t.test('the owner keeps its slots while the next owner refuses their term', asyn
 })
 
 t.test("a leaving owner sends each new claim to the slot's heir", async (t) => {
-  const leaving = { ...view, participants: [], successor: (_now, slot) => (slot === 1 ? 'b' : 'c') }
-  const { log, moves, sender } = sending([1, 2, 3], {}, { view: leaving })
-  for (const slot of [1, 2, 3]) moves.plan(slot, 'b')
+  // A slot has no heir while the placement is being recomputed.
+  const heirs = { 1: 'b', 2: 'c', 3: 'c', 4: undefined }
+  const leaving = { ...view, participants: [], successor: (_now, slot) => heirs[slot] }
+  const slots = [1, 2, 3, 4]
+  const { log, moves, sender } = sending(slots, {}, { view: leaving })
+  for (const slot of slots) moves.plan(slot, 'b')
   sender.start(0)
   sender.ready(0, 'b', 1)
-  sender.drained(0, 1, [1, 2, 3])
+  sender.drained(0, 1, slots)
   t.same(log.slice(-2), ['flip b', 'claims 2,3 c'])
 })
 
