@@ -1,5 +1,7 @@
 import { readFileSync } from 'node:fs'
 import t from 'tap'
+import { EMPTY_PLAN } from '../../../sim/index.js'
+import { describeOmittedReactions } from '../../../sim/report/omitted-reactions.js'
 import { call } from '../../support/sim-terminal.js'
 
 /** Runs a scenario of five nodes, and returns the command's output and the run's result. */
@@ -26,6 +28,13 @@ t.test('the summary distinguishes a lasting outage from a temporary one', async 
   const leases = await play(t, 'mode: lease', '{ at: 15s, crash: all }')
   t.match(leases.text, '16 of 16 slots have no owner from 15 s to the end of the run')
   t.notMatch(leases.text, 'quorum')
+})
+
+t.test('without a list of voters, the summary counts the participants', async (t) => {
+  const everyone = await play(t, 'mode: majority', '{ at: 15s, crash: [0, 1, 2] }')
+  t.match(everyone.text, 'no quorum, because 3 of its 5 voters are down')
+  const pair = await play(t, 'mode: majority, participants: 0..1', '{ at: 15s, crash: 0 }')
+  t.match(pair.text, 'no quorum, because 1 of its 2 voters is down')
 })
 
 t.test('the summary states how long the slots of a paused owner are not served', async (t) => {
@@ -66,6 +75,7 @@ t.test('the summary names the withdrawals that a scenario omits', async (t) => {
     ['', '{ every: 15s, for: 6s, stall: 1 }'],
   ]
   for (const [ring, fault] of complete) t.notMatch((await play(t, ring, fault)).text, 'withdraw')
+  t.same(describeOmittedReactions(EMPTY_PLAN, []), [], 'a plan without a ring omits none')
 })
 
 t.test('--set ring.mode runs a scenario as if its file had that mode', async (t) => {

@@ -5,6 +5,7 @@ import { logTable } from '../../../sim/report/log-table.js'
 import { runModule, simulationOf } from '../../../sim/runs/module-run.js'
 import { sweepOne } from '../../../sim/runs/sweep.js'
 import { MAX_YAML_BYTES } from '../../../lib/terminal/yaml-reader.js'
+import { call } from '../../support/sim-terminal.js'
 import { entryOf } from '../exec/programs.js'
 
 function planThatPrints(t, text) {
@@ -28,12 +29,36 @@ t.test('a short log shows all output and the kill, without a note on omissions',
   t.match(logTable(log), /^<div.*>tea<.* killed</)
 })
 
+t.test('shrinking removes the fault of a simulation that also fails without it', async (t) => {
+  const code = `const faults = [{ kind: 'isolate', nodes: [0], atMs: 1 }]
+    export default { options: { nodes: 2, faults }, main() { throw new Error('a bug') } }`
+  const { out } = await call(['run', entryOf(t, { 'a.sim.mjs': code }), '--json'])
+  const shrunk = await call(['shrink', JSON.parse(out[0]).token])
+  t.match(shrunk, { code: 1, out: ['test: 1 → 0 faults, in 1 run'] })
+})
+
+t.test('faultsFor replaces the written faults, which then cause no warning', async (t) => {
+  const gapsWith = async (fields) => {
+    const code = `const faults = [{ kind: 'isolate', nodes: [0], atMs: 1, forMs: 300_000 }]
+      export default { options: { nodes: 2, faults }, main: (world) => world.healed(), ${fields} }`
+    const module = entryOf(t, { 'a.sim.mjs': code })
+    const { gaps = [] } = await runModule({ ...EMPTY_PLAN, nodes: 2, module }, 1, {})
+    return gaps.map((gap) => gap.code)
+  }
+  t.same(await gapsWith(''), ['GYRE_FAULT_CUT_OFF'])
+  t.same(await gapsWith('faultsFor: () => []'), [])
+})
+
 t.test('a node without an entry file has no output', async (t) => {
   t.same(await simulate({ nodes: 1 }, async (world) => world.node(0).output), [])
 })
 
 t.test('an unusable file is rejected with the reason', async (t) => {
   await t.rejects(simulationOf(entryOf(t, { 'a.sim.coffee': '' })), /start Node\.js with a loader/)
+  await t.rejects(
+    simulationOf(entryOf(t, { 'a.sim.mjs': "throw new Error('a bug')" })),
+    /cannot load .*: a bug$/,
+  )
   t.throws(
     () => find(entryOf(t, { 'a.yaml': '#'.repeat(MAX_YAML_BYTES + 1) })),
     /larger than \d+ bytes/,

@@ -131,6 +131,12 @@ t.test('the log names the direction and the byte of a split', async (t) => {
   })
 })
 
+t.test('an undefined argument has its default', async (t) => {
+  const byDefault = await exchange([fragment({})])
+  t.equal(await exchange([fragment({ bytes: undefined })]), byDefault)
+  t.equal(await exchange([fragment(undefined)]), byDefault)
+})
+
 t.test('invalid arguments are rejected before the run', async (t) => {
   for (const [given, message] of [
     [{ at: 1 }, /fragment: with: expected one of way, end, share, bytes, got 'at'/],

@@ -57,6 +57,7 @@ t.test('a fault that never begins or has no effect causes a warning', async (t) 
     [{ ...plan({ kind: 'bridge', nodes }), nodes: 2 }, 'at least three nodes'],
     [{}, 'at least two groups', async (world) => world.partition([[0, 1, 2], []])],
     [{}, 'at least one node in "to"', async (world) => world.cut([0], [])],
+    [{ swarm: { mix: 'service' } }, 'omits kill, crash, deploy, outage, because'],
     [{ swarm: { mix: 'service', without: ['outage'] } }, 'omits kill, crash, deploy, because'],
   ])
     t.match(await warningsOf(t, options, main), new RegExp(`^GYRE_FAULT_SKIPPED .*${text}.*$`))
@@ -119,6 +120,8 @@ t.test('a plan that runs as written causes no warning', async (t) => {
     { kind: 'late', trigger: { on: 'peer', withinMs: 5_000 } },
   )
   t.equal(await warningsOf(t, complete, writeAt(2_000)), '')
+  const without = ['kill', 'crash', 'deploy', 'outage']
+  t.equal(await warningsOf(t, { swarm: { mix: 'service', without } }), '')
   for (let seed = 1; seed <= 20; seed++)
     for (const swarm of [{}, { mix: 'service', glitches: true }])
       t.equal(await warningsOf(t, { ...plan({ kind: 'loss' }), seed, swarm }), '')
