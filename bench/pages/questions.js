@@ -55,17 +55,17 @@ They wait until their owner is declared faulty, and the last of those verdicts v
 ZeroMQ and gRPC send to a fixed address, and NATS sends everything through a server. The plain socket has no routing and no timeouts.
 
 Concurrent requests [share their encryption](../internals/protocol.md#encrypted-connections), whereas a single request pays the whole cost, and is slower than with Moleculer.
-gyre's throughput varies by a third between runs, which can hide the cost of \`keys\`. Over a custom \`transport\`, each message is encrypted separately.`,
+gyre's throughput varies by a third between runs. Over a custom \`transport\`, each message is encrypted separately.`,
   },
   {
     heading: 'How fast is the memory store?',
     benchmark: 'entities',
     part: 'steady',
     peers: ['redlock'],
-    note: `With redlock, each call locks, reads, writes and unlocks a key on one Redis server without persistence. With \`keys\`, gyre is slower than redlock, although TLS removes most of that difference.
-Few callers widen the gap, because hardly any messages then share a socket write or its encryption.
+    note: `With redlock, each call locks, reads, writes and unlocks a key on one Redis server without persistence. With \`keys\` and few callers, gyre is slower than unencrypted redlock,
+because hardly any messages then share a socket write or its encryption. gyre is faster with 63 callers, or if redlock uses TLS.
 Without \`keys\`, [gyre's largest cost is its socket writes](#where-does-a-write-spend-its-time).
-gyre is also slower after its first idle period, which is the worse end of its ranges in the last two rows. The later idle periods cost little.`,
+gyre is slower after its first idle period, which is the worse end of its ranges in the last two rows. The later idle periods cost little.`,
   },
   {
     heading: 'How fast is the memory store across a network?',
