@@ -65,7 +65,7 @@ gyre's throughput varies by a third between runs. Over a custom \`transport\`, e
     note: `With redlock, each call locks, reads, writes and unlocks a key on one Redis server without persistence. With \`keys\` and few callers, gyre is slower than unencrypted redlock,
 because hardly any messages then share a socket write or its encryption. gyre is faster with 63 callers, or if redlock uses TLS.
 Without \`keys\`, [gyre's largest cost is its socket writes](#where-does-a-write-spend-its-time).
-gyre is slower after its first idle period, which is the worse end of its ranges in the last two rows. The later idle periods cost little.`,
+gyre can be much slower after an idle period, especially the first one, as its ranges in the last two rows show.`,
   },
   {
     heading: 'How fast is the memory store across a network?',
