@@ -50,22 +50,26 @@ function requestRow(run) {
   )
 }
 
-/** Adds the figures with a network delay, if they have been measured on the same machine. */
-function writeRow(run, runs) {
-  const { current, redlock } = run.entities.steady
-  const delayed = runs.findLast((one) => one['delayed-writes'] && setUpOf(one) === setUpOf(run))
-  const links = delayed?.['delayed-writes'] ?? []
-  const roundTrips = links.map(formatRoundTrip).join('; ')
-  const networks = delayed ? `: on loopback; with round trips of ${roundTrips}` : ''
+function writeRow(label, run, gyre, redlock) {
   return row(
-    `Entity writes per second in the memory store, 3 callers (\`keys\`)${networks}`,
-    [current, ...links.map((link) => link.gyre)],
-    [
-      `Redis with redlock ${versionOf('redlock', run)}`,
-      redlock && [redlock, ...links.map((link) => link.redlock)],
-    ],
-    (all) => all.map(({ fewCallers }) => formatMedian(fewCallers, 'perSecond')).join('; '),
+    label,
+    gyre,
+    [`Redis with redlock ${versionOf('redlock', run)}`, redlock],
+    ({ fewCallers }) => formatMedian(fewCallers, 'perSecond'),
   )
+}
+
+function loopbackWriteRow(run) {
+  const { current, redlock } = run.entities.steady
+  const label = 'Entity writes per second in the memory store, 3 callers, loopback (`keys`)'
+  return writeRow(label, run, current, redlock)
+}
+
+/** Returns the row for the link with this index in the benchmark `delayed-writes`. */
+const delayedWriteRow = (index) => (run) => {
+  const link = run['delayed-writes'][index]
+  const label = `The same, across a network with a round trip of ${formatRoundTrip(link)}`
+  return writeRow(label, run, link.gyre, link.redlock)
 }
 
 function postgresWriteRow({ postgres }) {
@@ -92,7 +96,9 @@ const ROWS = [
   [detectionRow, (run) => run.agents],
   [lostHostRow, (run) => run.agents],
   [requestRow, (run) => run.forward],
-  [writeRow, (run) => run.entities?.steady],
+  [loopbackWriteRow, (run) => run.entities?.steady],
+  [delayedWriteRow(0), (run) => run['delayed-writes']?.[0]],
+  [delayedWriteRow(1), (run) => run['delayed-writes']?.[1]],
   [postgresWriteRow, (run) => run.postgres?.calls],
   [memoryRow, (run) => run.idle],
 ]
@@ -108,6 +114,6 @@ export function readmeRows(runs) {
   const versions = [...new Set(sources.map(({ environment }) => environment.gyre))].sort()
   return [
     [...setUps, `gyre ${versions.join(', ')}`, 'Comparison in the same run, unencrypted'],
-    ...ROWS.map(([render], at) => render(sources[at], runs)),
+    ...ROWS.map(([render], at) => render(sources[at])),
   ]
 }
