@@ -106,7 +106,7 @@ function createTable(table: string): string {
  * - The lease has expired, and the new token is higher.
  *
  * For each slot in `$2`, `$7` contains the position of its token in `$4` and of its giver in `$6`.
- * Those two parameters have the type `text`, because postgres.js would encode a `jsonb` parameter again.
+ * `$4` and `$6` are declared as `text`, because postgres.js would serialise a `jsonb` value a second time.
  */
 function acquireRows(table: string): string {
   const giver = '($6::text::jsonb ->> ($7::int[])[array_position($2::int[], lease.slot)])'
