@@ -45,8 +45,11 @@ export const DATABASE_URL = 'postgres://app@db.test/app'
 const POSTGRES_ENV = { DATABASE_URL, PGHOST: 'db.test', PGUSER: 'app' }
 /** A run in which fewer operations succeed has tested too little. */
 const MIN_SUCCESS_SHARE = 0.1
-/** A further seed replaces each run that fails after an exit which the memory store cannot survive. */
+/** In one sweep, further seeds replace at most this many runs with a loss that the guarantees do not cover. */
 const MAX_EXCUSED_RUNS = 2
+/** The messages with which the clients report missing data. No other failure is excused. */
+const MISSING_DATA =
+  /responds with 404|an increment was lost|the count has gone back|cart \d+ lacks/
 const MEMBER = readFileSync(new URL('member.js', import.meta.url), 'utf8')
 
 let database: Promise<PGlite> | undefined
@@ -99,9 +102,9 @@ export function sweepRecipe(
     const mix = { mix: 'service', glitches: true, ...swarm } as const
     let excused = 0
     for (let seed = first; seed <= last + excused; seed++) {
-      let isExcluded = false
+      let hasReportedLoss = false
       function watch(world: SimulatedWorld): void {
-        if (recipe.isInMemory) watchRepairWindow(world, () => (isExcluded = true))
+        if (recipe.isInMemory) watchRepairWindow(world, () => (hasReportedLoss = true))
       }
       try {
         const work = await run({ seed, swarm: mix }, watch)
@@ -109,7 +112,7 @@ export function sweepRecipe(
       } catch (error) {
         const { message } = error as Error
         const summary = `seed ${seed}: ${message.split('\n')[0]}`
-        if (isExcluded && excused < MAX_EXCUSED_RUNS) {
+        if (hasReportedLoss && MISSING_DATA.test(summary) && excused < MAX_EXCUSED_RUNS) {
           excused++
           t.comment(`${summary}, after a second fault before the backups were restored`)
         } else t.fail(summary, { log: message })
