@@ -62,7 +62,7 @@ gyre's throughput varies by a third between runs. Over a custom \`transport\`, e
     benchmark: 'entities',
     part: 'steady',
     peers: ['redlock'],
-    note: `With redlock, each call locks, reads, writes and unlocks a key on one Redis server without persistence. With \`keys\` and few callers, gyre is slower than unencrypted redlock,
+    note: `The alternative is one Redis server without persistence. Each call locks a key with redlock, reads and writes the key, and unlocks it. With \`keys\` and few callers, gyre is slower than unencrypted redlock,
 because hardly any messages then share a socket write or its encryption. gyre is faster with 63 callers, or if redlock uses TLS.
 Without \`keys\`, [gyre's largest cost is its socket writes](#where-does-a-write-spend-its-time).
 gyre can be much slower after an idle period, especially the first one, as its ranges in the last two rows show.`,
