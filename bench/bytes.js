@@ -3,7 +3,7 @@
 //
 //     node --import=./test/typescript.mjs bench/bytes.js
 import { PacketReader } from '../lib/membership/core/packets/packet-reader.js'
-import { World } from '../sim/index.js'
+import { World } from '../sim/world/world.js'
 import { printTables, table } from './report.js'
 
 const KINDS = ['gossip', 'ping', 'ack', 'ping-req', 'nack']

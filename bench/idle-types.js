@@ -62,7 +62,7 @@ async function countTotals(build, store, types) {
     await world.sleep(SETTLE_MS)
 
     for (let index = 0; index < MEMBERS; index++) {
-      const runtime = world.runtime(index)
+      const runtime = world.processAt(index)
       const after = runtime.after.bind(runtime)
       runtime.after = (ms, callback) => (counts.timers++, after(ms, callback))
     }

@@ -3,15 +3,7 @@ import { type ApiSection, apiSections } from './api-sections.js'
 import { ADAPTER_NAMES, ADVANCED_NAMES, COMMON_NAMES } from './audiences.js'
 import { spellOutRange } from './doc-comment.js'
 import { blocks, code, codeList, headingLink, listItem, sentence, table } from './markdown.js'
-import {
-  type ApiItem,
-  declaringTypeOf,
-  ENTRY_POINTS,
-  exportNamed,
-  exportsOf,
-  isDeprecated,
-  membersOf,
-} from './public-api.js'
+import { type ApiItem, declaringTypeOf, ENTRY_POINTS, exportsOf, membersOf } from './public-api.js'
 import { signatureOf } from './signature.js'
 
 /** Formats a doc comment. Examples are omitted, because they are fragments that cannot be run. */
@@ -70,7 +62,7 @@ export function formatExport(
   const mark = ADVANCED_NAMES.includes(item.name) ? '_For advanced use._' : ''
   const heading = blocks(`### ${item.name}`, mark)
   if (!hasMembers(item)) return blocks(heading, ...signatures(item), describe(item))
-  const listed = membersOf(item).filter((member) => !isDeprecated(member) && isListed(member))
+  const listed = membersOf(item).filter((member) => isListed(member))
   const members = listed.filter((member) => !isDescribedByBase(item, member))
   const inherited = formatInherited(listed.filter((member) => isDescribedByBase(item, member)))
   if (ts.isClassDeclaration(item.declarations[0])) {
@@ -89,17 +81,6 @@ export function formatExport(
   return blocks(heading, describe(item), inherited, entries.join('\n'))
 }
 
-function deprecatedTable(items: readonly ApiItem[]): string {
-  const rows = items.flatMap((item) => {
-    const members = hasMembers(item) ? membersOf(item) : []
-    return [item, ...members].filter(isDeprecated).map((one) => {
-      const name = one === item ? item.name : `${item.name}.${one.name}`
-      return [code(name), sentence(one.comment.tags.deprecated as string)]
-    })
-  })
-  return table(['Name', 'What to do'], rows)
-}
-
 /** Lists each section with its common names. The table doubles as the table of contents. */
 function overview(sections: readonly ApiSection[]): string {
   const rows = sections.map(({ title, items }) => {
@@ -112,7 +93,7 @@ function overview(sections: readonly ApiSection[]): string {
 export function adapterApiPage(): string {
   const sections = [...ENTRY_POINTS.keys()].flatMap((entryPoint) => {
     // The low-level entry points repeat names that `gyre` exports too.
-    const isLowLevel = ['gyre/core', 'gyre/transport', 'gyre/sim'].includes(entryPoint)
+    const isLowLevel = ['gyre/transport', 'gyre/sim'].includes(entryPoint)
     const items = isLowLevel ? [] : exportsOf(entryPoint).filter(isForAdapters)
     if (items.length === 0) return []
     return blocks(`## Names from ${code(entryPoint)}`, ...items.map((item) => formatExport(item)))
@@ -127,25 +108,21 @@ export function adapterApiPage(): string {
 
 export function apiPage(): string {
   const sections = apiSections()
-  const all = [...sections.flatMap(({ items }) => items), exportNamed('gyre', 'ProtocolOverrides')]
   return blocks(
     '# API',
     `This page lists the functions, classes, events and types for applications. Import them from \`gyre\` unless a section names another
 entry point. Option types such as \`ClusterOptions\` are described in [Configuration](configuration.md), and the codes
 after "Errors:" are described in [Errors](errors.md). Your editor also shows an example for each main method.`,
-    `For \`gyre/sim\`, see the [Simulator API](simulator-api.md). The low-level entry points \`gyre/core\` and
-\`gyre/transport\` are for advanced use, and are documented in their type declarations.`,
+    `For \`gyre/sim\`, see the [Simulator API](simulator-api.md). The low-level entry point
+\`gyre/transport\` is for advanced use, and is documented in its type declarations.`,
     `Most applications start with \`joinCluster\` and either \`entities\` or \`cluster.ring\`, and need only some of the names in
 this table. The other names on this page are marked "For advanced use", and are equally stable. The names for
-adapters, custom stores and transports are in the [API for adapter authors](adapter-api.md). ${headingLink('Deprecated names')} are listed last.`,
+adapters, custom stores and transports are in the [API for adapter authors](adapter-api.md).`,
     overview(sections),
     ...sections.map(({ title, introduction, items }) => {
-      const current = items.filter((item) => !isDeprecated(item) && !isForAdapters(item))
+      const current = items.filter((item) => !isForAdapters(item))
       const commonFirst = current.toSorted((a, b) => Number(isCommon(b)) - Number(isCommon(a)))
       return blocks(`## ${title}`, introduction, ...commonFirst.map((item) => formatExport(item)))
     }),
-    '## Deprecated names',
-    'These names still work, but new code should not use them.',
-    deprecatedTable(all),
   )
 }

@@ -42,7 +42,7 @@ const MAIN_SECTIONS: readonly (readonly [title: string, introduction: string, na
   [
     'Topics and shared state',
     'See [Send messages and share state](../guides/messages.md) for examples.',
-    'Topic Handler Message OrderedSender Codec json ClusterState SharedStateEntry Entry StateChange',
+    'Topic Handler Message OrderedSender Codec json ClusterState SharedStateEntry StateChange',
   ],
   [
     'Encryption keys',

@@ -50,7 +50,7 @@ export const ADAPTER_NAMES: readonly string[] = words(`
   RingPeers PeerClock PeerHandler PeerTokens RingClock BackgroundWork LeafRun
   PeerLink LinkEnd LinkListener FlushPhase
   RingGate RingCandidate RingStanding RingPart LeaveHook ProcessEnd ProcessState
-  AdapterProblem AdapterStatus ReadinessCheck
+  AdapterProblem AdapterStatus Histogram ReadinessCheck
   FAMILIES Family Sample TracedCall Tracing PacketListener SeenPacket
   entityStoreTests EntityRow EntityStore EntityStoreContext EntityStoreTest EntityTable KeyPage KeyPageRequest
   LeaseGrant LeaseRequest LeaseStore Discovery Found Receiver Stream Transport TransportFailures

@@ -1,4 +1,4 @@
-import { FAULTS } from '../../sim/index.js'
+import { FAULTS } from '../../sim/scenarios/faults.js'
 import { FIGURES } from '../../sim/plans/figures.js'
 import type { Argument, FaultSpec } from '../../sim/scenarios/fault-spec.js'
 import { blocks, code, listItem, sentence } from './markdown.js'

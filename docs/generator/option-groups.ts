@@ -9,13 +9,7 @@ import { EXPERIMENTS } from '../../lib/membership/core/options/experiment-option
 import { OPERATION, type OptionRow } from '../../lib/membership/core/options/protocol-options.js'
 import { ORDERED_SENDER_ROWS } from '../../lib/cluster/messages/ordered-queue.js'
 import { PLACEMENT_ROWS } from '../../lib/rings/placement/index.js'
-import {
-  type ApiItem,
-  declaringTypeOf,
-  exportNamed,
-  isDeprecated,
-  membersOf,
-} from './public-api.js'
+import { type ApiItem, declaringTypeOf, exportNamed, membersOf } from './public-api.js'
 
 /** The allowed values and the default of an option, as the validation code defines them. */
 export type OptionSpec = (NumberOptionSpec | ChoiceOptionSpec) & {
@@ -42,7 +36,7 @@ function group(
   introduction: string,
   specs: OptionGroup['specs'] = {},
 ): OptionGroup {
-  const options = membersOf(exportNamed(entryPoint, type)).filter((one) => !isDeprecated(one))
+  const options = membersOf(exportNamed(entryPoint, type))
   return { title, introduction, type, options, specs }
 }
 

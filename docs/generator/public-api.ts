@@ -66,11 +66,7 @@ function itemOf(name: string, symbol: TypeScript.Symbol): ApiItem {
 
 function exportedItem(symbol: TypeScript.Symbol): ApiItem {
   if ((symbol.flags & ts.SymbolFlags.Alias) === 0) return itemOf(symbol.name, symbol)
-  const item = itemOf(symbol.name, checker.getAliasedSymbol(symbol))
-  // A deprecated alias has its own comment in the export list.
-  const [specifier] = symbol.declarations as TypeScript.Declaration[]
-  const alias = { ...item, comment: docCommentOf(specifier) }
-  return isDeprecated(alias) ? alias : item
+  return itemOf(symbol.name, checker.getAliasedSymbol(symbol))
 }
 
 /** Lists the exports of an entry point such as `gyre/http`, sorted by name. */
@@ -114,10 +110,6 @@ function isPublic(declaration: TypeScript.Declaration): boolean {
 /** Returns the name of the class or interface that declares a member. */
 export function declaringTypeOf({ declarations: [{ parent }] }: ApiItem): string {
   return (parent as { readonly name?: { readonly text: string } }).name?.text ?? ''
-}
-
-export function isDeprecated({ comment }: ApiItem): boolean {
-  return comment.tags.deprecated !== undefined
 }
 
 /**

@@ -26,8 +26,8 @@ export function simulatorApiPage(): string {
   return blocks(
     '# Simulator API',
     `This page lists the names from \`gyre/sim\` with which you [test your service](../guides/simulator.md). The options
-of \`simulate\` are described in [Configuration](configuration.md). The remaining exports run gyre's own
-[scenarios and experiments](../guides/simulator.md#scenario-files), and are documented in their type declarations.`,
+of \`simulate\` are described in [Configuration](configuration.md). The remaining exports build and run
+[scenarios](../guides/simulator.md#scenario-files), and are documented in their type declarations.`,
     SECTIONS.map(([title]) => `- ${headingLink(title)}`).join('\n'),
     ...SECTIONS.map(([title, names]) => {
       const items = names.split(' ').map((name) => exportNamed('gyre/sim', name))

@@ -58,7 +58,7 @@ t.test(
     const troubles =
       /m2: 4 slots of ring "own" have no owner.*; .*\nm2: only 1 of 3 voters in ring "own" are responding.*; /
     t.match(await ask(...member, '--all'), { code: 1, out: troubles })
-    await third.close()
+    await third.leave()
     await all[2].close()
     await until(() => all[0].status().members.some(({ accusers }) => accusers.length > 0))
     await until(() => all[0].member('m2')?.state === 'faulty')

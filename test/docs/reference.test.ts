@@ -4,13 +4,7 @@ import { ADAPTER_NAMES, ADVANCED_NAMES, COMMON_NAMES } from '../../docs/generato
 import { formatValue } from '../../docs/generator/configuration-page.js'
 import { OPTION_GROUPS } from '../../docs/generator/option-groups.js'
 import { generatePages } from '../../docs/generator/pages.js'
-import {
-  ENTRY_POINTS,
-  exportNamed,
-  exportsOf,
-  isDeprecated,
-  membersOf,
-} from '../../docs/generator/public-api.js'
+import { ENTRY_POINTS, exportNamed, exportsOf, membersOf } from '../../docs/generator/public-api.js'
 import { FAMILIES } from '../../lib/observe/metrics.js'
 import { ENTITY_READ_PATHS } from '../../lib/observe/entity-routes.js'
 import { ACTIONS } from '../../lib/observe/operator-actions.js'
@@ -55,7 +49,7 @@ const ENTRY = /^- \*\*`([\w-]+)`\*\*/gm
  * are documented on other pages.
  */
 const DOCUMENTED_EXPORTS = [...ENTRY_POINTS.keys()]
-  .filter((name) => !['gyre/core', 'gyre/transport', 'gyre/sim'].includes(name))
+  .filter((name) => !['gyre/transport', 'gyre/sim'].includes(name))
   .flatMap(exportsOf)
 
 const OPTIONS = OPTION_GROUPS.flatMap(({ title, options, specs }) => {
@@ -86,7 +80,6 @@ t.test(
   async (t) => {
     const documented = [
       ...findAll(page('api') + page('adapter-api'), /^### (\w+)$/gm),
-      ...findAll(section('api', 'Deprecated names'), /^\| `(\w+)`/gm),
       ...OPTION_GROUPS.flatMap(({ type, otherType }) => [type, otherType]),
       // These two types list the protocol options and the error codes, which other tests check.
       'ProtocolOptions',
@@ -116,7 +109,6 @@ t.test('every method and event of the main classes is described on the API page'
   const missing = [...classes, 'ClusterEvents', 'ClusterRingEvents'].flatMap((type) => {
     const listing = text.split(/^### /m).find((part) => part.startsWith(`${type}\n`)) ?? ''
     return membersOf(exportNamed('gyre', type))
-      .filter((member) => !isDeprecated(member))
       .filter(({ name, comment }) => comment.text === '' || !listing.includes(`\`${name}`))
       .map(({ name }) => `${type}.${name}`)
   })

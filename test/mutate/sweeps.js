@@ -2,7 +2,9 @@
 // It then simulates clusters of user processes and malicious members. Exits with 1 as soon as a run
 // fails or a scenario exceeds its budget.
 import { newIdentity } from '../../lib/network/encryption/index.js'
-import { planOf, run, shippedScenarios, simulate } from '../../sim/index.js'
+import { run, simulate } from '../../sim/index.js'
+import { planOf } from '../../sim/scenarios/scenario.js'
+import { shippedScenarios } from '../../sim/scenarios/shipped.js'
 import { spentOf } from '../../sim/runs/budget.js'
 
 const [layer] = process.argv.slice(2)

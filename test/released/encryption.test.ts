@@ -87,7 +87,7 @@ async function checkStateTransfer(t: Test, from, to): Promise<void> {
   const receiver = openCarrier(to, name)
   await until(() => [sender, receiver].every(({ ring }) => ring.loads().size === 2))
   await Promise.all([sender.ring.settled(), receiver.ring.settled()])
-  await sender.ring.close()
+  await sender.ring.leave()
   await until(() => receiver.state !== undefined)
   t.ok(state.equals(receiver.state!), `the state of ${name} is transferred`)
 }

@@ -1,4 +1,5 @@
-import { simCommand, type Terminal } from '../../sim/index.js'
+import { simCommand } from '../../sim/index.js'
+import type { Terminal } from '../../lib/terminal/index.js'
 
 export interface Called {
   readonly code: number

@@ -1,6 +1,7 @@
 import t from 'tap'
 import type { ClusterOptions, ClusterRing } from '../../lib/index.js'
-import { EMPTY_PLAN, run, simulate, type Fault, type Plan } from '../../sim/index.js'
+import { run, simulate, type Fault } from '../../sim/index.js'
+import { EMPTY_PLAN, type Plan } from '../../sim/plans/plan.js'
 import { others } from '../../sim/plans/plan.js'
 import { DEFAULT_RING } from '../../sim/plans/ring-plan.js'
 import { StatefulMember } from '../cluster/rings/stateful-members.js'

@@ -1,6 +1,9 @@
 import t from 'tap'
 import { planWithOverrides } from '../../sim/command/find.js'
 import * as sim from '../../sim/index.js'
+import { shippedScenarios } from '../../sim/scenarios/shipped.js'
+import { World } from '../../sim/world/world.js'
+import { EMPTY_PLAN } from '../../sim/plans/plan.js'
 import { DEFAULT_RING } from '../../sim/plans/ring-plan.js'
 import { SimulatedRing } from '../../sim/world/rings/simulated-ring.js'
 import { rounds } from '../support/rounds.js'
@@ -8,8 +11,8 @@ import { compare, measure } from './shape-comparison.js'
 
 // Tests the sweeps over random deployments, and the checks of the timing guarantees.
 
-const { EMPTY_PLAN, planOf, readScenario, run } = sim
-const SWEEPS = sim.shippedScenarios().filter(({ shape }) => shape !== undefined)
+const { planOf, readScenario, run } = sim
+const SWEEPS = shippedScenarios().filter(({ shape }) => shape !== undefined)
 
 /** Returns the names of the checks that fail in a run of four members with the given changes. */
 function failedChecks(changes: Partial<sim.Plan>): string[] {
@@ -76,7 +79,7 @@ timeline: [{ at: 5s, kill: 1 }]`
   const plan = planOf(readScenario(text, 'x.yaml'), 1)
   t.same(plan.members?.[1], { zone: 'b', host: 'rack-1', roles: ['worker'], weight: 6 })
   t.same(run(plan, 1).violations, [])
-  const world = new sim.World({ nodes: 4 })
+  const world = new World({ nodes: 4 })
   const ring = new SimulatedRing(world, plan.ring!, plan.members)
   world.run(3_000)
   const owned = ring.all().map(({ ownership }) => ownership.heldSlots.size)

@@ -48,7 +48,7 @@ export interface AdapterStatus {
   readonly gauges?: Readonly<Record<string, number>> | undefined
   /** Totals since the process started. */
   readonly counters?: Readonly<Record<string, number>> | undefined
-  /** Distributions since the process started. `Histogram` from `gyre/core` collects them. */
+  /** Distributions since the process started. A `Histogram` collects them. */
   readonly histograms?: Readonly<Record<string, HistogramView>> | undefined
   /**
    * Measurements of parts of this instance, such as its methods. Each entry becomes a time series of

@@ -4,16 +4,8 @@
  */
 export type { Endpoint } from '../../base/endpoint.js'
 export { frame, FrameReader } from './frames.js'
-export {
-  ReceiveQueue,
-  /** @deprecated Use `ReceiveQueue`. */
-  ReceiveQueue as Arrivals,
-} from './receive-queue.js'
-export {
-  NetworkAllowlist,
-  /** @deprecated Use `NetworkAllowlist`. */
-  NetworkAllowlist as Networks,
-} from './network-allowlist.js'
+export { ReceiveQueue } from './receive-queue.js'
+export { NetworkAllowlist } from './network-allowlist.js'
 export { noFailures, StreamRefused, StreamUnanswered } from './transport.js'
 export type { Receiver, Stream, Transport, TransportFailures } from './transport.js'
 export { bindUdp, type DatagramSocket, type Sockets } from './udp-transport.js'

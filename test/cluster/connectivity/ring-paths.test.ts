@@ -1,7 +1,7 @@
 import t from 'tap'
 import { RingPathSelector } from '../../../lib/cluster/connectivity/ring-path-selector.js'
 import { whyNotConverged } from '../../../sim/checks/rings/ring-convergence.js'
-import { World } from '../../../sim/index.js'
+import { World } from '../../../sim/world/world.js'
 import * as Rules from '../../../sim/network/rules.js'
 import { DEFAULT_RING } from '../../../sim/plans/ring-plan.js'
 import { SimulatedRing } from '../../../sim/world/rings/simulated-ring.js'

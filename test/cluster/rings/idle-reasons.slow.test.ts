@@ -152,7 +152,7 @@ t.test('deliberate states are explained, and are not problems', (t) =>
     clusters[2].ring('c', SMALL, () => ({ standby: true }))
     rings[1].setWithdrawn(true)
     clusters[2].setTraits({ weight: 0 })
-    await rings[3].close()
+    await rings[3].leave()
     await world.sleep(20_000)
     t.same(clusters.flatMap(codesOf), [])
     t.match(print(clusters).split('\n').slice(2), [

@@ -12,7 +12,7 @@ t.test('a handoff waits until each entered run has ended or thrown', async (t) =
       peers.enter('a', { start: (_, end) => void ends.push(end), fail })
     }
     owner.peers.enter('a', { start: () => JSON.parse(''), fail })
-    const closed = owner.close()
+    const closed = owner.leave()
     await world.sleep(1_000)
     t.match(errors, [{ name: 'SyntaxError' }, { code: 'NOT_OWNER' }])
     ends[0]()

@@ -78,7 +78,6 @@ t.test(
     const part = {
       name: 'a',
       rules: 'slots 8',
-      terms: 'slots 8',
       voters: '',
       leaving: false,
       since: 5,
@@ -122,7 +121,6 @@ t.test('a request for the ring list of a member is retried if it fails', async (
   const part = {
     name: 'a',
     rules: 'slots 8',
-    terms: 'slots 8',
     voters: '',
     leaving: false,
     since: 5,
@@ -286,7 +284,6 @@ t.test('a short ring list is gossiped once per turn after its first few rings', 
     t.equal(member.self.incarnation, incarnation + 5)
     t.not(member.members, before)
     t.equal(member.members.find(({ isSelf }) => isSelf)?.rings.length, 8)
-    t.equal(member.self.rings[7].terms, member.self.rings[7].rules)
     t.throws(() => member.setTraits({ weight: -1 }), { code: 'BAD_OPTION' })
     const { driver } = componentsOf(member)
     driver.loop.input((now) => driver.node.outbid(now, incarnation + 6))

@@ -2,7 +2,7 @@
 // allocation.test.ts runs this script with `node --expose-gc` in a separate process, because
 // coverage instrumentation would allocate.
 import { gyre } from '#proto/gyre'
-import { parseEndpoint, protocolOptions, SwimNode } from 'gyre/core'
+import { parseEndpoint, protocolOptions, SwimNode } from '../../../lib/membership/core/index.js'
 
 const silent = { send() {}, streamPing() {}, sync() {}, changed() {}, superseded() {} }
 const endpointOf = (name) => Uint8Array.of(10, 0, 0, name.charCodeAt(0) - 96, 31, 10)

@@ -4,7 +4,11 @@ import '../../support/children.js'
 
 t.test('receive and tick do not allocate over a million calls', async (t) => {
   const env = { PATH: process.env.PATH }
-  const args = ['--expose-gc', 'test/membership/core/allocation-probe.js']
+  const args = [
+    '--expose-gc',
+    '--import=./test/typescript.mjs',
+    'test/membership/core/allocation-probe.js',
+  ]
   const printed = execFileSync(process.execPath, args, { encoding: 'utf8', env })
   const { receive, tick } = JSON.parse(printed) as { receive: number; tick: number }
   t.ok(receive < 1, `${receive} bytes per datagram`)

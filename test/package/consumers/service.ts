@@ -1,6 +1,5 @@
 // A typical user program. test/package/projects.release.real.test.ts compiles it with compiler settings that are
 // common in users' projects.
-import { SwimNode } from 'gyre/core'
 import { runsOnRing } from 'gyre/cron'
 import { sqlGuard } from 'gyre/guards'
 import { httpOnRing } from 'gyre/http'
@@ -30,7 +29,6 @@ export async function main(): Promise<void> {
 
 export const all: readonly unknown[] = [
   [
-    SwimNode,
     runsOnRing,
     sqlGuard,
     httpOnRing,

@@ -8,7 +8,9 @@ import {
   SituationCoverageTracker,
 } from '../../../sim/checks/index.js'
 import { DatagramDecoder } from '../../../sim/checks/datagram-decoder.js'
-import { EMPTY_PLAN, type Plan, run, World } from '../../../sim/index.js'
+import { run } from '../../../sim/index.js'
+import { EMPTY_PLAN, type Plan } from '../../../sim/plans/plan.js'
+import { World } from '../../../sim/world/world.js'
 import { injectBug } from '../../../sim/self-tests/plants/index.js'
 import t from 'tap'
 

@@ -1,7 +1,10 @@
 import t from 'tap'
 import { ALIVE, SUSPECT } from '../../../lib/membership/core/index.js'
 import { SafetyCheckRunner } from '../../../sim/checks/index.js'
-import { planOf, readScenario, run, simulate, World } from '../../../sim/index.js'
+import { run, simulate } from '../../../sim/index.js'
+import { planOf } from '../../../sim/scenarios/scenario.js'
+import { readScenario } from '../../../sim/scenarios/scenario-file.js'
+import { World } from '../../../sim/world/world.js'
 import { partition } from '../../../sim/network/partitions.js'
 
 // Runs in which the engine behaves as designed, but a check could mistake that for a violation.

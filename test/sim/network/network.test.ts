@@ -4,7 +4,7 @@ import { Network } from '../../../sim/network/network.js'
 import { DROP, Packet, PASS, REJECT, type Rule } from '../../../sim/network/packet.js'
 import * as Partitions from '../../../sim/network/partitions.js'
 import * as Rules from '../../../sim/network/rules.js'
-import { World } from '../../../sim/index.js'
+import { World } from '../../../sim/world/world.js'
 import type { Endpoint } from '../../../lib/membership/core/index.js'
 import t from 'tap'
 

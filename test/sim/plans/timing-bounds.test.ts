@@ -1,5 +1,5 @@
 import t from 'tap'
-import { EMPTY_PLAN } from '../../../sim/index.js'
+import { EMPTY_PLAN } from '../../../sim/plans/plan.js'
 import { DEFAULT_RING } from '../../../sim/plans/ring-plan.js'
 import * as bounds from '../../../sim/plans/timing-bounds.js'
 

@@ -1,5 +1,6 @@
 import t from 'tap'
-import { EMPTY_PLAN, run, type Plan } from '../../../sim/index.js'
+import { run } from '../../../sim/index.js'
+import { EMPTY_PLAN, type Plan } from '../../../sim/plans/plan.js'
 import { runPage } from '../../../sim/report/run-page.js'
 import { chartsOf } from '../../../sim/report/charts.js'
 import { MessageRecorder } from '../../../sim/report/message-recorder.js'

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { EMPTY_PLAN } from '../../../sim/index.js'
+import { EMPTY_PLAN } from '../../../sim/plans/plan.js'
 import { describeOmittedReactions } from '../../../sim/report/omitted-reactions.js'
 import { call } from '../../support/sim-terminal.js'
 

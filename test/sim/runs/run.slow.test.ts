@@ -1,16 +1,11 @@
 import { shrink } from '../../../sim/runs/shrink.js'
 import { bugSearchPlan } from '../../../sim/self-tests/experiments/negative-controls.js'
-import {
-  compareTwins,
-  EMPTY_PLAN,
-  explore,
-  type Outcome,
-  type Plan,
-  planOf,
-  readScenario,
-  run,
-  scenario,
-} from '../../../sim/index.js'
+import { type Outcome, run, scenario } from '../../../sim/index.js'
+import { compareTwins } from '../../../sim/runs/twins.js'
+import { EMPTY_PLAN, type Plan } from '../../../sim/plans/plan.js'
+import { explore } from '../../../sim/runs/explore.js'
+import { planOf } from '../../../sim/scenarios/scenario.js'
+import { readScenario } from '../../../sim/scenarios/scenario-file.js'
 import t from 'tap'
 import { rounds } from '../../support/rounds.js'
 

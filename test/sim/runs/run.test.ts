@@ -1,6 +1,7 @@
 import t from 'tap'
 import { bugSearchPlan } from '../../../sim/self-tests/experiments/negative-controls.js'
-import { EMPTY_PLAN, type Plan, run } from '../../../sim/index.js'
+import { run } from '../../../sim/index.js'
+import { EMPTY_PLAN, type Plan } from '../../../sim/plans/plan.js'
 import { decodeToken, encodeToken } from '../../../sim/runs/token.js'
 
 t.test(

@@ -1,5 +1,7 @@
 import t from 'tap'
-import { planOf, readScenario, scenario } from '../../../sim/index.js'
+import { scenario } from '../../../sim/index.js'
+import { planOf } from '../../../sim/scenarios/scenario.js'
+import { readScenario } from '../../../sim/scenarios/scenario-file.js'
 
 t.test(
   'a YAML scenario is parsed, or rejected with the line and column of the error',

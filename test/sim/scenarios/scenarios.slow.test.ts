@@ -1,12 +1,8 @@
-import {
-  type FaultKind,
-  FAULTS,
-  planOf,
-  readScenario,
-  run,
-  scenario,
-  shippedScenarios,
-} from '../../../sim/index.js'
+import { type FaultKind, run, scenario } from '../../../sim/index.js'
+import { FAULTS } from '../../../sim/scenarios/faults.js'
+import { planOf } from '../../../sim/scenarios/scenario.js'
+import { readScenario } from '../../../sim/scenarios/scenario-file.js'
+import { shippedScenarios } from '../../../sim/scenarios/shipped.js'
 import t from 'tap'
 import { readFileSync } from 'node:fs'
 import { rounds } from '../../support/rounds.js'

@@ -5,10 +5,10 @@ import {
   type Endpoint,
   FAULTY,
   LEFT,
-  MemberDirectory,
   type Standing,
 } from '../../../lib/membership/core/index.js'
-import { DROP, World } from '../../../sim/index.js'
+import { DROP } from '../../../sim/index.js'
+import { World } from '../../../sim/world/world.js'
 import { endpointAt } from '../../../sim/world/address-table.js'
 import t from 'tap'
 
@@ -311,11 +311,6 @@ t.test('both schedulers produce the same run of a large simulation', async (t) =
     return [world.trace.hash, world.events]
   })
   t.same(one, other)
-})
-
-t.test('the deprecated prefetch methods can still be called', async (t) => {
-  const engine = new World({ nodes: 1 }).engine(0)
-  t.same([engine.warm(), engine.warmInside(), new MemberDirectory().warm(engine.self)], [0, 0, 0])
 })
 
 t.test('in a large simulation, the watchers of a killed node are notified', async (t) => {

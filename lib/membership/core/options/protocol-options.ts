@@ -150,10 +150,7 @@ const ADAPTIVE_TIMEOUTS = [
 export type AdaptiveTimeout = (typeof ADAPTIVE_TIMEOUTS)[number]
 
 /** Protocol options that override the defaults of the selected profile. */
-export interface ProtocolOverrides extends Partial<Omit<ProtocolOptions, 'fixedTimeouts'>> {
-  /** @deprecated Use `relaysConfirm`. */
-  readonly witnesses?: boolean | undefined
-}
+export type ProtocolOverrides = Partial<Omit<ProtocolOptions, 'fixedTimeouts'>>
 
 /**
  * Applies `overrides` to a profile, and returns the complete, validated options.
@@ -172,10 +169,10 @@ export function protocolOptions(
     throw new OptionError('profile', `expected one of ${names}, got ${formatValue(profile)}`)
   }
   const options = { ...PROFILES[profile] } as Record<string, unknown>
-  const { witnesses, ...given } = overrides
+  const given = { ...overrides }
   // The result of an earlier call is accepted as `overrides`.
   Reflect.deleteProperty(given, 'fixedTimeouts')
-  for (const [name, value] of Object.entries({ relaysConfirm: witnesses, ...given })) {
+  for (const [name, value] of Object.entries(given)) {
     if (!Object.hasOwn(OPTIONS, name))
       throw badOption(`unknown protocol option ${formatValue(name)}`)
     if (value !== undefined) options[name] = value

@@ -11,18 +11,6 @@ import { FIELD, MAX_DATAGRAM_BYTES, MAX_UPDATES } from './wire-constants.js'
  */
 export const PACKET = { gossip: 0, ping: 1, ack: 2, pingReq: 3, nack: 4, message: 5 } as const
 export type PacketKind = (typeof PACKET)[keyof typeof PACKET]
-/** @deprecated Use `PACKET.gossip`. */
-export const GOSSIP: typeof PACKET.gossip = PACKET.gossip
-/** @deprecated Use `PACKET.ping`. */
-export const PING: typeof PACKET.ping = PACKET.ping
-/** @deprecated Use `PACKET.ack`. */
-export const ACK: typeof PACKET.ack = PACKET.ack
-/** @deprecated Use `PACKET.pingReq`. */
-export const PING_REQ: typeof PACKET.pingReq = PACKET.pingReq
-/** @deprecated Use `PACKET.nack`. */
-export const NACK: typeof PACKET.nack = PACKET.nack
-/** @deprecated Use `PACKET.message`. */
-export const MESSAGE: typeof PACKET.message = PACKET.message
 
 /**
  * One membership update in the most recently read packet. Variable-length fields are given as

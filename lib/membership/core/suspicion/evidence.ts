@@ -19,10 +19,6 @@ export const EVIDENCE = {
   unheard: 3,
 } as const
 export type Evidence = (typeof EVIDENCE)[keyof typeof EVIDENCE]
-/** @deprecated Use `EVIDENCE.refused`. */
-export const REFUSED: typeof EVIDENCE.refused = EVIDENCE.refused
-/** @deprecated Use `EVIDENCE.unheard`. */
-export const UNHEARD: typeof EVIDENCE.unheard = EVIDENCE.unheard
 
 /**
  * The connect timeout for a TCP ping, as a fraction of `relayBudgetMs`. A timeout is reported as

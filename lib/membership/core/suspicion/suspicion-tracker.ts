@@ -108,11 +108,6 @@ export class SuspicionTracker {
     return deadlines.entries[deadlines.entryAt(place) + MEMBER] as MemberIndex
   }
 
-  /** @deprecated Use `memberAt`. */
-  slotAt(place: number): MemberIndex {
-    return this.memberAt(place)
-  }
-
   /**
    * Returns the suspicion of a member, or undefined if it is not suspected. The next call
    * overwrites the returned object.

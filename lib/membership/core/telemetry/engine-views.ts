@@ -50,8 +50,6 @@ export interface Inside {
      * Returns the suspected member at a position from 0 to `size` − 1. The order is unspecified.
      */
     memberAt(place: number): MemberIndex
-    /** @deprecated Use `memberAt`. */
-    slotAt(place: number): MemberIndex
     /**
      * Returns the suspicion of a member, or undefined if it is not suspected. The next call
      * overwrites the returned object.

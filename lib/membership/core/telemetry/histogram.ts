@@ -22,6 +22,7 @@ export class Histogram {
   private sum = 0
   private max = 0
 
+  /** Records one value. */
   add(value: number): void {
     const whole = Math.max(0, Math.ceil(value))
     // The buckets hold 0, 1, 2, 3 to 4, 5 to 8, and so on.
@@ -32,6 +33,7 @@ export class Histogram {
     this.max = Math.max(this.max, value)
   }
 
+  /** The values recorded so far. */
   get view(): HistogramView {
     const atMost: [number, number][] = []
     let below = 0

@@ -6,16 +6,9 @@ import { sameBytes, utf8Equals, utf8Length, utf8Read, utf8Write } from '../../..
  * A member's index in the member table. Indexes are local to one process, and are reused after a
  * member is removed.
  */
-export type MemberIndex = number & {
-  // The brand still uses the type's old name, because changing the brand would change the public
-  // type.
-  readonly brand: 'TableSlot'
-}
+export type MemberIndex = number & { readonly brand: 'MemberIndex' }
 /** The `MemberIndex` value that means "no member". */
 export const NO_MEMBER: MemberIndex = -1 as MemberIndex
-
-/** @deprecated Use `NO_MEMBER`. */
-export const NO_SLOT: MemberIndex = -1 as MemberIndex
 
 /** The seeds for the two hashes of a member id, as specified in proto/gyre.proto. */
 const ID_SEED = 0x67797265
@@ -164,11 +157,6 @@ export class MemberDirectory {
 
   hashHigh(member: MemberIndex): number {
     return this.hashes[2 * member + 1]
-  }
-
-  /** @deprecated Does nothing, and returns 0. */
-  warm(_member: MemberIndex): number {
-    return 0
   }
 
   private grow(): void {

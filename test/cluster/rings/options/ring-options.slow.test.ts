@@ -97,7 +97,7 @@ t.test('one misconfigured member does not close the ring on the others', async (
     await right.settled()
     t.ok(right.owned.length > 5, 'the member gets slots once its options match')
     await Promise.all(clusters.slice(1).map((one) => one.leave()))
-    await right.close()
+    await right.leave()
     const own = clusters[0].ring('jobs', { slots: 128 })
     await own.settled()
     t.equal(

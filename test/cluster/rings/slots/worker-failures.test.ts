@@ -75,7 +75,7 @@ t.test('the problem names the slots of each, and ends when the workers return', 
     isBroken = false
     await world.sleep(20_000)
     t.same(cluster.status().troubles, [])
-    await ring.close()
+    await ring.leave()
     t.same(cluster.status().adapters, [])
   })
 })
@@ -106,7 +106,7 @@ t.test(
     await withRing(async ({ world, ring, errors }) => {
       ring.eachKey(({ key }) => Promise.reject(new Error(`no ${key}`))).set(KEYS)
       await world.sleep(1_000)
-      await ring.close()
+      await ring.leave()
       t.equal(errors.length, 6)
       t.match(errors[5], /395 more of the workers .* no feed-399$/)
     })

@@ -6,7 +6,7 @@ import {
 } from '../../../../lib/membership/core/probing/failure-detector.js'
 import { RelayedProbePool } from '../../../../lib/membership/core/probing/relayed-probe-pool.js'
 import type { MemberIndex } from '../../../../lib/membership/core/view/member-directory.js'
-import { World } from '../../../../sim/index.js'
+import { World } from '../../../../sim/world/world.js'
 import { alive, claim, nameOf, Rig } from '../rig.js'
 import t from 'tap'
 

@@ -101,8 +101,6 @@ t.test('a suspect gets a final notice shortly before its suspicion expires', asy
   rig.receive('b', { updates: [claim('c', 10, SUSPECT, accuser('b'))] })
   const { suspicions } = rig.node.inside
   const { deadline } = suspicions.of(suspicions.memberAt(0)) as { deadline: number }
-  t.equal(suspicions.slotAt(0), suspicions.memberAt(0), 'the deprecated name still works')
-  t.equal(core.NO_SLOT, core.NO_MEMBER)
   const { probeTimeoutMs } = core.protocolOptions('lan')
   rig.runTo(deadline - probeTimeoutMs - 1)
   rig.take()

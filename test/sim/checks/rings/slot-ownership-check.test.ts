@@ -4,7 +4,7 @@ import {
   SlotOwnershipCheck,
   type CheckedMember,
 } from '../../../../sim/checks/rings/slot-ownership-check.js'
-import { World } from '../../../../sim/index.js'
+import { World } from '../../../../sim/world/world.js'
 import * as Partitions from '../../../../sim/network/partitions.js'
 import * as Rules from '../../../../sim/network/rules.js'
 

@@ -1,7 +1,9 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { planOf, readScenario, run } from '../../../../sim/index.js'
+import { run } from '../../../../sim/index.js'
+import { planOf } from '../../../../sim/scenarios/scenario.js'
+import { readScenario } from '../../../../sim/scenarios/scenario-file.js'
 import { rounds } from '../../../support/rounds.js'
 import { call } from '../../../support/sim-terminal.js'
 

@@ -1,5 +1,6 @@
 import t from 'tap'
-import { EXPERIMENTS, PLANTS } from '../../../../sim/index.js'
+import { EXPERIMENTS } from '../../../../sim/self-tests/experiments/index.js'
+import { PLANTS } from '../../../../sim/self-tests/plants/index.js'
 import { checkExperiments, SAFETY_EXPERIMENTS } from './reduced-runs.js'
 
 // This test finds every injected bug, but shrinks the failing runs of only a few.

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { EXPERIMENTS } from '../../../../sim/index.js'
+import { EXPERIMENTS } from '../../../../sim/self-tests/experiments/index.js'
 import { checkExperiments, SAFETY_EXPERIMENTS } from './reduced-runs.js'
 
 t.test('every published experiment passes with its reduced parameters', (t) => {

@@ -1,5 +1,5 @@
 import type { Test } from 'tap'
-import { EXPERIMENTS } from '../../../../sim/index.js'
+import { EXPERIMENTS } from '../../../../sim/self-tests/experiments/index.js'
 
 /** These experiments check guarantees instead of reproducing figures, so CI runs them. */
 export const SAFETY_EXPERIMENTS: readonly string[] = [

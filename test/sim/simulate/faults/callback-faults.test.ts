@@ -1,6 +1,7 @@
 import t from 'tap'
 import type { Cluster, ClusterRing } from '../../../../lib/cluster/index.js'
-import { planOf, run, scenario, simulate } from '../../../../sim/index.js'
+import { run, scenario, simulate } from '../../../../sim/index.js'
+import { planOf } from '../../../../sim/scenarios/scenario.js'
 import type { Fault, SimulatedWorld } from '../../../../sim/index.js'
 
 const EMPTY = new Uint8Array()

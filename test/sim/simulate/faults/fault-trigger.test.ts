@@ -1,6 +1,7 @@
 import { connect, createServer } from 'node:net'
 import t from 'tap'
-import { EMPTY_PLAN, run, simulate } from '../../../../sim/index.js'
+import { run, simulate } from '../../../../sim/index.js'
+import { EMPTY_PLAN } from '../../../../sim/plans/plan.js'
 import { running } from '../../exec/programs.js'
 
 /**

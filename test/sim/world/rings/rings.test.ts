@@ -9,7 +9,8 @@ import { RingInvariantCheck } from '../../../../sim/checks/rings/ring-invariant-
 import { DEFAULT_RING, type RingPlan } from '../../../../sim/plans/ring-plan.js'
 import { whyNotConverged } from '../../../../sim/checks/rings/ring-convergence.js'
 import * as Rules from '../../../../sim/network/rules.js'
-import { readScenario, World } from '../../../../sim/index.js'
+import { readScenario } from '../../../../sim/scenarios/scenario-file.js'
+import { World } from '../../../../sim/world/world.js'
 
 // Tests of rings on simulated nodes, which run the production ownership code and protocol engines
 // under faults.
