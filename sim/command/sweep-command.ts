@@ -2,7 +2,7 @@ import { availableParallelism } from 'node:os'
 import { type Terminal, parseIntegerFlag } from '../../lib/terminal/index.js'
 import { SimError } from '../plans/sim-error.js'
 import { writeSweep } from '../report/outputs.js'
-import { totalFaults, weakTestWarnings } from '../runs/fault-coverage.js'
+import { totalFaults, coverageWarnings } from '../runs/fault-coverage.js'
 import { runJobs } from '../runs/worker-pool.js'
 import type { SweepReport, RunSummary, SweepJob } from '../runs/sweep.js'
 import { isExperiment } from './find.js'
@@ -80,7 +80,7 @@ export function reportSweep(
 ): number {
   const evaluation = evaluateSweep(report, wanted)
   const { unmet, spent } = evaluation
-  const [faults, warnings] = [totalFaults(report.runs), weakTestWarnings(report.runs)]
+  const [faults, warnings] = [totalFaults(report.runs), coverageWarnings(report.runs)]
   // The JSON of a million runs approaches the maximum length of a string.
   const needsJson = flags.json || flags.result !== undefined
   const json = needsJson ? JSON.stringify({ ...report, unmet, spent, faults, warnings }) : ''

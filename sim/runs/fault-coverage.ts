@@ -69,11 +69,6 @@ export function describeCoverage(runs: readonly FaultCoverage[]): string[] {
 
 /** Returns one warning for each reason why the runs may have tested less than their author expects. */
 export function coverageWarnings(runs: readonly CoveredRun[]): string[] {
-  return [...weakTestWarnings(runs), ...gapWarnings(runs)]
-}
-
-/** Returns the `warnings` of a sweep's JSON. CI jobs require an empty list, so a new kind would fail them. */
-export function weakTestWarnings(runs: readonly CoveredRun[]): string[] {
   const warnings: string[] = []
   const short = runs.filter(({ missedFaults }) => missedFaults !== undefined)
   const failing = runs.filter(({ earlyFailure }) => earlyFailure !== undefined)
@@ -96,11 +91,6 @@ export function weakTestWarnings(runs: readonly CoveredRun[]): string[] {
         "check in the log of 'gyre sim run' that the service starts",
     )
   }
-  return warnings
-}
-
-function gapWarnings(runs: readonly CoveredRun[]): string[] {
-  const warnings: string[] = []
   for (const code of new Set(runs.flatMap(({ gaps = [] }) => gaps.map((gap) => gap.code)))) {
     const gapOf = ({ gaps }: CoveredRun): Gap | undefined => gaps?.find((gap) => gap.code === code)
     const alike = runs.filter(gapOf)

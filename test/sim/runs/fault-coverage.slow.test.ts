@@ -116,7 +116,7 @@ t.test('the summary and the JSON of a sweep list what its runs have omitted', as
   t.match([swept.code, ...swept.out.slice(2)], [0, ...warnings])
   const json = JSON.parse(readFileSync(result, 'utf8'))
   t.match(json.runs[1].gaps, [{ code: 'GYRE_FAULT_CUT_OFF' }, { code: 'GYRE_LATE_CONDITION' }])
-  t.same(json.warnings, [], 'a CI job that requires no warnings keeps passing')
+  t.equal(json.warnings.length, warnings.length, 'the JSON lists the printed warnings')
   t.match((await call(['merge', result])).out.slice(2), warnings)
   t.match(
     (await call(['run', file, '--set=durationMs=300000'])).out.join('\n'),
