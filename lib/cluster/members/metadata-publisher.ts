@@ -11,6 +11,7 @@ import {
   TRAIT_NAMES,
   type Traits,
   decodeTraits,
+  checkOwnTraits,
   encodeTraits,
   ringsFit,
 } from './traits.js'
@@ -65,6 +66,7 @@ export class MetadataPublisher {
   change(traits: Omit<OwnTraitsChange, 'outlier'>): void {
     checkOptionNames(TRAIT_NAMES, traits)
     const changed = { ...this.traits, ...traits, rings: this.traits.rings }
+    checkOwnTraits(changed)
     if (!this.changesOnlyMeta(changed)) this.publish(changed)
     else if (this.metaDelayMs > 0) this.stageMeta(changed)
     else {

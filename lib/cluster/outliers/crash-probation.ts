@@ -67,8 +67,7 @@ export class CrashProbation {
     if (crashes === 0) return
     const durationMs = Math.max(MIN_PROBATION_MS, 2 * lifetimeMs)
     const probationEnd = Math.round((runtime.wallMs() + durationMs) / 1_000)
-    // Earlier releases describe the crashes as outages.
-    const evidence = { lostProbes: 0, outages: crashes, peers: 1, crashes, probationEnd }
+    const evidence = { lostProbes: 0, outages: 0, peers: 1, crashes, probationEnd }
     const startedAt = runtime.now()
     this.probation = { startedAt, endsAt: startedAt + durationMs, evidence }
   }
