@@ -52,9 +52,7 @@ interface RingShare {
 export interface Trouble {
   readonly code: string
   readonly urgent: boolean
-  readonly message?: string
-  /** The same text as `message`. Members that run an older release send only this field. */
-  readonly sentence: string
+  readonly message: string
   readonly sinceMs: number
   readonly effect: string
   readonly help: string
@@ -161,10 +159,6 @@ export function formatSize(bytes: number): string {
 
 /** Compares strings in natural order, so that shop-2 sorts before shop-10. */
 export const { compare } = new Intl.Collator('en', { numeric: true })
-
-export function messageOf({ message, sentence }: Trouble): string {
-  return message ?? sentence
-}
 
 export function isWithdrawn({ withdrawnFrom = [] }: MemberStatus): boolean {
   return withdrawnFrom.length > 0

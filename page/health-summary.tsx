@@ -1,7 +1,6 @@
 import { useState } from 'preact/hooks'
 import type { ActionRequest } from './actions.tsx'
 import {
-  messageOf,
   compare,
   isLive,
   isWithdrawn,
@@ -32,7 +31,7 @@ export function headlineOf(
   { members, phase, troubles }: Status,
   keys: HealthSummaryProps['keys'] = new Map(),
 ): string {
-  if (troubles.length > 0) return messageOf(troubles[0])
+  if (troubles.length > 0) return troubles[0].message
   const live = members.filter(isLive).length
   const leaving = phase === 'leaving' ? '; this member is leaving' : ''
   const withdrawn = members.filter(isWithdrawn).length
@@ -78,7 +77,7 @@ export function HealthSummary({ status, keys, pages, act, showType }: HealthSumm
         <div class="more">
           <p>
             <b>
-              <Message text={messageOf(trouble)} ids={trouble.members} />
+              <Message text={trouble.message} ids={trouble.members} />
             </b>{' '}
             <Since trouble={trouble} />
           </p>

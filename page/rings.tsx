@@ -1,12 +1,5 @@
 import { useState } from 'preact/hooks'
-import {
-  formatSlots,
-  messageOf,
-  read,
-  type MemberStatus,
-  type RingStatus,
-  type Status,
-} from './data.ts'
+import { formatSlots, read, type MemberStatus, type RingStatus, type Status } from './data.ts'
 import { Id, Ids } from './id.tsx'
 import { columnOf, hasLoad } from './members.tsx'
 
@@ -130,8 +123,7 @@ export function Rings({ status: { members, rings, troubles } }: { readonly statu
               Ring <bdi>{ring.name}</bdi>
             </h2>
             <p role="status" class={trouble === undefined && ring.settled ? 'fine' : 'busy'}>
-              {ring.mode}, {formatSlots(ring.slots)}:{' '}
-              {trouble ? messageOf(trouble) : standingOf(ring)}
+              {ring.mode}, {formatSlots(ring.slots)}: {trouble ? trouble.message : standingOf(ring)}
             </p>
             {ring.slots === 1 && <SoleOwner ring={ring} />}
             {ring.slots > 1 && ring.slots >= ring.shares.length && (

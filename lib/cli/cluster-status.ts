@@ -39,7 +39,7 @@ export interface ClusterStatuses<T> {
   readonly silent: readonly string[]
 }
 
-/** Adds default values for the status fields that older releases of gyre do not send. */
+/** Validates the status that an admin server has sent. */
 function normaliseStatus(status: ClusterStatus): ClusterStatus {
   return readStatus(Buffer.from(JSON.stringify(status)), status.id)
 }

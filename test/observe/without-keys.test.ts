@@ -26,12 +26,3 @@ t.test('the keys of a problem end its message, unless the reader has no token', 
     }
   })
 })
-
-t.test('the key is also removed from the overload that an older member reports', async (t) => {
-  const message = 'it is overloaded; the busiest key is "secret"'
-  const problems = ['OVERLOADED', 'OTHER'].map((code) => ({ code, message }))
-  t.same(JSON.parse(JSON.stringify(problems, withoutKeys)), [
-    { code: 'OVERLOADED', message: 'it is overloaded' },
-    { code: 'OTHER', message },
-  ])
-})

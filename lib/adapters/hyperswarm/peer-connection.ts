@@ -20,10 +20,7 @@ const INSTANCE = 4
 const OTHER_INSTANCE = 5
 /** Carries the number of bytes that a stream's reader has read since its previous CREDIT frame. */
 const CREDIT = 6
-/**
- * Lists the public keys of the sender's other peers, once per connection. The frame also shows that
- * the sender returns credit, which earlier releases do not.
- */
+/** Lists the public keys of the sender's other peers, once per connection. */
 const PEERS = 7
 /** Announces that the sender has left the cluster, and need not be redialled. */
 const LEAVE = 8
@@ -77,7 +74,7 @@ export class PeerConnection {
   private readonly streams = new Map<number, MultiplexedStream>()
   private next: number
   private silentChecks = 0
-  private returnsCredit = false
+  private isIntroduced = false
   private batch: Buffer[] = []
   private batchBytes = 0
 
@@ -89,7 +86,6 @@ export class PeerConnection {
     this.next = Buffer.compare(ownKey, connection.remotePublicKey) < 0 ? 1 : 2
     connection.on('data', (piece) => this.onData(piece))
     connection.on('message', (bytes) => events.datagram(this, bytes))
-    connection.on('drain', () => this.onDrained())
     connection.on('error', () => {})
     connection.on('close', () => this.end())
   }
@@ -166,13 +162,8 @@ export class PeerConnection {
     this.batch = []
     this.batchBytes = 0
     for (let at = 0; at < bytes.length; at += MAX_WRITE_BYTES) {
-      if (this.connection.write(bytes.subarray(at, at + MAX_WRITE_BYTES))) this.onDrained()
+      this.connection.write(bytes.subarray(at, at + MAX_WRITE_BYTES))
     }
-  }
-
-  /** If the peer returns no credit, senders wait for the connection's write buffer instead. */
-  private onDrained(): void {
-    if (!this.returnsCredit) for (const stream of this.streams.values()) stream.addCredit(Infinity)
   }
 
   private addStream(id: number): MultiplexedStream {
@@ -224,9 +215,9 @@ export class PeerConnection {
 
   private onPeers(keys: Buffer): void {
     const count = keys.length / KEY_BYTES
-    if (this.returnsCredit || !Number.isInteger(count) || count > MAX_INTRODUCED_PEERS)
+    if (this.isIntroduced || !Number.isInteger(count) || count > MAX_INTRODUCED_PEERS)
       return this.reject()
-    this.returnsCredit = true
+    this.isIntroduced = true
     for (let at = 0; at < keys.length; at += KEY_BYTES) {
       this.events.introduced?.(keys.subarray(at, at + KEY_BYTES))
     }

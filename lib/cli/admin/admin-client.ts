@@ -236,9 +236,7 @@ export class AdminClient {
     const why = (await this.readBody(answer)).trim()
     if (answer.status < 400) throw this.unreachable(new Error('unexpected redirect'))
 
-    const isUnknownRoute = answer.status === 404 && /^(entities|tasks)\//.test(path)
-    const upgrade = isUnknownRoute ? '; the member may run an older release of gyre' : ''
-    const advice = answer.status === 401 ? '; pass the admin token with --token-file' : upgrade
+    const advice = answer.status === 401 ? '; pass the admin token with --token-file' : ''
     const code = (answer.headers.get('gyre-error') ?? 'BAD_OPTION') as GyreErrorCode
     throw new GyreError(code, `${this.url.host} rejected the request: ${why}${advice}`)
   }

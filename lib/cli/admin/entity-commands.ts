@@ -172,18 +172,8 @@ async function replace(context: Context, args: readonly string[]): Promise<void>
     return print({ type, key, action: 'replace', changed: false }, [line])
   }
   const { version = stored.ownerVersion } = replacement
-  const send = async (fields: object): Promise<void> => {
-    const change = { action: 'replace', ...replacement, ...fields } as EntityRepair
-    await repair(context, args, change, 'replaced the state of')
-  }
-  await send({ version }).catch(async (error: GyreError) => {
-    if (error.code !== 'BAD_OPTION') throw error
-    // An earlier release rejects the field, and stores every state under the version of its own code.
-    const { stateVersion } = await endpointOf(admin, type).describe()
-    if (stateVersion === version) return send({ version: undefined })
-    if (stateVersion < version) throw error
-    throw new GyreError(error.code, `${error.message}; the member may run an older release of gyre`)
-  })
+  const change = { action: 'replace', ...replacement, version } as EntityRepair
+  await repair(context, args, change, 'replaced the state of')
   if (replacement.version !== undefined || version === 1) return
   terminal.err(
     `warning: the file gives no version, so its state was stored as version ${version}, without migration`,
@@ -225,7 +215,7 @@ async function acknowledge({ admin, print }: Context, named: readonly string[]):
         : `no host that has responded reports lost writes of "${type}"`,
     ]
     if (silent.length > 0) {
-      lines.push(`no response from ${silent.join(', ')}; retry, unless they run an older release`)
+      lines.push(`no response from ${silent.join(', ')}; retry`)
       exitCode = 1
     }
     print({ type, cleared, silent }, lines)

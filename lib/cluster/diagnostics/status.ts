@@ -290,8 +290,6 @@ export function readStatus(json: Uint8Array, from: string): ClusterStatus {
       status.version === 1 &&
       hasValidIdleFields(status)
     ) {
-      // Members that run the first release of gyre report neither faults nor problems, so derive
-      // the problems from the rest of the status.
       const seen = { ...status, faults: faultsIn(status), ...adaptersIn(status) }
       return { ...seen, troubles: problemsIn(status) ?? diagnose(seen) }
     }
@@ -332,18 +330,14 @@ function adaptersIn({ adapters }: ClusterStatus): Pick<ClusterStatus, 'adapters'
 function problemsIn({ troubles }: Partial<ClusterStatus>): readonly Trouble[] | undefined {
   const problem = {
     code: '',
-    sentence: '',
+    message: '',
     effect: '',
     help: '',
     members: [''],
     sinceMs: 0,
     urgent: true,
   }
-  if (!matchesTemplate({ troubles }, { troubles: [problem] })) return undefined
-  // Older releases of gyre send only the `sentence` field, so copy it to `message`.
-  return (troubles as readonly Trouble[]).map((one) =>
-    Object.assign(one, { message: one.sentence }),
-  )
+  return matchesTemplate({ troubles }, { troubles: [problem] }) ? troubles : undefined
 }
 
 /** A template of the status fields that readers rely on. Only the types of the values matter. */

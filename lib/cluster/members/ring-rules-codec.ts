@@ -2,7 +2,7 @@ import { gyre } from '#proto/gyre'
 import type { Mode } from '../../rings/ownership/index.js'
 
 // Encodes and decodes the options that all members of a ring must agree on. They are sent both as
-// protobuf data and in the text format that the first release uses.
+// protobuf data and as text.
 
 /**
  * The options that all members of a ring must agree on. The voters are not included, because they
@@ -91,19 +91,11 @@ export function rulesAsData(rules: RingRules): string {
   return Buffer.from(bytes).toString('hex')
 }
 
-/**
- * Decodes the rules that a member has announced. The text format is used only if the member sent no
- * protobuf data.
- */
-export function readRules(text: string, data: string | undefined): SentRules {
-  if (data !== undefined) {
-    if (lastDecoded?.key !== data) lastDecoded = decodeRulesData(data)
-    return lastDecoded
-  }
-  const rules = parseRulesText(text)
-  // The prefix is not hexadecimal, so this key cannot collide with encoded data.
-  if (rules === undefined) return { ...UNREADABLE, key: `text ${text}` }
-  return { key: rulesAsData(rules), generation: rules.generation, mode: rules.mode, rules }
+/** Decodes the rules that a member has announced. */
+export function readRules(data: string | undefined): SentRules {
+  if (data === undefined) return { ...UNREADABLE, key: 'none' }
+  if (lastDecoded?.key !== data) lastDecoded = decodeRulesData(data)
+  return lastDecoded
 }
 
 /** A member with many rings usually opens them with the same rules, which are decoded only once. */
@@ -139,11 +131,7 @@ function decodeRulesData(data: string): SentRules {
   return { key: data, generation, mode, rules: rulesAsData(rules) === data ? rules : undefined }
 }
 
-/**
- * Formats rules exactly as the first release of gyre does. Members running the first release
- * compare this text, and include its hash in the ring name that is sent in datagrams. Any new rule
- * must be added here too, or those members would join the ring with different rules.
- */
+/** Formats rules as text. Its hash is part of the ring's name in datagrams, so it must not change. */
 export function rulesAsText(rules: RingRules): string {
   const { generation, slots, replicas, loadBound, vnodes, mode } = rules
   const { stopAfterMs, takeAfterMs, suspectOwns, role } = rules
@@ -160,35 +148,4 @@ export function rulesAsText(rules: RingRules): string {
     role !== WIRE_DEFAULTS.role && `role ${role}`,
   ]
   return words.filter((word) => word !== false).join(', ')
-}
-
-/**
- * Parses the text format of the first release. Returns undefined if the text is not in that format.
- */
-function parseRulesText(text: string): RingRules | undefined {
-  // The role comes last because it may contain any character.
-  const [, words, role = ''] = /^(.*?)(?:, role (.*))?$/s.exec(text) as unknown as string[]
-  const numbers = new Map(
-    words.split(', ').map((word) => {
-      const [name, ...values] = word.split(' ')
-      return [name, values.map(Number)] as const
-    }),
-  )
-  const one = (name: string): number | undefined => numbers.get(name)?.[0]
-  const mode = MODES.find((name) => numbers.has(name)) ?? WIRE_DEFAULTS.mode
-  const [stopAfterMs = one('stopAfterMs') ?? WIRE_DEFAULTS.stopAfterMs, takeAfterMs = 0] =
-    numbers.get(mode) ?? []
-  const rules = {
-    generation: one('generation') ?? WIRE_DEFAULTS.generation,
-    slots: one('slots') ?? WIRE_DEFAULTS.slots,
-    replicas: one('replicas') ?? WIRE_DEFAULTS.replicas,
-    loadBound: one('loadBound') ?? WIRE_DEFAULTS.loadBound,
-    vnodes: one('vnodes') ?? WIRE_DEFAULTS.vnodes,
-    mode,
-    stopAfterMs,
-    takeAfterMs,
-    suspectOwns: !numbers.has('not'),
-    role,
-  }
-  return rulesAsText(rules) === text ? rules : undefined
 }

@@ -362,8 +362,8 @@ export class ChannelPool {
       if (refusal !== '') throw new Error(why)
     })
     const stranded = (channel: RpcChannel): void => this.reroute(id, channel)
-    const { instance, hasLinks } = responses.get(stream) ?? SILENCE
-    const linkPeer = hasLinks ? { services, peer: id, instance: instance || undefined } : undefined
+    const { instance } = responses.get(stream) ?? SILENCE
+    const linkPeer = { services, peer: id, instance: instance || undefined }
     const channel = new RpcChannel(stream, runtime, id, stranded, linkPeer, silence)
     channel.firstReplyDueAt = runtime.now() + 2 * handshakeMs
     this.instances.set(channel, instance)

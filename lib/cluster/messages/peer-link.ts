@@ -35,11 +35,11 @@ export interface LinkListener {
 /** Describes how a link has ended. */
 export interface LinkEnd {
   /**
-   * No frame was delivered if the peer's release has no links (`unsupported`), if the peer does not
-   * accept the topic (`refused`), or if no connection could be opened (`unreachable`). Otherwise, the
+   * No frame was delivered if the peer does not accept the topic (`refused`), or
+   * if no connection could be opened (`unreachable`). Otherwise, the
    * peer has `closed` the link, or the link was `lost` with its connection or its peer.
    */
-  readonly reason: 'unsupported' | 'refused' | 'unreachable' | 'closed' | 'lost'
+  readonly reason: 'refused' | 'unreachable' | 'closed' | 'lost'
   /** The cause, for an error message. */
   readonly message: string
   /** How many of the last frames that this side sent were certainly not delivered. */

@@ -203,13 +203,7 @@ export class RpcChannel {
 
   /** Attaches a new link to this channel, or finishes the link if that is impossible. */
   openLink(link: Link): void {
-    if (this.closed) return link.finish('unreachable', this.notSentError().message)
-    if (this.links === undefined) {
-      return link.finish(
-        'unsupported',
-        `member "${this.peer}" runs a release of gyre without links`,
-      )
-    }
+    if (this.closed || !this.links) return link.finish('unreachable', this.notSentError().message)
     this.links.multiplexer.open(link)
   }
 

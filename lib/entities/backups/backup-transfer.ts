@@ -134,7 +134,7 @@ async function writeBackup(
     },
   }
   await append(encoder.header({ type, stateVersion, cluster, exportedAt }))
-  const reports = new Set<Continuity | undefined>()
+  const reports = new Set<Continuity>()
   let cursor: string | undefined
   do {
     const request = { cursor, format: 2 } as const
@@ -146,7 +146,7 @@ async function writeBackup(
     const others = page.entities.filter((entity) => !paged.has(entity))
     await append(others.map((entity) => encoder.entity(entity)).join(''))
     for (const entity of paged) await exportWithPages(source, entity, sink)
-    reports.add(page.continuity)
+    reports.add(page.continuity ?? 'unknown')
     cursor = page.cursor
   } while (cursor !== undefined)
   await append(encoder.trailer())
@@ -160,10 +160,8 @@ async function writeBackup(
   }
 }
 
-function warningOf(type: string, reports: ReadonlySet<Continuity | undefined>): string | undefined {
+function warningOf(type: string, reports: ReadonlySet<Continuity>): string | undefined {
   const problem = `the completeness of the export of "${type}" is unverified`
-  if (reports.has(undefined))
-    return `${problem}, because a member runs gyre 0.6.0 or earlier, which omits entities if Redis restarts or fails over; if the entities are in Redis, finish the upgrade and export again`
   if (!reports.has('unknown')) return undefined
   return `${problem}, because gyre cannot detect a restart or a failover of Redis, which would omit entities; add +info to the ACL of the Redis user, let any custom store pass on all fields of the requests and pages of keys(), and export again`
 }

@@ -77,7 +77,7 @@ async function upload(target: BackupEndpoint, entity: SavedEntity): Promise<Save
     }
   } catch (cause) {
     const problem = `cannot send the large record of ${JSON.stringify(key)}: ${errorMessage(cause)}`
-    throw new Error(`${problem}; its owner may run an older release of gyre`, { cause })
+    throw new Error(problem, { cause })
   }
   return reference
 }

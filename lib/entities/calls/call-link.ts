@@ -3,7 +3,6 @@ import type { Attempt, Outcome, SentAttempt, Serve } from './call.js'
 import { decodeCall, decodeOutcome, encodeCall, encodeOutcome } from './call-codec.js'
 import type { HeldResults } from './held-results.js'
 import { type BufferedLink, LinkClient, serveLinks } from './link-client.js'
-import { refuseCall } from './older-members.js'
 
 // Each attempt is one frame to the owner, and its outcome is one frame back. Outcomes are sent as soon
 // as they are ready, so a slow call delays no other call.
@@ -22,8 +21,7 @@ export function callLinks(peers: RingPeers): LinkClient<SentAttempt> {
       return attempt !== undefined
     },
     interrupt(attempt, { reason, message }, mayHaveRun) {
-      if (reason === 'unsupported') attempt.settle(refuseCall(link.peer, attempt.flags))
-      else attempt.interrupt({ retry: message, mayHaveRun }, mayHaveRun && reason === 'lost')
+      attempt.interrupt({ retry: message, mayHaveRun }, mayHaveRun && reason === 'lost')
     },
   }))
 }

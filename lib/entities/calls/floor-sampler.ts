@@ -15,12 +15,6 @@ export function isBulky(nestedCalls: number, resultLength: number): boolean {
 export class FloorSampler {
   /** The methods that have caused a bulky turn at any depth. Their receipts would slow down or fill the receivers. */
   private readonly bulky = new Set<string>()
-  private readonly hasOlderHosts: () => boolean
-
-  /** A host of 2b62722a does not report its bulky turns, so all work carries floors beside such a host. */
-  constructor(hasOlderHosts: () => boolean) {
-    this.hasOlderHosts = hasOlderHosts
-  }
 
   noteBulky(method: string): void {
     this.bulky.add(method)
@@ -28,6 +22,6 @@ export class FloorSampler {
 
   /** The choice is random, because a fixed interval could always skip the same receiver. */
   selects(method: string): boolean {
-    return this.bulky.has(method) || Math.random() * FLOOR_INTERVAL < 1 || this.hasOlderHosts()
+    return this.bulky.has(method) || Math.random() * FLOOR_INTERVAL < 1
   }
 }

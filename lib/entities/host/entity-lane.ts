@@ -669,7 +669,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
 
   private encode(record: EntityRecord): EntityRow | null {
     const { host, exclusive } = this
-    if (!exclusive?.keepsExpiredReceipts) this.removeExpired(record)
+    this.removeExpired(record)
     if (exclusive === undefined) discardFinished(record, host.callerFloors)
     limitOutcomes(record)
     limitKeptMessages(host, record)

@@ -32,11 +32,6 @@ export class PendingRewrite {
     this.growth = { bytes: added, reserveShare: RESERVE_SHARE.none }
   }
 
-  /** An owner of an earlier release completes an import only if the record still equals the file's. */
-  get keepsExpiredReceipts(): boolean {
-    return this.result.isHeld === true
-  }
-
   /** Removes the wake time from a row whose work must wait for the end of an import. */
   adjust(row: EntityRow): EntityRow {
     return this.result.isHeld ? { etag: row.etag, data: row.data } : row

@@ -10,8 +10,7 @@ import {
 } from '../backups/index.js'
 import { type Outcome, entityName } from '../calls/call.js'
 import { transientCallerId } from '../calls/call-sequence.js'
-import { type Failure, errorOf, failureOf } from '../calls/failure.js'
-import { refuseCall } from '../calls/older-members.js'
+import { failureOf } from '../calls/failure.js'
 import type { EntityHost } from '../host/entity-host.js'
 import { awaitStoreOperation } from '../host/store-operation.js'
 import { reserveLogs } from '../logs/log-backups.js'
@@ -25,13 +24,12 @@ import { EDITED, type Edit, applyEdit, commitEdit, responseTo } from './record-e
 
 const IMPORT_ROUTE = 'gyre:import'
 
-/** Older members send no identity, and their response is a boolean. */
 type ImportRequest = readonly [
   entity: SavedEntity,
   mode: WriteMode,
-  identity?: AttemptInfo & { readonly id: string },
+  identity: AttemptInfo & { readonly id: string },
 ]
-type ImportResponse = OwnerResponse<boolean> | boolean
+type ImportResponse = OwnerResponse<boolean>
 type Context = Omit<RoutedRequest, 'body'>
 
 /** Sends imported records to their owners, which commit them as they commit repairs. */
@@ -56,10 +54,8 @@ export class EntityImporter implements Importer {
   write(entity: SavedEntity, mode: WriteMode): Promise<boolean> {
     const { key } = entity
     const id = `${this.idPrefix}${(++this.writes).toString(36)}`
-    return retryOnOwner(this.ring, this.problemOf(key), async (info, timeoutMs) => {
-      const response = await this.route.forward(key, [entity, mode, { id, ...info }], { timeoutMs })
-      if (typeof response !== 'boolean') return response
-      return refuseCall(this.ring.owner(key)?.member.id ?? '', 0) as Failure
+    return retryOnOwner(this.ring, this.problemOf(key), (info, timeoutMs) => {
+      return this.route.forward(key, [entity, mode, { id, ...info }], { timeoutMs })
     })
   }
 
@@ -91,7 +87,6 @@ export class EntityImporter implements Importer {
     [received, mode, identity]: ImportRequest,
     context: Context,
   ): Promise<ImportResponse> {
-    if (identity === undefined) throw errorOf(refuseCall(context.from, 0) as Failure)
     const entity = this.parts.assemble(received)
     checkWrite(entity, mode)
     const { key, data } = entity

@@ -10,11 +10,8 @@ export const TOKEN_TYPE = 'gyre:tokens'
 
 /** The guarantees for a table of a built-in store that gyre uses directly. */
 export interface DirectUse {
-  /**
-   * Returns whether all hosts of the type understand wake times that reveal the slot. Only the table of
-   * the entities themselves has this function, because the ring places only their keys.
-   */
-  readonly mayCodeWakeTimes?: (() => boolean) | undefined
+  /** Whether the ring places the table's keys, so that a stored wake time can reveal the slot. */
+  readonly isPlacedByKey?: boolean
 }
 
 /** A store for PostgreSQL or Redis. There is one such object for each call of the store's function. */

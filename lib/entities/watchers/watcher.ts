@@ -4,7 +4,6 @@ import type { ClusterRing, LinkEnd } from '../../index.js'
 import { type Outcome, entityName, isRetry } from '../calls/call.js'
 import { decodeOutcome } from '../calls/call-codec.js'
 import { errorOf } from '../calls/failure.js'
-import { UPGRADE_ADVICE, describeOlder } from '../calls/older-members.js'
 import { retryUntil } from '../calls/retry-loop.js'
 import { CLOSE_CODE } from '../sockets/connection.js'
 import type { Message } from '../sockets/message.js'
@@ -118,7 +117,7 @@ export class Watcher {
       },
       lost: (end) => {
         if (end.reason === 'lost') crashes.lost(owner, ring.peers)
-        this.lose(end, owner)
+        this.lose(end)
       },
     })
     this.stream = stream
@@ -152,10 +151,9 @@ export class Watcher {
     return { retry: 'the owner sent a malformed response', isLasting: true }
   }
 
-  private lose({ reason, message }: LinkEnd, owner: Process): void {
+  private lose({ message }: LinkEnd): void {
     if (this.settle === undefined) return this.connect()
-    if (reason !== 'unsupported') return this.settle({ retry: message })
-    this.fail('NO_HANDLER', `cannot connect, because ${describeOlder(owner.id)}; ${UPGRADE_ADVICE}`)
+    this.settle({ retry: message })
   }
 
   private receive({ kind, messages, code, data }: StreamFrame, stream: Stream): void {

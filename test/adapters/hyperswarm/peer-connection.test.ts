@@ -85,18 +85,6 @@ t.test('PeerConnection', async (t) => {
     await t.resolves(last!, 'closing resumes the sender')
   })
 
-  t.test('waits for the write buffer if the peer runs a release without credit', async (t) => {
-    const { peers, ends, fire } = setUp()
-    const stream = peers[0].open()!
-    stream.send(Buffer.alloc(2 * MIB))
-    t.equal(stream.taken!(), undefined)
-    ends[0].write = () => false
-    stream.send(Buffer.alloc(2 * MIB))
-    const waiting = stream.taken!()
-    fire(0, 'drain')
-    await t.resolves(waiting!)
-  })
-
   t.test('closes a new connection on which nothing arrives', async (t) => {
     const { peers, destroyed } = setUp()
     for (const peer of peers) peer.closeIfSilent()

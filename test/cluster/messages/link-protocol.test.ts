@@ -9,7 +9,7 @@ import { HandStream, turns } from '../../support/hand-stream.js'
 const OPEN = { id: 1, topic: 'news', frames: [], end: 0, received: 0 }
 const FRAME = { ...OPEN, topic: '', frames: [Buffer.from('a')] }
 
-function setUp(hasLinks = true) {
+function setUp() {
   const events: string[] = []
   const fault = (error: unknown): void => void events.push(String(error))
   const registry: LinkRegistry = new LinkRegistry({
@@ -26,7 +26,7 @@ function setUp(hasLinks = true) {
   })
   const peer = { services: registry.services, peer: 'b', instance: 'first' }
   const stream = new HandStream()
-  const channel = new RpcChannel(stream, systemRuntime, 'b', undefined, hasLinks ? peer : undefined)
+  const channel = new RpcChannel(stream, systemRuntime, 'b', undefined, peer)
   const listener = {
     receive: () => void events.push('frame'),
     closed: ({ reason }: { reason: string }) => void events.push(reason),
@@ -39,13 +39,6 @@ function setUp(hasLinks = true) {
   }
   return { events, stream, channel, registry, open, serve }
 }
-
-t.test('nothing is written to a peer that has not announced links', async (t) => {
-  const { events, stream, open } = setUp(false)
-  open().send(Buffer.from('a'))
-  await new Promise(setImmediate)
-  t.same([events, stream.sent], [['unsupported'], []])
-})
 
 t.test('a channel closes if its responder opens a link with an odd id', async (t) => {
   const { events, stream, channel, open } = setUp()

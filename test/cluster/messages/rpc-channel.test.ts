@@ -10,7 +10,10 @@ import t from 'tap'
 
 const bytes = (text: string): Uint8Array => Buffer.from(text)
 
-const NO_LINKS = { instance: () => undefined, services: undefined as never }
+const NO_LINKS = {
+  instance: () => undefined,
+  services: { multiplexers: new Set(), flush: { job: () => () => {} } } as never,
+}
 
 t.test('an RPC channel', async (t) => {
   t.test(

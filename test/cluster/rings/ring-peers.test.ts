@@ -87,16 +87,6 @@ t.test('an invalid topic, body or handler is rejected', async (t) => {
   })
 })
 
-t.test('the method names of earlier releases still work', async (t) => {
-  await withRings(1, {}, async (_world, _clusters, [{ peers }]) => {
-    const earlier = peers as unknown as Readonly<Record<string, unknown>>
-    t.same(
-      [earlier.hear, earlier.ask, earlier.tell, earlier.runtime],
-      [peers.handle, peers.request, peers.requestAll, peers.clock],
-    )
-  })
-})
-
 t.test(
   'the example in the doc comment matches the one in the guide, which test/docs/snippets.slow.test.ts runs',
   async (t) => {

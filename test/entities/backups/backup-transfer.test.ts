@@ -85,5 +85,5 @@ t.test('the result of an export reports a doubt about any of its pages', async (
   }
   t.strictSame(await exportAfter('restarted'), { exported: 0, hasRepeatedKeys: true })
   t.match(await exportAfter('unknown'), { warning: /unverified.*add \+info/ })
-  t.match(await exportAfter(undefined), { warning: /unverified.*finish the upgrade/ })
+  t.match(await exportAfter(undefined), { warning: /unverified/ })
 })

@@ -1,6 +1,4 @@
 import { writeFileSync } from 'node:fs'
-import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { run } from '../../../lib/cli/dispatch.js'
@@ -265,31 +263,3 @@ for (const codec of [undefined, WRAPPING_CODEC]) {
     },
   )
 }
-
-t.test('an older member receives a state only if it would store the right version', async (t) => {
-  const shown = { type: 'carts', key: 'ann', ownerVersion: 2, lastErrors: [], version: 2, state: 0 }
-  const server = createServer(async (request, response) => {
-    const isRejected = String(await request.toArray()).includes('"version"')
-    response.writeHead(isRejected ? 400 : 200, { 'content-type': 'application/json' })
-    response.end(JSON.stringify({ ...shown, stateVersion: 2, changed: true }))
-  })
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
-  t.teardown(() => server.close().closeAllConnections())
-  const member = `:${(server.address() as AddressInfo).port}`
-  const file = join(t.testdir(), 'ann.json')
-  for (const version of [1, 2]) {
-    writeFileSync(file, JSON.stringify({ ...shown, version, state: 1 }))
-    const args = ['entities', 'replace', 'carts', 'ann', file, '--member', member]
-    t.equal(await run(args, new FakeTerminal()), version === 2 ? 0 : 64)
-  }
-})
-
-t.test('an admin server without the entity routes is reported as an older release', async (t) => {
-  const server = createServer((_, response) => response.writeHead(404).end('not found'))
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
-  t.teardown(() => server.close().closeAllConnections())
-  const member = `:${(server.address() as AddressInfo).port}`
-  const terminal = new FakeTerminal()
-  t.equal(await run(['entities', 'list', 'carts', '--member', member], terminal), 64)
-  t.match(terminal.errors, [/not found; the member may run an older release of gyre/])
-})

@@ -215,21 +215,3 @@ t.test('a log is imported only under the id that its entity has reserved', async
     t.equal((await counters.inspect('a')).logs, undefined)
   })
 })
-
-t.test(
-  'an import from or to an older member fails, and names the release to install',
-  async (t) => {
-    await withMembers(2, async (members) => {
-      const counters = members.openOn(0, 'counters', Counter)
-      const ring = members.clusters[1].ring('counters', { slots: 16 })
-      const route = ring.route<[{ key: string; data: string }, WriteMode], boolean>('gyre:import')
-      await sleep(3_000)
-      const [key, oldKey] = [keyOn(counters), keyOn({ ring } as never)]
-      const advice = /"node-1" runs a release .* install 3b821f5b/
-      await t.rejects(route.forward(key, [{ key, data: recordOf(1) }, 'create']), advice)
-      t.equal(await members.row('counters', key), undefined)
-      route.handle(() => false)
-      await t.rejects(write(members, 'wake', oldKey, recordOf(5)), advice)
-    })
-  },
-)

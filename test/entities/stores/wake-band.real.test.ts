@@ -22,7 +22,7 @@ const slotOf = (key: string): number => hashKey(key) >>> 22
 /** Opens a table of a ring with 1,024 slots, as a host does if the store is not wrapped. */
 function openDirectly(store: EntityStore, type: string, mayCode = true): EntityTable {
   const context = { type, ring: { slots: 1_024 }, cluster: { log() {} } }
-  return builtInOf(store)!.open(context as never, { mayCodeWakeTimes: () => mayCode })
+  return builtInOf(store)!.open(context as never, { isPlacedByKey: mayCode })
 }
 
 async function listAll(table: EntityTable, until: number, page: KeyPageRequest): Promise<string[]> {
@@ -71,7 +71,7 @@ async function listsLikeModel(t: Test, store: EntityStore, type: string): Promis
   const listings = bounds.flatMap(([until, from]) => {
     return selections.flatMap((slots) => [
       compare(coding, until, { from, slots, limit: 7 }),
-      compare(plain, until, { from, slots, limit: 512 }),
+      compare(coding, until, { from, slots, limit: 512 }),
       compare(wrapped, until, { from, slots, limit: 50 }),
     ])
   })

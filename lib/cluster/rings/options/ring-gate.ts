@@ -33,7 +33,7 @@ export interface RingStanding {
   readonly ignored?: readonly string[] | undefined
   /** @internal See `Participant.version`. */
   readonly version?: number | undefined
-  /** @internal Tells the gates of the others which of an extension's features this member supports. */
+  /** @internal Members of 0.8.0 expect it from every host of an entity type. */
   readonly revision?: number | undefined
 }
 
@@ -48,8 +48,6 @@ export interface RingCandidate {
   readonly slots: number | undefined
   /** The number of slots of the member's next `generation`, if a change is pending. */
   readonly nextSlots: number | undefined
-  /** @internal See `RingStanding.revision`. */
-  readonly revision?: number | undefined
 }
 
 /** A member can have thousands of rings, whose gates all look up their entry after each change. */
@@ -70,10 +68,10 @@ export function candidatesOf(roster: Pick<MemberRoster, 'all'>, name: string): R
     if (member.isSelf || !isLiveMember(member)) continue
     const part = find(member.rings, name) ?? find(member.standbyRings, name)
     if (part === undefined) continue
-    const { standby = false, label, revision, rules, rulesData, next, nextData } = part
-    const slots = readRules(rules, rulesData).rules?.slots
-    const nextSlots = next === '' ? undefined : readRules(next, nextData).rules?.slots
-    candidates.push({ member, standby, label, slots, nextSlots, revision })
+    const { standby = false, label, rulesData, next, nextData } = part
+    const slots = readRules(rulesData).rules?.slots
+    const nextSlots = next === '' ? undefined : readRules(nextData).rules?.slots
+    candidates.push({ member, standby, label, slots, nextSlots })
   }
   return candidates
 }

@@ -66,8 +66,8 @@ export function partOf({ rings }: Member, name: string): ReadPart | undefined {
 
 function readPart(part: RingPart): ReadPart {
   const { rules, rulesData, next, nextData, voters, since, leaving, hanging, balanceId } = part
-  const nextKey = next === '' ? undefined : readRules(next, nextData).key
-  const sent = readRules(rules, rulesData)
+  const nextKey = next === '' ? undefined : readRules(nextData).key
+  const sent = readRules(rulesData)
   return { rules, voters, since, leaving, hanging, balanceId, version: part.version, sent, nextKey }
 }
 
@@ -216,7 +216,7 @@ export interface RingConfig {
 export function configOf(name: string, settings: RingSettings): RingConfig {
   const rules = rulesAsText(rulesOf(settings))
   const rulesData = rulesAsData(rulesOf(settings))
-  const sent = readRules(rules, rulesData)
+  const sent = readRules(rulesData)
   const wireName = `${name}#${(hash32String(rules, 0) >>> 0).toString(16)}`
   return { settings, rules, rulesData, sent, voters: votersAsText(settings.voters), wireName }
 }

@@ -7,7 +7,6 @@ import type {
   RingCandidate,
   RingStanding,
 } from '../../../index.js'
-import { UPGRADE_ADVICE, describeOlder } from '../../calls/older-members.js'
 import type { EntityStore } from '../entity-store.js'
 import { memoryTableOf } from '../memory/memory-store.js'
 import {
@@ -23,7 +22,7 @@ import { StoreSurvey } from './store-survey.js'
 
 /** The label of a member that cannot own slots, and whose store therefore does not matter. */
 const EXEMPT = 'none'
-/** See `RingPart.revision` in proto/gyre.proto. */
+/** Hosts of 0.8.0 mistake a host that omits it for an older release. */
 const REVISION = 1
 /** The winner of a simultaneous start is withheld for a moment too, which is not worth a report. */
 const REPORT_AFTER_MS = 2_000
@@ -40,8 +39,6 @@ const ADVICE =
 interface Host extends HostOptions {
   readonly member: Member
   readonly standby: boolean
-  /** Whether the host's release has no links. Its options are then unknown. */
-  readonly isOlder?: boolean
   /** When this member learned that the host had crashed. */
   crashedAt?: number
 }
@@ -54,7 +51,7 @@ interface Obstacle {
 
 /**
  * Keeps a new host on standby while other hosts have incompatible options, because it would serve
- * their entities empty, or while a host runs an older release. This class is the gate of the type's ring.
+ * their entities empty. This class is the gate of the type's ring.
  *
  *     withheld ◄── conflict ── admitted ── it or a compatible host serves ──► serving
  *         └───── no conflict ─────►┘
@@ -63,8 +60,6 @@ interface Obstacle {
  * a simultaneous start, both sides go on standby, and the host that precedes the others returns.
  */
 export class HostAdmission {
-  /** Whether all live hosts of the type run this revision of the entities, or a later one. */
-  areAllCurrent = false
   private readonly cluster: Cluster
   private readonly ring: ClusterRing
   private readonly kind: StoreKind
@@ -96,15 +91,13 @@ export class HostAdmission {
     const own = { id: this.cluster.id, kind: this.kind, slots }
     const versions = { version: this.version, revision: REVISION }
     const table = memoryTableOf(this.ring)
-    // A member without a label has opened the ring without the type.
-    this.areAllCurrent = others.every(({ label, revision = 0 }) => !label || revision >= REVISION)
     if (table !== undefined) table.hasWithheldHosts = others.some(({ standby }) => standby)
     if (this.isExempt) {
       this.enter('exempt')
       return { standby: false, label: EXEMPT, ...versions }
     }
     const { hosts, awaited } = this.identify(others, own)
-    const conflicting = hosts.filter((host) => host.isOlder || areIncompatible(own, host))
+    const conflicting = hosts.filter((host) => areIncompatible(own, host))
     if (this.state !== 'serving') {
       const allies = hosts.filter((host) => !host.standby && !conflicting.includes(host))
       const isServed = this.isServedBy(allies)
@@ -176,12 +169,11 @@ export class HostAdmission {
         if (delaysSwitch) hosts.push({ ...host, kind: own.kind })
       } else if (label !== undefined) hosts.push({ ...host, kind: kindOfLabel(label) })
       else if (this.state !== 'serving') {
-        // A member without a label runs an older release, or has opened the ring without the type.
+        // A member without a label has opened the ring without the type, or its label is on its way.
         const finding = this.survey.find(member)
-        const isOlder = finding === 'present'
-        if (finding === 'pending' && member.state === 'alive') awaited.push(member)
-        else if (isOlder || nextSlots !== own.slots)
-          hosts.push({ ...host, kind: own.kind, isOlder })
+        const isPending = finding === 'pending' && member.state === 'alive'
+        if (isPending || finding === 'present') awaited.push(member)
+        else if (nextSlots !== own.slots) hosts.push({ ...host, kind: own.kind })
       }
     }
     return { hosts, awaited }
@@ -225,15 +217,13 @@ export class HostAdmission {
     ahead: readonly Host[],
     [awaited]: readonly { readonly id: string }[],
   ): Obstacle | undefined {
-    const older = this.rivals.find(({ isOlder }) => isOlder)
-    const rival = older ?? this.rivals.at(0) ?? ahead.find((host) => areIncompatible(own, host))
+    const rival = this.rivals.at(0) ?? ahead.find((host) => areIncompatible(own, host))
     if (rival === undefined) {
       return awaited && { reason: `it is waiting for member "${awaited.id}"` }
     }
     const hint = this.ring.peers.live(rival.id)
       ? ''
       : ' and is unreachable (run `gyre forget` if its process has stopped)'
-    if (older) return { reason: describeOlder(older.id) + hint, advice: UPGRADE_ADVICE }
     return { reason: describeConflict(own, rival) + hint, advice: ADVICE }
   }
 

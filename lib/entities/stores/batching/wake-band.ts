@@ -15,8 +15,8 @@ const isInBand = (time: number): boolean => time > FIRST - 1 && time < FIRST + W
 
 /**
  * Stores the wake time 0 as a time in a reserved band, which contains the top bits of the key's hash. The
- * index of the wake times then sorts waiting rows by slot, so that a host can list only its own. An earlier
- * release merely finds these rows overdue. See docs/reference/storage-layout.md.
+ * index of the wake times then sorts waiting rows by slot, so that a host can list only its own.
+ * See docs/reference/storage-layout.md.
  *
  *     0 │ 1 … │ slot 0 │ slot 1 │ … │ … now
  *             └──────── band ───────┘
@@ -27,18 +27,16 @@ const isInBand = (time: number): boolean => time > FIRST - 1 && time < FIRST + W
 export class WakeBand {
   readonly listsBySlot: boolean
   private readonly ring: EntityStoreContext['ring'] | undefined
-  private readonly mayCode: (() => boolean) | undefined
 
   constructor(ring?: EntityStoreContext['ring'], use?: DirectUse) {
-    this.mayCode = use?.mayCodeWakeTimes
-    this.listsBySlot = this.mayCode !== undefined
+    this.listsBySlot = use?.isPlacedByKey === true
     this.ring = this.listsBySlot ? ring : undefined
   }
 
   /** `key` is encoded with `encodeText`. A time within the band has long passed, and is treated as 0. */
   encode(key: string, wakeAt: number): number {
     if (wakeAt !== 0 && !isInBand(wakeAt)) return wakeAt
-    return this.mayCode?.() ? FIRST + (hashKey(decodeText(key)) >>> 16) : 0
+    return this.listsBySlot ? FIRST + (hashKey(decodeText(key)) >>> 16) : 0
   }
 
   decode(stored: number): number {

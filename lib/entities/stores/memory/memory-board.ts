@@ -19,13 +19,11 @@ export interface MemoryNote {
 /** One other process that hosts a table. */
 export interface BoardEntry {
   readonly instance: string
-  /** A member of an earlier release sends no note, and is assumed to have room. */
+  /** Until its first note arrives, a member is assumed to have room. */
   note: MemoryNote | undefined
   /** The number of this member's latest note that the process has received. */
   told: number
   isBeingTold: boolean
-  /** Whether the process has ever sent `Envelope.keepsCopies`. */
-  keepsCopies?: boolean
 }
 
 /** A table of the memory store, as the board sees it. */
@@ -105,9 +103,8 @@ export class MemoryBoard {
   }
 
   /** Records the note that a message of a replica has carried. */
-  receive(name: string, note: MemoryNote, keepsCopies?: boolean): void {
+  receive(name: string, note: MemoryNote): void {
     const entry = this.entryOf(name)
-    if (entry && keepsCopies) entry.keepsCopies = true
     if (entry === undefined || note.number <= (entry.note?.number ?? -1)) return
     entry.note = note
     this.summarise()
@@ -121,12 +118,6 @@ export class MemoryBoard {
     if (instance === this.cluster.instance) return this.own
     const entry = this.entries.get(id)
     return entry?.instance === instance ? entry.note : undefined
-  }
-
-  /** Returns whether a replica of another process may drop the copies of a member that yields. */
-  mayDropCopies(name: string): boolean {
-    const entry = this.entryOf(name)
-    return entry !== undefined && !entry.keepsCopies
   }
 
   /** Returns undefined if the replica belongs to this process, or to one that has been replaced. */

@@ -35,7 +35,7 @@ export interface Envelope {
   readonly note?: MemoryNote | undefined
   /** Whether the sender had a weight above 0 when it opened the table. Omitted once it has a view. */
   readonly wasHost?: boolean | undefined
-  /** Whether the sender's plans keep a yielding member's copies. Omitted while the table is settled. */
+  /** A host of 0.8.0 never yields until every other host has sent this flag. */
   readonly keepsCopies?: boolean | undefined
 }
 

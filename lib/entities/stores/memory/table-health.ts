@@ -42,8 +42,8 @@ export class TableHealth {
    */
   yieldVeto(
     hasYielded: boolean,
-  ): 'lossAfter' | 'soleCopy' | 'fewVoters' | 'domain' | 'olderHost' | 'noRoom' | 'none' {
-    const { replica, membership, room, board } = this.driver
+  ): 'lossAfter' | 'soleCopy' | 'fewVoters' | 'domain' | 'noRoom' | 'none' {
+    const { replica, membership, room } = this.driver
     const { view, name } = replica
     // This member's view may be stale, and a sole copy that it does not know of would be abandoned.
     if (this.settings.lossAfterMs < Infinity) return 'lossAfter'
@@ -55,9 +55,6 @@ export class TableHealth {
     const voters = view?.voters.filter((voter) => others.includes(voter.name)) ?? []
     if (voters.length < MIN_VOTERS_AFTER_YIELD) return 'fewVoters'
     if (this.guardsAgainstDomainLoss({ ...(view as View), voters })) return 'domain'
-    // Any voter can become the coordinator, even one that is leaving or drained.
-    const planners = [...others, ...(view as View).voters.map((voter) => voter.name)]
-    if (planners.some((one) => board.mayDropCopies(one))) return 'olderHost'
     const canHold = others.length > this.settings.backups && room.canSpare(others, hasYielded)
     return canHold ? 'none' : 'noRoom'
   }

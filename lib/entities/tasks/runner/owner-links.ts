@@ -3,7 +3,6 @@ import { merged } from '../../../base/merged.js'
 import type { ClusterRing } from '../../../index.js'
 import { LinkClient } from '../../calls/link-client.js'
 import {
-  FENCED,
   RUNS_TOPIC,
   type Response,
   type RunRequest,
@@ -48,10 +47,7 @@ export class OwnerLinks {
       },
       interrupt({ owner, crashes, resolve }, { reason, message }, mayHaveRun) {
         if (mayHaveRun && reason === 'lost') crashes?.lost(owner, ring.peers)
-        // An older owner receives nothing, and starts the task again itself.
-        resolve(
-          reason === 'unsupported' ? FENCED : { retry: message, mayHaveRun, isInterrupted: true },
-        )
+        resolve({ retry: message, mayHaveRun, isInterrupted: true })
       },
     }))
   }

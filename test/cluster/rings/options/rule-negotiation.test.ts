@@ -13,7 +13,6 @@ import {
   configOf,
   findEarlierConfig,
   findEffectiveRules,
-  isGenerationDue,
   mismatchError,
   otherParticipants,
 } from '../../../../lib/cluster/rings/options/rule-negotiation.js'
@@ -108,17 +107,16 @@ t.test('rules are sent both in the text format of the first release and in binar
   }
 })
 
-t.test('rules can be decoded from binary and from text', async (t) => {
-  for (const [options, text, , data] of FIXED) {
+t.test('rules can be decoded from binary', async (t) => {
+  for (const [options, , , data] of FIXED) {
     const settings = ringSettings('jobs', options)
     const rules = rulesOf(settings)
-    t.same(readRules('slots 2', data), {
+    t.same(readRules(data), {
       key: data,
       generation: rules.generation,
       mode: rules.mode,
       rules,
     })
-    t.same(readRules(text, undefined), readRules('', data))
     const given = ringSettings('jobs', { ...options, replicas: 8, loadBound: 9, drainMs: 5 })
     t.same(applyRules('jobs', rules, given), { ...settings, drainMs: 5 })
   }
@@ -139,9 +137,8 @@ t.test(
       suspectOwns: true,
       role: '',
     }
-    t.same(readRules('', '').rules, usual)
-    t.same(readRules('slots 1024', undefined).rules, usual)
-    t.equal(readRules('', '3001').rules?.takeAfterMs, 3_000)
+    t.same(readRules('').rules, usual)
+    t.equal(readRules('3001').rules?.takeAfterMs, 3_000)
   },
 )
 
@@ -166,7 +163,7 @@ t.test(
     ]
     for (const rulesData of later) {
       const odd = { ...first('slots 1024'), rulesData }
-      t.equal(readRules('slots 1024', rulesData).rules, undefined)
+      t.equal(readRules(rulesData).rules, undefined)
       t.equal(
         overruledBy(today({}), odd, odd),
         'b',
@@ -193,41 +190,12 @@ t.test(
       overruledBy(today({ generation: 2 }), { ...first('slots 1024'), rulesData: '0801980601' }),
       undefined,
     )
-    for (const text of [
-      '',
-      'slots x',
-      'slots 16, wings 2',
-      'wings 2, slots 16',
-      'slots 16, majority 1',
-    ]) {
-      t.equal(readRules(text, undefined).rules, undefined, text)
-      t.equal(overruledBy(today({ slots: 16 }), first(text), first(text)), 'b', text)
-    }
     const given = ringSettings('jobs', {})
     for (const wrong of [{ slots: 5 }, { mode: 'majority' }, { mode: 'lease' }] as const) {
       t.equal(applyRules('jobs', { ...rulesOf(given), ...wrong }, given), undefined)
     }
   },
 )
-
-t.test('members of the first release can share a ring with current members', async (t) => {
-  t.equal(overruledBy(today({ slots: 64 }), first('slots 64')), undefined)
-  t.equal(overruledBy(today({ slots: 64 }), first('slots 64'), today({ slots: 128 })), undefined)
-  t.equal(overruledBy(today({ slots: 128 }), first('slots 64'), today({ slots: 64 })), 'b')
-  const next = configWith({ slots: 256, generation: 1 })
-  const old = first('slots 64')
-  const ready = first('slots 64', 'generation 1, slots 256')
-  t.equal(findEarlierConfig('jobs', next, announced([old]))?.rules, 'slots 64')
-  t.equal(isGenerationDue(next, announced([ready, old])), false)
-  t.equal(
-    isGenerationDue(
-      next,
-      announced([ready, { ...today({ slots: 64 }), next: next.rules, nextData: next.rulesData }]),
-    ),
-    true,
-  )
-  t.equal(isGenerationDue(next, announced([old, first('generation 1, slots 256')])), true)
-})
 
 t.test('the rules of a later generation win, followed by those of the majority', async (t) => {
   const [old, odd] = [today({ slots: 64 }), today({ slots: 128 })]

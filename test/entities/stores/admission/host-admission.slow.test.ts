@@ -138,17 +138,6 @@ for (const [old, fresh, why, ring] of CONFLICTS) {
   )
 }
 
-t.test('a member stays withheld while older hosts are replaced', (t) =>
-  withFleet(async (fleet) => {
-    await fleet.startUnlabelled([0, 1], 'sqlite')
-    await fleet.start([3], 'postgres')
-    await fleet.stop(0)
-    await fleet.startUnlabelled([2], 'sqlite')
-    await fleet.stop(1)
-    t.same([await fleet.add(3), fleet.hasOwned[3], fleet.faults[3].length], [[1], false, 1])
-  }),
-)
-
 t.test('a rollout that ignores readiness reports the entities that it discards', (t) =>
   withFleet(async (fleet) => {
     await fleet.start([0, 1], 'memory')

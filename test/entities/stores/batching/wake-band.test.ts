@@ -3,7 +3,7 @@ import { WakeBand, encodeText } from '../../../../lib/entities/stores/batching/i
 import { hashKey } from '../../../../lib/rings/placement/index.js'
 
 const bandOf = (slots: number, mayCode = true): WakeBand => {
-  return new WakeBand({ slots } as never, { mayCodeWakeTimes: () => mayCode })
+  return new WakeBand({ slots } as never, { isPlacedByKey: mayCode })
 }
 
 t.test(

@@ -229,16 +229,6 @@ t.test('a call through self that ends two owners backs off, and its run continue
   })
 })
 
-t.test('a runner aborts its run if the owner runs an older release', async (t) => {
-  await withRemoteRun(async ({ types, run, runner }) => {
-    types[runner].ring.peers.openLink = (peer, _, listener): any => {
-      setTimeout(() => listener.closed({ reason: 'unsupported', message: '', unsent: 1 }), 1)
-      return { peer, send() {}, close() {} }
-    }
-    await t.rejects(run.self.note('unfenced'), { code: 'ABORTED' })
-  })
-})
-
 t.test("slow commits do not starve a task behind a runner's younger tasks", async (t) => {
   await withRunners(2, async ({ members, world, script, runs, fill, startOn }) => {
     await fill(0)
