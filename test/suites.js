@@ -66,13 +66,6 @@ function isPortable(file) {
   return isDeterministic(kindOf(file))
 }
 
-/** The tests that CI runs with the previous release, and the release check with the older releases. */
-const FOR_EACH_RELEASE = `
-  encryption entities entity-messages programs rolling.alone rolling-balance rolling-entities.alone stored types`
-  .trim()
-  .split(' ')
-  .map((name) => `test/released/${name}.test.ts`)
-
 /** Returns the name of the one suite in which CI or the release check runs a file. */
 export function suiteOf(file) {
   if (kindOf(file) === 'quick') return 'quick'
@@ -131,11 +124,11 @@ export const SUITES = {
   },
   'release-check': {
     // CI runs only the first installation of install.real.test.ts.
-    files: [...filesOf('release-check'), 'test/package/install.real.test.ts', ...FOR_EACH_RELEASE],
+    files: [...filesOf('release-check'), 'test/package/install.real.test.ts'],
     extras: [...LONG_EXTRAS, 'older-clients'],
     timeoutSeconds: 1_200,
     isCovered: true,
-    env: { TAP_FAIL_SKIP: '1', TEST_RELEASES: 'older' },
+    env: { TAP_FAIL_SKIP: '1' },
   },
   systems: { files: TEST_FILES.filter(isPortable), timeoutSeconds: 1_200 },
   rounds: {

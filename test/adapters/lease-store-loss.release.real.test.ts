@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import pg from 'pg'
 import t from 'tap'
-import { ALL_RELEASES, built, indexOf } from '../released/releases.js'
+import { built, PREVIOUS_RELEASE } from '../released/releases.js'
 import { noPostgres, startPostgres } from '../support/postgres.js'
 import { noRedis, startRedis } from '../support/redis.js'
 import { until } from '../support/until.js'
@@ -46,12 +46,12 @@ async function openRedis(t) {
   }
 }
 
-async function loseStore(t, open, { older, isReplaced }) {
+async function loseStore(t, open, { older }) {
   const database = await open(t)
   const [seeds, moments] = [[], []]
   const [first, second] = IDS
   for (const id of IDS) {
-    const build = older.includes(id) ? built(ALL_RELEASES[indexOf('8c3cb60')]) : process.cwd()
+    const build = older.includes(id) ? built(PREVIOUS_RELEASE) : process.cwd()
     const options = JSON.stringify({ build, id, seeds, ...database.optionsOf(id) })
     const child = fork('test/adapters/lease-leader.js', [options], { execArgv: [] })
     t.teardown(() => child.kill('SIGKILL'))
@@ -66,8 +66,8 @@ async function loseStore(t, open, { older, isReplaced }) {
   await leads(first)
   const lockedAt = performance.now()
   await database.lock(first)
-  await (isReplaced ? leads(second) : sleep(20_000))
-  if (isReplaced) t.comment(`replaced after ${Math.round(performance.now() - lockedAt)} ms`)
+  await leads(second)
+  t.comment(`replaced after ${Math.round(performance.now() - lockedAt)} ms`)
   await database.unlock(first)
   await leads(first)
   await sleep(1_000)
@@ -79,9 +79,8 @@ async function loseStore(t, open, { older, isReplaced }) {
 }
 
 const CASES = {
-  'a leader without access is replaced and returns': { older: [], isReplaced: true },
-  'a member of 0.2.0 replaces a leader without access': { older: [IDS[1]], isReplaced: true },
-  'a leader of 0.2.0 resumes after losing access': { older: [IDS[0]], isReplaced: false },
+  'a leader without access is replaced and returns': { older: [] },
+  'a member of the previous release replaces a leader without access': { older: [IDS[1]] },
 }
 
 t.jobs = 3

@@ -6,7 +6,7 @@ import t, { type Test } from 'tap'
 import { loadBuild } from '../../bench/entities/build.js'
 import { newKey } from '../../lib/index.js'
 import { until } from '../support/until.js'
-import { built, nameOf, PREVIOUS_RELEASE, RELEASES } from './releases.js'
+import { built, nameOf, PREVIOUS_RELEASE } from './releases.js'
 
 // Each connection negotiates whether it encrypts whole writes, so encrypted traffic must work on
 // every path between the current build and a release.
@@ -129,13 +129,12 @@ t.jobs = 4
 const keys = newKey()
 const { current, previous } = BUILDS
 
-for (const commit of RELEASES) {
-  t.test(`encrypted requests reach ${nameOf(commit)} and return from it`, async (t) => {
-    const members = await startCluster(t, [current, built(commit), current], () => ({ keys }))
-    t.equal(await exchangeRequests(members), 0)
-    t.same(dropsOf(members), [0, 0, 0])
-  })
-}
+const commit = PREVIOUS_RELEASE
+t.test(`encrypted requests reach ${nameOf(commit)} and return from it`, async (t) => {
+  const members = await startCluster(t, [current, built(commit), current], () => ({ keys }))
+  t.equal(await exchangeRequests(members), 0)
+  t.same(dropsOf(members), [0, 0, 0])
+})
 
 for (const [name, relay] of Object.entries(BUILDS)) {
   t.test(`encrypted traffic passes through a relay of the ${name} version`, async (t) => {

@@ -22,7 +22,14 @@ import {
   type StoreFactory,
   withBank,
 } from './entity-programs.js'
-import { built, fixturesOf, hasLogs, nameOf, RELEASES, RELEASES_WITH_ENTITIES } from './releases.js'
+import {
+  built,
+  fixturesOf,
+  hasLogs,
+  nameOf,
+  RELEASES_WITH_ENTITIES,
+  PREVIOUS_RELEASE,
+} from './releases.js'
 
 // Checks that the current build reads the stored entities that record.ts has recorded from each
 // release. If the release is built, also checks that it reads what the current build stores.
@@ -49,7 +56,7 @@ t.jobs = 4
 
 for (const commit of RELEASES_WITH_ENTITIES) {
   const name = nameOf(commit)
-  const old = RELEASES.includes(commit) ? built(commit) : undefined
+  const old = commit === PREVIOUS_RELEASE ? built(commit) : undefined
   const change = `an update from ${name}${old === undefined ? '' : ' and a rollback'}`
   const expected = contentsOf(commit)
   const read = (file: string): string => readFileSync(join(fixturesOf(name), file), 'utf8')

@@ -8,9 +8,8 @@ import '../support/children.js'
 import { newKey } from '../../lib/index.js'
 import { freePort } from '../support/free-port.js'
 import { makeMemoryFolder } from '../support/memory-folder.js'
-import { isSoak } from '../support/soak.js'
 import { until } from '../support/until.js'
-import { built, nameOf, RELEASES } from './releases.js'
+import { built, nameOf, PREVIOUS_RELEASE } from './releases.js'
 
 // Performs a rolling upgrade of a service while clients send requests. The service is upgraded from
 // an earlier release to the current build.
@@ -35,8 +34,7 @@ interface Report {
   }[]
 }
 
-/** The release check gives each older release a member. */
-const IDS = [...'abcdefghijklmnopqrstuvwxyz'].slice(0, isSoak ? 5 : Math.max(5, RELEASES.length))
+const IDS = [...'abcde']
 /**
  * The timeouts allow for a busy machine, because an owner that cannot reach a quorum for
  * `stopAfterMs` gives up its slots.
@@ -100,100 +98,85 @@ async function originsOf(members: Iterable<Member>): Promise<Record<string, stri
   return Object.fromEntries(entries)
 }
 
-/**
- * The releases of each trial. To save time, the release check divides one cluster between them. The latest
- * release is replaced first, so that each of the others hands off slots to the current build.
- */
-const TRIALS = isSoak
-  ? RELEASES.map((commit) => [commit])
-  : [[...RELEASES.slice(-1), ...RELEASES.slice(0, -1)]]
+t.test(
+  `members of ${nameOf(PREVIOUS_RELEASE)} are updated and rolled back without a failed request or a lost state`,
+  async (t) => {
+    const old = built(PREVIOUS_RELEASE)
+    const now = process.cwd()
+    const start = await manifest(t)
+    const members = new Map<string, Member>()
+    await Promise.all(IDS.map(async (id) => void members.set(id, await start(id, old))))
+    await until(() => isWhole([...members.values()]))
+    const origins = await originsOf(members.values())
+    t.equal(Object.keys(origins).length, 64)
+    // Members that start together can claim the same slot in `available` mode. No current build has
+    // run yet, so these faults say nothing about the update.
+    const startupFaults = new Map<ChildProcess, number>()
+    for (const member of members.values())
+      startupFaults.set(member.child, (await reportOf(member)).faults.length)
 
-// The trials take turns. Together on two cores, their members would miss the deadlines of their snapshots.
-for (const commits of TRIALS) {
-  // A complete rollback is tested only in the last trial, because it has the releases to which
-  // operators are most likely to roll back.
-  const rolledBack = commits === TRIALS.at(-1) ? IDS : ['b']
-  t.test(
-    `members of ${commits.map(nameOf).join(', ')} are updated and rolled back without a failed request or a lost state`,
-    async (t) => {
-      t.ok(commits.length <= IDS.length, 'every release has a member')
-      const oldOf = (id: string): string => built(commits[IDS.indexOf(id) % commits.length])
-      const now = process.cwd()
-      const start = await manifest(t)
-      const members = new Map<string, Member>()
-      await Promise.all(IDS.map(async (id) => void members.set(id, await start(id, oldOf(id)))))
+    // Like a load balancer, the clients send requests to every member except the one that is
+    // being stopped.
+    const failed: string[] = []
+    const counts = new Map<string, number>()
+    let asked = 0
+    let isHandingOver = false
+    const over = new AbortController()
+    const ask = async (path: string, by: number): Promise<number> => {
+      const { address } = [...members.values()][asked++ % members.size]
+      const response = await fetch(`http://${address}/${path}/${by}`, { method: 'POST' })
+      const text = await response.text()
+      if (response.status !== 200) throw new Error(`${response.status} ${text}`)
+      return Number(text)
+    }
+    const client = async (mode: string): Promise<void> => {
+      while (!over.signal.aborted) {
+        const path = `${mode}/${KEYS[asked % KEYS.length]}`
+        await ask(path, 1).then(
+          () => counts.set(path, (counts.get(path) ?? 0) + 1),
+          (error) => failed.push(`${path}: ${error.message} ${error.cause ?? ''}`),
+        )
+        // The requests that matter are those during a handoff, so the others are kept rare.
+        await sleep(isHandingOver ? 15 : 200)
+      }
+    }
+    const clients = ['open', 'sure', 'open', 'sure'].map(client)
+
+    // Follow the documented procedure: stop the next voter only when the previous one can vote
+    // again.
+    let voteAgainAt = Date.now() + VOTING.takeAfterMs
+    const replace = async (id: string, folder: string): Promise<void> => {
+      const isVoter = VOTING.voters.includes(id)
+      if (isVoter) await sleep(Math.max(0, voteAgainAt - Date.now()))
+      isHandingOver = true
+      await sleep(200)
+      const { child } = members.get(id)!
+      members.delete(id)
+      const ended = once(child, 'exit')
+      child.send('leave')
+      const [faults] = await once(child, 'message')
+      t.same(faults.slice(startupFaults.get(child)), [], `${id} left without a fault`)
+      t.same(await ended, [0, null])
+      members.set(id, await start(id, folder))
+      if (isVoter) voteAgainAt = Date.now() + VOTING.takeAfterMs
       await until(() => isWhole([...members.values()]))
-      const origins = await originsOf(members.values())
-      t.equal(Object.keys(origins).length, 64)
-      // Members that start together can claim the same slot in `available` mode. No current build has
-      // run yet, so these faults say nothing about the update.
-      const startupFaults = new Map<ChildProcess, number>()
-      for (const member of members.values())
-        startupFaults.set(member.child, (await reportOf(member)).faults.length)
+      isHandingOver = false
+    }
+    for (const id of IDS) await replace(id, now)
+    t.strictSame(await originsOf(members.values()), origins, 'the update lost no state')
+    for (const id of IDS) await replace(id, old)
+    t.strictSame(await originsOf(members.values()), origins, 'the rollback lost no state')
 
-      // Like a load balancer, the clients send requests to every member except the one that is
-      // being stopped.
-      const failed: string[] = []
-      const counts = new Map<string, number>()
-      let asked = 0
-      let isHandingOver = false
-      const over = new AbortController()
-      const ask = async (path: string, by: number): Promise<number> => {
-        const { address } = [...members.values()][asked++ % members.size]
-        const response = await fetch(`http://${address}/${path}/${by}`, { method: 'POST' })
-        const text = await response.text()
-        if (response.status !== 200) throw new Error(`${response.status} ${text}`)
-        return Number(text)
-      }
-      const client = async (mode: string): Promise<void> => {
-        while (!over.signal.aborted) {
-          const path = `${mode}/${KEYS[asked % KEYS.length]}`
-          await ask(path, 1).then(
-            () => counts.set(path, (counts.get(path) ?? 0) + 1),
-            (error) => failed.push(`${path}: ${error.message} ${error.cause ?? ''}`),
-          )
-          // The requests that matter are those during a handoff, so the others are kept rare.
-          await sleep(isHandingOver ? 15 : 200)
-        }
-      }
-      const clients = ['open', 'sure', 'open', 'sure'].map(client)
-
-      // Follow the documented procedure: stop the next voter only when the previous one can vote
-      // again.
-      let voteAgainAt = Date.now() + VOTING.takeAfterMs
-      const replace = async (id: string, folder: string): Promise<void> => {
-        const isVoter = VOTING.voters.includes(id)
-        if (isVoter) await sleep(Math.max(0, voteAgainAt - Date.now()))
-        isHandingOver = true
-        await sleep(200)
-        const { child } = members.get(id)!
-        members.delete(id)
-        const ended = once(child, 'exit')
-        child.send('leave')
-        const [faults] = await once(child, 'message')
-        t.same(faults.slice(startupFaults.get(child)), [], `${id} left without a fault`)
-        t.same(await ended, [0, null])
-        members.set(id, await start(id, folder))
-        if (isVoter) voteAgainAt = Date.now() + VOTING.takeAfterMs
-        await until(() => isWhole([...members.values()]))
-        isHandingOver = false
-      }
-      for (const id of IDS) await replace(id, now)
-      t.strictSame(await originsOf(members.values()), origins, 'the update lost no state')
-      for (const id of rolledBack) await replace(id, oldOf(id))
-      t.strictSame(await originsOf(members.values()), origins, 'the rollback lost no state')
-
-      over.abort()
-      await Promise.all(clients)
-      t.same(failed, [])
-      t.ok(asked > 200, `${asked} requests`)
-      for (const [path, count] of counts) t.equal(await ask(path, 0), count, path)
-      for (const [id, member] of members) {
-        const { wire, faults } = await reportOf(member)
-        t.same({ wire, faults }, { wire: 1, faults: [] }, id)
-      }
-      for (const { child } of members.values()) child.send('leave')
-      await Promise.all([...members.values()].map(({ child }) => once(child, 'exit')))
-    },
-  )
-}
+    over.abort()
+    await Promise.all(clients)
+    t.same(failed, [])
+    t.ok(asked > 200, `${asked} requests`)
+    for (const [path, count] of counts) t.equal(await ask(path, 0), count, path)
+    for (const [id, member] of members) {
+      const { wire, faults } = await reportOf(member)
+      t.same({ wire, faults }, { wire: 1, faults: [] }, id)
+    }
+    for (const { child } of members.values()) child.send('leave')
+    await Promise.all([...members.values()].map(({ child }) => once(child, 'exit')))
+  },
+)

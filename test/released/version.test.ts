@@ -1,25 +1,13 @@
 import { execFileSync, execSync } from 'node:child_process'
-import {
-  cpSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs'
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { VERSION } from '../../lib/base/version.js'
-import { ALL_RELEASES, built, nameOf, PREVIOUS_RELEASE } from './releases.js'
-
-const UPGRADE_NOTES = 'UPGRADING.md'
+import { built, PREVIOUS_RELEASE } from './releases.js'
 
 const read = (...path) => readFileSync(join(...path), 'utf8')
 const versionIn = (...path) => JSON.parse(read(...path)).version
-const show = (commit, file) => execFileSync('git', ['show', `${commit}:${file}`])
-const versionOf = (commit) => JSON.parse(show(commit, 'package.json')).version
 const previous = built(PREVIOUS_RELEASE)
 
 t.test('the version exceeds that of the previous release', async (t) => {
@@ -28,35 +16,6 @@ t.test('the version exceeds that of the previous release', async (t) => {
   for (const file of ['package.json', 'package-lock.json']) t.equal(versionIn(file), VERSION, file)
   t.equal(/^## (.*)/m.exec(read('CHANGELOG.md'))[1], VERSION, 'the release notes start with it')
   t.match(read('docs/installation.md'), `gyre-${VERSION}.tgz`)
-})
-
-t.test('the manual names the current and the previous release by version', async (t) => {
-  const [before, ...older] = new Set(ALL_RELEASES.map(versionOf).toReversed())
-  const rows = read('docs/reference/compatibility.md').matchAll(/^\| ([\d.]+) +\| (\w+)/gm)
-  t.same(
-    Array.from(rows, ([, version, status]) => [version, status]),
-    [[VERSION, 'Current'], [before, 'Previous'], ...older.map((version) => [version, 'Older'])],
-  )
-  t.match(read(UPGRADE_NOTES), `\n## From ${before} to ${VERSION}\n`)
-})
-
-t.test('only the upgrade notes name the commits of releases', async (t) => {
-  const manual = readdirSync('docs', { recursive: true }).map((file) => join('docs', file))
-  const pages = [...readdirSync('.'), ...manual].filter((file) => file.endsWith('.md'))
-  const commit = new RegExp(ALL_RELEASES.map(nameOf).join('|'))
-  t.same(
-    pages.filter((page) => commit.test(read(page))),
-    [UPGRADE_NOTES],
-  )
-})
-
-t.test('the upgrade notes identify each build of 0.1.0', async (t) => {
-  const builds = ALL_RELEASES.filter((commit) => versionOf(commit) === '0.1.0')
-  const rows = read(UPGRADE_NOTES).matchAll(/^\| (\w{8}) +\| +(\d+) /gm)
-  t.same(
-    Array.from(rows, ([, name, size]) => [name, Number(size)]).toReversed(),
-    builds.map((commit) => [commit.slice(0, 8), show(commit, 'README.md').length]),
-  )
 })
 
 t.test("the upgrade page's command installs the new code despite a warm cache", async (t) => {

@@ -10,7 +10,7 @@ import { pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
 import { planOf, shippedScenarios } from 'gyre/sim'
 import { buildChecked } from '../../build/checked.js'
-import { folderOf, RELEASES } from '../released/releases.ts'
+import { folderOf, PREVIOUS_RELEASE } from '../released/releases.ts'
 import { compare, measure } from './shape-comparison.js'
 
 const { values } = parseArgs({
@@ -52,7 +52,7 @@ if (failedRuns[0] > 0 || 2 * failedRuns[1] > results[1].length) process.exitCode
 function lastRelease() {
   const args = ['--import=./test/typescript.mjs', 'test/released/build.ts']
   execFileSync(process.execPath, args, { stdio: 'inherit' })
-  return folderOf(RELEASES.at(-1))
+  return folderOf(PREVIOUS_RELEASE)
 }
 
 function printRow(name, cells) {
