@@ -21,7 +21,7 @@ const UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h:
  * Converts a duration such as `2s` to milliseconds. Returns undefined if the string is not a
  * duration.
  */
-function msOf(text: string): number | undefined {
+export function msOf(text: string): number | undefined {
   if (text === '0') return 0
   const [, digits, unit] = /^(\d+(?:\.\d+)?)\s*(ms|s|m|h)$/.exec(text) ?? []
   return unit === undefined ? undefined : Number(digits) * UNITS[unit]

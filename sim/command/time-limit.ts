@@ -1,10 +1,8 @@
-import type { Terminal } from '../../lib/terminal/index.js'
+import { msOf, type Terminal } from '../../lib/terminal/index.js'
 import { SimError } from '../plans/sim-error.js'
 import { type SubordinateKind, startSubordinate } from '../runs/subordinate.js'
 import { EXIT } from './exit-codes.js'
 import type { SimFlags } from './flags.js'
-
-const UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 }
 
 /**
  * Parses `--wall`, the real-time limit for a run, into milliseconds. Returns Infinity if the flag
@@ -12,8 +10,7 @@ const UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h:
  */
 export function wallMsOf({ wall }: Pick<SimFlags, 'wall'>): number {
   if (wall === undefined) return Infinity
-  const [, number, unit] = /^(\d+)(ms|s|m|h)$/.exec(wall) ?? []
-  const ms = Number(number) * UNITS[unit]
+  const ms = msOf(wall) ?? 0
   if (ms > 0) return ms
   throw new SimError(
     'USAGE',
