@@ -124,8 +124,8 @@ export async function bundle(entryPoints, isChecked = false) {
     plugins: [
       ...(isChecked ? [exitOnViolation] : []),
       embedFiles(embedded),
-      markRelativeUrls,
       inlinePackages,
+      markRelativeUrls,
     ],
     ...(!isChecked && SOURCE_MAPS),
     metafile: true,

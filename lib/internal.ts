@@ -4,4 +4,5 @@
  */
 export type { LeafRun } from './cluster/index.js'
 export { STORE_PROBE_TIMEOUT_MS, STORE_TICK_MS, StoreWithdrawal } from './cluster/index.js'
+export { decodeExactText, exactDecoderFor } from './files/text-decoding.js'
 export { FieldReader, FieldWriter, readSafely } from './wire/index.js'

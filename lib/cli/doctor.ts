@@ -2,7 +2,7 @@ import { statSync } from 'node:fs'
 import { isLoopback, splitEndpoint, type Endpoint } from '../base/endpoint.js'
 import { errorMessage, type GyreError } from '../base/error.js'
 import { printable, shellQuote } from '../base/printable.js'
-import { permissiveMode } from '../base/text-file.js'
+import { permissiveMode } from '../base/file-mode.js'
 import {
   AddressChooser,
   askDialBack,

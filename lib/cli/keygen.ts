@@ -1,6 +1,6 @@
 import { type Stats, fstatSync } from 'node:fs'
 import { basename } from 'node:path'
-import { permissiveMode } from '../base/text-file.js'
+import { permissiveMode } from '../base/file-mode.js'
 import { newIdentity, newKey } from '../index.js'
 import { SigningIdentity } from '../network/encryption/index.js'
 import { type Terminal, rejectPositionals, parse } from '../terminal/index.js'

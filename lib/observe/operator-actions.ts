@@ -4,9 +4,10 @@ import { readFileSync, statSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import { GyreError, OptionError, describeSystemError } from '../base/error.js'
 import { parseStrictJson } from '../base/strict-json.js'
-import { decodeTextFile, permissiveMode } from '../base/text-file.js'
+import { permissiveMode } from '../base/file-mode.js'
 import type { Cluster, OwnTraitsChange } from '../index.js'
 import { TASK_VERBS, runOperation } from '../entities/backups/index.js'
+import { decodeExactText } from '../internal.js'
 import { type AdminResponse, bytesToJson } from './status-endpoints.js'
 
 /** Maximum size of a request body. It equals the maximum size of a message between members. */
@@ -160,7 +161,7 @@ export class OperatorActions {
     let mode: string | undefined
     try {
       mode = permissiveMode(statSync(tokenFile), process.platform)
-      this.token = decodeTextFile(readFileSync(tokenFile)).trim()
+      this.token = decodeExactText(readFileSync(tokenFile)).trim()
     } catch (cause) {
       throw fail(`cannot read ${tokenFile}: ${describeSystemError(cause)}`)
     }

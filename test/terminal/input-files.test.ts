@@ -26,9 +26,7 @@ const SAVED: Readonly<Record<string, (text: string) => Buffer>> = {
   'by the > of PowerShell 5': (text) => {
     return Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}\r\n`, 'utf16le')
   },
-  'as UTF-16 without a mark': (text) => Buffer.from(text, 'utf16le'),
   'as UTF-16, high bytes first': (text) => Buffer.from(`\ufeff${text}`, 'utf16le').swap16(),
-  'as UTF-16, high bytes first, without a mark': (text) => Buffer.from(text, 'utf16le').swap16(),
 }
 
 const TEXTS = ['id', 'bind', 'zone', 'weight', 'notice']
@@ -109,6 +107,15 @@ t.test('a file is read identically in every encoding', async (t) => {
       writeFileSync(path, save(text), { mode: 0o600 })
       t.same(await read(path), expected, `${kind}, saved ${how}`)
     }
+  }
+})
+
+t.test('UTF-16 without a byte order mark is never misread', async (t) => {
+  const path = join(t.testdir(), 'saved.yaml')
+  for (const [kind, read, text] of RIGHT) {
+    writeFileSync(path, text, { mode: 0o600, encoding: 'utf16le' })
+    const attempt = async () => read(path)
+    t.equal(await attempt().catch(() => false), false, kind)
   }
 })
 
@@ -233,7 +240,12 @@ t.test('an invalid file is rejected with the position and cause of the error', a
     ],
     [find, latin('says: köln'), /saved.yaml:1:7: says: expected valid UTF-8/],
     [find, 'nodes: 3\nnodes: 4', /saved.yaml:2:1: nodes: duplicate key/],
-    [restored, latin('{"a":{"x":{"text":"köln"}}}'), /saved.yaml: the file is not valid UTF-8/],
+    [restored, latin('{"a":\n{"x":{"text":"köln"}}}'), /saved.yaml: line 2 contains invalid bytes/],
+    [
+      (path) => accepts(path, TOKEN),
+      latin(`${TOKEN}ö`),
+      /saved.yaml: line 1 contains invalid bytes/,
+    ],
     [restored, '{"a":{"x":', /saved.yaml: expected the output of 'gyre state --json'/],
   ] as const) {
     writeFileSync(path, text, { mode: 0o600 })

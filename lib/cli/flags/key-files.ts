@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { statSync, writeFileSync } from 'node:fs'
 import { GyreError, type OptionError, errorMessage, describeSystemError } from '../../base/error.js'
-import { permissiveMode } from '../../base/text-file.js'
+import { permissiveMode } from '../../base/file-mode.js'
 import type { OutsideOptions } from '../../cluster/index.js'
 import { keyLines, parseKey } from '../../network/encryption/index.js'
 import { type Terminal, UsageError, readText } from '../../terminal/index.js'

@@ -1,5 +1,7 @@
 import { constants } from 'node:buffer'
+import type { TextDecoder } from 'node:util'
 import { measureJson } from '../../base/json-scanner.js'
+import { exactDecoderFor } from '../../internal.js'
 
 /** The limit of a line without a record. */
 const MAX_LINE_BYTES = 8 * 1_024 * 1_024 - 4_096
@@ -8,7 +10,6 @@ const HEAP_PER_BYTE = 16
 /** A line needs only one object. Millions of them would exhaust the heap while it is parsed. */
 const MAX_CONTAINERS = 1_000
 const LINE_FEED = 0x0a
-const ENCODINGS: Readonly<Record<number, string>> = { 0xff: 'utf-16le', 0xfe: 'utf-16be' }
 
 /** A turn can commit a record of any size, so only the heap of the importing process limits its line. */
 export function maxRecordBytes(): number {
@@ -80,10 +81,10 @@ function problemOf(containers: number): string | undefined {
  * too long. Yields undefined and stops if a line contains invalid bytes.
  */
 async function* readLines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string | undefined> {
-  let decoder: InstanceType<typeof TextDecoder> | undefined
+  let decoder: TextDecoder | undefined
   let rest = ''
   for await (const chunk of chunks) {
-    decoder ??= new TextDecoder(ENCODINGS[chunk[0]] ?? 'utf-8', { fatal: true })
+    decoder ??= exactDecoderFor(chunk)
     // Decoding one line at a time attributes invalid bytes to the right line.
     for (let at = 0; at < chunk.length;) {
       const end = chunk.indexOf(LINE_FEED, at) + 1 || chunk.length

@@ -3,7 +3,7 @@ import { existsSync, type FSWatcher, realpathSync, watch } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { GyreError, describeSystemError } from '../../base/error.js'
-import { decodeTextFile } from '../../base/text-file.js'
+import { decodeText } from '../../files/text-decoding.js'
 import type { Discovery, Found } from './discovery.js'
 import { type Host, parseHost, resolveAll, withDefaultPort } from './dns.js'
 
@@ -21,7 +21,7 @@ export function fileSeeds(path: string): Discovery {
   return {
     async find(): Promise<Found> {
       try {
-        const [list, errors] = parse(path, decodeTextFile(await readFile(path)))
+        const [list, errors] = parse(path, decodeText(await readFile(path)))
         if (list.length + errors.length === 0) {
           errors.push(
             new GyreError(

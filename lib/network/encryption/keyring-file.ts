@@ -1,5 +1,5 @@
 import { GyreError, OptionError } from '../../base/error.js'
-import { decodeTextFile, permissiveMode } from '../../base/text-file.js'
+import { permissiveMode } from '../../base/file-mode.js'
 import { type Stats, chmodSync, readFileSync, statSync } from 'node:fs'
 import {
   readReplaced,
@@ -7,6 +7,7 @@ import {
   replaceFileSync,
   withWriteTimeout,
 } from '../../files/replace-file.js'
+import { decodeText } from '../../files/text-decoding.js'
 import { type Key, parseKey } from './keyring.js'
 
 /**
@@ -37,7 +38,7 @@ function readKeys(path: string): readonly Key[] | undefined {
   const mode = permissiveMode(found, process.platform, true)
   if (mode !== undefined) restrictPermissions(path, found, mode)
   if (found.size === 0) return undefined
-  const keys = keyLines(decodeTextFile(readFileSync(path))).map((line) => parseKey(line))
+  const keys = keyLines(decodeText(readFileSync(path))).map((line) => parseKey(line))
   if (keys.length === 0) throw bad(`${path} contains no keys; add a key or delete the file`)
   return keys
 }

@@ -50,9 +50,9 @@ t.test('the file of replace is read exactly, or is rejected with the cause', asy
   }
 
   const mistakes: readonly (readonly [RegExp, ...Parameters<typeof read>])[] = [
-    [/not valid UTF-8/, Buffer.from('"Zoë"', 'latin1')],
-    [/not valid UTF-8/, Buffer.from('Zoë!', 'latin1'), ENCODED, true],
-    [/not valid UTF-16LE/, Buffer.from('12', 'utf16le').subarray(0, 3)],
+    [/line 1 contains invalid bytes/, Buffer.from('"Zoë"', 'latin1')],
+    [/line 1 contains invalid bytes/, Buffer.from('Zoë!', 'latin1'), ENCODED, true],
+    [/line 1 contains invalid bytes/, Buffer.from('\ufeff12', 'utf16le').subarray(0, 5)],
     [/only null/, 'null\n', ENCODED],
     [/only null/, 'null\n', PLAIN, true],
     [/has version 1 while/, 'text', { ...ENCODED, version: 1 }, true],

@@ -245,7 +245,7 @@ for (const codec of [undefined, WRAPPING_CODEC]) {
         await replace(JSON.stringify(state)),
         /^64 .*has version 1 while the code has version 2/,
       )
-      t.match(await replace(Buffer.from(shown, 'latin1')), /^64 .*not valid UTF-8/)
+      t.match(await replace(Buffer.from(shown, 'latin1')), /^64 .*contains invalid bytes/)
       t.match(
         await replace(shown.replace('"version":1', '"version":3')),
         /^64 .*from 1 to 2, got 3/,
