@@ -1,14 +1,20 @@
-// Creates the checked build, on which gyre's own sweeps run. Unlike the package, it keeps the invariants.
+// Creates the checked build, on which gyre's own sweeps run. Unlike the package, it contains those
+// sweeps and keeps the invariants.
 import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { bundle, placeIn } from './bundle.js'
 import { DATA_FOLDERS, sources } from './contents.js'
 
+/** The entry point of `npm run sim`, and the modules that its workers import. */
+const SELF_TESTS = ['main.ts', 'register.ts', 'command/command-line.ts'].map(
+  (file) => `sim/self-tests/${file}`,
+)
+
 export const CHECKED_BUILD = '.tap/checked'
 
-/** Returns the arguments with which Node.js runs `gyre sim` on a build. */
-export const simCommandOf = (folder) => [join(folder, 'dist/lib/cli/main.js'), 'sim']
+/** Returns the arguments with which Node.js runs `npm run sim` on a checked build. */
+export const simCommandOf = (folder) => [join(folder, 'dist/sim/self-tests/main.js')]
 
 /**
  * Resolves with the absolute path of a folder that can be used like a built checkout. The folder must
@@ -22,7 +28,7 @@ export async function buildChecked(folder = CHECKED_BUILD, edit = (code) => code
     writeFileSync(`${file}.${process.pid}`, contents)
     renameSync(`${file}.${process.pid}`, file)
   }
-  const { modules } = await bundle(sources, true)
+  const { modules } = await bundle([...sources, ...SELF_TESTS], true)
   for (const { path, text } of modules) write(path, edit(placeIn(path, text)))
   for (const data of DATA_FOLDERS) {
     for (const name of readdirSync(data))

@@ -1,15 +1,21 @@
 // Draws docs/detection-tradeoff.svg, which plots the time to detect a hung process against the
-// longest pause that is tolerated. The input is the output of `gyre sim run detection-tradeoff
+// longest pause that is tolerated. The input is the output of `npm run sim -- run detection-tradeoff
 // --json`. If no file is given, this script runs that experiment.
 //
 //     node bench/pages/tradeoff-picture.js [RESULT.json]
 import { execFileSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
+import { buildChecked, simCommandOf } from '../../build/checked.js'
 
 const [file] = process.argv.slice(2)
-const run = () =>
-  execFileSync('node', ['dist/lib/cli/main.js', 'sim', 'run', 'detection-tradeoff', '--json'])
-const { rows, parameters } = JSON.parse(file ? readFileSync(file, 'utf8') : run().toString())
+const run = async () =>
+  execFileSync('node', [
+    ...simCommandOf(await buildChecked()),
+    'run',
+    'detection-tradeoff',
+    '--json',
+  ])
+const { rows, parameters } = JSON.parse(file ? readFileSync(file, 'utf8') : String(await run()))
 const WIDTH = 640
 const HEIGHT = 380
 const LEFT = 60

@@ -128,9 +128,7 @@ async function allWords(commands: Commands): Promise<Words> {
     after.set(name, wordsIn(name, help))
     if (/^gyre .*\bID\b.* — /.test(help)) takingIds.push(name)
   }
-  let list = ''
-  for (const topic of ['scenarios', 'simulations', 'experiments'])
-    list += `${await captureOutput(commands.sim, 'list', topic)}\n`
+  const list = await captureOutput(commands.sim, 'list', 'scenarios')
   const scenarios = [...list.matchAll(/^ {2}([a-z][\w-]*) {2}/gm)].map(([, name]) => name)
   return { after, takingIds, scenarios }
 }

@@ -12,11 +12,9 @@ export interface SimFlags extends OutputFiles {
   readonly set: readonly string[]
   readonly profile?: string
   readonly prelude?: string
+  /** Only `npm run sim` accepts `--plant`. */
   readonly plant?: string
   readonly twins: boolean
   readonly json: boolean
   readonly quiet: boolean
-  readonly depth: string
-  readonly states?: string
-  readonly only: string
 }

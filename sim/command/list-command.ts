@@ -1,11 +1,8 @@
 import { didYouMean } from '../../lib/base/option-validation.js'
 import { type Terminal, wrapText } from '../../lib/terminal/index.js'
 import { CHECK_DESCRIPTIONS } from '../checks/index.js'
-import { EXPERIMENTS } from '../self-tests/experiments/index.js'
 import { SimError } from '../plans/sim-error.js'
-import { ALL_PLANTS } from '../self-tests/plants/index.js'
 import { shippedScenarios } from '../scenarios/shipped.js'
-import { SHIPPED_SIMULATIONS } from '../runs/shipped-simulations.js'
 import type { SimFlags } from './flags.js'
 import { EXIT } from './exit-codes.js'
 
@@ -21,7 +18,11 @@ interface Entry {
   readonly expected?: string
 }
 
-const TOPICS: Readonly<Record<string, { readonly says: string; entries(): readonly Entry[] }>> = {
+export type Topics = Readonly<
+  Record<string, { readonly says: string; entries(): readonly Entry[] }>
+>
+
+const TOPICS: Topics = {
   scenarios: {
     says: 'tests of how a cluster recovers from injected faults',
     entries: shippedScenarios,
@@ -30,15 +31,6 @@ const TOPICS: Readonly<Record<string, { readonly says: string; entries(): readon
     says: 'safety (S) and ring (R) checks, which apply throughout a run, and liveness (L) checks, which apply at its end',
     entries: () => Array.from(CHECK_DESCRIPTIONS, ([name, says]) => ({ name, says })),
   },
-  simulations: {
-    says: "gyre's own tests of example services",
-    entries: () => Array.from(SHIPPED_SIMULATIONS, ([name, { says }]) => ({ name, says })),
-  },
-  experiments: {
-    says: 'comparisons with published or theoretical results',
-    entries: () => EXPERIMENTS,
-  },
-  bugs: { says: 'bugs that --plant injects to test the checks', entries: () => ALL_PLANTS },
 }
 
 const OWN_FILES: readonly Entry[] = [
@@ -58,40 +50,44 @@ const COMMON_SCENARIOS: ReadonlySet<string> = new Set([
   'usual-failures',
 ])
 
-/** Implements `gyre sim list`, which prints an overview, or all entries of one topic. */
+/** Returns `gyre sim list`, which prints an overview, or all entries of one topic. */
 export function listCommand(
-  topic: string | undefined,
-  flags: SimFlags,
-  terminal: Terminal,
-): number {
-  if (topic !== undefined && !Object.hasOwn(TOPICS, topic)) {
-    const names = Object.keys(TOPICS)
-    throw new SimError(
-      'USAGE',
-      `unexpected argument "${topic}"; the topics are ${names.join(', ')}${didYouMean(topic, names)}`,
-    )
+  moreTopics: Topics = {},
+): (topic: string | undefined, flags: SimFlags, terminal: Terminal) => number {
+  const topics = { ...TOPICS, ...moreTopics }
+  return (topic, flags, terminal) => {
+    if (topic !== undefined && !Object.hasOwn(topics, topic)) {
+      const names = Object.keys(topics)
+      throw new SimError(
+        'USAGE',
+        `unexpected argument "${topic}"; the topics are ${names.join(', ')}${didYouMean(topic, names)}`,
+      )
+    }
+    if (flags.json) {
+      if (topic !== undefined) throw new SimError('USAGE', 'list --json does not accept a topic')
+      printJson(topics, terminal)
+    } else if (topic === undefined) printOverview(topics, terminal)
+    else printSection(`${topic}: ${topics[topic].says}`, topics[topic].entries(), terminal)
+    return EXIT.pass
   }
-  if (flags.json) {
-    if (topic !== undefined) throw new SimError('USAGE', 'list --json does not accept a topic')
-    printJson(terminal)
-  } else if (topic === undefined) printOverview(terminal)
-  else printSection(`${topic}: ${TOPICS[topic].says}`, TOPICS[topic].entries(), terminal)
-  return EXIT.pass
 }
 
-function printJson(terminal: Terminal): void {
-  const [scenarios, experiments] = [shippedScenarios(), EXPERIMENTS].map((entries) => {
-    return entries.map(({ name, says, source, expected }) => ({ name, says, source, expected }))
+function printJson(topics: Topics, terminal: Terminal): void {
+  const lists = Object.entries(topics).map(([topic, { entries }]) => {
+    return [
+      topic,
+      entries().map(({ name, says, source, expected }) => ({ name, says, source, expected })),
+    ]
   })
   const checks = Object.fromEntries(CHECK_DESCRIPTIONS)
-  terminal.out(JSON.stringify({ scenarios, experiments, checks }))
+  terminal.out(JSON.stringify({ ...Object.fromEntries(lists), checks }))
 }
 
-function printOverview(terminal: Terminal): void {
+function printOverview(topics: Topics, terminal: Terminal): void {
   const common = shippedScenarios()
     .filter(({ name }) => COMMON_SCENARIOS.has(name))
     .map(({ name, says }) => ({ name, says }))
-  const topics = Object.entries(TOPICS).map(([name, { says }]) => ({ name, says }))
+  const lists = Object.entries(topics).map(([name, { says }]) => ({ name, says }))
   printSection(
     "Run your own test with 'gyre sim run FILE' or 'gyre sim sweep FILE':",
     OWN_FILES,
@@ -100,7 +96,7 @@ function printOverview(terminal: Terminal): void {
   terminal.out('')
   printSection("Run a common scenario with 'gyre sim run NAME':", common, terminal)
   terminal.out('')
-  printSection("Show a complete list with 'gyre sim list TOPIC':", topics, terminal)
+  printSection("Show a complete list with 'gyre sim list TOPIC':", lists, terminal)
 }
 
 function printSection(heading: string, entries: readonly Entry[], terminal: Terminal): void {

@@ -5,7 +5,6 @@ import { writeSweep } from '../report/outputs.js'
 import { totalFaults, coverageWarnings } from '../runs/fault-coverage.js'
 import { runJobs } from '../runs/worker-pool.js'
 import type { SweepReport, RunSummary, SweepJob } from '../runs/sweep.js'
-import { isExperiment } from './find.js'
 import { MAX_SEED, type SimFlags } from './flags.js'
 import { sweepExitCode, evaluateSweep, reportLines } from './sweep-report.js'
 import { targetOf, type Target } from './target.js'
@@ -24,12 +23,6 @@ export async function sweepCommand(
   terminal: Terminal,
 ): Promise<number> {
   const target = await targetOf(name, { ...flags, sets: flags.set })
-  if (isExperiment(target)) {
-    throw new SimError(
-      'USAGE',
-      `"${target.name}" is an experiment and chooses its own seeds; use 'gyre sim run' instead`,
-    )
-  }
   const [first, last] = parseSeeds(flags.seeds ?? '1..20')
   const [shard, shards] = parseShard(flags.shard ?? '1/1')
   const seeds = Array.from({ length: last - first + 1 }, (_, i) => first + i)

@@ -18,9 +18,13 @@ export function wallMsOf({ wall }: Pick<SimFlags, 'wall'>): number {
   )
 }
 
-export interface WorkerRequest extends Pick<Terminal, 'columns'> {
+interface Command {
   readonly args: readonly string[]
+  /** See `CommandLine.module`. */
+  readonly module: string | undefined
 }
+
+export type WorkerRequest = Command & Pick<Terminal, 'columns'>
 
 /** A message from the worker. `ready` means that the worker can start the command. */
 export type WorkerMessage =
@@ -35,7 +39,7 @@ export type WorkerMessage =
  * is needed because an infinite loop cannot be stopped in any other way.
  */
 export async function runWithTimeLimit(
-  args: readonly string[],
+  command: Command,
   wallMs: number,
   terminal: Terminal,
   kind: SubordinateKind = 'thread',
@@ -46,13 +50,15 @@ export async function runWithTimeLimit(
   const result = await new Promise<number | { readonly unloadable: string }>((resolve, reject) => {
     let timer: NodeJS.Timeout | undefined
     const late = (): void => {
-      terminal.err(`gyre sim: timed out after ${wallMs / 1_000} s (--wall): ${args.join(' ')}`)
+      terminal.err(
+        `gyre sim: timed out after ${wallMs / 1_000} s (--wall): ${command.args.join(' ')}`,
+      )
       resolve(EXIT.liveness)
     }
     worker.on('message', (message: WorkerMessage) => {
       if (message === 'ready') {
         timer = setTimeout(late, wallMs)
-        worker.post({ args, columns: terminal.columns } satisfies WorkerRequest)
+        worker.post({ ...command, columns: terminal.columns } satisfies WorkerRequest)
       } else if ('out' in message) terminal.out(message.out)
       else if ('err' in message) terminal.err(message.err)
       else resolve('code' in message ? message.code : message)
@@ -66,5 +72,5 @@ export async function runWithTimeLimit(
   await worker.terminate()
   if (typeof result === 'number') return result
   if (kind === 'process') throw new SimError('USAGE', result.unloadable)
-  return runWithTimeLimit(args, wallMs, terminal, 'process')
+  return runWithTimeLimit(command, wallMs, terminal, 'process')
 }

@@ -1,12 +1,12 @@
 import { UnloadableError } from './module-run.js'
-import { SHIPPED_SIMULATIONS } from './shipped-simulations.js'
+import { catalogue } from './catalogue.js'
 import type { SubordinateKind } from './subordinate.js'
 import type { RunSummary, SweepJob } from './sweep.js'
 import { WorkerHandle } from './worker-handle.js'
 
 /** Whether a run can leave state behind. Scenarios and the built-in simulations leave none. */
 export function runsUserCode({ plan: { module } }: SweepJob): boolean {
-  return module !== undefined && !SHIPPED_SIMULATIONS.has(module)
+  return module !== undefined && !catalogue.simulations.has(module)
 }
 
 /** Executes one run in a new thread. */
@@ -107,7 +107,10 @@ export class JobRunner {
     const cleans = isWarm && runsUserCode(job)
     let isReusable = false
     try {
-      const { summary, isClean } = await worker.run({ job, cleans }, this.wallMs)
+      const { summary, isClean } = await worker.run(
+        { job, cleans, preload: catalogue.module },
+        this.wallMs,
+      )
       isReusable = cleans ? isClean : isWarm && worker.state === 'ready'
       return summary
     } finally {

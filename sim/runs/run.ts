@@ -18,7 +18,7 @@ import { RingInvariantCheck } from '../checks/rings/ring-invariant-check.js'
 import type { Report } from '../checks/rings/slot-ownership-check.js'
 import { longestOf } from '../plans/figures.js'
 import type { Plan } from '../plans/plan.js'
-import { injectBug } from '../self-tests/plants/index.js'
+import { bugNamed } from './catalogue.js'
 import type { Observer } from '../world/observer.js'
 import type { WorldOptions } from '../world/world-options.js'
 import { World } from '../world/world.js'
@@ -88,7 +88,7 @@ function hasOnlyPlannedChanges({ faults, start, network }: Plan): boolean {
  */
 export function run(plan: Plan, seed: number, options: RunOptions = {}): Outcome {
   for (const fault of plan.faults) checkEngineFault(fault)
-  const unplant = plan.plant === undefined ? undefined : injectBug(plan.plant)
+  const unplant = plan.plant === undefined ? undefined : bugNamed(plan.plant).plant()
   try {
     return new ScenarioRunner(plan, seed, options).perform()
   } finally {

@@ -9,6 +9,8 @@ export interface SweepRequest {
   readonly job: SweepJob
   /** Whether the worker must try to undo the run afterwards. */
   readonly cleans: boolean
+  /** The value of `catalogue.module` in the parent. */
+  readonly preload?: string | undefined
 }
 
 export interface SweepResponse {
@@ -35,7 +37,8 @@ export interface SweepWarning {
 let cleaner: ThreadCleaner | undefined
 
 const post: (message: SweepWorkerMessage | SweepWarning) => void = serveParent(
-  async ({ job, cleans }: SweepRequest) => {
+  async ({ job, cleans, preload }: SweepRequest) => {
+    if (preload !== undefined) (await import(preload)).registerSelfTests()
     if (cleans && HAS_NODE_INTERNALS) cleaner ??= new ThreadCleaner()
     const stopWatching = cleaner?.watchLoading()
     try {

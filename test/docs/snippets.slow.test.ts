@@ -3,7 +3,8 @@ import t from 'tap'
 import { run } from '../../lib/cli/dispatch.js'
 import { shippedScenarios } from '../../sim/scenarios/shipped.js'
 import { EXPERIMENTS } from '../../sim/self-tests/experiments/index.js'
-import { SHIPPED_SIMULATIONS } from '../../sim/runs/shipped-simulations.js'
+import { catalogue } from '../../sim/runs/catalogue.js'
+import { registerSelfTests } from '../../sim/self-tests/register.js'
 import { FakeTerminal } from '../cli/terminal.js'
 import { project, run as compile, TSC } from '../package/consumers/project.js'
 import { type Block, BLOCKS, DOCUMENTS } from './blocks.js'
@@ -112,13 +113,17 @@ t.test('a failing code block is detected', async (t) => {
 })
 
 t.test('every scenario and experiment that the documentation mentions exists', async (t) => {
-  const known = new Set([...shippedScenarios(), ...EXPERIMENTS].map(({ name }) => name))
-  for (const name of SHIPPED_SIMULATIONS.keys()) known.add(name)
+  registerSelfTests()
+  const shipped = shippedScenarios().map(({ name }) => name)
+  const selfTests = [...EXPERIMENTS.map(({ name }) => name), ...catalogue.simulations.keys()]
   for (const name of DOCUMENTS) {
     const found = readFileSync(name, 'utf8').matchAll(
-      /gyre sim (?:run|sweep) ([a-z][a-z0-9-]*)(?![\w.-])/g,
+      /(gyre sim|npm run sim --)\s(?:run|sweep)\s([a-z][a-z0-9-]*)(?![\w.-])/g,
     )
-    for (const [command, scenario] of found) t.ok(known.has(scenario), `${name}: ${command}`)
+    for (const [command, program, scenario] of found) {
+      const known = program === 'gyre sim' ? shipped : [...shipped, ...selfTests]
+      t.ok(known.includes(scenario), `${name}: ${command}`)
+    }
   }
 })
 

@@ -14,7 +14,11 @@ export interface Answer {
 /** Runs a CLI command of the given build, and resolves with its exit code and output. */
 export function run(build: string, ...args: string[]): Promise<Answer> {
   // Without the flag, optimising the HTTP parser of `fetch` takes a quarter of a command's CPU time.
-  const command = ['--liftoff-only', join(build, 'dist/lib/cli/main.js'), ...args]
+  return runNode(['--liftoff-only', join(build, 'dist/lib/cli/main.js'), ...args])
+}
+
+/** Runs Node.js with the given arguments, and resolves with its exit code and output. */
+export function runNode(command: readonly string[]): Promise<Answer> {
   return new Promise((resolve) => {
     execFile(process.execPath, command, { maxBuffer: 1e8 }, (error, out, err) => {
       resolve({ code: Number(error?.code ?? 0), out, err })

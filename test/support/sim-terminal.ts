@@ -1,5 +1,5 @@
-import { simCommand } from '../../sim/index.js'
 import type { Terminal } from '../../lib/terminal/index.js'
+import { selfTestCommand } from '../../sim/self-tests/command/command-line.js'
 
 export interface Called {
   readonly code: number
@@ -8,10 +8,10 @@ export interface Called {
   readonly drawn: string[]
 }
 
-/** Runs `gyre sim` with the given arguments and captures its output. */
+/** Runs `npm run sim`, which includes all of `gyre sim`, with the given arguments and captures its output. */
 export async function call(
   args: readonly string[],
-  { columns = 0, signal = new AbortController().signal, command = simCommand } = {},
+  { columns = 0, signal = new AbortController().signal, command = selfTestCommand } = {},
 ): Promise<Called> {
   const [out, err, drawn]: [string[], string[], string[]] = [[], [], []]
   const terminal: Terminal = {

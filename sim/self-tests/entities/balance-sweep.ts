@@ -1,5 +1,5 @@
 import type { SimulatedWorld } from '../../simulate/world/simulated-world.js'
-import type { ShippedSimulation } from '../../simulate/user-code-sweeps.js'
+import type { NamedSimulation } from '../../runs/catalogue.js'
 import { EntitySweep } from './entity-sweep.js'
 import { shipped } from './entity-sweeps.js'
 import { type JournalService, SLOTS } from './journal-service.js'
@@ -50,7 +50,7 @@ function runOf(world: SimulatedWorld): EntitySweep {
 }
 
 /** The sweep `entities-balance`, which repeats the sweeps of the memory store while the load shifts. */
-export const BALANCE_SWEEP: ShippedSimulation = {
+export const BALANCE_SWEEP: NamedSimulation = {
   ...shipped(
     'entities in memory keep their guarantees while the ring balances a shifting load',
     { nodes: MAX_MEMBERS, durationMs: durationOf('faults') + DELAY_MS.min + DELAY_MS.spread },

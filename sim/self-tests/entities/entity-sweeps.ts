@@ -2,7 +2,7 @@ import type { Fault } from '../../plans/plan.js'
 import type { SimulateOptions } from '../../simulate/world/simulate-options.js'
 import type { SimulatedNode } from '../../simulate/world/simulated-node.js'
 import type { SimulatedWorld } from '../../simulate/world/simulated-world.js'
-import type { ShippedSimulation } from '../../simulate/user-code-sweeps.js'
+import type { NamedSimulation } from '../../runs/catalogue.js'
 import { DEPARTURE_NODES, type Departure, DepartureRun } from './departure-run.js'
 import { EntitySweep } from './entity-sweep.js'
 import { INTERRUPTION_NODES, type Interruption, InterruptionRun } from './interruption-run.js'
@@ -51,7 +51,7 @@ export function shipped(
   says: string,
   options: Pick<SimulateOptions, 'nodes' | 'durationMs' | 'limitMs' | 'checks'>,
   runOf: (world: SimulatedWorld) => Run,
-): ShippedSimulation {
+): NamedSimulation {
   const program = (node: SimulatedNode): Promise<void> => {
     return (services.get(node) as Run['service']).serve(node)
   }
@@ -65,10 +65,7 @@ export function shipped(
 }
 
 /** Returns an entity sweep with the plans that `planOf` derives from the seeds. */
-export function sweepCheck(
-  kind: SweepKind,
-  planOf: (seed: number) => SweepPlan,
-): ShippedSimulation {
+export function sweepCheck(kind: SweepKind, planOf: (seed: number) => SweepPlan): NamedSimulation {
   const options = { nodes: MAX_MEMBERS, durationMs: durationOf(kind) }
   const runOf = (world: SimulatedWorld): Run => new EntitySweep(world, planOf(world.seed))
   const faultsFor = (seed: number): readonly Fault[] => planOf(seed).faults
@@ -76,7 +73,7 @@ export function sweepCheck(
 }
 
 /** Returns the check of sequences with the plans that `planOf` derives from the seeds. */
-export function sequenceCheck(planOf: (seed: number) => SequencePlan): ShippedSimulation {
+export function sequenceCheck(planOf: (seed: number) => SequencePlan): NamedSimulation {
   return shipped(
     `entities in memory survive each pair of ordinary events (seeds 1 to ${PAIRS}), and random triples`,
     { nodes: SEQUENCE_NODES },
@@ -85,7 +82,7 @@ export function sequenceCheck(planOf: (seed: number) => SequencePlan): ShippedSi
 }
 
 /** Returns the check of procedures with the plans that `planOf` derives from the seeds. */
-export function procedureCheck(planOf: (seed: number) => ProcedurePlan): ShippedSimulation {
+export function procedureCheck(planOf: (seed: number) => ProcedurePlan): NamedSimulation {
   return shipped(
     `rollouts, repairs and imports damage no entity during any fault (seeds 1 to ${PROCEDURE_CASES})`,
     { nodes: SEQUENCE_NODES },
@@ -94,7 +91,7 @@ export function procedureCheck(planOf: (seed: number) => ProcedurePlan): Shipped
 }
 
 /** Returns the check of a streaming task, with these events or with random events. */
-export function streamingCheck(events?: readonly StreamingEvent[]): ShippedSimulation {
+export function streamingCheck(events?: readonly StreamingEvent[]): NamedSimulation {
   return shipped(
     'a task replays its output once, contains its stray errors, and waits only after repeated crashes',
     { nodes: STREAMING_NODES, limitMs: HOUR_MS },
@@ -103,7 +100,7 @@ export function streamingCheck(events?: readonly StreamingEvent[]): ShippedSimul
 }
 
 /** Returns the check of runners, with this fault or with the faults that the seed selects. */
-export function runnerCheck(fault?: RunnerFault): ShippedSimulation {
+export function runnerCheck(fault?: RunnerFault): NamedSimulation {
   return shipped(
     'a task on another member ends once, although its runner, its owner or their link fails',
     { nodes: RUNNER_NODES },
@@ -112,7 +109,7 @@ export function runnerCheck(fault?: RunnerFault): ShippedSimulation {
 }
 
 /** Returns the fairness check for the given trouble. By default, the seed selects the trouble. */
-export function fairnessCheck(trouble?: FairnessTrouble): ShippedSimulation {
+export function fairnessCheck(trouble?: FairnessTrouble): NamedSimulation {
   return shipped(
     'a failing worker, bad inputs, a burst, rare crashes or an isolated host harm no healthy task',
     { nodes: FAIRNESS_NODES, limitMs: HOUR_MS },
@@ -121,7 +118,7 @@ export function fairnessCheck(trouble?: FairnessTrouble): ShippedSimulation {
 }
 
 /** Returns the check of watchers, with only this event or with random events. */
-export function watcherCheck(event?: WatcherEvent): ShippedSimulation {
+export function watcherCheck(event?: WatcherEvent): NamedSimulation {
   return shipped(
     'a watcher sees no gap, repetition or uncommitted broadcast between two reconnections',
     { nodes: WATCHER_NODES, limitMs: HOUR_MS },
@@ -130,7 +127,7 @@ export function watcherCheck(event?: WatcherEvent): ShippedSimulation {
 }
 
 /** Returns the check of interruptions, with this plan or with a random plan. */
-export function interruptionCheck(plan?: Interruption): ShippedSimulation {
+export function interruptionCheck(plan?: Interruption): NamedSimulation {
   return shipped(
     'a member that loses its network for up to 25 s fails no call or request, and ends no watcher',
     { nodes: INTERRUPTION_NODES, limitMs: HOUR_MS },
@@ -139,7 +136,7 @@ export function interruptionCheck(plan?: Interruption): ShippedSimulation {
 }
 
 /** Returns the check of departures, with this plan or with a random plan. */
-export function departureCheck(plan?: Departure): ShippedSimulation {
+export function departureCheck(plan?: Departure): NamedSimulation {
   return shipped(
     'a leave loses no entity in memory while one member is paused and the others are drained',
     { nodes: DEPARTURE_NODES, limitMs: HOUR_MS },
@@ -147,20 +144,20 @@ export function departureCheck(plan?: Departure): ShippedSimulation {
   )
 }
 
-const OVERLOAD: ShippedSimulation = {
+const OVERLOAD: NamedSimulation = {
   says: `an overloaded type keeps serving at capacity, says so, and recovers (seeds 1 to ${OVERLOAD_CASES})`,
   options: { nodes: OVERLOAD_NODES, checks: false },
   main: (world) => new OverloadRun(world, overloadPlan(world.seed)).run(),
 }
 
-const MEMORY: ShippedSimulation = {
+const MEMORY: NamedSimulation = {
   says: 'hosts with little memory refuse growth and backups, and lose nothing that has room',
   options: { nodes: MEMORY_NODES, checks: false },
   main: (world) => new MemoryRun(world).run(),
 }
 
 /** Returns the isolation check with the plans that `planOf` derives from the seeds. */
-export function isolationCheck(planOf: (seed: number) => IsolationPlan): ShippedSimulation {
+export function isolationCheck(planOf: (seed: number) => IsolationPlan): NamedSimulation {
   return shipped(
     `misbehaving entities cost other keys neither data nor latency (seeds 1 to ${ISOLATION_CASES})`,
     { nodes: ISOLATION_NODES, limitMs: 2 * HOUR_MS, checks: false },
@@ -169,7 +166,7 @@ export function isolationCheck(planOf: (seed: number) => IsolationPlan): Shipped
 }
 
 /** The built-in simulations that check entities, by name. */
-export const ENTITY_SWEEPS: ReadonlyMap<string, ShippedSimulation> = new Map([
+export const ENTITY_SWEEPS: ReadonlyMap<string, NamedSimulation> = new Map([
   ...(Object.keys(DESCRIPTIONS) as SweepKind[]).map((kind) => {
     return [`entities-${kind}`, sweepCheck(kind, (seed) => sweepPlan(kind, seed))] as const
   }),

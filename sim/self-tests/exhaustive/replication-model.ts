@@ -1,6 +1,6 @@
 import { fmix32 } from '../../../lib/base/hash.js'
 import { type Membership, Replica } from '../../../lib/entities/stores/replication/index.js'
-import type { ReplicationBounds } from '../../plans/replication-bounds.js'
+import type { ReplicationBounds } from '../plants/replication-bounds.js'
 import { type Interned, Interner } from './interner.js'
 import { type Input, KEY, type Packet, ReplicaSteps } from './replica-steps.js'
 import {

@@ -1,4 +1,4 @@
-import { boundsOf, type ReplicationBounds } from '../../plans/replication-bounds.js'
+import { boundsOf, type ReplicationBounds } from '../plants/replication-bounds.js'
 
 const ORDERED = { isOrdered: true }
 const PAIR = { ...ORDERED, members: 'ab' }

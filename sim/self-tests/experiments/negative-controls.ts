@@ -1,4 +1,5 @@
 import { PLANTS, type Plant } from '../plants/index.js'
+import { registerSelfTests } from '../register.js'
 import { compareTwins } from '../../runs/twins.js'
 import { run } from '../../runs/run.js'
 import { shrink, type Shrunk } from '../../runs/shrink.js'
@@ -28,6 +29,7 @@ interface FailingRun {
  * checks meant to catch the bug.
  */
 export function findInjectedBug(name: string, seeds: number): FailingRun | undefined {
+  registerSelfTests()
   const plant = PLANTS.find((known) => known.name === name) as Plant
   for (let seed = 1; seed <= seeds; seed++) {
     const plan: Plan = { ...bugSearchPlan(seed), ...plant.where, plant: name }

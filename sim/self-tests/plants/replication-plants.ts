@@ -8,7 +8,7 @@ import {
   ViewAgreement,
   ViewPlanner,
 } from '../../../lib/entities/stores/replication/testing.js'
-import { boundsOf, type ReplicationBounds } from '../../plans/replication-bounds.js'
+import { boundsOf, type ReplicationBounds } from './replication-bounds.js'
 import { type Instance, type Method, type Plant, replace } from './plant.js'
 
 export interface BrokenRule extends Pick<Plant, 'name' | 'says' | 'plant'> {
@@ -221,7 +221,7 @@ const BROKEN_RULES: readonly BrokenRule[] = [
   },
 ]
 
-/** A bug for each safety rule of lib/entities/stores/replication. `gyre sim explore replication` finds them. */
+/** A bug for each safety rule of lib/entities/stores/replication. `npm run sim -- explore replication` finds them. */
 export const REPLICATION_PLANTS: readonly (Plant & BrokenRule)[] = BROKEN_RULES.map((rule) => {
   return Object.assign({ finds: ['replication'] }, rule)
 })

@@ -8,6 +8,9 @@ import { tokenOf, type Outcome } from '../../../sim/runs/outcome.js'
 import type { MeasuredWorld } from '../../../sim/runs/run-measurements.js'
 import { World } from '../../../sim/world/world.js'
 import { call } from '../../support/sim-terminal.js'
+import { registerSelfTests } from '../../../sim/self-tests/register.js'
+
+registerSelfTests()
 
 function runYaml(yaml: string): { outcome: Outcome; world: MeasuredWorld } {
   const worlds: MeasuredWorld[] = []

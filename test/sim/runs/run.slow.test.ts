@@ -3,11 +3,14 @@ import { bugSearchPlan } from '../../../sim/self-tests/experiments/negative-cont
 import { type Outcome, run, scenario } from '../../../sim/index.js'
 import { compareTwins } from '../../../sim/runs/twins.js'
 import { EMPTY_PLAN, type Plan } from '../../../sim/plans/plan.js'
-import { explore } from '../../../sim/runs/explore.js'
+import { explore } from '../../../sim/self-tests/exhaustive/explore.js'
 import { planOf } from '../../../sim/scenarios/scenario.js'
 import { readScenario } from '../../../sim/scenarios/scenario-file.js'
 import t from 'tap'
 import { rounds } from '../../support/rounds.js'
+import { registerSelfTests } from '../../../sim/self-tests/register.js'
+
+registerSelfTests()
 
 t.test('gyre passes a short sweep of random faults', async (t) => {
   const met = new Set<string>()

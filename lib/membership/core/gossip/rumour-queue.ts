@@ -202,7 +202,7 @@ function lowestBit(bits: number): number {
  * `ProtocolOptions.rumourBudget` for the formulas.
  *
  * With `ln`, the probability that any member misses an update is below e⁻¹⁰ in clusters of 148 or
- * more members, and below (n+1)⁻² in smaller clusters (`gyre sim run rumour-residue`). With
+ * more members, and below (n+1)⁻² in smaller clusters (`npm run sim -- run rumour-residue`). With
  * `memberlist`, a member occasionally misses an update and receives it only in a later sync.
  */
 export function rumourBudget(formula: 'ln' | 'swim' | 'memberlist', n: number): number {

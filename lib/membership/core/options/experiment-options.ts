@@ -9,7 +9,7 @@ export const EXPERIMENTS = {
    * higher value slows failure detection, but causes fewer false suspicions when packets are lost.
    * Unless you set this option, the wait grows with the round-trip time of a distant member.
    * @default 100 (`lan`). Together with `probeTimeoutMs` this is half a period, so a failed member
-   * is first suspected after 1.5 periods on average (`gyre sim run swim-2002-latency`).
+   * is first suspected after 1.5 periods on average (`npm run sim -- run swim-2002-latency`).
    * @category For experiments
    */
   relayBudgetMs: {

@@ -2,6 +2,9 @@ import t from 'tap'
 import { modulePlan, simulationOf } from '../../../../sim/runs/module-run.js'
 import { perform } from '../../../../sim/runs/perform.js'
 import { rounds } from '../../../support/rounds.js'
+import { registerSelfTests } from '../../../../sim/self-tests/register.js'
+
+registerSelfTests()
 
 // This test runs only a few seeds. `npm run test:soak` runs 300.
 

@@ -3,6 +3,9 @@ import { type Simulation, simulate } from '../../../../sim/index.js'
 import { injectBug, type Plant } from '../../../../sim/self-tests/plants/index.js'
 import { simulationOf } from '../../../../sim/runs/module-run.js'
 import { isSoak } from '../../../support/soak.js'
+import { registerSelfTests } from '../../../../sim/self-tests/register.js'
+
+registerSelfTests()
 
 /** A situation in which many seeds expose a bug, and the violation that the run must report. */
 export type Finding = readonly [situation: Simulation, violation: RegExp]

@@ -22,6 +22,9 @@ import {
   SPLIT,
   sweepWith,
 } from './situations.js'
+import { registerSelfTests } from '../../../../sim/self-tests/register.js'
+
+registerSelfTests()
 
 // This test runs only a few seeds. `npm run test:soak` runs 2,000 seeds of each sweep.
 

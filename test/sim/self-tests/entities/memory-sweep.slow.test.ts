@@ -6,6 +6,9 @@ import { simulate } from '../../../../sim/index.js'
 import { replace } from '../../../../sim/self-tests/plants/plant.js'
 import { modulePlan, simulationOf } from '../../../../sim/runs/module-run.js'
 import { perform } from '../../../../sim/runs/perform.js'
+import { registerSelfTests } from '../../../../sim/self-tests/register.js'
+
+registerSelfTests()
 
 const SWEEP = 'entities-memory'
 

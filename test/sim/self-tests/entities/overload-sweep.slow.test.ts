@@ -5,6 +5,9 @@ import {
 } from '../../../../sim/self-tests/entities/overload/overload-plan.js'
 import { modulePlan, simulationOf } from '../../../../sim/runs/module-run.js'
 import { perform } from '../../../../sim/runs/perform.js'
+import { registerSelfTests } from '../../../../sim/self-tests/register.js'
+
+registerSelfTests()
 
 const SWEEP = 'entities-overload'
 const SEEDS = Array.from({ length: OVERLOAD_CASES }, (_, index) => index + 1)

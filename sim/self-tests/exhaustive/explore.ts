@@ -1,6 +1,6 @@
-import { EMPTY_PLAN, type Fault, type Plan } from '../plans/plan.js'
-import type { Outcome } from './outcome.js'
-import { run } from './run.js'
+import { EMPTY_PLAN, type Fault, type Plan } from '../../plans/plan.js'
+import type { Outcome } from '../../runs/outcome.js'
+import { run } from '../../runs/run.js'
 
 /** The search may drop, duplicate or delay only this many datagrams at the start of a run. */
 const DATAGRAMS = 16

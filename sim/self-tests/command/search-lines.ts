@@ -1,4 +1,4 @@
-import type { Searched } from '../self-tests/exhaustive/search.js'
+import type { Searched } from '../exhaustive/search.js'
 
 /** Formats the result of an exhaustive search for the terminal. */
 export function searchLines({ states, moves, depth, complete, failure }: Searched): string[] {

@@ -1,5 +1,5 @@
-import { draw } from '../network/draw.js'
-import { TimingWheel } from '../time/timing-wheel.js'
+import { draw } from '../../network/draw.js'
+import { TimingWheel } from '../../time/timing-wheel.js'
 
 const CYCLE_US = 1_000_000
 

@@ -1,19 +1,19 @@
-import { type Terminal, parseIntegerFlag } from '../../lib/terminal/index.js'
-import { OwnershipModel } from '../self-tests/exhaustive/ownership-model.js'
-import type { Bounds } from '../self-tests/exhaustive/ownership-state.js'
-import { searchAll, type Searched } from '../self-tests/exhaustive/search.js'
-import { SimError } from '../plans/sim-error.js'
-import { injectBug, REPLICATION_PLANTS } from '../self-tests/plants/index.js'
-import { explore, type Explored } from '../runs/explore.js'
-import type { SimFlags } from './flags.js'
-import { outcomeJson } from '../runs/outcome.js'
-import { exitCodeOf, outcomeLines } from './outcome-lines.js'
+import { type Terminal, parseIntegerFlag } from '../../../lib/terminal/index.js'
+import { OwnershipModel } from '../exhaustive/ownership-model.js'
+import type { Bounds } from '../exhaustive/ownership-state.js'
+import { searchAll, type Searched } from '../exhaustive/search.js'
+import { SimError } from '../../plans/sim-error.js'
+import { injectBug, REPLICATION_PLANTS } from '../plants/index.js'
+import { explore, type Explored } from '../exhaustive/explore.js'
+import type { SelfTestFlags } from './flags.js'
+import { outcomeJson } from '../../runs/outcome.js'
+import { exitCodeOf, outcomeLines } from '../../command/outcome-lines.js'
 import { searchLines } from './search-lines.js'
-import { checkPlant } from './set-flag.js'
-import { EXIT } from './exit-codes.js'
-import { ReplicationModel } from '../self-tests/exhaustive/replication-model.js'
-import { REPLICATION_SEARCHES } from '../self-tests/exhaustive/replication-searches.js'
-import type { ReplicationBounds } from '../plans/replication-bounds.js'
+import { bugNamed } from '../../runs/catalogue.js'
+import { EXIT } from '../../command/exit-codes.js'
+import { ReplicationModel } from '../exhaustive/replication-model.js'
+import { REPLICATION_SEARCHES } from '../exhaustive/replication-searches.js'
+import type { ReplicationBounds } from '../plants/replication-bounds.js'
 
 /**
  * Limits on steps and faults for the ownership search, indexed by `--depth`. Depth 3 has too many
@@ -30,15 +30,15 @@ const DEFAULT_STATE_LIMITS = [100_000, 100_000, 60_000, 1_000_000] as const
 const MAX_STATES = 10_000_000
 
 /**
- * Implements `gyre sim explore`, a bounded exhaustive search of the behaviour of a three-member
+ * Implements `npm run sim -- explore`, a bounded exhaustive search of the behaviour of a three-member
  * cluster.
  */
 export function exploreCommand(
   name: string | undefined,
-  flags: SimFlags,
+  flags: SelfTestFlags,
   terminal: Terminal,
 ): number {
-  const depth = parseIntegerFlag('depth', flags.depth, 0, 3)
+  const depth = parseIntegerFlag('depth', flags.depth ?? '2', 0, 3)
   if (name !== undefined && name !== 'replication') {
     throw new SimError('USAGE', `unexpected argument "${name}"; expected "replication" or nothing`)
   }
@@ -48,7 +48,7 @@ export function exploreCommand(
     1,
     MAX_STATES,
   )
-  checkPlant(flags.plant)
+  if (flags.plant !== undefined) bugNamed(flags.plant)
   if (name !== undefined) return exploreReplication(depth, most, flags, terminal)
   const ownership = searchOwnership(BOUNDS[depth], flags.plant, { most })
   const isFound = ownership.failure !== undefined
@@ -103,13 +103,13 @@ function membershipLines({ runs, failed }: Explored, depth: number): string[] {
 }
 
 /**
- * Implements `gyre sim explore replication`, which runs the searches up to `depth` until one fails.
+ * Implements `npm run sim -- explore replication`, which runs the searches up to `depth` until one fails.
  * With a bug in the replication protocol, it runs only the search that is known to find the bug.
  */
 function exploreReplication(
   depth: number,
   most: number,
-  { plant, json }: SimFlags,
+  { plant, json }: SelfTestFlags,
   terminal: Terminal,
 ): number {
   const known = REPLICATION_PLANTS.find(({ name }) => name === plant)

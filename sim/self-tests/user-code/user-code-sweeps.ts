@@ -1,8 +1,8 @@
-import type { ClusterRingOptions } from '../../lib/cluster/index.js'
-import type { SimulatedWorld } from './world/simulated-world.js'
-import type { SimulatedNode } from './world/simulated-node.js'
-import type { Simulation } from './simulation.js'
-import { DRAIN_MS, DURATION_MS, NODES, sweepFaults, type Mode } from './faults/user-code-faults.js'
+import type { ClusterRingOptions } from '../../../lib/cluster/index.js'
+import type { SimulatedWorld } from '../../simulate/world/simulated-world.js'
+import type { SimulatedNode } from '../../simulate/world/simulated-node.js'
+import type { NamedSimulation } from '../../runs/catalogue.js'
+import { DRAIN_MS, DURATION_MS, NODES, sweepFaults, type Mode } from './user-code-faults.js'
 
 const SLOTS = 16
 const KEYS = 24
@@ -10,16 +10,11 @@ const KEYS = 24
 const LEAVE_MS = 4_500
 const LEASES = { stopAfterMs: 2_000, takeAfterMs: 3_000 }
 
-/** A simulation that ships with the package. */
-export interface ShippedSimulation extends Simulation {
-  readonly says: string
-}
-
 /**
  * The built-in simulations that inject faults into user callbacks, by name. There is one for each
  * ring mode.
  */
-export const USER_CODE_SWEEPS: ReadonlyMap<string, ShippedSimulation> = new Map(
+export const USER_CODE_SWEEPS: ReadonlyMap<string, NamedSimulation> = new Map(
   (['available', 'majority', 'lease'] as const).map((mode) => [
     `user-code-${mode}`,
     {

@@ -1,24 +1,23 @@
 import { spawnSync } from 'node:child_process'
-import { createRequire } from 'node:module'
-import { dirname, join } from 'node:path'
-import { speedOf, WORKLOADS, type Speed, type Workload } from '../runs/speed.js'
-import { EventQueueBenchmark } from '../runs/event-queue-benchmark.js'
-import { SimError } from '../plans/sim-error.js'
-import type { SimFlags } from './flags.js'
-import type { Terminal } from '../../lib/terminal/index.js'
-import { EXIT } from './exit-codes.js'
+import { fileURLToPath } from 'node:url'
+import { speedOf, WORKLOADS, type Speed, type Workload } from '../speed/speed.js'
+import { EventQueueBenchmark } from '../speed/event-queue-benchmark.js'
+import { SimError } from '../../plans/sim-error.js'
+import type { SelfTestFlags } from './flags.js'
+import type { Terminal } from '../../../lib/terminal/index.js'
+import { EXIT } from '../../command/exit-codes.js'
 
 /** Reference speed of the PeerSim simulator on its averaging protocol, in events per CPU second. */
 const PEERSIM_EVENTS_PER_SECOND = 3.6e6
 const CYCLES = 100
 
 /**
- * Implements `gyre sim bench`. If several workloads are selected, each runs in its own process so
+ * Implements `npm run sim -- bench`. If several workloads are selected, each runs in its own process so
  * that its memory use is measured separately.
  */
 export function benchCommand(
   _name: string | undefined,
-  flags: SimFlags,
+  flags: SelfTestFlags,
   terminal: Terminal,
 ): number {
   return bench(WORKLOADS, flags, terminal)
@@ -26,10 +25,10 @@ export function benchCommand(
 
 export function bench(
   workloads: readonly Workload[],
-  flags: Pick<SimFlags, 'only' | 'json'>,
+  flags: Pick<SelfTestFlags, 'only' | 'json'>,
   terminal: Pick<Terminal, 'out'>,
 ): number {
-  const names = flags.only.split(',')
+  const names = flags.only?.split(',') ?? workloads.map(({ name }) => name)
   const wanted = workloads.filter(({ name }) => names.includes(name))
   if (wanted.length === 0) {
     const known = WORKLOADS.map(({ name }) => name).join(', ')
@@ -64,15 +63,8 @@ export function benchExitCode(ok: boolean): number {
 }
 
 function measureInChildProcess({ name }: Workload): Speed {
-  const main = createRequire(import.meta.url).resolve('gyre/package.json')
-  const args = [
-    join(dirname(main), 'dist/lib/cli/main.js'),
-    'sim',
-    'bench',
-    '--only',
-    name,
-    '--json',
-  ]
+  const main = fileURLToPath(new URL('../main.js', import.meta.url))
+  const args = [...process.execArgv, main, 'bench', '--only', name, '--json']
   // Ignore the exit code, because the child process prints its results even if a workload fails to
   // meet a limit.
   const { stdout } = spawnSync(process.execPath, args, { encoding: 'utf8' })

@@ -1,5 +1,5 @@
-import { World } from '../world/world.js'
-import { SafetyCheckRunner } from '../checks/index.js'
+import { World } from '../../world/world.js'
+import { SafetyCheckRunner } from '../../checks/index.js'
 import { cpuSeconds, EventQueueBenchmark } from './event-queue-benchmark.js'
 
 /** A benchmark workload for the simulator, with limits on its speed and memory use. */
@@ -21,7 +21,7 @@ export interface Workload {
 export const WORKLOAD_PERIOD_MS = 1_000
 
 /**
- * The workloads of `gyre sim bench`. The limits are based on measurements on two shared cores. In
+ * The workloads of `npm run sim -- bench`. The limits are based on measurements on two shared cores. In
  * the order of the list below, the relative speeds were 94 to 134, 8.7 to 11.3, 1.2 to 1.7, 1.5,
  * 0.09 and 0.06, and the memory use was 82, 95, 134, 171, 753 and 839 MB.
  */
