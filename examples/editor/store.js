@@ -13,7 +13,7 @@ const MAX_LISTINGS = 10
 export function fileStore(root, writeMs = 0) {
   async function open(name) {
     const dir = join(root, name)
-    await mkdir(dir, { recursive: true })
+    await mkdir(dir, { recursive: true, mode: 0o700 })
     const { paths, updates } = await readAll(dir)
     const merged = new Set(paths)
     async function save(update, token) {
@@ -48,7 +48,7 @@ async function readAll(dir) {
 
 async function writeAtomically(path, data) {
   try {
-    await writeFile(`${path}.tmp`, data, { flush: true })
+    await writeFile(`${path}.tmp`, data, { flush: true, mode: 0o600 })
     await rename(`${path}.tmp`, path)
   } catch (error) {
     await rm(`${path}.tmp`, { force: true })

@@ -1,9 +1,10 @@
-import { readdirSync, symlinkSync } from 'node:fs'
+import { readdirSync, statSync, symlinkSync } from 'node:fs'
 import files from 'node:fs/promises'
 import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
 import t from 'tap'
 import { fileStore } from '../../examples/editor/store.js'
+import { posix } from '../support/systems.js'
 
 const contentsOf = async (store) => (await store.open('notes')).updates.map(String).toSorted()
 
@@ -41,4 +42,12 @@ t.test('a document whose file stays unreadable does not open', async (t) => {
   const root = t.testdir({ notes: {} })
   symlinkSync(join(root, 'missing'), join(root, 'notes/1.yjs'), 'junction')
   await t.rejects(contentsOf(fileStore(root)), { code: 'ENOENT' })
+})
+
+t.test('other users cannot read a document', posix, async (t) => {
+  const root = t.testdir()
+  await (await fileStore(root).open('notes')).save('a', '1')
+  const dir = join(root, 'notes')
+  t.equal(statSync(dir).mode & 0o777, 0o700)
+  t.equal(statSync(join(dir, readdirSync(dir)[0])).mode & 0o777, 0o600)
 })

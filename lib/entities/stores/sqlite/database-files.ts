@@ -1,4 +1,4 @@
-import { closeSync, fsyncSync, openSync, statSync } from 'node:fs'
+import { chmodSync, closeSync, fsyncSync, openSync, statSync } from 'node:fs'
 import { GyreError } from '../../../base/error.js'
 import { select, type SqliteDatabase } from './driver.js'
 
@@ -24,6 +24,7 @@ export class DatabaseFiles {
     this.database = database
     this.path = path
     this.add(path, false)
+    restrictIfNew(path)
   }
 
   /** Call this method after the first transaction, in which SQLite opens the log. */
@@ -65,6 +66,19 @@ export class DatabaseFiles {
   private add(path: string, mustExist: boolean): void {
     const identity = this.identities.get(path) ?? identityOf(path)
     if (mustExist || identity !== MISSING) this.identities.set(path, identity)
+  }
+}
+
+/**
+ * Every driver creates a database that all users can read. SQLite gives the log and the `-shm` file
+ * the mode of the database, so this must precede the first write.
+ */
+function restrictIfNew(path: string): void {
+  try {
+    const { size, mode } = statSync(path)
+    if (size === 0 && (mode & 0o004) !== 0) chmodSync(path, 0o600)
+  } catch {
+    // The database is in memory, or its mode is not this user's to choose.
   }
 }
 

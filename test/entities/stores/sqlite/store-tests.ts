@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import {
+  chmodSync,
   existsSync,
   mkdirSync,
   readdirSync,
@@ -16,6 +17,7 @@ import t, { type Test } from 'tap'
 import type { EntityRow, EntityStore, EntityTable } from '../../../../lib/entities/index.js'
 import { sqliteStore, type SqliteDatabase } from '../../../../lib/entities/stores/sqlite/index.js'
 import { BETTER_SQLITE } from '../../../support/runtimes.js'
+import { posix } from '../../../support/systems.js'
 import { checkKeyFilter } from '../key-filter.js'
 
 // sqlite.real.test.ts runs this file on a Node.js that has `node:sqlite`.
@@ -52,6 +54,27 @@ function openWithFaults(store: EntityStore): [EntityTable, string[]] {
 
 t.test('a listing of keys omits the rows that lack a text', (t) => {
   return checkKeyFilter(t, open(sqliteStore(connect(t, fileIn(t)))))
+})
+
+t.test('a new database is private, and an existing one keeps its mode', posix, async (t) => {
+  const umask = process.umask(0o022)
+  t.teardown(() => void process.umask(umask))
+  const dir = t.testdir()
+  const [named, passed, old, shared] = ['a', 'b', 'c', 'd'].map((name) => join(dir, `${name}.db`))
+  const modesOf = (file: string): number[] =>
+    ['', '-wal', '-shm'].map((end) => statSync(file + end).mode & 0o777)
+  connect(t, old).exec('create table own (id)')
+  writeFileSync(shared, '')
+  chmodSync(shared, 0o660)
+  for (const [file, database, mode] of [
+    [named, named, 0o600],
+    [passed, connect(t, passed), 0o600],
+    [old, old, 0o644],
+    [shared, shared, 0o660],
+  ]) {
+    await open(sqliteStore(database)).commit('ann', undefined, row())
+    t.same(modesOf(file), [mode, mode, mode], file)
+  }
 })
 
 t.test('invalid arguments are rejected immediately', async (t) => {
