@@ -1,8 +1,10 @@
+import { spawnSync } from 'node:child_process'
 import { chmodSync, cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { init } from '../../lib/cli/init.js'
 import { parseKey } from '../../lib/network/encryption/index.js'
+import { isInImage } from '../deploy/platforms/new-service.js'
 import { posix } from '../support/systems.js'
 import { FakeTerminal } from './terminal.js'
 
@@ -30,9 +32,28 @@ t.test('a service created by a published gyre installs gyre from the registry', 
   const { dependencies } = JSON.parse(readFileSync(join(folder, 'shop/package.json'), 'utf8'))
   t.equal(dependencies.gyre, '^7.1.0')
   t.equal(parseKey(readFileSync(join(folder, 'shop/cluster.key'), 'utf8')).id.length, 8)
-  t.match(readFileSync(join(folder, 'shop/.gitignore'), 'utf8'), /^cluster.key$/m)
   const manifest = readFileSync(join(folder, 'shop/kubernetes.yaml'), 'utf8')
   t.match(manifest, "{ name: CLUSTER, value: 'shop.$(POD_NAMESPACE)' }")
+})
+
+t.test('secrets and data stay out of git and of the image, and the sources do not', async (t) => {
+  const folder = t.testdir()
+  const gyre = packageIn(folder)
+  writeFileSync(join(gyre, 'dist/published'), '')
+  const secrets = ['cluster.key', 'new.key', 'key', 'admin.token', 'token', '.env', '.env.local']
+  const hidden = [...secrets, 'src/old.key', 'src/.env', 'data.db', 'data.db-wal', 'visits.jsonl']
+  const sources = ['package-lock.json', 'tsconfig.json', 'src/main.ts', 'src/token/sign.ts']
+  for (const [template, ...own] of [['entities'], ['workers', 'targets.txt']]) {
+    const cwd = join(folder, template)
+    await init([cwd, '--template', template], new FakeTerminal(), gyre)
+    mkdirSync(join(cwd, 'src/token'))
+    const all = [...hidden, ...sources, ...own]
+    spawnSync('git', ['init'], { cwd })
+    const ignored = spawnSync('git', ['check-ignore', ...all], { cwd, encoding: 'utf8' }).stdout
+    t.same(ignored.trim().split('\n'), hidden)
+    const copied = [...all, '.git/config', '.npmrc'].filter((path) => isInImage(cwd, path))
+    t.same(copied, [...sources, ...own])
+  }
 })
 
 t.test("an image caches modules that its service imports, as the service's user", async (t) => {
