@@ -40,9 +40,10 @@ server.on('request', async (request, response) => {
     response.end(`${JSON.stringify(Object.fromEntries(lines))}\n`)
   } catch (error) {
     const isBadRequest = error instanceof URIError || error.code === 'BAD_KEY'
+    if (isBadRequest) return response.writeHead(400).end('Expected /CUSTOMER or /CUSTOMER/ITEM.\n')
+    console.error(error)
     // The status 503 invites a retry, which could otherwise add the item twice.
-    const status = error.hadNoEffect ? 503 : 500
-    response.writeHead(isBadRequest ? 400 : status).end(`${error.message}\n`)
+    response.writeHead(error.hadNoEffect ? 503 : 500).end('The request failed.\n')
   }
 })
 

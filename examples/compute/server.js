@@ -34,7 +34,8 @@ server.on('request', async ({ method, url }, response) => {
     const percent = Math.floor((100 * searched) / limit)
     response.end(`${JSON.stringify({ percent, primes, steps })}\n`)
   } catch (error) {
-    response.writeHead(503).end(`${error.message}\n`)
+    console.error(error)
+    response.writeHead(503).end('The request failed.\n')
   }
 })
 

@@ -67,7 +67,10 @@ server.on('request', async (request, response) => {
     // A download that fails halfway is cut off, so that it never looks complete.
     if (response.headersSent) return response.destroy()
     const isBadRequest = error instanceof URIError || error.code === 'BAD_KEY'
-    response.writeHead(isBadRequest ? 400 : 503, { connection: 'close' }).end(`${error.message}\n`)
+    response.setHeader('connection', 'close')
+    if (isBadRequest) return response.writeHead(400).end('The name is invalid.\n')
+    console.error(error)
+    response.writeHead(503).end('The request failed.\n')
   }
 })
 

@@ -45,7 +45,10 @@ export async function serveOverview(requestedPort, { pool, cluster, ring }) {
     response.writeHead(200, { 'content-type': 'application/json' }).end(body)
   }
   server.on('request', (request, response) => {
-    respond(request, response).catch((error) => response.writeHead(500).end(`${error.message}\n`))
+    respond(request, response).catch((error) => {
+      console.error(error)
+      response.writeHead(500).end('The request failed.\n')
+    })
   })
   return { server, port }
 }

@@ -47,7 +47,8 @@ server.on('request', async (request, response) => {
     }
     response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(body))
   } catch (error) {
-    response.writeHead(503, { 'content-type': 'text/plain' }).end(`${error.message}\n`)
+    console.error(error)
+    response.writeHead(503, { 'content-type': 'text/plain' }).end('The request failed.\n')
   }
 })
 await ring.settled()

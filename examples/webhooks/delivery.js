@@ -35,7 +35,7 @@ export class Delivery extends Entity {
     this.attempt.start({ id: this.key, body: this.state.body })
   }
 
-  #onEnd({ status, error, result = { error: error?.message } }) {
+  #onEnd({ status, error, result = { error: error?.code ?? 'failed' } }) {
     if (status === 'stopped') {
       this.state.status = 'cancelled'
       return this.setAlarm(Date.now() + RETENTION_MS)

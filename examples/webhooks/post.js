@@ -11,7 +11,8 @@ export async function post({ env, signal }, { id, body }) {
     await response.body?.cancel()
     return { status: response.status, retryAfter: response.headers.get('retry-after') }
   } catch (error) {
-    return { error: timeout.aborted ? 'timeout' : String(error.cause ?? error) }
+    // The tenant can read the result, and the error's message can contain internal addresses.
+    return { error: timeout.aborted ? 'timeout' : (error.cause?.code ?? 'failed') }
   }
 }
 

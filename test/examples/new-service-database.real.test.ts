@@ -146,3 +146,12 @@ t.test('a process waits until it can write, and then stays ready', options, asyn
   t.ok(await service.isReady())
   t.equal((await service.get('/healthz')).status, 200)
 })
+
+t.test("a database's error reaches the log, but not the visitor", options, async (t) => {
+  const database = await startDatabase(t)
+  const service = await start(t, { STORE: database.urlOf('secret') })
+  await until(service.isReady)
+  await database.sql("alter table gyre_entities add constraint no_bob check (key <> 'bob')")
+  t.equal((await service.get('/visits/bob')).text, 'the request failed\n')
+  await until(() => /cannot count a visit: .*no_bob/.test(service.output()))
+})

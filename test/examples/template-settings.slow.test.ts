@@ -51,6 +51,13 @@ for (const [name, template] of Object.entries(TEMPLATES)) {
     })
   })
 
+  t.test(`the template "${name}" serves its metrics only on the port of the page`, async (t) => {
+    await start(template, { PAGE: '0.0.0.0:9700' }, async () => {
+      t.equal((await fetch('http://node-0:3000/metrics')).status, 404)
+      t.match(await (await fetch('http://10.0.0.0:9700/metrics')).text(), /^gyre_members/m)
+    })
+  })
+
   t.test(`the template "${name}" uses a flag, and does not read its variable`, async (t) => {
     const unused = { PORT: 'tcp://10.0.0.9:80', KEY_FILE: '"unused"' }
     t.equal(await start(template, unused, () => healthAt(8081), ['--port', '8081']), 200)

@@ -62,7 +62,7 @@ async function check(t: Test, folder: string, command: string[], flags: string[]
   const visit = async ({ url }: { url: string }) => (await fetch(`${url}/visits/ada`)).text()
   t.same([await visit(first), await visit(second)], ['1\n', '2\n'], 'the copies share their state')
   t.match(await (await fetch(first.page)).text(), /<script>.{10000}/s, 'the status page is served')
-  t.match(await (await fetch(`${first.url}/metrics`)).text(), /^gyre_members\{/m)
+  t.match(await (await fetch(`${first.page}metrics`)).text(), /^gyre_members\{/m)
 
   const seen = new Set<string>()
   second.child.kill('SIGUSR2')

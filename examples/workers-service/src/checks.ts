@@ -29,8 +29,11 @@ async function runCheck(target: string, stop: AbortSignal, last?: Checked): Prom
     return { ...(await check(target, attempt.signal, last)), checkedAt }
   } catch (error) {
     stop.throwIfAborted()
-    const detail = String((error as Error)?.cause ?? error)
-    if (last?.state !== 'error') console.error(`the check of ${target} has failed: ${detail}`)
+    // Clients can read the result, so only the log receives the message.
+    const cause = (error as Error)?.cause ?? error
+    if (last?.state !== 'error')
+      console.error(`the check of ${target} has failed: ${String(cause)}`)
+    const detail = attempt.signal.aborted ? 'timeout' : String(Object(cause).code ?? 'failed')
     return { ...last, state: 'error', detail, checkedAt }
   } finally {
     clearTimeout(timer)
