@@ -3,7 +3,7 @@
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { joinCluster } from 'gyre'
-import { Entity, entities } from 'gyre/entities'
+import { Entity, entities, memoryStore } from 'gyre/entities'
 import { cpuSeconds, formatNumber, median, percentile, sleep, table } from './report.js'
 
 const WORK_MS = 10
@@ -62,7 +62,7 @@ const CALLERS = {
     return { ring: opened, call: (key) => opened.forward('echo', key, Buffer.of(1)) }
   },
   'entity calls'(cluster, name, ring) {
-    const counters = entities(cluster, name, Counter, { ring })
+    const counters = entities(cluster, name, Counter, { store: memoryStore(), ring })
     return { ring: counters.ring, call: (key) => counters.get(key).add() }
   },
 }

@@ -21,7 +21,7 @@ const SAMPLING = {
   includeObjectsCollectedByMinorGC: true,
 }
 
-const STORES = { memory: () => undefined, database: () => countingDatabase().store }
+const STORES = { memory: (gyre) => gyre.memoryStore(), database: () => countingDatabase().store }
 
 /** The inspector of the same thread responds synchronously, so a simulation need not wait for it. */
 function post(session, method, params) {
@@ -41,8 +41,10 @@ function libraryBytesOf({ callFrame: { url }, selfSize, children }, dist, isInsi
 }
 
 /** Returns the totals of a cluster with the given number of types. */
-async function countTotals(build, store, types) {
-  const { simulate, Entity, entities } = await loadBuild(build, ['./sim', './entities'])
+async function countTotals(build, createStore, types) {
+  const gyre = await loadBuild(build, ['./sim', './entities'])
+  const { simulate, Entity, entities } = gyre
+  const store = createStore(gyre)
   class Counter extends Entity {
     state = { count: 0 }
     add() {
@@ -86,8 +88,8 @@ async function countTotals(build, store, types) {
 
 /** Returns the costs per type, member and second, on the store `memory` or `database`. */
 async function countCosts(build, store) {
-  const one = await countTotals(build, STORES[store](), 1)
-  const many = await countTotals(build, STORES[store](), 1 + FURTHER_TYPES)
+  const one = await countTotals(build, STORES[store], 1)
+  const many = await countTotals(build, STORES[store], 1 + FURTHER_TYPES)
   const divisor = (FURTHER_TYPES * MEMBERS * SAMPLE_MS) / 1_000
   const costs = Object.keys(one).map((name) => [name, (many[name] - one[name]) / divisor])
   return Object.fromEntries(costs)

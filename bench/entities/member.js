@@ -72,7 +72,7 @@ function connectRedis(path, options) {
 
 /** The entity stores by name. `address` is the address of the store's server. */
 const STORES = {
-  memory: () => undefined,
+  memory: () => memoryStore(),
   sqlite: (file) => sqliteStore(file),
   redis(address) {
     const client = connectRedis(address)
@@ -269,7 +269,9 @@ const COMMANDS = {
     increment = (key) => handle.get(key).add()
     // With `types`, the process has started once each of that many types has served a call.
     const handles = Array.from({ length: types }, (_, at) => {
-      return at === 0 ? handle : entities(cluster, `${type}-${at}`, Counter)
+      return at === 0
+        ? handle
+        : entities(cluster, `${type}-${at}`, Counter, { store: memoryStore() })
     })
     await Promise.all(handles.map((each) => each.get('started').add()))
   },

@@ -3,7 +3,7 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { joinCluster } from 'gyre'
-import { Entity, EntityTask, entities } from 'gyre/entities'
+import { Entity, EntityTask, entities, memoryStore } from 'gyre/entities'
 import { entitySockets } from 'gyre/entity-sockets'
 
 class Assistant extends Entity {
@@ -24,7 +24,7 @@ async function generate({ broadcast, signal }) {
 }
 
 const cluster = await joinCluster({ bind: '127.0.0.1:0', seeds: [process.argv[2]], minMembers: 3 })
-const assistants = entities(cluster, 'assistants', Assistant)
+const assistants = entities(cluster, 'assistants', Assistant, { store: memoryStore() })
 const server = createServer().listen(0, '127.0.0.1')
 server.on('upgrade', entitySockets(assistants, { keyOf: () => 'key' }))
 await once(server, 'listening')

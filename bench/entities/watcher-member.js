@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { joinCluster } from 'gyre'
-import { Entity, entities } from 'gyre/entities'
+import { Entity, entities, memoryStore } from 'gyre/entities'
 import { entitySockets } from 'gyre/entity-sockets'
 import { cpuSeconds } from '../report.js'
 
@@ -21,7 +21,7 @@ class Room extends Entity {
 }
 
 const cluster = await joinCluster({ bind: '127.0.0.1:0', seeds: [process.argv[2]], minMembers: 2 })
-const rooms = entities(cluster, 'rooms', Room)
+const rooms = entities(cluster, 'rooms', Room, { store: memoryStore() })
 const server = createServer().listen(0, '127.0.0.1')
 server.on('upgrade', entitySockets(rooms, { keyOf: () => KEY }))
 await once(server, 'listening')

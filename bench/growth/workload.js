@@ -117,7 +117,11 @@ export function measureGrowth(gyre, { hosts, store, replacements, slots, seed = 
     const done = new Set()
     const Item = defineItem(gyre, done)
     const database = store === 'database' ? countingDatabase() : undefined
-    const options = { store: database?.store, maxTasks: 1, ring: { slots, drainMs: 100 } }
+    const options = {
+      store: database?.store ?? gyre.memoryStore(),
+      maxTasks: 1,
+      ring: { slots, drainMs: 100 },
+    }
     const open = (cluster) => gyre.entities(cluster, 'items', Item, options)
     const fleet = new Fleet(world, open, database)
     const randomKey = () => `key ${Math.floor(Math.random() * KEYS_PER_HOST * hosts)}`

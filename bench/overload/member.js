@@ -3,7 +3,7 @@ import { loadBuild } from '../entities/build.js'
 import { percentile, sleep } from '../report.js'
 
 const { build, seeds, isHost, methodMs, maxWaitMs } = JSON.parse(process.argv[2])
-const { joinCluster, Entity, entities } = await loadBuild(build, ['.', './entities'])
+const { joinCluster, Entity, entities, memoryStore } = await loadBuild(build, ['.', './entities'])
 const cell = new Int32Array(new SharedArrayBuffer(4))
 
 class Counter extends Entity {
@@ -22,6 +22,7 @@ class Counter extends Entity {
 const cluster = await joinCluster({ bind: '127.0.0.1:0', seeds })
 cluster.on('fault', () => {})
 const counters = entities(cluster, 'counters', Counter, {
+  store: memoryStore(),
   host: isHost,
   ...(maxWaitMs && { maxWaitMs }),
 })

@@ -15,7 +15,7 @@ async function measureHeapKb(build, url = '') {
 
 /** Simulates a kill, and returns the time from the first takeover until all lost tasks run again. */
 async function measureTakeoverMs(
-  { simulate, Entity, EntityTask, entities },
+  { simulate, Entity, EntityTask, entities, memoryStore },
   isShared,
   seed,
   seeds,
@@ -31,7 +31,7 @@ async function measureTakeoverMs(
     }
   }
   const program = async (node) => {
-    const store = isShared ? node.store.entities : undefined
+    const store = isShared ? node.store.entities : memoryStore()
     const options = { store, env: node.index, ring: { slots: 32 } }
     types[node.index] = entities(await node.join(), 'jobs', Job, options)
   }

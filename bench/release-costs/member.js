@@ -137,7 +137,7 @@ const COMMANDS = {
       const seeds = clusters.map(({ self }) => self.endpoint)
       const cluster = await gyre.joinCluster({ id: `m${index}`, bind: '127.0.0.1:0', seeds })
       const pool = url && new pg.Pool({ connectionString: url, idleTimeoutMillis: 0 })
-      const store = pool && gyre.postgresStore({ pool })
+      const store = pool ? gyre.postgresStore({ pool }) : gyre.memoryStore()
       types.push(gyre.entities(cluster, service.kind, kind.Class, { ...kind.options, store }))
       clusters.push(cluster)
     }

@@ -133,7 +133,11 @@ async function cpuPerTask(gyre, groups) {
   const Job = jobClass(gyre, { work: () => gate, ended: () => --left || finish() })
   const logger = { debug() {}, info() {}, warn() {}, error() {} }
   const cluster = await gyre.joinCluster({ bind: '127.0.0.1:0', seeds: [], logger })
-  const jobs = gyre.entities(cluster, 'jobs', Job, { maxTasks: 50, taskGroup })
+  const jobs = gyre.entities(cluster, 'jobs', Job, {
+    store: gyre.memoryStore(),
+    maxTasks: 50,
+    taskGroup,
+  })
   const from = process.cpuUsage()
   for (let at = 0; at < count; at += 100)
     await Promise.all(

@@ -36,7 +36,9 @@ async function openGyre({ name, port, concurrency, seeds, timeoutMs }) {
   // gyre deletes a finished job when its receipt expires, so `ageJobs` must advance gyre's clock.
   const readClock = Date.now
   Date.now = () => readClock() + clockOffsetMs
-  const { joinCluster, Entity, EntityTask, entities, redisStore } = await loadBuild(process.argv[2])
+  const { joinCluster, Entity, EntityTask, entities, memoryStore, redisStore } = await loadBuild(
+    process.argv[2],
+  )
   const run = ({ signal }, job) => work(job, signal)
   class Job extends Entity {
     state = { ends: [] }
@@ -63,7 +65,7 @@ async function openGyre({ name, port, concurrency, seeds, timeoutMs }) {
   cluster.on('fault', ({ code, message }) => report('fault', { error: `${code}: ${message}` }))
   cluster.on('member', ({ state }) => state === 'faulty' && report('detection'))
   cluster.on('processEnded', () => report('detection'))
-  const store = client && redisStore({ evaluate })
+  const store = client ? redisStore({ evaluate }) : memoryStore()
   const jobs = entities(cluster, name, Job, { store, maxTasks: concurrency, timeoutMs })
   return {
     endpoint: cluster.self.endpoint,

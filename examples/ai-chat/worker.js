@@ -1,6 +1,6 @@
 // A worker, which hosts the chats and calls the model. See start.js.
 import { pathToFileURL } from 'node:url'
-import { entities } from 'gyre/entities'
+import { entities, memoryStore } from 'gyre/entities'
 import { announceReady, join, readOptions } from '../member.js'
 import { Chat } from './chat.js'
 
@@ -9,6 +9,10 @@ const { default: model } = await import(options.model ? pathToFileURL(options.mo
 // A leaving worker has two minutes to finish its answers.
 const cluster = await join(options, { leaveMs: 135_000 })
 const env = { model, member: `${cluster.id} (pid ${process.pid})` }
-const chats = entities(cluster, 'chats', Chat, { env, ring: { drainMs: 120_000 } })
+const chats = entities(cluster, 'chats', Chat, {
+  store: memoryStore(),
+  env,
+  ring: { drainMs: 120_000 },
+})
 await chats.ring.settled()
 announceReady(cluster, () => cluster.leave(), { pid: process.pid })

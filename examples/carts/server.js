@@ -7,7 +7,7 @@
 //
 // Each cart is kept in the memory of two processes, so it survives a rolling restart, and the crash
 // of any one process.
-import { Entity, entities } from 'gyre/entities'
+import { Entity, entities, memoryStore } from 'gyre/entities'
 import { gracefulStop } from 'gyre/http'
 import { announceReady, join, listen, readOptions } from '../member.js'
 
@@ -30,7 +30,7 @@ class Cart extends Entity {
 const options = readOptions({ port: { type: 'string', default: '0' } })
 const { server, port } = await listen(options.port)
 const cluster = await join(options)
-const carts = entities(cluster, 'carts', Cart)
+const carts = entities(cluster, 'carts', Cart, { store: memoryStore() })
 
 server.on('request', async (request, response) => {
   try {

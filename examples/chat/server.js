@@ -7,7 +7,7 @@
 //
 // Each room is an entity (see room.js), and the page shows which process owns it. Kill that process,
 // and the pages that were opened on other processes reconnect to the new owner.
-import { entities } from 'gyre/entities'
+import { entities, memoryStore } from 'gyre/entities'
 import { entitySockets } from 'gyre/entity-sockets'
 import { gracefulStop, pathPart } from 'gyre/http'
 import { announceReady, join, listen, readOptions, readPage } from '../member.js'
@@ -15,7 +15,10 @@ import { Room } from './room.js'
 
 const options = readOptions({ port: { type: 'string', default: '0' } })
 const cluster = await join(options)
-const rooms = entities(cluster, 'rooms', Room, { env: { member: cluster.id } })
+const rooms = entities(cluster, 'rooms', Room, {
+  store: memoryStore(),
+  env: { member: cluster.id },
+})
 
 const { server, port } = await listen(options.port)
 const page = readPage(new URL('./page.html', import.meta.url))

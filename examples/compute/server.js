@@ -9,7 +9,7 @@
 //
 // Kill a process or add one meanwhile. `steps` in the response shows how much each process has done.
 // There are 455,052,511 primes below 10,000,000,000.
-import { entities } from 'gyre/entities'
+import { entities, memoryStore } from 'gyre/entities'
 import { gracefulStop } from 'gyre/http'
 import { announceReady, join, listen, readOptions } from '../member.js'
 import { Job, Part } from './primes.js'
@@ -18,9 +18,9 @@ const options = readOptions({ port: { type: 'string', default: '0' } })
 const { server, port } = await listen(options.port)
 const cluster = await join(options)
 const env = { member: cluster.id }
-env.jobs = entities(cluster, 'jobs', Job, { env })
+env.jobs = entities(cluster, 'jobs', Job, { store: memoryStore(), env })
 // A process has one thread, so running more parts at once would only delay its calls.
-env.parts = entities(cluster, 'parts', Part, { env, maxTasks: 2 })
+env.parts = entities(cluster, 'parts', Part, { store: memoryStore(), env, maxTasks: 2 })
 
 server.on('request', async ({ method, url }, response) => {
   if (!/^\/[1-9]\d{0,12}$/.test(url)) {

@@ -9,7 +9,7 @@
 // process, and the transfer continues. The files are kept in memory, so use small ones.
 import { randomUUID } from 'node:crypto'
 import { pipeline } from 'node:stream/promises'
-import { entities } from 'gyre/entities'
+import { entities, memoryStore } from 'gyre/entities'
 import { gracefulStop } from 'gyre/http'
 import { announceReady, join, listen, readOptions } from '../member.js'
 import { File, Upload } from './storage.js'
@@ -20,8 +20,8 @@ const MAX_FILE_BYTES = 100_000_000
 const options = readOptions({ port: { type: 'string', default: '0' } })
 const { server, port } = await listen(options.port)
 const cluster = await join(options)
-const uploads = entities(cluster, 'uploads', Upload)
-const files = entities(cluster, 'files', File, { env: { uploads } })
+const uploads = entities(cluster, 'uploads', Upload, { store: memoryStore() })
+const files = entities(cluster, 'files', File, { store: memoryStore(), env: { uploads } })
 
 async function upload(file, request, response) {
   const id = randomUUID()

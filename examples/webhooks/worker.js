@@ -1,5 +1,5 @@
 // A worker, which hosts the deliveries and posts them to the receiver. See start.js.
-import { entities } from 'gyre/entities'
+import { entities, memoryStore } from 'gyre/entities'
 import { postgresStore } from 'gyre/postgres'
 import { announceReady, join, readOptions } from '../member.js'
 import { Delivery, Failures, tenantOf } from './delivery.js'
@@ -16,7 +16,7 @@ async function openStore(connectionString) {
   return postgresStore({ pool: new pg.Pool({ connectionString, connectionTimeoutMillis: 2_000 }) })
 }
 
-const store = database === undefined ? undefined : await openStore(database)
+const store = database === undefined ? memoryStore() : await openStore(database)
 const cluster = await join(options)
 const failures = entities(cluster, 'failures', Failures, { store })
 const deliveries = entities(cluster, 'deliveries', Delivery, {

@@ -103,7 +103,9 @@ t.test("the timers of a cluster leave the turns of another copy's entities", asy
     }
   }
   const calls: Promise<string>[] = []
-  const callers = builtEntities.entities(cluster as never, 'callers', Caller)
+  const callers = builtEntities.entities(cluster as never, 'callers', Caller, {
+    store: builtEntities.memoryStore(),
+  })
   await callers.get('a').start()
   t.same(await Promise.all(calls), ['done'])
 })

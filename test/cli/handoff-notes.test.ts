@@ -1,7 +1,7 @@
 import t from 'tap'
 import { summaryOf } from '../../lib/cli/status-summary.js'
 import { renderStatus } from '../../lib/cli/status-view.js'
-import { Entity, entities } from '../../lib/entities/index.js'
+import { Entity, entities, memoryStore } from '../../lib/entities/index.js'
 import { outcomeOf } from '../cluster/rings/requests.js'
 import { query, stopsIn } from '../cluster/rings/slow-code.js'
 import { withSlowRing } from '../cluster/rings/slow-ring.js'
@@ -47,7 +47,8 @@ for (const hasWorkers of [false, true]) {
 }
 
 t.test('the ring of an entity type never recommends the option that it rejects', (t) => {
-  const setUp = (_ring, cluster) => entities(cluster, 'reports', class extends Entity {})
+  const setUp = (_ring, cluster) =>
+    entities(cluster, 'reports', class extends Entity {}, { store: memoryStore() })
   return withSlowRing({ nodes: 1, options, setUp }, async ({ clusters, send }) => {
     await t.rejects(send(0, 'key', 9_000), { message: /within 5000 ms$/ })
     await send(0, 'key', 15_000, { timeoutMs: 30_000 })

@@ -7,6 +7,7 @@ import {
   type EntityStore,
   EntityTask,
   entities,
+  memoryStore,
 } from '../../lib/entities/index.js'
 import type { Cluster } from '../../lib/index.js'
 import type { Fault } from '../../sim/index.js'
@@ -398,7 +399,7 @@ t.test('GyreMemoryLow precedes GyreMemoryFull, and deletions end both', { skip }
     const [notes] = [...shop.running].map(([index, cluster]) => {
       return shop.world
         .node(index)
-        .run(() => entities(cluster, 'notes', Notes, { ring: { slots: 16 } }))
+        .run(() => entities(cluster, 'notes', Notes, { store: memoryStore(), ring: { slots: 16 } }))
     })
     const write = async (count: number, length: number): Promise<void> => {
       for (const key of upTo(count)) await notes.get(`${key}`).set('x'.repeat(length))
@@ -431,7 +432,7 @@ t.test('GyreBackupStalled fires while a backup confirms no writes', { skip }, as
     await shop.startAll(2)
     const [first] = [0, 1].map((index) => {
       const cluster = shop.running.get(index) as Cluster
-      const options = { ring: { slots: 16 }, timeoutMs: 1_000 }
+      const options = { store: memoryStore(), ring: { slots: 16 }, timeoutMs: 1_000 }
       return shop.world.node(index).run(() => entities(cluster, 'carts', Notes, options))
     })
     await shop.run(MINUTE, [])
@@ -534,7 +535,7 @@ t.test('a waiting task and a withheld host fire their alerts', { skip }, async (
     const open = (index: number, hasStore = true) => {
       const cluster = shop.running.get(index) as Cluster
       cluster.on('fault', () => {})
-      const options = { ...(hasStore && { store }), maxTasks: 1, ring: { slots: 16 } }
+      const options = { store: hasStore ? store : memoryStore(), maxTasks: 1, ring: { slots: 16 } }
       return shop.world.node(index).run(() => entities(cluster, 'carts', Render, options))
     }
     await shop.startAll(3)

@@ -8,7 +8,7 @@ import { BLOCKS } from './blocks.js'
 // Turns the code blocks of docs/guides/deploy-changes.md into releases of a service.
 
 export interface Release {
-  openVisits(cluster: Cluster, store?: EntityStore): any
+  openVisits(cluster: Cluster, store: EntityStore): any
 }
 
 /** Returns the one code block of the guide that contains `text`. */
@@ -31,9 +31,16 @@ export function evaluate(code: string, names: Record<string, unknown>, isAsync =
 export function releaseOf(code: string, names: Record<string, unknown> = {}): Release {
   let given!: [Cluster, string, never, object?]
   const record = (...args: typeof given): unknown => (given = args)
-  evaluate(code, { Entity, EntityTask, cluster: undefined, entities: record, ...names })
+  evaluate(code, {
+    Entity,
+    EntityTask,
+    cluster: undefined,
+    store: undefined,
+    entities: record,
+    ...names,
+  })
   const [, name, Class, options] = given
-  return { openVisits: (cluster, store) => entities(cluster, name, Class, { store, ...options }) }
+  return { openVisits: (cluster, store) => entities(cluster, name, Class, { ...options, store }) }
 }
 
 /** Runs the guide's test of a deploy. */

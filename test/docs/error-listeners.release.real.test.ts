@@ -14,7 +14,7 @@ import { BLOCKS } from './blocks.js'
 const MEMBER = `
 import { once } from 'node:events'
 import { joinCluster } from 'gyre'
-import { Entity, entities } from 'gyre/entities'
+import { Entity, entities, memoryStore } from 'gyre/entities'
 
 const throwSoon = (message) => setTimeout(() => { throw new Error(message) })
 class Order extends Entity {
@@ -30,7 +30,7 @@ class Order extends Entity {
   }
 }
 const cluster = await joinCluster({ bind: '127.0.0.1:0' })
-const orders = entities(cluster, 'orders', Order)
+const orders = entities(cluster, 'orders', Order, { store: memoryStore() })
 orders.ring.beforeLeave(() => console.log('leaving'))
 `
 const STRAY_ERRORS = `

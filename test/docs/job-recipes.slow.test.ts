@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import type { Cluster } from 'gyre'
-import { type EntityStore, entities, testEntity } from 'gyre/entities'
+import { type EntityStore, entities, memoryStore, testEntity } from 'gyre/entities'
 import { type Simulation, simulate } from 'gyre/sim'
 import t from 'tap'
 import { rounds } from '../support/rounds.js'
@@ -180,7 +180,9 @@ t.test('a quota refuses a new delivery while 1,000 are pending', async (t) => {
   const { Quota } = await recipes.page.load('quota.js')
   await simulate({ nodes: 1 }, async (world) => {
     const [cluster] = await world.joinAll({ logger })
-    const quota: any = world.node(0).run(() => entities(cluster, 'quotas', Quota).get('acme'))
+    const quota: any = world
+      .node(0)
+      .run(() => entities(cluster, 'quotas', Quota, { store: memoryStore() }).get('acme'))
     await Promise.all(Array.from({ length: 1_000 }, (_, id) => quota.reserve(id)))
     await t.resolves(quota.reserve(7), 'a repeated reservation needs no further place')
     await t.rejects(quota.reserve('new'), { code: 'BACKLOG_FULL' })

@@ -3,6 +3,7 @@
 import { createServer } from 'node:http'
 import { once } from 'node:events'
 import { joinCluster } from 'gyre'
+import { memoryStore } from 'gyre/entities'
 
 /** Starts an HTTP server on the loopback interface and returns its port. */
 async function serve(handle) {
@@ -18,7 +19,7 @@ const cluster = await joinCluster({ id: 'api-1', meta: Buffer.from(`127.0.0.1:${
 cluster.on('fault', (error) => {
   throw error
 })
-const names = { cluster, text, body: text, id: 7, result: text }
+const names = { cluster, text, body: text, id: 7, result: text, store: memoryStore() }
 names.app = (_request, response) => response.end('the app answers')
 
 // A minimal stand-in for an object store such as S3. It reports every object as missing and accepts

@@ -1,6 +1,7 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Cluster } from 'gyre'
+import { memoryStore } from 'gyre/entities'
 import { simulate, type SimulatedNode, type Simulation } from 'gyre/sim'
 import ts from 'typescript'
 import { makeMemoryFolder } from '../support/memory-folder.js'
@@ -49,7 +50,7 @@ const READERS: Readonly<Record<string, unknown>> = {
   processNextJob: (_slot: number, signal: AbortSignal) => untilAborted(signal),
   save: nothing,
   show: nothing,
-
+  store: memoryStore(),
   work: nothing,
   writeReport: nothing,
 }

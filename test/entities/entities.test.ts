@@ -1,5 +1,5 @@
 import t from 'tap'
-import { Entity, EntityTask, entities } from '../../lib/entities/index.js'
+import { Entity, EntityTask, entities, memoryStore } from '../../lib/entities/index.js'
 import { simulate } from '../../sim/index.js'
 
 class Counter extends Entity {
@@ -12,7 +12,7 @@ class Counter extends Entity {
 t.test('with the default store, an entity keeps its state when its owner is killed', async (t) => {
   await simulate({ nodes: 3 }, async (world) => {
     const counters = (await world.joinAll()).map((cluster, index) => {
-      const options = { ring: { slots: 8 } }
+      const options = { store: memoryStore(), ring: { slots: 8 } }
       return world.node(index).run(() => entities(cluster, 'counter', Counter, options))
     })
     await world.sleep(5_000)
@@ -28,7 +28,10 @@ t.test('with the default store, an entity keeps its state when its owner is kill
 t.test('with the default store, entities work in a simulation with one node', async (t) => {
   await simulate({ nodes: 1 }, async (world) => {
     const [cluster] = await world.joinAll()
-    const counter = entities(cluster, 'counter', Counter, { ring: { slots: 8 } }).get('key')
+    const counter = entities(cluster, 'counter', Counter, {
+      store: memoryStore(),
+      ring: { slots: 8 },
+    }).get('key')
     t.same([await counter.add(), await counter.add()], [1, 2])
     await world.sleep(15_000)
     t.same(
@@ -43,7 +46,8 @@ t.test('a misplaced option and a drainMs above leaveMs are explained', async (t)
     const warnings: string[] = []
     const warn = (_fields: unknown, message: string): void => void warnings.push(message)
     const cluster = await world.join(0, { logger: { debug() {}, info() {}, warn, error: warn } })
-    const open = (name: string, options: object) => entities(cluster, name, Counter, options)
+    const open = (name: string, options: object) =>
+      entities(cluster, name, Counter, { store: memoryStore(), ...options })
     t.throws(() => open('a', { runOn: 'any' }), /fifth argument of new EntityTask/)
     t.throws(() => open('a', { drainMs: 5 }), /pass ring: \{ drainMs \}/)
     open('short', { ring: { slots: 8, drainMs: 20_000 } })
@@ -55,7 +59,24 @@ t.test('a misplaced option and a drainMs above leaveMs are explained', async (t)
     class Job extends Counter {
       task: unknown = new EntityTask(this, 'task', () => {}, undefined, { maxTasks: 2 } as never)
     }
-    const job = entities(cluster, 'jobs', Job, { ring: { slots: 8 } }).get('key')
+    const job = entities(cluster, 'jobs', Job, { store: memoryStore(), ring: { slots: 8 } }).get(
+      'key',
+    )
     await t.rejects(job.add(), /"maxTasks": pass it to entities/)
+  })
+})
+
+t.test('a host must name its store, but a member that only calls need not', async (t) => {
+  await simulate({ nodes: 1 }, async (world) => {
+    const cluster = await world.join(0)
+    const refusal = {
+      code: 'BAD_OPTION',
+      message: /"carts": the option store is missing; pass sqliteStore.*memoryStore.*host: false/,
+    }
+    for (const options of [undefined, {}, { store: undefined }]) {
+      t.throws(() => entities(cluster, 'carts', Counter, options as never), refusal)
+    }
+    t.same(cluster.self.rings, [], 'the refusal has opened no ring')
+    t.equal(entities(cluster, 'carts', Counter, { host: false }).name, 'carts')
   })
 })

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { runOperation } from '../../lib/entities/backups/index.js'
-import { Entity } from '../../lib/entities/index.js'
+import { Entity, memoryStore } from '../../lib/entities/index.js'
 import type { Cluster } from '../../lib/index.js'
 import { FAMILIES } from '../../lib/observe/index.js'
 import { FAULTS, FailingEntities } from '../support/failing-entities.js'
@@ -113,7 +113,7 @@ t.test('an unusable record stops being a problem once it has been replaced', asy
 
 t.test('a type leaves room for the listeners of its ring', async (t) => {
   await withMembers(1, async (members) => {
-    const [{ ring }] = await members.open('counters', Counter, { store: undefined })
+    const [{ ring }] = await members.open('counters', Counter, { store: memoryStore() })
     t.ok(ring.listenerCount('closed') + 5 <= ring.getMaxListeners())
   })
 })

@@ -1,13 +1,13 @@
 import t from 'tap'
 // @ts-expect-error -- The benchmarks have no type declarations.
 import { measureGrowth } from '../../bench/growth/workload.js'
-import { Entity, EntityTask, entities } from '../../lib/entities/index.js'
+import { Entity, EntityTask, entities, memoryStore } from '../../lib/entities/index.js'
 import { simulate } from '../../sim/index.js'
 import { rounds } from '../support/rounds.js'
 
 // The short form of `npm run bench growth`. It fails if a cost starts to follow the number of hosts.
 
-const gyre = { simulate, entities, Entity, EntityTask }
+const gyre = { simulate, entities, memoryStore, Entity, EntityTask }
 const [FEW, MANY] = [3, rounds(30, 16)]
 
 for (const store of ['database', 'memory']) {

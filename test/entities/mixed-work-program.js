@@ -3,7 +3,7 @@
 //     node mixed-work-program.js KEYS [DATABASE_URL]
 import { setTimeout as sleep } from 'node:timers/promises'
 import { joinCluster } from 'gyre'
-import { Entity, EntityLog, EntityTask, entities } from 'gyre/entities'
+import { Entity, EntityLog, EntityTask, entities, memoryStore } from 'gyre/entities'
 import { postgresStore } from 'gyre/postgres'
 
 const CALLERS = 20
@@ -54,7 +54,7 @@ async function openStore() {
 
 const seeds = []
 for (const env of [0, 1, 2]) {
-  const store = url && (await openStore())
+  const store = url ? await openStore() : memoryStore()
   const cluster = await joinCluster({ bind: '127.0.0.1:0', seeds: [...seeds] })
   seeds.push(cluster.self.endpoint)
   // With so few places, some tasks wait, and some run on other members.

@@ -19,7 +19,7 @@ function counterOf({ Entity }: typeof source) {
 }
 
 function register(copy: typeof source, cluster: Cluster, options = {}, name = 'counters') {
-  return copy.entities(cluster, name, counterOf(copy), options)
+  return copy.entities(cluster, name, counterOf(copy), { store: copy.memoryStore(), ...options })
 }
 
 /** Returns what a registration can change. */
@@ -54,7 +54,11 @@ t.test('a second copy cannot register entities, and destroys nothing', async (t)
 t.test('the parts of an entity type must come from one copy', async (t) => {
   await simulate({ nodes: 1 }, async (world) => {
     const [cluster] = await world.joinAll()
-    t.throws(() => source.entities(cluster, 'counters', counterOf(second)), OTHER_COPY)
+    t.throws(
+      () =>
+        source.entities(cluster, 'counters', counterOf(second), { store: source.memoryStore() }),
+      OTHER_COPY,
+    )
     t.throws(() => register(source, cluster, { store: second.memoryStore() }), OTHER_COPY)
     const foreign = register(second, cluster)
     class Mixed extends source.Entity {

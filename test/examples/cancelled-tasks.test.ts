@@ -1,4 +1,4 @@
-import { entities } from 'gyre/entities'
+import { entities, memoryStore } from 'gyre/entities'
 import { simulate } from 'gyre/sim'
 import t from 'tap'
 // @ts-expect-error -- The examples have no type declarations.
@@ -12,7 +12,9 @@ t.test('the examples do not start a cancelled task again', async (t) => {
     let requests = 0
     node.serve(() => (requests++, new Promise(() => {})))
     const env = { receiver: 'http://node-0/' }
-    const deliveries: any = node.run(() => entities(cluster, 'deliveries', Delivery, { env }))
+    const deliveries: any = node.run(() =>
+      entities(cluster, 'deliveries', Delivery, { store: memoryStore(), env }),
+    )
     await deliveries.get('acme/1').submit('{}')
     await world.sleep(1_000)
     t.match(await deliveries.tasks.cancel(), { changed: 1 })
@@ -22,7 +24,9 @@ t.test('the examples do not start a cancelled task again', async (t) => {
         return new Promise(() => {})
       }
     }
-    const parts: any = node.run(() => entities(cluster, 'parts', StuckPart as never))
+    const parts: any = node.run(() =>
+      entities(cluster, 'parts', StuckPart as never, { store: memoryStore() }),
+    )
     await parts.get('job/1').start('job', 0, 100)
     t.match(await parts.tasks.cancel(), { changed: 1, continued: { length: 0 } })
     await world.sleep(60_000)

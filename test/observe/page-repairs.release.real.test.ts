@@ -2,7 +2,7 @@ import { chmodSync, existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Locator, chromium } from 'playwright-core'
 import t from 'tap'
-import { type RegisteredEntities, entities } from '../../lib/entities/index.js'
+import { type RegisteredEntities, entities, memoryStore } from '../../lib/entities/index.js'
 import { observe } from '../../lib/observe/index.js'
 import { startAgent } from '../support/agent.js'
 import { Order, outages } from '../support/orders.js'
@@ -25,6 +25,7 @@ t.test('repairs on the status page', { skip }, async (t) => {
   const [, , orders] = members.map((member, index) => {
     const env = {} as { orders: RegisteredEntities<Order> }
     const options = {
+      store: memoryStore(),
       env,
       host: index < 2,
       maxTasks: 2,

@@ -2,7 +2,7 @@ import { chmodSync, existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Locator, chromium } from 'playwright-core'
 import t from 'tap'
-import { entities } from '../../lib/entities/index.js'
+import { entities, memoryStore } from '../../lib/entities/index.js'
 import { Job, Site, keysOf } from '../entities/operations/failing-jobs.js'
 import { startAgent } from '../support/agent.js'
 import { cluster } from '../support/real-cluster.js'
@@ -22,7 +22,11 @@ t.test('tasks are paused, retried and resumed on the status page', { skip }, asy
   const [members, site] = [await cluster(t, 2), new Site()]
   const [jobs] = members.map((member) => {
     member.on('fault', () => {})
-    return entities(member, 'hooks', Job, { env: site, taskGroup: (key) => key.split('/')[0] })
+    return entities(member, 'hooks', Job, {
+      store: memoryStore(),
+      env: site,
+      taskGroup: (key) => key.split('/')[0],
+    })
   })
   const flags = ['--observe', '127.0.0.1:0', '--token-file', tokenFile]
   const { url } = await startAgent(t, 'admin', [...flags, '--seed', members[0].self.endpoint])

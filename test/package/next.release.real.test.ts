@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import t, { type Test } from 'tap'
 import '../support/children.js'
-import { Entity, entities } from '../../lib/entities/index.js'
+import { Entity, entities, memoryStore } from '../../lib/entities/index.js'
 import { joinCluster } from '../../lib/index.js'
 import { BLOCKS } from '../docs/blocks.js'
 import { freePort } from '../support/free-port.js'
@@ -63,12 +63,12 @@ export default async function Page() {
 }`,
   // The mistake of registering again, in a bundle that has its own copy of gyre.
   'app/again/route.js': `import { GyreError } from 'gyre'
-import { entities } from 'gyre/entities'
+import { entities, memoryStore } from 'gyre/entities'
 import { Cart } from '../../cart.js'
 import { service } from '../../service.js'
 export async function GET() {
   try {
-    entities((await service()).cluster, 'carts', Cart)
+    entities((await service()).cluster, 'carts', Cart, { store: memoryStore() })
   } catch (error) {
     return new Response((error instanceof GyreError) + ' ' + error.message)
   }
@@ -102,7 +102,7 @@ async function startSeed(t: Test) {
       return ++this.state
     }
   }
-  entities(cluster, 'carts', Cart)
+  entities(cluster, 'carts', Cart, { store: memoryStore() })
   return { cluster, joined, env: { SEEDS: cluster.self.endpoint, NEXT_TELEMETRY_DISABLED: '1' } }
 }
 

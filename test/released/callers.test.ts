@@ -22,7 +22,11 @@ t.test(`a member with host: false uses the hosts of ${nameOf(PREVIOUS_RELEASE)}`
     t.teardown(() => cluster.close())
     seeds.push(cluster.self.endpoint)
     cluster.on('fault', ({ message }: Error) => faults.push(message))
-    return { gyre, cluster, type: gyre.entities(cluster, 'counters', Counter, options) }
+    return {
+      gyre,
+      cluster,
+      type: gyre.entities(cluster, 'counters', Counter, { store: gyre.memoryStore(), ...options }),
+    }
   }
   const { gyre, cluster, type } = await start(process.cwd(), { host: false })
   const startHost = () => start(built(PREVIOUS_RELEASE), { ring: { slots: 16 } })

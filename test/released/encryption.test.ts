@@ -101,7 +101,11 @@ async function checkEntityCalls(t: Test, host, caller): Promise<void> {
         return ++this.state
       }
     }
-    return gyre.entities(cluster, name, Counter, { timeoutMs: 60_000, ...options })
+    return gyre.entities(cluster, name, Counter, {
+      store: gyre.memoryStore(),
+      timeoutMs: 60_000,
+      ...options,
+    })
   }
   open(host, { ring: { slots: 4 }, store: host.gyre.memoryStore({ minMembers: 1 }) })
   const counters = open(caller, { host: false })

@@ -21,7 +21,10 @@ async function join(folder: string, seeds: string[], faults: string[]) {
   const cluster = await gyre.joinCluster({ bind: '127.0.0.1:0', seeds })
   cluster.on('fault', ({ code, message }: any) => faults.push(`${code}: ${message}`))
   const ring = { slots: 32, balance: true }
-  return { cluster, counters: gyre.entities(cluster, 'counters', Counter, { ring }) }
+  return {
+    cluster,
+    counters: gyre.entities(cluster, 'counters', Counter, { store: gyre.memoryStore(), ring }),
+  }
 }
 
 // The trials mostly wait for handoffs, so they run at the same time.

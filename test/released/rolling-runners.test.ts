@@ -49,7 +49,12 @@ async function join(folder: string, seeds: string[]) {
   const cluster = await gyre.joinCluster({ bind: '127.0.0.1:0', seeds })
   cluster.on('fault', ({ message }: Error) => t.comment(message))
   const owns = (key: string): boolean => jobs.ring.owned.includes(jobs.ring.slotOf(key))
-  const options = { env: { owns }, maxTasks: MAX_TASKS, ring: { slots: 16, drainMs: 1_000 } }
+  const options = {
+    store: gyre.memoryStore(),
+    env: { owns },
+    maxTasks: MAX_TASKS,
+    ring: { slots: 16, drainMs: 1_000 },
+  }
   const jobs = gyre.entities(cluster, 'jobs', Job, options)
   return { cluster, jobs, owns }
 }

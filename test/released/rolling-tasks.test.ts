@@ -48,7 +48,13 @@ async function join(folder: string, seeds: string[], faults: string[]) {
   }
   const cluster = await gyre.joinCluster({ bind: '127.0.0.1:0', seeds })
   cluster.on('fault', ({ code, message }: any) => faults.push(`${code}: ${message}`))
-  return { cluster, writers: gyre.entities(cluster, 'writers', Writer, { ring: { slots: 16 } }) }
+  return {
+    cluster,
+    writers: gyre.entities(cluster, 'writers', Writer, {
+      store: gyre.memoryStore(),
+      ring: { slots: 16 },
+    }),
+  }
 }
 
 t.test(

@@ -17,7 +17,11 @@ async function start(folder: string, seeds: string[], options: object) {
     }
   }
   const cluster = await gyre.joinCluster({ bind: '127.0.0.1:0', seeds })
-  const type = gyre.entities(cluster, 'counters', Counter, { ring: { slots: 16 }, ...options })
+  const type = gyre.entities(cluster, 'counters', Counter, {
+    store: gyre.memoryStore(),
+    ring: { slots: 16 },
+    ...options,
+  })
   const seen = { faults: [] as string[], hasOwned: false }
   cluster.on('fault', ({ code }: { code: string }) => seen.faults.push(code))
   type.ring.on('acquire', () => (seen.hasOwned = true))

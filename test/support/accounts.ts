@@ -6,6 +6,7 @@ import {
   type EntityStore,
   type EntityTable,
   entities,
+  memoryStore,
 } from '../../lib/entities/index.js'
 import type { Cluster } from '../../lib/index.js'
 
@@ -53,7 +54,12 @@ export async function register(
   const all = clusters.map((cluster) => {
     const env: Types = {}
     for (const name of names) {
-      env[name] = entities(cluster, name, Account, { ring: { slots: 16 }, env, ...options })
+      env[name] = entities(cluster, name, Account, {
+        store: memoryStore(),
+        ring: { slots: 16 },
+        env,
+        ...options,
+      })
     }
     return env
   })

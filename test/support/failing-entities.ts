@@ -1,4 +1,10 @@
-import { type Entities, Entity, EntityTask, entities } from '../../lib/entities/index.js'
+import {
+  type Entities,
+  Entity,
+  EntityTask,
+  entities,
+  memoryStore,
+} from '../../lib/entities/index.js'
 import type { Cluster } from '../../lib/index.js'
 import { SharedStore } from './accounts.js'
 
@@ -142,7 +148,7 @@ export class FailingEntities {
     const options = { store: this.store, ring: { slots: 16 }, timeoutMs: 1_000, version }
     const migrate = version > 1 ? { migrate: (state: unknown) => state } : {}
     const opened = this.envs.map((env, index) => {
-      const all = { ...options, ...migrate, env }
+      const all = { store: memoryStore(), ...options, ...migrate, env }
       const open = (): Entities<Item> => entities(this.clusters[index], type, Item, all)
       return (env.types[type] = this.runOn(index, open))
     })

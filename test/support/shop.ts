@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join as pathTo, resolve } from 'node:path'
 import type { Test } from 'tap'
 import { parse } from 'yaml'
-import { entities } from '../../lib/entities/index.js'
+import { entities, memoryStore } from '../../lib/entities/index.js'
 import { FAMILIES } from '../../lib/observe/index.js'
 import type { Cluster, ClusterOptions, ClusterRingOptions } from '../../lib/index.js'
 import { type Fault, simulate, type SimulatedWorld } from '../../sim/index.js'
@@ -73,7 +73,9 @@ class Shop {
     const leased = this.hasLeases && { mode: 'lease', leases: this.world.node(index).store.leases }
     cluster.ring('jobs', { slots: 64, ...leased, ...this.ring })
     if (this.hasEntities)
-      this.world.node(index).run(() => entities(cluster, 'carts', Account, SMALL))
+      this.world
+        .node(index)
+        .run(() => entities(cluster, 'carts', Account, { store: memoryStore(), ...SMALL }))
   }
 
   startAll(count: number): Promise<unknown> {

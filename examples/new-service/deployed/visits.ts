@@ -22,7 +22,7 @@ export class Visits extends Entity {
   }
 }
 
-export function openVisits(cluster: Cluster, store?: EntityStore): Entities<Visits> {
+export function openVisits(cluster: Cluster, store: EntityStore): Entities<Visits> {
   return entities(cluster, 'visits', Visits, {
     store,
     // A field that you add to the initial state also appears in the entities that are already stored.

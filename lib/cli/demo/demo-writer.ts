@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises'
-import { type Entities, Entity, entities } from '../../entities/index.js'
+import { type Entities, Entity, entities, memoryStore } from '../../entities/index.js'
 import type { Cluster } from '../../index.js'
 
 /** The number of entities to which every member writes in turn. */
@@ -43,7 +43,7 @@ export class DemoWriter {
 
   /** `onWrite` is called after each write, with whether the write was acknowledged. */
   constructor(cluster: Cluster, onWrite: (key: string, isAcknowledged: boolean) => void) {
-    this.counters = entities(cluster, 'counters', WriteCounter)
+    this.counters = entities(cluster, 'counters', WriteCounter, { store: memoryStore() })
     this.memberId = cluster.id
     cluster.on('closed', () => void this.stop())
     this.finished = this.writeUntilStopped(onWrite)

@@ -18,6 +18,7 @@ import { logNamed } from '../logs/log-changes.js'
 import { type EntityRecord, emptyRecord, rowOf } from '../records/entity-record.js'
 import { messageOf } from '../sockets/message.js'
 import { withMissingFields } from '../turns/missing-fields.js'
+import { NO_STORE } from '../stores/no-store.js'
 import { IsolatedType } from './isolated-type.js'
 import { ignore } from './solitary-ring.js'
 import { TaskControl } from './task-control.js'
@@ -91,7 +92,7 @@ export function testEntity<E extends Entity>(
   checkOptionNames(OPTION_NAMES, options, 'testEntity')
   const { name = Class?.name, key = 'test', state, migrateFrom, ...shared } = options
   // The test runner reports stray errors, so no listener is added to the process.
-  const definition = define(name, Class, { ...shared, containErrors: false })
+  const definition = define(name, Class, { ...shared, store: NO_STORE, containErrors: false })
   const { version } = definition
   if (migrateFrom === undefined) return new TestEntity(definition, key, { version, state })
   if (state !== undefined || migrateFrom?.state === undefined || version === 1) {

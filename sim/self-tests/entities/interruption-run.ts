@@ -3,6 +3,7 @@ import {
   type EntitySocket,
   type RegisteredEntities,
   entities,
+  memoryStore,
 } from '../../../lib/entities/index.js'
 import { forbid } from '../../histories/forbid.js'
 import { others } from '../../plans/plan.js'
@@ -117,7 +118,7 @@ export class InterruptionRun {
     const cluster = await node.join({ seeds })
     cluster.on('fault', () => {})
     const env = {} as TallyEnv
-    const store = plan.store === 'database' ? sharedDatabaseOf(node) : undefined
+    const store = plan.store === 'database' ? sharedDatabaseOf(node) : memoryStore()
     const options = node.index === WEB ? { host: false } : { store, ring: { slots: 16 } }
     env.tallies = this.types[node.index] = entities(cluster, 'tallies', Tally, { env, ...options })
     env.tallies.ring.handle('echo', ({ body }) => body, { idempotent: true })

@@ -1,4 +1,4 @@
-import { type RegisteredEntities, entities } from '../../../lib/entities/index.js'
+import { type RegisteredEntities, entities, memoryStore } from '../../../lib/entities/index.js'
 import type { GyreError } from '../../../lib/base/error.js'
 import { forbid } from '../../histories/forbid.js'
 import { others } from '../../plans/plan.js'
@@ -60,7 +60,7 @@ class SpeakerService {
       return ++this.lastId
     }
     const env = { begin, sleep: (ms: number) => node.sleep(ms) }
-    const store = this.isInMemory ? undefined : sharedDatabaseOf(node)
+    const store = this.isInMemory ? memoryStore() : sharedDatabaseOf(node)
     // With one place on each member, many tasks run away from their owners.
     const options = { store, env, maxTasks: 1, ring: { slots: 16, drainMs: 4_000 } }
     const type = (this.types[node.index] = entities(cluster, 'speakers', Speaker, options))

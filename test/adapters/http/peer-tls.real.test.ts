@@ -10,7 +10,7 @@ import t from 'tap'
 import { WebSocket } from 'ws'
 import { httpOnRing } from '../../../lib/adapters/http/index.js'
 import { createTlsServer } from '../../../lib/adapters/http/peer-tls.js'
-import { Entity, entities } from '../../../lib/entities/index.js'
+import { Entity, entities, memoryStore } from '../../../lib/entities/index.js'
 import { entitySockets } from '../../../lib/entities/sockets/server/index.js'
 import { joinCluster, newKey } from '../../../lib/index.js'
 import { raw } from '../../support/raw.js'
@@ -132,7 +132,9 @@ t.test('the option encrypts the WebSockets of entities', async (t) => {
       socket.send(data)
     }
   }
-  const types = [from, owner].map(({ cluster }) => entities(cluster, 'rooms', Room))
+  const types = [from, owner].map(({ cluster }) =>
+    entities(cluster, 'rooms', Room, { store: memoryStore() }),
+  )
   for (const [at, { server }] of [from, owner].entries()) {
     const listener = entitySockets(types[at], { keyOf: ({ url }) => url, tls: 'keys' })
     server.removeAllListeners('upgrade').on('upgrade', listener)

@@ -10,7 +10,7 @@ import {
   type SwarmOptions,
   openSwarm,
 } from '../../../lib/adapters/hyperswarm/index.js'
-import { Entity, entities } from '../../../lib/entities/index.js'
+import { Entity, entities, memoryStore } from '../../../lib/entities/index.js'
 import { entitySockets } from '../../../lib/entities/sockets/server/index.js'
 import { joinCluster, newKey, type Cluster, type ClusterOptions } from '../../../lib/index.js'
 import { until } from '../../support/until.js'
@@ -105,7 +105,10 @@ t.test('members that only the swarm can reach forward a large POST and a WebSock
     const { transport, seeds } = open()
     const protocol = { mtuBytes: 1_000, reconnectMs: 1_000 }
     const cluster = await joinCluster({ id, keys, transport, seeds: [seeds], protocol })
-    const [ring, rooms] = [cluster.ring('web', { slots: 8 }), entities(cluster, 'rooms', Room)]
+    const [ring, rooms] = [
+      cluster.ring('web', { slots: 8 }),
+      entities(cluster, 'rooms', Room, { store: memoryStore() }),
+    ]
     const server = createServer(
       httpOnRing(ring, { keyOf }, async (request, response) => {
         response.end(`${id} ${(await buffer(request)).length}`)

@@ -17,7 +17,7 @@ import {
   SimpleSpanProcessor,
 } from '@opentelemetry/sdk-trace-base'
 import t from 'tap'
-import { Entity, EntityTask, entities } from '../../../lib/entities/index.js'
+import { Entity, EntityTask, entities, memoryStore } from '../../../lib/entities/index.js'
 import { observe } from '../../../lib/observe/index.js'
 import { meterCluster, traceMessages } from '../../../lib/adapters/opentelemetry/index.js'
 import { cluster } from '../../support/real-cluster.js'
@@ -112,7 +112,7 @@ t.test('the stack of an error names the callers of a traced call', async (t) => 
     }
   }
   const [member] = await cluster(t, 1, { keys: undefined, tracing: traceMessages() })
-  const stock = entities(member, 'stock', Stock)
+  const stock = entities(member, 'stock', Stock, { store: memoryStore() })
   async function checkoutHandler() {
     await stock.get('tea').reserve()
   }
@@ -138,7 +138,7 @@ t.test('a task continues the trace of its call, and an alarm links to it', async
   }
   const [member] = await cluster(t, 1, { keys: undefined, tracing: traceMessages() })
   spans.reset()
-  await entities(member, 'devices', Device).get('d1').check()
+  await entities(member, 'devices', Device, { store: memoryStore() }).get('d1').check()
   const named = (name: string) => spans.getFinishedSpans().find((span) => span.name === name)
   const names = [
     'request devices.check',

@@ -2,7 +2,7 @@ import { SpanStatusCode } from '@opentelemetry/api'
 import { MeterProvider, MetricReader } from '@opentelemetry/sdk-metrics'
 import t from 'tap'
 import { meterCluster, traceMessages } from '../../../lib/adapters/opentelemetry/index.js'
-import { Entity, EntityTask, entities } from '../../../lib/entities/index.js'
+import { Entity, EntityTask, entities, memoryStore } from '../../../lib/entities/index.js'
 import { exportMetrics } from '../../../lib/observe/index.js'
 import { simulate } from '../../../sim/index.js'
 import { asUser, currentTrace, startTracing } from '../../support/traces.js'
@@ -19,7 +19,9 @@ function withType(t, Class, test) {
     const types = clusters.map((cluster, index) => {
       cluster.on('fault', () => {})
       const env = { seen }
-      return (env.type = world.node(index).run(() => entities(cluster, 'jobs', Class, { env })))
+      return (env.type = world
+        .node(index)
+        .run(() => entities(cluster, 'jobs', Class, { store: memoryStore(), env })))
     })
     await Promise.all(types.map(({ ring }) => ring.settled()))
     await test({ world, clusters, types, jobs: types[0], seen, spans })

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { chromium } from 'playwright-core'
 import t from 'tap'
 import { run } from '../../../lib/cli/dispatch.js'
-import { Entity, EntityTask, entities } from 'gyre/entities'
+import { Entity, EntityTask, entities, memoryStore } from 'gyre/entities'
 import { observe } from 'gyre/observe'
 import { cluster } from '../../support/real-cluster.js'
 import { until } from '../../support/until.js'
@@ -38,6 +38,7 @@ async function start(t, versions, env = {}) {
   const types = members.map((member, index) => {
     member.on('fault', () => {})
     const options = {
+      store: memoryStore(),
       version: versions[index],
       migrate: (state) => state,
       ring: { slots: 16 },

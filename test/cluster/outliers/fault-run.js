@@ -122,7 +122,8 @@ function openService(gyre, node, cluster, plan, Counter) {
   const payload = 'x'.repeat(bytes)
   const options = { slots: slots ?? (nodes > 10 ? 128 : 32), balance }
   if (service === 'memory' || service === 'database') {
-    const store = service === 'memory' ? undefined : { ...node.store.entities, shared: true }
+    const store =
+      service === 'memory' ? gyre.memoryStore() : { ...node.store.entities, shared: true }
     const type = gyre.entities(cluster, 'work', Counter, { store, ring: options })
     return { ring: type.ring, type, call: (key) => type.get(key).add(payload) }
   }

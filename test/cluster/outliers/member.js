@@ -1,5 +1,5 @@
 // A member for lossy-link.release.real.test.ts. It reports its slots, and the outcome of each of its calls.
-import { Entity, entities } from '../../../dist/lib/entities/index.js'
+import { Entity, entities, memoryStore } from '../../../dist/lib/entities/index.js'
 import { joinCluster } from '../../../dist/lib/index.js'
 
 class Counter extends Entity {
@@ -10,7 +10,10 @@ class Counter extends Entity {
 }
 
 const cluster = (await joinCluster(JSON.parse(process.argv[2]))).on('fault', () => {})
-const counters = entities(cluster, 'counters', Counter, { ring: { slots: 64 } })
+const counters = entities(cluster, 'counters', Counter, {
+  store: memoryStore(),
+  ring: { slots: 64 },
+})
 const ring = cluster.ring('work', { slots: 64 })
 ring.handle('echo', ({ body }) => body, { idempotent: true })
 process.on('disconnect', () => process.exit())

@@ -85,6 +85,7 @@ const VETOES = {
     {
       open: (one, { index }) =>
         entities(one, 'work', Note, {
+          store: memoryStore(),
           ring: { slots: 32 },
           version: index === 0 ? 2 : 1,
           migrate: (state) => state,

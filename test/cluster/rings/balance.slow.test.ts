@@ -1,5 +1,5 @@
 import t from 'tap'
-import { Entity, entities } from '../../../lib/entities/index.js'
+import { Entity, entities, memoryStore } from '../../../lib/entities/index.js'
 import type { ClusterRing } from '../../../lib/index.js'
 import { simulate } from '../../../sim/index.js'
 import { LoadedRing } from '../../rings/balance/loaded-ring.js'
@@ -90,7 +90,13 @@ t.test('a refused entity call counts once, however often it is retried', async (
     const types = (await world.joinAll()).map((cluster, at) => {
       cluster.on('fault', () => {})
       const env = { wait: () => world.sleep(at === 0 ? 1_500 : 0) }
-      const options = { env, maxActive: 2, timeoutMs: 2_000, ring: { slots: 16, balance: true } }
+      const options = {
+        store: memoryStore(),
+        env,
+        maxActive: 2,
+        timeoutMs: 2_000,
+        ring: { slots: 16, balance: true },
+      }
       return world.node(at).run(() => entities(cluster, 'items', Item, options))
     })
     await world.sleep(8_000)

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { Entity, entities } from '../../../lib/entities/index.js'
+import { Entity, entities, memoryStore } from '../../../lib/entities/index.js'
 import { objectsOnRing } from '../../../lib/objects/index.js'
 import { outcomeOf } from './requests.js'
 import { StateLedger, failuresDuring, leaveAndExit, query, stopsIn } from './slow-code.js'
@@ -190,7 +190,11 @@ t.test('invalid values and entity types are rejected', (t) => {
     t.throws(() => cluster.ring('other', { slowestMs: 20_000, drainMs: 10_000 }), error)
     class Report extends Entity {}
     const advice = { code: 'BAD_OPTION', message: /slowestMs.*in a task/ }
-    t.throws(() => entities(cluster, 'other', Report, { ring: { slowestMs: 5_000 } }), advice)
-    t.throws(() => entities(cluster, 'reports', Report), advice)
+    t.throws(
+      () =>
+        entities(cluster, 'other', Report, { store: memoryStore(), ring: { slowestMs: 5_000 } }),
+      advice,
+    )
+    t.throws(() => entities(cluster, 'reports', Report, { store: memoryStore() }), advice)
   })
 })

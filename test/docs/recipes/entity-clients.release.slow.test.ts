@@ -29,9 +29,11 @@ const files = {
   'entities.js': `import { entities as register } from 'gyre/entities'
     export { Entity } from 'gyre/entities'
     export const types = {}
-    const options = { store: entityStores[process.env.HOSTNAME], ring: { slots: 4 } }
+    export const store = entityStores[process.env.HOSTNAME]
+    const options = { store, ring: { slots: 4 } }
     export const entities = (cluster, name, type) => (types[name] = register(cluster, name, type, options))`,
   'room.js': `import { cluster } from './member.js'
+    import { store } from './entities.js'
     ${printed('docs/guides/entity-sockets.md', 'class Room').replace('gyre/entities', './entities.js')}
     export { server }`,
   'writer.js': `import { setTimeout as sleep } from 'node:timers/promises'

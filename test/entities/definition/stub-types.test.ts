@@ -1,4 +1,10 @@
-import { type Entities, Entity, type EntitySocket, entities } from '../../../lib/entities/index.js'
+import {
+  type Entities,
+  Entity,
+  type EntitySocket,
+  entities,
+  memoryStore,
+} from '../../../lib/entities/index.js'
 import type { Cluster } from '../../../lib/index.js'
 
 // `npm run typecheck` checks this file. The function is never called.
@@ -22,9 +28,9 @@ class Cart extends Entity<{ readonly carts: Entities<Cart> }> {
 }
 
 export async function check(cluster: Cluster, carts: Entities<Cart>): Promise<[number, string[]]> {
-  const cart = entities(cluster, 'carts', Cart, { env: { carts } }).get('ann')
+  const cart = entities(cluster, 'carts', Cart, { store: memoryStore(), env: { carts } }).get('ann')
   // @ts-expect-error The env option has the type that the class declares.
-  entities(cluster, 'carts', Cart, { env: { carts: 1 } })
+  entities(cluster, 'carts', Cart, { store: memoryStore(), env: { carts: 1 } })
   // @ts-expect-error Arguments are checked.
   await cart.add(1)
   // @ts-expect-error gyre calls the alarm.

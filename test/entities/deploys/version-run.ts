@@ -4,6 +4,7 @@ import {
   EntityTask,
   type RegisteredEntities,
   entities,
+  memoryStore,
 } from '../../../lib/entities/index.js'
 import type { Cluster } from '../../../lib/index.js'
 import { Ring } from '../../../lib/rings/placement/index.js'
@@ -208,7 +209,7 @@ class Deployment {
   private async start(node: number, version: number): Promise<void> {
     const { world, plan } = this
     const cluster = await world.join(node, { logger: silent })
-    const store = plan.store === 'database' ? sharedDatabaseOf(world.node(node)) : undefined
+    const store = plan.store === 'database' ? sharedDatabaseOf(world.node(node)) : memoryStore()
     const ring = { slots: SLOTS, balance: plan.balance }
     const type = this.register(node, cluster, version, { store, ring })
     const requireVersion = type.ring.requireVersion.bind(type.ring)

@@ -4,6 +4,7 @@ import {
   type EntityOptions,
   EntityTask,
   entities,
+  memoryStore,
   outsideTurn,
 } from '../../../lib/entities/index.js'
 import { type Members, errorOf, sleep, withMembers } from '../members.js'
@@ -73,10 +74,13 @@ t.test('the options reject invalid values', async (t) => {
   await withMembers(1, async ({ clusters }) => {
     for (const name of ['maxTurns', 'maxWaitMs']) {
       for (const value of [0, 1.5, '8', Infinity]) {
-        t.throws(() => entities(clusters[0], 'desks', Desk, { [name]: value }), {
-          code: 'BAD_OPTION',
-          message: new RegExp(name),
-        })
+        t.throws(
+          () => entities(clusters[0], 'desks', Desk, { store: memoryStore(), [name]: value }),
+          {
+            code: 'BAD_OPTION',
+            message: new RegExp(name),
+          },
+        )
       }
     }
   })

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { EntityLog, entities } from '../../../lib/entities/index.js'
+import { EntityLog, entities, memoryStore } from '../../../lib/entities/index.js'
 import { Notebook, large, numbers, run, withNotes } from './notebooks.js'
 
 t.test('a log behaves like an array under random appends, trims and reads', async (t) => {
@@ -294,7 +294,10 @@ t.test('invalid use is rejected with the reason', async (t) => {
     await create(0, 31)
     await t.rejects(create(30, 33), /cannot create the log "32", because the entity has 32 logs/)
     const { cluster } = world.node(0)
-    t.throws(() => entities(cluster!, 'gyre:pages:notes', Notebook), /does not start with/)
+    t.throws(
+      () => entities(cluster!, 'gyre:pages:notes', Notebook, { store: memoryStore() }),
+      /does not start with/,
+    )
   })
   t.throws(() => new Notebook().lines.length, /this entity was created with new/)
 })

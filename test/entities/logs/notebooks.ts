@@ -6,6 +6,7 @@ import {
   type EntityOptions,
   type EntityRow,
   entities,
+  memoryStore,
 } from '../../../lib/entities/index.js'
 import type { StoredLog } from '../../../lib/entities/records/stored-logs.js'
 import type { Cluster, GyreError } from '../../../lib/index.js'
@@ -113,7 +114,11 @@ export class NoteStore extends SharedStore {
 }
 
 export function openNotes(cluster: Cluster, options: EntityOptions): Entities<Notebook> {
-  return entities(cluster, 'notes', Notebook, { ring: { slots: 4 }, ...options })
+  return entities(cluster, 'notes', Notebook, {
+    store: memoryStore(),
+    ring: { slots: 4 },
+    ...options,
+  })
 }
 
 interface Scene {

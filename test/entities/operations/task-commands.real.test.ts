@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { run } from '../../../lib/cli/dispatch.js'
-import { entities } from '../../../lib/entities/index.js'
+import { entities, memoryStore } from '../../../lib/entities/index.js'
 import { FakeTerminal } from '../../cli/terminal.js'
 import { SharedStore } from '../../support/accounts.js'
 import { cluster } from '../../support/real-cluster.js'
@@ -91,7 +91,12 @@ t.test("the runbook's commands handle an outage, failed tasks and a bad import",
   const [hosts, site] = [await cluster(t, 2), new Site()]
   const [carts] = hosts.map((host) => {
     host.on('fault', () => {})
-    return entities(host, 'carts', Job, { env: site, maxTasks: 1, ring: { slots: 16 } })
+    return entities(host, 'carts', Job, {
+      store: memoryStore(),
+      env: site,
+      maxTasks: 1,
+      ring: { slots: 16 },
+    })
   })
   const { url, tokenFile } = await startAdminServer(t, hosts[0], t.testdir())
   const runbook = readFileSync('docs/operations/runbooks.md', 'utf8')

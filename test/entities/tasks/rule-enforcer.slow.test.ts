@@ -1,5 +1,5 @@
 import t from 'tap'
-import { type EntityStore, entities } from '../../../lib/entities/index.js'
+import { type EntityStore, entities, memoryStore } from '../../../lib/entities/index.js'
 import { PASS } from '../../../sim/index.js'
 import { errorOf, never } from '../members.js'
 import { Job, withDepot } from './rules/depot.js'
@@ -307,7 +307,9 @@ t.test(
     await withDepot({ nodes: 2 }, async (depot) => {
       const cluster = await depot.world.join(2)
       const open = (name: string, options: object) =>
-        depot.world.node(2).run(() => entities(cluster, name, Job, options))
+        depot.world
+          .node(2)
+          .run(() => entities(cluster, name, Job, { store: memoryStore(), ...options }))
       const { tasks } = open('jobs', { host: false })
       await depot.world.sleep(2_000)
       t.has(await tasks.limit({ group: 'ann', rate: 2 }), { rules: [{ group: 'ann', rate: 2 }] })

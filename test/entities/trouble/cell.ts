@@ -235,7 +235,11 @@ export class Cell {
     }
     const maxTasks = this.kind.runner === 'elsewhere' ? 1 : undefined
     const options = { store, env, maxTasks, timeoutMs: TIMEOUT_MS, ring: { slots: 8 } }
-    return (env.subjects = entities(cluster, TYPE, Subject, { ...options, ...this.options.type }))
+    return (env.subjects = entities(cluster, TYPE, Subject, {
+      store: memoryStore(),
+      ...options,
+      ...this.options.type,
+    }))
   }
 
   private observe(table: EntityTable, hasPages: boolean, env: SubjectEnv): EntityTable {

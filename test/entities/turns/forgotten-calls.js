@@ -2,7 +2,7 @@
 // once the promise has been rejected and Node.js has reported that.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { joinCluster } from 'gyre'
-import { Entity, EntityTask, entities } from 'gyre/entities'
+import { Entity, EntityTask, entities, memoryStore } from 'gyre/entities'
 
 let finish
 const finished = new Promise((resolve) => (finish = resolve))
@@ -43,7 +43,7 @@ class Worker extends Entity {
 
 const cluster = await joinCluster({ bind: '127.0.0.1:0' })
 cluster.on('fault', () => {})
-const workers = entities(cluster, 'workers', Worker, { ring: { slots: 4 } })
+const workers = entities(cluster, 'workers', Worker, { store: memoryStore(), ring: { slots: 4 } })
 await workers.get('one').start(process.argv[2])
 await finished
 // This call is queued behind the forgotten call, and so responds after it.

@@ -25,7 +25,7 @@ const HANDLERS = {
 
 async function useGyre() {
   const { joinCluster } = await import('gyre')
-  const { Entity, entities } = await import('gyre/entities')
+  const { Entity, entities, memoryStore } = await import('gyre/entities')
   class Leaky extends Entity {
     state = { count: 0 }
     async during(...args) {
@@ -46,7 +46,9 @@ async function useGyre() {
     ({ message }) => message.includes(': stray;') && console.log(`fault: ${message}`),
   )
   const containErrors = { uncontained: false, explicit: true }[place]
-  const leaky = entities(cluster, 'leaks', Leaky, { containErrors }).get('key')
+  const leaky = entities(cluster, 'leaks', Leaky, { store: memoryStore(), containErrors }).get(
+    'key',
+  )
   HANDLERS[handler]()
   if (place === 'after') await leaky.after()
   else if (place === 'beside') escape('stray')

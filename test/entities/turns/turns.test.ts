@@ -2,7 +2,7 @@ import assert from 'node:assert'
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { deserialize, serialize } from 'node:v8'
 import t from 'tap'
-import { Entity, entities } from '../../../lib/entities/index.js'
+import { Entity, entities, memoryStore } from '../../../lib/entities/index.js'
 import { GyreError } from '../../../lib/index.js'
 import { errorOf, keyOn, sleep, withMembers } from '../members.js'
 
@@ -205,7 +205,10 @@ t.test('invalid registrations, keys and arguments are rejected immediately', asy
       // oxlint-disable-next-line unicorn/no-thenable -- the mistake under test
       then() {}
     }
-    t.throws(() => entities(cluster, 'new', undefined as never), bad(/a class that extends Entity/))
+    t.throws(
+      () => entities(cluster, 'new', undefined as never, { store: memoryStore() }),
+      bad(/a class that extends Entity/),
+    )
     t.throws(open(Map), bad(/a class that extends Entity/))
     t.throws(open(Thenable), bad(/no method named "then"/))
     t.throws(open(Scripted, { idlems: 1 }), bad(/did you mean idleMs/))

@@ -4,6 +4,7 @@ import {
   EntityTask,
   type RegisteredEntities,
   entities,
+  memoryStore,
 } from '../../../lib/entities/index.js'
 import { simulate } from '../../../sim/index.js'
 import { rounds } from '../../support/rounds.js'
@@ -29,7 +30,7 @@ async function delaysAfterKill(seed: number, usesDatabase: boolean): Promise<num
     const acquiredAt = new Map<number, number>()
     const types = (await world.joinAll()).map((cluster, index): RegisteredEntities<Job> => {
       const node = world.node(index)
-      const store = usesDatabase ? node.store.entities : undefined
+      const store = usesDatabase ? node.store.entities : memoryStore()
       const options = { store, env: index, ring: { slots: 32 } }
       const type = node.run(() => entities(cluster, 'jobs', Job, options))
       type.ring.on('acquire', ({ slots }) =>

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { simCommand } from 'gyre/sim'
 import t from 'tap'
-import { Entity, entities } from '../../../lib/entities/index.js'
+import { Entity, entities, memoryStore } from '../../../lib/entities/index.js'
 import { simulate } from '../../../sim/index.js'
 import { logExcerpt } from '../../../sim/simulate/run-log.js'
 import { call } from '../../support/sim-terminal.js'
@@ -124,6 +124,7 @@ t.test(
             cluster.on('fault', () => {}),
             'carts',
             Cart,
+            { store: memoryStore() },
           )
         })
         await world.sleep(3_000)

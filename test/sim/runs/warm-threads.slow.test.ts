@@ -71,8 +71,8 @@ t.test('seeds share a thread, but neither modules nor the environment', async (t
         import 'gyre/http'
         import { subscribe } from 'node:diagnostics_channel'
         subscribe('requests', () => {})
-        import { Entity, entities } from 'gyre/entities'
-        entities(await joinCluster(), 'carts', class extends Entity {}, { ring: { slots: 1 } })
+        import { Entity, entities, memoryStore } from 'gyre/entities'
+        entities(await joinCluster(), 'carts', class extends Entity {}, { store: memoryStore(), ring: { slots: 1 } })
         globalThis.starts = (globalThis.starts ?? 0) + 1
         createServer((request, response) => response.end(String(starts))).listen(80)`,
     },

@@ -5,7 +5,7 @@ import { CURRENT_BUILD, loadBuild } from '../../../bench/entities/build.js'
 
 const { services, build = CURRENT_BUILD, ...options } = JSON.parse(process.argv[2])
 const gyre = await loadBuild(build, ['.', './entities', './http'])
-const { joinCluster, Entity, entities, httpOnRing, pathPart } = gyre
+const { joinCluster, Entity, entities, memoryStore, httpOnRing, pathPart } = gyre
 const cluster = (await joinCluster(options)).on('fault', () => {})
 const slots = 32
 const body = 'x'.repeat(3_000)
@@ -38,7 +38,7 @@ const SERVICES = {
         return 'ok'
       }
     }
-    const type = entities(cluster, 'memory', Counter, { ring: { slots } })
+    const type = entities(cluster, 'memory', Counter, { store: memoryStore(), ring: { slots } })
     return { ring: type.ring, call: (key) => type.get(key).add(body) }
   },
   /** Counts the calls for each slot, and moves the count with the slot. */

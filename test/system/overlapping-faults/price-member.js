@@ -1,7 +1,7 @@
 // A host or a web process with the default timing: `node price-member.js ID BIND SEEDS`. A member
 // whose id is "web" hosts nothing.
 import { joinCluster } from 'gyre'
-import { Entity, entities } from 'gyre/entities'
+import { Entity, entities, memoryStore } from 'gyre/entities'
 import { serveCommands } from '../../support/serve-commands.js'
 
 const [id, bind, seeds] = process.argv.slice(2)
@@ -23,7 +23,10 @@ class Price extends Entity {
 async function start() {
   const logger = { info() {}, warn() {}, error() {} }
   const cluster = await joinCluster({ id, bind, seeds: seeds.split(','), logger })
-  return { cluster, prices: entities(cluster, 'prices', Price, { host: id !== 'web' }) }
+  return {
+    cluster,
+    prices: entities(cluster, 'prices', Price, { store: memoryStore(), host: id !== 'web' }),
+  }
 }
 
 async function follow(messages, at) {

@@ -148,7 +148,7 @@ export function entityService(gyre, program, world, recorder) {
       const env = {}
       for (const type of ['front', 'back']) {
         const options = isHost
-          ? { ...limits, taskGroup, store: storeOf(node), env }
+          ? { ...limits, taskGroup, store: storeOf(node) ?? gyre.memoryStore(), env }
           : { host: false }
         env[type] = gyre.entities(cluster, type, Thing, { ...options, ring, timeoutMs })
       }

@@ -6,7 +6,7 @@ import { wrappingStore } from './stores.js'
 const SMALL_HEAP = { maxMemoryBytes: 1e6 }
 
 /** Starts every node with the given classes, and returns a function that calls through the first node. */
-async function startHosts({ entities }, world, recorder, classes, settings) {
+async function startHosts({ entities, memoryStore }, world, recorder, classes, settings) {
   const { nodes, slots = 8, clusterOptions, storeOf } = settings
   const [env] = await Promise.all(
     range(nodes).map(async (index) => {
@@ -14,7 +14,7 @@ async function startHosts({ entities }, world, recorder, classes, settings) {
       const node = world.node(index)
       const types = {}
       for (const [name, Class] of Object.entries(classes)) {
-        const options = { env: types, ring: { slots }, store: storeOf?.(node) }
+        const options = { env: types, ring: { slots }, store: storeOf?.(node) ?? memoryStore() }
         types[name] = node.run(() => entities(cluster, name, Class, options))
       }
       return types

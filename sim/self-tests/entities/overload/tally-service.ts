@@ -1,4 +1,9 @@
-import { Entity, type RegisteredEntities, entities } from '../../../../lib/entities/index.js'
+import {
+  Entity,
+  type RegisteredEntities,
+  entities,
+  memoryStore,
+} from '../../../../lib/entities/index.js'
 import type { SimulatedNode } from '../../../simulate/world/simulated-node.js'
 import type { SimulatedWorld } from '../../../simulate/world/simulated-world.js'
 import { LimitedDatabase } from './limited-database.js'
@@ -94,7 +99,7 @@ export class TallyService {
       ticked: (tick) => void this.tickedAt.set(tick, this.tickedAt.get(tick) ?? world.now),
     } as TallyEnv
     const options = { host, env, maxTurns: use && POOL_SIZE, maxWaitMs: plan.maxWaitMs }
-    const store = this.database?.storeOf(node)
+    const store = this.database?.storeOf(node) ?? memoryStore()
     env.tallies = this.types[index] = node.run(() => {
       return entities(cluster, 'tallies', Tally, { ...options, store, ring: { slots: 64 } })
     })

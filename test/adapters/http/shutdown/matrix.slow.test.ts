@@ -1,6 +1,6 @@
 import t from 'tap'
 import * as http from '../../../../lib/adapters/http/index.js'
-import { Entity, entities } from '../../../../lib/entities/index.js'
+import { Entity, entities, memoryStore } from '../../../../lib/entities/index.js'
 import { entitySockets } from '../../../../lib/entities/sockets/server/index.js'
 import { simulate } from '../../../../sim/index.js'
 import { rounds } from '../../../support/rounds.js'
@@ -8,7 +8,7 @@ import { startService } from './service.js'
 import { SHAPES, checkOutcomes } from './shapes.js'
 import { PEM, Trial } from './trial.js'
 
-const gyre = { ...http, Entity, entities, entitySockets }
+const gyre = { ...http, Entity, entities, memoryStore, entitySockets }
 
 async function startMember(node, kind, handled) {
   const ports = [8080, 8081].slice(0, kind.servers ?? 1)

@@ -51,7 +51,7 @@ function createListeners(gyre, cluster, kind, onHandled) {
       }
       onConnect() {}
     }
-    const rooms = gyre.entities(cluster, 'rooms', Room)
+    const rooms = gyre.entities(cluster, 'rooms', Room, { store: gyre.memoryStore() })
     const add = (id) =>
       rooms
         .get(id)

@@ -1,6 +1,11 @@
 import t from 'tap'
 import { backupServiceOf } from '../../../../lib/entities/backups/index.js'
-import { Entity, type EntityOptions, entities } from '../../../../lib/entities/index.js'
+import {
+  Entity,
+  type EntityOptions,
+  entities,
+  memoryStore,
+} from '../../../../lib/entities/index.js'
 import { NO_STORE } from '../../../../lib/entities/stores/no-store.js'
 import type { Cluster, ClusterRingOptions } from '../../../../lib/index.js'
 import { exportMetrics } from '../../../../lib/observe/index.js'
@@ -25,7 +30,9 @@ async function start(world: World, index: number, options: EntityOptions) {
   const cluster = await node.join({ id: `m${index}`, roles: ['worker'] })
   const faults: unknown[] = []
   cluster.on('fault', ({ message }) => void faults.push(message))
-  const type = node.run(() => entities(cluster, 'counters', Counter, options))
+  const type = node.run(() =>
+    entities(cluster, 'counters', Counter, { store: memoryStore(), ...options }),
+  )
   const add = async () => [...new Set(await Promise.all(KEYS.map((key) => type.get(key).add())))]
   return { cluster, type, faults, add }
 }
@@ -91,7 +98,7 @@ for (const store of ['memory', 'database']) {
       const ring = { slots: 16, minorityWaitMs: 300_000 }
       const [{ add, cluster }] = await Promise.all(
         Array.from({ length: 7 }, (_, i) => {
-          const database = store === 'database' ? world.node(i).store.entities : undefined
+          const database = store === 'database' ? world.node(i).store.entities : memoryStore()
           return start(world, i, { host: i < 3, ring, store: database })
         }),
       )
@@ -158,7 +165,8 @@ t.test('a caller lists, inspects, repairs, exports and imports entities', async 
 t.test('contradictory options are rejected', async (t) => {
   await simulate({ nodes: 1, seed: 1 }, async (world) => {
     const { cluster, type } = await start(world, 0, CALLER)
-    const register = (options: EntityOptions) => () => entities(cluster, 'other', Counter, options)
+    const register = (options: EntityOptions) => () =>
+      entities(cluster, 'other', Counter, { store: memoryStore(), ...options })
     t.throws(register({ host: 'no' as never }), /expected host to be a boolean/)
     t.throws(register({ ...CALLER, ring: { mode: 'majority', voters: ['m0'] } }), /cannot vote/)
     cluster.ring('other')

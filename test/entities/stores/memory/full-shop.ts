@@ -1,4 +1,10 @@
-import { Entity, type EntityOptions, EntityTask, entities } from '../../../../lib/entities/index.js'
+import {
+  Entity,
+  type EntityOptions,
+  EntityTask,
+  entities,
+  memoryStore,
+} from '../../../../lib/entities/index.js'
 import type { Cluster } from '../../../../lib/index.js'
 import { simulate } from '../../../../sim/index.js'
 import { type World, errorOf, sleep } from '../../members.js'
@@ -149,7 +155,11 @@ export function withShop<T>(
       world.node(index).run(() => {
         const store = world.node(index).store.entities
         env.ledgers = entities(cluster, 'ledgers', Ledger, { ...shared, store })
-        env.items = entities(cluster, 'items', Item, { ...shared, ...options })
+        env.items = entities(cluster, 'items', Item, {
+          store: memoryStore(),
+          ...shared,
+          ...options,
+        })
       })
       return env
     })

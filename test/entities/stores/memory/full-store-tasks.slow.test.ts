@@ -49,7 +49,7 @@ for (const runOn of ['owner', 'any'] as const) {
       const [reports] = clusters.map((cluster, index) => {
         cluster.on('fault', () => {})
         cluster.memory.measured(TIGHT_HEAP_BYTES, 0)
-        const options = { maxTasks: MAX_TASKS, ring: { slots: 16 } }
+        const options = { store: memoryStore(), maxTasks: MAX_TASKS, ring: { slots: 16 } }
         return world.node(index).run(() => entities(cluster, 'reports', Report, options))
       })
       await Promise.all(KEYS.map((key) => reports.get(key).start()))

@@ -1,6 +1,12 @@
 import t from 'tap'
 import { backupServiceOf } from '../../../../lib/entities/backups/index.js'
-import { Entity, EntityLog, EntityTask, entities } from '../../../../lib/entities/index.js'
+import {
+  Entity,
+  EntityLog,
+  EntityTask,
+  entities,
+  memoryStore,
+} from '../../../../lib/entities/index.js'
 import type { Cluster, GyreError } from '../../../../lib/index.js'
 import { simulate } from '../../../../sim/index.js'
 import { type World, errorOf, keyOn, sleep } from '../../members.js'
@@ -73,7 +79,7 @@ class Hosts {
     const cluster = await world.join(index, { maxMemoryBytes, seeds: [world.node(0).endpoint] })
     const env: any = { events }
     cluster.on('fault', (error) => void this.faults.push(error))
-    const options = { env, ring: { slots: 64 }, timeoutMs: 4_000 }
+    const options = { store: memoryStore(), env, ring: { slots: 64 }, timeoutMs: 4_000 }
     this.clusters[index] = cluster
     this.types[index] = env.docs = world
       .node(index)

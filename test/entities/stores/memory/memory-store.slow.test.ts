@@ -283,7 +283,7 @@ t.test('a call that times out while the store waits names minMembers', async (t)
   await simulate({ nodes: 2, seed: 1 }, async (world) => {
     const open = async (index: number) => {
       const cluster = await world.join(index)
-      const options = { timeoutMs: 8_000, ring: { slots: 4 } }
+      const options = { store: memoryStore(), timeoutMs: 8_000, ring: { slots: 4 } }
       return world.node(index).run(() => entities(cluster, 'counters', Counter, options))
     }
     const counters = await open(0)

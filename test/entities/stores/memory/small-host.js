@@ -1,6 +1,6 @@
 // One process of the tests with small heaps. Its arguments are its id and the seed to join.
 import { joinCluster } from 'gyre'
-import { Entity, EntityLog, entities } from 'gyre/entities'
+import { Entity, EntityLog, entities, memoryStore } from 'gyre/entities'
 
 class Doc extends Entity {
   state = ''
@@ -30,7 +30,7 @@ class Doc extends Entity {
 const [id, seed] = process.argv.slice(2)
 const cluster = await joinCluster({ id, bind: '127.0.0.1:0', seeds: [seed] })
 cluster.on('fault', () => {})
-const docs = entities(cluster, 'docs', Doc)
+const docs = entities(cluster, 'docs', Doc, { store: memoryStore() })
 
 process.on('disconnect', () => process.exit())
 process.on('message', async (command) => {

@@ -1,5 +1,11 @@
 import t from 'tap'
-import { Entity, type EntityOptions, EntityTask, entities } from '../../../../lib/entities/index.js'
+import {
+  Entity,
+  type EntityOptions,
+  EntityTask,
+  entities,
+  memoryStore,
+} from '../../../../lib/entities/index.js'
 import { simulate } from '../../../../sim/index.js'
 import { Members, sleep } from '../../members.js'
 
@@ -95,7 +101,11 @@ t.test('a taskGroup that fails is reported, and stops no task', async (t) => {
       t.match(members.faults, [{ message: /^taskGroup failed for the task "job" of jobs\("a"\)/ }])
     })
   }
-  t.throws(() => entities({} as never, 'jobs', Job, { taskGroup: 'tenant' as never }), {
-    code: 'BAD_OPTION',
-  })
+  t.throws(
+    () =>
+      entities({} as never, 'jobs', Job, { store: memoryStore(), taskGroup: 'tenant' as never }),
+    {
+      code: 'BAD_OPTION',
+    },
+  )
 })

@@ -146,7 +146,12 @@ export class Depot {
       const plain = isInMemory ? memoryStore() : this.database.connect(true)
       const store = wrap?.(plain) ?? plain
       const defaults = { store, env: { work }, taskGroup: groupOf, ring: { slots: 32 } }
-      return entities(cluster, 'jobs', Job, { ...defaults, ...options, ...overrides })
+      return entities(cluster, 'jobs', Job, {
+        store: memoryStore(),
+        ...defaults,
+        ...options,
+        ...overrides,
+      })
     })
   }
 }

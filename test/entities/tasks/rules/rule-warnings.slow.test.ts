@@ -1,5 +1,5 @@
 import t from 'tap'
-import { entities } from '../../../../lib/entities/index.js'
+import { entities, memoryStore } from '../../../../lib/entities/index.js'
 import { type Depot, type DepotOptions, Job, withDepot } from './depot.js'
 
 async function warningsOf(
@@ -21,7 +21,9 @@ t.test('a name in GYRE_PAUSE that matches no type causes one warning', async (t)
   t.teardown(() => void delete process.env.GYRE_PAUSE)
   process.env.GYRE_PAUSE = 'jobs, later, jbos, *,'
   const warnings = await warningsOf({}, ({ world }) => {
-    world.node(0).run(() => entities(world.node(0).cluster!, 'later', Job))
+    world
+      .node(0)
+      .run(() => entities(world.node(0).cluster!, 'later', Job, { store: memoryStore() }))
   })
   t.same(warnings, ['task-pause-unmatched jbos'])
 })

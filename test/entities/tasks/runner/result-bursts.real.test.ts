@@ -1,5 +1,5 @@
 import t from 'tap'
-import { Entity, EntityTask, entities } from '../../../../lib/entities/index.js'
+import { Entity, EntityTask, entities, memoryStore } from '../../../../lib/entities/index.js'
 import { joinCluster } from '../../../../lib/index.js'
 import { rounds } from '../../../support/rounds.js'
 import { until } from '../../../support/until.js'
@@ -36,7 +36,7 @@ t.test(`${TASKS} results of 1 MB that finish together are delivered, and not res
   const types = clusters.map((cluster) => {
     t.teardown(() => cluster.close())
     cluster.on('fault', ({ message }) => void seen.faults.push(message))
-    return entities(cluster, 'reports', Report, { ring: { slots: 16 } })
+    return entities(cluster, 'reports', Report, { store: memoryStore(), ring: { slots: 16 } })
   })
   const moveAllTo = async (index: number): Promise<void> => {
     clusters.forEach((cluster, at) => cluster.setTraits({ weight: at === index ? 1 : 0 }))

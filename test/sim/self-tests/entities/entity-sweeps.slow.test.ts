@@ -1,6 +1,6 @@
 import t from 'tap'
 import { Cluster } from '../../../../lib/cluster/index.js'
-import { Entity, entities } from '../../../../lib/entities/index.js'
+import { Entity, entities, memoryStore } from '../../../../lib/entities/index.js'
 import { ENTITY_SWEEPS } from '../../../../sim/self-tests/entities/entity-sweeps.js'
 import { Journal } from '../../../../sim/self-tests/entities/journal.js'
 import { findUnsettled, KEYS } from '../../../../sim/self-tests/entities/workload.js'
@@ -134,7 +134,7 @@ t.test(
     await simulate({ nodes: 2 }, async (world) => {
       const open = async (index: number, id: string) => {
         const cluster = await world.join(index, { id })
-        const options = { timeoutMs: 10_000, ring: { slots: 4 } }
+        const options = { store: memoryStore(), timeoutMs: 10_000, ring: { slots: 4 } }
         const type = world.node(index).run(() => entities(cluster, 'counter', Counter, options))
         return () => world.node(index).run(() => type.get('key').add())
       }
@@ -152,7 +152,11 @@ t.test('a member that joins without gaining a slot becomes ready', async (t) => 
   await simulate({ nodes: 5 }, async (world) => {
     for (let index = 0; index < world.nodes; index++) {
       const cluster = await world.join(index)
-      world.node(index).run(() => entities(cluster, 'counter', Counter, { ring: { slots: 1 } }))
+      world
+        .node(index)
+        .run(() =>
+          entities(cluster, 'counter', Counter, { store: memoryStore(), ring: { slots: 1 } }),
+        )
       await world.sleep(5_000)
       t.same(cluster.readiness(), { ready: true, reasons: [] }, cluster.id)
     }

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { joinCluster } from 'gyre'
-import { Entity, entities } from 'gyre/entities'
+import { Entity, entities, memoryStore } from 'gyre/entities'
 
 class Counter extends Entity {
   state = { count: 0 }
@@ -11,7 +11,10 @@ class Counter extends Entity {
 }
 
 export const cluster = await joinCluster()
-const counters = entities(cluster, 'counters', Counter, { ring: { slots: 16 } })
+const counters = entities(cluster, 'counters', Counter, {
+  store: memoryStore(),
+  ring: { slots: 16 },
+})
 let served = 0
 
 /** The result depends on the cluster, a module variable, the clock and random numbers. */

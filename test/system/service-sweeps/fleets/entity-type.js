@@ -22,7 +22,7 @@ export function entityType(run, name, options) {
   }
 
   function open(pod) {
-    const store = options.store === 'database' ? pod.node.store.entities : undefined
+    const store = options.store === 'database' ? pod.node.store.entities : gyre.memoryStore()
     const ring = store ? run.ringOptions(pod, options) : { slots: options.slots }
     pod.local[name] = gyre.entities(pod.cluster, name, Journal, { store, ring })
     owners.follow(pod, pod.local[name].ring)

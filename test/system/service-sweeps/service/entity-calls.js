@@ -103,7 +103,7 @@ export function entityCalls(run) {
       env: local,
       timeoutMs: limits.timeoutMs,
       ring: uses.database ? member.ringOptions : { slots: plan.slots, drainMs: limits.drainMs },
-      ...(uses.database && { store: node.store.entities }),
+      store: uses.database ? node.store.entities : gyre.memoryStore(),
     }
     local.member = member
     local.journals = gyre.entities(cluster, 'journals', Journal, options)
