@@ -76,6 +76,7 @@ function podOf(file: string, n: number, ip: string): Replica {
       .replace('/etc/gyre/', `${dir}/`)
   }
   for (const { name, value, valueFrom } of env) {
+    if (valueFrom?.secretKeyRef) continue
     variables[name] = value === undefined ? fields[valueFrom.fieldRef.fieldPath] : expand(value)
   }
   const config = objects.find(({ kind }) => kind === 'ConfigMap')?.data['gyre.yaml']
@@ -166,7 +167,7 @@ for (const [title, name] of Object.entries({
   'Railway with dual stack': 'shop.railway.internal',
 })) {
   const replica: Model['replica'] = (...args) => {
-    return { env: { ...MODELS[title].replica(...args).env, STORE: '', SEEDS: `${name}:7946` } }
+    return { env: { ...MODELS[title].replica(...args).env, SEEDS: `${name}:7946` } }
   }
   MODELS[`${title}, without a database`] = { ...MODELS[title], name, isLate: true, replica }
 }
@@ -187,7 +188,7 @@ async function check(t: Test, model: Model): Promise<void> {
   const database = model.name === undefined ? await startPostgres() : undefined
   t.teardown(() => database?.stop())
   // A Unix socket is reachable from every namespace, and hides the client's address as a pooler does.
-  const store = database && { STORE: `${database.url}?host=${database.dir}` }
+  const STORE = database ? `${database.url}?host=${database.dir}` : 'memory'
   const network = new NamedHosts(t)
   const options = [1, 2].map((n) => model.host(n))
   const hosts = [await network.add(options[0]), await network.add(options[1])]
@@ -201,7 +202,7 @@ async function check(t: Test, model: Model): Promise<void> {
     const replica = network.start(hosts[at], [process.execPath, ...program], {
       ...secret,
       ...env,
-      ...store,
+      STORE,
     })
     await prints(replica, args ? /"event":"ready"/ : /listening on/)
     return replica

@@ -71,7 +71,13 @@ class StatefulSet {
       host.run('nft', `add chain inet gyre output ${chain}`)
     }
     await this.network.publish('members', this.ips)
-    const env = { CLUSTER_KEY, MEMBER: `pod-${n}`, BIND: `${ip}:7946`, SEEDS: 'members:7946' }
+    const env = {
+      CLUSTER_KEY,
+      STORE: 'memory',
+      MEMBER: `pod-${n}`,
+      BIND: `${ip}:7946`,
+      SEEDS: 'members:7946',
+    }
     const service = this.network.start(host, [process.execPath, join(dir, 'main.js')], env)
     this.pods[n] = { host, service }
     // The cut is timed from the first output, so that a slow start does not use it up.

@@ -30,8 +30,9 @@ function pods(variables, placeOf) {
       'status.podIP': `10.0.0.${node.index + 1}`,
       [ZONE_LABEL]: zone,
     }
-    const env = { CLUSTER_KEY }
+    const env = { CLUSTER_KEY, STORE: 'memory' }
     for (const { name, value, valueFrom } of variables) {
+      if (valueFrom?.secretKeyRef) continue
       env[name] =
         value?.replaceAll(/\$\((\w+)\)/g, (_, other) => env[other]) ??
         fields[valueFrom.fieldRef.fieldPath]

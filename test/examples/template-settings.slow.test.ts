@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { simulate } from 'gyre/sim'
 import t from 'tap'
@@ -76,3 +77,24 @@ for (const [name, template] of Object.entries(TEMPLATES)) {
     }
   })
 }
+
+t.test('the template "entities" needs STORE if it listens beyond loopback', async (t) => {
+  const template = { ...TEMPLATES.entities, env: {} }
+  for (const variables of [
+    { HOST: '0.0.0.0' },
+    { HOST: '::', STORE: '' },
+    { HOST: '127.0.0.1', BIND: '0.0.0.0:7946' },
+    { HOST: 'localhost.example.org' },
+  ]) {
+    const error = await start(template, variables, () => undefined).catch(String)
+    t.match(error, 'STORE or --store is required', JSON.stringify(variables))
+  }
+})
+
+t.test('the image and the manifest of the template "entities" choose no store', async (t) => {
+  t.notMatch(readFileSync('examples/new-service/Dockerfile', 'utf8'), /^ENV .*STORE/m)
+  t.match(
+    readFileSync('examples/new-service/kubernetes.yaml', 'utf8'),
+    /STORE, valueFrom: { secret/,
+  )
+})
