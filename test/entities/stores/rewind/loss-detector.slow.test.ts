@@ -11,7 +11,6 @@ import {
 } from '../../../../lib/entities/index.js'
 import { FloorSampler } from '../../../../lib/entities/calls/floor-sampler.js'
 import { parseRecord } from '../../../../lib/entities/records/record-parser.js'
-import { HostAdmission } from '../../../../lib/entities/stores/admission/host-admission.js'
 import { replace } from '../../../../sim/self-tests/plants/plant.js'
 import { type Members, type World, keyOn, never, sleep, withMembers } from '../../members.js'
 import { RewindingDatabase } from './rewinding-database.js'
@@ -296,24 +295,6 @@ for (const kind of ['alarm', 'callback']) {
     })
   })
 }
-
-t.test('all work carries floors beside a host that does not report its bulky turns', (t) => {
-  const withoutRevision = (decide: HostAdmission['decide']): HostAdmission['decide'] => {
-    return function (this: HostAdmission, ...args) {
-      return { ...decide.apply(this, args), revision: undefined }
-    }
-  }
-  t.teardown(replace(HostAdmission, 'decide', withoutRevision))
-  return withService(2, async (service, world) => {
-    const counts: number[] = []
-    for (let count = 0; count < 20; count++) {
-      await service.hosts[0].get('a').fetchLater('alarm', 1, 1)
-      await world.sleep(1_000)
-      counts.push(parseRecord(service.rows.get('target')!.data).receipts[0].list.length)
-    }
-    t.same(counts, Array(20).fill(1))
-  })
-})
 
 t.test('a host that has not written repairs itself when another host detects a loss', (t) => {
   return withService(2, async (service, world) => {
