@@ -1,7 +1,7 @@
 import type { RingClock } from '../../index.js'
 import { CLOSE_CODE, type Connection, DEFAULT_BUFFERED_BYTES } from './connection.js'
 import { type Message, pageOf, sizeOf } from './message.js'
-import { Queue } from './queue.js'
+import { Queue } from '../../base/queue.js'
 
 /** How long a client may leave a page unread once its entity has closed the socket. */
 const CLOSING_MS = 60_000

@@ -1,5 +1,5 @@
 import { type Message, copyOf, sizeOf } from '../sockets/message.js'
-import { Queue } from '../sockets/queue.js'
+import { Queue } from '../../base/queue.js'
 
 /** A connection sends one page of a replay at a time, so unread pages pile up only across reconnections. */
 const MAX_PAGES = 64
