@@ -25,6 +25,7 @@ t.test('500 keys on five members differ by at most 1.2 times the mean', async (t
       })
       feeds.set(Array.from({ length: 500 }, (_, i) => `feed-${i}`))
     })
+    await world.sleep(1)
     t.ok(Math.max(...running) > 120, `at first ${running}`)
     const count = (of: (status: ClusterRing['status']) => number | undefined): number => {
       return rings.reduce((sum, { status }) => sum + (of(status) ?? 0), 0)

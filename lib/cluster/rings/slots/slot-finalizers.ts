@@ -1,5 +1,5 @@
 import { invariant } from '../../../base/invariant.js'
-import { type RunInContext, type Runtime, captureContext } from '../../../runtime/index.js'
+import { type Pacer, type RunInContext, type Runtime, captureContext } from '../../../runtime/index.js'
 import { badOption } from '../../messages/message.js'
 import { TimedHookRunner } from './timed-hook-runner.js'
 import type { SlotContext, OwnedSlot } from './owned-slot.js'
@@ -35,6 +35,7 @@ interface RegisteredFinalizer {
 /** Runs the finalize hooks once for each slot that this member gives up. */
 export class SlotFinalizers {
   private readonly runtime: Runtime
+  private readonly pacer: Pacer
   private readonly faults: SlotFaultReporter
   /** Called when a hook that had exceeded `drainMs` finishes. */
   private readonly finishedLate: (slot: number) => void
@@ -45,11 +46,13 @@ export class SlotFinalizers {
 
   constructor(
     runtime: Runtime,
+    pacer: Pacer,
     faults: SlotFaultReporter,
     drainMs: number,
     finishedLate: (slot: number) => void,
   ) {
     this.runtime = runtime
+    this.pacer = pacer
     this.faults = faults
     this.finishedLate = finishedLate
     this.drainMs = drainMs
@@ -97,13 +100,26 @@ export class SlotFinalizers {
       'a lost slot to have ended before it is finalized',
     )
     if (!this.hasHooks || this.finalized.has(own)) return false
-    this.finalized.add(own)
+    const isDraining = !own.isGone
     const earlier = Promise.all([this.pending.get(own.slot), workEnded?.()])
-    const succeeded = earlier.then(() => this.callAll(own, why))
+    const succeeded = earlier.then(() => this.callWhenConfirmed(own, why, isDraining))
     this.pending.set(own.slot, succeeded)
     await succeeded
     if (this.pending.get(own.slot) === succeeded) this.pending.delete(own.slot)
     return succeeded
+  }
+
+  /**
+   * After a pause, a hook could not know whether it may save, so it waits until the slot is confirmed
+   * or gone. If a draining slot is gone by then, `OwnedSlots` either finalizes it as lost or regains it.
+   */
+  private callWhenConfirmed(own: OwnedSlot, why: Finalization, isDraining: boolean): Promise<boolean> {
+    const call = (): Promise<boolean> | boolean => {
+      if (this.finalized.has(own) || (isDraining && own.isGone)) return false
+      this.finalized.add(own)
+      return this.callAll(own, why)
+    }
+    return this.pacer.call('normal', call, () => own.isGone || own.mayAct())
   }
 
   private async callAll(own: OwnedSlot, why: Finalization): Promise<boolean> {

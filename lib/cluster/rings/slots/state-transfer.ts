@@ -1,7 +1,7 @@
 import { invariant } from '../../../base/invariant.js'
 import { SlotSet } from '../../../base/slot-set.js'
 import type { Reason } from '../../../rings/ownership/index.js'
-import { type Runtime, waitUntil } from '../../../runtime/index.js'
+import { type Pacer, type Runtime, waitUntil } from '../../../runtime/index.js'
 import { badOption } from '../../messages/message.js'
 import {
   type StateTransferHooks,
@@ -52,6 +52,7 @@ interface Custody {
 
 interface StateTransferDeps {
   readonly runtime: Runtime
+  readonly pacer: Pacer
   readonly faults: SlotFaultReporter
   readonly transferEndpoint: StateTransferEndpoint
   /** Name of the ring. */
@@ -92,10 +93,10 @@ export class StateTransfer {
   private isSilent = false
 
   constructor(deps: StateTransferDeps) {
-    const { runtime, faults, drainMs } = deps
+    const { runtime, pacer, faults, drainMs } = deps
     const { unpacking } = deps.transferEndpoint.receiver
     this.deps = deps
-    this.calls = new StateHookRunner(runtime, faults, unpacking, drainMs)
+    this.calls = new StateHookRunner(runtime, pacer, faults, unpacking, drainMs)
   }
 
   get hasHooks(): boolean {
@@ -337,7 +338,12 @@ export class StateTransfer {
     return sender === undefined ? undefined : receiver.collect(sender, [slot])[0]
   }
 
-  private async pack(own: OwnedSlot, custody: Custody): Promise<void> {
+  /** The slot can be lost while the step waits for the pacer, so the wait precedes all checks. */
+  private pack(own: OwnedSlot, custody: Custody): Promise<void> {
+    return this.deps.pacer.call('urgent', () => this.callRelease(own, custody))
+  }
+
+  private async callRelease(own: OwnedSlot, custody: Custody): Promise<void> {
     const { holder } = custody
     if (holder === undefined || !this.isCurrent(own.slot, custody)) return
     DEV: invariant(

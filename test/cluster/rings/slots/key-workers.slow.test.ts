@@ -25,6 +25,7 @@ t.test('each key has one worker on its owner, and a change affects only its keys
   await withRings(3, {}, async (world, clusters, rings) => {
     const { starts, set, running, acting } = follow(rings)
     set(keysUpTo(100))
+    await world.sleep(1)
     t.same(acting().toSorted(), keysUpTo(100).toSorted())
     set([...keysUpTo(110).slice(5), 'feed-7'])
     await world.sleep(1)
