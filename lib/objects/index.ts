@@ -2,6 +2,7 @@
 import { GyreError } from '../base/error.js'
 import { checkOptionNames, resolveOptions, checkRingArgument } from '../base/option-validation.js'
 import type { ClusterRing } from '../index.js'
+import { LossReporter } from './loss-reporter.js'
 import {
   OBJECT_OPTION_NAMES,
   OBJECT_OPTION_SPECS,
@@ -37,5 +38,6 @@ export function objectsOnRing<T>(
     throw new GyreError('BAD_OPTION', `${name}: expected a function, got ${typeof hook}`)
   }
   const { idleMs, max, timeoutMs } = resolveOptions(OBJECT_OPTION_SPECS, options)
-  return new RingObjects({ ring, open, close, timeoutMs }, idleMs, max)
+  const losses = new LossReporter(ring)
+  return new RingObjects({ ring, open, close, timeoutMs, losses }, idleMs, max)
 }

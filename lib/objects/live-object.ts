@@ -2,12 +2,14 @@ import type { Duplex } from 'node:stream'
 import { GyreError, errorMessage } from '../base/error.js'
 import type { ClusterRing, SlotContext } from '../index.js'
 import { Activation } from '../activation/index.js'
+import type { LossReporter } from './loss-reporter.js'
 import type { CloseReason, ObjectContext, ObjectsOnRingOptions } from './object-options.js'
 
 /** What all objects of one `objectsOnRing` call share. */
 export interface LiveObjectDeps<T> extends Pick<ObjectsOnRingOptions<T>, 'open' | 'close'> {
   readonly ring: ClusterRing
   readonly timeoutMs: number
+  readonly losses: LossReporter
 }
 
 /** Runs the `open` and `close` functions of one object, each at most once and with a time limit. */
@@ -22,6 +24,9 @@ export class LiveObject<T> extends Activation {
   readonly sockets: Set<Duplex> = new Set()
   /** Called when a user of the object has finished. */
   onUnused: (() => void) | undefined
+  /** Called when `open` or `close` exceeds `timeoutMs`. */
+  private onOverdue: (() => void) | undefined
+  private isOverdue = false
   private readonly deps: LiveObjectDeps<T>
   private readonly ending = new AbortController()
   private readonly context: ObjectContext
@@ -81,22 +86,45 @@ export class LiveObject<T> extends Activation {
    * code has finished, however long that takes. Never rejects.
    */
   async close(wanted: CloseReason): Promise<void> {
-    const { close, ring } = this.deps
     const [opened] = await Promise.allSettled([this.opening])
     for (const socket of this.sockets) socket.destroy()
     if (opened.status === 'fulfilled') {
-      if (!this.context.check()) this.lose()
-      const reason = this.context.signal.aborted ? 'lost' : wanted
-      const closing = (async () => close?.(opened.value as T, reason, this.context))().catch(
-        (cause: unknown) => {
-          const message = `${this.subject}: the close function threw: ${errorMessage(cause)}`
-          ring.peers.fault(new GyreError('HANDLER_FAILED', message, { cause }))
-        },
-      )
-      if (!(await this.isInTime(closing))) ring.peers.fault(this.deadline('the close function'))
-      await closing
+      const call = (): Promise<void> => this.callClose(opened.value as T, wanted)
+      const urgency = wanted === 'idle' ? 'normal' : 'urgent'
+      await this.deps.ring.peers.pacer.call(urgency, call, () => this.confirm())
     }
     this.ending.abort('closed')
+  }
+
+  /** Resolves when `closed` has resolved, or when `open` or `close` has exceeded `timeoutMs`. */
+  async waitUnlessOverdue(closed: Promise<void>): Promise<void> {
+    if (this.isOverdue) return
+    await Promise.race([closed, new Promise<void>((resolve) => (this.onOverdue = resolve))])
+  }
+
+  /**
+   * Returns whether it is known if the object may save, which is not the case after a pause or while
+   * a lease has lapsed. `RingObjects` calls `lose` if the slot has had another owner meanwhile.
+   */
+  private confirm(): boolean {
+    if (this.context.signal.aborted || this.own.check()) return true
+    const own = this.deps.ring.peers.latestContext(this.slot)
+    if (own === undefined) this.lose()
+    else this.own = own
+    return own?.check() ?? true
+  }
+
+  private async callClose(value: T, wanted: CloseReason): Promise<void> {
+    const { close, losses, ring } = this.deps
+    const reason = this.context.signal.aborted ? 'lost' : wanted
+    if (close === undefined) return
+    if (reason === 'lost') losses.add(this)
+    const closing = (async () => close(value, reason, this.context))().catch((cause: unknown) => {
+      const message = `${this.subject}: the close function threw: ${errorMessage(cause)}`
+      ring.peers.fault(new GyreError('HANDLER_FAILED', message, { cause }))
+    })
+    if (!(await this.isInTime(closing))) ring.peers.fault(this.deadline('the close function'))
+    await closing
   }
 
   /** Resolves with true if the promise settles within `timeoutMs`, and with false otherwise. */
@@ -122,6 +150,8 @@ export class LiveObject<T> extends Activation {
     const message = `${this.subject}: ${late}; the key is unavailable on this member until it does`
     const error = new GyreError('DEADLINE', message)
     this.ending.abort(error)
+    this.isOverdue = true
+    this.onOverdue?.()
     return error
   }
 }

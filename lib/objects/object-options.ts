@@ -21,7 +21,8 @@ export interface ObjectContext {
  * - `idle`: the object was unused for `idleMs`, or had to make room for another object.
  * - `moved`: its slot is being handed off. The next owner waits for `close`.
  * - `shutdown`: this member is leaving, and no member can take the slot.
- * - `lost`: another object may already exist for the key. Free the resources, but do not save.
+ * - `lost`: another object may already exist for the key. Free the resources, but do not save. The
+ *   cluster emits a `STATE_LOST` fault.
  */
 export type CloseReason = 'idle' | 'moved' | 'shutdown' | 'lost'
 

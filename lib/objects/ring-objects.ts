@@ -10,14 +10,20 @@ import type { CloseReason } from './object-options.js'
 /** The reasons for releasing a slot after which it may be regained without a second owner. */
 const LAPSES: ReadonlySet<unknown> = new Set(['minority', 'stalled'])
 
+/** An object that has left the table, but whose `open` or `close` has not finished. */
+interface Closing<T> {
+  readonly object: LiveObject<T>
+  readonly done: Promise<void>
+}
+
 /** The live objects of the keys that this member owns, as returned by `objectsOnRing`. */
 export class RingObjects<T> {
   private readonly ring: ClusterRing
   private readonly deps: LiveObjectDeps<T>
   private readonly max: number
   private readonly table: ActivationTable<LiveObject<T>>
-  /** The objects that have left the table, but whose `open` or `close` has not finished. */
-  private readonly closing = new Map<string, { object: LiveObject<T>; done: Promise<void> }>()
+  private readonly closing = new Map<string, Closing<T>>()
+  private readonly closingBySlot = new Map<number, Set<Closing<T>>>()
 
   /** @internal Use `objectsOnRing`. */
   constructor(deps: LiveObjectDeps<T>, idleMs: number, max: number) {
@@ -32,10 +38,11 @@ export class RingObjects<T> {
     ring.on('release', ({ slots }) => {
       for (const object of this.inSlots(slots)) this.hold(object)
     })
-    ring.on('acquire', ({ slots, reason }) => this.renewAll(slots, reason === 'kept'))
-    ring.on('invalidate', ({ slots }) => {
-      for (const object of this.inSlots(slots)) if (!object.own.check()) this.abandon(object)
+    ring.on('acquire', ({ slots, reason }) => {
+      if (reason === 'kept') this.renewAll(slots)
+      else this.invalidate(slots)
     })
+    ring.on('invalidate', ({ slots }) => this.invalidate(slots))
   }
 
   /** The number of objects that are open or being opened on this member. */
@@ -147,16 +154,26 @@ export class RingObjects<T> {
   }
 
   /** Resumes the objects of slots that have been regained after a lapse or a cancelled handoff. */
-  private renewAll(slots: readonly number[], keepsObjects: boolean): void {
+  private renewAll(slots: readonly number[]): void {
     for (const slot of slots.filter((one) => this.table.inSlot(one).length > 0)) {
       const resume = (own: SlotContext): void => {
         for (const object of this.table.inSlot(slot)) {
-          if (keepsObjects) object.own = own
-          if (this.renew(object, own) && !own.moving.aborted) this.release(object)
+          object.own = own
+          if (!own.moving.aborted) this.release(object)
         }
       }
       // If the slot has gone again, its objects wait for the next `acquire` event or for `finalize`.
       void Promise.allSettled([this.ring.runSlot(slot, resume)])
+    }
+  }
+
+  /** Prevents the objects from saving that were opened before another member owned these slots. */
+  private invalidate(slots: readonly number[]): void {
+    for (const object of this.inSlots(slots)) if (!object.own.check()) this.abandon(object)
+    for (const slot of slots) {
+      for (const { object } of this.closingBySlot.get(slot) ?? []) {
+        if (!object.own.check()) object.lose()
+      }
     }
   }
 
@@ -187,7 +204,7 @@ export class RingObjects<T> {
 
   /** Removes an object from the table and closes it, after `ready` if that is given. */
   private retire(object: LiveObject<T>, reason: CloseReason, ready?: Promise<unknown>): void {
-    const { key } = object
+    const { key, slot } = object
     if (object.isRetired) return
     object.isRetired = true
     this.table.delete(object)
@@ -199,15 +216,20 @@ export class RingObjects<T> {
       await ready
       await object.close(reason)
       this.closing.delete(key)
+      ofSlot.delete(entry)
+      if (ofSlot.size === 0) this.closingBySlot.delete(slot)
     }
-    this.closing.set(key, { object, done: close() })
+    const entry = { object, done: close() }
+    const ofSlot = this.closingBySlot.get(slot) ?? new Set()
+    this.closing.set(key, entry)
+    this.closingBySlot.set(slot, ofSlot.add(entry))
   }
 
   /** Closes the objects of a slot, and waits for those that were already closing. */
   private async finalize(slot: number, reason: CloseReason): Promise<void> {
     for (const object of this.table.inSlot(slot)) this.retire(object, reason)
     if (this.table.size === 0) this.table.clear()
-    const closing = [...this.closing.values()].filter(({ object }) => object.slot === slot)
-    await Promise.all(closing.map(({ object, done }) => object.isInTime(done)))
+    const closing = [...(this.closingBySlot.get(slot) ?? [])]
+    await Promise.all(closing.map(({ object, done }) => object.waitUnlessOverdue(done)))
   }
 }

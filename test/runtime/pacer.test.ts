@@ -87,7 +87,10 @@ t.test('a call waits until it is ready, and keeps its context and its outcome', 
   loop.pacer.run('normal', () => loop.spend(40))
   const read = (): string => `${storage.getStore()} after ${polls} polls`
   const result = storage.run('caller', () => loop.pacer.call('normal', read, () => ++polls === 3))
-  const failed = t.rejects(loop.pacer.call('normal', () => JSON.parse('{')), SyntaxError)
+  const failed = t.rejects(
+    loop.pacer.call('normal', () => JSON.parse('{')),
+    SyntaxError,
+  )
   await loop.finish()
   t.equal(await result, 'caller after 3 polls')
   await failed

@@ -1,5 +1,10 @@
 import { invariant } from '../../../base/invariant.js'
-import { type Pacer, type RunInContext, type Runtime, captureContext } from '../../../runtime/index.js'
+import {
+  type Pacer,
+  type RunInContext,
+  type Runtime,
+  captureContext,
+} from '../../../runtime/index.js'
 import { badOption } from '../../messages/message.js'
 import { TimedHookRunner } from './timed-hook-runner.js'
 import type { SlotContext, OwnedSlot } from './owned-slot.js'
@@ -113,7 +118,11 @@ export class SlotFinalizers {
    * After a pause, a hook could not know whether it may save, so it waits until the slot is confirmed
    * or gone. If a draining slot is gone by then, `OwnedSlots` either finalizes it as lost or regains it.
    */
-  private callWhenConfirmed(own: OwnedSlot, why: Finalization, isDraining: boolean): Promise<boolean> {
+  private callWhenConfirmed(
+    own: OwnedSlot,
+    why: Finalization,
+    isDraining: boolean,
+  ): Promise<boolean> {
     const call = (): Promise<boolean> | boolean => {
       if (this.finalized.has(own) || (isDraining && own.isGone)) return false
       this.finalized.add(own)
