@@ -6,21 +6,33 @@ import { fileURLToPath } from 'node:url'
 import { bundle, placeIn } from './bundle.js'
 import { DATA_FOLDERS, sources } from './contents.js'
 
-/** The entry point of `npm run sim`, and the modules that its workers import. */
-const SELF_TESTS = ['main.ts', 'register.ts', 'command/command-line.ts'].map(
-  (file) => `sim/self-tests/${file}`,
-)
+/** The entry point of `npm run sim`, and the modules that its workers and the benchmarks import. */
+const SELF_TESTS = [
+  'command/main.ts',
+  'register.ts',
+  'command/command-line.ts',
+  'speed/speed.ts',
+].map((file) => `sim/self-tests/${file}`)
 
 export const CHECKED_BUILD = '.tap/checked'
 
-/** Returns the arguments with which Node.js runs `npm run sim` on a checked build. */
-export const simCommandOf = (folder) => [join(folder, 'dist/sim/self-tests/main.js')]
+/** Returns the arguments with which Node.js runs `npm run sim` on one of these builds. */
+export const simCommandOf = (folder) => [join(folder, 'dist/sim/self-tests/command/main.js')]
 
 /**
  * Resolves with the absolute path of a folder that can be used like a built checkout. The folder must
  * be inside the repository, where it finds the dependencies. A test can plant a fault with `edit`.
  */
-export async function buildChecked(folder = CHECKED_BUILD, edit = (code) => code) {
+export function buildChecked(folder = CHECKED_BUILD, edit = (code) => code) {
+  return buildWithSelfTests(folder, true, edit)
+}
+
+/** Like `buildChecked`, but omits the invariants as the package does, for measurements of speed. */
+export function buildUnchecked() {
+  return buildWithSelfTests('.tap/unchecked', false, (code) => code)
+}
+
+async function buildWithSelfTests(folder, isChecked, edit) {
   function write(path, contents) {
     const file = join(folder, path)
     mkdirSync(dirname(file), { recursive: true })
@@ -28,7 +40,7 @@ export async function buildChecked(folder = CHECKED_BUILD, edit = (code) => code
     writeFileSync(`${file}.${process.pid}`, contents)
     renameSync(`${file}.${process.pid}`, file)
   }
-  const { modules } = await bundle([...sources, ...SELF_TESTS], true)
+  const { modules } = await bundle([...sources, ...SELF_TESTS], isChecked)
   for (const { path, text } of modules) write(path, edit(placeIn(path, text)))
   for (const data of DATA_FOLDERS) {
     for (const name of readdirSync(data))

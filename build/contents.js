@@ -6,10 +6,11 @@ const { exports, bin } = JSON.parse(readFileSync('package.json', 'utf8'))
 export const entries = Object.entries(exports).flatMap(([subpath, entry]) => {
   return entry.default === undefined ? [] : [[subpath, entry.default]]
 })
-/** The sources of the entry points, of the `gyre` command and of the simulator's worker threads. */
+/** The sources of the entry points, of the `gyre` command, and of the simulator's command and worker threads. */
 export const sources = [
   ...entries.map(([, path]) => path),
   bin.gyre,
+  'dist/sim/command/command.js',
   'dist/sim/command/wall-worker.js',
   'dist/sim/runs/reload-hooks.js',
   'dist/sim/runs/sweep-worker.js',

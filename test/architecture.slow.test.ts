@@ -146,25 +146,33 @@ t.test('only extensions import lib/internal.ts, and no entry point exports from 
   t.same(offenders, [])
 })
 
-t.test('a layer is imported from outside its folder only through its index.ts', async (t) => {
-  const offenders = findImports(({ file, target }) => {
-    if (!isSource(target)) return false
-    const layer = layerOf(target)
-    if (!layer.indexOnly || layer === layerOf(file)) return false
-    if (target in TESTING_ENTRY_POINTS) return !isInside(file, TESTING_ENTRY_POINTS[target])
-    return !isInside(file, layer.path) && target !== `${layer.path}/index.ts`
-  })
-  t.same(offenders, [])
-})
+const interfacesOf = (path: string): string[] => [`${path}/index.ts`, `${path}/internal.ts`]
 
-t.test("no file in a layer's folder imports the index.ts of that layer", async (t) => {
-  const offenders = findImports(({ file, target }) => {
-    if (!isSource(target)) return false
-    const { path, indexOnly } = layerOf(target)
-    return indexOnly === true && isInside(file, path) && target === `${path}/index.ts`
-  })
-  t.same(offenders, [])
-})
+t.test(
+  'a layer is imported from outside its folder only through its index.ts or internal.ts',
+  async (t) => {
+    const offenders = findImports(({ file, target }) => {
+      if (!isSource(target)) return false
+      const layer = layerOf(target)
+      if (!layer.indexOnly || layer === layerOf(file)) return false
+      if (target in TESTING_ENTRY_POINTS) return !isInside(file, TESTING_ENTRY_POINTS[target])
+      return !isInside(file, layer.path) && !interfacesOf(layer.path).includes(target)
+    })
+    t.same(offenders, [])
+  },
+)
+
+t.test(
+  "no file in a layer's folder imports the index.ts or internal.ts of that layer",
+  async (t) => {
+    const offenders = findImports(({ file, target }) => {
+      if (!isSource(target)) return false
+      const { path, indexOnly } = layerOf(target)
+      return indexOnly === true && isInside(file, path) && interfacesOf(path).includes(target)
+    })
+    t.same(offenders, [])
+  },
+)
 
 t.test('within a layer, a folder imports only the folders that are listed before it', async (t) => {
   const offenders = Object.entries(FOLDER_ORDER).flatMap(([root, order]) => {
@@ -245,6 +253,7 @@ t.test('every source file is imported by a test, directly or indirectly', async 
     'lib/membership/heartbeat/thread.ts',
     'sim/command/wall-worker.ts',
     'sim/runs/sweep-worker.ts',
+    'sim/self-tests/command/main.ts',
   ]
   const reached = new Set(tests)
   for (const file of reached) for (const target of importsOf(file)) reached.add(target)

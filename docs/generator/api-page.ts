@@ -90,11 +90,17 @@ function overview(sections: readonly ApiSection[]): string {
   return table(['Section', 'Names that most users need'], rows)
 }
 
+/** Omits the types that an entry point such as `gyre/transport` shares with `gyre`. */
+function ownExportsOf(entryPoint: string): ApiItem[] {
+  const shared = entryPoint === 'gyre' ? [] : exportsOf('gyre')
+  return exportsOf(entryPoint).filter(
+    (item) => !shared.some(({ symbol }) => symbol === item.symbol),
+  )
+}
+
 export function adapterApiPage(): string {
   const sections = [...ENTRY_POINTS.keys()].flatMap((entryPoint) => {
-    // The low-level entry points repeat names that `gyre` exports too.
-    const isLowLevel = ['gyre/transport', 'gyre/sim'].includes(entryPoint)
-    const items = isLowLevel ? [] : exportsOf(entryPoint).filter(isForAdapters)
+    const items = entryPoint === 'gyre/sim' ? [] : ownExportsOf(entryPoint).filter(isForAdapters)
     if (items.length === 0) return []
     return blocks(`## Names from ${code(entryPoint)}`, ...items.map((item) => formatExport(item)))
   })
@@ -113,8 +119,7 @@ export function apiPage(): string {
     `This page lists the functions, classes, events and types for applications. Import them from \`gyre\` unless a section names another
 entry point. Option types such as \`ClusterOptions\` are described in [Configuration](configuration.md), and the codes
 after "Errors:" are described in [Errors](errors.md). Your editor also shows an example for each main method.`,
-    `For \`gyre/sim\`, see the [Simulator API](simulator-api.md). The low-level entry point
-\`gyre/transport\` is for advanced use, and is documented in its type declarations.`,
+    `For \`gyre/sim\`, see the [Simulator API](simulator-api.md).`,
     `Most applications start with \`joinCluster\` and either \`entities\` or \`cluster.ring\`, and need only some of the names in
 this table. The other names on this page are marked "For advanced use", and are equally stable. The names for
 adapters, custom stores and transports are in the [API for adapter authors](adapter-api.md).`,

@@ -34,7 +34,7 @@ export const ADVANCED_NAMES: readonly string[] = words(`
   objectGuard tokenKeyOf Evaluate ObjectGuard QueryWithin
   postgresLeases PostgresLeases Query redisLeases
   openSwarm HyperswarmAdapter
-  diff hashKey keyOfHash ringOptions Assignment PLACEMENT_ROWS Ranking Ring
+  diff hashKey keyOfHash Assignment Ranking Ring
   Agreement Answer ClusterMetrics ClusterStats ClusterStatus ClusterView
   Confidence Conflict Endpoint Explanation HistogramView Invalidation LogFields LogLevel MemberStatus
   MessageKind Move NetworkAllowlist NetworkFault NoteName OwnersOnly OwnTraitsChange Phase
@@ -54,4 +54,5 @@ export const ADAPTER_NAMES: readonly string[] = words(`
   FAMILIES Family Sample TracedCall Tracing PacketListener SeenPacket
   entityStoreTests EntityRow EntityStore EntityStoreContext EntityStoreTest EntityTable KeyPage KeyPageRequest
   LeaseGrant LeaseRequest LeaseStore Discovery Found Receiver Stream Transport TransportFailures
+  bindUdp frame FrameReader ReceiveQueue noFailures StreamRefused StreamUnanswered
 `)

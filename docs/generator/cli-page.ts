@@ -1,7 +1,7 @@
 import { ADMIN_COMMANDS } from '../../lib/cli/admin/admin-commands.js'
 import { run } from '../../lib/cli/dispatch.js'
 import type { Terminal } from '../../lib/terminal/index.js'
-import { simCommand } from '../../sim/index.js'
+import { simCommand } from '../../sim/command/command.js'
 import { blocks, code, codeList, sentence } from './markdown.js'
 
 /** Returns the output of `gyre help`, or of `gyre help COMMAND` if a command is given. */

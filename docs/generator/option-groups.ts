@@ -8,7 +8,7 @@ import { ROUTE_OPTION_SPECS } from '../../lib/cluster/rings/routing/local-route-
 import { EXPERIMENTS } from '../../lib/membership/core/options/experiment-options.js'
 import { OPERATION, type OptionRow } from '../../lib/membership/core/options/protocol-options.js'
 import { ORDERED_SENDER_ROWS } from '../../lib/cluster/messages/ordered-queue.js'
-import { PLACEMENT_ROWS } from '../../lib/rings/placement/index.js'
+import { PLACEMENT_ROWS } from '../../lib/rings/placement/internal.js'
 import { type ApiItem, declaringTypeOf, exportNamed, membersOf } from './public-api.js'
 
 /** The allowed values and the default of an option, as the validation code defines them. */

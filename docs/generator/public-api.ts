@@ -52,7 +52,7 @@ function statementOf(declaration: TypeScript.Declaration): TypeScript.Node {
   return isPartOfList ? declaration.parent.parent : declaration
 }
 
-export function isInternal({ declarations = [] }: TypeScript.Symbol): boolean {
+function isInternal({ declarations = [] }: TypeScript.Symbol): boolean {
   return declarations.some((one) => 'internal' in docCommentOf(statementOf(one)).tags)
 }
 
@@ -76,7 +76,6 @@ export function exportsOf(entryPoint: string): ApiItem[] {
   ) as TypeScript.SourceFile
   return checker
     .getExportsOfModule(checker.getSymbolAtLocation(file) as TypeScript.Symbol)
-    .filter((symbol) => !isInternal(symbol))
     .map(exportedItem)
     .toSorted((a, b) => a.name.localeCompare(b.name, 'en'))
 }

@@ -74,7 +74,7 @@ export const COMMANDS: Commands = {
     return withHelp(DEMO_HELP, demo)(args, terminal)
   },
   sim: async (args, terminal) => {
-    const { simCommand } = await import('gyre/sim')
+    const { simCommand } = await import('../../sim/command/command.js')
     return simCommand(args, terminal)
   },
   keygen: withHelp(KEYGEN_HELP, keygen),

@@ -69,15 +69,3 @@ export {
   type TestEntityOptions,
 } from './unit-tests/test-entity.js'
 export type { TestSocket } from './unit-tests/test-socket.js'
-// The simulator passes the stray errors of its processes to this function.
-/** @internal */
-export { containStrayError } from './turns/stray-errors.js'
-// The simulator runs the events of its sockets as turns.
-/** @internal */
-export { SocketTurns } from './sockets/socket-turns.js'
-// The `gyre` command works on many tasks through an admin server.
-/** @internal */
-export { type TaskEndpoint, changeTasks, listTasks } from './operations/task-selection.js'
-// The `gyre` command validates the records that it imports.
-/** @internal */
-export { normalizeRecord } from './records/record-normalizer.js'

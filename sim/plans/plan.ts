@@ -55,7 +55,7 @@ export type NetworkFault =
 /** The kinds of faults that affect the application code in `simulate()`. */
 export type ProgramFault = 'misbehave' | 'weight' | 'deploy' | 'late' | 'unanswered' | 'fragment'
 
-/** All kinds of faults. `FAULTS` describes each kind and its arguments. */
+/** All kinds of faults. docs/reference/simulator-faults.md describes each kind and its arguments. */
 export type FaultKind = ProcessFault | NetworkFault | ProgramFault
 
 /**
@@ -190,7 +190,7 @@ export interface Plan {
    */
   readonly settleMs: number
   readonly faults: readonly Fault[]
-  /** The names of the `SITUATIONS` that must occur in at least one run of a sweep. */
+  /** The names of the situations that must occur in at least one run of a sweep. */
   readonly sometimes: readonly string[]
   /** The zone, host, roles and weight of each node, by index. By default, nodes have no traits. */
   readonly members?: readonly NodeTraits[] | undefined
@@ -209,7 +209,7 @@ export interface Plan {
   /** The path of a user's simulation module to run with the settings in this plan. */
   readonly module?: string | undefined
   /**
-   * The name of a bug to inject (see `PLANTS`). Injected bugs are used to test the checks
+   * @internal The name of a bug from the catalogue to inject. Injected bugs are used to test the checks
    * themselves.
    */
   readonly plant?: string | undefined

@@ -20,7 +20,7 @@ export interface Outcome {
   readonly seed: number
   readonly verdict: Verdict
   readonly violations: readonly Violation[]
-  /** The names of the `SITUATIONS` that occurred during the run. */
+  /** The names of the situations that occurred during the run. */
   readonly met: readonly string[]
   /** A hash of the complete trace. Identical runs have the same hash. */
   readonly hash: string
@@ -39,7 +39,7 @@ export interface Outcome {
   readonly figures: Readonly<Record<string, number>>
   /** The upper limits that the scenario sets on the metrics, keyed by metric name. */
   readonly expect: Readonly<Record<string, number>>
-  /** The detailed measurements and time series, which reports use. */
+  /** @internal The detailed measurements and time series, which reports use. */
   readonly measures: RunMeasurements
   /** @internal The faults that the code of a simulation has injected in addition to its plan. */
   readonly injected?: readonly InjectedFault[]

@@ -34,12 +34,15 @@ import { whyNotConverged } from '../checks/rings/ring-convergence.js'
 
 /** Options for `run`. */
 export interface RunOptions {
-  /** Creates additional observers for the run's simulated world. */
+  /** @internal Creates additional observers for the run's simulated world. */
   readonly observers?: (world: MeasuredWorld) => readonly Observer[]
   /** @internal Whether to record who owns the slots over time, for the report. */
   readonly recordsRings?: boolean
+  /** @internal */
   readonly scheduler?: WorldOptions['scheduler']
+  /** @internal */
   readonly layout?: WorldOptions['layout']
+  /** @internal */
   readonly idOf?: WorldOptions['idOf']
   /**
    * Upper limits on the metrics, keyed by name. A metric that exceeds its limit, or that the run
@@ -84,7 +87,7 @@ function hasOnlyPlannedChanges({ faults, start, network }: Plan): boolean {
  * and seed always produce the same outcome.
  *
  * @example
- * const { verdict, figures } = run({ ...EMPTY_PLAN, nodes: 5 }, 1)
+ * const { verdict, figures } = run(planOf(scenario({ name: 'calm', nodes: 5 }).build(), 1), 1)
  */
 export function run(plan: Plan, seed: number, options: RunOptions = {}): Outcome {
   for (const fault of plan.faults) checkEngineFault(fault)

@@ -3,6 +3,8 @@
 import { createHash } from 'node:crypto'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { SimError } from '../plans/sim-error.js'
+import { catalogue } from './catalogue.js'
+import { decodeToken } from './token.js'
 
 /** cmd.exe accepts the shortest commands, of 8,191 characters including paths and flags. */
 const MAX_ARGUMENT_LENGTH = 7_500
@@ -12,11 +14,25 @@ function fileNameOf(token: string): string {
   return `gyre-replay-${createHash('sha256').update(token).digest('hex').slice(0, 12)}.txt`
 }
 
+function needsSelfTests(token: string): boolean {
+  try {
+    const { plant, module = '' } = decodeToken(token).plan
+    return plant !== undefined || catalogue.simulations.has(module)
+  } catch {
+    // A merged result can contain the tokens of another version.
+    return false
+  }
+}
+
+function replayCommandOf(token: string): string {
+  return needsSelfTests(token) ? 'npm run sim -- replay' : 'gyre sim replay'
+}
+
 /** Returns the command that replays a token, for a report that may be read on another machine. */
 export function replayInstructions(token: string): string {
-  if (token.length <= MAX_ARGUMENT_LENGTH) return `gyre sim replay ${token}`
+  if (token.length <= MAX_ARGUMENT_LENGTH) return `${replayCommandOf(token)} ${token}`
   const file = fileNameOf(token)
-  return `gyre sim replay ${file}\nFirst save the following replay token as ${file}:\n${token}`
+  return `${replayCommandOf(token)} ${file}\nFirst save the following replay token as ${file}:\n${token}`
 }
 
 /** Returns the command that replays a token, and saves a long token in the working directory. */
@@ -25,7 +41,7 @@ export function prepareReplay(token: string): string {
   const file = fileNameOf(token)
   try {
     writeFileSync(file, `${token}\n`)
-    return `gyre sim replay ${file}`
+    return `${replayCommandOf(token)} ${file}`
   } catch {
     // A read-only directory must not hide the failure that is being reported.
     return replayInstructions(token)

@@ -60,7 +60,7 @@ export interface ScenarioOptions {
    * 1_000 } }`.
    */
   readonly budget?: Budget
-  /** The names of the `SITUATIONS` that must occur in at least one run of a sweep. */
+  /** The names of the situations that must occur in at least one run of a sweep. */
   readonly sometimes?: readonly string[]
 }
 

@@ -1,6 +1,7 @@
 import { parseEndpoint } from '../../lib/base/endpoint.js'
 import { type Member, newKey } from '../../lib/index.js'
-import { bindUdp, CheckedTransport } from '../../lib/network/transport/index.js'
+import { bindUdp } from '../../lib/network/transport/index.js'
+import { CheckedTransport } from '../../lib/network/transport/internal.js'
 import { decodeStream, encodeStream } from '../../lib/wire/stream-codec.js'
 import { until } from '../support/until.js'
 import { once } from 'node:events'

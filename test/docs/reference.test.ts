@@ -44,12 +44,9 @@ function differences(inCode: readonly string[], inPage: readonly string[]): stri
 /** Matches the bold name at the start of a list entry. */
 const ENTRY = /^- \*\*`([\w-]+)`\*\*/gm
 
-/**
- * The exports that the API reference page must list. Three entry points are excluded, because they
- * are documented on other pages.
- */
+/** The exports of the library. The simulator has a page of its own. */
 const DOCUMENTED_EXPORTS = [...ENTRY_POINTS.keys()]
-  .filter((name) => !['gyre/transport', 'gyre/sim'].includes(name))
+  .filter((name) => name !== 'gyre/sim')
   .flatMap(exportsOf)
 
 const OPTIONS = OPTION_GROUPS.flatMap(({ title, options, specs }) => {
@@ -92,6 +89,13 @@ t.test(
     )
   },
 )
+
+t.test('every export of gyre/sim is on the simulator API page', async (t) => {
+  const exported = exportsOf('gyre/sim').map(({ name }) => name)
+  // The configuration page lists these options.
+  const documented = [...findAll(page('simulator-api'), /^### (\w+)$/gm), 'SimulateOptions']
+  t.same(differences(exported, documented), [])
+})
 
 t.test('every name on the API pages is classified by its audience', async (t) => {
   const names = findAll(page('api'), /^### (\w+)$/gm)

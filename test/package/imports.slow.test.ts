@@ -1,9 +1,11 @@
 import { execFileSync, spawnSync } from 'node:child_process'
-import { readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { resolve } from 'node:path'
 import { buildSync } from 'esbuild'
 import t from 'tap'
+import { EMPTY_PLAN } from '../../sim/plans/plan.js'
+import { encodeToken } from '../../sim/runs/token.js'
 import { entryOf } from '../sim/exec/programs.js'
 
 const require = createRequire(import.meta.url)
@@ -98,6 +100,36 @@ t.test('neither a run nor a sweep loads the global pool of undici', async (t) =>
     )
     t.equal(status, 0, args[0], { stdout })
   }
+})
+
+t.test("the package contains none of gyre's own simulations, bugs or experiments", async (t) => {
+  const maps = (readdirSync('dist', { recursive: true }) as string[]).filter((file) =>
+    file.endsWith('.map'),
+  )
+  const sources: string[] = maps.flatMap(
+    (file) => JSON.parse(readFileSync(`dist/${file}`, 'utf8')).sources,
+  )
+  t.ok(sources.some((file) => file.endsWith('sim/scenarios/shipped.ts')))
+  t.same(
+    sources.filter((file) => /self-tests\/|\/testing\.ts$/.test(file)),
+    [],
+  )
+})
+
+t.test('the package explains why it cannot replay a run with an injected bug', async (t) => {
+  const token = encodeToken({
+    plan: { ...EMPTY_PLAN, plant: 'no-refute' },
+    seed: 1,
+    check: 'S5',
+    hash: '',
+    expect: {},
+  })
+  const replayed = spawnSync(
+    process.execPath,
+    ['dist/lib/cli/main.js', 'sim', 'replay', token],
+    options,
+  )
+  t.match(replayed, { status: 64, stderr: /"no-refute".*use 'npm run sim' in a clone/ })
 })
 
 t.test('the build renames no exported class', async (t) => {

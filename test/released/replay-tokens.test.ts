@@ -13,9 +13,6 @@ import { built, PREVIOUS_RELEASE } from './releases.js'
 
 const SEEDS = isFullSize ? 12 : 1
 const PROJECT = {
-  'commands.mjs': `import { simCommand } from 'gyre/sim'
-    const terminal = { out: console.log, err: console.error, columns: 0 }
-    for (const command of process.argv.slice(2)) await simCommand([...command.split(' '), '--json'], terminal)`,
   'service.cjs': `require('gyre').joinCluster().then((cluster) => {
       const ring = cluster.ring('users', { slots: 8 })
       require('node:http').createServer(async (request, response) => {
@@ -48,16 +45,24 @@ async function resultsOf(t, build, commands) {
   const cwd = dirname(entryOf(t, PROJECT))
   mkdirSync(join(cwd, 'node_modules'))
   symlinkSync(build, join(cwd, 'node_modules/gyre'), 'junction')
-  const args = ['--liftoff-only', 'commands.mjs', ...commands]
-  const { stdout, stderr } = await promisify(execFile)(process.execPath, args, { cwd })
-  t.equal(stderr, '')
-  return stdout
-    .trim()
-    .split('\n')
-    .map((line) => {
-      const { token, hash, violations } = JSON.parse(line)
-      return { token, hash, responses: violations[0].what }
-    })
+  const results = []
+  for (const command of commands) {
+    const args = [
+      '--liftoff-only',
+      join(build, 'dist/lib/cli/main.js'),
+      'sim',
+      ...command.split(' '),
+      '--json',
+    ]
+    // Every run of this simulation fails.
+    const { stdout, stderr } = await promisify(execFile)(process.execPath, args, { cwd }).catch(
+      (error) => error,
+    )
+    t.equal(stderr, '')
+    const { token, hash, violations } = JSON.parse(stdout)
+    results.push({ token, hash, responses: violations[0].what })
+  }
+  return results
 }
 
 t.test(

@@ -1,4 +1,4 @@
-// Runs every scenario and experiment of `gyre sim list` with its defaults, and fails if any of them
+// Runs every scenario and experiment of `npm run sim` with its defaults, and fails if any of them
 // fails. Names on the command line restrict the run to those scenarios and experiments.
 //
 //     npm run test:soak -- built-ins -- [NAME...]

@@ -1,6 +1,14 @@
 import type { Terminal } from '../../lib/terminal/index.js'
 import { selfTestCommand } from '../../sim/self-tests/command/command-line.js'
 
+/** Runs `gyre sim` from the built package, whose threads start much faster than those of the source. */
+export const builtCommand: typeof selfTestCommand = async (args, terminal) => {
+  const { simCommand } = await import(
+    new URL('../../dist/sim/command/command.js', import.meta.url).href
+  )
+  return simCommand(args, terminal)
+}
+
 export interface Called {
   readonly code: number
   readonly out: string[]

@@ -52,8 +52,8 @@ async function serve(folder) {
 }
 
 async function compare(given = '-', ...names) {
-  const { readScenario, shippedScenarios } = await import('gyre/sim')
-  const unknown = names.find((name) => !shippedScenarios().some((one) => one.name === name))
+  const { readScenario } = await import('gyre/sim')
+  const unknown = names.find((name) => !readdirSync(FILES).includes(`${name}.yaml`))
   if (unknown !== undefined) throw new Error(`found no scenario "${unknown}"`)
   const folders = [await buildChecked(), given === '-' ? baselineFolder() : given]
   const workers = folders.map(

@@ -14,7 +14,7 @@ import {
   ResponseRelay,
   writeResponseHead,
   writeResponseChunk,
-} from '../http/index.js'
+} from '../http/internal.js'
 
 /** Connect timeout. It is also the timeout for slot hooks while the service is unhealthy. */
 const CONNECT_MS = 1_000

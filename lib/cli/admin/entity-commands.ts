@@ -2,13 +2,13 @@ import { countOf } from '../../base/count-of.js'
 import { GyreError } from '../../base/error.js'
 import { printable, shellQuote } from '../../base/printable.js'
 import { type BackupEndpoint, exportToFile, importFromFiles } from '../../entities/backups/index.js'
-import {
-  type EntityDetails,
-  type EntityRepair,
-  type EntityRepairResult,
-  type KeyPage,
-  normalizeRecord,
+import type {
+  EntityDetails,
+  EntityRepair,
+  EntityRepairResult,
+  KeyPage,
 } from '../../entities/index.js'
+import { normalizeRecord } from '../../entities/internal.js'
 import type { Terminal } from '../../terminal/index.js'
 import { type AdminClient, CONNECTION_HELP } from './admin-client.js'
 import { type SlowKeys, type TypeFigures, statsLines, statsOf } from './entity-stats.js'

@@ -1,15 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { countOf } from '../../base/count-of.js'
 import { printable } from '../../base/printable.js'
-import {
-  type ListedTask,
-  type TaskChangeOptions,
-  type TaskChangeResult,
-  type TaskEndpoint,
-  type TaskListOptions,
-  changeTasks,
-  listTasks,
+import type {
+  ListedTask,
+  TaskChangeOptions,
+  TaskChangeResult,
+  TaskListOptions,
 } from '../../entities/index.js'
+import { type TaskEndpoint, changeTasks, listTasks } from '../../entities/internal.js'
 import { formatDuration } from '../../terminal/index.js'
 import type { AdminClient } from './admin-client.js'
 import { entityName } from './entity-view.js'

@@ -17,12 +17,8 @@ import {
   parseKey,
   readRefusal,
 } from '../../network/encryption/index.js'
-import {
-  CheckedTransport,
-  type Stream,
-  type Transport,
-  bindUdp,
-} from '../../network/transport/index.js'
+import { type Stream, type Transport, bindUdp } from '../../network/transport/index.js'
+import { CheckedTransport } from '../../network/transport/internal.js'
 import { systemRuntime } from '../../runtime/index.js'
 import { decodeStream, encodeStream } from '../../wire/index.js'
 import { open } from '../driver/tcp-exchange-runner.js'

@@ -1,5 +1,6 @@
 import type { Endpoint } from '../../base/endpoint.js'
-import { type Sockets, type Transport, bindUdp, openServer } from '../../network/transport/index.js'
+import type { Transport } from '../../network/transport/index.js'
+import { type Sockets, bindSockets, openServer } from '../../network/transport/internal.js'
 import type { MemberIdentity, BlockedStage } from './thread-messages.js'
 import { ThreadedUdpSocket } from './threaded-udp-socket.js'
 
@@ -21,7 +22,7 @@ export class HeartbeatThread {
 
   /** Binds a transport like `bindUdp`, but with the UDP socket in the heartbeat thread. */
   bind(endpoint: Endpoint): Promise<Transport> {
-    return bindUdp(endpoint, (ip, port) => this.open(ip, port))
+    return bindSockets(endpoint, (ip, port) => this.open(ip, port))
   }
 
   /** Gives the thread the member's id and keys, which it needs in order to respond to pings. */

@@ -14,7 +14,7 @@ import {
   MixedModeDatagramCipher,
   type CipherRuntime,
 } from '../../network/encryption/index.js'
-import { withChecksum, withoutChecksum } from '../../network/transport/index.js'
+import { withChecksum, withoutChecksum } from '../../network/transport/internal.js'
 import { decodeBlockMessage, encodeBlockMessage } from './block-query.js'
 import type { MemberIdentity } from './thread-messages.js'
 

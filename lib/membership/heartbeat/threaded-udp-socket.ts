@@ -3,7 +3,7 @@ import { EventEmitter, once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Worker } from 'node:worker_threads'
 import { GyreError, errorMessage } from '../../base/error.js'
-import type { DatagramSocket } from '../../network/transport/index.js'
+import type { DatagramSocket } from '../../network/transport/internal.js'
 import type {
   ThreadDatagram,
   ThreadCommand,

@@ -1,5 +1,5 @@
 import { invariant } from '../../base/invariant.js'
-import { joinMessages, splitMessages } from '../transport/index.js'
+import { joinMessages, splitMessages } from '../transport/internal.js'
 import { TAG_BYTES, decrypt, deriveKey, encrypt, nonceOf } from './aes-gcm.js'
 import type { Key, Keyring } from './keyring.js'
 

@@ -1,5 +1,5 @@
 import type { Keyring } from './keyring.js'
-import { withChecksum, withoutChecksum } from '../transport/index.js'
+import { withChecksum, withoutChecksum } from '../transport/internal.js'
 import { type DecryptResult, type CipherRuntime, DatagramCipher } from './datagram-cipher.js'
 
 /**

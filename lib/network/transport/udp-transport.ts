@@ -108,9 +108,14 @@ export interface Sockets {
  * UDP.
  * @throws GyreError `BIND_FAILED`
  */
-export async function bindUdp(
+export function bindUdp(bind: Endpoint): Promise<Transport> {
+  return bindSockets(bind, openSockets)
+}
+
+/** Like `bindUdp`, but obtains the sockets from `open`. */
+export async function bindSockets(
   bind: Endpoint,
-  open: typeof openSockets = openSockets,
+  open: typeof openSockets,
   tries: number = PORT_ATTEMPTS,
 ): Promise<Transport> {
   const { ip, port } = splitEndpoint(bind)
@@ -121,7 +126,7 @@ export async function bindUdp(
     if (error instanceof GyreError) throw error
     const { code } = error as NodeJS.ErrnoException
     const isTaken = code === 'EADDRINUSE' || code === 'EACCES'
-    if (port === 0 && isTaken && tries > 1) return bindUdp(bind, open, tries - 1)
+    if (port === 0 && isTaken && tries > 1) return bindSockets(bind, open, tries - 1)
     const description = `cannot bind ${bind}: ${explain(code, process.platform)}`
     throw new GyreError('BIND_FAILED', description, { cause: error })
   }

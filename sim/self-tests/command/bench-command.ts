@@ -63,7 +63,7 @@ export function benchExitCode(ok: boolean): number {
 }
 
 function measureInChildProcess({ name }: Workload): Speed {
-  const main = fileURLToPath(new URL('../main.js', import.meta.url))
+  const main = fileURLToPath(new URL('./main.js', import.meta.url))
   const args = [...process.execArgv, main, 'bench', '--only', name, '--json']
   // Ignore the exit code, because the child process prints its results even if a workload fails to
   // meet a limit.

@@ -1,4 +1,5 @@
-import { type Entities, SocketTurns, entities } from '../../../lib/entities/index.js'
+import { type Entities, entities } from '../../../lib/entities/index.js'
+import { SocketTurns } from '../../../lib/entities/internal.js'
 import { forbid } from '../../histories/forbid.js'
 import { sharedDatabaseOf } from '../../simulate/world/shared-database.js'
 import type { SimulatedNode } from '../../simulate/world/simulated-node.js'

@@ -1,5 +1,5 @@
 import { AsyncResource } from 'node:async_hooks'
-import { containStrayError } from '../../../lib/entities/index.js'
+import { containStrayError } from '../../../lib/entities/internal.js'
 import { currentContext } from './process-context.js'
 
 // All simulated processes share one real process, whose error listeners belong to the test runner.

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { GyreError } from '../../../lib/base/error.js'
 import { exportToFile, importFromFiles } from '../../../lib/entities/backups/index.js'
-import { normalizeRecord } from '../../../lib/entities/index.js'
+import { normalizeRecord } from '../../../lib/entities/internal.js'
 
 // Tests the files of exports and imports against an endpoint that is a plain object.
 

@@ -2,7 +2,8 @@ import t from 'tap'
 import { backupServiceOf } from '../../../lib/entities/backups/index.js'
 import { PageImport, exportWithPages } from '../../../lib/entities/backups/page-transfer.js'
 import { withLargeRecords } from '../../../lib/entities/backups/part-transfer.js'
-import { Entity, EntityLog, EntityTask, normalizeRecord } from '../../../lib/entities/index.js'
+import { Entity, EntityLog, EntityTask } from '../../../lib/entities/index.js'
+import { normalizeRecord } from '../../../lib/entities/internal.js'
 import { keyOn, never, sleep, withMembers } from '../members.js'
 
 /** Each quote takes eight bytes in a backup. */

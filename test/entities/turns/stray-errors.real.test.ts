@@ -1,6 +1,7 @@
 import { inspect } from 'node:util'
 import t from 'tap'
-import { Entity, containStrayError, entities } from '../../../lib/entities/index.js'
+import { Entity, entities } from '../../../lib/entities/index.js'
+import { containStrayError } from '../../../lib/entities/internal.js'
 import { joinCluster } from '../../../lib/index.js'
 
 // These tests emit the events of the process themselves, because a real stray error would reach tap.

@@ -1,6 +1,7 @@
 import { AsyncResource } from 'node:async_hooks'
 import t from 'tap'
-import { Entity, containStrayError, outsideTurn } from '../../../lib/entities/index.js'
+import { Entity, outsideTurn } from '../../../lib/entities/index.js'
+import { containStrayError } from '../../../lib/entities/internal.js'
 import { errorOf, sleep, withMembers } from '../members.js'
 
 let script: (self: any, ...args: any[]) => unknown

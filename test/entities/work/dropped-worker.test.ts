@@ -1,7 +1,8 @@
 import t from 'tap'
 import { entityLines } from '../../../lib/cli/admin/entity-view.js'
 import { backupServiceOf } from '../../../lib/entities/backups/index.js'
-import { Entity, type RegisteredEntities, normalizeRecord } from '../../../lib/entities/index.js'
+import { Entity, type RegisteredEntities } from '../../../lib/entities/index.js'
+import { normalizeRecord } from '../../../lib/entities/internal.js'
 import { type Members, keyOn, sleep, withMembers } from '../members.js'
 
 const WEEK_MS = 7 * 86_400_000

@@ -1,5 +1,6 @@
 import t from 'tap'
-import { Entity, EntityTask, containStrayError } from '../../../lib/entities/index.js'
+import { Entity, EntityTask } from '../../../lib/entities/index.js'
+import { containStrayError } from '../../../lib/entities/internal.js'
 import { never, withMembers } from '../members.js'
 
 /** Raises a rejection that a listener of the application receives. */

@@ -27,7 +27,7 @@ import { StallUpdateSelector } from '../../../lib/membership/heartbeat/stall-upd
 import { MainThreadWatchdog } from '../../../lib/membership/heartbeat/main-thread-watchdog.js'
 import { parseKey, Keyring, newKey } from '../../../lib/network/encryption/index.js'
 import { DatagramCipher } from '../../../lib/network/encryption/datagram-cipher.js'
-import { withChecksum, withoutChecksum } from '../../../lib/network/transport/index.js'
+import { withChecksum, withoutChecksum } from '../../../lib/network/transport/internal.js'
 import { Rig } from '../core/rig.js'
 
 // Unit tests for the components of the heartbeat thread. The file with the suffix ".real" runs the real thread.

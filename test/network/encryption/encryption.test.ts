@@ -19,7 +19,8 @@ import {
   EncryptedStream,
   type EncryptedStreamDeps,
 } from '../../../lib/network/encryption/encrypted-stream.js'
-import { type Stream, withChecksum, withoutChecksum } from '../../../lib/network/transport/index.js'
+import type { Stream } from '../../../lib/network/transport/index.js'
+import { withChecksum, withoutChecksum } from '../../../lib/network/transport/internal.js'
 import { fc } from '../../support/fast-check.js'
 
 const [one, two] = [parseKey(newKey()), parseKey(newKey())]

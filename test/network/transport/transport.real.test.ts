@@ -3,6 +3,7 @@ import { createSocket, type Socket as DgramSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { bindSockets } from '../../../lib/network/transport/internal.js'
 import t, { type Test } from 'tap'
 import {
   endpointOf,
@@ -281,25 +282,27 @@ t.test('an ephemeral port that is free only for TCP is replaced by another port'
     calls++
     return Promise.reject(Object.assign(new Error('taken'), { code: 'EADDRINUSE' }))
   }
-  await t.rejects(bindUdp(ANY, taken), { code: 'BIND_FAILED' })
+  await t.rejects(bindSockets(ANY, taken), { code: 'BIND_FAILED' })
   t.equal(calls, 16)
   const kept = (): Promise<never> => {
     calls++
     return Promise.reject(Object.assign(new Error('kept'), { code: 'EACCES' }))
   }
-  await t.rejects(bindUdp(ANY, kept), { code: 'BIND_FAILED' })
+  await t.rejects(bindSockets(ANY, kept), { code: 'BIND_FAILED' })
   t.equal(calls, 32, 'ports that Windows reserves are replaced too')
   const fixed = parseEndpoint('127.0.0.1:5')
-  await onWindows(() => t.rejects(bindUdp(fixed, kept), { message: /excludedportrange.*EACCES/ }))
-  await t.rejects(bindUdp(fixed, kept), { message: /permission denied \(EACCES\)/ })
+  await onWindows(() =>
+    t.rejects(bindSockets(fixed, kept), { message: /excludedportrange.*EACCES/ }),
+  )
+  await t.rejects(bindSockets(fixed, kept), { message: /permission denied \(EACCES\)/ })
   calls = 16
-  await t.rejects(bindUdp(parseEndpoint('127.0.0.1:5'), taken), { code: 'BIND_FAILED' })
+  await t.rejects(bindSockets(parseEndpoint('127.0.0.1:5'), taken), { code: 'BIND_FAILED' })
   t.equal(calls, 17, 'an explicit port is not replaced')
   const explained = new GyreError('BAD_OPTION', 'the cause is already known')
-  const reported = await bindUdp(ANY, () => Promise.reject(explained)).catch((error) => error)
+  const reported = await bindSockets(ANY, () => Promise.reject(explained)).catch((error) => error)
   t.equal(reported, explained, 'an error from gyre itself is passed on unchanged')
   await t.rejects(
-    bindUdp(ANY, () => Promise.reject(new Error('odd'))),
+    bindSockets(ANY, () => Promise.reject(new Error('odd'))),
     {
       message: /the operating system reported an error \(unknown\)/,
     },

@@ -106,7 +106,7 @@ t.test('run prints the result of a scenario or an experiment', async (t) => {
 t.test('a failed run prints a token that can be replayed and shrunk', async (t) => {
   const failed = await call(['run', 'swarm', '--seed', '2', '--plant', 'no-refute'])
   t.equal(failed.code, 1)
-  const token = /gyre sim replay (\S+)/.exec(failed.out.join('\n'))?.[1] ?? ''
+  const token = /npm run sim -- replay (\S+)/.exec(failed.out.join('\n'))?.[1] ?? ''
   const replayed = await call(['replay', token])
   t.equal(replayed.code, 1)
   t.match(replayed.out.at(-1), /the same check failed: S5/)
@@ -114,7 +114,7 @@ t.test('a failed run prints a token that can be replayed and shrunk', async (t) 
   t.equal(json.token, token)
   const small = await call(['shrink', token])
   t.equal(small.code, 1)
-  t.match(small.out.join('\n'), /S5: 6 → \d faults[^]*to reproduce: gyre sim replay/)
+  t.match(small.out.join('\n'), /S5: 6 → \d faults[^]*to reproduce: npm run sim -- replay/)
   const shrunk = JSON.parse((await call(['shrink', token, '--json'])).out[0])
   t.match(shrunk, { check: 'S5', failed: true })
   t.equal((await call(['replay', shrunk.token, '--quiet'])).code, 1)

@@ -163,14 +163,14 @@ t.test('the replay command in a report reproduces the same run', async (t) => {
     [file('two-racks.yaml'), '--plant', 'no-refute'],
   ]) {
     const first = await call(['run', ...run, '--json', '--report', file('report')])
-    const [, token = ''] = /gyre sim replay (\S+?)</.exec(read('report')) ?? []
+    const [, token = ''] = /(?:gyre sim|npm run sim --) replay (\S+?)</.exec(read('report')) ?? []
     const again = await call(['replay', token, '--json', '--report', file('again')])
     const [one, other] = [first, again].map(({ out }) => JSON.parse(out[0]))
     t.same(other, one, run.join(' '))
     t.equal(again.code, first.code)
     t.match(read('again'), token)
   }
-  const passed = /gyre sim replay (\S+?)</.exec(read('report'))?.[1] ?? ''
+  const passed = /(?:gyre sim|npm run sim --) replay (\S+?)</.exec(read('report'))?.[1] ?? ''
   t.match((await call(['replay', passed])).out.at(-1), /^ {2}pass$/)
   t.match(await call(['shrink', passed]), { code: 64, err: [/it passes every check/] })
   // Replaying a differential check such as S24 must also execute the comparison runs.

@@ -1,11 +1,10 @@
 import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { simCommand } from 'gyre/sim'
 import t from 'tap'
 import { Entity, entities, memoryStore } from '../../../lib/entities/index.js'
 import { simulate } from '../../../sim/index.js'
 import { logExcerpt } from '../../../sim/simulate/run-log.js'
-import { call } from '../../support/sim-terminal.js'
+import { builtCommand, call } from '../../support/sim-terminal.js'
 
 const dir = t.testdir({
   'billing.ts': `interface Account { total: number }
@@ -150,7 +149,7 @@ t.test(
   '--twins reports a simulation that does not repeat, even if only its output differs',
   async (t) => {
     // A thread loads the build much faster than the source, which only the coverage needs.
-    const build = { command: simCommand }
+    const build = { command: builtCommand }
     const steady = await call(['run', billing, '--twins'], build)
     t.equal(steady.code, 1)
     const args = ['run', join(dir, 'leaky.sim.mjs'), '--twins']

@@ -1,11 +1,10 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { simCommand } from 'gyre/sim'
 import t from 'tap'
 import { coverageWarnings, describeCoverage } from '../../../sim/runs/fault-coverage.js'
 import { modulePlan, simulationOf } from '../../../sim/runs/module-run.js'
 import { sweepOne } from '../../../sim/runs/sweep.js'
-import { call } from '../../support/sim-terminal.js'
+import { builtCommand, call } from '../../support/sim-terminal.js'
 import { entryOf } from '../exec/programs.js'
 
 const simulationFile = (t, options, main) =>
@@ -26,7 +25,7 @@ t.test('a sweep that has tested nothing warns once, across threads and shards', 
   const [first, second, page] = ['1.json', '2.json', 'a.html'].map((name) => join(file, '..', name))
   // A thread loads the build much faster than the source.
   const sweep = (...flags) =>
-    call(['sweep', file, '--seeds=1..3', '--jobs=2', ...flags], { command: simCommand })
+    call(['sweep', file, '--seeds=1..3', '--jobs=2', ...flags], { command: builtCommand })
   const shard = await sweep('--shard=1/2', '--result', first)
   const json = await sweep('--shard=2/2', '--result', second, '--json')
   const merged = await call(['merge', first, second, '--report', page])
@@ -108,7 +107,7 @@ t.test('the summary and the JSON of a sweep list what its runs have omitted', as
   )
   const result = join(file, '..', 'result.json')
   const args = ['sweep', file, '--seeds=1..3', '--jobs=1', '--result', result]
-  const swept = await call(args, { command: simCommand })
+  const swept = await call(args, { command: builtCommand })
   const warnings = [
     /GYRE_FAULT_CUT_OFF in 3 of 3 runs \(seed 1\): .* increase durationMs$/,
     /GYRE_LATE_CONDITION in 2 of 3 runs \(seed 2\): .* after 3000 ms/,

@@ -1,12 +1,11 @@
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { simCommand } from 'gyre/sim'
 import t from 'tap'
 import { EMPTY_PLAN } from '../../../sim/plans/plan.js'
 import { modulePlan, simulationOf } from '../../../sim/runs/module-run.js'
 import { sweepAfterLoading } from '../../../sim/runs/sweep.js'
-import { call } from '../../support/sim-terminal.js'
+import { builtCommand, call } from '../../support/sim-terminal.js'
 
 // Tests simulations that are loaded from users' files, and sweeps that are sharded across machines.
 
@@ -19,7 +18,7 @@ const module = (name: string): string => `test/sim/runs/modules/${name}.sim.js`
  * Only a run that measures coverage needs the source.
  */
 function callBuild(args: string[]) {
-  return call(args, process.env.COVERAGE_FOLDER === undefined ? { command: simCommand } : {})
+  return call(args, process.env.COVERAGE_FOLDER === undefined ? { command: builtCommand } : {})
 }
 
 t.test('a user’s simulation is swept, replayed and shrunk like a scenario', async (t) => {

@@ -3,15 +3,14 @@ import { cpSync, readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { simCommand } from 'gyre/sim'
 import t from 'tap'
 import { reportLines } from '../../../sim/command/sweep-report.js'
-import { call } from '../../support/sim-terminal.js'
+import { builtCommand, call } from '../../support/sim-terminal.js'
 import { entryOf } from '../exec/programs.js'
 
 // A thread loads the build much faster than the source, which only the coverage check needs.
 const usesBuild = process.env.COVERAGE_FOLDER === undefined
-const terminal = usesBuild ? { command: simCommand } : {}
+const terminal = usesBuild ? { command: builtCommand } : {}
 const GYRE_FILE = pathToFileURL(usesBuild ? 'dist/chunks/sim.js' : 'sim/index.ts')
 const sim = async (...args) => JSON.parse((await call([...args, '--json'], terminal)).out[0])
 

@@ -20,10 +20,9 @@ import { SocketTurns } from '../socket-turns.js'
 import {
   type HttpOnRingOptions,
   type UpgradeHandler,
-  endUnread,
   httpOnRing,
-  writeResponseHead,
 } from '../../../adapters/http/index.js'
+import { endUnread, writeResponseHead } from '../../../adapters/http/internal.js'
 import { ClientConnection } from './client-connection.js'
 
 /** Options of `entitySockets`. */

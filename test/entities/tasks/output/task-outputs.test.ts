@@ -1,5 +1,5 @@
 import t from 'tap'
-import { SocketTurns } from '../../../../lib/entities/index.js'
+import { SocketTurns } from '../../../../lib/entities/internal.js'
 import { sleep } from '../../members.js'
 import { type Workshop, withWorkshop } from '../workshop.js'
 

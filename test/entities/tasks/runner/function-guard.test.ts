@@ -1,6 +1,7 @@
 import { AsyncResource } from 'node:async_hooks'
 import t from 'tap'
-import { Entity, EntityTask, containStrayError } from '../../../../lib/entities/index.js'
+import { Entity, EntityTask } from '../../../../lib/entities/index.js'
+import { containStrayError } from '../../../../lib/entities/internal.js'
 import { withMembers } from '../../members.js'
 import { type Workshop, withWorkshop } from '../workshop.js'
 

@@ -1,0 +1,10 @@
+/** The names that other layers need, but that `gyre/http` does not export. */
+// The sidecar reuses the proxy code to forward requests to its local service.
+export { type RelayOutcome, ResponseRelay } from './response-relay.js'
+export { DownstreamClient } from './downstream-client.js'
+export { relayedResponseHeaders, forwardedRequestHeaders } from './headers.js'
+export { RESPONSE_LIMITS } from './peer-http-client.js'
+export { endUnread, joinSockets, offersHttp2, writeResponseHead } from './upgrade-router.js'
+export { writeResponseChunk } from './response-chunks.js'
+export { endUpgraded } from './upgraded-connection.js'
+export { listenerOf } from './ring-listener.js'

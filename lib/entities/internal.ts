@@ -1,0 +1,9 @@
+/** The names that other layers need, but that `gyre/entities` does not export. */
+// The simulator passes the stray errors of its processes to this function.
+export { containStrayError } from './turns/stray-errors.js'
+// The simulator runs the events of its sockets as turns.
+export { SocketTurns } from './sockets/socket-turns.js'
+// The `gyre` command works on many tasks through an admin server.
+export { type TaskEndpoint, changeTasks, listTasks } from './operations/task-selection.js'
+// The `gyre` command validates the records that it imports.
+export { normalizeRecord } from './records/record-normalizer.js'
