@@ -82,7 +82,7 @@ export function Entities({ status, samples, request, show }: EntitiesProps) {
       {error !== undefined && <p class="busy">The figures cannot be read: {error}</p>}
       {silent.length > 0 && (
         <p class="busy">
-          Not included: <Ids ids={silent} /> (no response, or an older release of gyre).
+          Not included: <Ids ids={silent} /> (no response).
         </p>
       )}
       <Figures figures={figuresOf(selected)} />

@@ -122,7 +122,7 @@ export function Dropped({ details: { dropped }, select }: Props) {
   )
 }
 
-const NO_END = { entries: [], error: 'a member runs an older release of gyre' }
+const NO_END = { entries: [], error: 'the owner has not reported any entries' }
 
 export function Logs({ details: { logs = [], logEnds } }: Pick<Props, 'details'>) {
   return (

@@ -8,7 +8,7 @@ const POLL_MS = 3_000
 /** The response waits for a hung member until the request to that member has timed out. */
 const TIMEOUT_MS = 15_000
 
-/** The keys of one ring. A member is absent if it has not responded, or runs an older release. */
+/** The keys of one ring. A member is absent if it has not responded. */
 export type RingKeys = ReadonlyMap<string, number | 'no list'>
 
 const hasKeys = ({ runningKeys }: RingStatus): boolean => runningKeys !== undefined

@@ -169,7 +169,7 @@ t.test('gyre doctor checks that other members can reach this host', async (t) =>
   t.notMatch(
     await examine(...args),
     'this host',
-    'the check is skipped for a member of an earlier release',
+    'the check is skipped for a member that does not report its time',
   )
   t.notMatch(await examine('--seed', own), 'this host')
   t.notMatch(await examine('--seed', own, '--bind', '127.0.0.1:0'), 'this host')

@@ -43,7 +43,7 @@ t.test('the status counts the running keys, and names the members without a list
 
     const [first, , older] = statuses()
     delete older.rings[0].hasKeyList
-    t.notMatch(render([first, older]), /list/, 'an older release may well have a list')
+    t.notMatch(render([first, older]), /list/, 'a member that omits the field may have a list')
 
     late.set(KEYS)
     rings[2].eachKey(follow).set(KEYS)

@@ -294,7 +294,7 @@ t.test(
       const all = await members.open('counters', Counter)
       const read = (type: string): Promise<any> => runOperation(first, type, 'figures', {})
       await all[1].get('a').add()
-      // An older release has no handler for the topic.
+      // The member has no handler for the topic.
       all[2].ring.peers.handle('entities.figures', () => new Uint8Array(0))()
       await world.sleep(1_000)
       const figures = await read('counters')

@@ -199,7 +199,7 @@ t.test('readStatus() rejects data that is not a valid status', async (t) => {
   t.same(
     readStatus(Buffer.from(JSON.stringify(old)), 'a').faults,
     [],
-    'the status of an earlier release is accepted',
+    'a status without faults is accepted',
   )
   const odd = [
     {},

@@ -91,7 +91,7 @@ t.test('tasks are paused, retried and resumed on the status page', { skip }, asy
   t.same(await keysOf(jobs.tasks.list()), ['beta/1'])
   t.equal(await page.locator('img').count(), 0)
 
-  const unconfirmed = [{ member: 'm9', problem: 'it runs an older release' }]
+  const unconfirmed = [{ member: 'm9', problem: 'has not responded' }]
   await page.route('**/tasks/pause', (route) => route.fulfill({ json: { unconfirmed } }))
   await click('Pause…')
   await dialog.locator('.confirm').click()

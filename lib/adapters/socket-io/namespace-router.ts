@@ -62,7 +62,7 @@ class MessageAssembler {
   }
 }
 
-/** The type of a response that replaces one that could not be sent. Earlier releases ignore it. */
+/** The type of a response that replaces one that could not be sent. */
 export const RESPONSE_FAILED = 100 as MessageType
 
 /** The fields that the messages between servers have in common. */
@@ -72,7 +72,7 @@ export interface ServerMessage {
   readonly data?:
     | {
         readonly requestId?: string
-        /** Whether a request for sockets needs only their rooms. Earlier releases ignore it. */
+        /** Whether a request for sockets needs only their rooms. */
         readonly isForRooms?: boolean
         /** Why a response could not be sent. */
         readonly reason?: string

@@ -1,7 +1,6 @@
 /**
  * Carries the values that JSON would change, but that a custom parser of Socket.IO may preserve. The
- * packet keeps its JSON form, which is all that earlier releases read. A separate list describes each
- * such value by its path, so a client's data cannot imitate a description.
+ * packet keeps its JSON form. A separate list describes each such value by its path, so a client's data cannot imitate a description.
  */
 
 type Path = (string | number)[]

@@ -9,7 +9,7 @@ export interface TypeFigures {
   readonly silent: readonly string[]
 }
 
-/** The part of `GET /entities/notable` about slow keys. Older releases name no methods. */
+/** The part of `GET /entities/notable` about slow keys. */
 export interface SlowKeys {
   readonly slowest: readonly (readonly [key: string, ms: number])[]
   readonly slowestMethods?: readonly (readonly [key: string, method: string])[]

@@ -100,8 +100,7 @@ export function askStatus(
   return withConnection(member, client, async (stream) => {
     const message = await sendRequest(member, stream, { about: Buffer.from(of), status: true })
     const status = message && 'status' in message && readStatus(message.status.json, member)
-    // Members that run the first release of gyre ignore `of` and always return their own status.
-    if (status && (of === '' || of === status.id)) return status
+    if (status) return status
     throw new GyreError(
       'SEED_UNREACHED',
       `${member} did not return a status; check that it is a running gyre member`,

@@ -234,7 +234,6 @@ export class PeerDialer {
   /**
    * Tests whether this member can connect to a peer, or the peer to this member. Returns undefined
    * if no connection opens and the peer reports no failure, since the peer may simply have exited.
-   * Members that run the first release of gyre never report failures.
    */
   async isLinked(id: string): Promise<boolean | undefined> {
     const { roster, transport } = this.deps

@@ -87,8 +87,8 @@ interface DialBackResult extends Reached {
   /** The id of the member that dialled back. */
   readonly id: string
   /**
-   * How far the member's wall clock is ahead of the local clock. Undefined for older releases,
-   * which do not report their time.
+   * How far the member's wall clock is ahead of the local clock. Undefined if the member has not
+   * reported its time.
    */
   readonly aheadSeconds: number | undefined
 }

@@ -159,7 +159,6 @@ export class MergeDetector {
 
   private async originOf(id: string): Promise<Partial<Origin>> {
     if (id === this.deps.id) return this.originFor(id)
-    // The request may fail, because members that run the first release of gyre do not support it.
     const answer = this.deps.messenger.callInternal(id, ORIGIN_TOPIC, Buffer.of())
     const read = answer.then((bytes) => Object(JSON.parse(String(bytes))) as Partial<Origin>)
     return read.catch(() => ({}))

@@ -86,8 +86,7 @@ export interface ClusterStatus {
    */
   readonly health: number
   /**
-   * The versions of gyre and Node.js that the member runs. Undefined if the member runs an older
-   * release of gyre.
+   * The versions of gyre and Node.js that the member runs.
    */
   readonly software?: { readonly gyre: string; readonly node: string } | undefined
   /** A hash of the member's membership view. Members with equal hashes have equal views. */
@@ -95,8 +94,7 @@ export interface ClusterStatus {
   /** All live members, and the 256 most recent departures. */
   readonly members: readonly MemberStatus[]
   /**
-   * The number of departed members that are still known but are omitted from `members`. Undefined
-   * if the member runs an older release of gyre.
+   * The number of departed members that are still known but are omitted from `members`.
    */
   readonly unlistedDepartures?: number | undefined
   readonly rings: readonly RingStatus[]
@@ -113,8 +111,7 @@ export interface ClusterStatus {
       }[]
     | undefined
   /**
-   * The reports that adapters have added with `Cluster.addStatus`. Undefined if the member runs an
-   * older release of gyre.
+   * The reports that adapters have added with `Cluster.addStatus`.
    */
   readonly adapters?: readonly AdapterStatus[] | undefined
   /**
@@ -137,13 +134,12 @@ export interface ClusterStatus {
    */
   readonly keys: readonly string[]
   /**
-   * Whether a process without an encryption key can join over the network. Undefined if the member
-   * runs an older release of gyre.
+   * Whether a process without an encryption key can join over the network.
    */
   readonly open?: boolean | undefined
   /**
    * The address on which the member's admin server listens. Undefined if the server was not started
-   * with `listen`, or if the member runs an older release of gyre.
+   * with `listen`.
    */
   readonly adminAddress?: string | undefined
 }

@@ -46,7 +46,7 @@ export class BroadcastThrottle {
     handlers.addInternal(RESUME_TOPIC, (body, from) => this.receive(from, body, false))
   }
 
-  /** Asks a member to pause or resume a queue. Members of earlier releases ignore the request. */
+  /** Asks a member to pause or resume a queue. */
   request(origin: string, queue: string, isPaused: boolean): void {
     const { id, messenger } = this.deps
     if (origin === id) return this.apply(id, queue, isPaused)

@@ -17,7 +17,7 @@ const CRASHES_TOPIC = 'crashes'
 const REQUEST = /^[\da-f]{16}$/
 /** The response has the number of crashes in one byte, and their longest lifetime in four bytes. */
 const RESPONSE_BYTES = 5
-/** Several hosts receive the request, because a host may be slow or run an earlier release. */
+/** Several hosts receive the request, because a host may be slow. */
 const FANOUT = 3
 const REQUEST_TIMEOUT_MS = 2_000
 const MIN_PROBATION_MS = 30_000

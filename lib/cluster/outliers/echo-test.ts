@@ -1,4 +1,3 @@
-import type { GyreError } from '../../base/error.js'
 import { type Runtime, waitAtMost } from '../../runtime/index.js'
 import { KIND, type RpcChannel } from '../messages/rpc-channel.js'
 
@@ -37,8 +36,7 @@ export async function testEcho(
   const call = { kind: KIND.internal, topic: ECHO_TOPIC, body, signal: undefined }
   const echo = large.call({ ...call, timeoutMs: TIMEOUT_MS }).then(
     () => (result = 'passed'),
-    // An earlier release has no handler, but its error shows that the request has arrived.
-    ({ code }: GyreError) => (result = code === 'NO_HANDLER' ? 'passed' : 'unknown'),
+    () => (result = 'unknown'),
   )
   for (let pings = 0; pings < PINGS.count; pings++) {
     await waitAtMost(runtime, PINGS.intervalMs, echo)

@@ -205,7 +205,6 @@ export class StoreWithdrawal {
       this.successorSuccesses++
       return true
     } catch {
-      // A member of an earlier release has no handler, and is therefore never a reason to withdraw.
       this.offset += MAX_PEERS
       this.sharedFailures++
       return false

@@ -28,7 +28,7 @@ export interface SavedEntity {
   readonly key: string
   readonly data: string
   readonly wakeAt?: number | undefined
-  /** Refers to a record in `RecordParts`. `data` is then empty, which earlier releases reject. */
+  /** Refers to a record in `RecordParts`. `data` is then empty. */
   readonly parts?: { readonly id: string; readonly count: number }
 }
 

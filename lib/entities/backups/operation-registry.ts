@@ -24,11 +24,11 @@ type OperationName =
 type Operations = Partial<Record<OperationName, (request: never) => Promise<object>>>
 
 const RELAY_TOPIC = 'gyre:entities'
-/** The operations on tasks have their own topic, so that a member of an earlier release is skipped. */
+/** Members of 0.8.0 expect the operations on tasks on this topic. */
 const TASKS_RELAY_TOPIC = 'gyre:entities.tasks'
 /** It is longer than the time limit of an operation, and shorter than that of the admin client. */
 const RELAY_TIMEOUT_MS = 12_000
-/** The number of members that are tried, because some of them may run an older release. */
+/** The number of members that are tried, because some of them may have no entity types. */
 const MAX_RELAY_ATTEMPTS = 8
 
 interface Registry {

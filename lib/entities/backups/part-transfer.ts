@@ -3,7 +3,7 @@ import type { SavedEntity } from './backup-format.js'
 import type { BackupEndpoint } from './backup-service.js'
 import { exceeds, split } from './record-parts.js'
 
-/** The largest entity that fits into one request. Earlier releases accept no parts. */
+/** The largest entity that fits into one request. */
 const MAX_WHOLE_BYTES = 8 * 1_024 * 1_024 - 4_096
 /** How often an export requests a large record again, because its transfer was interrupted. */
 const MAX_RELOADS = 3

@@ -93,8 +93,7 @@ export interface RegisteredEntities<E> extends Entities<E> {
    * for await (const message of messages) console.log(message)
    *
    * @throws the error of `onConnect`, or GyreError `BAD_KEY`, `BAD_OPTION`, `BAD_VALUE`, `ABORTED`,
-   * `DEADLINE`, `CALL_LOST`, `CLOSED`; `CALL_CYCLE` in a method; `NO_HANDLER` if the owner runs an older
-   * release. The iteration can also throw `BUSY`, `MESSAGE_TOO_LARGE` and `MESSAGES_LOST`.
+   * `DEADLINE`, `CALL_LOST`, `CLOSED`; `CALL_CYCLE` in a method; `NO_HANDLER` if the owner is shutting down. The iteration can also throw `BUSY`, `MESSAGE_TOO_LARGE` and `MESSAGES_LOST`.
    */
   watch<Message extends string | Uint8Array = string | Uint8Array>(
     key: string,
@@ -131,7 +130,7 @@ export interface Entities<E> {
   /**
    * Describes the stored state, the alarm, the outbox and the last errors of an entity. It runs none
    * of your code, so it also works if the entity is stuck, damaged or too new.
-   * @throws GyreError `BAD_KEY`, `DEADLINE`, `CLOSED`; `NO_HANDLER` if the owner runs an older release
+   * @throws GyreError `BAD_KEY`, `DEADLINE`, `CLOSED`; `NO_HANDLER` if the owner is shutting down
    */
   inspect(key: string): Promise<EntityDetails>
   /**

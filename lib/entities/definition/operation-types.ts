@@ -94,7 +94,7 @@ export interface EntityMessage {
   readonly method: string
   /** Each argument as JSON, or as the text of the receiver's codec. It is empty for `undefined`. */
   readonly args: readonly string[]
-  /** When the message was sent. It is absent if an earlier release of gyre sent the message. */
+  /** When the message was sent. It is absent if the stored message does not record the time. */
   readonly sentAt?: number | undefined
   /** The earliest time of the next attempt, if a member may have crashed during an attempt. */
   readonly retryAt?: number | undefined

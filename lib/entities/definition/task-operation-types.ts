@@ -92,7 +92,7 @@ export interface EntityTasks {
    * for await (const { key, error } of jobs.tasks.list({ status: 'failed' })) console.log(key, error)
    *
    * @throws the errors of `Entities.keys`; GyreError `BAD_VALUE` after the last task if a record that may
-   * contain tasks is unreadable; `NO_HANDLER` if an owner runs an older release
+   * contain tasks is unreadable; `NO_HANDLER` if an owner is shutting down
    */
   list(options?: TaskListOptions): AsyncIterableIterator<ListedTask>
   /**
@@ -103,7 +103,7 @@ export interface EntityTasks {
    * @example
    * const { changed, errors } = await jobs.tasks.retry({ group: 'acme' })
    *
-   * @throws GyreError `BAD_OPTION`, `UNOWNED`, `DEADLINE`, `CLOSED`; `NO_HANDLER` if an owner runs an older release
+   * @throws GyreError `BAD_OPTION`, `UNOWNED`, `DEADLINE`, `CLOSED`; `NO_HANDLER` if an owner is shutting down
    */
   retry(options?: TaskChangeOptions): Promise<TaskChangeResult>
   /**

@@ -499,7 +499,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     // Destroying an entity that has no stored state changes nothing.
     if (state === '' && record.state === '' && !isAlarmChanged && !messages) return false
     if (state === '') record.logs &&= mapLogs(record.logs, dropped)
-    // An earlier release may have destroyed the entity without removing its kept tasks.
+    // The stored record of a destroyed entity may still contain kept tasks.
     if (state === '' || record.state === '') forgetKept(record)
     record.state = state
     if (state === '') record.tasks &&= undefined

@@ -22,7 +22,7 @@ import { type Repair, editOf, prepareRepair } from './repair.js'
 
 interface InspectRequest {
   readonly key: string
-  /** Whether to add the field `logEnds`. An owner of an earlier release ignores this field. */
+  /** Whether to add the field `logEnds`. */
   readonly logEnds?: boolean | undefined
 }
 
@@ -39,7 +39,7 @@ export class EntityOperations {
   private readonly host: EntityHost
   private readonly inspections: OwnerRequests<InspectRequest, EntityDetails>
   private readonly repairs: OwnerRequests<RepairRequest, EntityRepairResult>
-  /** These repairs have their own topic, because an earlier release does not reject an unknown action. */
+  /** Members of 0.8.0 expect the repairs of dropped messages on a topic of their own. */
   private readonly droppedRepairs: OwnerRequests<RepairRequest, EntityRepairResult>
 
   /** Serves the requests of other members and of the admin server until the ring closes. */

@@ -10,7 +10,7 @@ import { parseRecord, salvageLogs } from '../records/record-parser.js'
 import type { EntityRow } from '../stores/entity-store.js'
 import type { AttemptInfo, OwnerResponse } from './owner-requests.js'
 
-/** The outcomes of an edit, as its receipt stores them. Earlier releases store only `changed`. */
+/** The outcomes of an edit, as its receipt stores them. */
 export const EDITED = { changed: '', alreadyDone: 'true', skipped: 'false' } as const
 export type EditOutcome = (typeof EDITED)[keyof typeof EDITED]
 

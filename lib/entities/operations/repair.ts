@@ -21,7 +21,7 @@ type Change =
       readonly action: 'replace'
       readonly state: string
       readonly version: number
-      /** Otherwise `version` is that of the requester's code. Earlier releases omit this field. */
+      /** Otherwise `version` is that of the requester's code. */
       readonly isVersionGiven?: boolean
     }
 

@@ -30,8 +30,8 @@ export interface KeptTask {
 }
 
 /**
- * Returns the kept tasks that have not expired. An earlier release does not remove a kept task when it
- * destroys the entity or starts the name again, so such a task is ignored here.
+ * Returns the kept tasks that have not expired. A stored record may still contain a kept task of a
+ * destroyed entity, or of a name that has started again, so such a task is ignored here.
  */
 export function keptTasksOf({ state, receipts, tasks }: EntityRecord, wallMs: number): KeptTask[] {
   return (state === '' ? [] : receipts).filter(isKept).flatMap(({ caller, expiresAt, list }) => {

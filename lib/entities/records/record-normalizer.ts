@@ -16,7 +16,7 @@ const BYTES_PER_CONTAINER = 16
 
 /**
  * Validates a record that another tool may have written, and returns it as `rowOf` writes it, because
- * earlier releases read no other form. `stateVersion` is 0 if the record has no state.
+ * the fast readers of records expect that form. `stateVersion` is 0 if the record has no state.
  * @throws Error if the record is damaged, or if its entity could not use it
  */
 export function normalizeRecord(text: string): {

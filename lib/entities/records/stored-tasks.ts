@@ -31,7 +31,7 @@ export interface StoredTask {
   /** The identity from which the nested calls of the callback derive their identities. */
   readonly caller?: string | undefined
   readonly seq?: number | undefined
-  /** When the latest attempt of the function was claimed. Earlier releases omit the following fields. */
+  /** When the latest attempt of the function was claimed. A stored record may omit the following fields. */
   readonly claimedAt?: number | undefined
   /** How long the function must run before its crashes are forgotten. */
   readonly stableMs?: number | undefined

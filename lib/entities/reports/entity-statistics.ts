@@ -21,7 +21,7 @@ export interface Rankings {
   readonly busiest: readonly RankedKey[]
   /** The duration of the longest call, in milliseconds. */
   readonly slowest: readonly RankedKey[]
-  /** The method that has run the longest on each of those keys. Older releases omit it. */
+  /** The method that has run the longest on each of those keys. */
   readonly slowestMethods?: readonly (readonly [key: string, method: string])[]
   /** The length of the stored record, in characters. */
   readonly largest: readonly RankedKey[]

@@ -149,7 +149,6 @@ export class LossDetector {
     const notice = Buffer.from(`${Math.floor(period.from)} ${Math.ceil(period.until)}`)
     this.repair()
     for (const { id, isSelf } of peers.members) {
-      // A member of an earlier release ignores the period, or has no handler.
       if (!isSelf) peers.request(id, TOPIC, notice).catch(() => {})
     }
     this.emit(this.report, period)

@@ -30,7 +30,7 @@ export class ClusterIdAgreement {
     const { node, peers } = this
     if (this.isRestored) return
     if (genesis !== 0 && (isPeerEstablished || genesis < node.genesis)) node.replaceGenesis(genesis)
-    // A peer that has ignored an offer, as earlier releases do, does not receive that offer again.
+    // A peer that has ignored an offer does not receive that offer again.
     const isNews = peers.has(peer) ? genesis === node.genesis : peers.size < MAX_REMEMBERED_PEERS
     if (isNews) peers.set(peer, genesis || node.genesis)
     this.dueAt = Math.min(this.dueAt, now + DELAY_MS)

@@ -22,7 +22,7 @@ export interface ClusterOrigin {
   readonly isIdRestored?: boolean | undefined
 }
 
-/** The fields that `StrangerCheck` adds to an answer. Earlier releases omit them. */
+/** The fields that `StrangerCheck` adds to an answer. */
 export interface AnswerExtras extends ClusterOrigin {
   readonly list?: { readonly omitted: readonly MemberRecord[]; readonly isWaiting: boolean } | null
 }
@@ -134,7 +134,7 @@ export interface ChannelOpen {
   readonly label: number
   readonly from: Uint8Array
   readonly target: Uint8Array
-  /** The instance id of the initiating process. Older releases of gyre omit it. */
+  /** The instance id of the initiating process. */
   readonly instance?: string | undefined
 }
 
@@ -143,7 +143,7 @@ export interface ChannelOpened {
   /** The reason for rejecting the channel, or an empty string if it was accepted. */
   readonly refusal: string
   readonly byTarget?: boolean
-  /** The instance id of the responding process. Older releases of gyre omit it. */
+  /** The instance id of the responding process. */
   readonly instance?: string | undefined
   readonly hasLinks?: boolean
 }

@@ -159,7 +159,7 @@ export class SyncInitiator implements Initiator {
 
   /**
    * Calls `onOtherCluster` if the peer may belong to a separate cluster that `StrangerCheck` does not
-   * recognise, because the peer runs an earlier release or has moved between the clusters. A
+   * recognise, because the peer has moved between the clusters. A
    * different cluster id (`genesis`) is not sufficient proof, because members of the same cluster can
    * disagree on that id. The clusters count as separate only if their membership lists also have no
    * member in common, apart from the peer and this member.

@@ -62,7 +62,7 @@ export class MoveJudge {
     return trustLevel === 'probing' || this.requested.length > 0 ? 'trial' : undefined
   }
 
-  /** Watches slots that this member has accepted. An earlier release sends no baselines, and runs no retests. */
+  /** Watches slots that this member has accepted. An offer without baselines is not watched. */
   watch(from: string, slots: readonly OfferedSlot[], now: number): void {
     this.forget((slot) => slots.some((one) => one.slot === slot))
     if (slots[0].baseline !== undefined) this.watches.push(new ArrivalWatch(from, slots))

@@ -111,7 +111,7 @@ t.test('the owner header can carry any member id, including non-ASCII ones', (t)
   t.equal(
     parseOwnerHeader(421, { 'gyre-owner': '100%' }),
     '100%',
-    'an unencoded id from an earlier release is accepted',
+    'an id that cannot be decoded is accepted',
   )
   t.equal(parseOwnerHeader(200, { 'gyre-owner': 'a' }), undefined)
   t.end()

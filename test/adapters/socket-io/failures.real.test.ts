@@ -70,7 +70,7 @@ t.test('members without a server and other applications are ignored', async (t) 
   await simulate({ nodes: 4 }, async (world) => {
     const members = await world.joinAll()
     await world.until(() => members.every((one) => one.members.length === 4), 10_000)
-    // This member runs an earlier release.
+    // This member has no handler for ordered messages.
     componentsOf(members[3]).messenger.handlers.addInternal('ordered', () => Buffer.of())()
     const other = startSite(members[2], { name: 'other' })
     const [a, b] = members.slice(0, 2).map((member) => startSite(member))
@@ -283,18 +283,6 @@ t.test('a broadcast keeps the acknowledgements that follow one that cannot be se
     await world.sleep(100)
     for (const ack of acks.values()) for (const value of [1n, 'second']) ack(value)
     await t.rejects(asked, { message: /timed out/, responses: ['second'] })
-  })
-})
-
-t.test('allRooms includes a server of an earlier release', async (t) => {
-  await withSites(async (_, [a, b]) => {
-    const { adapter, sockets } = b.io.of('/') as any
-    const rooms = new Set(['id', 'red'])
-    sockets.set('id', { id: 'id', rooms, handshake: {} })
-    await adapter.addAll('id', rooms)
-    // That release passes every request to the base class, which responds with whole sockets.
-    adapter.receive = (uid: string, message: object) => adapter.onMessage({ ...message, uid })
-    t.same(await (a.io.of('/').adapter as SocketIoAdapter).allRooms(), rooms)
   })
 })
 

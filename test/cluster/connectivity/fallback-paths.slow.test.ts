@@ -75,7 +75,7 @@ t.test('a relay path expires after a while and is discovered again', async (t) =
   })
 })
 
-t.test('a member of the first release, which cannot relay, is sent plain datagrams', async (t) => {
+t.test('a member that cannot relay is sent plain datagrams', async (t) => {
   await simulate({ nodes: 2 }, async (world) => {
     const [a, b] = await world.joinAll()
     await world.until(() => a.members.length === 2, 20_000)

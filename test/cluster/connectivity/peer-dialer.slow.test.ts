@@ -266,7 +266,7 @@ t.test(
     t.equal(await relayed(1, 'b', 'a'), '', 'the limit applies to each member separately')
     t.ok(
       await paths.isLinked('a'),
-      'a member of the first release is not asked for a reverse connection',
+      'a member that cannot relay is not asked for a reverse connection',
     )
 
     connects.length = 0

@@ -38,7 +38,7 @@ t.test("an adapter's reports are merged into the status that peers read", async 
     const read = (adapters: unknown) =>
       readStatus(Buffer.from(JSON.stringify({ ...b.status(), adapters })), b.id).adapters
     t.same(read([7, queue]), [queue], 'a malformed report of a peer is dropped')
-    t.equal(read(undefined), undefined, 'an older release sends no reports')
+    t.equal(read(undefined), undefined, 'a status may have no reports')
   })
 })
 

@@ -87,7 +87,7 @@ t.test('a pause ends when it is not renewed, or when the sender closes', async (
     await world.sleep(2_000)
     t.equal(await isPaused('topic-0'), false, 'the pause has expired')
 
-    // A member that runs an earlier release has no handler for the request.
+    // The member has no handler for the request.
     componentsOf(b).messenger.handlers.addInternal('pause', () => Buffer.of())()
     a.handle('hang', () => NEVER)
     for (let i = 0; i < 380; i++) await b.broadcast('hang', numbered(i, i < 256 ? 4 : BODY_BYTES))

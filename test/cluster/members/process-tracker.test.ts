@@ -312,7 +312,7 @@ t.test('malformed messages about processes are counted and change nothing', asyn
   for (const response of ['{', '{}', '[["dead",1]]', '[["left"]]', '[7]', '', '[null]']) {
     t.equal(await learn(response), 'unknown', response)
   }
-  t.equal(peer.requests.length, 7, 'a member of an older release is not asked')
+  t.equal(peer.requests.length, 7, 'a member without an instance id is not asked')
   t.equal(counters.messagesMalformed, 5)
   const tooMany = JSON.stringify(Array.from({ length: 257 }, () => ['b', 'b0']))
   t.same(['[["a"]]', '[1]', tooMany].map(ask), ['[]', '[]', '[]'])

@@ -38,11 +38,7 @@ function complaintsWith(echoOfWitness) {
 
 for (const [title, echo, accused] of [
   ['is blamed if the witness returns the echo', async () => {}, ['peer']],
-  [
-    'is blamed if the echo reaches a witness of an earlier release',
-    failWith('NO_HANDLER'),
-    ['peer'],
-  ],
+
   ['is not blamed if the echo to the witness stalls too', stall, []],
   ['is not blamed if the echo to the witness is lost', failWith('CALL_LOST'), []],
 ]) {

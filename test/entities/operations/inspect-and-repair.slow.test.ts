@@ -361,23 +361,23 @@ t.test('the errors name the cause, and whether a repair may have taken effect', 
   })
 })
 
-t.test('a member of an older release is named, or is skipped as a relay', async (t) => {
+t.test('a member without handlers is named, or is skipped as a relay', async (t) => {
   await withMembers(3, async (members, simulated) => {
     const [old, host, agent] = members.clusters
-    // An older release takes part in the ring, but has no handlers for these operations.
+    // The member takes part in the ring, but has no handlers for these operations.
     old.ring('logs', { slots: 16 })
     const logs = members.openOn(1, 'logs', Log)
     await logs.ring.settled()
     await sleep(2_000)
     const key = keyOn({ ring: old.ring('logs') } as never)
-    const tooOld = { code: 'NO_HANDLER', message: /"node-0" .* older release of gyre/ }
-    await t.rejects(logs.inspect(key), tooOld)
+    const unserved = { code: 'NO_HANDLER', message: /"node-0" .* starting or shutting down/ }
+    await t.rejects(logs.inspect(key), unserved)
     await t.rejects(logs.repair(key, { action: 'delete' }), {
-      ...tooOld,
+      ...unserved,
       message: /has not taken effect/,
     })
-    await t.rejects(logs.keys().next(), tooOld)
-    await t.rejects(runOperation(agent, 'logs', 'inspect', { key }), tooOld)
+    await t.rejects(logs.keys().next(), unserved)
+    await t.rejects(runOperation(agent, 'logs', 'inspect', { key }), unserved)
 
     const inspect = (): Promise<object> =>
       runOperation(agent, 'logs', 'inspect', { key: keyOn(logs) })

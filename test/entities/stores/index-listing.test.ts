@@ -53,7 +53,7 @@ t.test('a prefix reads few other keys, and continues at any cursor', async (t) =
   const { listed, rowsRead } = await list(keys, '123', 512)
   t.same(listed, keys.slice(1_230, 1_240))
   t.ok(rowsRead < 200, `${rowsRead} rows were read`)
-  // A member of an earlier release ignores the prefix, so its cursor can be anywhere.
+  // A caller may ignore the prefix, so its cursor can be anywhere.
   t.equal((await list(keys, '123', 512, '0999')).listed.length, 10)
   t.equal((await list(keys, '123', 512, '1234')).listed.length, 5)
   t.equal((await list(keys, '123', 512, '2000')).listed.length, 0)

@@ -199,7 +199,7 @@ t.test('slots move only for a member that can own them and can commit', async (t
     const { links, clusters, types } = outage
     links[1] = (real, method) => (method === 'commit' ? rejecting(real, method) : real())
     clusters[2].setTraits({ weight: 0 })
-    // Removing the handler makes the member respond like an earlier release.
+    // Removing the handler makes the member respond with `NO_HANDLER`.
     types[3].ring.peers.handle('entity-store-probe', () => {})()
     types[4].ring.beforeLeave(() => sleep(25_000))
     void world.node(4).run(() => types[4].close())

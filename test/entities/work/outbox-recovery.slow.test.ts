@@ -111,7 +111,7 @@ t.test('a counted delivery times out after a commit of its sender has failed', a
     t.match(
       members.clusters[0].status().adapters,
       [{ gauges: { outboxMessages: 1, oldestMessageSeconds: 0 } }],
-      'the message of an earlier release is counted, but has no age',
+      'a stored message without a time is counted, but has no age',
     )
     const hasFailed = failOnce(members, (data) => data.includes('touched'))
     await feeds.get('source').touch()

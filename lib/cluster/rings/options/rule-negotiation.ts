@@ -183,8 +183,7 @@ export function mismatchError(
   other: { readonly member: Member; readonly rules: string },
 ): GyreError {
   const there = `(${other.rules}) on "${other.member.id}"`
-  // The text format includes only the options that existed in the first release of gyre, so
-  // different rules can have the same text.
+  // A later release may add a rule that the text omits, so different rules can have the same text.
   const why =
     rules === other.rules ? ' (the option that differs is not supported by every gyre release)' : ''
   const advice =

@@ -98,8 +98,8 @@ export class StateReceiver {
   }
 
   /**
-   * Whether a transfer or a receipt is still pending. Transfers from members that run an older
-   * release are ignored, because those members never cancel an abandoned transfer.
+   * Whether a transfer or a receipt is still pending. Transfers without a reservation have the
+   * number 0, and are ignored, because their sender never cancels them.
    */
   get isBusy(): boolean {
     return this.receiptsInFlight > 0 || [...this.incoming.values()].some(({ number }) => number > 0)

@@ -26,9 +26,7 @@ export const STATE_EXPIRY_POLL_MS = 250
  *     old owner ◄──resend─── new owner    only if the state is missing
  *     old owner ◄──receipt── new owner    the old owner frees its copy
  *
- * A cancelled handoff ends with `cancel` instead of `flip`. Members that run an older release
- * support only the `parts` messages, and respond to the control messages (notices) with
- * `NO_HANDLER`.
+ * A cancelled handoff ends with `cancel` instead of `flip`.
  */
 export class StateTransferProtocol {
   readonly partTopic: string

@@ -31,7 +31,7 @@ export interface Envelope {
   readonly message?: Message | undefined
   /** Whether no operation waits for the request, so that the receiver may serve other tables first. */
   readonly isIdle?: boolean | undefined
-  /** The memory of the sender's process. Earlier releases omit it, and so do batches. */
+  /** The memory of the sender's process. Batches omit it. */
   readonly note?: MemoryNote | undefined
   /** Whether the sender had a weight above 0 when it opened the table. Omitted once it has a view. */
   readonly wasHost?: boolean | undefined

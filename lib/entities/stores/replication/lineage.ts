@@ -27,7 +27,7 @@ export class Lineage {
     const fork = this.forkOf(view, other)
     const [mine, theirs] = [view, other].map((one) => this.majorityLostIn(one, fork))
     if (mine !== theirs) return mine < theirs
-    // Earlier releases do not record `byMinority`, and choose the winner by the following rules.
+    // If the majorities do not decide, the evictions do, and then the views' numbers and ids.
     const isEvicted = other.evictions.some((eviction) => hasKept(view, eviction))
     if (isEvicted !== view.evictions.some((eviction) => hasKept(other, eviction))) return isEvicted
     return other.number === view.number ? other.id < view.id : other.number > view.number

@@ -133,7 +133,7 @@ export class TurnTasks implements TurnPart {
     }
     if (tasks === before || turn.isDestroyed) return false
     record.tasks = tasks
-    // An earlier release may have started the tasks of `before` without removing their kept tasks.
+    // A stored record may still contain kept tasks with the names in `before`.
     for (const name in before) forgetKept(record, name)
     for (const name in tasks) forgetKept(record, name)
     if (keptName !== undefined)

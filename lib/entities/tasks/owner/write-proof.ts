@@ -6,8 +6,6 @@ import type { StoredTask } from '../../records/stored-tasks.js'
  *
  * Each call through `self` that writes increments the task's `writes`. The owner remembers the highest
  * confirmed count, and so does the runner, which passes it to the next owner with its calls and its outcome.
- *
- * An earlier release neither increments nor returns the count, so its writes are never expected.
  */
 export class WriteProof {
   /** The highest count that any owner is known to have confirmed. */
@@ -17,7 +15,7 @@ export class WriteProof {
     this.confirmed = Math.max(this.confirmed, writes)
   }
 
-  /** A task without a count proves nothing, because an earlier release may have claimed it. */
+  /** A stored task may have no count, and then proves nothing. */
   isLostIn(task: StoredTask | undefined): boolean {
     return task?.writes !== undefined && task.writes < this.confirmed
   }

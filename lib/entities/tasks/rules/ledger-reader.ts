@@ -18,7 +18,7 @@ export interface Entry {
   readonly instance: string
   /** Changes with every write. In an entry with bookings, it is the time of the write on their clock. */
   readonly stamp: number
-  /** Whether the process only earns its next starts. Earlier releases omit and ignore this field. */
+  /** Whether the process only earns its next starts. */
   readonly isIdle?: boolean
   readonly shares: readonly (Amounts & Booking & { readonly limit: string })[]
   readonly demands: readonly Demand[]

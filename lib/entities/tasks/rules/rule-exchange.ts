@@ -8,10 +8,7 @@ const TOPIC = 'tasks.rules'
 export const OBEY_MS = 2_500
 const TIMEOUT_MS = OBEY_MS + 500
 const RETRY_MS = 100
-/** The number of attempts after which a host without a handler is not just closing the type. */
-const MAX_UNSUPPORTED_ATTEMPTS = 3
-export const PROBLEMS = {
-  older: 'runs an older release of gyre, which ignores rules',
+const PROBLEMS = {
   lost: 'is unreachable, and may still be running (run `gyre forget` if its process has stopped)',
   silent: 'has not responded',
   late: 'is still waiting for the store or for a runner',
@@ -105,18 +102,18 @@ export class RuleExchange {
   ): Promise<Response | keyof typeof PROBLEMS | undefined> {
     const { peers, deps } = this
     if (instance === peers.self.instance) return this.obey(deps.keeper.book, awaited)
-    for (let unsupported = 0; ;) {
+    for (let isUnhandled = false; ;) {
       const state = deps.cluster.processState(id, instance)
       if (state !== 'live' && state !== 'unknown') return undefined
       if (peers.lostMembers().some(({ member }) => member.instance === instance)) return 'lost'
-      if (unsupported >= MAX_UNSUPPORTED_ATTEMPTS)
-        return peers.members.some((one) => one.id === id) ? 'older' : undefined
+      // A host that has closed the type has no handler, and starts no tasks.
+      if (isUnhandled && !peers.members.some((one) => one.id === id)) return undefined
       const leftMs = Math.ceil(endsAt - peers.clock.now())
       if (leftMs <= 0 || deps.ring.closed) return 'silent'
       try {
         return await this.request(id, { book: deps.keeper.book, awaited }, leftMs)
       } catch (error) {
-        if ((error as GyreError).code === 'NO_HANDLER') unsupported++
+        isUnhandled = (error as GyreError).code === 'NO_HANDLER'
         await new Promise<void>((resolve) => void peers.clock.after(RETRY_MS, resolve))
       }
     }

@@ -20,7 +20,7 @@ interface RuleRowsDeps {
 
 /**
  * Provides the table that holds the rules for the tasks of one type. The memory store keeps the rules
- * among the pages of logs, which earlier releases replicate, but neither list nor export.
+ * among the pages of logs, which are replicated, but neither listed nor exported.
  */
 export class RuleRows {
   private readonly deps: RuleRowsDeps

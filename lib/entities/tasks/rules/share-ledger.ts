@@ -137,8 +137,7 @@ export class ShareLedger {
         this.grant((id, share) => smaller(share, shares.get(id) ?? NOTHING))
         bookings = this.book(sightings, demands)
         const own = this.entryOf(shares, bookings, demands)
-        // An earlier release removes an idle entry as soon as any other.
-        this.graceMs = others.every(({ isIdle }) => isIdle !== undefined) ? this.graceOf(own) : 0
+        this.graceMs = this.graceOf(own)
         const isFresh = startedAt - this.writtenAt < RENEWAL_MS + this.graceMs
         isWritten = !isFresh || JSON.stringify(own) !== JSON.stringify(stored)
         if (!isWritten) return undefined

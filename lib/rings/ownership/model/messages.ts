@@ -84,12 +84,11 @@ export type RingMessage =
       readonly silent?: readonly string[]
       /**
        * The current time on the clock from which the sender generates terms, in seconds since 1970.
-       * Older versions omit this field.
        */
       readonly termSeconds?: number
       /**
        * An unsigned 32-bit hash of the sender's participants. It is sent only in a response to a
-       * member that is still syncing, and older versions omit it.
+       * member that is still syncing.
        */
       readonly members?: number
     }
@@ -102,8 +101,7 @@ export type RingMessage =
       readonly move: number
       readonly slots: readonly number[]
       /**
-       * The lowest term that the handoff could use. Older versions omit this field and do not
-       * understand `refused`.
+       * The lowest term that the handoff could use.
        */
       readonly term?: Term
     }
@@ -163,8 +161,7 @@ export type RingMessage =
       readonly slots: readonly number[]
       readonly seen: Term
       /**
-       * The `LeaseDigest` of all leases that the voter has granted to the requester. Lease stores
-       * and older versions omit this field.
+       * The `LeaseDigest` of all leases that the voter has granted to the requester. Lease stores omit this field.
        */
       readonly digest?: bigint
     }

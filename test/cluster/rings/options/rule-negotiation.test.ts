@@ -31,7 +31,7 @@ const voters = ['a', 'b', 'c']
 const leases = { acquire: () => Promise.reject(new Error('down')) }
 
 /**
- * Each case lists the ring options, the text that the first release sends for those options, the
+ * Each case lists the ring options, the text that a member sends for those options, the
  * hash of the ring's name on the wire, and the binary encoding of the options.
  */
 const FIXED: [ClusterRingOptions, text: string, hash: string, data: string][] = [
@@ -75,7 +75,7 @@ const today = (options: ClusterRingOptions): RingPart => {
   return { name: 'jobs', rules, rulesData, voters, since: 1, leaving: false, next: '' }
 }
 
-/** Builds the ring entry of a member of the first release, which sends only text. */
+/** Builds the ring entry of a member that sends only text. */
 const first = (rules: string, next = ''): RingPart => {
   return { name: 'jobs', rules, voters: '', since: 1, leaving: false, next }
 }
@@ -100,7 +100,7 @@ function overruledBy(...parts: readonly RingPart[]): string | undefined {
   return findEffectiveRules(own, others).other?.member.id
 }
 
-t.test('rules are sent both in the text format of the first release and in binary', async (t) => {
+t.test('rules are sent both as text and in binary', async (t) => {
   for (const [options, text, hash, data] of FIXED) {
     const { rules, rulesData, wireName } = configWith(options)
     t.same([rules, wireName, rulesData], [text, `jobs#${hash}`, data])

@@ -10,8 +10,7 @@ import {
 } from '../../../../lib/wire/index.js'
 import { type StatefulMember, forever, withState } from '../stateful-members.js'
 
-// Tests how state transfer handles malformed internal calls, failed calls, and members that run an
-// earlier release.
+// Tests how state transfer handles malformed internal calls, failed calls, and members without handlers.
 
 type Call = (to: string, topic: string, body: Uint8Array) => Promise<Uint8Array> | undefined
 

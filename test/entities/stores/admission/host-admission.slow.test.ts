@@ -67,7 +67,7 @@ class Fleet {
     await this.world.sleep(4_000)
   }
 
-  /** Starts a host that announces no label, like a member of an earlier release. */
+  /** Starts a host that announces no label. */
   async startUnlabelled(indexes: number[], kind: Store): Promise<void> {
     for (const index of indexes) {
       await this.join(index)

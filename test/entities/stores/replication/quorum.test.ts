@@ -161,31 +161,34 @@ t.test('a split is recognised even if its evictions have been forgotten', async 
   t.match(group.losses.at(-1), { by: 'a', reason: 'diverged' })
 })
 
-t.test('views without the mark of a minority are ordered as by earlier releases', async (t) => {
-  const strip = (group: Group, name: string): void => {
-    const { view } = group.at(name)
-    const evictions = view?.evictions.map(({ byMinority: _mark, ...eviction }) => eviction)
-    Object.assign(view ?? {}, { evictions })
-  }
-  const group = Group.started('ab')
-    .partition('b')
-    .see('a')
-    .see('b', { ended: ['a'] })
-  group
-    .add('c')
-    .see('ac')
-    .run()
-    .kill('a')
-    .see('c', { ended: ['a'] })
-    .run().packets = []
-  for (const name of 'bc') strip(group, name)
-  group.heal().see('bc').sync()
-  t.match(group.losses, [{ by: 'b', reason: 'diverged' }], 'the evicted voter yields')
-  const twins = Group.started('ab')
-    .partition('b')
-    .see('a')
-    .see('b', { ended: ['a'] })
-  strip(twins, 'b')
-  twins.heal().see('ab').sync()
-  t.match(twins.losses, [{ by: 'b', reason: 'diverged' }], 'the lower view id wins a tie')
-})
+t.test(
+  'views without the mark of a minority are ordered by their evictions and numbers',
+  async (t) => {
+    const strip = (group: Group, name: string): void => {
+      const { view } = group.at(name)
+      const evictions = view?.evictions.map(({ byMinority: _mark, ...eviction }) => eviction)
+      Object.assign(view ?? {}, { evictions })
+    }
+    const group = Group.started('ab')
+      .partition('b')
+      .see('a')
+      .see('b', { ended: ['a'] })
+    group
+      .add('c')
+      .see('ac')
+      .run()
+      .kill('a')
+      .see('c', { ended: ['a'] })
+      .run().packets = []
+    for (const name of 'bc') strip(group, name)
+    group.heal().see('bc').sync()
+    t.match(group.losses, [{ by: 'b', reason: 'diverged' }], 'the evicted voter yields')
+    const twins = Group.started('ab')
+      .partition('b')
+      .see('a')
+      .see('b', { ended: ['a'] })
+    strip(twins, 'b')
+    twins.heal().see('ab').sync()
+    t.match(twins.losses, [{ by: 'b', reason: 'diverged' }], 'the lower view id wins a tie')
+  },
+)
