@@ -17,7 +17,7 @@ export const TEST_FILES = readdirSync('test', { recursive: true })
 
 const isIn = (file, ...folders) => folders.includes(file.split(/[/.]/)[1])
 
-/** Returns "quick", "slow", "real" or "alone". The tests of earlier releases are never quick. */
+/** Returns "quick", "slow", "real" or "alone". The tests of the previous release are never quick. */
 export function kindOf(file) {
   const suffix = /\.(slow|real|alone)\.test\.ts$/.exec(file)?.[1]
   return suffix ?? (isIn(file, 'released') ? 'real' : 'quick')
@@ -75,7 +75,7 @@ export function suiteOf(file) {
   return isIn(file, 'released') ? 'released' : 'long'
 }
 
-/** Whether a file runs the builds of earlier releases. */
+/** Whether a file runs the build of the previous release. */
 export const needsReleases = (file) => kindOf(file) !== 'quick' && isIn(file, 'released', 'twins')
 
 const LONG_EXTRAS = ['benchmarks', 'long-tests']

@@ -94,10 +94,7 @@ function pagesListedIn(file: string): string[] {
 t.test("the two indexes, which are also the site's sidebar, list every page", async (t) => {
   const listed = ['docs/README.md', 'CONTRIBUTING.md'].flatMap(pagesListedIn)
   const pages = documents.filter((file) => file.startsWith('docs/') && file !== 'docs/README.md')
-  // A moved page only forwards a path that an earlier release names.
-  const offenders = pages.filter(
-    (file) => !listed.includes(file) && !read(file).startsWith('# Moved\n'),
-  )
+  const offenders = pages.filter((file) => !listed.includes(file))
   t.same(offenders, [])
 })
 
@@ -230,7 +227,6 @@ const PACKAGE_ENTRIES = [
   'LICENSE',
   'README.md',
   'SECURITY.md',
-  'UPGRADING.md',
   'deploy',
   'dist',
   'docs',

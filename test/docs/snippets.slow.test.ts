@@ -183,7 +183,7 @@ t.test('the documented commands use only syntax that works in every supported sh
   const commands = [
     ...DOCUMENTS,
     'SECURITY.md',
-    'UPGRADING.md',
+    'CHANGELOG.md',
     'sim/self-tests/README.md',
     ...beside,
   ].flatMap((name) => {

@@ -207,7 +207,7 @@ async function runMigration(name: string, old: Form): Promise<void> {
   const pairOf = (key: string) => Promise.all([old, FORMS[name]].map((form) => ownerOf(form, key)))
   const [existing, created] = [await pairOf(`${name} old`), await pairOf(`${name} new`)]
   await existing[0].confirm(append(1))
-  if (old.store === 'postgres') await pool.query(sqlOf('UPGRADING.md'))
+  if (old.store === 'postgres') await pool.query(sqlOf('CHANGELOG.md'))
   await created[1].confirm(append(1))
   for (const [at, owners] of [existing, created.toReversed()].entries()) {
     for (const id of [2, 3, 4, 5]) {
