@@ -47,7 +47,7 @@ export default defineConfig({
       page('Documentation', '/docs/README'),
       page('Playground', '/playground'),
       page('Types', '/api/'),
-      page('Release notes', '/CHANGELOG'),
+      page('Changelog', '/CHANGELOG'),
     ],
     sidebar: ['docs/README.md', 'CONTRIBUTING.md'].flatMap(pageLists),
     outline: [2, 3],

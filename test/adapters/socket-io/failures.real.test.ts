@@ -2,7 +2,6 @@ import { createServer } from 'node:http'
 import { Server } from 'socket.io'
 import t from 'tap'
 import {
-  type SocketIoAdapter,
   type SocketIoAdapterOptions,
   createAdapter,
   createEmitter,
