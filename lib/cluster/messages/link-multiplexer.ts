@@ -5,8 +5,11 @@ import { LINK_END, LINK_MODULUS, MAX_LINK_ITEMS, encodeLinks } from '../../wire/
 import { Link, type LinkCarrier, type LinkServices } from './link.js'
 import type { LinkListener } from './peer-link.js'
 
-/** Neither side opens a link beyond this number. Both may do so concurrently, so each accepts twice as many. */
-const MAX_LINKS = 4_096
+/**
+ * Neither side opens a link beyond this number. Both may do so concurrently, so each accepts twice as many.
+ * The number leaves 4,096 links when both sides have opened all their HTTP tunnels.
+ */
+const MAX_LINKS = 36_864
 /** A message is full at this size, so that the links of a connection take turns often. */
 const MESSAGE_BYTES = 128 * 1_024
 /** Waiting links may write one byte for this many bytes of the calls and replies that overtake them. */

@@ -59,15 +59,15 @@ t.test('a channel closes if its initiator reuses the id of an open link', async 
 
 t.test('both ends limit the links of a channel', async (t) => {
   const { events, channel, open } = setUp()
-  for (let i = 0; i <= 4_096; i++) open()
+  for (let i = 0; i <= 36_864; i++) open()
   await turns()
   t.same(events, ['unreachable'])
   channel.close()
   const other = setUp()
-  for (let id = 1; id < 17_000; id += 2)
+  for (let id = 1; id < 148_000; id += 2)
     other.stream.give(encodeLinks([{ ...FRAME, topic: 'news', id }]))
   await other.serve()
-  t.equal(other.events.length, 8_192)
+  t.equal(other.events.length, 73_728)
 })
 
 t.test('accepted links end when their process is replaced', async (t) => {
