@@ -1,4 +1,4 @@
-// Measures what `tls: 'keys'` costs, for the table in docs/guides/http.md. Run `npm run build` first.
+// Measures what the encryption of forwarded requests costs, for the table in docs/guides/http.md. Run `npm run build` first.
 // The modes run at the same time, so that they share the machine's noise.
 //
 //     node bench/http-encryption.js
@@ -10,7 +10,7 @@ import { WebSocket } from 'ws'
 import { formatNumber, median, printTables, sleep, table } from './report.js'
 
 const MEMBER = new URL('children/http-encryption-member.js', import.meta.url)
-const MODES = [{ name: 'Plaintext' }, { name: "tls: 'keys'", tls: 'keys' }]
+const MODES = [{ name: 'Plaintext', tls: false }, { name: 'Encrypted' }]
 const ROUNDS = 7
 const STALL_MS = 5_000
 const agent = new Agent({ keepAlive: true })

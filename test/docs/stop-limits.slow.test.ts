@@ -23,7 +23,9 @@ function serve(ring, addressOf?) {
     await query(Number(url.split('/')[2]), own?.signal)
     response.end('done')
   }
-  return createServer(httpOnRing(ring, { keyOf, addressOf }, handle)).listen(80)
+  return createServer(
+    httpOnRing(ring, { keyOf, addressOf, tls: addressOf && false }, handle),
+  ).listen(80)
 }
 
 function visit(index, key, ms) {

@@ -122,7 +122,7 @@ declare module '../../membership/discovery/discovery.js' {
     `import type { IsolationCheck } from '../../base/crash-limit.js'
 declare module '../../cluster/rings/ring-peers.js' {
   interface RingPeers extends IsolationCheck {
-    readonly peerPortKeys: { activeId(): string; derive(id: string): Buffer | undefined } | undefined
+    readonly peerPortKeys: { activeId(): string; derive(id: string): Buffer | undefined; isMixed: boolean; isSimulated: boolean } | undefined
     readonly reportsBlocks: boolean
     readonly advisor: { readonly limitMs: number; recordHandler(durationMs: number): void }
     readonly slowRequests: {
@@ -132,6 +132,12 @@ declare module '../../cluster/rings/ring-peers.js' {
     addPortFault(member: string, sentence: string): () => void
     processState(id: string, instance: string): string
     wasBlockedSince(id: string, time: number): boolean
+  }
+}
+declare module '../../cluster/messages/peer-tokens.js' {
+  interface PeerTokens {
+    readonly isUsedInPlaintext: boolean
+    fetch(id: string, inPlaintext: boolean): Promise<string>
   }
 }
 declare module '../../cluster/cluster.js' {
@@ -155,6 +161,7 @@ declare module '../../cluster/rings/cluster-ring.js' {
       'http-request-router',
       'listener-options',
       'owner-search',
+      'peer-gate',
       'peer-http-client',
       'peer-paths',
       'peer-tls',

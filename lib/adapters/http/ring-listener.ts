@@ -20,7 +20,7 @@ import {
 import { StartedRequests } from './started-requests.js'
 import { ThrottledFaultReporter } from './throttled-fault-reporter.js'
 import { UpgradeRouter } from './upgrade-router.js'
-import { checkReachable, makeReachable } from './reachability.js'
+import { checkReachable, gateOf, makeReachable } from './reachability.js'
 import { PeerHttpClient } from './peer-http-client.js'
 
 /** The request listener that `httpOnRing` returns. */
@@ -76,15 +76,17 @@ export function listenerOf(
   const numbers = resolveOptions(HTTP_OPTION_SPECS, options)
   checkRingArgument('httpOnRing', ring)
   checkReachable(ring, options, handler)
-  const upstream = new PeerHttpClient(ring, addressOf, tls)
-  const unowned = new ThrottledFaultReporter(ring)
   const timeoutMs = timeoutOf('httpOnRing', ring, options)
+  const gate = gateOf(ring, options)
+  const upstream = new PeerHttpClient(ring, { addressOf, tls }, gate.encryption)
+  const unowned = new ThrottledFaultReporter(ring)
   const functions = { keyOf, idempotent, upgrade, run }
   const deps = {
     ...numbers,
     ...functions,
     timeoutMs,
     ring,
+    gate,
     upstream,
     unowned,
     started: new StartedRequests(),

@@ -5,10 +5,11 @@ import { TunnelSocket } from './tunnel-socket.js'
 
 const TOPIC = 'http-tunnel'
 /**
- * The limit for all rings together. A connection between two members carries 4,096 links, and the
- * tunnels of both directions must leave room for the links of entities.
+ * The limits for the tunnels to one member, for all rings together. The tunnels of both directions must
+ * leave room for the links of entities. Tunnels are `agreed` if they are the only way in which two members
+ * can encrypt. Any other peer may run release 0.8.0, whose connections carry only 4,096 links.
  */
-const MAX_TUNNELS_PER_PEER = 1_024
+export const MAX_TUNNELS = { agreed: 16_384, fallback: 1_024 } as const
 
 /** Returns the number of open tunnels by member id. All rings of a member share the object `tokens`. */
 function countsOf({ tokens }: RingPeers): Map<string, number> {
@@ -16,17 +17,21 @@ function countsOf({ tokens }: RingPeers): Map<string, number> {
 }
 
 /** Returns the reason if no further tunnel to a member may be opened. */
-export function tunnelLimitOf({ peers }: ClusterRing, id: string): string | undefined {
-  if ((countsOf(peers).get(id) ?? 0) < MAX_TUNNELS_PER_PEER) return undefined
-  return `the limit of ${MAX_TUNNELS_PER_PEER} tunnels to that member is reached`
+export function tunnelLimitOf({ peers }: ClusterRing, id: string, max: number): string | undefined {
+  if ((countsOf(peers).get(id) ?? 0) < max) return undefined
+  return `the limit of ${max} tunnels to that member is reached`
 }
 
 /**
  * Resolves once a member has accepted a new tunnel.
  * @throws Error whose `cause` is the `reason` of the `LinkEnd`, if there is one
  */
-export async function openTunnel(ring: ClusterRing, id: string): Promise<TunnelSocket> {
-  const limit = tunnelLimitOf(ring, id)
+export async function openTunnel(
+  ring: ClusterRing,
+  id: string,
+  max: number,
+): Promise<TunnelSocket> {
+  const limit = tunnelLimitOf(ring, id, max)
   if (limit !== undefined) throw new Error(limit)
   const { peers } = ring
   const counts = countsOf(peers)

@@ -76,6 +76,11 @@ export class LinkRegistry {
     return links
   }
 
+  /** Returns the instance id of the process that has opened a peer's latest channel. */
+  instanceOfCaller(peer: string): string | undefined {
+    return this.served.get(peer)?.multiplexer.instance
+  }
+
   release(links: ServedLinks): void {
     const { peer } = links.multiplexer
     if (this.served.get(peer) === links) this.served.delete(peer)

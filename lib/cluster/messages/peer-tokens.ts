@@ -1,8 +1,12 @@
 import { randomBytes } from 'node:crypto'
 import type { MemberRoster } from '../members/member-roster.js'
 import type { HandlerRegistry } from './handler-registry.js'
+import type { PlaintextPeers } from './plaintext-peers.js'
 
 const TOPIC = 'token'
+/** The body of a request whose sender keeps the token inside encrypted connections. Otherwise, it is empty. */
+const ENCRYPTED_USE = Uint8Array.of(1)
+
 interface TokenMessenger {
   callInternal(to: string, topic: string, body: Uint8Array): Promise<Uint8Array>
   readonly handlers: Pick<HandlerRegistry, 'addInternal'>
@@ -17,20 +21,34 @@ export class PeerTokens {
   readonly own: string = randomBytes(18).toString('base64url')
   private readonly messenger: TokenMessenger
   private readonly roster: Pick<MemberRoster, 'get' | 'live'>
+  private readonly plaintextPeers: Pick<PlaintextPeers, 'add' | 'exist'>
   /**
    * The cached tokens by member id. Each is stored with an incarnation, because a restarted process
    * has a new token.
    */
   private readonly known = new Map<
     string,
-    { incarnation: number | undefined; token: Promise<string> }
+    { incarnation: number | undefined; inPlaintext: boolean; token: Promise<string> }
   >()
 
   /** @internal */
-  constructor(messenger: TokenMessenger, roster: Pick<MemberRoster, 'get' | 'live'>) {
+  constructor(
+    messenger: TokenMessenger,
+    roster: Pick<MemberRoster, 'get' | 'live'>,
+    plaintextPeers: Pick<PlaintextPeers, 'add' | 'exist'>,
+  ) {
     this.messenger = messenger
     this.roster = roster
-    messenger.handlers.addInternal(TOPIC, () => Buffer.from(this.own))
+    this.plaintextPeers = plaintextPeers
+    messenger.handlers.addInternal(TOPIC, (use, from) => {
+      if (use.length === 0) plaintextPeers.add(from)
+      return Buffer.from(this.own)
+    })
+  }
+
+  /** @internal Whether a peer may still send this member's token outside gyre's encrypted connections. */
+  get isUsedInPlaintext(): boolean {
+    return this.plaintextPeers.exist
   }
 
   /**
@@ -40,10 +58,16 @@ export class PeerTokens {
    * @throws GyreError the errors of `Cluster.request`, if the member's token has never been fetched
    */
   of(id: string): Promise<string> {
+    return this.fetch(id, true)
+  }
+
+  /** @internal Like `of`, but tells the member whether its token will be sent in plaintext. */
+  fetch(id: string, inPlaintext: boolean): Promise<string> {
     const incarnation = this.roster.get(id)?.incarnation
     const before = this.known.get(id)
-    if (before !== undefined && before.incarnation === incarnation) return before.token
-    const token = this.ask(id).catch((error) => {
+    const isCurrent = before !== undefined && before.incarnation === incarnation
+    if (isCurrent && (before.inPlaintext || !inPlaintext)) return before.token
+    const token = this.ask(id, inPlaintext).catch((error) => {
       if (this.known.get(id)?.token === token) {
         this.known.delete(id)
         if (before !== undefined) this.known.set(id, before)
@@ -51,7 +75,7 @@ export class PeerTokens {
       if (before === undefined) throw error
       return before.token
     })
-    this.known.set(id, { incarnation, token })
+    this.known.set(id, { incarnation, inPlaintext, token })
     return token
   }
 
@@ -63,10 +87,13 @@ export class PeerTokens {
   async learnAll(): Promise<void> {
     if (this.known.size === 0) return
     const others = this.roster.live().filter(({ isSelf }) => !isSelf)
-    await Promise.allSettled(others.map(({ id }) => this.of(id)))
+    // A member that sends one token in plaintext may have to send the missing tokens that way too.
+    const inPlaintext = others.some(({ id }) => this.known.get(id)?.inPlaintext)
+    await Promise.allSettled(others.map(({ id }) => this.fetch(id, inPlaintext)))
   }
 
-  private async ask(id: string): Promise<string> {
-    return Buffer.from(await this.messenger.callInternal(id, TOPIC, Buffer.of())).toString()
+  private async ask(id: string, inPlaintext: boolean): Promise<string> {
+    const use = inPlaintext ? Buffer.of() : ENCRYPTED_USE
+    return Buffer.from(await this.messenger.callInternal(id, TOPIC, use)).toString()
   }
 }

@@ -222,7 +222,8 @@ t.test('options with which forwarded requests could not arrive are rejected', as
     t.throws(create, { code: 'BAD_OPTION', message })
   }
   rejects({}, /middleware; pass your HTTP server/)
-  rejects({ tls: {} }, /tls requires addressOf/)
+  rejects({ tls: {} }, /TLS options require addressOf/)
+  rejects({ tls: true }, /expected 'keys', false or TLS options, got true/)
   rejects({ server: 8080 }, /expected an HTTP server, got number/)
   rejects({ server: null }, /expected an HTTP server, got null/)
   rejects({ server, peerPort: 70_000 }, /peerPort/)

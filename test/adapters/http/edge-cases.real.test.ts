@@ -153,7 +153,7 @@ t.test('a silent owner gives 502, an unreachable owner 503, and a ring error 500
   const [{ ring, port, cluster }, other] = all
   other.server.removeAllListeners('request')
   t.match(await ask(port, 'GET', pathOf(ring, 'm1')), { status: 502 })
-  Object.assign(ring.peers.tokens, { of: () => Promise.reject(new Error('it has just gone')) })
+  Object.assign(ring.peers.tokens, { fetch: () => Promise.reject(new Error('it has just gone')) })
   t.match(await ask(port, 'GET', pathOf(ring, 'm1')), { status: 503 })
   const faults: string[] = []
   cluster.on('fault', ({ message }) => void faults.push(message))

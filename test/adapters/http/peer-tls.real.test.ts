@@ -1,6 +1,7 @@
 import { execFileSync, spawnSync } from 'node:child_process'
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { once } from 'node:events'
-import { request } from 'node:http'
+import { Agent, request } from 'node:http'
 import { createServer as createHttpsServer } from 'node:https'
 import { Socket, connect, createServer } from 'node:net'
 import { text } from 'node:stream/consumers'
@@ -9,7 +10,6 @@ import { connect as connectTls } from 'node:tls'
 import t from 'tap'
 import { WebSocket } from 'ws'
 import { httpOnRing } from '../../../lib/adapters/http/index.js'
-import { createTlsServer } from '../../../lib/adapters/http/peer-tls.js'
 import { Entity, entities, memoryStore } from '../../../lib/entities/index.js'
 import { entitySockets } from '../../../lib/entities/sockets/server/index.js'
 import { joinCluster, newKey } from '../../../lib/index.js'
@@ -17,7 +17,7 @@ import { raw } from '../../support/raw.js'
 import { until } from '../../support/until.js'
 import { pathOf, webNode } from '../../support/web-nodes.js'
 
-// Tests `tls: 'keys'` with real sockets, because the simulator skips TLS.
+// Tests the encryption of forwarded requests with real sockets, because the simulator skips TLS.
 
 const SECRET = 'confidential'
 const UPGRADE = { connection: 'upgrade', upgrade: 'echo' }
@@ -67,7 +67,9 @@ async function tap(t, owner, asker) {
   })
   const published = address.replace(/\d+$/, await listen(t, relay))
   t.teardown(() => wire.sockets.forEach((socket) => socket.destroy()))
-  owner.peers.handle('http-address', () => Buffer.from(published))
+  owner.peers.handle('http-address', (offer) =>
+    Buffer.from(offer.length > 0 ? published : published.replace('https://', '')),
+  )
   return wire
 }
 
@@ -124,7 +126,7 @@ for (const [path, isReadable] of [
   )
 }
 
-t.test('the option encrypts the WebSockets of entities', async (t) => {
+t.test('the WebSockets of entities are encrypted', async (t) => {
   const { from, owner } = await pair(t)
   class Room extends Entity {
     state = {}
@@ -136,7 +138,7 @@ t.test('the option encrypts the WebSockets of entities', async (t) => {
     entities(cluster, 'rooms', Room, { store: memoryStore() }),
   )
   for (const [at, { server }] of [from, owner].entries()) {
-    const listener = entitySockets(types[at], { keyOf: ({ url }) => url, tls: 'keys' })
+    const listener = entitySockets(types[at], { keyOf: ({ url }) => url })
     server.removeAllListeners('upgrade').on('upgrade', listener)
   }
   await until(() => types.every(({ ring }) => ring.owned.length > 0))
@@ -155,19 +157,33 @@ for (const paths of [
   ['tls', 'port'],
   ['port', 'tls'],
 ]) {
+  t.test(`a "${paths[0]}" member reaches a "${paths[1]}" member on its port`, async (t) => {
+    const { faults, ask, chat } = await pair(t, { paths })
+    t.same([await ask(), await chat(), faults], [`200 ${SECRET} port`, `${SECRET} port`, []])
+  })
+}
+
+for (const paths of [
+  ['strict', 'port'],
+  ['port', 'strict'],
+]) {
   t.test(
     `a "${paths[0]}" member reaches a "${paths[1]}" member only through tunnels`,
     async (t) => {
       const { from, faults, ask, chat } = await pair(t, { paths })
       t.same([await ask(), await chat(), faults], [`200 ${SECRET} tunnel`, `${SECRET} tunnel`, []])
       const { port } = new URL(`http://x${await addressOf(from.ring, '')}`)
-      t.equal(port === '0', paths[1] === 'tls', 'a TLS port is not revealed to a plaintext member')
+      t.equal(
+        port === '0',
+        paths[1] === 'strict',
+        'a TLS port is not revealed to a plaintext member',
+      )
     },
   )
 }
 
-t.test('a member with the option never dials a port that speaks plaintext', async (t) => {
-  const { from, owner, ask } = await pair(t, { paths: ['tls', 'port'] })
+t.test("a member with tls: 'keys' never dials a port that speaks plaintext", async (t) => {
+  const { from, owner, ask } = await pair(t, { paths: ['strict', 'port'] })
   const wire = await tap(t, owner.ring, from.ring)
   t.same([await ask(), wire.sockets.length], [`200 ${SECRET} tunnel`, 0])
 })
@@ -179,7 +195,7 @@ for (const runtime of ['bun', 'deno']) {
     t.teardown(() => void delete process.versions[runtime])
     t.equal(await ask(), `200 ${SECRET} tunnel`)
     const { from } = await pair(t)
-    t.equal(await addressOf(from.ring, 'https://'), ':0')
+    t.equal(await addressOf(from.ring, 'https://'), 'https://:0')
   })
 }
 
@@ -217,7 +233,7 @@ t.test('the peer port accepts only TLS 1.3 with an installed key', async (t) => 
 t.test("a connection that is diverted to another ring's port delivers no request", async (t) => {
   const { from, owner, ask } = await pair(t)
   const other = owner.cluster.ring('other')
-  httpOnRing(other, { keyOf: () => undefined, tls: 'keys' }, (_, out) => out.end('other ring'))
+  httpOnRing(other, { keyOf: () => undefined }, (_, out) => out.end('other ring'))
   await until(() => other.owned.length > 0)
   await other.settled()
   const wire = await tap(t, owner.ring, from.ring)
@@ -327,11 +343,95 @@ t.test('the port closes a probe immediately, and counts only an invalid handshak
 })
 
 t.test('an unfinished handshake does not keep the process alive', async (t) => {
-  const server = createTlsServer({ activeId: () => '', derive: () => undefined }, {})
-  const client = connect(await listen(t, server), '127.0.0.1')
-  const [{ _handle: handle }] = await once(server, 'connection')
-  t.notOk(handle.hasRef())
-  client.destroy()
+  const { from, owner } = await pair(t)
+  const { port } = await tap(t, owner.ring, from.ring)
+  const accepted = []
+  const record = ({ socket }) => void accepted.push(socket)
+  subscribe('net.server.socket', record)
+  const clients = ['', '\x16'].map((first) => {
+    const client = connect(port, '127.0.0.1')
+    client.write(first)
+    return client
+  })
+  const held = () => accepted.filter(({ localPort }) => localPort === port)
+  await until(() => held().length === 2 && held().some(({ bytesRead }) => bytesRead > 0))
+  t.same(
+    held().map(({ _handle: handle }) => handle.hasRef()),
+    [false, false],
+  )
+  unsubscribe('net.server.socket', record)
+  for (const client of clients) client.destroy()
+})
+
+for (const paths of [
+  ['tls', 'tls'],
+  ['port', 'tls'],
+  ['port', 'port'],
+]) {
+  t.test(
+    `a "${paths[1]}" port with a "${paths[0]}" peer limits unproven connections`,
+    async (t) => {
+      const { from, owner, ask, dial } = await pair(t, { paths })
+      const { port } = await tap(t, owner.ring, from.ring)
+      const proven = await dial()
+      const open = new Set<Socket>()
+      t.teardown(() => open.forEach((socket) => socket.destroy()))
+      for (let i = 0; i < 1_100; i++) {
+        const socket = connect(port, '127.0.0.1').on('error', () => {})
+        open.add(socket.on('close', () => open.delete(socket)).resume())
+        await once(socket, 'connect')
+        // Half of the connections start a handshake, or a request if plaintext is accepted.
+        if (i % 2 === 1) socket.write(paths[0] === 'tls' ? '\x16' : 'G')
+      }
+      await until(() => open.size <= 1_024)
+      t.same([await text(proven.end('open')), await ask()], ['open port', `200 ${SECRET} port`])
+    },
+  )
+}
+
+t.test('a captured token is worthless once no live peer needs plaintext', async (t) => {
+  const handler = ({ socket }, response) => response.end(socket.remoteAddress)
+  const { from, owner, ask } = await pair(t, { paths: ['port', 'tls'], handler })
+  const { port } = await tap(t, owner.ring, from.ring)
+  const path = pathOf(from.ring, 'owner')
+  const headers = { 'gyre-peer': owner.ring.peers.tokens.own, 'gyre-from': '192.0.2.1' }
+  const agent = new Agent({ keepAlive: true })
+  t.teardown(() => agent.destroy())
+  const replay = (to, through) =>
+    once(
+      request({ host: '127.0.0.1', port: to, path, headers, agent: through }).end(),
+      'response',
+    ).then(
+      async ([response]) => `${response.statusCode} ${await text(response)}`,
+      () => 'closed',
+    )
+  const replayAll = () =>
+    Promise.all([replay(port, false), replay(port, agent), replay(owner.port, false)])
+  t.equal(await ask(), '200 127.0.0.1')
+  t.same(await replayAll(), Array(3).fill('200 192.0.2.1'))
+  // The member closes without a leave, which would give its last requests 30 s.
+  await from.cluster.close()
+  await until(async () => (await replay(port, agent), !owner.ring.peers.live('from')))
+  const [onNew, onOpen, onPublic] = await replayAll()
+  t.same([onNew, onPublic], ['closed', '200 127.0.0.1'])
+  t.match(onOpen, /^(421 |closed)$/)
+})
+
+t.test('a plaintext member that has left still forwards', async (t) => {
+  const { from, owner, ask } = await pair(t, { paths: ['port', 'tls'] })
+  await ask()
+  await from.cluster.leave()
+  await until(() => owner.ring.peers.hasLeft('from'))
+  t.equal(await ask(), `200 ${SECRET} port`)
+})
+
+t.test("a member with tls: 'keys' accepts no plaintext, even if a peer needs it", async (t) => {
+  const { from, owner, ask } = await pair(t, { paths: ['port', 'strict'] })
+  await ask()
+  const { port } = await tap(t, owner.ring, from.ring)
+  const token = owner.ring.peers.tokens.own
+  const plain = `GET ${pathOf(from.ring, 'owner')} HTTP/1.0\r\ngyre-peer: ${token}\r\n\r\n`
+  t.notMatch(await raw(port, plain).catch(() => ''), /HTTP/)
 })
 
 t.test('a configuration that cannot encrypt is rejected with its remedy', async (t) => {
@@ -347,13 +447,16 @@ t.test('a configuration that cannot encrypt is rejected with its remedy', async 
   rejects(() => keyless('a', on), /pass keys to joinCluster/)
   rejects(() => mixed('a', on), /remove unencrypted: 'allow'/)
   const create = await listenerOf({ keys })
-  rejects(() => create('a', { ...on, addressOf: () => '' }), /bypasses; remove addressOf/)
+  for (const tls of [undefined, 'keys'])
+    rejects(() => create('a', { tls, addressOf: () => '' }), /remove addressOf.*set tls: false/)
+  for (const tls of [false, {}])
+    t.doesNotThrow(() => create('c', { tls, server: undefined, addressOf: () => '' }))
   for (const [ring, first, second] of [
     ['a', on, {}],
-    ['b', {}, on],
+    ['b', {}, { tls: false }],
   ]) {
     create(ring, first)
-    rejects(() => create(ring, second), /on all of them or on none/)
+    rejects(() => create(ring, second), /give them the same tls option/)
     t.doesNotThrow(() => create(ring, first))
   }
 })

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { text } from 'node:stream/consumers'
 import t from 'tap'
-import { openTunnel } from '../../../lib/adapters/http/tunnels.js'
+import { MAX_TUNNELS, openTunnel } from '../../../lib/adapters/http/tunnels.js'
 import { DROP, PASS, REJECT } from '../../../sim/index.js'
 import { rounds } from '../../support/rounds.js'
 import { FROM, OWNER, barInbound, cutLink, withService, write } from './tunnelled-service.js'
@@ -188,7 +188,7 @@ t.test('tunnels close with their ring', (t) =>
 t.test('the tunnels to one member are limited, so that other links have room', (t) =>
   withService(({ world, members }) =>
     world.node(FROM).run(async () => {
-      const open = () => openTunnel(members[FROM].ring, 'node-0')
+      const open = () => openTunnel(members[FROM].ring, 'node-0', MAX_TUNNELS.fallback)
       const [first] = await Promise.all(Array.from({ length: 1_024 }, open))
       await t.rejects(open(), { message: /1024 tunnels/ })
       await once(first.destroy(), 'close')

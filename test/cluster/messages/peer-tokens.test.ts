@@ -19,7 +19,7 @@ t.test(
     let incarnation = 1
     const live = (): never => [{ id: 'a', isSelf: true }, { id: 'b' }, { id: 'c' }] as never
     const roster = { get: () => ({ incarnation }) as never, live }
-    const tokens = new PeerTokens(messenger, roster)
+    const tokens = new PeerTokens(messenger, roster, { add() {}, exist: false })
     await tokens.learnAll()
     t.equal(asked.length, 0, 'no token is requested until one is needed')
     const first = tokens.of('b')

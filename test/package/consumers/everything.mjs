@@ -28,6 +28,7 @@ const join = async (id, seeds) => {
   const options = {
     keyOf: ({ url }) => url,
     addressOf: (member) => String(Buffer.from(member.meta)),
+    tls: false,
   }
   server.on(
     'request',

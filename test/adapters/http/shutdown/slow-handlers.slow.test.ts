@@ -18,7 +18,8 @@ function serve(ring, options = {}) {
     await query(Number(url.split('/')[2]), signal)
     response.end('done')
   }
-  return createServer(httpOnRing(ring, { keyOf: pathPart(1), ...options }, handle)).listen(80)
+  const tls = options.addressOf && false
+  return createServer(httpOnRing(ring, { keyOf: pathPart(1), tls, ...options }, handle)).listen(80)
 }
 
 function visit(index, path, method = 'POST') {

@@ -58,6 +58,7 @@ export function httpRequests(run) {
       keyOf: gyre.pathPart(1),
       timeoutMs,
       addressOf: uses.addressOf ? ({ id }) => `node-${id[1]}:${PORT}` : undefined,
+      tls: uses.addressOf ? false : undefined,
       upgrade: uses.sockets ? upgradeHandler(member) : undefined,
     }
     const { ring, local } = member
