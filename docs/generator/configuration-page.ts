@@ -1,12 +1,9 @@
-import { PROFILES } from '../../lib/membership/core/index.js'
+import { PROFILE_NAMES, PROFILES } from '../../lib/membership/core/index.js'
 import { spellOutRange } from './doc-comment.js'
 import { blocks, code, codeList, contents, headingLink, listItem } from './markdown.js'
 import { OPTION_GROUPS, type OptionGroup, type OptionSpec } from './option-groups.js'
 import type { ApiItem } from './public-api.js'
 import { typeOf } from './signature.js'
-
-/** The profiles that are meant for real members. The other profiles reproduce published protocols. */
-const PRODUCTION_PROFILES = ['local', 'lan', 'wan'] as const
 
 /** Formats a value as doc comments do, for example 65,536 or 'lan'. */
 export function formatValue(value: unknown): string {
@@ -30,11 +27,11 @@ function formatDefault({ name, comment }: ApiItem, spec: OptionSpec | undefined)
   if (spec?.defaults === undefined) {
     return (comment.tags.default ?? '').replace(/^('.*?'|true\b|false\b|\[\]|\{\})/, '`$1`')
   }
-  const values = PRODUCTION_PROFILES.map((profile) => {
+  const values = PROFILE_NAMES.map((profile) => {
     return formatLiteral(PROFILES[profile][name as keyof typeof PROFILES.lan])
   })
   if (new Set(values).size === 1) return values[0]
-  return values.map((value, i) => `${value} (${code(PRODUCTION_PROFILES[i])})`).join(', ')
+  return values.map((value, i) => `${value} (${code(PROFILE_NAMES[i])})`).join(', ')
 }
 
 /**

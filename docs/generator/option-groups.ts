@@ -5,8 +5,8 @@ import { JOIN_ROWS } from '../../lib/cluster/joining/cluster-options.js'
 import { CALL_ROWS } from '../../lib/cluster/messages/message.js'
 import { RING_OPTION_SPECS } from '../../lib/cluster/rings/options/ring-settings.js'
 import { ROUTE_OPTION_SPECS } from '../../lib/cluster/rings/routing/local-route-handler.js'
-import { EXPERIMENTS } from '../../lib/membership/core/options/experiment-options.js'
-import { OPERATION, type OptionRow } from '../../lib/membership/core/options/protocol-options.js'
+import { OPERATION } from '../../lib/membership/core/options/operation-options.js'
+import type { OptionRow } from '../../lib/membership/core/options/protocol-options.js'
 import { ORDERED_SENDER_ROWS } from '../../lib/cluster/messages/ordered-queue.js'
 import { PLACEMENT_ROWS } from '../../lib/rings/placement/internal.js'
 import { type ApiItem, declaringTypeOf, exportNamed, membersOf } from './public-api.js'
@@ -59,7 +59,7 @@ function ownOnly(all: OptionGroup): OptionGroup {
   return { ...all, options }
 }
 
-/** Creates a group for one table of protocol options. The defaults come from the `lan` profile. */
+/** Creates the group of the protocol options. The defaults come from the `lan` profile. */
 function protocolGroup(
   title: string,
   introduction: string,
@@ -68,8 +68,7 @@ function protocolGroup(
   const specs = Object.entries(rows).map(([name, row]) => {
     return [name, { ...row, default: row.defaults.lan }]
   })
-  const all = group(title, ['gyre', 'ProtocolOverrides'], introduction, Object.fromEntries(specs))
-  return { ...all, options: all.options.filter(({ name }) => name in rows) }
+  return group(title, ['gyre', 'ProtocolOverrides'], introduction, Object.fromEntries(specs))
 }
 
 const WITH_CALL_OPTIONS = 'the [call options](#calls) and the following option.'
@@ -289,10 +288,5 @@ export const OPTION_GROUPS: readonly OptionGroup[] = [
     'Protocol',
     'Set these options in the `protocol` option of `joinCluster`. Their defaults depend on the `profile` option, which is `lan` unless you set it.',
     OPERATION,
-  ),
-  protocolGroup(
-    'Experimental protocol options',
-    'These `protocol` options tune or disable individual mechanisms, so that experiments can measure the effect of each mechanism. Leave them at their defaults in production.',
-    EXPERIMENTS,
   ),
 ]

@@ -1,5 +1,5 @@
 import type { ClusterStatus } from '../cluster/index.js'
-import { PROFILES } from '../membership/core/index.js'
+import { PROFILE_NAMES, PROFILES } from '../membership/core/index.js'
 import { UsageError, parse, type Terminal } from '../terminal/index.js'
 import { AdminClient, addressFrom } from './admin/admin-client.js'
 
@@ -88,15 +88,9 @@ const SCRIPTS: Readonly<Record<string, (words: Words) => string>> = {
       [`${seen('sim')}; and ${seen('run sweep')}`, scenarios.join(' ')],
     ]
     const lines = rules.map(([when, words]) => `complete -c gyre -n '${when}' -a '${words}'`)
-    return [...lines, `complete -c gyre -l profile -x -a '${PROFILE_NAMES}'`].join('\n')
+    return [...lines, `complete -c gyre -l profile -x -a '${PROFILE_NAMES.join(' ')}'`].join('\n')
   },
 }
-
-/**
- * The timing profiles that are available to real members. The simulator has additional profiles,
- * which come from published papers.
- */
-const PROFILE_NAMES = 'local lan wan'
 
 function bash({ after, takingIds, scenarios }: Words): string {
   const cases = [...after].map(([name, words]) => `    ${name}) words='${words.join(' ')}' ;;`)
@@ -106,7 +100,7 @@ _gyre() {
   local words='' first="\${COMP_WORDS[1]}" last="\${COMP_WORDS[COMP_CWORD-1]}"
   if [ "$COMP_CWORD" -eq 1 ]; then words='${[...after.keys()].join(' ')}'
   elif [ "$first $last" = 'sim --profile' ]; then words='${Object.keys(PROFILES).join(' ')}'
-  elif [ "$last" = --profile ]; then words='${PROFILE_NAMES}'
+  elif [ "$last" = --profile ]; then words='${PROFILE_NAMES.join(' ')}'
   elif [ "$first $last" = 'sim run' ] || [ "$first $last" = 'sim sweep' ]; then words='${scenarios.join(' ')}'
   else case "$first" in
 ${cases.join('\n')}

@@ -1,4 +1,4 @@
-import type { ProfileName, ProtocolOptions } from '../../lib/membership/core/index.js'
+import type { EngineProfile, EngineOptions } from '../../lib/membership/core/index.js'
 import type { NodeTraits } from './node-traits.js'
 import type { Prelude } from './prelude.js'
 import type { RingPlan } from './ring-plan.js'
@@ -156,8 +156,8 @@ export interface Plan {
   readonly name: string
   /** The number of nodes, from 2 to 100,000. */
   readonly nodes: number
-  readonly profile: ProfileName
-  readonly protocol: Partial<ProtocolOptions>
+  readonly profile: EngineProfile
+  readonly protocol: Partial<EngineOptions>
   readonly network: NetworkOptions
   /**
    * With `together`, all nodes are running and know each other at the start. With `empty`, no node

@@ -1,12 +1,12 @@
 // The formulas of the timing guarantees in docs/internals/protocol.md. All times are in milliseconds.
-import { protocolOptions, type ProtocolOptions } from '../../lib/membership/core/index.js'
+import { protocolOptions, type EngineOptions } from '../../lib/membership/core/index.js'
 import { SITE_LATENCY, type Latency } from '../network/latency.js'
 import { DEFAULT_DELAY_MS, type Plan } from './plan.js'
 import type { RingPlan } from './ring-plan.js'
 
 /** The properties of a deployment on which the timing guarantees depend. */
 export interface Conditions {
-  readonly protocol: ProtocolOptions
+  readonly protocol: EngineOptions
   readonly members: number
   /** The longest one-way delay between two members. */
   readonly oneWayMs: number

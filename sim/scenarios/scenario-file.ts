@@ -1,8 +1,8 @@
 import {
   PROFILES,
   protocolOptions,
-  type ProfileName,
-  type ProtocolOptions,
+  type EngineProfile,
+  type EngineOptions,
 } from '../../lib/membership/core/index.js'
 import { SITUATIONS } from '../checks/index.js'
 import type { Latency } from '../network/latency.js'
@@ -63,7 +63,7 @@ export function readScenario(text: string, file: string): Scenario {
     EMPTY_PLAN.nodes,
   ]
   const durationMs = fields.get('for')?.ms() ?? EMPTY_PLAN.durationMs
-  const profiles = Object.keys(PROFILES) as ProfileName[]
+  const profiles = Object.keys(PROFILES) as EngineProfile[]
   const entries = fields.get('timeline')?.list() ?? []
   const sometimes = fields.get('sometimes')?.list() ?? []
   const profile = fields.get('profile')?.oneOf(profiles) ?? EMPTY_PLAN.profile
@@ -214,11 +214,11 @@ function powerOfTwo(value: YamlValue | undefined): number | undefined {
   return power === undefined ? number : value?.fail(power)
 }
 
-function optionsOf(value: YamlValue | undefined, profile: ProfileName): Partial<ProtocolOptions> {
+function optionsOf(value: YamlValue | undefined, profile: EngineProfile): Partial<EngineOptions> {
   const known = PROFILES.lan
   const fields = value?.fields(...Object.keys(known)) ?? new Map<string, YamlValue>()
   const options = Object.fromEntries([...fields].map(([name, one]) => [name, one.scalar()]))
-  const check = (place: YamlValue, given: Partial<ProtocolOptions>): void => {
+  const check = (place: YamlValue, given: Partial<EngineOptions>): void => {
     try {
       protocolOptions(profile, given)
     } catch (error) {

@@ -6,7 +6,7 @@ import type { SimulatedSwimProcess } from './simulated-swim-process.js'
 import type { Datagram } from './observer.js'
 
 export interface ProcessSchedulerOptions extends KernelOptions {
-  readonly protocol: core.ProtocolOptions
+  readonly protocol: core.EngineOptions
   /** Returns the name of the cluster to which a node belongs. */
   readonly clusterOf: (index: number) => string
 }
@@ -16,7 +16,7 @@ export interface ProcessSchedulerOptions extends KernelOptions {
  * its own clock reaches its deadline, provided that its machine is not paused or busy.
  */
 export abstract class ProcessScheduler extends SimulationKernel {
-  readonly protocol: core.ProtocolOptions
+  readonly protocol: core.EngineOptions
   /** Returns the name of the cluster to which a node belongs. */
   readonly clusterOf: (index: number) => string
   protected readonly processes: SimulatedSwimProcess[] = []

@@ -18,9 +18,9 @@ export interface WorldOptions {
    *
    * @default 'lan'
    */
-  readonly profile?: core.ProfileName
+  readonly profile?: core.EngineProfile
   /** Protocol options that override those of the profile. */
-  readonly protocol?: Partial<core.ProtocolOptions>
+  readonly protocol?: Partial<core.EngineOptions>
   /**
    * The latency and packet loss of the network. By default, the one-way latency is 0.5 to 1 ms and
    * no packets are lost.

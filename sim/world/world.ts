@@ -99,7 +99,7 @@ export class World extends ProcessScheduler implements FaultableEngines {
   }
 
   /** Returns the protocol options of a node. In a `World`, all nodes have the same options. */
-  protocolOf(_index: number): core.ProtocolOptions {
+  protocolOf(_index: number): core.EngineOptions {
     return this.protocol
   }
 

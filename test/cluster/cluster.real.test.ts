@@ -114,6 +114,10 @@ t.test('A cluster on real sockets', async (t) => {
     t.equal(second.name, 'six')
     t.equal(second.id, `${hostname()}:${second.self.endpoint.split(':').at(-1)}`)
     t.equal(first.protocol.periodMs, 200)
+    await t.resolves(
+      join(t, { protocol: first.protocol }),
+      'the options in effect are valid overrides',
+    )
     t.match(first.stats, { live: 2, health: Number, datagramsSent: Number, sendsFailed: 0 })
   })
 

@@ -28,6 +28,12 @@ t.test('Rejected options and joins', async (t) => {
       [{ minMembers: 0 }, 'BAD_OPTION', /minMembers/],
       [{ joinTimeoutMs: 1.5 }, 'BAD_OPTION', /joinTimeoutMs/],
       [{ profile: 'moon' }, 'BAD_OPTION', /profile/],
+      [
+        { protocol: { fanout: 5 } },
+        'BAD_OPTION',
+        /"fanout" exists only for the simulator.*delete it/,
+      ],
+      [{ profile: 'swim-2002' }, 'BAD_OPTION', /profile: expected one of local, lan, wan, got/],
       [{ protocol: { periodMs: 100 } }, 'BAD_OPTION', /probeTimeoutMs \+ relayBudgetMs < periodMs/],
       [{ advertise: '0.0.0.0:0' }, 'BAD_OPTION', /advertise.*0\.0\.0\.0/],
     ]

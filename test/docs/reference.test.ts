@@ -186,18 +186,6 @@ t.test('every numeric default in a validated group comes from its option table',
   )
 })
 
-t.test('exactly the experimental protocol options are marked with a category', async (t) => {
-  const marked = OPTIONS.filter(({ comment }) => comment.tags.category === 'For experiments')
-  const experimental = findAll(section('configuration', 'Experimental protocol options'), ENTRY)
-  t.same(
-    differences(
-      marked.map(({ name }) => name),
-      experimental,
-    ),
-    [],
-  )
-})
-
 t.test('every command is on the command line page', async (t) => {
   const commands = Object.keys({ ...COMMANDS, ...ADMIN_COMMANDS })
   t.same(differences(commands, findAll(page('cli'), /^### gyre (\w+)$/gm)), [])

@@ -1,7 +1,7 @@
 import { GyreError } from '../../base/error.js'
 import * as codec from '../../wire/index.js'
 import {
-  type ProtocolOptions,
+  type EngineOptions,
   SKEW_SECONDS_MAX,
   type SwimNode,
   rumourBudget,
@@ -62,7 +62,7 @@ interface GossipDisseminatorDeps {
   readonly incarnation: number
   readonly runtime: Runtime
   readonly node: SwimNode
-  readonly protocol: ProtocolOptions
+  readonly protocol: EngineOptions
   readonly roster: MemberRoster
   readonly messenger: Messenger
   readonly notifier: EventNotifier

@@ -18,7 +18,7 @@ import {
   type Endpoint,
   type Identity,
   type Outbox,
-  type ProtocolOptions,
+  type EngineOptions,
   type Standing,
   type SwimNodeOptions,
   type MemberIndex,
@@ -74,7 +74,7 @@ interface SwimNetworkAdapterDeps {
 }
 
 interface DriverOptions {
-  readonly protocol: ProtocolOptions
+  readonly protocol: EngineOptions
   readonly cluster: string
   readonly id: string
   readonly endpoint: Endpoint
@@ -111,7 +111,7 @@ export class SwimNetworkAdapter implements Outbox {
   private readonly lines: TcpExchangeRunner
   private acceptor!: StreamAcceptor
   private readonly runtime: Runtime
-  private readonly protocol: ProtocolOptions
+  private readonly protocol: EngineOptions
   private listener!: DriverListener
   /** Observes every datagram in plaintext. The bytes are valid only during the call. */
   tap: ((sent: boolean, peer: Endpoint, bytes: Uint8Array) => void) | undefined

@@ -7,7 +7,7 @@ import {
   stateOf,
   watchedBy,
   type MemberIndex,
-  type ProtocolOptions,
+  type EngineOptions,
   type SwimNode,
 } from '../core/index.js'
 import {
@@ -104,11 +104,11 @@ export class ConnectionCrashDetector {
   private retryAt = Infinity
   private readonly node: SwimNode
   private readonly dialer: Dialer
-  private readonly protocol: ProtocolOptions
+  private readonly protocol: EngineOptions
   /** Undefined if nothing is interested in the exits of faulty members. */
   private readonly verifier: ExitVerifier | undefined
 
-  constructor(node: SwimNode, dialer: Dialer, protocol: ProtocolOptions, exits?: ExitObserver) {
+  constructor(node: SwimNode, dialer: Dialer, protocol: EngineOptions, exits?: ExitObserver) {
     this.verifier = exits && new ExitVerifier(node, dialer, protocol.periodMs, exits)
     this.node = node
     this.dialer = dialer

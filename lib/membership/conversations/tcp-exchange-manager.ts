@@ -1,6 +1,6 @@
 import type { Endpoint } from '../../base/endpoint.js'
 import { utf8Bytes } from '../../base/utf8.js'
-import { NO_MEMBER, type MemberIndex, type ProtocolOptions, type SwimNode } from '../core/index.js'
+import { NO_MEMBER, type MemberIndex, type EngineOptions, type SwimNode } from '../core/index.js'
 import { isAddressedToUs, type Conversation, type Dialer } from './conversation.js'
 import { ConnectionCrashDetector, CrashWatchResponder } from './connection-crash-detector.js'
 import type { ExitObserver } from './exit-verifier.js'
@@ -44,13 +44,13 @@ interface ConversationDeps {
  */
 export class TcpExchangeManager {
   readonly watches: ConnectionCrashDetector
-  private readonly protocol: ProtocolOptions
+  private readonly protocol: EngineOptions
   private pings: PingInitiator[] = []
   private repairing: SyncInitiator | undefined
   private watchers = 0
   private readonly deps: ConversationDeps
 
-  constructor(deps: ConversationDeps, protocol: ProtocolOptions) {
+  constructor(deps: ConversationDeps, protocol: EngineOptions) {
     this.deps = deps
     this.protocol = protocol
     this.watches = new ConnectionCrashDetector(deps.node, deps.dialer, protocol, deps.exits)

@@ -1,7 +1,7 @@
 import type { Rng } from '../../base/rng.js'
 import type { GossipScheduler } from './gossip/gossip-scheduler.js'
 import type { Membership } from './membership/membership.js'
-import type { ProtocolOptions } from './options/protocol-options.js'
+import type { EngineOptions } from './options/protocol-options.js'
 import type { PacketSender } from './probing/packet-sender.js'
 import type { MemberIndex } from './view/member-directory.js'
 import type { MemberTable } from './view/member-table.js'
@@ -9,7 +9,7 @@ import { ProbeOrder } from './view/probe-order.js'
 import { stateOf, SUSPECT } from './view/status-word.js'
 
 interface GossipRoundsDeps {
-  readonly options: ProtocolOptions
+  readonly options: EngineOptions
   readonly self: MemberIndex
   readonly table: MemberTable
   readonly membership: Membership

@@ -21,9 +21,22 @@ export {
 } from './telemetry/protocol-event-log.js'
 export { SwimNode } from './swim-node.js'
 export type { SwimNodeOptions } from './swim-node.js'
-export type { ProtocolOptions, ProtocolOverrides } from './options/protocol-options.js'
-export { PROFILES, type ProfileName } from './options/protocol-options.js'
-export { protocolOptions } from './options/protocol-options.js'
+export type {
+  EngineOptions,
+  ProtocolOptions,
+  ProtocolOverrides,
+} from './options/protocol-options.js'
+export {
+  PROFILE_NAMES,
+  PROFILES,
+  type EngineProfile,
+  type ProfileName,
+} from './options/protocol-options.js'
+export {
+  memberProtocolOptions,
+  protocolOptions,
+  withoutExperiments,
+} from './options/protocol-options.js'
 export type { Outbox } from './packets/outbox.js'
 export { PACKET, PacketReader } from './packets/packet-reader.js'
 export { PacketWriter } from './packets/packet-writer.js'

@@ -2,7 +2,7 @@ import type { Endpoint } from '../../base/endpoint.js'
 import { utf8Equals } from '../../base/utf8.js'
 import type { GossipScheduler } from './gossip/gossip-scheduler.js'
 import { FROM_GOSSIP, type Membership } from './membership/membership.js'
-import type { ProtocolOptions } from './options/protocol-options.js'
+import type { EngineOptions } from './options/protocol-options.js'
 import type { Outbox } from './packets/outbox.js'
 import { PACKET, PacketReader } from './packets/packet-reader.js'
 import type { FailureDetector } from './probing/failure-detector.js'
@@ -47,7 +47,7 @@ const request = {
 }
 
 interface PacketHandlerDeps {
-  readonly options: ProtocolOptions
+  readonly options: EngineOptions
   readonly label: number
   readonly self: MemberIndex
   readonly table: MemberTable
@@ -67,7 +67,7 @@ interface PacketHandlerDeps {
  */
 export class PacketHandler {
   private readonly reader = sharedReader
-  private readonly options: ProtocolOptions
+  private readonly options: EngineOptions
   /** The hash of our cluster's name. Packets with a different label are dropped. */
   label: number
   private readonly self: MemberIndex

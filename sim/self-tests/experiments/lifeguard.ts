@@ -10,7 +10,7 @@ import { DetectionRecorder } from './detection-recorder.js'
 const PAPER = 'Lifeguard, arXiv 1707.00788'
 const profile = 'lifeguard-2018'
 
-type Protocol = Partial<core.ProtocolOptions>
+type Protocol = Partial<core.EngineOptions>
 
 /**
  * The three configurations that the Lifeguard paper compares: plain SWIM, SWIM with only the
@@ -31,7 +31,7 @@ const MAX_CRASHES_PER_WORLD = 4
  * declares the member faulty, and `full` is the time until all survivors have done so.
  */
 export function crashLatency(
-  name: core.ProfileName,
+  name: core.EngineProfile,
   nodes: number,
   crashes: number,
   seed: number,

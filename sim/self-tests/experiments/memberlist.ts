@@ -74,7 +74,7 @@ export const lossMatrix: E.Experiment = {
       .filter((nodes) => nodes <= largest)
       .flatMap((nodes) => {
         return [0.01, 0.05, 0.1, 0.2, 0.3, 0.4].flatMap((loss) => {
-          const rate = (profile: core.ProfileName): number => {
+          const rate = (profile: core.EngineProfile): number => {
             const recorder = new DetectionRecorder({ nodes, seed, profile, network: { loss } })
             recorder.world.run(minutes * 60_000)
             return recorder.falseDeaths / nodes / (minutes / 60)
@@ -144,7 +144,7 @@ export const residue: E.Experiment = {
  * alone, without probes or syncs.
  */
 function missed(
-  profile: core.ProfileName,
+  profile: core.EngineProfile,
   nodes: number,
   loss: number,
   rumours: number,

@@ -41,7 +41,12 @@ export const newcomers: E.Experiment = {
  * Measures the time in seconds from a crash to the first suspicion. The results are reported
  * separately for crashes of new members (`young`) and of established members (`old`).
  */
-function suspicionDelays(profile: core.ProfileName, nodes: number, crashes: number, seed: number) {
+function suspicionDelays(
+  profile: core.EngineProfile,
+  nodes: number,
+  crashes: number,
+  seed: number,
+) {
   const world = new World({ nodes: nodes + 2 * crashes, seed, profile, start: 'empty' })
   let accused = -1
   world.observe({

@@ -173,7 +173,7 @@ export const latency: E.Experiment = {
   },
 }
 
-function crashTimes(name: core.ProfileName, crashes: number, seed: number) {
+function crashTimes(name: core.EngineProfile, crashes: number, seed: number) {
   const [pings, suspects]: [number[], number[]] = [[], []]
   const nodes = 100
   for (let crash = 0; crash < crashes; crash++) {
@@ -242,7 +242,7 @@ export const lossyJoins: E.Experiment = {
   takes: { minutes: 30 },
   tiny: { minutes: 3 },
   measure({ minutes }, seed) {
-    const size = (name: core.ProfileName, protocol: Partial<core.ProtocolOptions>): number => {
+    const size = (name: core.EngineProfile, protocol: Partial<core.EngineOptions>): number => {
       const world = new World({
         nodes: 17,
         seed,

@@ -9,7 +9,7 @@ import { DetectionRecorder } from './detection-recorder.js'
 // Measures the cost of fast failure detection: how long a process can be paused or partitioned
 // before it is declared dead.
 
-type Protocol = Partial<core.ProtocolOptions>
+type Protocol = Partial<core.EngineOptions>
 
 /** The pause and partition durations to test, in milliseconds. */
 const PAUSES = [1_000, 1_500, 2_000, 2_500, 3_000, 4_000]
@@ -34,7 +34,7 @@ const hang = (world: World, victim: number): void => world.stall(victim, FOR_EVE
 
 interface Members {
   readonly nodes: number
-  readonly profile: core.ProfileName
+  readonly profile: core.EngineProfile
   readonly protocol: Protocol
 }
 
@@ -101,7 +101,7 @@ export const tradeoff: E.Experiment = {
   measure({ crashes, minutes, largest }, seed) {
     const rows: E.Row[] = []
     for (const nodes of [8, 32].filter((n) => n <= largest)) {
-      const measureProfile = (profile: core.ProfileName, protocol: Protocol): number[] => {
+      const measureProfile = (profile: core.EngineProfile, protocol: Protocol): number[] => {
         const { full } = crashLatency(profile, nodes, crashes, seed, protocol, hang)
         const world = { nodes, profile, protocol }
         const lossy = new DetectionRecorder({ ...world, seed, network: { loss: LOSS } })
@@ -122,7 +122,7 @@ export const tradeoff: E.Experiment = {
         )
         return [E.median(full), lossy.falseDeaths, pauseMs, cutMs]
       }
-      const goneS = (profile: core.ProfileName): number => {
+      const goneS = (profile: core.EngineProfile): number => {
         const { full } = crashLatency(profile, nodes, crashes, seed)
         const [median, p99] = [E.median(full), E.percentile(full, 0.99)]
         const what = `${nodes} nodes, ${profile}: time until all members detect a host failure`

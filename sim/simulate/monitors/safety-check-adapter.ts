@@ -5,7 +5,7 @@ import {
   protocolOptions,
   stateOf,
   type Endpoint,
-  type ProtocolOptions,
+  type EngineOptions,
   type Standing,
   type SwimNode,
   type SwimNodeOptions,
@@ -18,7 +18,7 @@ import { SimulationKernel } from '../../world/simulation-kernel.js'
 /** The SWIM engine of a running process, and its protocol options. */
 interface RunningEngine {
   readonly engine: SwimNode
-  readonly protocol: ProtocolOptions
+  readonly protocol: EngineOptions
 }
 
 /**
@@ -96,7 +96,7 @@ export abstract class SafetyCheckAdapter extends SimulationKernel implements Che
   }
 
   /** Returns the protocol options of a node, or the defaults if the node is not running a member. */
-  protocolOf(index: number): ProtocolOptions {
+  protocolOf(index: number): EngineOptions {
     return this.engines[index]?.protocol ?? protocolOptions()
   }
 

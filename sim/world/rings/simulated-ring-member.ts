@@ -77,7 +77,7 @@ export class SimulatedRingMember implements OwnershipDriverHost, SlotWork {
   readonly aloneWaitMs = 0
   readonly foundingWaitMs = 0
   readonly latestTermMs = 0
-  readonly protocol: core.ProtocolOptions
+  readonly protocol: core.EngineOptions
   readonly runtime: ProcessRuntime
   private readonly ownershipDriver: OwnershipProtocolRunner
   private readonly deps: RingMemberDeps

@@ -55,8 +55,11 @@ function blockNewConnections(
 }
 
 t.test('a member keeps its slots if connections fail because the other host is gone', async (t) => {
-  await simulate({ nodes: 2, checks: false, profile: 'memberlist-lan' }, async (world) => {
-    const [survivor] = await world.joinAll()
+  await simulate({ nodes: 2, checks: false }, async (world) => {
+    // The crashed member must stay in the view while the connections to it fail.
+    const [survivor] = await world.joinAll({
+      protocol: { periodMs: 1_000, probeTimeoutMs: 500, relayBudgetMs: 499 },
+    })
     survivor.ring('carts', { slots: SLOTS })
     await world.sleep(19_500 - world.now)
     world.crash(1)

@@ -198,11 +198,11 @@ t.test('a lost host is unknown until an operator forgets the member', async (t) 
 })
 
 t.test('members that did not observe an exit learn of it from their peers', async (t) => {
-  await simulate({ nodes: 7, seed: 4 }, async (world) => {
-    const [dead, ...others] = await world.joinAll({ protocol: { watches: 1 } })
+  await simulate({ nodes: 12, seed: 4 }, async (world) => {
+    const [dead, ...others] = await world.joinAll()
     await world.sleep(1_000)
     world.kill(0)
-    await world.until(() => others.every(({ members }) => members.length === 6), 20_000)
+    await world.until(() => others.every(({ members }) => members.length === 11), 20_000)
     t.ok(others.some((one) => stateOf(one, dead) === 'unknown'))
     const know = () => others.map((one) => stateOf(one, dead)).every((state) => state === 'exited')
     await world.until(know, 5_000)

@@ -1,4 +1,4 @@
-import type { ProtocolOptions } from '../options/protocol-options.js'
+import type { EngineOptions } from '../options/protocol-options.js'
 import type { PacketWriter } from '../packets/packet-writer.js'
 import { MAX_UPDATES } from '../packets/wire-constants.js'
 import { TIMER, type Timers } from '../time/timers.js'
@@ -86,11 +86,11 @@ export class GossipScheduler {
    * This is the state of the rate limiter, which uses the GCRA algorithm (ITU-T I.371).
    */
   private pacedUntil = 0
-  private readonly options: ProtocolOptions
+  private readonly options: EngineOptions
   private readonly table: MemberTable
   private readonly timers: Timers
 
-  constructor(options: ProtocolOptions, table: MemberTable, timers: Timers) {
+  constructor(options: EngineOptions, table: MemberTable, timers: Timers) {
     this.options = options
     this.table = table
     this.timers = timers

@@ -199,7 +199,7 @@ function lowestBit(bits: number): number {
 
 /**
  * Returns how many times each member retransmits an update in a cluster of `n` members. See
- * `ProtocolOptions.rumourBudget` for the formulas.
+ * `EngineOptions.rumourBudget` for the formulas.
  *
  * With `ln`, the probability that any member misses an update is below e⁻¹⁰ in clusters of 148 or
  * more members, and below (n+1)⁻² in smaller clusters (`npm run sim -- run rumour-residue`). With

@@ -1,6 +1,6 @@
 import type { Rng } from '../../../base/rng.js'
 import type { GossipScheduler } from '../gossip/gossip-scheduler.js'
-import type { ProtocolOptions } from '../options/protocol-options.js'
+import type { EngineOptions } from '../options/protocol-options.js'
 import type { SuspicionTracker } from '../suspicion/suspicion-tracker.js'
 import type { MemberIndex } from '../view/member-directory.js'
 import type { LiveMembers } from '../view/live-members.js'
@@ -20,7 +20,7 @@ const MAX_UNREACHABLE_SUSPECTS = 16
 const MAX_REPEATS = 4
 
 interface SuspectNotifierDeps {
-  readonly options: ProtocolOptions
+  readonly options: EngineOptions
   readonly self: MemberIndex
   readonly table: MemberTable
   readonly liveMembers: LiveMembers

@@ -1,4 +1,4 @@
-import type { ProtocolOptions } from '../options/protocol-options.js'
+import type { EngineOptions } from '../options/protocol-options.js'
 import { TIMER, type Timers } from '../time/timers.js'
 import { NO_MEMBER, type MemberIndex } from '../view/member-directory.js'
 import type { MemberTable } from '../view/member-table.js'
@@ -32,11 +32,11 @@ export class Tombstones {
    * seen so far, so that members on the other side of a partition are never archived.
    */
   private maxFaulty = MAX_RECENT
-  private readonly options: ProtocolOptions
+  private readonly options: EngineOptions
   private readonly table: MemberTable
   private readonly timers: Timers
 
-  constructor(options: ProtocolOptions, table: MemberTable, timers: Timers) {
+  constructor(options: EngineOptions, table: MemberTable, timers: Timers) {
     this.options = options
     this.table = table
     this.timers = timers

@@ -1,34 +1,13 @@
 /**
- * Options that tune or disable individual protocol mechanisms, so that experiments can measure
- * their effect. Keep the defaults in production. Times are in milliseconds.
+ * Options that tune or disable individual protocol mechanisms, so that the simulator's scenarios can
+ * measure their effect. `joinCluster` rejects these options. Times are in milliseconds.
  */
 export const EXPERIMENTS = {
-  /**
-   * How long to wait for an indirect ping or a TCP ping before suspecting the member, in
-   * milliseconds. Range 1…60,000. `probeTimeoutMs + relayBudgetMs` must be less than `periodMs`. A
-   * higher value slows failure detection, but causes fewer false suspicions when packets are lost.
-   * Unless you set this option, the wait grows with the round-trip time of a distant member.
-   * @default 100 (`lan`). Together with `probeTimeoutMs` this is half a period, so a failed member
-   * is first suspected after 1.5 periods on average (`npm run sim -- run swim-2002-latency`).
-   * @category For experiments
-   */
-  relayBudgetMs: {
-    range: [1, 60_000],
-    whole: false,
-    defaults: {
-      lan: 100,
-      wan: 900,
-      'memberlist-lan': 499,
-      'swim-2002': 1_499,
-      'lifeguard-2018': 499,
-    },
-  },
   /**
    * Number of members that are asked to ping a member indirectly after a direct ping times out (k
    * in SWIM §3.1). Range 0…16. Without TCP pings, a probe wrongly suspects a healthy member with
    * probability (1−q²)(1−q⁴)^k, where q is the fraction of packets that arrive.
    * @default 3
-   * @category For experiments
    */
   relays: { range: [0, 16], whole: true, defaults: { lan: 3, 'swim-2002': 1 } },
   /**
@@ -37,7 +16,6 @@ export const EXPERIMENTS = {
    * `probeTimeoutMs`, `relayBudgetMs`, `suspicionMult`, `evidenceMult` and `unheardMult` grow with
    * the round-trip time, except for the options that you set explicitly.
    * @default true
-   * @category For experiments
    */
   adaptiveTimeout: {
     choices: [true, false],
@@ -52,7 +30,6 @@ export const EXPERIMENTS = {
    * others in turn, and shuffles the order after each pass. With `random`, each target is chosen at
    * random, as in the basic SWIM protocol.
    * @default 'pairs'
-   * @category For experiments
    */
   probeOrder: {
     choices: ['pairs', 'round-robin', 'random'],
@@ -67,7 +44,6 @@ export const EXPERIMENTS = {
    * Whether to ping a member over TCP, in parallel with the indirect pings, after a direct ping
    * times out.
    * @default true
-   * @category For experiments
    */
   streamPing: { choices: [true, false], defaults: { lan: true, 'swim-2002': false } },
   /**
@@ -75,7 +51,6 @@ export const EXPERIMENTS = {
    * also fails. Confirmations then arrive within about one gossip interval, rather than several
    * periods later.
    * @default true
-   * @category For experiments
    */
   relaysConfirm: {
     choices: [true, false],
@@ -86,7 +61,6 @@ export const EXPERIMENTS = {
    * soon as the watched process is killed, which reveals the crash immediately. Range 0…8. A value
    * of 0 disables these connections, in which case `evidenceMult` has no effect.
    * @default 3
-   * @category For experiments
    */
   watches: {
     range: [0, 8],
@@ -98,7 +72,6 @@ export const EXPERIMENTS = {
    * to be slow. The probe period and timeouts are multiplied by the score plus one. Range 0…8. A
    * value of 0 disables this adjustment.
    * @default 8
-   * @category For experiments
    */
   healthMax: { range: [0, 8], whole: true, defaults: { lan: 8, 'swim-2002': 0 } },
   /**
@@ -107,7 +80,6 @@ export const EXPERIMENTS = {
    * set again within 240 periods, it stays for at least 240 periods. Range 0…8. A value of 0
    * disables the mark.
    * @default 4
-   * @category For experiments
    */
   degradedHealth: {
     range: [0, 8],
@@ -119,71 +91,17 @@ export const EXPERIMENTS = {
    * member confirms the suspicion. Range 1…100. Clusters with fewer than `confirmations` + 2 live
    * members always use the minimum.
    * @default 6
-   * @category For experiments
    */
   suspicionMaxMult: { range: [1, 100], whole: false, defaults: { lan: 6, 'swim-2002': 1 } },
   /**
    * Number of independent confirmations that reduce the suspicion timeout to its minimum (K in
    * Lifeguard §IV.B). Range 0…8.
    * @default 3
-   * @category For experiments
    */
   confirmations: {
     range: [0, 8],
     whole: true,
     defaults: { lan: 3, 'memberlist-lan': 2, 'swim-2002': 0 },
-  },
-  /**
-   * Suspicion timeout, in gossip intervals, when there is evidence that the process has exited. It
-   * applies once three members (or all others, in a smaller cluster) have received no ack and had
-   * their TCP connections refused. One of them must also have seen an open connection close. In a
-   * two-member cluster, the timeout is three times as long. Range 0…100. With 0, such evidence is
-   * ignored. A higher value slows the detection of killed processes, but gives a live member behind
-   * a faulty firewall or proxy more time to refute the suspicion.
-   * @default 2
-   * @category For experiments
-   */
-  evidenceMult: {
-    range: [0, 100],
-    whole: false,
-    defaults: { lan: 2, 'memberlist-lan': 0, 'swim-2002': 0, 'lifeguard-2018': 0 },
-  },
-  /**
-   * Suspicion timeout, in periods, when the member's whole host appears to be down. It applies once
-   * three members have received no ack, provided that the host has not responded to any accuser's
-   * TCP connection attempt. In a smaller cluster, all other members must agree, and there must be
-   * at least two of them. If a process is merely blocked, its host still accepts connections, so
-   * `suspicionMult` applies instead. Range 0…100. A value of 0 disables this timeout. A higher
-   * value slows the detection of dead hosts, but gives a briefly paused or partitioned host more
-   * time to recover.
-   * @default 4.5 (`lan`)
-   * @category For experiments
-   */
-  unheardMult: {
-    range: [0, 100],
-    whole: false,
-    defaults: {
-      lan: 4.5,
-      local: 3,
-      wan: 5,
-      'memberlist-lan': 0,
-      'swim-2002': 0,
-      'lifeguard-2018': 0,
-    },
-  },
-  /**
-   * Whether to lengthen the suspicion timeout of a member that is repeatedly declared faulty and
-   * then returns. After its second return within ten minutes, the minimum timeout is 4 times as
-   * long, and after the third it is 8 times as long. The timeout returns to normal after ten
-   * minutes without suspicion. This prevents an unreliable link from changing the membership over
-   * and over. The option also makes a member give up its slots while its healthy peers keep failing
-   * to reach it.
-   * @default true
-   * @category For experiments
-   */
-  flapDamping: {
-    choices: [true, false],
-    defaults: { lan: true, 'memberlist-lan': false, 'swim-2002': false, 'lifeguard-2018': false },
   },
   /**
    * Whether members give a suspect additional chances to refute the suspicion. If enabled, members
@@ -194,7 +112,6 @@ export const EXPERIMENTS = {
    * prevents outdated reports from the other side from marking healthy members as faulty. If
    * disabled, such reports are accepted immediately, and only accusers notify a suspect.
    * @default true
-   * @category For experiments
    */
   challenge: {
     choices: [true, false],
@@ -204,7 +121,6 @@ export const EXPERIMENTS = {
    * Whether every packet to a suspected member includes the suspicion, so that the member can
    * refute it immediately (the buddy system of Lifeguard §IV.C).
    * @default true
-   * @category For experiments
    */
   buddy: { choices: [true, false], defaults: { lan: true, 'swim-2002': false } },
   /**
@@ -212,27 +128,14 @@ export const EXPERIMENTS = {
    * piggybacked on pings and acks. An update reaches the cluster in about ⌈log(n) / log(fanout +
    * 1)⌉ hops, so a higher value spreads it faster at the cost of more traffic.
    * @default 3
-   * @category For experiments
    */
   fanout: { range: [0, 16], whole: true, defaults: { lan: 3, wan: 4, 'swim-2002': 0 } },
-  /**
-   * Interval between gossip rounds while there are updates to send, in milliseconds. Range
-   * 1…60,000.
-   * @default 100 (`lan`)
-   * @category For experiments
-   */
-  gossipIntervalMs: {
-    range: [1, 60_000],
-    whole: false,
-    defaults: { lan: 100, local: 50, wan: 300, 'memberlist-lan': 200, 'lifeguard-2018': 200 },
-  },
   /**
    * Whether a new update is forwarded to `fanout` members immediately, instead of waiting for the
    * next gossip round. After a burst of four immediate rounds, further rounds are spaced half a
    * gossip interval apart. In a cluster of 16 to 512 members, this option also lets a member send
    * its own join directly to all members.
    * @default true
-   * @category For experiments
    */
   forward: {
     choices: [true, false],
@@ -247,7 +150,6 @@ export const EXPERIMENTS = {
    * that any member misses it is therefore below e⁻¹⁰ in clusters of 148 or more members, and below
    * 1/n² in smaller clusters.
    * @default 'ln'
-   * @category For experiments
    */
   rumourBudget: {
     choices: ['ln', 'swim', 'memberlist'],
@@ -264,7 +166,6 @@ export const EXPERIMENTS = {
    * ("quasirandom rumor spreading", Doerr et al., SODA 2008). With `random`, the recipients are
    * drawn at random for each round, as in memberlist.
    * @default 'round-robin'
-   * @category For experiments
    */
   gossipOrder: {
     choices: ['round-robin', 'random'],
@@ -274,14 +175,12 @@ export const EXPERIMENTS = {
    * Whether two members run an anti-entropy sync when their membership lists keep differing. If
    * disabled, a member that misses an update is never corrected.
    * @default true
-   * @category For experiments
    */
   sync: { choices: [true, false], defaults: { lan: true, 'swim-2002': false } },
   /**
    * Maximum number of failed or departed members to remember. The oldest are forgotten first. Range
    * 1…1,048,576.
    * @default 65,536
-   * @category For experiments
    */
   tombstonesMax: { range: [1, 1_048_576], whole: true, defaults: { lan: 65_536 } },
 } as const

@@ -7,104 +7,7 @@ import {
   type ValueOf,
 } from '../../../base/option-validation.js'
 import { EXPERIMENTS } from './experiment-options.js'
-
-/** The protocol options that operators may need to tune. Times are in milliseconds. */
-export const OPERATION = {
-  /**
-   * Length of a probe period, in milliseconds. Each member is probed once per period, so a dead
-   * member is first pinged after about half a period, regardless of the cluster size. Range
-   * 10…60,000. A higher value slows failure detection but reduces traffic. Each member sends one
-   * datagram per period, or two while any member is suspected.
-   * @default 500 (`lan`)
-   */
-  periodMs: {
-    range: [10, 60_000],
-    whole: false,
-    defaults: {
-      lan: 500,
-      local: 200,
-      wan: 2_000,
-      'memberlist-lan': 1_000,
-      'swim-2002': 2_000,
-      'lifeguard-2018': 1_000,
-    },
-  },
-  /**
-   * How long to wait for the ack to a direct ping before asking other members to ping the target
-   * indirectly, in milliseconds. Range 1…60,000. A higher value slows failure detection but causes
-   * fewer unnecessary indirect pings. Unless you set this option, the timeout grows with the
-   * round-trip time of a distant member.
-   * @default 150 (`lan`)
-   */
-  probeTimeoutMs: {
-    range: [1, 60_000],
-    whole: false,
-    defaults: {
-      lan: 150,
-      local: 80,
-      wan: 1_000,
-      'memberlist-lan': 500,
-      'swim-2002': 500,
-      'lifeguard-2018': 500,
-    },
-  },
-  /**
-   * Multiplier for the minimum suspicion timeout, which is suspicionMult · max(1, log10 n) ·
-   * periodMs for n live members. Only `evidenceMult` and `unheardMult` can shorten the timeout
-   * further. Range 0…100. With 0, an unresponsive member is declared faulty immediately. A higher
-   * value slows failure detection but gives a slow member more time to refute the suspicion.
-   * @default 4 (`lan`)
-   */
-  suspicionMult: {
-    range: [0, 100],
-    whole: false,
-    defaults: { lan: 4, local: 3, wan: 5, 'lifeguard-2018': 5 },
-  },
-  /**
-   * Interval between attempts to reconnect to a faulty member, in milliseconds. A member that has
-   * lost contact with most of the cluster retries four times as often. Range 10…3,600,000. With a
-   * higher value, partitions take longer to heal.
-   * @default 10,000 (`lan`)
-   */
-  reconnectMs: {
-    range: [10, 3_600_000],
-    whole: false,
-    defaults: {
-      lan: 10_000,
-      local: 2_000,
-      wan: 30_000,
-      'memberlist-lan': 30_000,
-      'swim-2002': 3_600_000,
-      'lifeguard-2018': 30_000,
-    },
-  },
-  /**
-   * How long failed and departed members are remembered, in milliseconds. A partition that lasts
-   * longer than this can heal only through seeds. Range 1,000…1,099,511,627,776.
-   * @default 86,400,000 (one day)
-   */
-  tombstoneMs: { range: [1_000, 1_099_511_627_776], whole: false, defaults: { lan: 86_400_000 } },
-  /**
-   * Maximum number of members to track, including this one. Additional members are rejected and
-   * counted in `refusedFull`. Range 1…1,000,000.
-   * @default 100,000
-   */
-  membersMax: { range: [1, 1_000_000], whole: true, defaults: { lan: 100_000 } },
-  /**
-   * Maximum size of an outgoing datagram, in bytes. Range 512…65,507. Use 1,200 if traffic passes
-   * through a tunnel or VPN. macOS does not send datagrams larger than 9,216 bytes.
-   * @default 1,400
-   */
-  mtuBytes: { range: [512, 65_507], whole: true, defaults: { lan: 1_400 } },
-  /**
-   * What happens when two separately founded clusters with the same name meet, either through a
-   * seed or after a partition. `merge` combines them into one cluster, and `refuse` keeps them
-   * apart permanently. With `refuse`, only a process without seeds can found a cluster, and a
-   * process with seeds waits until one of them responds.
-   * @default 'merge'
-   */
-  foreignGenesis: { choices: ['merge', 'refuse'], defaults: { lan: 'merge' } },
-} as const
+import { OPERATION } from './operation-options.js'
 
 /**
  * All protocol options, with their allowed values and their defaults in each profile. A profile
@@ -121,18 +24,17 @@ export type OptionRow = (NumberOptionSpec | ChoiceOptionSpec) & {
   >
 }
 
-/**
- * A complete set of protocol options. Times are in milliseconds.
- *
- * The options meant for tuning are `periodMs`, `probeTimeoutMs`, `suspicionMult`, `reconnectMs`,
- * `tombstoneMs`, `membersMax`, `mtuBytes` and `foreignGenesis`. The rest exist for experiments and
- * should keep their defaults.
- */
+/** The protocol options of a member. Times are in milliseconds. */
 export type ProtocolOptions = {
-  readonly [Name in keyof typeof OPTIONS]: ValueOf<(typeof OPTIONS)[Name]>
+  readonly [Name in keyof typeof OPERATION]: ValueOf<(typeof OPERATION)[Name]>
+}
+
+/** The options that the engine reads, including those that only the simulator's scenarios change. */
+export type EngineOptions = ProtocolOptions & {
+  readonly [Name in keyof typeof EXPERIMENTS]: ValueOf<(typeof EXPERIMENTS)[Name]>
 } & {
   /**
-   * @internal The options that were set explicitly, whose timeouts do not grow with the round-trip time.
+   * The options that were set explicitly, whose timeouts do not grow with the round-trip time.
    * `protocolOptions` fills in this list.
    */
   readonly fixedTimeouts?: readonly AdaptiveTimeout[]
@@ -150,7 +52,38 @@ const ADAPTIVE_TIMEOUTS = [
 export type AdaptiveTimeout = (typeof ADAPTIVE_TIMEOUTS)[number]
 
 /** Protocol options that override the defaults of the selected profile. */
-export type ProtocolOverrides = Partial<Omit<ProtocolOptions, 'fixedTimeouts'>>
+export type ProtocolOverrides = Partial<ProtocolOptions>
+
+/** The timing profiles that a member can use. */
+export const PROFILE_NAMES = ['local', 'lan', 'wan'] as const
+
+/** The name of a timing profile. */
+export type ProfileName = (typeof PROFILE_NAMES)[number]
+
+/**
+ * Like `protocolOptions`, but for a member of a user's cluster.
+ *
+ * @throws GyreError `BAD_OPTION` also for a profile or an option that exists only for experiments.
+ */
+export function memberProtocolOptions(
+  profile: ProfileName = 'lan',
+  overrides: ProtocolOverrides = {},
+): EngineOptions {
+  checkProfile(profile, PROFILE_NAMES)
+  const experiment = Object.keys({ ...overrides }).find((name) => Object.hasOwn(EXPERIMENTS, name))
+  if (experiment !== undefined) {
+    throw badOption(
+      `protocol: the option "${experiment}" exists only for the simulator's scenarios; delete it`,
+    )
+  }
+  return protocolOptions(profile, overrides)
+}
+
+/** Returns only the options that a member can set. */
+export function withoutExperiments(options: EngineOptions): ProtocolOptions {
+  const entries = Object.entries(options).filter(([name]) => Object.hasOwn(OPERATION, name))
+  return Object.fromEntries(entries) as ProtocolOptions
+}
 
 /**
  * Applies `overrides` to a profile, and returns the complete, validated options.
@@ -161,13 +94,10 @@ export type ProtocolOverrides = Partial<Omit<ProtocolOptions, 'fixedTimeouts'>>
  * or `probeTimeoutMs + relayBudgetMs` is not less than `periodMs`.
  */
 export function protocolOptions(
-  profile: ProfileName = 'lan',
-  overrides: ProtocolOverrides = {},
-): ProtocolOptions {
-  if (!Object.hasOwn(PROFILES, profile)) {
-    const names = Object.keys(PROFILES).join(', ')
-    throw new OptionError('profile', `expected one of ${names}, got ${formatValue(profile)}`)
-  }
+  profile: EngineProfile = 'lan',
+  overrides: Partial<EngineOptions> = {},
+): EngineOptions {
+  checkProfile(profile, Object.keys(PROFILES))
   const options = { ...PROFILES[profile] } as Record<string, unknown>
   const given = { ...overrides }
   // The result of an earlier call is accepted as `overrides`.
@@ -181,25 +111,26 @@ export function protocolOptions(
     checkOption(name, row, options[name])
   const fixed = ADAPTIVE_TIMEOUTS.filter((name) => given[name] !== undefined)
   if (fixed.length > 0) options.fixedTimeouts = fixed
-  const checked = options as unknown as ProtocolOptions
+  const checked = options as unknown as EngineOptions
   checkPeriod(checked)
   return checked
 }
 
+function checkProfile(profile: string, names: readonly string[]): void {
+  if (names.includes(profile)) return
+  const expected = `expected one of ${names.join(', ')}`
+  throw new OptionError('profile', `${expected}, got ${formatValue(profile)}`)
+}
+
 /** Checks that a probe can finish before the next period starts. */
-function checkPeriod({ probeTimeoutMs, relayBudgetMs, periodMs }: ProtocolOptions): void {
+function checkPeriod({ probeTimeoutMs, relayBudgetMs, periodMs }: EngineOptions): void {
   if (probeTimeoutMs + relayBudgetMs < periodMs) return
   const got = `${probeTimeoutMs} + ${relayBudgetMs} >= ${periodMs}`
   throw badOption(`expected probeTimeoutMs + relayBudgetMs < periodMs, got ${got}`)
 }
 
-export type ProfileName =
-  | 'local'
-  | 'lan'
-  | 'wan'
-  | 'memberlist-lan'
-  | 'swim-2002'
-  | 'lifeguard-2018'
+/** The simulator's scenarios can also use the settings of other implementations. */
+export type EngineProfile = ProfileName | 'memberlist-lan' | 'swim-2002' | 'lifeguard-2018'
 
 /**
  * Predefined sets of protocol options. The default, `lan`, adapts to the round-trip time of each
@@ -211,7 +142,7 @@ export type ProfileName =
  * piggybacked updates only), and `lifeguard-2018` has the settings of the Lifeguard paper (α = 5, β
  * = 6, K = 3).
  */
-export const PROFILES: Readonly<Record<ProfileName, ProtocolOptions>> = {
+export const PROFILES: Readonly<Record<EngineProfile, EngineOptions>> = {
   local: profileOf('local'),
   lan: profileOf('lan'),
   wan: profileOf('wan'),
@@ -221,8 +152,8 @@ export const PROFILES: Readonly<Record<ProfileName, ProtocolOptions>> = {
 }
 
 /** Collects the default of every option for one profile. */
-function profileOf(name: ProfileName): ProtocolOptions {
+function profileOf(name: EngineProfile): EngineOptions {
   const rows = Object.entries<OptionRow>(OPTIONS)
   const column = rows.map(([option, { defaults }]) => [option, defaults[name] ?? defaults.lan])
-  return Object.fromEntries(column) as ProtocolOptions
+  return Object.fromEntries(column) as EngineOptions
 }

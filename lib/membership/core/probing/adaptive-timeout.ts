@@ -1,4 +1,4 @@
-import type { ProtocolOptions } from '../options/protocol-options.js'
+import type { EngineOptions } from '../options/protocol-options.js'
 
 // The timeout for direct pings adapts to recent round-trip times. Each node tracks only a decaying
 // maximum of those times, in units of 1/256 ms.
@@ -10,7 +10,7 @@ const RTT_MULTIPLIER = 3
 const RTT_SCALE = 256
 
 /** Returns the round-trip estimate to use before the first measurement. */
-export function initialMaxRtt({ probeTimeoutMs }: ProtocolOptions): number {
+export function initialMaxRtt({ probeTimeoutMs }: EngineOptions): number {
   return Math.ceil(probeTimeoutMs) * RTT_SCALE
 }
 
@@ -27,7 +27,7 @@ export function nextMaxRtt(maxRtt: number, rttMs: number): number {
  * fast mode and uses the minimum timeout, because other processes are likely to be dead too.
  */
 export function pingTimeoutMs(
-  { probeTimeoutMs, adaptiveTimeout }: ProtocolOptions,
+  { probeTimeoutMs, adaptiveTimeout }: EngineOptions,
   maxRtt: number,
   isFastMode: boolean,
 ): number {

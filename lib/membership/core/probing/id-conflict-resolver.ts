@@ -1,6 +1,6 @@
 import type { Rng } from '../../../base/rng.js'
 import type { LocalMemberRecord } from '../membership/local-member-record.js'
-import type { ProtocolOptions } from '../options/protocol-options.js'
+import type { EngineOptions } from '../options/protocol-options.js'
 import type { Outbox } from '../packets/outbox.js'
 import type { RoundTripTable } from '../time/round-trip-table.js'
 import { TIMER, type Timers } from '../time/timers.js'
@@ -12,7 +12,7 @@ import type { PacketSender } from './packet-sender.js'
 const MAX_ATTEMPTS = 4
 
 interface IdConflictResolverDeps {
-  readonly options: ProtocolOptions
+  readonly options: EngineOptions
   readonly own: LocalMemberRecord
   readonly roundTrips: RoundTripTable
   readonly sender: PacketSender

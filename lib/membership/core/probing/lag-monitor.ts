@@ -1,5 +1,5 @@
 import type { LocalMemberRecord } from '../membership/local-member-record.js'
-import type { ProtocolOptions } from '../options/protocol-options.js'
+import type { EngineOptions } from '../options/protocol-options.js'
 import { TIMER, type Timers } from '../time/timers.js'
 import { ALIVE } from '../view/status-word.js'
 import type { FailureDetector } from './failure-detector.js'
@@ -40,13 +40,13 @@ export class LagMonitor {
    */
   private changedAt = NEVER
   private isRecurring = false
-  private readonly options: ProtocolOptions
+  private readonly options: EngineOptions
   private readonly detector: FailureDetector
   private readonly own: LocalMemberRecord
   private readonly timers: Timers
 
   constructor(
-    options: ProtocolOptions,
+    options: EngineOptions,
     timers: Timers,
     detector: FailureDetector,
     own: LocalMemberRecord,

@@ -1,7 +1,7 @@
 import type { Endpoint } from '../../../base/endpoint.js'
 import type { GossipScheduler } from '../gossip/gossip-scheduler.js'
 import type { Membership } from '../membership/membership.js'
-import type { ProtocolOptions } from '../options/protocol-options.js'
+import type { EngineOptions } from '../options/protocol-options.js'
 import type { Outbox } from '../packets/outbox.js'
 import { PacketWriter, RECEIVER_BYTES, type PacketHeader } from '../packets/packet-writer.js'
 import { MAX_UPDATES } from '../packets/wire-constants.js'
@@ -29,7 +29,7 @@ interface PingSource {
 }
 
 interface PacketSenderDeps {
-  readonly options: ProtocolOptions
+  readonly options: EngineOptions
   readonly label: number
   readonly self: MemberIndex
   readonly table: MemberTable

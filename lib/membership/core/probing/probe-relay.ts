@@ -1,6 +1,6 @@
 import type { Endpoint } from '../../../base/endpoint.js'
 import type { Membership } from '../membership/membership.js'
-import type { ProtocolOptions } from '../options/protocol-options.js'
+import type { EngineOptions } from '../options/protocol-options.js'
 import type { Outbox } from '../packets/outbox.js'
 import { EVIDENCE, type Evidence } from '../suspicion/evidence.js'
 import type { Counters } from '../telemetry/counters.js'
@@ -28,7 +28,7 @@ export interface RelayRequest {
 }
 
 interface ProbeRelayDeps {
-  readonly options: ProtocolOptions
+  readonly options: EngineOptions
   readonly self: MemberIndex
   readonly table: MemberTable
   readonly membership: Membership

@@ -1,4 +1,4 @@
-import type { ProtocolOptions } from '../options/protocol-options.js'
+import type { EngineOptions } from '../options/protocol-options.js'
 import type { SuspicionView } from '../telemetry/engine-views.js'
 import { DEADLINE, DeadlineHeap, PAYLOAD } from '../time/deadline-heap.js'
 import type { RoundTripTable } from '../time/round-trip-table.js'
@@ -79,7 +79,7 @@ export class SuspicionTracker {
 
   constructor(
     timers: Timers,
-    options: Pick<ProtocolOptions, 'probeTimeoutMs' | 'challenge'>,
+    options: Pick<EngineOptions, 'probeTimeoutMs' | 'challenge'>,
     roundTrips: RoundTripTable,
   ) {
     this.timers = timers

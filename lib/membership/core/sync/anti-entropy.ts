@@ -7,7 +7,7 @@ import {
   type UpdateSource,
 } from '../membership/membership.js'
 import { PROOF_BYTES } from '../membership/member-signature-verifier.js'
-import type { ProtocolOptions } from '../options/protocol-options.js'
+import type { EngineOptions } from '../options/protocol-options.js'
 import { emptyUpdate, isValidUpdate, type UpdateView } from '../packets/packet-reader.js'
 import type { WireVersions } from '../packets/wire-constants.js'
 import type { Counters } from '../telemetry/counters.js'
@@ -48,7 +48,7 @@ const NO_BYTES = new Uint8Array(0)
 const view = emptyUpdate()
 
 interface AntiEntropyDeps {
-  readonly options: ProtocolOptions
+  readonly options: EngineOptions
   readonly label: number
   readonly cluster: string
   readonly versions: WireVersions

@@ -1,5 +1,5 @@
 import { rumourBudget } from '../gossip/rumour-queue.js'
-import type { ProtocolOptions } from '../options/protocol-options.js'
+import type { EngineOptions } from '../options/protocol-options.js'
 import { NO_MEMBER, type MemberIndex } from '../view/member-directory.js'
 import type { ViewHash } from '../view/view-hash.js'
 
@@ -53,7 +53,7 @@ export class ViewComparator {
   private readonly firstSeenAt = new Float64Array(MAX_PAIRS)
   /** Index of the entry in `pairs` that is overwritten next. */
   private oldest = 0
-  private readonly options: ProtocolOptions
+  private readonly options: EngineOptions
   /** True once we have compared our hash with at least one peer's. */
   private compared = false
   /**
@@ -62,7 +62,7 @@ export class ViewComparator {
    */
   private readonly last = { peer: NO_MEMBER, since: 0, until: 0, own: 0 }
 
-  constructor(options: ProtocolOptions) {
+  constructor(options: EngineOptions) {
     this.options = options
   }
 

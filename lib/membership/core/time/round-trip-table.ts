@@ -1,4 +1,4 @@
-import type { AdaptiveTimeout, ProtocolOptions } from '../options/protocol-options.js'
+import type { AdaptiveTimeout, EngineOptions } from '../options/protocol-options.js'
 import { NO_MEMBER, type MemberIndex } from '../view/member-directory.js'
 
 /** A longer round trip is attributed to a pause rather than to distance, and is ignored. */
@@ -70,9 +70,9 @@ export class RoundTripTable {
   private assumedMs = 0
   private next = 0
   private readonly nearMs: number
-  private readonly options: ProtocolOptions
+  private readonly options: EngineOptions
 
-  constructor(options: ProtocolOptions) {
+  constructor(options: EngineOptions) {
     this.options = options
     this.nearMs = options.adaptiveTimeout ? Math.ceil(options.relayBudgetMs / NEAR_DIVISOR) : -1
   }

@@ -5,7 +5,7 @@ import { RoundTripTable } from '../../../../lib/membership/core/time/round-trip-
 const [A, B, C] = [1, 2, 3] as core.MemberIndex[]
 
 /** Returns a table that has measured a near member, and a function that adds round trips to it. */
-function tableOf(options: core.ProtocolOptions = core.PROFILES.lan) {
+function tableOf(options: core.EngineOptions = core.PROFILES.lan) {
   const table = new RoundTripTable(options)
   let now = 0
   const measure = (member: core.MemberIndex, ...samples: number[]): number => {
