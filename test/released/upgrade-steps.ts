@@ -18,7 +18,12 @@ function nameStores(code: string): string {
   return edited === code ? code : edited.replaceAll(IMPORT, 'import { $1, memoryStore } from')
 }
 
-const STEPS: readonly ((code: string) => string)[] = [nameStores]
+/** The exhaustive searches run in a clone. */
+function searchInClone(code: string): string {
+  return code.replaceAll('gyre sim explore', 'npm run sim -- explore')
+}
+
+const STEPS: readonly ((code: string) => string)[] = [searchInClone, nameStores]
 
 /** Applies the steps to the documents and the examples in a copy of the release. */
 export function applyUpgradeSteps(folder: string): void {
