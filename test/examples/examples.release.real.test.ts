@@ -1,16 +1,13 @@
-import { spawn, spawnSync, type ChildProcess } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
-import { createInterface } from 'node:readline'
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
 import { once } from 'node:events'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import t, { type Test } from 'tap'
+import t from 'tap'
 import { WebSocket } from 'undici'
 import { startExample, stopExample, type ExampleProcess } from '../support/example-process.js'
 import { raw } from '../support/raw.js'
-import { until } from '../support/until.js'
-import { freePort } from '../support/free-port.js'
+import { testReadmePrograms } from './readme-programs.js'
 
 // Runs the examples as real processes, as users do, and kills some of the processes.
 
@@ -89,115 +86,12 @@ t.test('carts: a rolling restart loses no in-memory state', async (t) => {
   for (const one of open) await stopExample(one)
 })
 
-/**
- * Extracts the programs from README.md into a new project folder, and replaces their port numbers.
- * Returns the folder.
- */
-function programsOf(t: Test, ports: Readonly<Record<string, number>>): string {
+t.test('the programs in the README behave as described', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'gyre-readme-'))
   t.teardown(() => rmSync(folder, { recursive: true }))
   mkdirSync(join(folder, 'node_modules'))
   symlinkSync(process.cwd(), join(folder, 'node_modules', 'gyre'))
-  const text = readFileSync('README.md', 'utf8')
-  const programs = /[Ss]ave\sthis\sas\s`([\w.]+\.mjs)`[^]*?```js\n([^]*?)```/g
-  for (const [, name, code] of text.matchAll(programs)) {
-    writeFileSync(
-      join(folder, name),
-      code.replaceAll(/\b7\d0\d\b/g, (port) => `${ports[port]}`),
-    )
-  }
-  return folder
-}
-
-/** Starts a Node.js program, and collects the lines that it prints. */
-function started(
-  t: Test,
-  cwd: string,
-  ...args: string[]
-): { child: ChildProcess; lines: string[] } {
-  const child = spawn(process.execPath, args, { cwd, stdio: ['ignore', 'pipe', 'inherit'] })
-  t.teardown(() => child.kill('SIGKILL'))
-  const lines: string[] = []
-  createInterface({ input: child.stdout }).on('line', (line) => void lines.push(line))
-  return { child, lines }
-}
-
-t.test('the programs in the README behave as described', async (t) => {
-  const ports: Record<string, number> = {}
-  for (const port of [7001, 7002]) ports[port] = await freePort()
-  const folder = programsOf(t, ports)
-
-  t.test('members.mjs: the surviving process lists only itself', async (t) => {
-    const addresses = Object.values(ports).map((port) => `127.0.0.1:${port}`)
-    const both = addresses.map((address) => started(t, folder, 'members.mjs', address))
-    await until(() => {
-      return both.every(({ lines }) => addresses.every((one) => lines.at(-1)?.includes(one)))
-    }, 60_000)
-    const [victim, survivor] = both
-    victim.child.kill('SIGKILL')
-    await until(() => !survivor.lines.at(-1)!.includes(addresses[0]), 60_000)
-    t.equal(survivor.lines.at(-1), `alive: ${addresses[1]}`)
-    survivor.child.kill('SIGKILL')
-    await once(survivor.child, 'exit')
-  })
-
-  t.test('partition.mjs: the check fails repeatably, and passes with a quorum', async (t) => {
-    const run = () =>
-      spawnSync(process.execPath, ['partition.mjs'], { cwd: folder, encoding: 'utf8' })
-    const [first, second] = [run(), run()]
-    t.match(first, { status: 1, stderr: /"ann" has 2 owners[^]*seed 1:/ })
-    t.equal(second.stderr, first.stderr)
-    const [, remedy] = /Change\sthe\smode\sto\s`([^`]+)`/.exec(readFileSync('README.md', 'utf8'))!
-    const file = join(folder, 'partition.mjs')
-    writeFileSync(file, readFileSync(file, 'utf8').replace("{ mode: 'available' }", remedy))
-    const { status, stderr } = run()
-    t.equal(status, 0, stderr)
-  })
-
-  t.test('carts.mjs: the surviving process continues with the next number', async (t) => {
-    const start = (port: string) => started(t, folder, 'carts.mjs', `127.0.0.1:${ports[port]}`)
-    const first = start('7001')
-    await until(() => first.lines.length > 0, 60_000)
-    t.equal(first.lines[0], 'items in the cart: 1', 'the first process serves alone')
-    const both = [first, start('7002')]
-    const counts = (): string[] =>
-      both.flatMap(({ lines }) => lines.map((line) => line.split(': ')[1]))
-    const [victim, survivor] = both
-    await until(() => both.every(({ lines }) => lines.length >= 2), 60_000)
-    const printed = victim.lines.length
-    // The victim is killed just after a call, so that none of its calls is in flight.
-    await until(() => victim.lines.length > printed)
-    victim.child.kill('SIGKILL')
-    const total = counts().length + 3
-    await until(() => counts().length >= total, 60_000)
-    const numbers = counts()
-      .map(Number)
-      .toSorted((a, b) => a - b)
-    t.same(
-      numbers,
-      numbers.map((_, index) => index + 1),
-    )
-    survivor.child.kill('SIGKILL')
-    await once(survivor.child, 'exit')
-  })
-
-  t.test('jobs.mjs: the surviving process takes over all jobs', async (t) => {
-    const jobs = ({ lines }: { lines: string[] }): number => {
-      const count = (end: string): number => lines.filter((line) => line.endsWith(end)).length
-      return count('runs here') - count('goes to another process')
-    }
-    const one = started(t, folder, 'jobs.mjs', `127.0.0.1:${ports[7001]}`)
-    await until(() => jobs(one) === 8)
-    const two = started(t, folder, 'jobs.mjs', `127.0.0.1:${ports[7002]}`)
-    await until(() => jobs(two) > 0 && jobs(one) + jobs(two) === 8)
-    const asked = ['status', '--member', `127.0.0.1:${ports[7001]}`]
-    const status = started(t, folder, 'node_modules/gyre/dist/lib/cli/main.js', ...asked)
-    await once(status.child, 'close')
-    for (const port of [7001, 7002]) t.match(status.lines.join('\n'), `127.0.0.1:${ports[port]}`)
-    one.child.kill('SIGKILL')
-    await until(() => jobs(two) === 8)
-    await until(() => two.lines.includes('this process owns the key "ann"'))
-  })
+  await testReadmePrograms(t, folder)
 })
 
 t.test(
