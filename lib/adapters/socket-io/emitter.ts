@@ -16,9 +16,10 @@ const RESERVED_EVENTS: ReadonlySet<string> = new Set([
   'removeListener',
 ])
 
-/** The clients to which an operation applies, in the form in which it travels between servers. */
+/** The clients to which an operation applies. */
 interface Selection {
-  readonly rooms: readonly string[]
+  /** Undefined selects all clients, whereas an empty list selects none. */
+  readonly rooms?: readonly string[]
   readonly except: readonly string[]
   readonly flags: { readonly volatile?: boolean; readonly compress?: boolean }
 }
@@ -51,9 +52,12 @@ export class SocketIoEmitter<Events = Record<string, (...args: unknown[]) => voi
     return new SocketIoEmitter(this.router, name, this.selection)
   }
 
-  /** Selects the clients in these rooms, in addition to the rooms that are already selected. */
+  /**
+   * Selects the clients in these rooms, in addition to the rooms that are already selected. If no room
+   * is selected, as after `to([])`, an operation reaches nobody.
+   */
   to(rooms: string | readonly string[]): SocketIoEmitter<Events> {
-    return this.select({ rooms: this.selection.rooms.concat(rooms) })
+    return this.select({ rooms: (this.selection.rooms ?? []).concat(rooms) })
   }
 
   /** The same as `to`. */
@@ -85,28 +89,27 @@ export class SocketIoEmitter<Events = Record<string, (...args: unknown[]) => voi
     ...args: Events[Name] extends (...args: infer Args) => unknown ? Args : never
   ): boolean {
     const packet = { type: EVENT_PACKET, data: checkEvent(event, args) }
-    // Only the servers know which types their parser preserves.
-    this.send(MessageType.BROADCAST, describeTypes({ packet, opts: this.selection }))
+    this.sendToSelected(MessageType.BROADCAST, { packet })
     return true
   }
 
   /** Adds the selected clients to rooms. */
   socketsJoin(rooms: string | readonly string[]): void {
-    this.send(MessageType.SOCKETS_JOIN, { rooms: [rooms].flat(), opts: this.selection })
+    this.sendToSelected(MessageType.SOCKETS_JOIN, { rooms: [rooms].flat() })
   }
 
   /** Removes the selected clients from rooms. */
   socketsLeave(rooms: string | readonly string[]): void {
-    this.send(MessageType.SOCKETS_LEAVE, { rooms: [rooms].flat(), opts: this.selection })
+    this.sendToSelected(MessageType.SOCKETS_LEAVE, { rooms: [rooms].flat() })
   }
 
   /** Disconnects the selected clients from the namespace, or entirely if `close` is true. */
   disconnectSockets(close: boolean = false): void {
-    this.send(MessageType.DISCONNECT_SOCKETS, { close, opts: this.selection })
+    this.sendToSelected(MessageType.DISCONNECT_SOCKETS, { close })
   }
 
   /**
-   * Emits an event on the namespace of every server.
+   * Emits an event on the namespace of every server, whichever clients are selected.
    * @throws GyreError `BAD_OPTION` for a reserved event name or an acknowledgement callback
    */
   serverSideEmit(event: string, ...args: unknown[]): void {
@@ -115,6 +118,14 @@ export class SocketIoEmitter<Events = Record<string, (...args: unknown[]) => voi
 
   private select(change: Partial<Selection>): SocketIoEmitter<Events> {
     return new SocketIoEmitter(this.router, this.namespace, { ...this.selection, ...change })
+  }
+
+  /** A server treats an empty list of rooms as all clients, so an empty selection is never sent. */
+  private sendToSelected(type: MessageType, fields: object): void {
+    if (this.selection.rooms?.length === 0) return
+    const data = { ...fields, opts: { rooms: [], ...this.selection } }
+    // Only the servers know which types their parser preserves.
+    this.send(type, type === MessageType.BROADCAST ? describeTypes(data) : data)
   }
 
   private send(type: MessageType, data: object): void {

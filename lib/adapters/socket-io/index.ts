@@ -80,7 +80,7 @@ export function createEmitter<Events = Record<string, (...args: unknown[]) => vo
   checkOptionNames({ name: true }, options, 'createEmitter')
   const router = routerOf('createEmitter', cluster, options.name)
   router.links.watch()
-  return new SocketIoEmitter(router, '/', { rooms: [], except: [], flags: {} })
+  return new SocketIoEmitter(router, '/', { except: [], flags: {} })
 }
 
 function routerOf(caller: string, cluster: Cluster, name: string = 'default'): NamespaceRouter {

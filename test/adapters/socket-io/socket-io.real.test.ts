@@ -188,6 +188,26 @@ t.test('an emitter selects clients and rooms on all servers', async (t) => {
   t.same([a.client.connected, guest.client.connected], [true, true])
 })
 
+t.test('an empty selection of an emitter reaches nobody', async (t) => {
+  const sites = await startSites(t)
+  const [a] = sites
+  await a.socket.join('red')
+  const emitter = createEmitter(a.cluster)
+  const empty = [emitter.to([]), emitter.in([]).except('red').volatile.compress(false).of('/')]
+  for (const nobody of empty) {
+    nobody.emit('private')
+    nobody.socketsJoin('blue')
+    nobody.socketsLeave('red')
+  }
+  emitter.to('blue').emit('blue')
+  emitter.to([]).to('red').to([]).emit('red')
+  emitter.except([]).emit('all')
+  t.same(namesOf(await drain(emitter, sites)), ['red all', 'all', 'all'])
+  for (const nobody of empty) nobody.disconnectSockets()
+  emitter.emit('connected')
+  t.same(namesOf(await drain(emitter, sites)), ['connected', 'connected', 'connected'])
+})
+
 t.test('allRooms returns the rooms of one namespace on all servers', async (t) => {
   const sites = await startSites(t)
   const [a, b, c] = sites
