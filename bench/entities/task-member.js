@@ -26,7 +26,7 @@ async function generate({ broadcast, signal }) {
 const cluster = await joinCluster({ bind: '127.0.0.1:0', seeds: [process.argv[2]], minMembers: 3 })
 const assistants = entities(cluster, 'assistants', Assistant, { store: memoryStore() })
 const server = createServer().listen(0, '127.0.0.1')
-server.on('upgrade', entitySockets(assistants, { keyOf: () => 'key' }))
+server.on('upgrade', entitySockets(assistants, { keyOf: () => 'key', authorize: () => true }))
 await once(server, 'listening')
 process.on('disconnect', () => process.exit())
 process.on('message', () => {

@@ -23,7 +23,7 @@ class Room extends Entity {
 const cluster = await joinCluster({ bind: '127.0.0.1:0', seeds: [process.argv[2]], minMembers: 2 })
 const rooms = entities(cluster, 'rooms', Room, { store: memoryStore() })
 const server = createServer().listen(0, '127.0.0.1')
-server.on('upgrade', entitySockets(rooms, { keyOf: () => KEY }))
+server.on('upgrade', entitySockets(rooms, { keyOf: () => KEY, authorize: () => true }))
 await once(server, 'listening')
 
 let control

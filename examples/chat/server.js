@@ -25,7 +25,7 @@ const page = readPage(new URL('./page.html', import.meta.url))
 server.on('request', (_request, response) => {
   response.writeHead(200, { 'content-type': 'text/html; charset=utf-8' }).end(page)
 })
-// A WebSocket connects to /rooms/NAME.
-server.on('upgrade', entitySockets(rooms, { keyOf: pathPart(2), maxMessageBytes: 4_096 }))
+// A WebSocket connects to /rooms/NAME, and every room is public.
+server.on('upgrade', entitySockets(rooms, { keyOf: pathPart(2), authorize: () => true, maxMessageBytes: 4_096 }))
 await rooms.ring.settled()
 announceReady(cluster, gracefulStop(cluster, server), { port })

@@ -138,7 +138,7 @@ t.test('the WebSockets of entities are encrypted', async (t) => {
     entities(cluster, 'rooms', Room, { store: memoryStore() }),
   )
   for (const [at, { server }] of [from, owner].entries()) {
-    const listener = entitySockets(types[at], { keyOf: ({ url }) => url })
+    const listener = entitySockets(types[at], { keyOf: ({ url }) => url, authorize: () => true })
     server.removeAllListeners('upgrade').on('upgrade', listener)
   }
   await until(() => types.every(({ ring }) => ring.owned.length > 0))

@@ -115,7 +115,7 @@ t.test('members that only the swarm can reach forward a large POST and a WebSock
       }),
     )
     t.teardown(() => cluster.close().then(() => server.close().closeAllConnections()))
-    server.on('upgrade', entitySockets(rooms, { keyOf })).listen(0, '127.0.0.1')
+    server.on('upgrade', entitySockets(rooms, { keyOf, authorize: () => true })).listen(0, '127.0.0.1')
     await once(server, 'listening')
     return { cluster, rings: [ring, rooms.ring], host: `127.0.0.1:${server.address().port}` }
   }

@@ -202,7 +202,7 @@ const sockets: Recipe = {
     import { pathPart } from 'gyre/http'
     const upgrades = {
       lobbies: entitySockets(types.lobbies, { keyOf: () => 'hall', authorize: pathPart(2) }),
-      assistants: entitySockets(types.assistants, { keyOf: pathPart(2) }),
+      assistants: entitySockets(types.assistants, { keyOf: pathPart(2), authorize: () => true }),
     }
     serve({ stateOf }).on('upgrade', (request, ...rest) => upgrades[pathPart(1)(request)](request, ...rest))`,
   ),

@@ -38,9 +38,9 @@ export interface EntitySocketsOptions extends Pick<
   /**
    * Runs on the key's owner, and decides whether a client may connect. If the function returns or
    * resolves with a falsy value, the client receives 403. Any other value becomes `socket.data`.
-   * @default every client may connect
+   * To let every client connect to every key, pass `() => true`.
    */
-  readonly authorize?: ((request: IncomingMessage, key: string) => unknown) | undefined
+  readonly authorize: (request: IncomingMessage, key: string) => unknown
   /**
    * The origins of other websites whose pages may connect, such as `https://example.com`, or `*`
    * for all. Pages of the server's own origin, and clients that are not browsers, may always connect.
@@ -92,7 +92,7 @@ const OPTION_NAMES: NamesOf<EntitySocketsOptions> = {
  * `onMessage` and `onClose` then run as turns. Every member must call this function once per type.
  *
  * @example
- * server.on('upgrade', entitySockets(rooms, { keyOf: pathPart(2) }))
+ * server.on('upgrade', entitySockets(rooms, { keyOf: pathPart(2), authorize: findUser }))
  *
  * @throws GyreError `BAD_OPTION`
  */
@@ -103,7 +103,12 @@ export function entitySockets<E>(
   const turns = new SocketTurns(type)
   checkOptionNames(OPTION_NAMES, options, 'entitySockets')
   const limits = resolveOptions(LIMIT_SPECS, options) as Record<Limit, number>
-  const { authorize = () => true, origins = [], addressOf, peerPort, tls } = options
+  const { authorize, origins = [], addressOf, peerPort, tls } = options
+  if (authorize === undefined) {
+    throw badOption(
+      'entitySockets: authorize is required, because any client could otherwise connect to any key; pass authorize(request, key) to check the client, or authorize: () => true if every key is public',
+    )
+  }
   if (typeof options.keyOf !== 'function' || typeof authorize !== 'function') {
     throw badOption('entitySockets: expected keyOf and authorize to be functions')
   }

@@ -57,7 +57,7 @@ function createListeners(gyre, cluster, kind, onHandled) {
         .get(id)
         .add()
         .catch(() => false)
-    const upgrade = gyre.entitySockets(rooms, { keyOf })
+    const upgrade = gyre.entitySockets(rooms, { keyOf, authorize: () => true })
     return { ring: rooms.ring, app: createApp(add, onHandled), upgrade }
   }
   const ring = cluster.ring('users', { slots: 16 })

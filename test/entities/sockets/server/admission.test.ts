@@ -21,8 +21,12 @@ t.test('only an authorised client from an allowed origin reaches the entity', as
   const rooms = entities(cluster, 'rooms', Room, { store, ring: { slots: 1 } })
   const keyOf = (): string => 'lobby'
   for (const wrong of [{ authorize: true }, { origins: '*' }]) {
-    t.throws(() => entitySockets(rooms, { keyOf, ...wrong } as never), { code: 'BAD_OPTION' })
+    t.throws(() => entitySockets(rooms, { keyOf, authorize: () => true, ...wrong } as never), { code: 'BAD_OPTION' })
   }
+  t.throws(() => entitySockets(rooms, { keyOf } as never), {
+    code: 'BAD_OPTION',
+    message: /authorize is required.*authorize: \(\) => true if every key is public/,
+  })
   const upgrade = entitySockets(rooms, { keyOf, authorize: ({ url }) => url!.slice(1) })
   const server = createServer().on('upgrade', upgrade)
   await once(server.listen(0, '127.0.0.1'), 'listening')

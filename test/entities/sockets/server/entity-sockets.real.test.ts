@@ -97,7 +97,7 @@ async function start(
     const rooms = entities(cluster, 'rooms', Room, { store, timeoutMs, ring: { slots: 8 } })
     const server = createServer().on(
       'upgrade',
-      entitySockets(rooms, { keyOf: pathPart(1), ...options }),
+      entitySockets(rooms, { keyOf: pathPart(1), authorize: () => true, ...options }),
     )
     await once(server.listen(0, '127.0.0.1'), 'listening')
     t.teardown(() => cluster.close().then(() => void server.close()))
@@ -252,9 +252,9 @@ t.test('a request is rejected unless its key, origin and credentials are valid',
   t.match(faults, [{ message: /no session store/ }, { message: /authorize did not finish/ }])
   const keyOf = pathPart(1)
   for (const options of [{}, { keyOf, origins: '*' }, { keyOf, pingms: 1 }]) {
-    t.throws(() => entitySockets(rooms, options as never), { code: 'BAD_OPTION' })
+    t.throws(() => entitySockets(rooms, { authorize: () => true, ...options } as never), { code: 'BAD_OPTION' })
   }
-  t.throws(() => entitySockets(Room as never, { keyOf }), { message: /the result of entities/ })
+  t.throws(() => entitySockets(Room as never, { keyOf, authorize: () => true }), { message: /the result of entities/ })
 })
 
 t.test('a client that is being authorised neither delays a handoff nor fails', async (t) => {
@@ -279,7 +279,7 @@ t.test('the handlers are optional', async (t) => {
   const cluster = await joinCluster({ profile: 'lan' })
   const store = simulatedEntityStore(new Map(), async (operation) => operation())
   const feeds = entities(cluster, 'feeds', Feed, { store })
-  const server = createServer().on('upgrade', entitySockets(feeds, { keyOf: () => 'news' }))
+  const server = createServer().on('upgrade', entitySockets(feeds, { keyOf: () => 'news', authorize: () => true }))
   t.teardown(() => cluster.close().then(() => void server.close()))
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const socket = new WebSocket(`ws://127.0.0.1:${(server.address() as AddressInfo).port}`)
