@@ -35,7 +35,7 @@ t.test('the commands of the guide rename a type, and rename it back', async (t) 
       visits: name,
       'visits.jsonl': file,
       '10.0.0.5:9700': address,
-      token: join(folder, 'token'),
+      'admin.token': join(folder, 'token'),
     }
     const argsOf = (line: string): string[] => line.split(' ').map((word) => own[word] ?? word)
     t.equal(await run(argsOf(exporting), new FakeTerminal()), 0)
