@@ -64,8 +64,9 @@ class BridgedHosts {
     const host = this.#hosts.find(isFree)
     ip([`link set ${host.port} master hub`], this.#bridgeNamespace)
     const flags = ['--id', id, '--bind', `${host.address}:7946`, ...(seed ? ['--seed', seed] : [])]
+    // The first release starts without a key, and does not know this flag.
+    if (this.#cliPath === CLI_PATH) flags.push('--unencrypted', 'allow')
     const program = [process.execPath, this.#cliPath, 'agent', '--json', ...flags]
-    // Discard stderr, because every agent warns that it has no encryption key.
     return (host.agent = new MemberProcess(
       id,
       'ip',

@@ -212,13 +212,13 @@ t.test('gyre agent', async (t) => {
     t.same(await Promise.all(ends), [0, 0])
   })
 
-  t.test('warns when anyone on the network could join', async (t) => {
+  t.test('needs a key beyond loopback, and is reported as open if it accepts the risk', async (t) => {
     const terminal = new FakeTerminal()
-    const token = join(t.testdir(), 'token')
-    writeFileSync(token, newKey(), { mode: 0o600 })
     const open = ['--bind', '0.0.0.0:0', '--advertise', '127.0.0.1:0', '--id', 'a']
-    const page = ['--observe', '0.0.0.0:0', '--token-file', token]
-    const code = run(['agent', ...open, ...page, '--json'], terminal)
+    const refused = new FakeTerminal()
+    t.equal(await run(['agent', ...open], refused), 64)
+    t.match(refused.errors, [/--key-file: an encryption key is required.*--unencrypted allow/])
+    const code = run(['agent', ...open, '--unencrypted', 'allow', '--json'], terminal)
     await until(() => terminal.events('ready').length > 0)
     const { endpoint } = terminal.events('ready')[0] as { endpoint: string }
     for (const [args, line] of [
@@ -234,10 +234,7 @@ t.test('gyre agent', async (t) => {
     }
     terminal.interrupt()
     t.equal(await code, 0)
-    t.match(terminal.errors, [
-      /is open to the network and does not authenticate .*'gyre keygen cluster.key'.*'gyre agent --key-file cluster.key/,
-      /the admin server at 0.0.0.0:\d+ is open to the network.*token.*--observe 127.0.0.1:\d+.*ssh -L/,
-    ])
+    t.same(terminal.errors, [])
   })
 
   t.test('exits with 1 when another process takes over its id', async (t) => {

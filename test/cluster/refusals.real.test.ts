@@ -339,18 +339,4 @@ t.test('Event listeners and shutdown', async (t) => {
     later.refresh([])
     await first.leave()
   })
-
-  t.test('binding to a non-loopback address without encryption causes a warning', async (t) => {
-    const warnings: string[] = []
-    const logger = {
-      info() {},
-      warn: (_fields: object, line: string) => void warnings.push(line),
-      error() {},
-    }
-    await join(t, { bind: '0.0.0.0:0', advertise: '127.0.0.1:0', logger })
-    t.match(warnings, [/open to the network/])
-    const warned = once(process, 'warning')
-    await join(t, { bind: '0.0.0.0:0', advertise: '127.0.0.1:0' })
-    t.match(await warned, [{ name: 'GyreWarning' }])
-  })
 })

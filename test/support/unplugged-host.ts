@@ -21,7 +21,7 @@ export async function checkUnpluggedHost(t: Test, nodes: number, cutMs: number):
     hub.plug(`port${i}`, host)
     host.run('ip', 'addr', 'add', `${address}/16`, 'dev', 'wire')
     const seed = i === 0 ? [] : ['--seed', agents[0].endpoint]
-    agents.push(host.agent(`m${i}`, '--bind', `${address}:7946`, ...seed))
+    agents.push(host.agent(`m${i}`, '--bind', `${address}:7946`, '--unencrypted', 'allow', ...seed))
     if (i === 0) await until(() => agents[0].endpoint !== '', 30_000)
   }
   const [alone, ...others] = agents

@@ -22,6 +22,7 @@ interface SwarmTransportDeps {
  */
 export class SwarmTransport implements Transport {
   readonly endpoint: Endpoint
+  readonly isSwarm: boolean = true
   readonly failures: TransportFailures
   receiver: Receiver | undefined
   supersede: ((reason: string) => void) | undefined

@@ -6,8 +6,13 @@ import type { NetworkAllowlist } from './network-allowlist.js'
  * the simulator provides a virtual one.
  */
 export interface Transport {
-  /** The bound address. If port 0 was requested, this contains the port that the OS assigned. */
+  /**
+   * The bound address. If port 0 was requested, this contains the port that the OS assigned. A member
+   * without `keys` starts on a loopback address, so use one only if other hosts cannot connect.
+   */
   readonly endpoint: Endpoint
+  /** @internal Whether the peers of a swarm can connect, even if `endpoint` is on loopback. */
+  readonly isSwarm?: boolean
   /** Starts delivering incoming datagrams and connections to `receiver`. */
   start(receiver: Receiver): void
   /**

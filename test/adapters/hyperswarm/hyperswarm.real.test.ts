@@ -58,7 +58,7 @@ t.test('members with and without NAT find each other through a topic', async (t)
   ): Promise<Cluster> => {
     const { transport, seeds } = swarm
     const protocol = { mtuBytes: 1_000, reconnectMs: 1_000 }
-    const cluster = await joinCluster({ id, transport, seeds: [seeds], protocol, ...more })
+    const cluster = await joinCluster({ id, transport, seeds: [seeds], protocol, unencrypted: 'allow', ...more })
     t.teardown(() => cluster.close())
     return cluster
   }
@@ -147,6 +147,7 @@ t.test('when two members use the same key seed, the earlier member shuts down', 
       transport,
       seeds: [seeds],
       protocol: { mtuBytes: 1_000 },
+      unencrypted: 'allow',
     })
     t.teardown(() => cluster.close())
     cluster.on('fault', ({ code, message }) => {

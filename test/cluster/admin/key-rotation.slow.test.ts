@@ -104,17 +104,9 @@ t.test(
   },
 )
 
-t.test('the unencrypted option requires keys and a valid value', async (t) => {
-  for (const [options, message] of [
-    [
-      { unencrypted: 'allow' },
-      /^unencrypted: this option also requires encryption keys \(the keys option, or --key-file\)$/,
-    ],
-    [
-      { unencrypted: 'yes', keys: newKey() },
-      /^unencrypted: expected "allow" or "refuse", got yes$/,
-    ],
-  ] as const) {
-    await t.rejects(joinCluster(options as ClusterOptions), { code: 'BAD_OPTION', message })
-  }
+t.test('the unencrypted option requires a valid value', async (t) => {
+  await t.rejects(joinCluster({ unencrypted: 'yes' as never, keys: newKey() }), {
+    code: 'BAD_OPTION',
+    message: /^unencrypted: expected "allow" or "refuse", got yes$/,
+  })
 })

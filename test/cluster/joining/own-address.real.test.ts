@@ -59,6 +59,7 @@ t.test('a member that waits for its seeds warns, can be aborted, and frees its p
     control.abort()
   }
   const joining = joinCluster({
+    keys,
     bind: free.endpoint,
     seeds: [{ find: async () => ({ endpoints: [], failures: [] }) }],
     logger: { info() {}, warn, error: warn },

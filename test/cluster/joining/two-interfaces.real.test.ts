@@ -1,5 +1,5 @@
 import t, { type Test } from 'tap'
-import type { ClusterOptions, ClusterStatus } from '../../../lib/index.js'
+import { type ClusterOptions, type ClusterStatus, newKey } from '../../../lib/index.js'
 import { type HostProcess, NamedHosts } from '../../support/named-hosts.js'
 import { withoutNamespaces } from '../../support/namespace.js'
 import { until } from '../../support/until.js'
@@ -27,7 +27,7 @@ async function checkFamily(
   options: ClusterOptions,
 ): Promise<void> {
   const network = new NamedHosts(t)
-  const all = { ...options, seeds: ['shop.test:7946'], joinTimeoutMs: TIMEOUT_MS }
+  const all = { ...options, keys: newKey(), seeds: ['shop.test:7946'], joinTimeoutMs: TIMEOUT_MS }
   const command = [process.execPath, '--input-type=module', '-e', PROGRAM, JSON.stringify(all)]
   const hosts = []
   for (const ip of ips) hosts.push(await network.add({ addresses: [`${ip}/${prefix}`], decoy }))

@@ -143,7 +143,7 @@ t.test('a Console logger receives plain messages', async (t) => {
   const text = String(written.read(written.readableLength))
   t.match(
     text,
-    /^gyre: 10.0.0.0:7946 is open to the network and .*\ngyre: joined the cluster at .*\ngyre: a detail\n/,
+    /^gyre: joined the cluster at .*\ngyre: a detail\n/,
   )
   t.match(text, /\ngyre: a listener of "closed" threw: mine\n/)
 })

@@ -30,12 +30,11 @@ function createStore() {
 }
 
 async function start() {
-  // Every member warns that it has no encryption key, which would only clutter the journal.
-  const warn = ({ event }, message) => event === 'open' || report(message)
+  const warn = (_fields, message) => report(message)
   const logger = { info() {}, warn, error: warn }
   // The profile `local` detects a failure in about a second, so short faults cause failovers.
   const options = { id, bind, seeds: seeds.split(','), profile: 'local', logger }
-  const cluster = await joinCluster(options)
+  const cluster = await joinCluster({ ...options, unencrypted: 'allow' })
   cluster.on('fault', ({ code, message }) => report(`${code}: ${message}`))
   const lists = entities(cluster, 'lists', List, { store: createStore(), ring: { slots: 64 } })
   return { cluster, lists }
