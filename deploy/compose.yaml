@@ -18,8 +18,9 @@ services:
     deploy: { replicas: 3 }
     # The service name resolves to all containers. Each member advertises the address from which it reaches
     # them, and derives its id from the container's host name.
-    command: agent --cluster compose --key-file /keys/key --bind 0.0.0.0:7946 --seed member:7946 --ring jobs --observe 0.0.0.0:9700
-    # Docker chooses a free host port for each container.
+    command: agent --cluster compose --key-file /keys/key --bind 0.0.0.0:7946 --seed member:7946 --ring jobs --observe 0.0.0.0:9700 --public-status
+    # Docker chooses a free host port for each container. A browser's requests do not arrive over the container's
+    # loopback interface, so they need --public-status. Remove that flag if you publish the port to other hosts.
     ports: ['127.0.0.1::9700']
     volumes: ['keys:/keys:ro']
     depends_on: { keys: { condition: service_completed_successfully } }

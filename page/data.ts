@@ -115,14 +115,35 @@ export type Pages = Readonly<Record<string, string>>
  */
 export const REQUEST_TIMEOUT_MS = 3_000
 
+/** The error for a request that needs the admin token (401), or that only loopback may send (403). */
+export class AccessDenied extends Error {
+  readonly acceptsToken: boolean
+
+  constructor(status: number, message: string) {
+    super(message)
+    this.acceptsToken = status === 401
+  }
+}
+
+/** The admin token with which a page on another host reads the status. It is never stored. */
+let statusToken: string | undefined
+
+/** Checks an admin token, and then sends it with every request for the status. */
+export async function logIn(token: string): Promise<void> {
+  await read('status', token)
+  statusToken = token
+}
+
 /** Fetches JSON from the admin server that serves this page. */
 export async function read<T>(
   path: string,
-  token?: string,
+  token: string | undefined = statusToken,
   timeoutMs: number = REQUEST_TIMEOUT_MS,
 ): Promise<T> {
   const headers = token === undefined ? undefined : { authorization: `Bearer ${token}` }
   const answer = await fetch(path, { headers, signal: AbortSignal.timeout(timeoutMs) })
+  const { status } = answer
+  if (status === 401 || status === 403) throw new AccessDenied(status, await answer.text())
   if (!answer.ok) throw new Error(await answer.text())
   return (await answer.json()) as T
 }

@@ -5,6 +5,7 @@ import { Adapters } from './adapters.tsx'
 import { AdminToken } from './admin-token.ts'
 import { Agreement } from './agreement.tsx'
 import {
+  AccessDenied,
   REQUEST_TIMEOUT_MS,
   read,
   formatDuration,
@@ -17,6 +18,7 @@ import { Entities } from './entities.tsx'
 import { type Sample, type TypeFigures, addSample, withStoreTroubles } from './entity-figures.ts'
 import { ENTITY_TIMEOUT_MS } from './entity-route.ts'
 import { Id } from './id.tsx'
+import { Login } from './login.tsx'
 import { Members } from './members.tsx'
 import { usePolling } from './polling.ts'
 import { Rings } from './rings.tsx'
@@ -42,6 +44,7 @@ function Page() {
   const [agreed, setAgreed] = useState<AgreementReport>()
   const [pages, setPages] = useState<Pages>({})
   const [lost, setLost] = useState<string>()
+  const [denial, setDenial] = useState<AccessDenied>()
   const [wish, setWish] = useState<ActionRequest>()
   const [samples, setSamples] = useState<readonly Sample[]>([])
   const [selection, select] = useSelection()
@@ -53,7 +56,9 @@ function Page() {
       const status = await read<Status>('status')
       setSeen({ status, at: Date.now() })
       setLost(undefined)
+      setDenial(undefined)
     } catch (error) {
+      setDenial(error instanceof AccessDenied ? error : undefined)
       const { name, message } = error as Error
       setLost(
         name === 'TimeoutError' ? `timed out after ${formatDuration(REQUEST_TIMEOUT_MS)}` : message,
@@ -92,6 +97,10 @@ function Page() {
     setNow(Date.now())
     return 1_000
   })
+  if (denial !== undefined) {
+    document.title = 'gyre: the status is not public'
+    return <Login denial={denial} onLogin={setToken} />
+  }
   if (seen === undefined) {
     document.title = lost === undefined ? 'gyre' : 'gyre: no response'
     if (lost === undefined) return <p role="status">Loading the cluster status …</p>

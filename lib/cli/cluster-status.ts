@@ -16,6 +16,7 @@ export const MEMBER_FLAGS = {
   at: { type: 'string' },
   'key-file': { type: 'string' },
   cluster: { type: 'string' },
+  'token-file': { type: 'string' },
 } as const
 
 export const JSON_FLAGS: typeof MEMBER_FLAGS & { readonly json: { readonly type: 'boolean' } } = {

@@ -1,7 +1,7 @@
 import type { ClusterStatus } from '../cluster/index.js'
 import { PROFILE_NAMES, PROFILES } from '../membership/core/index.js'
 import { UsageError, parse, type Terminal } from '../terminal/index.js'
-import { AdminClient, addressFrom } from './admin/admin-client.js'
+import { AdminClient, addressFrom, tokenFileFrom } from './admin/admin-client.js'
 
 export const COMPLETION_HELP = `gyre completion SHELL — print a shell completion script
 
@@ -12,7 +12,7 @@ To enable completion, run the line for your shell:
   fish                  gyre completion fish | source
 
 To complete member ids, the script queries the admin server specified by the GYRE_PAGE environment
-variable (default: 127.0.0.1:9700).`
+variable (default: 127.0.0.1:9700), with the admin token in the file GYRE_TOKEN_FILE.`
 
 /** Commands by name. Each command resolves with its exit code. */
 export type Commands = Readonly<
@@ -67,7 +67,7 @@ const SHELL_SAFE = /^[\w.:@+-]+$/
 
 /** Prints the member ids, one per line. Prints nothing if the admin server is unreachable. */
 async function printIds(terminal: Terminal): Promise<number> {
-  const page = new AdminClient({ url: addressFrom({}), timeoutMs: IDS_TIMEOUT_MS })
+  const page = new AdminClient({ url: addressFrom({}), tokenFile: tokenFileFrom({}), timeoutMs: IDS_TIMEOUT_MS })
   const status = await page.get('status').catch(() => ({ members: [] }))
   for (const { id } of (status as Pick<ClusterStatus, 'members'>).members) {
     if (SHELL_SAFE.test(id)) terminal.out(id)

@@ -4,8 +4,8 @@ import { askExplanation } from '../cluster/index.js'
 import { type Terminal, rejectPositionals, parse, formatDuration } from '../terminal/index.js'
 import type { Explanation, MemberEvent } from '../index.js'
 import { outsideOptions } from './flags/key-files.js'
-import { MemberClient } from './admin/member-client.js'
-import { ADDRESS_HELP, addressFrom } from './admin/admin-client.js'
+import { connectToMember } from './admin/member-client.js'
+import { ADDRESS_HELP, TOKEN_HELP } from './admin/admin-client.js'
 import { encodeSegment } from './admin/admin-commands.js'
 
 export const EXPLAIN_HELP: string = `gyre explain [ID] — explain a member's state (alive, suspect, faulty or left)
@@ -17,6 +17,7 @@ ${ADDRESS_HELP}
   --key-file FILE       File with the cluster's encryption keys, one per line. Required to query a
                         member of an encrypted cluster on its cluster port.
   --cluster NAME        Name of the cluster (default: gyre).
+${TOKEN_HELP}
   --json                Print the explanation as one JSON object.
 
 The exit code is 1 if the member is unknown.`
@@ -29,7 +30,7 @@ export async function explain(args: readonly string[], terminal: Terminal): Prom
   const [about = '', ...others] = positionals
   rejectPositionals(others)
   const options = outsideOptions(values, terminal)
-  const member = new MemberClient(addressFrom(values))
+  const member = connectToMember(values, terminal)
   const explanation = await member.ask(
     (endpoint) => askExplanation(endpoint, options, about),
     `explain/${encodeSegment(about)}`,

@@ -2,8 +2,8 @@ import { jsonLine, printable } from '../base/printable.js'
 import { type ClusterStatus, type KeyDeed, askKeyChange } from '../cluster/index.js'
 import { parseKey } from '../network/encryption/index.js'
 import { type Terminal, UsageError, rejectPositionals, parse, table } from '../terminal/index.js'
-import { MemberClient } from './admin/member-client.js'
-import { ADDRESS_HELP, addressFrom } from './admin/admin-client.js'
+import { connectToMember } from './admin/member-client.js'
+import { ADDRESS_HELP, TOKEN_HELP } from './admin/admin-client.js'
 import { MEMBER_FLAGS, type ClusterStatuses, fetchStatuses } from './cluster-status.js'
 import { outsideOptions, readSecrets, checkKey } from './flags/key-files.js'
 
@@ -22,6 +22,7 @@ ${ADDRESS_HELP}
   --force               Change keys even if some members are faulty. Those members will be locked
                         out.
   --cluster NAME        Name of the cluster (default: gyre).
+${TOKEN_HELP}
   --json                Print the list as one JSON object per key.
 
 After a change, update the members' key files so that the key in use is on the first line.`
@@ -54,7 +55,7 @@ export async function keys(args: readonly string[], terminal: Terminal): Promise
     if (value === undefined) throw new UsageError(`keys ${verb}: --${flag} is required`)
     return value
   }
-  const member = new MemberClient(addressFrom(values))
+  const member = connectToMember(values, terminal)
   needed('key-file')
   const options = outsideOptions(values, terminal)
   if (verb === 'list') {

@@ -3,8 +3,8 @@ import type { ClusterStatus, NetworkFault } from '../cluster/index.js'
 import { type Terminal, parseFlags, table } from '../terminal/index.js'
 import { JSON_FLAGS, fetchStatuses } from './cluster-status.js'
 import { outsideOptions } from './flags/key-files.js'
-import { MemberClient } from './admin/member-client.js'
-import { ADDRESS_HELP, addressFrom } from './admin/admin-client.js'
+import { connectToMember } from './admin/member-client.js'
+import { ADDRESS_HELP, TOKEN_HELP } from './admin/admin-client.js'
 import { summaryOf, problemLines } from './status-summary.js'
 
 export const LINKS_HELP: string = `gyre links — show which members can reach each other, and by which path
@@ -13,6 +13,7 @@ ${ADDRESS_HELP}
   --key-file FILE       File with the cluster's encryption keys, one per line. Required to query a
                         member of an encrypted cluster on its cluster port.
   --cluster NAME        Name of the cluster (default: gyre).
+${TOKEN_HELP}
   --json                Print one JSON object per queried member.
 
 Each cell shows how the member in that row reaches the member in that column:
@@ -38,7 +39,7 @@ const MAX_COLUMNS = 16
 export async function links(args: readonly string[], terminal: Terminal): Promise<number> {
   const values = parseFlags(args, JSON_FLAGS)
   const options = outsideOptions(values, terminal)
-  const member = new MemberClient(addressFrom(values))
+  const member = connectToMember(values, terminal)
   const { all: asked, silent } = await fetchStatuses(member, options, true, (one) => {
     const { id, troubles } = summaryOf(one)
     return { id, troubles: troubles.filter(({ isFault }) => isFault), ways: pathsOf(one) }

@@ -4,8 +4,8 @@ import type { Trouble } from '../cluster/index.js'
 import { type Terminal, parseFlags } from '../terminal/index.js'
 import { JSON_FLAGS, fetchStatuses } from './cluster-status.js'
 import { outsideOptions } from './flags/key-files.js'
-import { MemberClient } from './admin/member-client.js'
-import { ADDRESS_HELP, addressFrom, warnOfExposedToken } from './admin/admin-client.js'
+import { connectToMember } from './admin/member-client.js'
+import { ADDRESS_HELP, TOKEN_HELP } from './admin/admin-client.js'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type StatusSummary, summaryOf, problemLines } from './status-summary.js'
 import { renderStatus } from './status-view.js'
@@ -18,22 +18,22 @@ ${ADDRESS_HELP}
   --key-file FILE       File with the cluster's encryption keys, one per line. Required to query a
                         member of an encrypted cluster on its cluster port.
   --cluster NAME        Name of the cluster (default: gyre).
-  --token-file FILE     File with the admin token. Without it, an admin server hides the keys in
-                        problems, and the groups and reasons of the rules for tasks.
+${TOKEN_HELP}
+                        Without the token, an admin server also hides the keys in problems, and the
+                        groups and reasons of the rules for tasks.
   --json                Print one JSON object per queried member (see docs/status.schema.json).
 
 The exit code is 1 if there is a problem. Slow members, overload, low memory, failing workers and
 migrations, working fallback paths, paused tasks and missing members that hosted nothing are reported
 but do not affect the exit code.`
 
-const FLAGS = { ...JSON_FLAGS, all: { type: 'boolean' }, 'token-file': { type: 'string' } } as const
+const FLAGS = { ...JSON_FLAGS, all: { type: 'boolean' } } as const
 
 /** Runs `gyre status`. Resolves with exit code 1 if the cluster has a problem. */
 export async function status(args: readonly string[], terminal: Terminal): Promise<number> {
   const values = parseFlags(args, FLAGS)
   const options = outsideOptions(values, terminal)
-  const member = new MemberClient(addressFrom(values), undefined, values['token-file'])
-  if (values['token-file'] !== undefined) warnOfExposedToken(member.admin, terminal)
+  const member = connectToMember(values, terminal)
   const { first, all, silent } = await fetchStatuses(
     member,
     options,

@@ -3,8 +3,8 @@ import type { ClusterStatus } from '../cluster/index.js'
 import { type Terminal, parseFlags, formatDuration, wrapText } from '../terminal/index.js'
 import { MEMBER_FLAGS, fetchStatus } from './cluster-status.js'
 import { outsideOptions } from './flags/key-files.js'
-import { MemberClient } from './admin/member-client.js'
-import { ADDRESS_HELP, addressFrom } from './admin/admin-client.js'
+import { connectToMember } from './admin/member-client.js'
+import { ADDRESS_HELP, TOKEN_HELP } from './admin/admin-client.js'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { errorMessage } from '../base/error.js'
 import { summaryOf, problemLines } from './status-summary.js'
@@ -16,6 +16,7 @@ ${ADDRESS_HELP}
   --key-file FILE       File with the cluster's encryption keys, one per line. Required to query a
                         member of an encrypted cluster on its cluster port.
   --cluster NAME        Name of the cluster (default: gyre).
+${TOKEN_HELP}
 
 Keyboard shortcuts:
 
@@ -46,7 +47,7 @@ const STEPS: Readonly<Record<string, number>> = {
 /** Runs `gyre top` and resolves with the exit code. */
 export async function top(args: readonly string[], terminal: Terminal): Promise<number> {
   const values = parseFlags(args, MEMBER_FLAGS)
-  const member = new MemberClient(addressFrom(values), RESPONSE_TIMEOUT_MS)
+  const member = connectToMember(values, terminal, RESPONSE_TIMEOUT_MS)
   const options = outsideOptions(values, terminal)
   const over = new AbortController()
   const signal = AbortSignal.any([terminal.interrupted, over.signal])

@@ -118,19 +118,6 @@ t.test('incomplete requests and idle connections do not block a health probe', a
   t.notOk(held[514].closed)
 })
 
-t.test('an admin server that is open to the network logs a warning', async (t) => {
-  const told: string[] = []
-  const quiet = (): void => {}
-  const warn = (_fields: object, message?: string): void => void told.push(String(message))
-  const logger = { debug: quiet, info: quiet, warn, error: warn }
-  const observer = observe(await join(t, { id: 'a', logger }))
-  t.teardown(() => observer.close())
-  await observer.listen('0.0.0.0:0')
-  t.match(told, [
-    /the admin server at 0\.0\.0\.0:\d+ is open .* metrics and events\. To restrict access, use/,
-  ])
-})
-
 t.test('an asynchronous readiness condition is awaited, with a timeout', async (t) => {
   const answers = [Promise.resolve(true), Promise.resolve(false), new Promise<boolean>(() => {})]
   const observer = observe(await join(t, { id: 'a' }), { ready: () => answers.shift() ?? false })

@@ -66,6 +66,32 @@ t.test('the status page marks a leaving member, and notes slow handlers', { skip
   t.same(page.errors, [])
 })
 
+t.test('the status page asks a browser on another host for the token', { skip }, async (t) => {
+  const token = 'a token of sixteen characters'
+  const tokenFile = pathTo(t.testdir({ token }), 'token')
+  chmodSync(tokenFile, 0o600)
+  const observing = ['--observe', '127.0.0.1:0']
+  const first = await startAgent(t, 'm0', [...observing, '--token-file', tokenFile])
+  const second = await startAgent(t, 'm1', [...observing, '--seed', first.endpoint])
+  const page = await openPage(t, 'about:blank')
+  await page.setExtraHTTPHeaders({ 'x-forwarded-for': '192.0.2.1' })
+  await page.goto(second.url)
+  await page.getByText(/does not show its status to other hosts.*--public-status/).waitFor()
+  t.equal(await page.getByLabel('Admin token').count(), 0)
+
+  await page.goto(first.url)
+  await page.getByLabel('Admin token').fill('a wrong token')
+  await page.getByRole('button', { name: 'Show status' }).click()
+  await page.getByText('The token is invalid.').waitFor()
+  await fits(t, page)
+  await page.getByLabel('Admin token').fill(token)
+  await page.getByRole('button', { name: 'Show status' }).click()
+  await page.getByText('2 members alive, no problems.').waitFor()
+  await page.getByText('joined').first().waitFor()
+  t.equal(await page.evaluate('localStorage.length + sessionStorage.length'), 0)
+  t.same(page.errors, [])
+})
+
 t.test('the status page explains a crash and what to do about it', { skip }, async (t) => {
   const first = await startAgent(t, 'm0', ['--observe', '127.0.0.1:0'])
   const others = await Promise.all(

@@ -25,6 +25,10 @@ export const ADDRESS_HELP: string = `\
                         (default: the GYRE_PAGE environment variable, or ${DEFAULT_ADMIN_URL}).
   --at HOST:PORT        Alias for --member.`
 
+export const TOKEN_HELP = `\
+  --token-file FILE     File with the admin token (default: the GYRE_TOKEN_FILE environment
+                        variable). Required to query an admin server other than on loopback.`
+
 export const CONNECTION_HELP: string = `${ADDRESS_HELP}
   --key-file FILE       File with the cluster's encryption keys. Required only if --member is the
                         cluster address of a member of an encrypted cluster.
@@ -46,12 +50,17 @@ export function addressFrom(flags: { readonly member?: string; readonly at?: str
   return member ?? at ?? (process.env.GYRE_PAGE || DEFAULT_ADMIN_URL)
 }
 
+/** Returns the file with the admin token from the flags or the environment, if there is one. */
+export function tokenFileFrom(flags: { readonly 'token-file'?: string }): string | undefined {
+  return flags['token-file'] ?? (process.env.GYRE_TOKEN_FILE || undefined)
+}
+
 /** Creates the client that the flags describe, and warns if it would expose the admin token. */
 export function connectToAdmin(
   flags: Partial<Readonly<Record<keyof typeof CONNECTION_FLAGS, string>>>,
   terminal: Terminal,
 ): AdminClient {
-  const [url, tokenFile] = [addressFrom(flags), flags['token-file']]
+  const [url, tokenFile] = [addressFrom(flags), tokenFileFrom(flags)]
   const options = outsideOptions(flags, terminal)
   const locate = (): Promise<string | undefined> => locateAdminServer(url, options)
   const admin = new AdminClient({ url, tokenFile, locate })
@@ -69,6 +78,9 @@ export function warnOfExposedToken(
     `warning: the admin token is sent to ${host} in plaintext; to protect it, run '${way}' and use --member localhost:9700`,
   )
 }
+
+/** The error for a request that an admin server has denied because of the client's credentials. */
+export class AccessDeniedError extends GyreError {}
 
 /** A response body. `isData` is true if it was parsed from JSON, and false if it is plain text. */
 interface ParsedResponse {
@@ -238,7 +250,8 @@ export class AdminClient {
 
     const advice = answer.status === 401 ? '; pass the admin token with --token-file' : ''
     const code = (answer.headers.get('gyre-error') ?? 'BAD_OPTION') as GyreErrorCode
-    throw new GyreError(code, `${this.url.host} rejected the request: ${why}${advice}`)
+    const Rejection = [401, 403].includes(answer.status) ? AccessDeniedError : GyreError
+    throw new Rejection(code, `${this.url.host} rejected the request: ${why}${advice}`)
   }
 
   private unreachable(error: unknown): GyreError {

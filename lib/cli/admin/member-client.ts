@@ -1,8 +1,24 @@
 import type { Endpoint } from '../../base/endpoint.js'
 import { GyreError } from '../../base/error.js'
 import type { ClusterStatus } from '../../cluster/index.js'
-import { AdminClient } from './admin-client.js'
+import type { Terminal } from '../../terminal/index.js'
+import { AccessDeniedError, AdminClient, addressFrom, tokenFileFrom, warnOfExposedToken } from './admin-client.js'
 import { resolveMember } from './admin-locator.js'
+
+/**
+ * Creates the client that the flags describe, and warns if it would expose the admin token.
+ * @throws UsageError
+ */
+export function connectToMember(
+  flags: Partial<Readonly<Record<'member' | 'at' | 'token-file', string>>>,
+  terminal: Terminal,
+  timeoutMs?: number,
+): MemberClient {
+  const tokenFile = tokenFileFrom(flags)
+  const member = new MemberClient(addressFrom(flags), timeoutMs, tokenFile)
+  if (tokenFile !== undefined) warnOfExposedToken(member.admin, terminal)
+  return member
+}
 
 /**
  * Queries a member through either its cluster port or its admin server. The given address may refer
@@ -72,7 +88,7 @@ export class MemberClient {
 
   /**
    * Handles a failed request by retrying it on the assumption that the address belongs to an admin
-   * server. If the retry also fails, the original error is thrown.
+   * server. If no admin server responds either, the original error is thrown.
    */
   private async fallBackToAdminServer<T>(
     error: unknown,
@@ -81,7 +97,8 @@ export class MemberClient {
   ): Promise<T> {
     if (this.useAdminServer || !codes.includes((error as GyreError).code)) throw error
     this.useAdminServer = true
-    return next().catch(() => {
+    return next().catch((cause: unknown) => {
+      if (cause instanceof AccessDeniedError) throw cause
       this.useAdminServer = false
       throw error
     })

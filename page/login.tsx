@@ -1,0 +1,40 @@
+import { useRef, useState } from 'preact/hooks'
+import { AccessDenied, logIn } from './data.ts'
+
+interface LoginProps {
+  readonly denial: AccessDenied
+  onLogin(token: string): void
+}
+
+/** Replaces the page while the member does not show its status to this browser. */
+export function Login({ denial, onLogin }: LoginProps) {
+  const [error, setError] = useState<string>()
+  const field = useRef<HTMLInputElement>(null)
+  const submit = async (event: Event): Promise<void> => {
+    event.preventDefault()
+    const token = field.current?.value.trim() ?? ''
+    try {
+      await logIn(token)
+      onLogin(token)
+    } catch (cause) {
+      const { message } = cause as Error
+      setError(cause instanceof AccessDenied ? 'The token is invalid.' : message)
+    }
+  }
+  return (
+    <main class="card">
+      <h1>The status is not public</h1>
+      {denial.acceptsToken ? (
+        <form onSubmit={(event) => void submit(event)}>
+          <label>
+            Admin token <input ref={field} type="password" autocomplete="off" required />
+          </label>
+          <button>Show status</button>
+          <output class="bad">{error}</output>
+        </form>
+      ) : (
+        <p role="status">The request was denied: {denial.message}</p>
+      )}
+    </main>
+  )
+}
