@@ -23,7 +23,12 @@ function searchInClone(code: string): string {
   return code.replaceAll('gyre sim explore', 'npm run sim -- explore')
 }
 
-const STEPS: readonly ((code: string) => string)[] = [searchInClone, nameStores]
+/** Declares the rooms of `entitySockets` public. */
+function addAuthorize(code: string): string {
+  return code.replaceAll(/\bentitySockets\(\w+, \{(?![^}]*\bauthorize\b)/g, '$& authorize: () => true,')
+}
+
+const STEPS: readonly ((code: string) => string)[] = [searchInClone, nameStores, addAuthorize]
 
 /** Applies the steps to the documents and the examples in a copy of the release. */
 export function applyUpgradeSteps(folder: string): void {
