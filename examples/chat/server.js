@@ -26,6 +26,9 @@ server.on('request', (_request, response) => {
   response.writeHead(200, { 'content-type': 'text/html; charset=utf-8' }).end(page)
 })
 // A WebSocket connects to /rooms/NAME, and every room is public.
-server.on('upgrade', entitySockets(rooms, { keyOf: pathPart(2), authorize: () => true, maxMessageBytes: 4_096 }))
+server.on(
+  'upgrade',
+  entitySockets(rooms, { keyOf: pathPart(2), authorize: () => true, maxMessageBytes: 4_096 }),
+)
 await rooms.ring.settled()
 announceReady(cluster, gracefulStop(cluster, server), { port })

@@ -67,7 +67,11 @@ const SHELL_SAFE = /^[\w.:@+-]+$/
 
 /** Prints the member ids, one per line. Prints nothing if the admin server is unreachable. */
 async function printIds(terminal: Terminal): Promise<number> {
-  const page = new AdminClient({ url: addressFrom({}), tokenFile: tokenFileFrom({}), timeoutMs: IDS_TIMEOUT_MS })
+  const page = new AdminClient({
+    url: addressFrom({}),
+    tokenFile: tokenFileFrom({}),
+    timeoutMs: IDS_TIMEOUT_MS,
+  })
   const status = await page.get('status').catch(() => ({ members: [] }))
   for (const { id } of (status as Pick<ClusterStatus, 'members'>).members) {
     if (SHELL_SAFE.test(id)) terminal.out(id)

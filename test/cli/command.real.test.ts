@@ -212,30 +212,36 @@ t.test('gyre agent', async (t) => {
     t.same(await Promise.all(ends), [0, 0])
   })
 
-  t.test('needs a key beyond loopback, and is reported as open if it accepts the risk', async (t) => {
-    const terminal = new FakeTerminal()
-    const open = ['--bind', '0.0.0.0:0', '--advertise', '127.0.0.1:0', '--id', 'a']
-    const refused = new FakeTerminal()
-    t.equal(await run(['agent', ...open], refused), 64)
-    t.match(refused.errors, [/--key-file: an encryption key is required.*--unencrypted allow/])
-    const code = run(['agent', ...open, '--unencrypted', 'allow', '--json'], terminal)
-    await until(() => terminal.events('ready').length > 0)
-    const { endpoint } = terminal.events('ready')[0] as { endpoint: string }
-    for (const [args, line] of [
-      [['status', '--member', endpoint], /^open to the network: any process .*'gyre keygen FILE'/],
-      [['doctor', '--seed', endpoint], /^note +a is open to the network: any process/],
-    ] as const) {
-      const asking = new FakeTerminal()
-      t.equal(await run(args, asking), 0, 'the command succeeds despite the warning')
-      t.match(
-        asking.lines.find((one) => one.includes('open to')),
-        line,
-      )
-    }
-    terminal.interrupt()
-    t.equal(await code, 0)
-    t.same(terminal.errors, [])
-  })
+  t.test(
+    'needs a key beyond loopback, and is reported as open if it accepts the risk',
+    async (t) => {
+      const terminal = new FakeTerminal()
+      const open = ['--bind', '0.0.0.0:0', '--advertise', '127.0.0.1:0', '--id', 'a']
+      const refused = new FakeTerminal()
+      t.equal(await run(['agent', ...open], refused), 64)
+      t.match(refused.errors, [/--key-file: an encryption key is required.*--unencrypted allow/])
+      const code = run(['agent', ...open, '--unencrypted', 'allow', '--json'], terminal)
+      await until(() => terminal.events('ready').length > 0)
+      const { endpoint } = terminal.events('ready')[0] as { endpoint: string }
+      for (const [args, line] of [
+        [
+          ['status', '--member', endpoint],
+          /^open to the network: any process .*'gyre keygen FILE'/,
+        ],
+        [['doctor', '--seed', endpoint], /^note +a is open to the network: any process/],
+      ] as const) {
+        const asking = new FakeTerminal()
+        t.equal(await run(args, asking), 0, 'the command succeeds despite the warning')
+        t.match(
+          asking.lines.find((one) => one.includes('open to')),
+          line,
+        )
+      }
+      terminal.interrupt()
+      t.equal(await code, 0)
+      t.same(terminal.errors, [])
+    },
+  )
 
   t.test('exits with 1 when another process takes over its id', async (t) => {
     const terminal = new FakeTerminal()

@@ -150,7 +150,12 @@ t.test('gyre doctor checks that other members can reach this host', async (t) =>
     bound.send = (...sent) => void (isOpen && send(...sent))
     return bound
   }
-  const far = await join(t, { id: 'far', advertise: '192.0.2.1:1', transport, unencrypted: 'allow' })
+  const far = await join(t, {
+    id: 'far',
+    advertise: '192.0.2.1:1',
+    transport,
+    unencrypted: 'allow',
+  })
   const own = componentsOf(far).driver.transport.endpoint
   const free = await bindUdp('127.0.0.1:0' as Endpoint)
   await free.close()

@@ -16,7 +16,9 @@ const REMOTE = { 'x-forwarded-for': '192.0.2.1' }
 const WITH_TOKEN = { ...REMOTE, authorization: `Bearer ${TOKEN}` }
 const STATUS_ROUTES = [
   ...'status members cluster entities agreement explain changes pages state events'.split(' '),
-  ...['rings/jobs', 'rings/jobs/plan', 'rings/jobs/owner?key=x'],
+  'rings/jobs',
+  'rings/jobs/plan',
+  'rings/jobs/owner?key=x',
 ]
 
 function tokenFileOf(t: Test): string {

@@ -25,7 +25,10 @@ function searchInClone(code: string): string {
 
 /** Declares the rooms of `entitySockets` public. */
 function addAuthorize(code: string): string {
-  return code.replaceAll(/\bentitySockets\(\w+, \{(?![^}]*\bauthorize\b)/g, '$& authorize: () => true,')
+  return code.replaceAll(
+    /\bentitySockets\(\w+, \{(?![^}]*\bauthorize\b)/g,
+    '$& authorize: () => true,',
+  )
 }
 
 const STEPS: readonly ((code: string) => string)[] = [searchInClone, nameStores, addAuthorize]

@@ -17,7 +17,9 @@ export async function checkPartitionHeals(t: Test, nodes: number, cutMs: number)
     const space = spaces[i % 2]
     space.run('ip', 'addr', 'add', `${address}/16`, 'dev', 'wire')
     const seed = i === 0 ? [] : ['--seed', agents[0].endpoint]
-    agents.push(space.agent(`m${i}`, '--bind', `${address}:7946`, '--unencrypted', 'allow', ...seed))
+    agents.push(
+      space.agent(`m${i}`, '--bind', `${address}:7946`, '--unencrypted', 'allow', ...seed),
+    )
     if (i === 0) await until(() => agents[0].endpoint !== '', 30_000)
   }
   const seen = (count: number) => (): boolean => agents.every(({ live }) => live === count)

@@ -2,7 +2,13 @@ import type { Endpoint } from '../../base/endpoint.js'
 import { GyreError } from '../../base/error.js'
 import type { ClusterStatus } from '../../cluster/index.js'
 import type { Terminal } from '../../terminal/index.js'
-import { AccessDeniedError, AdminClient, addressFrom, tokenFileFrom, warnOfExposedToken } from './admin-client.js'
+import {
+  AccessDeniedError,
+  AdminClient,
+  addressFrom,
+  tokenFileFrom,
+  warnOfExposedToken,
+} from './admin-client.js'
 import { resolveMember } from './admin-locator.js'
 
 /**

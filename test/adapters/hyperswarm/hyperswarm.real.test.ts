@@ -58,7 +58,14 @@ t.test('members with and without NAT find each other through a topic', async (t)
   ): Promise<Cluster> => {
     const { transport, seeds } = swarm
     const protocol = { mtuBytes: 1_000, reconnectMs: 1_000 }
-    const cluster = await joinCluster({ id, transport, seeds: [seeds], protocol, unencrypted: 'allow', ...more })
+    const cluster = await joinCluster({
+      id,
+      transport,
+      seeds: [seeds],
+      protocol,
+      unencrypted: 'allow',
+      ...more,
+    })
     t.teardown(() => cluster.close())
     return cluster
   }
@@ -115,7 +122,9 @@ t.test('members that only the swarm can reach forward a large POST and a WebSock
       }),
     )
     t.teardown(() => cluster.close().then(() => server.close().closeAllConnections()))
-    server.on('upgrade', entitySockets(rooms, { keyOf, authorize: () => true })).listen(0, '127.0.0.1')
+    server
+      .on('upgrade', entitySockets(rooms, { keyOf, authorize: () => true }))
+      .listen(0, '127.0.0.1')
     await once(server, 'listening')
     return { cluster, rings: [ring, rooms.ring], host: `127.0.0.1:${server.address().port}` }
   }

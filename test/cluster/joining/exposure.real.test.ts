@@ -16,7 +16,18 @@ async function unplugged(endpoint: Endpoint): Promise<Transport> {
   bound.add(endpoint)
   return {
     endpoint,
-    failures: { sendsDropped: 0, sendsFailed: 0, socketErrors: 0, streamsRefused: 0, streamsUnopened: 0, droppedUnsealed: 0, droppedKey: 0, droppedReplay: 0, droppedDamaged: 0, droppedNetwork: 0 },
+    failures: {
+      sendsDropped: 0,
+      sendsFailed: 0,
+      socketErrors: 0,
+      streamsRefused: 0,
+      streamsUnopened: 0,
+      droppedUnsealed: 0,
+      droppedKey: 0,
+      droppedReplay: 0,
+      droppedDamaged: 0,
+      droppedNetwork: 0,
+    },
     start() {},
     admitOnly() {},
     send: (to) => void contacted.push(to),

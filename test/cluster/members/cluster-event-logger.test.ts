@@ -141,9 +141,6 @@ t.test('a Console logger receives plain messages', async (t) => {
     await a.leave()
   })
   const text = String(written.read(written.readableLength))
-  t.match(
-    text,
-    /^gyre: joined the cluster at .*\ngyre: a detail\n/,
-  )
+  t.match(text, /^gyre: joined the cluster at .*\ngyre: a detail\n/)
   t.match(text, /\ngyre: a listener of "closed" threw: mine\n/)
 })

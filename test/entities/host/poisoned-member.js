@@ -13,7 +13,10 @@ cluster.on('fault', ({ message }) => process.send({ fault: message }))
 const env = {}
 const options = { env, store: memoryStore({ backups: 2 }), ring: { role: 'host' } }
 env.victims = entities(cluster, 'victims', Victim, options)
-const server = createServer().on('upgrade', entitySockets(env.victims, { keyOf: pathPart(1), authorize: () => true }))
+const server = createServer().on(
+  'upgrade',
+  entitySockets(env.victims, { keyOf: pathPart(1), authorize: () => true }),
+)
 await once(server.listen(0, '127.0.0.1'), 'listening')
 
 process.on('disconnect', () => process.exit())

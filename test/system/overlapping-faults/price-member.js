@@ -22,7 +22,13 @@ class Price extends Entity {
 
 async function start() {
   const logger = { info() {}, warn() {}, error() {} }
-  const cluster = await joinCluster({ id, bind, seeds: seeds.split(','), logger, unencrypted: 'allow' })
+  const cluster = await joinCluster({
+    id,
+    bind,
+    seeds: seeds.split(','),
+    logger,
+    unencrypted: 'allow',
+  })
   return {
     cluster,
     prices: entities(cluster, 'prices', Price, { store: memoryStore(), host: id !== 'web' }),

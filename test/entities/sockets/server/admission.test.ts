@@ -21,7 +21,9 @@ t.test('only an authorised client from an allowed origin reaches the entity', as
   const rooms = entities(cluster, 'rooms', Room, { store, ring: { slots: 1 } })
   const keyOf = (): string => 'lobby'
   for (const wrong of [{ authorize: true }, { origins: '*' }]) {
-    t.throws(() => entitySockets(rooms, { keyOf, authorize: () => true, ...wrong } as never), { code: 'BAD_OPTION' })
+    t.throws(() => entitySockets(rooms, { keyOf, authorize: () => true, ...wrong } as never), {
+      code: 'BAD_OPTION',
+    })
   }
   t.throws(() => entitySockets(rooms, { keyOf } as never), {
     code: 'BAD_OPTION',

@@ -40,7 +40,10 @@ async function start(t: Test, turnMs: number, ring: EntityOptions['ring'] = {}) 
     const cluster = await joinCluster({ seeds, profile: 'lan' })
     cluster.on('fault', (error) => void faults.push(error))
     const rooms = entities(cluster, 'rooms', Room, { store, env, ring: { slots: 8, ...ring } })
-    const server = createServer().on('upgrade', entitySockets(rooms, { keyOf: () => key, authorize: () => true }))
+    const server = createServer().on(
+      'upgrade',
+      entitySockets(rooms, { keyOf: () => key, authorize: () => true }),
+    )
     await once(server.listen(0, '127.0.0.1'), 'listening')
     t.teardown(() => cluster.close().then(() => void server.close()))
     return { cluster, rooms, port: (server.address() as AddressInfo).port }

@@ -252,9 +252,13 @@ t.test('a request is rejected unless its key, origin and credentials are valid',
   t.match(faults, [{ message: /no session store/ }, { message: /authorize did not finish/ }])
   const keyOf = pathPart(1)
   for (const options of [{}, { keyOf, origins: '*' }, { keyOf, pingms: 1 }]) {
-    t.throws(() => entitySockets(rooms, { authorize: () => true, ...options } as never), { code: 'BAD_OPTION' })
+    t.throws(() => entitySockets(rooms, { authorize: () => true, ...options } as never), {
+      code: 'BAD_OPTION',
+    })
   }
-  t.throws(() => entitySockets(Room as never, { keyOf, authorize: () => true }), { message: /the result of entities/ })
+  t.throws(() => entitySockets(Room as never, { keyOf, authorize: () => true }), {
+    message: /the result of entities/,
+  })
 })
 
 t.test('a client that is being authorised neither delays a handoff nor fails', async (t) => {
@@ -279,7 +283,10 @@ t.test('the handlers are optional', async (t) => {
   const cluster = await joinCluster({ profile: 'lan' })
   const store = simulatedEntityStore(new Map(), async (operation) => operation())
   const feeds = entities(cluster, 'feeds', Feed, { store })
-  const server = createServer().on('upgrade', entitySockets(feeds, { keyOf: () => 'news', authorize: () => true }))
+  const server = createServer().on(
+    'upgrade',
+    entitySockets(feeds, { keyOf: () => 'news', authorize: () => true }),
+  )
   t.teardown(() => cluster.close().then(() => void server.close()))
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const socket = new WebSocket(`ws://127.0.0.1:${(server.address() as AddressInfo).port}`)

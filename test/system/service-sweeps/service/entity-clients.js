@@ -33,7 +33,10 @@ export function entityClients(run) {
     const { cluster, local } = member
     if (uses.watchers) void watch(member)
     if (!uses.sockets) return
-    const upgrade = gyre.entitySockets(local.journals, { keyOf: gyre.pathPart(1), authorize: () => true })
+    const upgrade = gyre.entitySockets(local.journals, {
+      keyOf: gyre.pathPart(1),
+      authorize: () => true,
+    })
     const server = createServer().on('upgrade', upgrade).listen(8080)
     local.stop = gyre.gracefulStop(cluster, server, { timeoutMs: limits.timeoutMs })
   }
