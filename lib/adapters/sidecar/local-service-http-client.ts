@@ -2,6 +2,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { buildConnector, type Dispatcher, Pool, request as ask } from 'undici/index.js'
 import { DEFAULT_DRAIN_MS } from '../../base/drain-timeout.js'
+import { allowWithdrawal } from '../../base/upgrade-withdrawal.js'
 import type { SlotContext } from '../../index.js'
 import {
   RESPONSE_LIMITS,
@@ -359,20 +360,29 @@ function proxyUpgrade(
   const { upgrade = 'websocket' } = request.headers
   let controller: Dispatcher.DispatchController | undefined
   let hasResponse = false
-  const stop = (): void => controller?.abort(new Error('the client disconnected'))
+  let isWithdrawn = false
+  const stop = (): void => controller?.abort(new Error('the handshake was abandoned'))
   socket.once('close', stop)
+  // If the slot starts to move before the service has responded, the next owner gets the handshake.
+  const keep = allowWithdrawal(socket, () => {
+    isWithdrawn = true
+    socket.off('close', stop)
+    stop()
+  })
   to.pool.dispatch(
     { ...optionsOf(request, to), upgrade },
     {
       onRequestStart: (started) => {
         controller = started
-        if (socket.destroyed) stop()
+        if (socket.destroyed || isWithdrawn) stop()
       },
       onRequestUpgrade: (_controller, status, headers, far) => {
+        keep()
         socket.off('close', stop)
         joinSockets({ socket, head, upgrade }, far, status, headers)
       },
       onResponseStart: (_controller, status, headers) => {
+        keep()
         hasResponse = true
         if (status >= 200)
           writeResponseHead(socket, status, {
@@ -383,6 +393,7 @@ function proxyUpgrade(
       onResponseData: (started, chunk) => writeResponseChunk(socket, chunk, started),
       onResponseEnd: () => endUnread(socket),
       onResponseError: (_controller, { code }: NodeJS.ErrnoException) => {
+        if (isWithdrawn) return
         const isClientFault = socket.destroyed || code === 'UND_ERR_INVALID_ARG'
         socket.destroy()
         if (!hasResponse && !isClientFault) unanswered?.()

@@ -1,11 +1,13 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { createServer } from 'node:http'
+import { createServer, request } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import type { Duplex } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { Sidecar } from '../../../lib/adapters/sidecar/index.js'
+import type { Cluster } from '../../../lib/index.js'
 import '../../support/children.js'
 import { join } from '../../support/real-cluster.js'
 import { until } from '../../support/until.js'
@@ -105,3 +107,37 @@ t.test(
     )
   },
 )
+
+t.test('a handshake that the service has not answered follows its slot', async (t) => {
+  const held: Duplex[] = []
+  const start = async (cluster: Cluster, onUpgrade: (socket: Duplex) => void): Promise<Sidecar> => {
+    const service = createServer().on('upgrade', (_request, socket) => onUpgrade(socket))
+    await once(service.listen(0, '127.0.0.1'), 'listening')
+    const url = `http://127.0.0.1:${(service.address() as AddressInfo).port}`
+    const settings = { url, listen: '127.0.0.1:0', ring: 'web', slots: 16, weight: 1 }
+    const sidecar = await Sidecar.start({ cluster }, {
+      ...settings,
+      keyOf: (one) => one.url,
+    } as never)
+    t.teardown(() => sidecar.close().then(() => void service.close()))
+    return sidecar
+  }
+  const one = await join(t, { id: 'one' })
+  const two = await join(t, { id: 'two', seeds: [one.self.endpoint] })
+  await start(one, (socket) => held.push(socket.on('end', () => socket.destroy()).resume()))
+  const { endpoint } = await start(two, (socket) => socket.end('HTTP/1.1 403 two\r\n\r\n'))
+  const ring = two.ring('web')
+  await until(() => ring.owned.length > 0 && one.ring('web').owned.length > 0)
+  await ring.settled()
+  const headers = { connection: 'upgrade', upgrade: 'websocket' }
+  const sent = request(`http://${endpoint}${pathOf(ring, 'one')}`, { headers }).end()
+  const responded = once(sent, 'response')
+  await until(() => held.length > 0)
+  await one.leave()
+  const [response] = await responded
+  t.equal(response.resume().statusCode, 403, 'the next owner responds')
+  await t.resolves(
+    until(() => held[0].destroyed),
+    'the first handshake is aborted',
+  )
+})
