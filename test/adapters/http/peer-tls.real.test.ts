@@ -199,6 +199,30 @@ for (const runtime of ['bun', 'deno']) {
   })
 }
 
+t.test(
+  'a member on bun relays 1,500 sockets in tunnels, and still forwards requests',
+  async (t) => {
+    process.versions.bun = '1'
+    t.teardown(() => void delete process.versions.bun)
+    const { ask, dial } = await pair(t)
+    const sockets: Socket[] = []
+    t.teardown(() => sockets.forEach((socket) => socket.destroy()))
+    while (sockets.length < 1_500)
+      sockets.push(...(await Promise.all(Array.from({ length: 100 }, dial))))
+    t.same(
+      [await ask(), await text(sockets.at(-1)!.end('last'))],
+      [`200 ${SECRET} tunnel`, 'last tunnel'],
+    )
+  },
+)
+
+t.test('a member on bun opens its port for a peer that needs plaintext', async (t) => {
+  process.versions.bun = '1'
+  t.teardown(() => void delete process.versions.bun)
+  const { ask } = await pair(t, { paths: ['port', 'tls'] })
+  t.equal(await ask(), `200 ${SECRET} port`)
+})
+
 t.test('the peer port accepts only TLS 1.3 with an installed key', async (t) => {
   let handled = 0
   const handler = (...exchange) => (handled++, respond(...exchange))
