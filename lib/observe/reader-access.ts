@@ -5,14 +5,13 @@ const LOOPBACK = /^(::1$|(::ffff:)?127\.)/
 /** A reverse proxy on this host connects over loopback, and adds one of these headers. */
 const PROXY_HEADERS = ['forwarded', 'via', 'x-forwarded-for', 'x-real-ip']
 
-const ALTERNATIVES = 'connect to 127.0.0.1 on its host, or set publicStatus (--public-status)'
 export const TOKEN_REQUIRED: AdminResponse = [
   401,
-  `the admin token is missing or invalid, and this member shows its status to other hosts only with that token; alternatively, ${ALTERNATIVES}`,
+  'the admin token is missing or invalid; other hosts need that token to read the status, unless the member sets publicStatus (--public-status)',
 ]
 export const LOOPBACK_REQUIRED: AdminResponse = [
   403,
-  `this member does not show its status to other hosts, because it has no admin token; set tokenFile (--token-file), ${ALTERNATIVES}`,
+  'this member does not show its status to other hosts, because it has no admin token; connect over loopback, or start the member with tokenFile (--token-file) or publicStatus (--public-status)',
 ]
 
 /**
