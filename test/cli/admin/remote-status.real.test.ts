@@ -53,8 +53,7 @@ t.test('every command reads the status from another host with the token', option
     t.match(output, /^0 warning: the admin token is sent/, command)
     t.match(output, expected, command)
   }
-  const denial =
-    /^64 .*need that token.*--public-status.*pass the admin token with --token-file/
+  const denial = /^64 .*need that token.*--public-status.*pass the admin token with --token-file/
   for (const command of ['status', 'plan jobs']) t.match(await gyre(`${command} ${member}`), denial)
   t.match(await gyre(`status --member ${SERVER}:9701`), /^0 .*as seen by b/)
   const variables = [`GYRE_PAGE=${SERVER}:9700`, `GYRE_TOKEN_FILE=${token}`]
