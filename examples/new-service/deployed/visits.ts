@@ -25,8 +25,6 @@ export class Visits extends Entity {
 export function openVisits(cluster: Cluster, store: EntityStore): Entities<Visits> {
   return entities(cluster, 'visits', Visits, {
     store,
-    // A field that you add to the initial state also appears in the entities that are already stored.
-    fillMissingFields: true,
     // Under overload, a call that has not started within this time fails with the code BUSY.
     maxWaitMs: 5_000,
     // If your methods await a connection pool, set this to the size of the pool.

@@ -490,7 +490,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
   }
 
   private change(
-    { state, alarmAt, alarmTrace, messages }: Turn,
+    { state, removed, alarmAt, alarmTrace, messages }: Turn,
     record: EntityRecord,
     isAlarm: boolean,
   ): boolean {
@@ -502,6 +502,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     // The stored record of a destroyed entity may still contain kept tasks.
     if (state === '' || record.state === '') forgetKept(record)
     record.state = state
+    record.removed = removed
     if (state === '') record.tasks &&= undefined
     record.version = this.host.definition.version
     if (isAlarmChanged) {

@@ -10,6 +10,7 @@ import type {
   EntityRepairResult,
 } from '../definition/operation-types.js'
 import type { EntityHost } from '../host/entity-host.js'
+import { removedByReplacement } from '../turns/missing-fields.js'
 import { currentTurn } from '../turns/turn.js'
 import type { EntityRow } from '../stores/entity-store.js'
 import { describeRow } from './entity-details.js'
@@ -136,6 +137,7 @@ export class EntityOperations {
     const { host, ring } = this
     const edit = editOf(repair, (message) =>
       host.work.number(key, { type: ring.name, key, ...message }),
+      (record, state) => removedByReplacement(host.definition, key, record, state),
     )
     const commit = commitEdit(host, key, { ...edit, startedAt, isRepeated })
     // The commit can still succeed after the request has timed out.

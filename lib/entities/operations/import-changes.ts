@@ -30,6 +30,7 @@ export function applyImport(
     draft.isHeld = hasWork(imported)
     imported.logs = mergeLogs(record.logs, imported.logs, wallMs)
   }
+  draft.record.removed = imported.removed
   draft.record.receipts = mergeReceipts(record, imported)
   draft.record.dropped = (mode === 'create' && record.dropped) || imported.dropped
   draft.record.expiredUpTo = Math.max(record.expiredUpTo, imported.expiredUpTo)

@@ -31,6 +31,9 @@ export type Repair = Change & { readonly id: string }
 /** Addresses a message to the repaired entity, and gives it a new identity. */
 type Readdress = (message: Omit<MessageDraft, 'type' | 'key'>) => OutboxMessage
 
+/** Returns the fields that the entity has removed once this encoded state has replaced its state. */
+type ListRemoved = (record: EntityRecord, state: string) => EntityRecord['removed']
+
 export const REPAIR_PREFIX = 'repair:'
 /** The targets of each action, apart from the ids of messages. */
 const TARGETS: Readonly<Record<'cancel' | 'resend' | 'discard', readonly string[]>> = {
@@ -98,7 +101,7 @@ function encodeState(
 }
 
 /** The edit throws `BAD_VALUE` if the record is unreadable, unless the repair discards the record. */
-export function editOf(repair: Repair, readdress: Readdress): Edit {
+export function editOf(repair: Repair, readdress: Readdress, listRemoved: ListRemoved): Edit {
   const { id, action } = repair
   return {
     kind: 'repair',
@@ -108,6 +111,8 @@ export function editOf(repair: Repair, readdress: Readdress): Edit {
         const problem = `the stored record cannot be read: ${damage.message}`
         throw new GyreError('BAD_VALUE', `${problem}; replace the state, or delete the entity`)
       }
+      if (repair.action === 'replace')
+        record.removed = listRemoved(record, repair.state)
       return change(record, repair, wallMs, readdress) || damage ? EDITED.changed : EDITED.skipped
     },
   }
@@ -172,7 +177,7 @@ function change(
     }
     case 'delete': {
       const existed = !isEmpty(record) || record.dropped !== undefined
-      record.dropped = undefined
+      record.dropped = record.removed = undefined
       forgetKept(record)
       record.logs &&= mapLogs(record.logs, dropped)
       Object.assign(record, { state: '', alarm: undefined, outbox: [], tasks: undefined })

@@ -1,5 +1,5 @@
 import { appended } from '../../base/appended.js'
-import { type CallerReceipts, FORMAT, type Receipt, STATE_MEMBER } from './entity-record.js'
+import { type CallerReceipts, FORMAT, NOTHING_REMOVED, NO_FIELDS, type Receipt, STATE_MEMBER } from './entity-record.js'
 
 // Every call to an idle entity reads a record, and most records contain only short receipts and a
 // state. `JSON.parse` cannot tell where each caller's receipts are in the text, so the commit would have
@@ -19,7 +19,7 @@ const RECEIPT = String.raw`\[${COUNT},"",${TEXT}\]`
 const CALLER = String.raw`\["[\w.-]*",${COUNT},${COUNT},\[(?:${listOf(RECEIPT)})?\]\]`
 const HEAD = new RegExp(
   String.raw`^\{"format":${FORMAT},"version":${COUNT},"receipts":\[${listOf(CALLER)}\]` +
-    `(?:${EXPIRED_MEMBER}${COUNT})?${STATE_MEMBER}`,
+    String.raw`(?:${EXPIRED_MEMBER}${COUNT})?(?:,"removed":\[\])?${STATE_MEMBER}`,
 )
 
 const QUOTE = 0x22
@@ -28,12 +28,14 @@ const ZERO = 0x30
 const BACKSLASH = 0x5c
 const CLOSING_BRACKET = 0x5d
 const LETTER_E = 0x65
+const LETTER_R = 0x72
 
 /** The members that precede the state of a record. */
 interface Head {
   readonly version: number
   readonly receipts: CallerReceipts[]
   readonly expiredUpTo: number
+  readonly removed: readonly string[] | undefined
   /** Where the text of the state starts. */
   readonly stateAt: number
 }
@@ -62,9 +64,14 @@ class HeadScanner {
     let receipts: CallerReceipts[] | undefined
     do receipts = appended(receipts, this.callerReceipts())
     while (this.hasNextItem())
-    const hasExpired = this.data.charCodeAt(this.at + ',"'.length) === LETTER_E
-    const expiredUpTo = hasExpired ? this.countAfter(EXPIRED_MEMBER) : 0
-    return { version, receipts, expiredUpTo, stateAt: this.at + STATE_MEMBER.length }
+    const expiredUpTo = this.nextMemberStartsWith(LETTER_E) ? this.countAfter(EXPIRED_MEMBER) : 0
+    const removed = this.nextMemberStartsWith(LETTER_R) ? NO_FIELDS : undefined
+    if (removed !== undefined) this.at += NOTHING_REMOVED.length
+    return { version, receipts, expiredUpTo, removed, stateAt: this.at + STATE_MEMBER.length }
+  }
+
+  private nextMemberStartsWith(letter: number): boolean {
+    return this.data.charCodeAt(this.at + ',"'.length) === letter
   }
 
   private callerReceipts(): CallerReceipts {

@@ -30,6 +30,7 @@ const NO_MESSAGES: readonly OutboxMessage[] = []
 const KNOWN_MEMBERS: ReadonlySet<string> = new Set([
   'format',
   'version',
+  'removed',
   'receipts',
   'expiredUpTo',
   'alarm',
@@ -51,10 +52,10 @@ export function parseRecord(data: string, knownState?: string): EntityRecord {
 function parseCommon(data: string, knownState?: string): EntityRecord | undefined {
   const head = scanHead(data)
   if (head === undefined || data[data.length - 1] !== '}') return undefined
-  const { version, receipts, expiredUpTo, stateAt } = head
+  const { version, receipts, expiredUpTo, removed, stateAt } = head
   try {
     const state = checkJson(data.slice(stateAt, -1), knownState)
-    return { state, version, alarm: undefined, receipts, expiredUpTo, outbox: NO_MESSAGES }
+    return { state, version, removed, alarm: undefined, receipts, expiredUpTo, outbox: NO_MESSAGES }
   } catch {
     return undefined
   }
@@ -62,13 +63,14 @@ function parseCommon(data: string, knownState?: string): EntityRecord | undefine
 
 function parseAny(data: string, knownState?: string): EntityRecord {
   const { members, json } = splitCanonical(data, knownState) ?? splitAny(data)
-  const { format, version, alarm, receipts, expiredUpTo = 0, outbox, encoded } = members
+  const { format, version, removed, alarm, receipts, expiredUpTo = 0, outbox, encoded } = members
   expectValid('format', isCount(format))
   if (format !== FORMAT && format !== EXTENDED_FORMAT) {
     const known = `${FORMAT} and ${EXTENDED_FORMAT}`
     throw new Error(`the record has format ${format}, but this release of gyre reads ${known}`)
   }
   expectValid('version', isCount(version))
+  expectValid('removed', removed === undefined || isStrings(removed))
   expectValid('receipts', Array.isArray(receipts) && receipts.every(isStoredReceipts))
   expectValid('expiredUpTo', isCount(expiredUpTo))
   expectValid('alarm', alarm === undefined || isAlarm(alarm), '; its numbers must be integers')
@@ -80,6 +82,7 @@ function parseAny(data: string, knownState?: string): EntityRecord {
   const record: EntityRecord = {
     state,
     version,
+    removed: state === '' ? undefined : removed,
     alarm,
     receipts: decoded,
     expiredUpTo,

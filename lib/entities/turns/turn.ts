@@ -32,7 +32,7 @@ import type { CallOrigin } from '../client/entity-client.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
 import type { TurnPart, TurnPartClass } from '../definition/turn-part.js'
 import type { PageStore } from '../logs/page-store.js'
-import type { EntityRecord, MessageDraft } from '../records/entity-record.js'
+import { type EntityRecord, type MessageDraft, NO_FIELDS } from '../records/entity-record.js'
 import { type ParsedStates, copyOf, encodesAs } from '../records/parsed-states.js'
 import { countSurplusReceipts } from '../records/receipts.js'
 import type { SocketEvent } from '../sockets/connection.js'
@@ -51,7 +51,7 @@ import {
 import type { TurnReporter } from '../reports/turn-reporter.js'
 import type { TurnTracing } from './turn-tracing.js'
 import { withMigrationHint } from './migration-hint.js'
-import { withMissingFields } from './missing-fields.js'
+import { fieldsOf, removedFields, withMissingFields, withNewFields } from './missing-fields.js'
 
 const MAX_CALL_DEPTH = 32
 /** What `send` returns to code that has outlived its turn. Its methods do nothing. */
@@ -122,6 +122,8 @@ export class Turn implements TurnContext, TurnScope {
   hasReturned = false
   /** The encoded state after a successful method, which is empty if the entity was destroyed. */
   state = ''
+  /** See `EntityRecord.removed`. */
+  removed: readonly string[] | undefined = undefined
   /** Whether the method has changed the state. */
   isChanged = false
   alarmAt: number | undefined
@@ -163,7 +165,6 @@ export class Turn implements TurnContext, TurnScope {
   private entity!: Entity
   /** The encoded state that the method received. */
   private before = ''
-  /** The initial state, if stored state has replaced it. */
   private initial: unknown
   private nestedCalls = 0
   private control: AbortController | undefined
@@ -464,7 +465,7 @@ export class Turn implements TurnContext, TurnScope {
   }
 
   private static start(turn: Turn, event: SocketEvent | undefined): void {
-    turn.start(turn.record, event)
+    turn.start(event)
   }
 
   private migrate(state: unknown, version: number): unknown {
@@ -472,7 +473,29 @@ export class Turn implements TurnContext, TurnScope {
     return reporter.migrating(this.call.key, () => definition.migrate?.(state, version))
   }
 
-  private start({ state, version }: EntityRecord, event: SocketEvent | undefined): void {
+  /** Replaces the initial state of the new instance with a private copy of the stored state. */
+  private loadState(entity: Entity): void {
+    const { definition, parsedStates } = this.host
+    const { codec } = definition
+    const { key, record } = this
+    const { state: text, version } = record
+    this.initial = entity.state
+    if (text !== '') {
+      const isCurrent = version === definition.version
+      const parsed = isCurrent ? parsedStates.get(key) : undefined
+      const stored = parsed?.text === text ? copyOf(parsed.value) : codec.decode(text)
+      const unmigrated = isCurrent ? NO_FIELDS : fieldsOf(stored)
+      const migrated = isCurrent ? stored : this.migrate(stored, version)
+      const state = withNewFields(definition, key, record, migrated, this.initial, unmigrated)
+      entity.state = state
+      if (isCurrent && state === stored) return void (this.before = text)
+    }
+    this.before = this.encodeState()
+    // The copy keeps the method from changing an initial state that instances share.
+    entity.state = codec.decode(this.before)
+  }
+
+  private start(event: SocketEvent | undefined): void {
     const { definition } = this.host
     const { codec } = definition
     const { method, args } = this.call
@@ -480,20 +503,7 @@ export class Turn implements TurnContext, TurnScope {
     try {
       const values = event ? this.openOutput().begin(event) : args.map((text) => codec.decode(text))
       const entity = (this.entity = construct(definition.Class, this))
-      let isCurrent = state !== '' && version === definition.version
-      if (state !== '') this.initial = entity.state
-      const parsed = this.host.parsedStates.get(this.key)
-      if (isCurrent)
-        entity.state = parsed?.text === state ? copyOf(parsed.value) : codec.decode(state)
-      else if (state !== '') entity.state = this.migrate(codec.decode(state), version)
-      if (definition.fillMissingFields && state !== '') {
-        const filled = withMissingFields(entity.state, this.initial)
-        isCurrent &&= filled === entity.state
-        entity.state = filled
-      }
-      this.before = isCurrent ? state : this.encodeState()
-      // The copy keeps the method from changing an initial state that instances share.
-      if (!isCurrent) entity.state = codec.decode(this.before)
+      this.loadState(entity)
       const body =
         this.hooks?.body ?? (definition.Class.prototype as Record<string, unknown>)[method]
       // The handlers of sockets are optional.
@@ -533,9 +543,13 @@ export class Turn implements TurnContext, TurnScope {
 
   private describe(error: unknown): Failure {
     const failure = failureOf(asErrorOfMethod(error))
-    if (this.initial === undefined || this.before === '') return failure
-    const { codec } = this.host.definition
-    return withMigrationHint(failure, this.initial, () => codec.decode(this.before))
+    if (this.record.state === '' || this.before === '') return failure
+    const { codec, fillMissingFields } = this.host.definition
+    return withMigrationHint(failure, this.initial, () => {
+      const state = codec.decode(this.before)
+      // By default, a top-level field is missing only if the entity has removed it.
+      return fillMissingFields === undefined ? withMissingFields(state, this.initial) : state
+    })
   }
 
   openOutput(): SocketOutput {
@@ -550,6 +564,8 @@ export class Turn implements TurnContext, TurnScope {
     if (this.isDestroyed) this.alarmAt = undefined
     else this.state = this.isAsParsed() ? this.before : this.limited(() => this.encodeState())
     this.isChanged = this.state !== this.before
+    if (!this.isDestroyed)
+      this.removed = removedFields(this.entity.state, this.initial, this.record.removed)
     this.host.parsedStates.turnEnded(this.key, this.state, this.isChanged)
     if (flags & FLAG.message) this.outcome = DONE
     else this.outcome = this.host.definition.codec.encode(result, method, 'result')

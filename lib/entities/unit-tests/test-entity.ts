@@ -6,8 +6,6 @@ import {
   type EntityStub,
   type EnvOf,
   type RegisteredEntities,
-  type TurnContext,
-  construct,
 } from '../definition/entity.js'
 import {
   type EntityDefinition,
@@ -15,10 +13,10 @@ import {
   define,
 } from '../definition/entity-definition.js'
 import { logNamed } from '../logs/log-changes.js'
-import { type EntityRecord, emptyRecord, rowOf } from '../records/entity-record.js'
+import { type EntityRecord, NO_FIELDS, emptyRecord, rowOf } from '../records/entity-record.js'
 import { messageOf } from '../sockets/message.js'
-import { withMissingFields } from '../turns/missing-fields.js'
 import { NO_STORE } from '../stores/no-store.js'
+import { fieldsOf, initialStateOf, withNewFields } from '../turns/missing-fields.js'
 import { IsolatedType } from './isolated-type.js'
 import { ignore } from './solitary-ring.js'
 import { TaskControl } from './task-control.js'
@@ -40,7 +38,7 @@ export interface TestEntityOptions<Env = unknown, State = unknown> extends Pick<
    */
   readonly key?: string | undefined
   /**
-   * The state that is stored when the test starts.
+   * The state that is stored when the test starts. A field that it lacks is treated as a new field.
    * @default the entity has its initial state
    */
   readonly state?: State | undefined
@@ -142,7 +140,8 @@ export class TestEntity<E extends Entity> {
     this.stub = this.entities.get(key)
     this.faults = this.type.faults
     const state = definition.codec.encode(stored.state, 'testEntity', 'state')
-    this.type.table.set(key, rowOf({ ...emptyRecord(), state, version: stored.version }, 'initial'))
+    const record = { ...emptyRecord(), state, version: stored.version, removed: NO_FIELDS }
+    this.type.table.set(key, rowOf(record, 'initial'))
     this.type.host.sockets.add(key, {
       id: '',
       data: undefined,
@@ -154,13 +153,16 @@ export class TestEntity<E extends Entity> {
 
   /** A copy of the state that the next call will receive. It is the initial state if none is stored. */
   get state(): E['state'] {
-    const { key } = this
-    const { Class, env, codec, fillMissingFields, migrate, version } = this.type.definition
-    const { record } = this
-    const initial = (): unknown => construct(Class, { key, env } as TurnContext).state
-    let state = record.state === '' ? initial() : codec.decode(record.state)
-    if (record.state !== '' && record.version !== version) state = migrate?.(state, record.version)
-    if (fillMissingFields) state = withMissingFields(state, initial())
+    const { key, record } = this
+    const { definition } = this.type
+    const { codec, migrate, version } = definition
+    let state = initialStateOf(definition, key)
+    if (record.state !== '') {
+      const stored = codec.decode(record.state)
+      const unmigrated = fieldsOf(stored)
+      const migrated = record.version === version ? stored : migrate?.(stored, record.version)
+      state = withNewFields(definition, key, record, migrated, state, unmigrated)
+    }
     return codec.decode(codec.encode(state, 'testEntity', 'state'))
   }
 

@@ -32,7 +32,7 @@ class WithShape extends Entity {
 
 const RELEASES = {
   deployed: [Deployed, {}],
-  field: [WithField, { fillMissingFields: true }],
+  field: [WithField, {}],
   shape: [WithShape, { version: 2, migrate: ({ count }) => ({ total: count }) }],
 }
 
