@@ -25,6 +25,12 @@ const MAX_NAMED_RUNNERS = 3
 const FEW_FAILURES_EFFECT =
   'a task that has no retry left ends as failed, but other tasks may be succeeding'
 
+/** Replaces the texts of a report if some of the alarms or callbacks wait for an operator. */
+const HELD = {
+  effect: 'some of that work is not retried, because it would repeat a change of another entity',
+  help: 'deploy code that does not repeat the change, or cancel the work; a retry makes the change once more',
+}
+
 /** How one kind of failure is reported. Anyone can read the texts, so they contain no key or error. */
 interface Report extends Omit<AdapterProblem, 'message' | 'urgent'> {
   /** The gauge that counts the affected entities. */
@@ -122,6 +128,7 @@ interface Failing {
   readonly sinceMs: number
   /** The members on which attempts have failed, with the most failures first. */
   readonly runners: readonly string[]
+  readonly isHeld: boolean
 }
 
 interface EntityStatusDeps {
@@ -225,7 +232,8 @@ export class EntityStatus {
         .ofKind(kind as FailureKind)
         .filter((one) => this.isPersistent(one, now))
       const sinceMs = Math.round(Math.max(0, ...all.map(({ since }) => now - since)))
-      return { report, count: all.length, sinceMs, runners: runnersOf(all) }
+      const isHeld = all.some((one) => one.isHeld)
+      return { report, count: all.length, sinceMs, runners: runnersOf(all), isHeld }
     })
   }
 
@@ -235,9 +243,10 @@ export class EntityStatus {
     return hasFailedRuns ? problems : [...problems, ...this.throttling()]
   }
 
-  private problemOf({ report, sinceMs, runners }: Failing): AdapterProblem {
+  private problemOf({ report, sinceMs, runners, isHeld }: Failing): AdapterProblem {
     const { ring, host, monitor } = this.deps
-    const { code, alert, describe, effect, help } = report
+    const { code, alert, describe } = report
+    const { effect, help } = isHeld ? HELD : report
     const message = describe(`entities of type "${ring.name}"`)
     const problem = { code, alert, message, effect, help: `${help}; ${this.findKeys}`, sinceMs }
     if (report === REPORTS.version) problem.message += `, and ${host.newerStates.reason}`
@@ -297,11 +306,11 @@ export class EntityStatus {
 
   /** A success removes a failure from the log, so the age of a failure is the time without one. */
   private isPersistent(
-    { key, kind, count, since, at, isCrash }: EntityFailure,
+    { key, kind, count, since, at, isCrash, isHeld }: EntityFailure,
     now: number,
   ): boolean {
     if (!this.deps.ring.owns(key)) return false
-    if (kind === 'record' || kind === 'dropped' || isCrash) return true
+    if (kind === 'record' || kind === 'dropped' || isCrash || isHeld) return true
     if (kind === 'run') {
       // A task without retries fails only once, so the failures of other entities count too.
       const { host } = this.deps

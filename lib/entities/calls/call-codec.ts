@@ -35,6 +35,7 @@ const OUTCOME = {
   failure: 4,
   retry: 5,
   isBulky: 6,
+  hasChanged: 7,
 } as const
 
 const RETRY = {
@@ -146,7 +147,12 @@ function readRareField(reader: FieldReader, field: number, call: Mutable<Call>):
   else reader.skip()
 }
 
-export function encodeOutcome(id: number, outcome: Outcome, isBulky?: boolean): Uint8Array {
+export function encodeOutcome(
+  id: number,
+  outcome: Outcome,
+  isBulky?: boolean,
+  hasChanged?: boolean,
+): Uint8Array {
   const retry = isRetry(outcome) ? encodeRetry(outcome) : undefined
   writer.number(OUTCOME.id, id)
   if (retry !== undefined) writer.bytes(OUTCOME.retry, retry)
@@ -154,17 +160,19 @@ export function encodeOutcome(id: number, outcome: Outcome, isBulky?: boolean): 
   else if (isWellFormed(outcome)) writer.text(OUTCOME.result, outcome)
   else writer.text(OUTCOME.quotedResult, JSON.stringify(outcome))
   if (isBulky) writer.number(OUTCOME.isBulky, 1)
+  if (hasChanged) writer.number(OUTCOME.hasChanged, 1)
   return writer.finish()
 }
 
 /** Returns undefined if the frame is malformed. */
 export function decodeOutcome(
   frame: Uint8Array,
-): { id: number; outcome: Outcome; isBulky?: true } | undefined {
+): { id: number; outcome: Outcome; isBulky: boolean; hasChanged: boolean } | undefined {
   const reader = new FieldReader(frame)
   let id = 0
   let outcome: Outcome | undefined
   let isBulky = false
+  let hasChanged = false
   try {
     for (let field = reader.next(); field !== 0; field = reader.next()) {
       if (field === OUTCOME.id) id = reader.number()
@@ -173,13 +181,14 @@ export function decodeOutcome(
       else if (field === OUTCOME.failure) outcome = readJson(reader, isOnlyFailure)
       else if (field === OUTCOME.retry) outcome = readRetry(new FieldReader(reader.bytes()))
       else if (field === OUTCOME.isBulky) isBulky = reader.number() > 0
+      else if (field === OUTCOME.hasChanged) hasChanged = reader.number() > 0
       else reader.skip()
     }
   } catch {
     return undefined
   }
   if (outcome === undefined) return undefined
-  return isBulky ? { id, outcome, isBulky } : { id, outcome }
+  return { id, outcome, isBulky, hasChanged }
 }
 
 function encodeRetry(retry: Retry): Uint8Array {

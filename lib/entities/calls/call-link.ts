@@ -17,7 +17,7 @@ export function callLinks(peers: RingPeers): LinkClient<SentAttempt> {
       const response = decodeOutcome(frame)
       if (response === undefined) return false
       const attempt = link.take(response.id)
-      attempt?.settle(response.outcome, response.isBulky)
+      attempt?.settle(response.outcome, response.isBulky, response.hasChanged)
       return attempt !== undefined
     },
     interrupt(attempt, { reason, message }, mayHaveRun) {
@@ -31,6 +31,7 @@ class ServedAttempt implements Attempt {
   readonly id: number
   outcome: Outcome = ''
   isBulky: boolean | undefined = undefined
+  hasChanged: boolean | undefined = undefined
   private readonly link: BufferedLink<ServedAttempt>
 
   constructor(id: number, link: BufferedLink<ServedAttempt>) {
@@ -38,9 +39,10 @@ class ServedAttempt implements Attempt {
     this.link = link
   }
 
-  settle(outcome: Outcome, isBulky?: boolean): void {
+  settle(outcome: Outcome, isBulky?: boolean, hasChanged?: boolean): void {
     this.outcome = outcome
     this.isBulky = isBulky
+    this.hasChanged = hasChanged
     this.link.send(this)
   }
 }
@@ -52,7 +54,7 @@ class ServedAttempt implements Attempt {
 export function serveCallLinks(peers: RingPeers, serve: Serve, results: HeldResults): () => void {
   const noteUse = peers.flushJob('dispatch', peers.backgroundWork().noteUse)
   return serveLinks<ServedAttempt>(peers, TOPIC, (link) => ({
-    encode: ({ id, outcome, isBulky }) => encodeOutcome(id, outcome, isBulky),
+    encode: (one) => encodeOutcome(one.id, one.outcome, one.isBulky, one.hasChanged),
     hold(attempt) {
       attempt.outcome = results.holdUnwritten(link.peer, attempt.outcome)
       return attempt

@@ -1,5 +1,5 @@
 import type { Process } from '../../base/crash-limit.js'
-import { GyreError, type GyreErrorCode, errorMessage } from '../../base/error.js'
+import { GyreError, type GyreErrorCode, badOption, errorMessage } from '../../base/error.js'
 import { textBytes } from '../../base/memory-account.js'
 import { formatValue } from '../../base/option-validation.js'
 import type { Failure } from './failure.js'
@@ -31,6 +31,8 @@ export const FLAG = {
   restored: 128,
   /** The call is nested in a turn that is expected to destroy an entity of the memory store. */
   cleanUp: 256,
+  /** A failed attempt of an alarm or a callback has changed an entity through this call, so it may only read. */
+  readOnly: 512,
 } as const
 
 /** One attempt to call a method of an entity. `caller`, `seq` and `step` identify the call. */
@@ -124,8 +126,11 @@ export function isAbandoned(outcome: string | Failure): boolean {
 
 /** Receives the outcome of an attempt. */
 export interface Attempt {
-  /** `isBulky` tells stored work that it has caused a bulky turn. See `FloorSampler`. */
-  settle(outcome: Outcome, isBulky?: boolean): void
+  /**
+   * `isBulky` tells stored work that it has caused a bulky turn. See `FloorSampler`.
+   * `hasChanged` means that a nested call has committed a change, at any depth.
+   */
+  settle(outcome: Outcome, isBulky?: boolean, hasChanged?: boolean): void
 }
 
 /** An attempt that is sent to another member. */
@@ -223,6 +228,19 @@ export function asErrorOfMethod(error: unknown): unknown {
   if (!waitErrors.has(error as Error)) return error
   const problem = `the method has run, but one of its calls was refused: ${(error as Error).message}`
   return new GyreError('HANDLER_FAILED', problem, { cause: error })
+}
+
+/** Creates the error of a nested call that has the flag `readOnly`, but has changed its entity. */
+export function repetitionError(call: string): GyreError {
+  const problem = `${call} was rolled back, because it would repeat the change of an earlier attempt that has thrown`
+  const advice =
+    'make the change with this.send() or make the call idempotent, or allow one repetition with the repair "retry"'
+  return Object.assign(badOption(`${problem}; ${advice}`), { isRepeatedChange: true })
+}
+
+/** Recognises the error of `repetitionError` from any member. */
+export function isRepetitionError(error: unknown): error is GyreError {
+  return Object(error).isRepeatedChange === true
 }
 
 /** Returns whether a call has failed because it may be ending the processes that run it. */

@@ -142,7 +142,8 @@ export interface EntityError {
 /**
  * A change that `Entities.repair` makes to one entity:
  *
- * - `retry` ends the backoff of a failed alarm, of all tasks and of all undelivered messages.
+ * - `retry` ends the backoff of a failed alarm, of all tasks and of all undelivered messages. It also
+ *   allows an alarm or a callback to repeat the changes of its failed attempts once.
  * - `cancel` removes its `target`, which is `'alarm'`, `'tasks'`, `'messages'` or the id of one
  *   message. The callbacks of cancelled tasks do not run.
  * - `replace` stores a new `state`, and keeps the logs. With a codec, you can pass the state's text as

@@ -5,6 +5,8 @@ import type { EntityRecord } from '../records/entity-record.js'
  * changes the record while the method runs, so a rollback only has to ignore the part.
  */
 export interface TurnPart {
+  /** Whether `apply` would change the record. */
+  readonly hasChanges: boolean
   /** Returns the reason why the turn must be rolled back and repeated, if there is one. */
   obstacle?(): string | undefined
   /** Returns roughly how many bytes `apply` would add to the entity. The number can be negative. */

@@ -18,6 +18,7 @@ import {
   addReceipt,
   discardFinished,
   findOutcome,
+  hasChanged,
   hasExpired,
   hasOtherArguments,
   isOutOfOrder,
@@ -380,6 +381,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     const known = hasCaller(request) ? findOutcome(record, call) : undefined
     if (known !== undefined) {
       job.outcome = known
+      job.hasChanged = call.step !== '' && hasChanged(record, call)
       if (hasOtherArguments(record, call)) this.host.reporter.otherArguments(call)
       if (keepIfRestored(host, record, call, known)) this.isDirty = true
       // The receipt may stem from a commit that failed, and a custom store may confirm only writes.
@@ -471,7 +473,8 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     if (!hasSucceeded && !isRetry(outcome)) {
       const event = job.request.kind === 'socket' ? job.request.event : undefined
       const hasWatcher = event?.method === 'onConnect' && event.connection.receivesError === true
-      this.host.reporter.threw(call, isAlarm, outcome, hasWatcher)
+      // The worker reports an alarm or a callback that it holds back.
+      if (turn.repetition === undefined) this.host.reporter.threw(call, isAlarm, outcome, hasWatcher)
     }
     if (record.tasks !== tasks) {
       const [claimed, resolve] = this.host.work.tasks.claimNew(call.key, tasks, record.tasks)
@@ -480,10 +483,11 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     }
     const stored = storedTurnOf(job)
     if (stored !== undefined) return this.update(record, stored.end(record, turn, outcome))
+    job.hasChanged = call.step !== '' && (isChanged || turn.mayHaveChangedOthers)
     if (turn.lacksReceipt) return
     // A call without effects needs a receipt only to stop another attempt from having effects.
     if (isRetry(outcome) || !(isChanged || turn.steps || call.flags & FLAG.repeated)) return
-    addReceipt(record, call, outcome, this.host.wallMs())
+    addReceipt(record, call, outcome, this.host.wallMs(), job.hasChanged)
     keepIfDropped(this.host, record, call, outcome)
     if (job.request.kind === 'self') this.update(record, job.request.turn.written(record))
     this.isDirty = true

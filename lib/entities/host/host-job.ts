@@ -48,6 +48,7 @@ export class HostJob implements Job, LeafRun {
   own!: SlotContext
   outcome: Outcome = DONE
   isBulky = false
+  hasChanged = false
   /** The memory that is charged for the arguments. */
   bytes = 0
   /** The member that waits for the result of a call. */
@@ -126,7 +127,8 @@ export class HostJob implements Job, LeafRun {
     // A call counts once towards the load, so its later attempts must not count as further failures.
     const hasFailed = typeof outcome !== 'string' && !this.isCounted
     if (hasFailed && this.own !== undefined) this.host.countFailure(this.own.slot)
-    this.requester.settle(outcome, this.isBulky)
+    // A change whose commit has failed must be made again.
+    this.requester.settle(outcome, this.isBulky, this.hasChanged && !isRetry(outcome))
   }
 
   private limitWait(endsAt: number): void {

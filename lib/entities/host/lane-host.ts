@@ -67,6 +67,8 @@ export interface Job extends Waiter {
   readonly trace?: TurnTrace | undefined
   /** Whether the job's turn was bulky. See `FloorSampler`. */
   isBulky: boolean
+  /** See `Attempt.settle`. */
+  hasChanged: boolean
   /** Whether the job must not start, because the earlier results for its caller fill the memory. */
   readonly lacksMemoryForResult: boolean
   /** Charges the outcome of the job's turn until the job is resolved. */

@@ -116,6 +116,12 @@ export class LogTurn implements TurnPart {
     return "the entity's logs are waiting for the store to accept their pages"
   }
 
+  get hasChanges(): boolean {
+    return [...this.drafts].some(([name, { start, entries }]) => {
+      return entries.length > 0 || start !== (logNamed(this.turn.record.logs, name)?.start ?? 0)
+    })
+  }
+
   /** A trim frees its pages only later. */
   growth(): number {
     return this.turn.isDestroyed ? 0 : this.appendedBytes

@@ -130,9 +130,11 @@ function change(
     case 'retry': {
       // An alarm that has never failed is not waiting for a retry, and may be meant for next month.
       const isWaiting = alarm && Boolean(alarm.failures || alarm.attempts || alarm.at <= wallMs)
-      if (isWaiting) record.alarm = { ...alarm, at: Math.min(alarm.at, wallMs) }
+      if (isWaiting) record.alarm = { ...alarm, at: Math.min(alarm.at, wallMs), changed: undefined }
       record.outbox = outbox.map((message) => ({ ...message, retryAt: undefined }))
-      record.tasks = mapTasks(tasks, (one) => (one.retryAt ? { ...one, retryAt: undefined } : one))
+      record.tasks = mapTasks(tasks, (one) =>
+        one.retryAt ? { ...one, retryAt: undefined, changed: undefined } : one,
+      )
       return isWaiting || outbox.length > 0 || record.tasks !== tasks
     }
     case 'cancel': {

@@ -187,12 +187,22 @@ function isOptionalCount(value: unknown): boolean {
 }
 
 function isAlarm(alarm: unknown): alarm is Alarm {
-  const { at, failures, attempts, exits, caller, seq, trace = '' }: Members = Object(alarm)
+  const {
+    at,
+    failures,
+    attempts,
+    exits,
+    caller,
+    seq,
+    trace = '',
+    changed = [],
+  }: Members = Object(alarm)
   const isIdentityValid = caller === undefined || (isString(caller) && isCount(seq))
   return (
     isCount(at) &&
     isIdentityValid &&
     isString(trace) &&
+    isStrings(changed) &&
     [failures, attempts, exits].every(isOptionalCount)
   )
 }

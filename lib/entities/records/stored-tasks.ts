@@ -31,6 +31,8 @@ export interface StoredTask {
   /** The identity from which the nested calls of the callback derive their identities. */
   readonly caller?: string | undefined
   readonly seq?: number | undefined
+  /** See `Attempts.changed`. */
+  readonly changed?: readonly string[] | undefined
   /** When the latest attempt of the function was claimed. A stored record may omit the following fields. */
   readonly claimedAt?: number | undefined
   /** How long the function must run before its crashes are forgotten. */
@@ -68,6 +70,7 @@ const FIELDS: Readonly<Record<keyof StoredTask, Field>> = {
   retryAt: { scope: 'stage', isValid: optional(isCount) },
   caller: { scope: 'stage', isValid: optional(isString) },
   seq: { scope: 'stage', isValid: (seq, { caller }) => caller === undefined || isCount(seq) },
+  changed: { scope: 'stage', isValid: optional(isStrings) },
   claimedAt: { scope: 'stage', isValid: optional(isCount) },
   stableMs: { scope: 'stage', isValid: optional(isCount) },
   exceptions: { scope: 'stage', isValid: optional(isCount) },

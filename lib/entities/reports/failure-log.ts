@@ -64,6 +64,8 @@ export interface EntityFailure {
   readonly runner?: string | undefined
   /** Set if the work may have ended a process. */
   readonly isCrash?: true
+  /** Set if the work is not retried, because it would repeat a change. */
+  readonly isHeld?: true
 }
 
 interface Entry {
@@ -138,7 +140,7 @@ export class FailureLog {
     kind: FailureKind,
     problem: string | (Pick<Error, 'message' | 'cause'> & Pick<EntityFailure, 'runner'>),
     delayMs: number = 0,
-    isCrash: boolean = false,
+    mark?: 'crash' | 'held',
   ): void {
     const at = this.wallMs()
     const { message, cause, runner } = typeof problem === 'string' ? { message: problem } : problem
@@ -155,7 +157,8 @@ export class FailureLog {
         at,
         ...(stack && { stack }),
         ...(runner && { runner }),
-        ...(isCrash && { isCrash }),
+        ...(mark === 'crash' && { isCrash: true }),
+        ...(mark === 'held' && { isHeld: true }),
       },
       delayMs,
     )

@@ -64,8 +64,8 @@ export class TurnTracing {
       let ofTurn: Outcome | undefined
       const released = new Promise<Outcome>((resolve) => (release = resolve))
       const commit = async (): Promise<void> => failIfRetried(await released)
-      const settle = (outcome: Outcome, isBulky?: boolean): void => {
-        attempt.settle(outcome, isBulky)
+      const settle: Attempt['settle'] = (outcome, ...rest) => {
+        attempt.settle(outcome, ...rest)
         release(outcome)
       }
       const traceCommit = (outcome: Outcome): void => {

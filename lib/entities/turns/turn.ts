@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
 import { CrashLimit, type Process } from '../../base/crash-limit.js'
 import { GyreError, badOption } from '../../base/error.js'
+import { hash32String } from '../../base/hash.js'
 import { invariant } from '../../base/invariant.js'
 import { formatValue } from '../../base/option-validation.js'
 import { rejectOtherCopy } from '../../base/package-copies.js'
@@ -16,7 +17,9 @@ import {
   checkKey,
   entityName,
   isCrashError,
+  isRepetitionError,
   isUnfinishedCallError,
+  repetitionError,
 } from '../calls/call.js'
 import { type Failure, failureOf } from '../calls/failure.js'
 import { type Effect, mayFail } from '../calls/retry-decision.js'
@@ -54,6 +57,8 @@ import { withMigrationHint } from './migration-hint.js'
 import { fieldsOf, removedFields, withMissingFields, withNewFields } from './missing-fields.js'
 
 const MAX_CALL_DEPTH = 32
+/** The flags that a call passes on to its nested calls. */
+const INHERITED_FLAGS = FLAG.durable | FLAG.inDoubt | FLAG.cleanUp | FLAG.readOnly
 /** What `send` returns to code that has outlived its turn. Its methods do nothing. */
 const IGNORING_SENDER = new Proxy(
   {},
@@ -67,7 +72,10 @@ export function currentTurn(): Turn | undefined {
 }
 
 /** The part of a call's identity that its nested calls inherit. */
-export type Identity = Pick<Call, 'caller' | 'seq' | 'rootFloor' | 'flags' | 'finished'>
+export type Identity = Pick<Call, 'caller' | 'seq' | 'rootFloor' | 'flags' | 'finished'> & {
+  /** See `Attempts.changed`. Only an alarm or a callback has this property. */
+  readonly changed?: ReadonlySet<string>
+}
 
 /** Connects a turn to the background work that has requested it. */
 export interface TurnHooks {
@@ -134,6 +142,10 @@ export class Turn implements TurnContext, TurnScope {
   output: SocketOutput | undefined
   /** The number of nested calls by their target and method. It is undefined if there were none. */
   steps: Map<string, number> | undefined
+  /** The ids of the nested calls that have changed an entity. It is undefined if there were none. */
+  changed: string[] | undefined
+  /** The error of a nested call that would have repeated a change. The method cannot handle it. */
+  repetition: Error | undefined
   /** The total length of the encoded results of the nested calls. */
   private resultLength = 0
   private hasBulkyCallee = false
@@ -215,6 +227,18 @@ export class Turn implements TurnContext, TurnScope {
   get effect(): Effect {
     if (this.steps !== undefined) return 'unknown'
     return this.isAsynchronous || this.shortage !== undefined ? 'external' : 'undone'
+  }
+
+  /** Whether the commit of a successful method would change the entity. */
+  private get hasEffects(): boolean {
+    if (this.messages !== undefined || this.alarmAt !== this.record.alarm?.at) return true
+    if (this.isDestroyed) return this.record.state !== ''
+    return this.isChanged || [...(this.parts?.values() ?? [])].some((part) => part.hasChanges)
+  }
+
+  /** A nested call without an outcome may have changed an entity too. */
+  get mayHaveChangedOthers(): boolean {
+    return this.changed !== undefined || (this.isHindered && this.steps !== undefined)
   }
 
   /** See `FloorSampler`. */
@@ -364,6 +388,7 @@ export class Turn implements TurnContext, TurnScope {
     const self = entityName(this.host.definition.name, this.key)
     const chain = [...this.call.chain, self]
     if (this.cancellation !== undefined) throw this.cancellation
+    if (this.repetition !== undefined) throw this.repetition
     DEV: invariant(!this.hasEnded, 'a turn that has ended to make no nested call')
     if (chain.includes(target) || chain.length > MAX_CALL_DEPTH) throw cycleError(chain, target)
     if (this.steps === undefined) this.shortage ??= this.owner.shortageForNesting()
@@ -381,7 +406,7 @@ export class Turn implements TurnContext, TurnScope {
     if (this.nestedCalls++ === 0 && !this.hasEnded) this.owner.nesting(true)
     let hasFailed = true
     try {
-      const origin = { step, chain, startedAt: this.call.startedAt }
+      const origin = { step, chain, startedAt: this.call.startedAt, target }
       const result = await outsideTurn(() => this.sendNested(send, origin))
       hasFailed = false
       return result
@@ -413,11 +438,12 @@ export class Turn implements TurnContext, TurnScope {
 
   private async sendNested(
     send: (origin: CallOrigin) => Promise<unknown>,
-    origin: Pick<CallOrigin, 'step' | 'chain' | 'startedAt'>,
+    origin: Pick<CallOrigin, 'step' | 'chain' | 'startedAt'> & { readonly target: string },
     hasCrashed = false,
   ): Promise<unknown> {
     const identity = await this.owner.beforeNestedCall(hasCrashed)
-    const { caller, seq, rootFloor, flags, finished } = identity
+    const { caller, seq, rootFloor, flags, finished, changed } = identity
+    const id = (hash32String(origin.target + origin.step, 0) >>> 0).toString(36)
     // Nothing repeats the event of a socket or a task's call to `self` once this member has died.
     const isRepeatable = (flags & FLAG.durable) !== 0 || !(flags & FLAG.message || this.hooks)
     try {
@@ -434,11 +460,13 @@ export class Turn implements TurnContext, TurnScope {
         reportsCrash: isRepeatable && !(flags & FLAG.crashed),
         flags:
           FLAG.repeated |
-          (flags & (FLAG.durable | FLAG.inDoubt | FLAG.cleanUp)) |
+          (flags & INHERITED_FLAGS) |
+          (changed?.has(id) ? FLAG.readOnly : 0) |
           (this.owner.isCleanUp(this) ? FLAG.cleanUp : 0) |
           (this.mayFail ? FLAG.mayFail : 0),
         endsAt: this.endsAt,
-        onOutcome: (outcome, isCalleeBulky = false) => {
+        onOutcome: (outcome, isCalleeBulky = false, hasChanged = false) => {
+          if (hasChanged) (this.changed ??= []).push(id)
           if (typeof outcome === 'string') this.resultLength += outcome.length
           this.hasBulkyCallee ||= isCalleeBulky
         },
@@ -448,6 +476,8 @@ export class Turn implements TurnContext, TurnScope {
       if (error instanceof EarlyStartError && !this.hasEnded) {
         return this.sendNested(send, { ...origin, startedAt: error.startedAt })
       }
+      if (isRepetitionError(error) && !this.hasEnded)
+        this.outcome = failureOf((this.repetition ??= error))
       if (error instanceof NoRoomError) throw this.giveWay({ reason: error.message, isFull: true })
       if (error instanceof OwnerLostError) {
         // An alarm or a callback has its identity and its count in the record, and can continue.
@@ -560,12 +590,13 @@ export class Turn implements TurnContext, TurnScope {
   private succeed(result: unknown): void {
     const { method, flags } = this.call
     this.hasReturned = true
-    if (this.hasEnded) return
+    if (this.hasEnded || this.repetition !== undefined) return
     if (this.isDestroyed) this.alarmAt = undefined
     else this.state = this.isAsParsed() ? this.before : this.limited(() => this.encodeState())
     this.isChanged = this.state !== this.before
     if (!this.isDestroyed)
       this.removed = removedFields(this.entity.state, this.initial, this.record.removed)
+    if (flags & FLAG.readOnly && this.hasEffects) throw repetitionError(this.name)
     this.host.parsedStates.turnEnded(this.key, this.state, this.isChanged)
     if (flags & FLAG.message) this.outcome = DONE
     else this.outcome = this.host.definition.codec.encode(result, method, 'result')

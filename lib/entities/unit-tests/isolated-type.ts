@@ -3,6 +3,7 @@ import { MemoryAccount } from '../../base/memory-account.js'
 import type { ClusterRing } from '../../index.js'
 import { TASK_VERBS } from '../backups/index.js'
 import {
+  type Attempt,
   type Call,
   FLAG,
   type Outcome,
@@ -34,16 +35,16 @@ import { MEMBER_ID, SolitaryRing, ignore } from './solitary-ring.js'
 
 /** Lets a test observe the turns of background work. */
 class IsolatedHost extends EntityHost {
-  /** The last error of a task's callback. It is retained because the faults about retries are throttled. */
-  callbackError: Error | undefined
+  /** The last error of an alarm or a callback. It is retained because the faults about retries are throttled. */
+  workError: Error | undefined
   alarmRequested: (outcome: Promise<Outcome>) => void = ignore
 
   override async request(key: string, request: JobRequest, call?: Partial<Call>): Promise<Outcome> {
     const { name } = this.definition
-    if (request.kind === 'callback') {
+    if (request.kind === 'callback' || request.kind === 'alarm') {
       const end = request.turn.end.bind(request.turn)
       request.turn.end = (work, turn, outcome) => {
-        if (typeof outcome !== 'string') this.callbackError = toError(name, turn.call, outcome)
+        if (typeof outcome !== 'string') this.workError = toError(name, turn.call, outcome)
         return end(work, turn, outcome)
       }
     }
@@ -165,7 +166,13 @@ export class IsolatedType implements Receiver {
     const args = codec.encodeArguments(values, method)
     const send = (origin?: CallOrigin): Promise<unknown> => {
       return this.attempt({ key, method, args, flags: 0, ...origin }, (call) => {
-        return new Promise((settle) => this.host.serve(call, { settle }, MEMBER_ID))
+        return new Promise((resolve) => {
+          const settle: Attempt['settle'] = (outcome, ...rest) => {
+            origin?.onOutcome?.(outcome, ...rest)
+            resolve(outcome)
+          }
+          this.host.serve(call, { settle }, MEMBER_ID)
+        })
       })
     }
     return currentTurn()?.nest(entityName(name, key), method, send) ?? send()

@@ -75,7 +75,7 @@ export class TaskControl {
         outcome ??= left.find(({ id }) => id === lastId)?.outcome
         if (left.length > 0 && !hasFailed) return
         this.watchers.delete(watcher)
-        resolve(hasFailed ? this.type.host.callbackError : outcome)
+        resolve(hasFailed ? this.type.host.workError : outcome)
       }
       this.watchers.add(watcher)
     })

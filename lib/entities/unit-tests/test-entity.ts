@@ -221,12 +221,12 @@ export class TestEntity<E extends Entity> {
    * @throws GyreError `BAD_OPTION` if no alarm is set
    */
   async runAlarm(): Promise<void> {
-    const { alarmAt, key, type, faults } = this
+    const { alarmAt, key, type } = this
     if (alarmAt === undefined)
       throw badOption(`${this.name}: cannot run the alarm, because none is set`)
     const { alarmsFailed } = type.host.counters
     await type.wake(key, alarmAt)
-    if (type.host.counters.alarmsFailed > alarmsFailed) throw faults.at(-1)?.cause
+    if (type.host.counters.alarmsFailed > alarmsFailed) throw type.host.workError
   }
 
   /**

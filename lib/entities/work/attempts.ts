@@ -11,6 +11,8 @@ export interface Attempts {
   /** The identity from which the nested calls derive their identities. */
   readonly caller?: string | undefined
   readonly seq?: number | undefined
+  /** The ids of the nested calls through which failed attempts have changed an entity. */
+  readonly changed?: readonly string[] | undefined
 }
 
 export function afterFailure({ failures = 0 }: Attempts, wallMs: number): Attempts {

@@ -10,6 +10,8 @@ import type { StoredTurn, Work, WorkHost } from './work-host.js'
 /** The worker of an alarm or a callback. */
 export interface TurnSubject {
   readonly key: string
+  /** See `Worker.repetition`. */
+  repetition: Error | undefined
   /** Returns undefined if the working copy no longer contains the work. */
   findIn(work: Work): Attempts | undefined
   change(work: Work, changes: Attempts): Work | undefined
@@ -29,6 +31,8 @@ export class TurnAttempt implements StoredTurn {
   private readonly host: WorkHost
   private readonly subject: TurnSubject
   private readonly before: Attempts
+  /** See `Attempts.changed`. */
+  private changed: ReadonlySet<string> | undefined
   /** Whether the work may already have ended a process. */
   private isSuspect: boolean
   /** The ticket of the nested calls, if this attempt has numbered them. */
@@ -75,12 +79,13 @@ export class TurnAttempt implements StoredTurn {
     const { caller, seq } = isNew ? (this.ticket ??= this.host.sequence.take('')) : stored
     DEV: invariant(caller !== undefined && seq !== undefined, 'a stored identity to be complete')
     this.isSuspect ||= hasCrashed
+    this.changed ??= new Set(stored?.changed)
     const flags = FLAG.durable | (this.isSuspect ? FLAG.crashed : 0)
     const ticket = this.hasFloors ? this.ticket : undefined
     const floors = { rootFloor: ticket?.rootFloor ?? 0, finished: ticket?.summarise() }
     const changes = { caller, seq, ...(hasCrashed && subject.expectCrash()) }
     const edit = isNew || hasCrashed ? subject.change(work, changes) : undefined
-    return [{ caller, seq, flags, ...floors }, edit]
+    return [{ caller, seq, flags, changed: this.changed, ...floors }, edit]
   }
 
   withdraw(work: Work): Work | undefined {
@@ -99,7 +104,9 @@ export class TurnAttempt implements StoredTurn {
     if (turn.abandonment !== undefined && !turn.hasTimedOut) return this.withdraw(work)
     // If the turn has thrown after a nested call, the receipt of that call could make every retry throw.
     this.keepsIdentity = isRetry(outcome) || turn.isHindered || turn.steps === undefined
+    this.subject.repetition = turn.repetition
     const next = {
+      ...(turn.changed && { changed: [...new Set([...(this.changed ?? []), ...turn.changed])] }),
       ...afterFailure(this.before, this.host.wallMs()),
       ...(turn.hasCrashedOthers && afterFurtherCrash(this.before, this.host.wallMs())),
       ...(!this.keepsIdentity && { caller: undefined, seq: undefined }),

@@ -84,6 +84,8 @@ export abstract class Worker<Item = unknown> implements WorkHandle<Item> {
   /** The work as the store has last confirmed it. */
   item: Item
   isFailing = false
+  /** Set if an attempt would have repeated a change. Only a repair or another owner runs the work again. */
+  repetition: Error | undefined
   protected isDismissed = false
   protected readonly context: WorkerContext
   protected readonly host: WorkHost
@@ -112,6 +114,7 @@ export abstract class Worker<Item = unknown> implements WorkHandle<Item> {
     while (!this.isDismissed) {
       try {
         DEV: invariant(this.places.length === 0, 'a worker to hold no place between attempts')
+        while (this.repetition !== undefined) await this.hold(this.repetition)
         await this.waitUntilDue()
         this.throwIfDismissed()
         await this.attempt()
@@ -134,6 +137,7 @@ export abstract class Worker<Item = unknown> implements WorkHandle<Item> {
 
   hurry(): void {
     this.hurries++
+    this.repetition = undefined
     this.wake()
   }
 
@@ -144,13 +148,14 @@ export abstract class Worker<Item = unknown> implements WorkHandle<Item> {
   }
 
   /** Reports that the work makes no progress. `delayMs` is the time until its next attempt. */
-  report(error: GyreError, delayMs: number, level?: 'crash' | 'quiet'): void {
+  report(error: GyreError, delayMs: number, level?: 'crash' | 'held' | 'quiet'): void {
     const { host, key, kind } = this
     if (this.isDismissed) return
     this.isFailing = true
-    host.failures.add(key, kind, error, delayMs, level === 'crash')
+    host.failures.add(key, kind, error, delayMs, level === 'quiet' ? undefined : level)
     if (level === 'quiet') return
-    if (kind === 'alarm') host.fault(error)
+    if (level === 'held') host.reporter.retrying(`held ${kind}`, error)
+    else if (kind === 'alarm') host.fault(error)
     else host.reporter.retrying(kind, error)
   }
 
@@ -194,6 +199,13 @@ export abstract class Worker<Item = unknown> implements WorkHandle<Item> {
       this.report(this.retryError(problem, leftMs()), leftMs(), 'crash')
     }
     while (leftMs() > 0) await this.nap(Math.min(leftMs(), MAX_NAP_MS))
+  }
+
+  /** Keeps work in the status while it waits for an operator. */
+  private hold(cause: Error): Promise<void> {
+    const message = `${this.title} is not retried: ${cause.message}`
+    this.report(new GyreError('HANDLER_FAILED', message, { cause }), MAX_NAP_MS, 'held')
+    return this.nap(MAX_NAP_MS)
   }
 
   /** Waits after a failure that is not stored. Another owner may change the record meanwhile. */

@@ -86,16 +86,16 @@ t.test('a call survives the wire, in the format that entity-calls.proto defines'
   fc.assert(property, RUNS)
 })
 
-t.test('an outcome tells whether its turn was bulky', async (t) => {
-  const frame = encodeOutcome(1, '7', true)
-  t.same(decodeOutcome(frame), { id: 1, outcome: '7', isBulky: true })
-  checkSchema('EntityOutcome', frame, { id: 1, result: '7', isBulky: true })
+t.test('an outcome tells whether its turn was bulky, and has changed an entity', async (t) => {
+  const frame = encodeOutcome(1, '7', true, true)
+  t.same(decodeOutcome(frame), { id: 1, outcome: '7', isBulky: true, hasChanged: true })
+  checkSchema('EntityOutcome', frame, { id: 1, result: '7', isBulky: true, hasChanged: true })
 })
 
 t.test('an outcome survives the wire, in the format that entity-calls.proto defines', async () => {
   const property = fc.property(COUNT, OUTCOMES, (id, outcome) => {
     const frame = encodeOutcome(id, outcome)
-    deepStrictEqual(plain(decodeOutcome(frame)), plain({ id, outcome }))
+    deepStrictEqual(plain(decodeOutcome(frame)), plain({ id, outcome, isBulky: false, hasChanged: false }))
     const check = (fields: object) => checkSchema('EntityOutcome', frame, { id, ...fields })
     const json = JSON.stringify(outcome)
     if (typeof outcome === 'string') {
@@ -145,7 +145,7 @@ t.test('unknown fields are skipped, and invalid values are rejected', async (t) 
   t.match(decodeCall(withKey(later)), { key: 'k' })
   t.match(decodeCall(withKey(writer.number(19, 1).text(18, 'c').finish())), { after: ['c', 1] })
   const retry = Buffer.concat([later, writer.bytes(5, later).finish()])
-  t.same(decodeOutcome(retry), { id: 0, outcome: { retry: '' } })
+  t.same(decodeOutcome(retry)?.outcome, { retry: '' })
   const calls = [
     writer.text(2, '\0').finish(),
     writer.number(2, 1).finish(),

@@ -186,12 +186,12 @@ t.test('an alarm that times out does not repeat its nested call', async (t) => {
   await withLogs(1, body, { timeoutMs: 3_000 })
 })
 
-t.test('an alarm that throws makes its nested call again', async (t) => {
+t.test('an alarm that throws does not repeat the change of its nested call', async (t) => {
   await withLogs(1, async (_members, world, { logs, others }) => {
     script.throws = 1
     await logs[0].get('a').remind()
     await world.sleep(5_000)
-    t.same(await others[0].get('target').read(), ['relayed', 'relayed'])
+    t.same(await others[0].get('target').read(), ['relayed'])
   })
 })
 

@@ -118,6 +118,10 @@ export class TurnTasks implements TurnPart {
     return name && `too many callbacks of the task "${name}" are waiting`
   }
 
+  get hasChanges(): boolean {
+    return this.tasks !== this.before
+  }
+
   growth(): number {
     if (this.turn.isDestroyed) return -bytesOfTasks(this.before)
     const keptBytes = this.keptName && bytesOfTasks({ kept: [this.taken as StoredTask] })

@@ -37,7 +37,8 @@ export class CallbackWorker extends TaskWorker implements TurnSubject {
     DEV: invariant(retryAt !== undefined && failures !== undefined, 'a failure to be counted')
     const delayMs = retryAt - this.host.wallMs()
     // A failover can leave two attempts without an outcome.
-    const level = isRetry(outcome) && failures < 3 ? 'quiet' : undefined
+    const isQuiet = (isRetry(outcome) && failures < 3) || this.repetition !== undefined
+    const level = isQuiet ? 'quiet' : undefined
     this.report(this.retryError(`failed: ${errorMessage(cause)}`, delayMs, cause), delayMs, level)
     return this.release(work, this.claim.run, (task) => withChanges(task, next))
   }

@@ -192,15 +192,14 @@ t.test('a callback can start its task again', async (t) => {
   })
 })
 
-t.test('a callback repeats its nested calls only if it has thrown', async (t) => {
+t.test('a callback that times out or crashes keeps the receipts of its nested calls', async (t) => {
   await withWorkshop(2, async ({ world, script, get, ownerOf, faults }) => {
-    const fail = () => Promise.reject(new Error('thrown'))
-    const endings = [fail, never, never, () => (world.kill(ownerOf()), never()), () => {}]
+    const endings = [never, never, () => (world.kill(ownerOf()), never()), () => {}]
     script.onEnd = (worker) => worker.noteOn('b', 'nested').then(endings.shift())
     await get().start()
     await get().stop()
     await world.sleep(90_000)
-    t.same([await get().read(), await get('b').read()], [['stopped'], ['nested', 'nested']])
+    t.same([await get().read(), await get('b').read()], [['stopped'], ['nested']])
     t.match(faults(), /workers\("a"\).job.onEnd\(\) did not finish in time/)
   })
 })
