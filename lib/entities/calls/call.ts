@@ -33,6 +33,8 @@ export const FLAG = {
   cleanUp: 256,
   /** A failed attempt of an alarm or a callback has changed an entity through this call, so it may only read. */
   readOnly: 512,
+  /** The call is nested in an alarm or a callback, which has no caller that could handle `CALL_LOST`. */
+  scheduled: 1_024,
 } as const
 
 /** One attempt to call a method of an entity. `caller`, `seq` and `step` identify the call. */

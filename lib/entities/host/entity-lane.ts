@@ -20,7 +20,6 @@ import {
   findOutcome,
   hasChanged,
   hasExpired,
-  hasOtherArguments,
   isOutOfOrder,
   limitOutcomes,
   refuseIfTooOld,
@@ -382,7 +381,6 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     if (known !== undefined) {
       job.outcome = known
       job.hasChanged = call.step !== '' && hasChanged(record, call)
-      if (hasOtherArguments(record, call)) this.host.reporter.otherArguments(call)
       if (keepIfRestored(host, record, call, known)) this.isDirty = true
       // The receipt may stem from a commit that failed, and a custom store may confirm only writes.
       this.isDirty ||= !this.entity.isConfirmed

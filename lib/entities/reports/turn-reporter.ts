@@ -1,6 +1,5 @@
 import { GyreError, errorMessage } from '../../base/error.js'
 import { ReportThrottle } from '../../base/report-throttle.js'
-import type { Cluster } from '../../index.js'
 import { type Call, FLAG, type Retry, entityName, isRetry } from '../calls/call.js'
 import { type Failure, errorOf } from '../calls/failure.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
@@ -38,14 +37,12 @@ interface TurnReporterDeps {
   readonly counters: HostCounters
   readonly now: () => number
   readonly fault: (error: GyreError) => void
-  readonly log: Cluster['log']
 }
 
 /** Turns the failures of a type's entities into faults, counters and entries of the failure log. */
 export class TurnReporter {
   private readonly deps: TurnReporterDeps
   private readonly throttles = new Map<string, ReportThrottle>()
-  private readonly methodsWithOtherArguments = new Set<string>()
   /** The number of commits that have failed since a write of the same entity has succeeded. */
   private readonly failedCommits = new WeakMap<object, number>()
   /** The entities whose writes the store has rejected permanently or more than once. */
@@ -120,18 +117,6 @@ export class TurnReporter {
     const problem = `${action} was called after ${this.nameOf(call)} had returned, and has no effect; ${advice}`
     this.deps.failures.add(call.key, 'call', problem)
     this.deps.fault(new GyreError('BAD_OPTION', problem))
-  }
-
-  /** Warns once for each method that a receipt has answered a nested call with other arguments. */
-  otherArguments(call: Call): void {
-    const { definition, log } = this.deps
-    if (this.methodsWithOtherArguments.has(call.method)) return
-    this.methodsWithOtherArguments.add(call.method)
-    log(
-      'warn',
-      { event: 'entities-arguments-differ', type: definition.name, method: call.method },
-      `${this.nameOf(call)} was not run, because a repeated turn of ${call.chain.at(-1)} had already made this call with other arguments; derive the arguments from the state, and run shared code with outsideTurn`,
-    )
   }
 
   /** Reports background work whose record has repeatedly failed to load or to commit. */

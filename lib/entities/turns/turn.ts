@@ -58,7 +58,7 @@ import { fieldsOf, removedFields, withMissingFields, withNewFields } from './mis
 
 const MAX_CALL_DEPTH = 32
 /** The flags that a call passes on to its nested calls. */
-const INHERITED_FLAGS = FLAG.durable | FLAG.inDoubt | FLAG.cleanUp | FLAG.readOnly
+const INHERITED_FLAGS = FLAG.durable | FLAG.inDoubt | FLAG.cleanUp | FLAG.readOnly | FLAG.scheduled
 /** What `send` returns to code that has outlived its turn. Its methods do nothing. */
 const IGNORING_SENDER = new Proxy(
   {},

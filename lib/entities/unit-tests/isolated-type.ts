@@ -102,7 +102,6 @@ export class IsolatedType implements Receiver {
       memory: new MemoryAccount(),
       storeResponded: ignore,
       isStoreSilent: () => false,
-      log: ignore,
       tick: ignore,
     })
     this.work = this.host.work as HeldWork

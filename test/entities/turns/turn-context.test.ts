@@ -128,25 +128,6 @@ t.test('calls from outsideTurn are not nested, and their errors are not containe
   })
 })
 
-t.test('a repeated nested call with other arguments is logged once for each method', async (t) => {
-  await withMembers(1, async (members) => {
-    const [things] = await members.open('things', Thing)
-    const logged: string[] = []
-    members.clusters[0].log = (_, fields) => void logged.push(fields.event as string)
-    let [amount, failures] = [0, 0]
-    members.intercept.commit = (real, key, _, row) => {
-      return key === 'a' && row && failures-- > 0 ? Promise.reject(new Error('reset')) : real()
-    }
-    script = (_, isStable) => things.get('b').add(isStable ? 1 : ++amount)
-    failures = 2
-    t.equal(await things.get('a').run(true), 1)
-    t.same(logged, [])
-    failures = 2
-    t.equal(await things.get('a').run(false), 2)
-    t.same(logged, ['entities-arguments-differ'])
-  })
-})
-
 t.test(
   'a slow call does not make a shared entity retain the receipts of other calls',
   async (t) => {
