@@ -631,6 +631,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     const committed = (isCommitted: boolean): void => {
       if (!isCommitted) {
         host.conflicts++
+        host.work.conflicted(entity.key)
         this.reset('another member has changed the entity')
         return this.storeFinished()
       }

@@ -108,3 +108,33 @@ t.test('the fault of a dropped message contains its sender and its arguments', a
     })
   })
 })
+
+t.test('a delivery that keeps meeting conflicts restarts once per second', async (t) => {
+  await withMembers(1, async (members) => {
+    let runs = 0
+    class Echo extends Entity<any> {
+      state = 'waiting'
+      post(): void {
+        this.send<Echo>(this.env.echoes, this.key).receive()
+      }
+      receive(): void {
+        runs++
+        this.state = 'received'
+      }
+      read(): string {
+        return this.state
+      }
+    }
+    const echo = (await members.open('echoes', Echo))[0].get('a')
+    members.intercept.commit = async (real, _key, _etag, row) => {
+      return !row?.data.includes('"received"') && real()
+    }
+    await echo.post()
+    // Each read confirms the record, which calls for a new worker.
+    for (const endsAt = Date.now() + 5_000; Date.now() < endsAt; await sleep(10)) await echo.read()
+    t.ok(runs >= 4 && runs <= 7, `the message has run ${runs} times`)
+    members.intercept = {}
+    await sleep(1_100)
+    t.equal(await echo.read(), 'received')
+  })
+})
