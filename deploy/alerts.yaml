@@ -379,7 +379,7 @@ groups:
         annotations:
           summary: 'Entities of type "{{ $labels.type }}" have dropped messages'
           description: >-
-            The messages are not retried, but are kept for up to seven days.
+            The messages are kept until you resend or discard them.
             The status page lists the keys and the errors.
           runbook: docs/operations/runbooks.md#gyremessagesdropped
       - alert: GyreTasksStuck

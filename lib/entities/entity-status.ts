@@ -92,7 +92,7 @@ const REPORTS: Readonly<Record<Exclude<FailureKind, 'call'>, Report>> = {
     code: 'MESSAGES_DROPPED',
     alert: 'GyreMessagesDropped',
     describe: (entities) => `some ${entities} have dropped messages`,
-    effect: 'the messages are not retried, but are kept for up to seven days',
+    effect: 'the messages are not retried, and once a receiver can keep no more, its failing messages hold back their senders',
     help: 'fix the cause, then resend or discard the messages',
   },
   task: {

@@ -137,12 +137,6 @@ const ENTITIES: readonly Definition[] = [
     "Messages that were dropped because the receiver's method threw an error.",
   ],
   [
-    'counter',
-    'messagesDiscarded',
-    'messages_discarded_total',
-    'Dropped messages that were discarded at a limit of number, size or age.',
-  ],
-  [
     'gauge',
     'droppingReceivers',
     'dropping_receivers',

@@ -75,10 +75,8 @@ function droppedLines(
     })
   const rest =
     messages.length > lines.length ? `; --json lists more than the oldest ${lines.length}` : ''
-  return [
-    `${countOf(messages.length, 'message')} kept, ${discarded} discarded at a limit${rest}`,
-    ...lines,
-  ]
+  const lost = discarded > 0 ? `, ${discarded} discarded at a limit` : ''
+  return [`${countOf(messages.length, 'message')} kept${lost}${rest}`, ...lines]
 }
 
 function taskLine(task: EntityTaskDetails, when: (at: number) => string): string {

@@ -41,7 +41,7 @@ export interface EntityDetails {
   /**
    * The received messages whose method has thrown, oldest first. `from` names the sender, `args`
    * are as in `outbox`, and `at` is the time of the error. `discarded` counts further messages,
-   * which exceeded a limit and cannot be resent.
+   * which gyre 0.8.0 or earlier has discarded at a limit.
    */
   readonly dropped?: {
     readonly messages: readonly {

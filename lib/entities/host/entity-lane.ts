@@ -1,6 +1,7 @@
 import { GyreError, errorMessage } from '../../base/error.js'
 import { invariant } from '../../base/invariant.js'
 import {
+  ABANDONED,
   type Call,
   DONE,
   FLAG,
@@ -35,7 +36,7 @@ import { POLL_MS } from '../work/wake-scheduler.js'
 import type { StoredTurn, Work, WorkEdit } from '../work/work-host.js'
 import type { Interruptible } from './handoff-guard.js'
 import { JobQueue, MAX_JOBS } from './job-queue.js'
-import { fittingOf, keepIfDropped, keepIfRestored, limitKeptMessages } from './kept-messages.js'
+import { keepIfDropped, keepRestored } from './kept-messages.js'
 import {
   type CachedEntity,
   type Job,
@@ -381,7 +382,11 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     if (known !== undefined) {
       job.outcome = known
       job.hasChanged = call.step !== '' && hasChanged(record, call)
-      if (keepIfRestored(host, record, call, known)) this.isDirty = true
+      if (call.flags & FLAG.restored && known === ABANDONED) {
+        const before = record.dropped
+        job.outcome = keepRestored(host, record, call)
+        this.isDirty ||= record.dropped !== before
+      }
       // The receipt may stem from a commit that failed, and a custom store may confirm only writes.
       this.isDirty ||= !this.entity.isConfirmed
       return this.release(job, record)
@@ -622,7 +627,6 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     DEV: invariant(entity.row !== undefined, 'a commit to compare the etag of a loaded row')
     const { outbox, alarm, tasks, logs, dropped: kept } = record
     const row = this.isDirty ? this.encode(record) : undefined
-    const fitting = row && fittingOf(record, row)
     if (row) host.weigh(entity, row)
     const startedAt = host.now()
     this.isDirty = false
@@ -637,7 +641,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
       }
       entity.isConfirmed = true
       if (row !== undefined) {
-        entity.row = fitting ? fitting.committed(host, record) : row
+        entity.row = row
         host.wakes.written(entity.key)
         host.losses?.written()
         host.commitMs.add(host.now() - startedAt)
@@ -667,8 +671,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
       this.storeFinished()
     })
     const etag = entity.row?.etag
-    if (!fitting) return host.rows.startCommit(entity, etag, row, operation)
-    complete(operation, () => fitting.commit((one) => host.table.commit(entity.key, etag, one)))
+    host.rows.startCommit(entity, etag, row, operation)
   }
 
   private encode(record: EntityRecord): EntityRow | null {
@@ -676,7 +679,6 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     this.removeExpired(record)
     if (exclusive === undefined) discardFinished(record, host.callerFloors)
     limitOutcomes(record)
-    limitKeptMessages(host, record)
     const row = rowOf(record, host.newEtag(), this.entity.key)
     return row !== null && exclusive !== undefined ? exclusive.adjust(row) : row
   }

@@ -3,7 +3,8 @@ import { truncate } from '../../base/truncate.js'
 import { isCount, isString, isStrings } from '../calls/call.js'
 
 // A message whose method has thrown stays in the record of its receiver until an operator acts. It is
-// stored among the receipts, which earlier releases retain until they expire, and never deliver.
+// stored among the receipts, which earlier releases retain until they expire, and never deliver. The
+// limits are those of release 0.8.0, which would discard any excess after a rollback.
 
 export const DROPPED_CALLER = 'dropped:'
 /** Its entry has expired, so an earlier release rewrites the row, and stops polling it every second. */
@@ -11,6 +12,7 @@ export const REWRITE_CALLER = 'dropped:rewrite'
 const MAX_MESSAGES = 1_000
 /** It is small, because every commit of the entity rewrites the messages. */
 export const MAX_BYTES: number = 256 * 1_024
+/** How long release 0.8.0 retains a message. */
 const RETENTION_MS = 7 * 86_400_000
 export const MAX_ERROR_LENGTH = 256
 /** The size of a stored message beyond its contents. */
@@ -36,9 +38,9 @@ export type DroppedMessage = readonly [
 export interface DroppedMessages {
   /** The oldest message comes first. */
   readonly list: readonly DroppedMessage[]
-  /** The number of messages that have been discarded at a limit. */
+  /** The number of messages that an earlier release has discarded at a limit. */
   readonly discarded: number
-  /** When the latest message expires, even if it has been discarded. */
+  /** When an earlier release lets the latest message expire. */
   readonly expiresAt: number
 }
 
@@ -54,21 +56,38 @@ export function messageId(
   return createHash('sha256').update(identity).digest('hex').slice(0, 12)
 }
 
-/** Appends a message. The commit applies the limits. */
+/** Returns why a message must stay in the outbox of its sender instead of being dropped, if it must. */
+export function obstacleToDropping(
+  dropped: DroppedMessages | undefined,
+  contents: Contents,
+): string | undefined {
+  const list = dropped?.list ?? []
+  const { 3: bytes } = entryOf('', contents, 0)
+  if (bytes > MAX_BYTES)
+    return 'the message is too large to be kept as a dropped message; fix the method, or cancel the message'
+  const total = list.reduce((sum, one) => sum + one[3], bytes)
+  if (list.length < MAX_MESSAGES && total <= MAX_BYTES) return undefined
+  return 'the receiver cannot keep more dropped messages; resend or discard them'
+}
+
+/** Appends a message for which `obstacleToDropping` has found room. */
 export function withMessage(
   dropped: DroppedMessages | undefined,
   id: string,
-  { from, method, args, error }: Contents,
+  contents: Contents,
   wallMs: number,
 ): DroppedMessages {
   const { list = [], discarded = 0, expiresAt = 0 } = dropped ?? {}
-  const contents = { from, method, args, error: truncate(error, MAX_ERROR_LENGTH) }
-  const bytes = Buffer.byteLength(JSON.stringify(contents)) + OVERHEAD_BYTES
   return {
-    list: [...list, [wallMs, id, '', bytes, contents]],
+    list: [...list, entryOf(id, contents, wallMs)],
     discarded,
     expiresAt: Math.max(expiresAt, wallMs + RETENTION_MS),
   }
+}
+
+function entryOf(id: string, { from, method, args, error }: Contents, at: number): DroppedMessage {
+  const contents = { from, method, args, error: truncate(error, MAX_ERROR_LENGTH) }
+  return [at, id, '', Buffer.byteLength(JSON.stringify(contents)) + OVERHEAD_BYTES, contents]
 }
 
 /** Removes a message that has been dealt with. Returns the same object if there is no such message. */
@@ -78,34 +97,10 @@ export function withoutMessage(dropped: DroppedMessages, id: string): DroppedMes
   return list.length > 0 ? { ...dropped, list } : undefined
 }
 
-/** Discards and counts messages. Returns the same object if there are none. */
-export function discarding(
-  dropped: DroppedMessages,
-  messages: readonly DroppedMessage[],
-): DroppedMessages {
-  if (messages.length === 0) return dropped
-  const ids = new Set(messages.map(([, id]) => id))
-  const list = dropped.list.filter(([, id]) => !ids.has(id))
-  return { ...dropped, list, discarded: dropped.discarded + messages.length }
-}
-
-/** Returns the messages that exceed a limit. A message that could never fit displaces no other. */
-export function excessOf({ list, expiresAt }: DroppedMessages, wallMs: number): DroppedMessage[] {
-  let [count, total] = [0, 0]
-  return list.toReversed().filter(({ 0: at, 3: bytes }) => {
-    if (Math.min(at + RETENTION_MS, expiresAt) <= wallMs || bytes > MAX_BYTES) return true
-    return ++count > MAX_MESSAGES || (total += bytes) > MAX_BYTES
-  })
-}
-
-/** Returns when the first and the latest message were dropped, and when the next message expires. */
-export function timesOf({
-  list,
-  expiresAt,
-}: DroppedMessages): Record<'since' | 'at' | 'nextExpiry', number> {
+/** Returns when the first and the latest message were dropped. */
+export function timesOf({ list, expiresAt }: DroppedMessages): Record<'since' | 'at', number> {
   const at = expiresAt - RETENTION_MS
-  const since = list.reduce((earliest, one) => Math.min(earliest, one[0]), at)
-  return { since, at, nextExpiry: since + RETENTION_MS }
+  return { since: list.reduce((earliest, one) => Math.min(earliest, one[0]), at), at }
 }
 
 /** Returns the entries that a record adds to its `receipts`. */

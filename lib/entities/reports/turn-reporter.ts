@@ -3,6 +3,7 @@ import { ReportThrottle } from '../../base/report-throttle.js'
 import { type Call, FLAG, type Retry, entityName, isRetry } from '../calls/call.js'
 import { type Failure, errorOf } from '../calls/failure.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
+import { messageId } from '../records/dropped-messages.js'
 import type { FailureKind, FailureLog } from './failure-log.js'
 
 type StrayEffect = 'and was rolled back' | 'and continued' | 'after its turn had ended'
@@ -22,7 +23,6 @@ export type HostCounters = Record<
   | 'messages'
   | 'messagesRetried'
   | 'messagesDropped'
-  | 'messagesDiscarded'
   | 'commitsFailed'
   | 'strayErrors'
   | 'tasks'
@@ -164,7 +164,8 @@ export class TurnReporter {
     if (isWrite || !this.rejected.has(entity)) this.deps.failures.clear(entity.key, 'commit')
   }
 
-  private dropped({ from, key, method, args }: Call, error: GyreError): void {
+  private dropped(call: Call, error: GyreError): void {
+    const { from, key, method, args } = call
     const { definition, counters, fault } = this.deps
     counters.messagesDropped++
     const decode = (text: string): unknown => {
@@ -174,7 +175,8 @@ export class TurnReporter {
         return text
       }
     }
-    const message = { from, type: definition.name, key, method, args: args.map(decode) }
+    const id = messageId(definition.name, call)
+    const message = { id, from, type: definition.name, key, method, args: args.map(decode) }
     fault(Object.assign(error, { dropped: message }))
   }
 

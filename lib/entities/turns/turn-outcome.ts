@@ -3,6 +3,7 @@ import { invariant } from '../../base/invariant.js'
 import { FLAG, type Outcome, type Retry } from '../calls/call.js'
 import { type Failure, failureOf, withNoEffect } from '../calls/failure.js'
 import { hadNoEffect } from '../calls/retry-decision.js'
+import { obstacleToDropping } from '../records/dropped-messages.js'
 import type { EntityRecord, MessageDraft } from '../records/entity-record.js'
 import { MAX_VALUE_BYTES } from '../records/value-codec.js'
 import type { Shortage } from '../stores/row-access.js'
@@ -28,8 +29,11 @@ export function outcomeOf(turn: Turn, record: EntityRecord, isLeaving: () => boo
   if (typeof outcome !== 'string') {
     // Only the method itself may drop a message, and not a shutdown, a limit or a faulty `migrate`.
     const isRetried = (isDurable && turn.isHindered) || (isMessage && turn.hasExceededLimit)
-    if (!isRetried) return outcome
-    return { retry: outcome.message, mayHaveRun: true, hasCrashed: turn.hasCrashedOthers }
+    if (isRetried)
+      return { retry: outcome.message, mayHaveRun: true, hasCrashed: turn.hasCrashedOthers }
+    const { message: error } = outcome
+    const problem = isMessage && obstacleToDropping(record.dropped, { ...call, error })
+    return problem ? { retry: `the method threw "${error}", and ${problem}`, mayHaveRun: true } : outcome
   }
   if (messages === undefined) return outcome
   if (!fitsOutbox(messages)) {

@@ -12,7 +12,7 @@ export function pendingDropped(
   return { id: 'dropped', item, create: () => new DroppedWorker(context, key, item) }
 }
 
-/** Keeps an entity's dropped messages in the status until they are resent, are discarded or expire. */
+/** Keeps an entity's dropped messages in the status until they are resent or discarded. */
 class DroppedWorker extends Worker<DroppedMessages> {
   readonly kind = 'dropped'
   override isFailing = true
@@ -28,12 +28,10 @@ class DroppedWorker extends Worker<DroppedMessages> {
 
   protected async attempt(): Promise<void> {
     const { host, key, kind, item } = this
-    const { since, at, nextExpiry } = timesOf(item)
-    const reason = item.list.at(-1)?.[4].error ?? 'it was too large to be kept'
+    const { since, at } = timesOf(item)
+    const reason = item.list.at(-1)?.[4].error ?? 'an earlier release has discarded it'
     const message = `${this.title} was dropped: ${reason}`
     host.failures.set({ key, kind, message, count: item.list.length + item.discarded, since, at })
-    if (nextExpiry > host.wallMs()) return this.nap(RENEWAL_MS)
-    // Every write removes the messages that have expired.
-    await this.edit(({ dropped }) => ({ dropped }))
+    await this.nap(RENEWAL_MS)
   }
 }

@@ -40,7 +40,7 @@ t.test('dropped messages are found, shown, discarded and resent', async (t) => {
   await gyre(['replace', 'carts', 'bob', file('broken', '{}')])
   for (const item of ['tea', 'milk']) await carts.get('ann').give('carts', 'bob', item)
   const show = (): Promise<string> => gyre(['show', 'carts', 'bob'])
-  await until(async () => (await show()).includes('dropped 2 messages kept, 0 discarded'))
+  await until(async () => (await show()).includes('dropped 2 messages kept'))
   t.equal(await gyre(['list', 'carts', '--failing']), `0 bob\n${INCOMPLETE}`)
   const [, id] =
     /(\w{12}) {2}add\("tea"\) from carts\("ann"\) threw .*push/.exec(await show()) ?? []

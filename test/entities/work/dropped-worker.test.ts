@@ -48,7 +48,8 @@ async function openScene(members: Members) {
         .then(() => sleep(2_000)),
     kept: async () => (await dropped())?.messages.map(({ args }) => JSON.parse(args[0]).trim()),
     isReported: () => status().troubles.some(({ code }) => code === 'MESSAGES_DROPPED'),
-    discarded: () => (status().adapters as any[])[0].counters.messagesDiscarded,
+    waiting: async () => (await boxes.inspect('sender')).outbox.length,
+    problems: () => status().troubles.map(({ code }) => code),
     async edit(change: (record: any, entry: any) => unknown) {
       const record = JSON.parse((await members.row('boxes', key))!.data)
       change(record, record.receipts.at(-2))
@@ -126,67 +127,80 @@ t.test(
   },
 )
 
-t.test(
-  'the oldest messages are discarded and counted at the limits of number and size',
-  async (t) => {
-    await withScene(1, async ({ boxes, key, post, kept, dropped, discarded, isReported }) => {
-      await post('huge'.padEnd(300_000))
-      t.same([await dropped(), isReported()], [{ messages: [], discarded: 1 }, true])
-      const items = Array.from({ length: 1_003 }, (_, at) => `${at}`)
+for (const [limit, items, fitting] of [
+  ['number', Array.from({ length: 1_003 }, (_, at) => `${at}`), 1_000],
+  ['size', ['a', 'b', 'c'].map((one) => one.padEnd(100_000)), 2],
+] as const) {
+  t.test(`messages beyond the limit of ${limit} wait in their outbox`, async (t) => {
+    await withScene(1, async ({ members, boxes, key, post, kept, waiting, problems }) => {
       await post(...items)
-      t.same([`${await kept()}`, discarded()], [`${items.slice(3)}`, 4])
-      await post(...['a', 'b', 'c'].map((one) => one.padEnd(100_000)), 'huge'.padEnd(300_000))
-      t.same([await kept(), (await dropped())?.discarded], [['b', 'c'], 1_006])
-      t.same(await boxes.repair(key, { action: 'delete' }), { changed: true })
-      t.same([await dropped(), isReported()], [undefined, false])
+      await sleep(70_000)
+      t.same([(await kept())?.length, await waiting()], [fitting, items.length - fitting])
+      t.match(problems().join(), /MESSAGES_STUCK.*MESSAGES_DROPPED/)
+      t.match(members.faults.at(-1)?.message, /threw "down", and the receiver cannot keep more/)
+      await boxes.get('another sender').post(key, ['ok'])
+      await sleep(1_000)
+      t.same(await boxes.get(key).list(), ['ok'], 'a message that succeeds is not held back')
+      isDown = false
+      await boxes.repair(key, RESEND)
+      await sleep(20_000)
+      t.equal(`${(await boxes.get(key).list()).sort()}`, `${[...items, 'ok'].sort()}`)
+      t.same([await kept(), await waiting()], [undefined, 0])
     })
-  },
-)
+  })
+}
 
-t.test('messages expire after a week without a call, and do not hide an alarm', async (t) => {
-  await withScene(1, async ({ members, boxes, key, post, kept, edit, discarded, isReported }) => {
-    await post('a', 'b')
-    await boxes.get(key).remind(20_000)
-    await sleep(20_100)
-    t.same(await boxes.get(key).list(), ['ok alarm'])
-    await edit((_, entry) => {
-      entry[2] = Date.now() + 100_000
-      entry[3][0][0] -= WEEK_MS
-      entry[3][1][0] = entry[2] - WEEK_MS
-    })
-    await sleep(70_000)
-    t.same([await kept(), isReported()], [['b'], true])
-    await sleep(100_000)
-    t.same([await kept(), discarded(), isReported()], [undefined, 2, false])
-    t.equal((await members.row('boxes', key))?.wakeAt, undefined)
+t.test('a message that is too large to be kept waits in its outbox', async (t) => {
+  await withScene(1, async ({ boxes, key, post, kept, waiting }) => {
+    await post('huge'.padEnd(300_000))
+    t.same([await kept(), await waiting()], [undefined, 1])
+    isDown = false
+    await sleep(10_000)
+    t.same([(await boxes.get(key).list()).length, await waiting()], [1, 0])
   })
 })
 
-t.test(
-  'messages make room in a store with a size limit, but only if that saves the turn',
-  async (t) => {
-    await withScene(1, async ({ members, boxes, key, post, kept, discarded }) => {
-      members.intercept.commit = async (real, _key, _etag, row) => {
-        if (!row || row.data.length < 25_000) return real()
-        throw Object.assign(new Error('too large'), { isPermanent: true })
-      }
-      await post('a'.padEnd(10_000), 'b'.padEnd(10_000))
-      await t.rejects(boxes.get(key).add('ok'.padEnd(30_000)), { code: 'BAD_STORE' })
-      t.same([await kept(), discarded()], [['a', 'b'], 0])
-      await boxes.get(key).add('ok'.padEnd(10_000))
-      t.same([await kept(), discarded()], [['b'], 1])
+t.test('messages do not expire, and do not hide an alarm', async (t) => {
+  await withScene(1, async ({ boxes, key, post, kept, edit, isReported }) => {
+    await post('a', 'b')
+    await edit((_, entry) => {
+      entry[2] -= 2 * WEEK_MS
+      for (const message of entry[3]) message[0] -= 2 * WEEK_MS
     })
-  },
-)
+    await boxes.get(key).remind(20_000)
+    await sleep(20_100)
+    t.same(await boxes.get(key).list(), ['ok alarm'])
+    await sleep(200_000)
+    t.same([await kept(), isReported()], [['a', 'b'], true])
+    t.same(await boxes.repair(key, { action: 'delete' }), { changed: true })
+    t.same([await kept(), isReported()], [undefined, false])
+  })
+})
 
-t.test('messages never make a record exceed the size that every store accepts', async (t) => {
-  await withScene(1, async ({ post, kept, edit }) => {
-    await post('a'.padEnd(10_000))
-    await edit((record) =>
-      record.receipts.push(['c'.repeat(2 ** 22 - 15_000), 0, Date.now() + WEEK_MS, []]),
-    )
-    await post('b'.padEnd(10_000))
-    t.same(await kept(), ['b'])
+t.test('a store with a size limit loses no message', async (t) => {
+  await withScene(1, async ({ members, boxes, key, post, kept, waiting }) => {
+    members.intercept.commit = async (real, written, _etag, row) => {
+      if (!row || written !== key || row.data.length < 25_000) return real()
+      throw Object.assign(new Error('too large'), { isPermanent: true })
+    }
+    await post('a'.padEnd(10_000), 'b'.padEnd(10_000))
+    await post('c'.padEnd(10_000))
+    await t.rejects(boxes.get(key).add('ok'.padEnd(10_000)), { code: 'BAD_STORE' })
+    t.same([await kept(), await waiting()], [['a', 'b'], 1])
+  })
+})
+
+t.test('a program can discard the messages that it has compensated', async (t) => {
+  await withScene(2, async ({ members, boxes, post, kept, isReported }) => {
+    const refunds = new Map<string, unknown>()
+    members.clusters[1].on('fault', ({ dropped }) => {
+      if (dropped === undefined) return
+      refunds.set(dropped.id, dropped.args[0])
+      void boxes.repair(dropped.key, { action: 'discard', target: dropped.id })
+    })
+    await post('a', 'b', 'c')
+    await sleep(2_000)
+    t.same([[...refunds.values()], await kept(), isReported()], [['a', 'b', 'c'], undefined, false])
   })
 })
 
