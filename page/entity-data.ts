@@ -65,6 +65,7 @@ export interface Details {
     readonly name: string
     readonly args?: readonly string[]
     readonly error: string
+    readonly expiresAt?: number
   }[]
   readonly dropped?: { readonly messages: readonly DroppedMessage[]; readonly discarded: number }
   readonly logs?: readonly {

@@ -15,6 +15,7 @@ export const FAILURE_GAUGES: Readonly<Record<string, string>> = {
   MESSAGES_DROPPED: 'droppingReceivers',
   TASKS_STUCK: 'stuckTasks',
   TASKS_FAILING: 'failingTasks',
+  TASKS_FAILED: 'entitiesWithFailedTasks',
   LOGS_STUCK: 'stuckLogs',
 }
 

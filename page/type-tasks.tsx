@@ -236,7 +236,7 @@ function Failed({ tasks, unreadable, cursor, selector, link, retry }: FailedProp
         ) : (
           tasks.length === 0 && 'No failed task was found.'
         )}{' '}
-        Only a task with the option <code>keepFailedMs</code> is kept after it has failed.
+        A failed task with a callback is kept only if it has the option <code>keepFailedMs</code>.
       </p>
     </>
   )

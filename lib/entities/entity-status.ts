@@ -111,6 +111,13 @@ const REPORTS: Readonly<Record<Exclude<FailureKind, 'call'>, Report>> = {
     effect: 'their work is not being done, and each task ends as failed after its last retry',
     help: 'pause the tasks until the cause is fixed, then retry those that have failed',
   },
+  kept: {
+    gauge: 'entitiesWithFailedTasks',
+    code: 'TASKS_FAILED',
+    describe: (entities) => `some ${entities} have failed tasks that no callback has handled`,
+    effect: 'the tasks are kept, but their work has not been done',
+    help: 'fix the cause, then run gyre tasks retry, or cancel the tasks of each entity',
+  },
   log: {
     gauge: 'stuckLogs',
     code: 'LOGS_STUCK',
@@ -251,7 +258,8 @@ export class EntityStatus {
     const problem = { code, alert, message, effect, help: `${help}; ${this.findKeys}`, sinceMs }
     if (report === REPORTS.version) problem.message += `, and ${host.newerStates.reason}`
     if (report === REPORTS.commit) return { ...problem, ...monitor.readOnlyCause(), urgent: true }
-    if (report !== REPORTS.run) return { ...problem, urgent: report !== REPORTS.migration }
+    if (report === REPORTS.migration || report === REPORTS.kept) return { ...problem, urgent: false }
+    if (report !== REPORTS.run) return { ...problem, urgent: true }
     problem.help = `${help}; ${this.findFailedTasks}`
     const members = runners.slice(0, MAX_NAMED_RUNNERS).sort()
     const names = members.map((id) => `"${id}"`).join(', ')
@@ -269,7 +277,7 @@ export class EntityStatus {
   private get findFailedTasks(): string {
     const type = shellQuote(this.deps.ring.name)
     const commands = `gyre tasks pause ${type}, gyre tasks list ${type} --status failed and gyre tasks retry ${type}`
-    return `use ${commands}; without keepFailedMs, only gyre entities list ${type} --failing finds the recent failures`
+    return `use ${commands}; if a task has a callback but no keepFailedMs, only gyre entities list ${type} --failing finds the recent failures`
   }
 
   /** A runner that fails among healthy runners interrupts no owner's successes, so it reports itself. */
@@ -310,7 +318,7 @@ export class EntityStatus {
     now: number,
   ): boolean {
     if (!this.deps.ring.owns(key)) return false
-    if (kind === 'record' || kind === 'dropped' || isCrash || isHeld) return true
+    if (kind === 'record' || kind === 'dropped' || kind === 'kept' || isCrash || isHeld) return true
     if (kind === 'run') {
       // A task without retries fails only once, so the failures of other entities count too.
       const { host } = this.deps

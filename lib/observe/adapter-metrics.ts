@@ -268,6 +268,12 @@ const ENTITIES: readonly Definition[] = [
   ],
   [
     'gauge',
+    'entitiesWithFailedTasks',
+    'with_failed_tasks',
+    'Number of entities that keep a failed task without a callback, up to 1,024.',
+  ],
+  [
+    'gauge',
     'records',
     'records',
     'Number of records in the slots that this member serves (memory store only).',

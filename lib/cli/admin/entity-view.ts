@@ -21,7 +21,8 @@ export function entityLines(details: EntityDetails, now: number): string[] {
   const taskLines = tasks.map((task) => taskLine(task, when))
   for (const { name, args, error, failedAt, expiresAt } of details.failedTasks ?? []) {
     const call = `${name}(${args ? formatArguments(args) : 'too large to be kept'})`
-    taskLines.push(`${call} failed ${when(failedAt)}, expires ${when(expiresAt)}: ${error}`)
+    const expiry = expiresAt === undefined ? '' : `, expires ${when(expiresAt)}`
+    taskLines.push(`${call} failed ${when(failedAt)}${expiry}: ${error}`)
   }
   const errors = lastErrors.map(({ kind, count, since, at, message }) => {
     const repeats = count > 1 ? ` (${count} times, first ${when(since)})` : ''

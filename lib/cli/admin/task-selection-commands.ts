@@ -24,7 +24,7 @@ const PROGRESS_MS = 2_000
 /** The most tasks that each part of a report names, unless the output is JSON. */
 const MAX_NAMED_TASKS = 20
 const ONLY_KEPT =
-  'a failed task is kept only if it has the option keepFailedMs, and only for that time'
+  'a failed task with a callback is kept only if it has the option keepFailedMs, and only for that time'
 
 type Context = SubcommandContext<typeof SELECTION_FLAGS>
 type Verb = 'retry' | 'cancel'

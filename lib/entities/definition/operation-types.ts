@@ -57,15 +57,15 @@ export interface EntityDetails {
   /** The tasks that are running, and those whose callback has not been committed. */
   readonly tasks: readonly EntityTaskDetails[]
   /**
-   * The failed tasks that the option `keepFailedMs` keeps, if there are any. `args` are as in `tasks`, and
-   * are absent if they were too large to be kept.
+   * The failed tasks that are kept, if there are any. `args` are as in `tasks`, and are absent if they
+   * were too large to be kept. `expiresAt` is absent unless the task has the option `keepFailedMs`.
    */
   readonly failedTasks?: readonly {
     readonly name: string
     readonly args?: readonly string[] | undefined
     readonly error: string
     readonly failedAt: number
-    readonly expiresAt: number
+    readonly expiresAt?: number | undefined
   }[]
   /**
    * The entity's logs, if it has any. `start` is the position of the oldest entry, and `pages` is the
@@ -145,7 +145,7 @@ export interface EntityError {
  * - `retry` ends the backoff of a failed alarm, of all tasks and of all undelivered messages. It also
  *   allows an alarm or a callback to repeat the changes of its failed attempts once.
  * - `cancel` removes its `target`, which is `'alarm'`, `'tasks'`, `'messages'` or the id of one
- *   message. The callbacks of cancelled tasks do not run.
+ *   message. The callbacks of cancelled tasks do not run, and failed tasks that do not expire are removed.
  * - `replace` stores a new `state`, and keeps the logs. With a codec, you can pass the state's text as
  *   `encodedState` instead. If the state comes from `inspect`, also pass its `version`, so that
  *   `migrate` still converts it. The default is the version of the running code.

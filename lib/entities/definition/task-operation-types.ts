@@ -96,7 +96,7 @@ export interface EntityTasks {
    */
   list(options?: TaskListOptions): AsyncIterableIterator<ListedTask>
   /**
-   * Restarts the selected failed tasks that `keepFailedMs` has retained, with the same arguments
+   * Restarts the selected failed tasks that have been kept, with the same arguments
    * and their full number of retries. Each change is a repair of one entity. It is safe to repeat
    * an interrupted call.
    *

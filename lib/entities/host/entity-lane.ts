@@ -14,7 +14,7 @@ import { failureOf } from '../calls/failure.js'
 import { dropped, mapLogs, withRechecks } from '../logs/log-changes.js'
 import { isBacklogged } from '../logs/log-turn.js'
 import { type EntityRecord, emptyRecord, rowOf } from '../records/entity-record.js'
-import { forgetKept } from '../records/kept-tasks.js'
+import { failedTasksOf, forgetKept } from '../records/kept-tasks.js'
 import {
   addReceipt,
   discardFinished,
@@ -626,6 +626,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     DEV: invariant(this.committing.length === 0, 'one commit to be in flight at a time')
     DEV: invariant(entity.row !== undefined, 'a commit to compare the etag of a loaded row')
     const { outbox, alarm, tasks, logs, dropped: kept } = record
+    const failedTasks = failedTasksOf(record)
     const row = this.isDirty ? this.encode(record) : undefined
     if (row) host.weigh(entity, row)
     const startedAt = host.now()
@@ -652,7 +653,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
       host.sockets.committed(entity.key, etag, entity.row?.etag)
       host.outputs.confirmed(entity.key, tasks)
       if (this.exclusive === undefined) {
-        host.work.confirmed(entity.key, { alarm, outbox, tasks, logs, dropped: kept })
+        host.work.confirmed(entity.key, { alarm, outbox, tasks, logs, dropped: kept, failedTasks })
         this.isLingering = tasks !== undefined && host.work.isWorking(entity.key)
         if (this.isLingering) host.scheduler.linger(this)
         this.respond()

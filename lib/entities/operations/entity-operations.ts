@@ -116,7 +116,7 @@ export class EntityOperations {
       const shown: EntityError['kind'] =
         kind === 'migration'
           ? 'version'
-          : kind === 'run'
+          : kind === 'run' || kind === 'kept'
             ? 'task'
             : kind === 'dropped'
               ? 'message'

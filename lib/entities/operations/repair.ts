@@ -7,7 +7,7 @@ import type { EntityRepair } from '../definition/operation-types.js'
 import { dropped, mapLogs } from '../logs/log-changes.js'
 import { MESSAGE_ID, messageId, withoutMessage } from '../records/dropped-messages.js'
 import type { EntityRecord, MessageDraft, OutboxMessage } from '../records/entity-record.js'
-import { forgetKept } from '../records/kept-tasks.js'
+import { forgetFailed, forgetKept } from '../records/kept-tasks.js'
 import { mapTasks } from '../records/stored-tasks.js'
 import { CODEC_MARK } from '../records/value-codec.js'
 import { fitsOutbox } from '../turns/turn-outcome.js'
@@ -139,14 +139,17 @@ function change(
     }
     case 'cancel': {
       const { target } = repair
+      if (target === 'tasks') {
+        record.tasks = undefined
+        return forgetFailed(record) || tasks !== undefined
+      }
       if (target === 'alarm') record.alarm = undefined
-      else if (target === 'tasks') record.tasks = undefined
       else
         record.outbox = outbox.filter(
           (one) => target !== 'messages' && target !== messageId(one.type, one),
         )
       return (
-        record.alarm !== alarm || record.tasks !== tasks || record.outbox.length < outbox.length
+        record.alarm !== alarm || record.outbox.length < outbox.length
       )
     }
     case 'resend':

@@ -14,6 +14,8 @@ export const KEPT_PREFIX = 'tasks:failed:'
 const CANCELLED_PREFIX = 'cancelled:'
 /** How long the operator can learn what the callback of a cancelled task has done. */
 const CANCELLED_RETENTION_MS = 600_000
+/** The end of the year 9999, at which a task that waits for an operator nominally expires. */
+const NEVER = 253_402_300_799_000
 /** A result that is not a number or a literal gives the row a wake time, at which it is removed. */
 const RESULT = '{}'
 
@@ -22,7 +24,8 @@ export interface KeptTask {
   readonly name: string
   readonly id: string
   readonly failedAt: number
-  readonly expiresAt: number
+  /** It is undefined if the task waits for an operator. */
+  readonly expiresAt: number | undefined
   readonly attempt: number
   readonly error: string
   /** The arguments are absent if they have exceeded the limit. */
@@ -40,11 +43,30 @@ export function keptTasksOf({ state, receipts, tasks }: EntityRecord, wallMs: nu
     const { error, args } = Object(contents)
     const isValid = isCount(failedAt) && isString(error) && (args === undefined || isStrings(args))
     if (!isValid || expiresAt <= wallMs || tasksNamed(tasks, name).length > 0) return []
-    return { name, id, failedAt, expiresAt, attempt, error, args } as KeptTask
+    const expiry = expiresAt === NEVER ? undefined : expiresAt
+    return { name, id, failedAt, expiresAt: expiry, attempt, error, args } as KeptTask
   })
 }
 
-/** Keeps a task that has failed. The kept tasks of an entity have the same limits as its dropped messages. */
+/** Returns whether a record has a failed task that does not expire. Every commit calls this function. */
+export function awaitsOperator({ receipts }: EntityRecord): boolean {
+  for (let at = 0; at < receipts.length; at++) if (receipts[at].expiresAt === NEVER) return true
+  return false
+}
+
+/** Describes a failed task that does not expire. */
+export type FailedTask = Pick<KeptTask, 'name' | 'failedAt' | 'error'>
+
+/** Returns undefined if there are no such tasks. */
+export function failedTasksOf(record: EntityRecord): FailedTask[] | undefined {
+  if (!awaitsOperator(record)) return undefined
+  return keptTasksOf(record, NEVER - 1).map(({ name, failedAt, error }) => ({ name, failedAt, error }))
+}
+
+/**
+ * Keeps a task that has failed. If `keepMs` is finite, the kept tasks of an entity have the same limits
+ * as its dropped messages.
+ */
 export function keep(
   record: EntityRecord,
   name: string,
@@ -55,11 +77,12 @@ export function keep(
   const error =
     outcome?.status === 'failed' ? truncate(outcome.error.message, MAX_ERROR_LENGTH) : ''
   const all = [args, ...keptTasksOf(record, wallMs).map((other) => other.args)]
-  const fits = Buffer.byteLength(JSON.stringify(all)) <= MAX_BYTES
+  const fits = keepMs === Infinity || Buffer.byteLength(JSON.stringify(all)) <= MAX_BYTES
   const receipt: unknown = [wallMs, id, RESULT, attempt, { error, ...(fits && { args }) }]
   const list = [receipt as Receipt]
   const caller = `${KEPT_PREFIX}${name}`
-  record.receipts.push({ caller, floor: 0, expiresAt: wallMs + keepMs, list, json: undefined })
+  const expiresAt = Math.min(wallMs + keepMs, NEVER)
+  record.receipts.push({ caller, floor: 0, expiresAt, list, json: undefined })
 }
 
 /** Removes the kept task of one name, or by default all kept tasks. */
@@ -68,6 +91,13 @@ export function forgetKept(record: EntityRecord, name?: string): void {
   record.receipts = record.receipts.filter((one) =>
     name === undefined ? !isKept(one) : one.caller !== `${KEPT_PREFIX}${name}`,
   )
+}
+
+/** Removes the failed tasks that do not expire, and returns whether there were any. */
+export function forgetFailed(record: EntityRecord): boolean {
+  if (!awaitsOperator(record)) return false
+  record.receipts = record.receipts.filter(({ expiresAt }) => expiresAt !== NEVER)
+  return true
 }
 
 /** Records whether the callback of a cancelled task has started a task or set an alarm. */

@@ -12,6 +12,7 @@ const LONG_RETENTION_MS: Partial<Record<FailureKind, number>> = {
   record: 3_600_000,
   version: 3_600_000,
   run: 600_000,
+  kept: 3_600_000,
 }
 const MAX_MESSAGE_LENGTH = 1_024
 const MAX_STACK_LENGTH = 2_048
@@ -27,6 +28,7 @@ const ENTRY_BYTES = 400
  * - `dropped`: The entity's record contains messages whose method has thrown.
  * - `task`: A task cannot start or has crashed repeatedly, or its callback has failed.
  * - `run`: The function of a task has thrown or timed out.
+ * - `kept`: The entity's record contains failed tasks that wait for an operator.
  * - `commit`: The store does not accept the entity's record.
  * - `log`: The pages of a log cannot be written or deleted.
  * - `record`: The stored record is damaged, or has a newer format.
@@ -40,6 +42,7 @@ export type FailureKind =
   | 'dropped'
   | 'task'
   | 'run'
+  | 'kept'
   | 'commit'
   | 'log'
   | 'record'

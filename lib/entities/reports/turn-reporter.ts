@@ -96,6 +96,13 @@ export class TurnReporter {
     this.dropped(call, new GyreError('CALL_LOST', problem))
   }
 
+  /** Reports that a turn has started a task in place of one that has failed, and has no callback. */
+  replacedFailure(call: Call, task: string, error: string): void {
+    const problem = `${this.nameOf(call)} has started the task "${task}" again, so its earlier run, which failed with "${error}", can no longer be retried`
+    const advice = 'give the task retries or a callback, or use one entity for each job'
+    this.deps.fault(new GyreError('HANDLER_FAILED', `${problem}; ${advice}`))
+  }
+
   /** Reports a turn that gyre has given up. */
   abandoned(call: Call, isAlarm: boolean, problem: string): void {
     this.deps.failures.add(call.key, isAlarm ? 'alarm' : 'call', problem)

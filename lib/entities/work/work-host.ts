@@ -6,6 +6,7 @@ import type { HeldResults } from '../calls/held-results.js'
 import type { DurableSequence } from '../calls/call-sequence.js'
 import type { CallOrigin } from '../client/entity-client.js'
 import type { EntityRecord, OutboxMessage } from '../records/entity-record.js'
+import type { FailedTask } from '../records/kept-tasks.js'
 import type { EntityStatistics } from '../reports/entity-statistics.js'
 import type { FailureLog } from '../reports/failure-log.js'
 import type { HostCounters } from '../reports/turn-reporter.js'
@@ -15,7 +16,10 @@ import type { Identity, Turn, TurnHooks, TurnServices } from '../turns/turn.js'
 /** The members of a record that contain its pending work. */
 export type Work = Readonly<
   Partial<Pick<EntityRecord, 'alarm' | 'outbox' | 'tasks' | 'logs' | 'dropped'>>
->
+> & {
+  /** The failed tasks that wait for an operator. Only a confirmation has this member. */
+  readonly failedTasks?: readonly FailedTask[] | undefined
+}
 
 /** Returns the members that the lane must replace in its working copy, or undefined if there are none. */
 export type WorkEdit = (work: Work) => Work | undefined

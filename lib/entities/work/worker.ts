@@ -40,7 +40,7 @@ export interface Pending {
 
 /** Stands for one piece of work on its owner. It is a `Worker`, or the queue entry of a waiting task. */
 export interface WorkHandle<Item = unknown> {
-  readonly kind: 'alarm' | 'message' | 'task' | 'log' | 'dropped'
+  readonly kind: 'alarm' | 'message' | 'task' | 'log' | 'dropped' | 'kept'
   readonly key: string
   /** Whether the handle edits the working copy during turns. It is dismissed if that copy is discarded. */
   readonly holdsLane: boolean

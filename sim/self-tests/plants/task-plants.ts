@@ -27,8 +27,8 @@ export const TASK_PLANTS: readonly Plant[] = [
     finds,
     plant: () => {
       return replace(TurnTasks, 'start', (start) => {
-        return function (name, values) {
-          start.call(this, name, values)
+        return function (...args) {
+          start.apply(this, args)
           const { key } = this['turn']
           const host = this['turn'].host as EntityHost
           const [tasks, settle] = host.work.tasks.claimNew(key, this['before'], this['tasks'])

@@ -38,7 +38,7 @@ export class Job extends Entity<Site> {
   )
   other: EntityTask<Job, [], void> = new EntityTask(this, 'other', () => {
     throw new Error('not kept')
-  })
+  }, () => {})
 
   submit(input = 'input'): void {
     this.state.status = 'queued'

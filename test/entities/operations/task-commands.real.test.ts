@@ -58,7 +58,7 @@ t.test('tasks are listed, retried and cancelled through a member without entitie
   t.equal(await gyre('tasks retry jobs --dry-run'), '0 would retry 3 failed tasks of "jobs"')
   t.equal(
     await gyre('tasks retry jobs --group='),
-    '0 retried 0 of 0 failed tasks of "jobs"\na failed task is kept only if it has the option keepFailedMs, and only for that time',
+    '0 retried 0 of 0 failed tasks of "jobs"\na failed task with a callback is kept only if it has the option keepFailedMs, and only for that time',
   )
   t.equal(await gyre('tasks retry jobs --group a'), '0 retried 2 of 2 failed tasks of "jobs"')
   t.match(await post('retry', { group: 'b' }), /^200 {"selected":1,"changed":1,/)

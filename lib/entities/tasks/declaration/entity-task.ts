@@ -95,7 +95,7 @@ export interface EntityTaskOptions {
    * milliseconds, so that `tasks.list` finds the task and `tasks.retry` can start it again. The
    * callback then runs again too. Starting a task of the same name or destroying the entity removes
    * the kept task. Range 1…2,592,000,000.
-   * @default a failed task is not kept
+   * @default a task without a callback is kept until an operator acts, and any other task is not kept
    */
   readonly keepFailedMs?: number | undefined
 }
@@ -118,19 +118,21 @@ export interface EntityTaskOptions {
 export class EntityTask<E extends Entity, Args extends unknown[], Result> {
   readonly #entity: Entity
   readonly #name: string
+  readonly #hasCallback: boolean
   readonly #isField = isConstructing()
 
   /**
    * `name` is stored, and consists of 1 to 64 letters, digits, dots, hyphens and underscores. `work`
    * receives a `TaskContext` and the arguments of `start`. `onEnd` runs as a turn when the task has
-   * ended, and is retried until that turn is committed.
+   * ended, and is retried until that turn is committed. Without `onEnd`, a failed task is kept, and a
+   * running task cannot be replaced by one with other arguments.
    * @throws GyreError `BAD_OPTION`
    */
   constructor(
     entity: NotInferred<E>,
     name: string,
     work: (context: TaskContext<E>, ...args: Args) => Result | PromiseLike<Result>,
-    onEnd: (outcome: TaskOutcome<Args, Result>) => unknown = () => {},
+    onEnd?: (outcome: TaskOutcome<Args, Result>) => unknown,
     options?: EntityTaskOptions,
   ) {
     if (!((entity as unknown) instanceof Entity)) {
@@ -141,19 +143,20 @@ export class EntityTask<E extends Entity, Args extends unknown[], Result> {
       const expected = 'a name of 1 to 64 letters, digits, dots, hyphens and underscores'
       throw badOption(`EntityTask: expected ${expected}, got ${formatValue(name)}`)
     }
-    if (typeof work !== 'function' || typeof onEnd !== 'function') {
+    if (typeof work !== 'function' || (onEnd !== undefined && typeof onEnd !== 'function')) {
       throw badOption(`EntityTask "${name}": expected a function for the work and for the callback`)
     }
     if (options !== undefined) checkOptions(`EntityTask "${name}"`, options)
     this.#entity = entity
     this.#name = name
+    this.#hasCallback = onEnd !== undefined
     declare(entity, name, {
       work,
       onEnd,
       runOn: options?.runOn ?? 'owner',
       retries: options?.retries ?? 0,
       timeoutMs: options?.timeoutMs,
-      keepFailedMs: options?.keepFailedMs,
+      keepFailedMs: options?.keepFailedMs ?? (onEnd ? undefined : Infinity),
     })
   }
 
@@ -168,10 +171,11 @@ export class EntityTask<E extends Entity, Args extends unknown[], Result> {
   /**
    * Starts the task once the current call is committed. A task of this name that is still running is
    * replaced.
-   * @throws GyreError `BAD_VALUE`, `MESSAGE_TOO_LARGE`
+   * @throws GyreError `BAD_VALUE`, `MESSAGE_TOO_LARGE`; `BAD_OPTION` if a task without a callback is still
+   * running with other arguments
    */
   start(...args: Args): void {
-    this.#tasks.start(this.#name, args)
+    this.#tasks.start(this.#name, args, this.#hasCallback)
   }
 
   /** Stops the task once the current call is committed. Returns false if there is no function left to stop. */

@@ -8,7 +8,7 @@ import { turns } from '../../turns/turn-context.js'
 /** The constructor arguments of an `EntityTask`. */
 export interface Declaration {
   readonly work: (context: never, ...args: never) => unknown
-  readonly onEnd: (outcome: never) => unknown
+  readonly onEnd: ((outcome: never) => unknown) | undefined
   readonly runOn: 'owner' | 'any'
   readonly retries: number
   readonly timeoutMs: number | undefined

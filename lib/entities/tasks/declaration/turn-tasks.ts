@@ -1,9 +1,10 @@
+import { badOption } from '../../../base/error.js'
 import { errorOf } from '../../calls/failure.js'
 import { backgroundDelayMs } from '../../calls/retry-delays.js'
 import type { EntitySocket } from '../../definition/entity.js'
 import type { TurnPart } from '../../definition/turn-part.js'
 import type { EntityRecord } from '../../records/entity-record.js'
-import { forgetKept, keep, recordCancellation } from '../../records/kept-tasks.js'
+import { forgetKept, keep, keptTasksOf, recordCancellation } from '../../records/kept-tasks.js'
 import {
   type StoredOutcome,
   type StoredTask,
@@ -37,6 +38,8 @@ export class TurnTasks implements TurnPart {
   /** The option `keepFailedMs` of that task. */
   private keepMs: number | undefined
   private hasStarted = false
+  /** The errors of the failed tasks without a callback that this turn replaces, by name. */
+  private replacedFailures: Map<string, string> | undefined
 
   constructor(turn: Turn) {
     this.turn = turn
@@ -48,11 +51,12 @@ export class TurnTasks implements TurnPart {
     return tasksNamed(this.tasks, name).some(isUnstopped)
   }
 
-  start(name: string, values: readonly unknown[]): void {
+  start(name: string, values: readonly unknown[], hasCallback: boolean): void {
     const { turn } = this
     const { definition } = turn.host
     if (!turn.allows(`${name}.start`)) return
     const args = turn.limited(() => definition.codec.encodeArguments(values, `${name}.start`))
+    if (!hasCallback) this.checkPredecessor(name, args)
     const trace = turn.host.tracing?.contextOf(definition.name, name)
     const task = Object.assign(newTask(args, turn.host.wallMs(), trace), this.delayOf(name))
     this.hasStarted = true
@@ -137,12 +141,34 @@ export class TurnTasks implements TurnPart {
     }
     if (tasks === before || turn.isDestroyed) return false
     record.tasks = tasks
+    this.replacedFailures?.forEach((error, name) => turn.host.reporter.replacedFailure(turn.call, name, error))
     // A stored record may still contain kept tasks with the names in `before`.
     for (const name in before) forgetKept(record, name)
     for (const name in tasks) forgetKept(record, name)
     if (keptName !== undefined)
       keep(record, keptName, taken as StoredTask, turn.host.wallMs(), this.keepMs as number)
     return true
+  }
+
+  /**
+   * No callback learns that a start has replaced other work, so running work is protected, and failed
+   * work is reported. A failure must not prevent the start, because it would block all later work.
+   * @throws GyreError `BAD_OPTION`
+   */
+  private checkPredecessor(name: string, args: readonly string[]): void {
+    const { turn } = this
+    const last = tasksNamed(this.tasks, name).at(-1)
+    if (last !== undefined && last.outcome === undefined) {
+      if (last.args.length === args.length && last.args.every((one, at) => one === args[at])) return
+      const problem = `${turn.name} cannot start the task "${name}", because it is still running with other arguments`
+      const advice = 'call stop() first to abandon that run, or use one entity for each job'
+      throw badOption(`${problem}; ${advice}`)
+    }
+    const error =
+      last?.outcome?.status === 'failed'
+        ? last.outcome.error.message
+        : keptTasksOf(turn.record, turn.host.wallMs()).find((one) => one.name === name)?.error
+    if (error !== undefined) (this.replacedFailures ??= new Map()).set(name, error)
   }
 
   /** The name of the failed task that this turn keeps. */

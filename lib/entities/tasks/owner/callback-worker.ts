@@ -91,7 +91,7 @@ export class CallbackWorker extends TaskWorker implements TurnSubject {
       const outcome = tasks.takeOutcome(name)
       const { onEnd, keepFailedMs } = declarationOf(this, name)
       tasks.keepFailed(keepFailedMs)
-      await onEnd.call(this, outcome as never)
+      await onEnd?.call(this, outcome as never)
     }
     attempt.body = body
     const call = { method: `${name}.onEnd`, flags: FLAG.durable, trace: this.item.trace }
