@@ -3,11 +3,11 @@ import { truncate } from '../../base/truncate.js'
 import { isCount, isString, isStrings } from '../calls/call.js'
 
 // A message whose method has thrown stays in the record of its receiver until an operator acts. It is
-// stored among the receipts, which earlier releases retain until they expire, and never deliver. The
-// limits are those of release 0.8.0, which would discard any excess after a rollback.
+// stored among the receipts. The limits are those of release 0.8.0, which would discard any excess after
+// a rollback.
 
 export const DROPPED_CALLER = 'dropped:'
-/** Its entry has expired, so an earlier release rewrites the row, and stops polling it every second. */
+/** Release 0.8.0 writes an empty entry of this caller beside the messages. It is ignored. */
 export const REWRITE_CALLER = 'dropped:rewrite'
 const MAX_MESSAGES = 1_000
 /** It is small, because every commit of the entity rewrites the messages. */
@@ -103,9 +103,9 @@ export function timesOf({ list, expiresAt }: DroppedMessages): Record<'since' | 
   return { since: list.reduce((earliest, one) => Math.min(earliest, one[0]), at), at }
 }
 
-/** Returns the entries that a record adds to its `receipts`. */
+/** Returns the entry that a record adds to its `receipts`. */
 export function encodeDropped({ list, discarded, expiresAt }: DroppedMessages): string {
-  return `${JSON.stringify([DROPPED_CALLER, discarded, expiresAt, list])},["${REWRITE_CALLER}",0,0,[]]`
+  return JSON.stringify([DROPPED_CALLER, discarded, expiresAt, list])
 }
 
 /** Validates the elements that distinguish a dropped message from another valid receipt. */

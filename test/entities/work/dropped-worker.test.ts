@@ -52,7 +52,7 @@ async function openScene(members: Members) {
     problems: () => status().troubles.map(({ code }) => code),
     async edit(change: (record: any, entry: any) => unknown) {
       const record = JSON.parse((await members.row('boxes', key))!.data)
-      change(record, record.receipts.at(-2))
+      change(record, record.receipts.at(-1))
       await members.put('boxes', key, JSON.stringify(record), 0)
     },
   }
