@@ -7,3 +7,5 @@ export { SocketTurns } from './sockets/socket-turns.js'
 export { type TaskEndpoint, changeTasks, listTasks } from './operations/task-selection.js'
 // The `gyre` command validates the records that it imports.
 export { normalizeRecord } from './records/record-normalizer.js'
+// The simulator fails its tests if an entity changes its state too late.
+export { testLateChanges } from './turns/late-changes.js'

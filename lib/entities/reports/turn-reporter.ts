@@ -126,6 +126,17 @@ export class TurnReporter {
     this.deps.fault(new GyreError('BAD_OPTION', problem))
   }
 
+  /** Reports a change of the state that was made after its method had returned, and returns the error. */
+  lateChange(call: Pick<Call, 'key' | 'method'>): GyreError {
+    const advice =
+      'await the work inside the method or use a task, and copy any shared object before you put it into the state'
+    const problem = `the state was changed after ${this.nameOf(call)} had returned, and the change is lost; ${advice}`
+    const error = new GyreError('BAD_OPTION', problem)
+    this.deps.failures.add(call.key, 'call', problem)
+    this.retrying(`late ${call.method}`, error)
+    return error
+  }
+
   /** Reports background work whose record has repeatedly failed to load or to commit. */
   blocked(key: string, failures: number, outcome: Failure | Retry): void {
     if (failures < MIN_FAILED_COMMITS) return

@@ -53,6 +53,7 @@ import {
 } from './turn-context.js'
 import type { TurnReporter } from '../reports/turn-reporter.js'
 import type { TurnTracing } from './turn-tracing.js'
+import type { LateChanges } from './late-changes.js'
 import { withMigrationHint } from './migration-hint.js'
 import { fieldsOf, removedFields, withMissingFields, withNewFields } from './missing-fields.js'
 
@@ -93,6 +94,7 @@ export interface TurnServices {
   readonly sockets: SocketRegistry
   readonly pages: PageStore
   readonly parsedStates: ParsedStates
+  readonly lateChanges: LateChanges
   readonly reporter: TurnReporter
   readonly tracing: TurnTracing | undefined
   readonly work: { readonly alarmClock: { set(key: string, at: number | undefined): void } }
@@ -600,6 +602,7 @@ export class Turn implements TurnContext, TurnScope {
     this.host.parsedStates.turnEnded(this.key, this.state, this.isChanged)
     if (flags & FLAG.message) this.outcome = DONE
     else this.outcome = this.host.definition.codec.encode(result, method, 'result')
+    if (!this.isDestroyed) this.host.lateChanges.returned(this.call, this.entity, this.state)
   }
 
   private isAsParsed(): boolean {

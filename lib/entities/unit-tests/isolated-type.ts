@@ -30,6 +30,7 @@ import type { EntityRecord } from '../records/entity-record.js'
 import { wakeTimeOfLogs } from '../records/stored-logs.js'
 import type { EntityTable } from '../stores/entity-store.js'
 import { HeldWork } from './held-work.js'
+import { LateChangeGuard } from './late-change-guard.js'
 import { LocalTable } from './local-table.js'
 import { MEMBER_ID, SolitaryRing, ignore } from './solitary-ring.js'
 
@@ -67,6 +68,7 @@ export class IsolatedType implements Receiver {
   readonly table: LocalTable
   readonly host: IsolatedHost
   readonly work: HeldWork
+  readonly guard: LateChangeGuard
   readonly solitary: SolitaryRing
   readonly faults: GyreError[] = []
   /** Replaces the result of `entities()`. */
@@ -105,6 +107,7 @@ export class IsolatedType implements Receiver {
       tick: ignore,
     })
     this.work = this.host.work as HeldWork
+    this.guard = new LateChangeGuard(this.host.lateChanges)
     const unsupported = (): never => {
       throw badOption(
         `${name}: testEntity supports only get, watch and send; use simulate from gyre/sim`,
@@ -133,7 +136,8 @@ export class IsolatedType implements Receiver {
   /** Runs the handler of a socket's event. */
   runEvent(key: string, event: SocketEvent): Promise<unknown> {
     const fields = { key, method: event.method, args: [], flags: FLAG.message }
-    return this.attempt(fields, (call) => this.host.serveEvent(call, event, this.solitary.own))
+    const serve = (call: Call): Promise<Outcome> => this.host.serveEvent(call, event, this.solitary.own)
+    return this.guard.during(() => this.attempt(fields, serve))
   }
 
   /** Sets the host's wall clock to `at`, and runs the alarm of an entity once. */
@@ -174,7 +178,7 @@ export class IsolatedType implements Receiver {
         })
       })
     }
-    return currentTurn()?.nest(entityName(name, key), method, send) ?? send()
+    return currentTurn()?.nest(entityName(name, key), method, send) ?? this.guard.during(send)
   }
 
   private async attempt(

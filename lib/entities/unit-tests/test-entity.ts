@@ -154,7 +154,8 @@ export class TestEntity<E extends Entity> {
   /** A copy of the state that the next call will receive. It is the initial state if none is stored. */
   get state(): E['state'] {
     const { key, record } = this
-    const { definition } = this.type
+    const { definition, guard } = this.type
+    guard.check()
     const { codec, migrate, version } = definition
     let state = initialStateOf(definition, key)
     if (record.state !== '') {
@@ -207,7 +208,7 @@ export class TestEntity<E extends Entity> {
    * @throws GyreError `BAD_OPTION` if the task has not been started
    */
   runTask(name: string): Promise<unknown> {
-    return this.taskControl.run(name)
+    return this.type.guard.during(() => this.taskControl.run(name))
   }
 
   /** Aborts the running tasks as a handoff does. `runTask` then starts their next attempt. */
@@ -225,7 +226,7 @@ export class TestEntity<E extends Entity> {
     if (alarmAt === undefined)
       throw badOption(`${this.name}: cannot run the alarm, because none is set`)
     const { alarmsFailed } = type.host.counters
-    await type.wake(key, alarmAt)
+    await type.guard.during(() => type.wake(key, alarmAt))
     if (type.host.counters.alarmsFailed > alarmsFailed) throw type.host.workError
   }
 

@@ -86,7 +86,7 @@ t.test('only the state that a method leaves behind is shared with anything', asy
     override state: any = shared
     scratch = this.key
   }
-  await withMembers(1, async (members) => {
+  const run = withMembers(1, async (members) => {
     const [things] = await members.open('things', Sharing)
     const item = { name: 'tea' }
     let escaped: any
@@ -106,6 +106,7 @@ t.test('only the state that a method leaves behind is shared with anything', asy
     t.strictSame(await things.get('a').run(1), ['a!', { items: [{ name: 'tea' }, 1] }])
     t.same([shared, await things.get('b').read()], [{ items: [] }, { items: [] }])
   })
+  await t.rejects(run, /the state was changed after things\("a"\)\.run\(\) had returned/)
 })
 
 t.test('a method does not run in the async context of its caller', async (t) => {
