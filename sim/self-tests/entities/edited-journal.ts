@@ -1,11 +1,11 @@
 import { EntityTask, type TaskContext } from '../../../lib/entities/index.js'
-import { TaskJournal } from './task-journal.js'
+import { BillingJournal } from './billing-journal.js'
 
 /** A delay that is longer than every run. */
 export const DISTANT_MS = 86_400_000
 
 /** A journal that can also have work that only a repair or an import removes. */
-export class EditedJournal extends TaskJournal {
+export class EditedJournal extends BillingJournal {
   private readonly endless: EntityTask<EditedJournal, [], void> = new EntityTask(
     this,
     'endless',

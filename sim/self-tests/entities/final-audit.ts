@@ -150,6 +150,8 @@ export class FinalAudit {
       if (ofTasks !== undefined && journals.ring.peers.isIsolated())
         this.limitMs = Math.max(this.limitMs, RECOVERY_MS + ISOLATED_OWNER_WAIT_MS)
       if (ofTasks !== undefined) return ofTasks
+      const ofBills = await this.service.billing.findProblem(journals, table, this.expectationFor)
+      if (ofBills !== undefined) return ofBills
       const isServing = await workload.writeAll(journals)
       forbid(
         !isServing,

@@ -10,6 +10,7 @@ import { intercept } from '../../simulate/faults/interception.js'
 import { sharedDatabaseOf } from '../../simulate/world/shared-database.js'
 import type { SimulatedNode } from '../../simulate/world/simulated-node.js'
 import type { SimulatedWorld } from '../../simulate/world/simulated-world.js'
+import { BillingWorkload } from './billing-workload.js'
 import { EditWorkload } from './edit-workload.js'
 import { EditedJournal } from './edited-journal.js'
 import type { JournalEnv } from './journal.js'
@@ -100,6 +101,7 @@ export interface JournalProcess extends ReplicaHost {
 export class JournalService {
   readonly workload: Workload
   readonly tasks: TaskWorkload
+  readonly billing: BillingWorkload = new BillingWorkload()
   readonly edits: EditWorkload = new EditWorkload()
   readonly views: ViewMonitor
   readonly logs: LogWorkload
@@ -245,6 +247,7 @@ export class JournalService {
           node.after(0, () => cluster.phase !== 'leaving' && this.workload.call(journals))
           node.after(0, () => cluster.phase !== 'leaving' && this.logs.call(journals))
           node.after(0, () => cluster.phase !== 'leaving' && this.tasks.call(journals))
+          node.after(0, () => cluster.phase !== 'leaving' && this.billing.call(journals))
         }
       })
     }

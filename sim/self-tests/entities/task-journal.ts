@@ -30,7 +30,7 @@ export interface RunObserver {
   started(context: TaskContext<TaskJournal>, id: string): () => void
   /** Called whenever a run has slept. */
   resumed(context: TaskContext<TaskJournal>, id: string): void
-  /** Called before a callback throws on purpose. Returns false if it has thrown often enough. */
+  /** Called before a callback or an alarm throws on purpose. Returns false if it has thrown often enough. */
   allowThrow(id: string): boolean
 }
 
@@ -94,7 +94,7 @@ export class TaskJournal extends LoggingJournal {
     return (this.events.findLast(({ kind }) => kind === 'start') as TaskEvent).id
   }
 
-  /** A callback that throws after a nested call repeats that call by design, so this one throws first. */
+  /** A callback that throws after its change would wait for an operator, so this one throws first. */
   private async recordEnd(outcome: TaskOutcome<[id: string], string>): Promise<void> {
     const { status, result, error, args } = outcome
     const [id] = args

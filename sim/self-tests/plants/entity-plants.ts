@@ -26,6 +26,32 @@ export const ENTITY_PLANTS: readonly Plant[] = [
     },
   },
   {
+    name: 'ignores-nested-arguments',
+    says: 'a receipt answers a nested call that has other arguments',
+    finds: ['entities-database'],
+    plant: () => {
+      return replace(EntityLane, 'start', (start) => {
+        return function (job, record, now) {
+          for (const receipt of record.receipts.flatMap(({ list }) => list)) receipt.length = 3
+          start.call(this, job, record, now)
+        }
+      })
+    },
+  },
+  {
+    name: 'repeats-changes',
+    says: 'the retry of an alarm repeats the changes of a failed attempt',
+    finds: ['entities-database'],
+    plant: () => {
+      return replace(EntityLane, 'finish', (finish) => {
+        return function (turn) {
+          turn.changed = undefined
+          finish.call(this, turn)
+        }
+      })
+    },
+  },
+  {
     name: 'responds-before-commit',
     says: 'a result is returned before the change is committed',
     finds: ['entities-database'],

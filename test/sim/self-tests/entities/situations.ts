@@ -72,14 +72,16 @@ export async function restart(world: SimulatedWorld, service: JournalService, no
 }
 
 /** Each member in turn is killed while it works through the other member's calls of one kind. */
-export function killsDuring(kind: string): Simulation {
+export function killsDuring(kind: string, maxDelayMs: number = 2): Simulation {
   return scripted(async (world, service) => {
     for (const victim of [0, 1, 0, 1]) {
       const { node, journals } = service.serving.find((one) => one.node.index !== victim)!
-      const call = () => node.run(() => service.workload.call(journals, kind))
+      const make = () =>
+        kind === 'bill' ? service.billing.request(journals, kind) : service.workload.call(journals, kind)
+      const call = () => node.run(make)
       const calls = Array.from({ length: 12 }, call)
       await calls[Math.floor(calls.length * Math.random())]
-      await world.sleep(2 * Math.random())
+      await world.sleep(maxDelayMs * Math.random())
       await restart(world, service, [victim])
       await Promise.all(calls)
     }
