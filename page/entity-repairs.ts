@@ -55,7 +55,10 @@ export function repairsOf({
   const offers: [applies: unknown, Repair][] = [
     [isAlarmLate || outbox.length || tasks.some(({ retryAt }) => retryAt), { action: 'retry' }],
     [alarm, { action: 'cancel', target: 'alarm' }],
-    [tasks.length || failedTasks.some(({ expiresAt }) => !expiresAt), { action: 'cancel', target: 'tasks' }],
+    [
+      tasks.length || failedTasks.some(({ expiresAt }) => !expiresAt),
+      { action: 'cancel', target: 'tasks' },
+    ],
     [outbox.length, { action: 'cancel', target: 'messages' }],
     [dropped?.messages.length, { action: 'resend', target: 'all' }],
     [dropped, { action: 'discard', target: 'all' }],

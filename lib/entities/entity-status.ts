@@ -92,7 +92,8 @@ const REPORTS: Readonly<Record<Exclude<FailureKind, 'call'>, Report>> = {
     code: 'MESSAGES_DROPPED',
     alert: 'GyreMessagesDropped',
     describe: (entities) => `some ${entities} have dropped messages`,
-    effect: 'the messages are not retried, and once a receiver can keep no more, its failing messages hold back their senders',
+    effect:
+      'the messages are not retried, and once a receiver can keep no more, its failing messages hold back their senders',
     help: 'fix the cause, then resend or discard the messages',
   },
   task: {
@@ -258,7 +259,8 @@ export class EntityStatus {
     const problem = { code, alert, message, effect, help: `${help}; ${this.findKeys}`, sinceMs }
     if (report === REPORTS.version) problem.message += `, and ${host.newerStates.reason}`
     if (report === REPORTS.commit) return { ...problem, ...monitor.readOnlyCause(), urgent: true }
-    if (report === REPORTS.migration || report === REPORTS.kept) return { ...problem, urgent: false }
+    if (report === REPORTS.migration || report === REPORTS.kept)
+      return { ...problem, urgent: false }
     if (report !== REPORTS.run) return { ...problem, urgent: true }
     problem.help = `${help}; ${this.findFailedTasks}`
     const members = runners.slice(0, MAX_NAMED_RUNNERS).sort()

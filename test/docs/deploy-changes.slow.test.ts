@@ -39,7 +39,10 @@ t.test('the changes of the guide pass its test', async (t) => {
 
 t.test('the test of the guide fails for unsafe changes', async (t) => {
   const unsafe: [code: string, error: RegExp][] = [
-    [field.replace('{ store }', '{ store, fillMissingFields: false }'), /set the option "fillMissingFields"/],
+    [
+      field.replace('{ store }', '{ store, fillMissingFields: false }'),
+      /set the option "fillMissingFields"/,
+    ],
     [shape.replace('version: 2', 'fillMissingFields: true'), /1 !== \d/],
     [shape.replace('total: state.count', 'total: 0'), /1 !== \d/],
     [method.replace("'visits'", "'visitors'"), /1 !== \d/],

@@ -477,7 +477,8 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
       const event = job.request.kind === 'socket' ? job.request.event : undefined
       const hasWatcher = event?.method === 'onConnect' && event.connection.receivesError === true
       // The worker reports an alarm or a callback that it holds back.
-      if (turn.repetition === undefined) this.host.reporter.threw(call, isAlarm, outcome, hasWatcher)
+      if (turn.repetition === undefined)
+        this.host.reporter.threw(call, isAlarm, outcome, hasWatcher)
     }
     if (record.tasks !== tasks) {
       const [claimed, resolve] = this.host.work.tasks.claimNew(call.key, tasks, record.tasks)

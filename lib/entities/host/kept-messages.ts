@@ -1,6 +1,11 @@
 import { ABANDONED, type Call, FLAG, type Outcome } from '../calls/call.js'
 import type { Failure } from '../calls/failure.js'
-import { messageId, obstacleToDropping, withMessage, withoutMessage } from '../records/dropped-messages.js'
+import {
+  messageId,
+  obstacleToDropping,
+  withMessage,
+  withoutMessage,
+} from '../records/dropped-messages.js'
 import type { EntityRecord } from '../records/entity-record.js'
 import type { LaneHost } from './lane-host.js'
 

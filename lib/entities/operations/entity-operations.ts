@@ -135,8 +135,9 @@ export class EntityOperations {
     by: string,
   ): Promise<OwnerResponse<EntityRepairResult>> => {
     const { host, ring } = this
-    const edit = editOf(repair, (message) =>
-      host.work.number(key, { type: ring.name, key, ...message }),
+    const edit = editOf(
+      repair,
+      (message) => host.work.number(key, { type: ring.name, key, ...message }),
       (record, state) => removedByReplacement(host.definition, key, record, state),
     )
     const commit = commitEdit(host, key, { ...edit, startedAt, isRepeated })

@@ -111,8 +111,7 @@ export function editOf(repair: Repair, readdress: Readdress, listRemoved: ListRe
         const problem = `the stored record cannot be read: ${damage.message}`
         throw new GyreError('BAD_VALUE', `${problem}; replace the state, or delete the entity`)
       }
-      if (repair.action === 'replace')
-        record.removed = listRemoved(record, repair.state)
+      if (repair.action === 'replace') record.removed = listRemoved(record, repair.state)
       return change(record, repair, wallMs, readdress) || damage ? EDITED.changed : EDITED.skipped
     },
   }
@@ -148,9 +147,7 @@ function change(
         record.outbox = outbox.filter(
           (one) => target !== 'messages' && target !== messageId(one.type, one),
         )
-      return (
-        record.alarm !== alarm || record.outbox.length < outbox.length
-      )
+      return record.alarm !== alarm || record.outbox.length < outbox.length
     }
     case 'resend':
     case 'discard': {

@@ -1,5 +1,12 @@
 import { appended } from '../../base/appended.js'
-import { type CallerReceipts, FORMAT, NOTHING_REMOVED, NO_FIELDS, type Receipt, STATE_MEMBER } from './entity-record.js'
+import {
+  type CallerReceipts,
+  FORMAT,
+  NOTHING_REMOVED,
+  NO_FIELDS,
+  type Receipt,
+  STATE_MEMBER,
+} from './entity-record.js'
 
 // Every call to an idle entity reads a record, and most records contain only short receipts and a
 // state. `JSON.parse` cannot tell where each caller's receipts are in the text, so the commit would have

@@ -60,7 +60,11 @@ export type FailedTask = Pick<KeptTask, 'name' | 'failedAt' | 'error'>
 /** Returns undefined if there are no such tasks. */
 export function failedTasksOf(record: EntityRecord): FailedTask[] | undefined {
   if (!awaitsOperator(record)) return undefined
-  return keptTasksOf(record, NEVER - 1).map(({ name, failedAt, error }) => ({ name, failedAt, error }))
+  return keptTasksOf(record, NEVER - 1).map(({ name, failedAt, error }) => ({
+    name,
+    failedAt,
+    error,
+  }))
 }
 
 /**

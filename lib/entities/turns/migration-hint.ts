@@ -23,7 +23,9 @@ export function withMigrationHint(
     // The initial state can have getters, and a codec can fail.
   }
   if (path === undefined) return failure
-  const remedy = isFillable ? 'set the option "fillMissingFields" to true' : 'give it a default with ??='
+  const remedy = isFillable
+    ? 'set the option "fillMissingFields" to true'
+    : 'give it a default with ??='
   const hint = `the stored entity lacks ${path}; if that field is new, ${remedy}, or ${MIGRATION}, which cannot be rolled back`
   const { name, code, message, stack = `${name}: ${message}` } = failure
   if (!ACCIDENTS.includes(name === 'GyreError' ? String(code) : name)) {

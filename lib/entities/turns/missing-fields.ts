@@ -1,3 +1,4 @@
+import { appended } from '../../base/appended.js'
 import { badOption } from '../../base/error.js'
 import { entityName } from '../calls/call.js'
 import { type TurnContext, construct } from '../definition/entity.js'
@@ -60,13 +61,14 @@ export function removedFields(
   earlier: readonly string[] = NO_FIELDS,
 ): readonly string[] | undefined {
   if (!isPlainObject(state)) return undefined
-  let removed = earlier.length === 0 ? earlier : earlier.filter((name) => !hasValue(state, name))
-  if (!isPlainObject(initial)) return removed
+  const kept = earlier.length === 0 ? earlier : earlier.filter((name) => !hasValue(state, name))
+  if (!isPlainObject(initial)) return kept
+  let added: string[] | undefined
   for (const name in initial) {
-    if (hasValue(state, name) || !hasValue(initial, name) || removed.includes(name)) continue
-    removed = [...removed, name]
+    if (hasValue(state, name) || !hasValue(initial, name) || kept.includes(name)) continue
+    added = appended(added, name)
   }
-  return removed
+  return added === undefined ? kept : [...kept, ...added]
 }
 
 /** Returns the list `removed` for a state that an operator stores. Only the fields that vanish are added. */
@@ -90,11 +92,11 @@ export function removedByReplacement(
 }
 
 function missingFields(state: unknown, initial: unknown): readonly string[] {
-  let missing = NO_FIELDS
-  if (!isPlainObject(state) || !isPlainObject(initial)) return missing
+  if (!isPlainObject(state) || !isPlainObject(initial)) return NO_FIELDS
+  let missing: string[] | undefined
   for (const name in initial)
-    if (!Object.hasOwn(state, name) && hasValue(initial, name)) missing = [...missing, name]
-  return missing
+    if (!Object.hasOwn(state, name) && hasValue(initial, name)) missing = appended(missing, name)
+  return missing ?? NO_FIELDS
 }
 
 function withFields(state: unknown, initial: unknown, names: readonly string[]): Fields {

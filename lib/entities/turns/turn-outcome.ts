@@ -33,7 +33,9 @@ export function outcomeOf(turn: Turn, record: EntityRecord, isLeaving: () => boo
       return { retry: outcome.message, mayHaveRun: true, hasCrashed: turn.hasCrashedOthers }
     const { message: error } = outcome
     const problem = isMessage && obstacleToDropping(record.dropped, { ...call, error })
-    return problem ? { retry: `the method threw "${error}", and ${problem}`, mayHaveRun: true } : outcome
+    return problem
+      ? { retry: `the method threw "${error}", and ${problem}`, mayHaveRun: true }
+      : outcome
   }
   if (messages === undefined) return outcome
   if (!fitsOutbox(messages)) {

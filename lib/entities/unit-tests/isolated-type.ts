@@ -136,7 +136,8 @@ export class IsolatedType implements Receiver {
   /** Runs the handler of a socket's event. */
   runEvent(key: string, event: SocketEvent): Promise<unknown> {
     const fields = { key, method: event.method, args: [], flags: FLAG.message }
-    const serve = (call: Call): Promise<Outcome> => this.host.serveEvent(call, event, this.solitary.own)
+    const serve = (call: Call): Promise<Outcome> =>
+      this.host.serveEvent(call, event, this.solitary.own)
     return this.guard.during(() => this.attempt(fields, serve))
   }
 

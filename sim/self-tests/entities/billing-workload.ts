@@ -27,7 +27,8 @@ export class BillingWorkload {
   /** Makes a call of one of the `KINDS`. The promise never rejects. */
   request(journals: Entities<BillingJournal>, kind: string): Promise<void> {
     const id = `${kind}-${++this.count}`
-    const made = kind === 'bill' ? journals.get(BILLER_KEY).bill(id) : journals.get(PAYER_KEY).owe(id)
+    const made =
+      kind === 'bill' ? journals.get(BILLER_KEY).bill(id) : journals.get(PAYER_KEY).owe(id)
     return made.catch(() => {})
   }
 
@@ -40,7 +41,8 @@ export class BillingWorkload {
     const keys = [BILLER_KEY, PAYER_KEY, WALLET_KEY]
     // The wallet is read last, so that it contains every charge of the other two.
     const states: BillingState[] = []
-    for (const key of keys) states.push(JSON.parse((await table.load(key))?.data ?? '{}').state ?? {})
+    for (const key of keys)
+      states.push(JSON.parse((await table.load(key))?.data ?? '{}').state ?? {})
     const [{ bills = {} }, { dues = [], paid = [] }, { charges = {} }] = states
     const isIntact = keys.every((key) => expectationFor(key) === 'linearizable')
     const wrong = Object.entries(bills).find(([, values]) => new Set(values).size > 1)

@@ -95,7 +95,10 @@ t.test('an outcome tells whether its turn was bulky, and has changed an entity',
 t.test('an outcome survives the wire, in the format that entity-calls.proto defines', async () => {
   const property = fc.property(COUNT, OUTCOMES, (id, outcome) => {
     const frame = encodeOutcome(id, outcome)
-    deepStrictEqual(plain(decodeOutcome(frame)), plain({ id, outcome, isBulky: false, hasChanged: false }))
+    deepStrictEqual(
+      plain(decodeOutcome(frame)),
+      plain({ id, outcome, isBulky: false, hasChanged: false }),
+    )
     const check = (fields: object) => checkSchema('EntityOutcome', frame, { id, ...fields })
     const json = JSON.stringify(outcome)
     if (typeof outcome === 'string') {

@@ -36,9 +36,14 @@ export class Job extends Entity<Site> {
     },
     { keepFailedMs: KEEP_MS },
   )
-  other: EntityTask<Job, [], void> = new EntityTask(this, 'other', () => {
-    throw new Error('not kept')
-  }, () => {})
+  other: EntityTask<Job, [], void> = new EntityTask(
+    this,
+    'other',
+    () => {
+      throw new Error('not kept')
+    },
+    () => {},
+  )
 
   submit(input = 'input'): void {
     this.state.status = 'queued'

@@ -13,7 +13,11 @@ const rowWith = (members: object): { etag: string; data: string } => {
 function applyRepair(repair: Repair, row: ReturnType<typeof rowWith>, wallMs: number) {
   const { record, isDirty } = applyEdit(
     {
-      ...editOf(repair, (message) => ({ ...message, type: 't', key: 'k', caller: 'c', seq: 1 }), () => []),
+      ...editOf(
+        repair,
+        (message) => ({ ...message, type: 't', key: 'k', caller: 'c', seq: 1 }),
+        () => [],
+      ),
       isRepeated: false,
     },
     row,

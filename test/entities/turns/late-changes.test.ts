@@ -35,7 +35,9 @@ class Thing extends Entity {
 
 const METHODS = ['increment', 'replace', 'assign', 'capture', 'spoil'] as const
 const errorIn = (method: string): { message: RegExp } => {
-  return { message: new RegExp(`^the state was changed after \\w+\\("\\w+"\\)\\.${method}\\(\\) had`) }
+  return {
+    message: new RegExp(`^the state was changed after \\w+\\("\\w+"\\)\\.${method}\\(\\) had`),
+  }
 }
 
 /** Returns a function that finishes the late work. */
@@ -126,25 +128,28 @@ t.test('a late read is harmless, even if the codec never repeats a text', async 
   })
 })
 
-t.test('outside a test, each method has a few samples, and only one if they are large', async (t) => {
-  for (const [length, expected] of [
-    [1, 24],
-    [300_000, 1],
-  ]) {
-    const reports: string[] = []
-    const reporter = { lateChange: ({ method }: { method: string }) => reports.push(method) }
-    const [codec, parsed] = [new ValueCodec('things', undefined), { get: () => undefined }]
-    const changes = new LateChanges(codec, parsed as never, reporter as never)
-    const states: string[][] = []
-    for (let at = 0; at < 60; at++) {
-      const state = ['x'.repeat(length)]
-      states.push(state)
-      const method = at === 59 ? 'rare' : 'busy'
-      changes.returned({ key: 'a', method } as never, { state } as never, JSON.stringify(state))
-      if (at % 20 === 19) changes.tick()
+t.test(
+  'outside a test, each method has a few samples, and only one if they are large',
+  async (t) => {
+    for (const [length, expected] of [
+      [1, 24],
+      [300_000, 1],
+    ]) {
+      const reports: string[] = []
+      const reporter = { lateChange: ({ method }: { method: string }) => reports.push(method) }
+      const [codec, parsed] = [new ValueCodec('things', undefined), { get: () => undefined }]
+      const changes = new LateChanges(codec, parsed as never, reporter as never)
+      const states: string[][] = []
+      for (let at = 0; at < 60; at++) {
+        const state = ['x'.repeat(length)]
+        states.push(state)
+        const method = at === 59 ? 'rare' : 'busy'
+        changes.returned({ key: 'a', method } as never, { state } as never, JSON.stringify(state))
+        if (at % 20 === 19) changes.tick()
+      }
+      for (const state of states) state.push('late')
+      for (let tick = 0; tick < 8; tick++) changes.tick()
+      t.same(reports.sort(), [...Array(expected).fill('busy'), 'rare'])
     }
-    for (const state of states) state.push('late')
-    for (let tick = 0; tick < 8; tick++) changes.tick()
-    t.same(reports.sort(), [...Array(expected).fill('busy'), 'rare'])
-  }
-})
+  },
+)

@@ -1,5 +1,10 @@
 import t from 'tap'
-import { type Entities, Entity, type EntityOptions, testEntity } from '../../../lib/entities/index.js'
+import {
+  type Entities,
+  Entity,
+  type EntityOptions,
+  testEntity,
+} from '../../../lib/entities/index.js'
 import { type Members, errorOf, withMembers } from '../members.js'
 
 const SHARED = { count: 0, tags: [] as string[], limits: { daily: 1 }, note: undefined }

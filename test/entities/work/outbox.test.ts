@@ -100,7 +100,7 @@ t.test('the fault of a dropped message contains its sender and its arguments', a
     await feeds.get('source').publish([{ amount: 10 }])
     await world.sleep(100)
     t.strictSame(members.faults[0].dropped, {
-        id: (await feeds.inspect(members.faults[0].dropped!.key)).dropped?.messages[0].id,
+      id: (await feeds.inspect(members.faults[0].dropped!.key)).dropped?.messages[0].id,
       from: 'feeds("source")',
       type: 'feeds',
       key: 'sink',

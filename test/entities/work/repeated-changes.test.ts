@@ -119,7 +119,8 @@ for (const kind of KINDS) {
       const [wallets] = await members.open('desks', Wallet)
       let runs = 0
       script = (_, key) => (runs++, wallets.get('desk').chargeThrough(key))
-      const problems = () => members.clusters[0].status().troubles.filter((one) => one.code !== 'ALONE')
+      const problems = () =>
+        members.clusters[0].status().troubles.filter((one) => one.code !== 'ALONE')
       const code = kind === 'alarm' ? 'ALARMS_FAILING' : 'TASKS_STUCK'
       await begin()
       await sleep(200_000)
@@ -138,7 +139,9 @@ for (const kind of KINDS) {
     await withMembers(1, async (members) => {
       const { begin, recover } = await openScene(members, kind)
       members.intercept.commit = (real, _key, _etag, row) => {
-        return isDown && row?.data.includes('"charges"') ? Promise.reject(new Error('down')) : real()
+        return isDown && row?.data.includes('"charges"')
+          ? Promise.reject(new Error('down'))
+          : real()
       }
       script = (wallet) => wallet.charge()
       await begin()

@@ -141,7 +141,9 @@ export class TurnTasks implements TurnPart {
     }
     if (tasks === before || turn.isDestroyed) return false
     record.tasks = tasks
-    this.replacedFailures?.forEach((error, name) => turn.host.reporter.replacedFailure(turn.call, name, error))
+    this.replacedFailures?.forEach((error, name) =>
+      turn.host.reporter.replacedFailure(turn.call, name, error),
+    )
     // A stored record may still contain kept tasks with the names in `before`.
     for (const name in before) forgetKept(record, name)
     for (const name in tasks) forgetKept(record, name)

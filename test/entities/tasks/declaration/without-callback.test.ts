@@ -42,8 +42,10 @@ async function openScene(members: Members) {
     key,
     user: users.get(key),
     kept: async () => (await users.inspect(key)).failedTasks?.map(({ name }) => name),
-    isReported: () => members.clusters[0].status().troubles.some((one) => one.code === 'TASKS_FAILED'),
-    replacements: () => members.faults.filter(({ message }) => /no longer be retried/.test(message)),
+    isReported: () =>
+      members.clusters[0].status().troubles.some((one) => one.code === 'TASKS_FAILED'),
+    replacements: () =>
+      members.faults.filter(({ message }) => /no longer be retried/.test(message)),
   }
 }
 

@@ -85,7 +85,10 @@ const LOST_SLOTS = sweepWith([{ kind: 'restart', atMs: 2_500, forMs: 200, nodes:
 
 const FINDINGS: Readonly<Record<string, Finding>> = {
   'forgets-receipts': [INTERRUPTED_POSTS, /applied twice|has received/],
-  'ignores-nested-arguments': [killsDuring('bill', 15), /has received the result of other arguments/],
+  'ignores-nested-arguments': [
+    killsDuring('bill', 15),
+    /has received the result of other arguments/,
+  ],
   'repeats-changes': [BUSY, /plain-\d+ was charged \d times/],
   'responds-before-commit': [SPLIT, /not linearizable/],
   'trusts-cached-state': [SPLIT, /not linearizable/],

@@ -77,7 +77,9 @@ export function killsDuring(kind: string, maxDelayMs: number = 2): Simulation {
     for (const victim of [0, 1, 0, 1]) {
       const { node, journals } = service.serving.find((one) => one.node.index !== victim)!
       const make = () =>
-        kind === 'bill' ? service.billing.request(journals, kind) : service.workload.call(journals, kind)
+        kind === 'bill'
+          ? service.billing.request(journals, kind)
+          : service.workload.call(journals, kind)
       const call = () => node.run(make)
       const calls = Array.from({ length: 12 }, call)
       await calls[Math.floor(calls.length * Math.random())]
