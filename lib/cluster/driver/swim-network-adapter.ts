@@ -7,7 +7,8 @@ import {
   type ExitObserver,
   type KeyChange,
   type StrangerObserver,
-  type SyncPolicy,
+  type SyncOutcome,
+ type SyncPolicy,
 } from '../../membership/conversations/index.js'
 import {
   ProtocolEventLog,
@@ -218,7 +219,6 @@ export class SwimNetworkAdapter implements Outbox {
    * Exchanges the member list with the member at an endpoint. `keyId` selects the encryption key
    * and defaults to the active key. `expectedIds` is set if the address comes from the snapshot, so
    * that the sync continues only with a member of this cluster.
-   * @returns false if the endpoint could not be reached, or if the clusters were kept apart
    * @throws GyreError `JOIN_REFUSED` or `CLOCK_SKEW`
    */
   async syncWith(
@@ -226,9 +226,8 @@ export class SwimNetworkAdapter implements Outbox {
     joining: boolean,
     keyId?: string,
     expectedIds?: readonly string[],
-    onPortClosed?: () => void,
     policy?: SyncPolicy,
-  ): Promise<boolean> {
+  ): Promise<SyncOutcome> {
     const connectTimeoutMs = 2 * (this.protocol.periodMs + this.node.roundTripMs(NO_MEMBER))
     const { node, metOtherCluster } = this
     const opener = new SyncInitiator(node, {
@@ -248,8 +247,7 @@ export class SwimNetworkAdapter implements Outbox {
       })
     }
     if (opener.refusal !== undefined) throw opener.refusal
-    if (opener.isPortClosed) onPortClosed?.()
-    return opener.hasSucceeded
+    return opener.outcome
   }
 
   /**

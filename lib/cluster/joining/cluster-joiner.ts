@@ -1,6 +1,6 @@
 import { isLoopback, isWildcard, splitEndpoint } from '../../base/endpoint.js'
 import { GyreError } from '../../base/error.js'
-import type { SyncPolicy } from '../../membership/conversations/index.js'
+import type { SyncOutcome, SyncPolicy } from '../../membership/conversations/index.js'
 import type { Endpoint } from '../../membership/core/index.js'
 import {
   seedsOf,
@@ -11,7 +11,9 @@ import {
 } from '../../membership/discovery/index.js'
 import { waitAtMost, type Runtime, type EventNotifier } from '../../runtime/index.js'
 import type { SwimNetworkAdapter } from '../driver/swim-network-adapter.js'
+import type { Member } from '../members/member.js'
 import type { MemberRoster } from '../members/member-roster.js'
+import { DepartedSeedWatcher } from './departed-seed-watcher.js'
 import type { RememberedPeers } from './remembered-peers.js'
 import { SeedRanking } from './seed-ranking.js'
 import { type Split, SplitDetector } from './split-detector.js'
@@ -58,7 +60,7 @@ interface ClusterJoinerDeps {
   readonly hasSources: boolean
   readonly runtime: Runtime
   readonly driver: Pick<SwimNetworkAdapter, 'node' | 'syncWith' | 'transport'>
-  readonly roster: Pick<MemberRoster, 'get' | 'isLive' | 'live'>
+  readonly roster: Pick<MemberRoster, 'all' | 'get' | 'isLive' | 'live'>
   readonly notifier: Pick<EventNotifier, 'fault'>
   readonly remembered: Pick<RememberedPeers, 'expectedAt'>
   /** The merge detector, which stops together with the joiner. */
@@ -89,7 +91,10 @@ export class ClusterJoiner {
   private readonly deps: ClusterJoinerDeps
   private readonly backoff = new Backoff(RETRY_DELAY_MS, MAX_RETRY_DELAY_MS)
   /** The outcome of the latest finished sync with each current seed. */
-  private readonly contacts = new Map<Endpoint, 'accepted' | 'closed' | 'failed'>()
+  private readonly contacts = new Map<Endpoint, SyncOutcome>()
+  /** The syncs in flight whose seed has accepted the connection. */
+  private readonly connected = new Set<{ readonly seed: Endpoint }>()
+  private readonly departedSeeds: DepartedSeedWatcher
   private readonly splits: SplitDetector
   private areSeedsClosed = false
   private lookupsInFlight = 0
@@ -111,6 +116,13 @@ export class ClusterJoiner {
   constructor(deps: ClusterJoinerDeps) {
     this.deps = deps
     this.splits = new SplitDetector(deps)
+    this.departedSeeds = new DepartedSeedWatcher({
+      runtime: deps.runtime,
+      roster: deps.roster,
+      seeds: () => (deps.hasSources && !this.isListed ? this.givenSeeds : undefined),
+      lookUp: () => this.findSeeds(),
+      sync: (seed) => this.sync(seed),
+    })
   }
 
   /**
@@ -303,6 +315,7 @@ export class ClusterJoiner {
     this.stopped = true
     this.deps.mergeDetector.stop()
     this.cancelRetry()
+    this.departedSeeds.stop()
     this.cancelWatch()
     this.cancelRefresh()
     this.runCleanup(this.stopDiscovery)
@@ -374,21 +387,23 @@ export class ClusterJoiner {
   ): Promise<boolean> {
     const { driver, remembered } = this.deps
     const expectedIds = explicit ? explicit.ids?.get(seed) : remembered.expectedAt(seed)
-    let [isAccepted, isClosed] = [false, false]
-    const onPortClosed = (): void => void (isClosed = true)
+    const attempt = { seed }
+    let outcome: SyncOutcome = 'failed'
     try {
       const isJoining = !driver.node.started
-      isAccepted = await driver.syncWith(seed, isJoining, keyId, expectedIds, onPortClosed, {
+      outcome = await driver.syncWith(seed, isJoining, keyId, expectedIds, {
         ...policy,
         isExplicit: explicit !== undefined,
+        onConnected: () => this.connected.add(attempt),
       })
-      return isAccepted
+      return outcome === 'accepted'
     } catch (rejection) {
       if (explicit === undefined) this.reportFirstRejection(seed, keyId, rejection)
       throw rejection
     } finally {
-      this.contacts.set(seed, isAccepted ? 'accepted' : isClosed ? 'closed' : 'failed')
-      if (!isAccepted) this.splits.contactFailed(seed)
+      this.connected.delete(attempt)
+      this.contacts.set(seed, outcome)
+      if (outcome !== 'accepted') this.splits.contactFailed(seed)
     }
   }
 
@@ -420,9 +435,23 @@ export class ClusterJoiner {
     return found
   }
 
-  /** Discards an outcome that is outdated, because the member at that address has come or gone. */
-  forgetContact(endpoint: Endpoint): void {
+  /** Records that a member has come or gone, which outdates the latest sync with its address. */
+  livenessChanged({ endpoint, isSelf }: Pick<Member, 'endpoint' | 'isSelf'>): void {
     this.contacts.delete(endpoint)
+    if (!isSelf && this.deps.hasSources) this.departedSeeds.review()
+  }
+
+  /** The configured seeds that have accepted a connection, but have not responded on it. */
+  get lateSeeds(): Endpoint[] {
+    const connected = new Set([...this.connected].map(({ seed }) => seed))
+    return this.givenSeeds.filter((seed) => {
+      return connected.has(seed) || this.contacts.get(seed) === 'late'
+    })
+  }
+
+  /** The configured seeds, or none if this member is one of them. */
+  get seedsIfUnlisted(): Endpoint[] {
+    return this.isListed ? [] : this.givenSeeds
   }
 
   /**
@@ -436,7 +465,8 @@ export class ClusterJoiner {
       // `localhost` can resolve to an address family that this host has disabled.
       const isOtherFamily = seed.startsWith('[') !== driver.transport.endpoint.startsWith('[')
       if (live.has(seed) || (isOtherFamily && isLoopback(seed))) return false
-      return (this.contacts.get(seed) ?? 'failed') === 'failed'
+      const outcome = this.contacts.get(seed)
+      return outcome !== 'accepted' && outcome !== 'closed'
     }
     return this.lookups.flatMap(({ name, endpoints, isAnswered, registry, isFixed = false }) => {
       const isRegistered = registry !== undefined
@@ -483,7 +513,7 @@ export class ClusterJoiner {
     // A registry has one address for each member, whereas a host name can have one in each family.
     const registered = this.withoutSelf(this.registeredSeeds.filter(isForeign))
     if (registered.length > 0 || !this.isAlone) return registered[0]
-    const all = this.lookups.flatMap(({ endpoints }) => endpoints)
+    const all = this.givenSeeds
     const others = this.withoutSelf(all)
     // If only this host is listed, later members will look for this member at those addresses.
     const seeds = others.length > 0 ? others : all.filter((seed) => !isLoopback(seed))
@@ -492,6 +522,17 @@ export class ClusterJoiner {
 
   private get lookups(): readonly Lookup[] {
     return this.deps.given.lookups?.() ?? []
+  }
+
+  private get givenSeeds(): Endpoint[] {
+    return [...new Set(this.lookups.flatMap(({ endpoints }) => endpoints))]
+  }
+
+  /** Whether a configured seed leads to this member, if only through address translation. */
+  private get isListed(): boolean {
+    const seeds = this.givenSeeds
+    if (this.withoutSelf(seeds).length < seeds.length) return true
+    return seeds.some((seed) => this.contacts.get(seed) === 'self')
   }
 
   private get registeredSeeds(): Endpoint[] {

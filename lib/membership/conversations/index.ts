@@ -30,5 +30,5 @@ export {
   type StrangerMeeting,
   type StrangerObserver,
 } from './stranger-check.js'
-export { SyncInitiator, type SyncPolicy } from './sync.js'
+export { SyncInitiator, type SyncOutcome, type SyncPolicy } from './sync.js'
 export type { ConnectionCrashDetector } from './connection-crash-detector.js'

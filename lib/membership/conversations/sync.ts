@@ -35,7 +35,20 @@ export interface SyncPolicy {
   readonly postpone?: ((cluster: SeedCluster) => boolean) | undefined
   /** Returns whether a cluster with these addresses is the one that this process's seeds describe. */
   readonly isExpected?: ((addresses: ReadonlySet<Endpoint>) => boolean) | undefined
+  /** Called when the peer has accepted the connection. */
+  readonly onConnected?: (() => void) | undefined
 }
+
+/**
+ * How a sync has finished:
+ *
+ * - `accepted`: All pages have been exchanged, or the page limit has been reached.
+ * - `closed`: The host has refused the connection, so no process listens on the port.
+ * - `late`: A process has accepted the connection, but has not responded in time.
+ * - `self`: The address leads to this process.
+ * - `failed`: The sync has failed in any other way.
+ */
+export type SyncOutcome = 'accepted' | 'closed' | 'late' | 'self' | 'failed'
 
 interface SyncOptions extends SyncPolicy {
   readonly strangers?: StrangerCheck | undefined
@@ -66,10 +79,7 @@ export class SyncInitiator implements Initiator {
   readonly receiveTimeoutMs: number = MESSAGE_TIMEOUT_MS
   /** True once the sync has succeeded or failed. */
   isDone = false
-  /** True once all pages have been exchanged, or the page limit has been reached. */
-  hasSucceeded = false
-  /** True if the host refused the connection, which shows that no process listens on the port. */
-  isPortClosed = false
+  outcome: SyncOutcome = 'failed'
   /** A `JOIN_REFUSED` or `CLOCK_SKEW` error if either side rejected the sync. */
   refusal: GyreError | undefined
   private readonly node: SwimNode
@@ -95,6 +105,7 @@ export class SyncInitiator implements Initiator {
 
   begin(now: number, connection: Connection): void {
     this.sentAt = now
+    this.options.onConnected?.()
     const offer = this.node.syncOffer(this.joining)
     // Withhold our cluster id (`genesis`) until the peer is verified. Otherwise an unrelated
     // process without a cluster id would adopt our id, and would appear to belong to our cluster in
@@ -106,10 +117,13 @@ export class SyncInitiator implements Initiator {
     const answer = message && 'answer' in message ? message.answer : undefined
     this.refusal = answer && this.refusalOf(now, answer)
     const { node } = this
-    const isOver = answer === undefined || this.refusal !== undefined
+    // A connection that a proxy closes for lack of a backend ends much sooner than the timeout.
+    if (message === undefined && now - this.sentAt >= MESSAGE_TIMEOUT_MS / 2) this.outcome = 'late'
+    if (answer === undefined || this.refusal !== undefined) return this.end(connection)
     // A seed address may turn out to be another address of this process, so check whether we have
     // connected to ourselves.
-    if (isOver || node.isOwn(answer.from) || this.isStranger(answer)) return this.end(connection)
+    if (node.isOwn(answer.from)) this.outcome = 'self'
+    if (this.outcome === 'self' || this.isStranger(answer)) return this.end(connection)
     const lacksGenesis = this.options.offersId ? answer.genesis !== node.genesis : !answer.genesis
     const owesGenesis = this.expectedIds !== undefined && lacksGenesis && node.genesis !== 0
     this.expectedIds = undefined
@@ -135,13 +149,13 @@ export class SyncInitiator implements Initiator {
     connection.send({ close })
     if (!isLast) return this.begin(now, connection)
     node.streamResponded(now, node.table.findId(idOf(answer.from)), this.sentAt)
-    this.hasSucceeded = true
+    this.outcome = 'accepted'
     this.end(connection)
   }
 
   failed(_now: number, evidence: Evidence | undefined): void {
     this.isDone = true
-    this.isPortClosed = evidence === EVIDENCE.refused
+    if (evidence === EVIDENCE.refused) this.outcome = 'closed'
   }
 
   /**

@@ -75,6 +75,11 @@ function isFixed(seed: Seed, endpoints: readonly Endpoint[], isList: boolean): b
   return !canBeStale(seed) || (isList && families.size === endpoints.length)
 }
 
+/** Whether a seed is an IP address or `localhost`, so that its lookup always has the same result. */
+export function isLiteral(seed: Seed): boolean {
+  return isHost(seed) && !canBeStale(seed)
+}
+
 /**
  * Whether a seed is `local:NAME`. Digits after the colon are the port of a host named "local" instead.
  */

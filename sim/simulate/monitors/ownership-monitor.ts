@@ -213,6 +213,7 @@ class MonitoredOwnershipRunner extends OwnershipProtocolRunner implements Checke
    * True if the member has left the ring, or if the ring has been replaced by one with new options.
    */
   hasClosed = false
+  isAwaitingSeed = false
   onClose: (() => void) | undefined
   private readonly clock: { now(): number }
 
@@ -230,6 +231,10 @@ class MonitoredOwnershipRunner extends OwnershipProtocolRunner implements Checke
   acts(slot: number): boolean {
     const held = this.ownership.heldSlots.get(slot)
     return held !== undefined && this.ownership.check(this.clock.now(), slot, held.term)
+  }
+
+  override awaitsSeed(): boolean {
+    return (this.isAwaitingSeed = super.awaitsSeed())
   }
 
   override close(silent: boolean): void {

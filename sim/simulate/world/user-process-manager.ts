@@ -172,6 +172,7 @@ export abstract class UserProcessManager extends SafetyCheckAdapter {
       runtime: instance,
       bind: async () => instance,
       isOnlyMachine: this.nodes === 1,
+      hasChosenSeeds: options.seeds === undefined,
       disk: simulatedSnapshotDisk(instance, this.disks[index]),
       engineOf,
       ownershipDriverOf: this.slotChecks?.driverOf(instance, driverOf) ?? driverOf,

@@ -42,10 +42,10 @@ function joinerWith(answers: (endpoint: Endpoint) => Promise<boolean>, list = se
         self: 0,
         table: { endpoint: () => seeds[0], id: () => 'self' },
       },
-      syncWith(...[endpoint, , , , onPortClosed]: Parameters<SwimNetworkAdapter['syncWith']>) {
-        if (state.arePortsClosed) onPortClosed?.()
+      syncWith(endpoint: Endpoint) {
         tried.push(endpoint)
-        return answers(endpoint)
+        const failure = state.arePortsClosed ? 'closed' : 'failed'
+        return answers(endpoint).then((isAccepted) => (isAccepted ? 'accepted' : failure))
       },
     } as unknown as SwimNetworkAdapter,
     roster: {
@@ -58,7 +58,7 @@ function joinerWith(answers: (endpoint: Endpoint) => Promise<boolean>, list = se
   const turn = async (): Promise<number> => {
     const timer = timers.shift()
     timer?.callback()
-    for (let i = 0; i < 10; i++) await Promise.resolve()
+    for (let i = 0; i < 20; i++) await Promise.resolve()
     return timer?.ms ?? -1
   }
   return { joiner, discovery, timers, tried, reported, state, turn }

@@ -75,7 +75,8 @@ t.test('the first seed waits briefly only if all other seeds refuse connections'
   }
   t.equal(await waitOf([0, 1, 2]), 1)
   t.equal(await waitOf([0, 1, 2], {}, 2), 5, 'the wait is long if a seed is silent')
-  t.equal(await waitOf([1, 2]), 5, 'the wait is long if the member is not a seed')
+  t.equal(await waitOf([0]), 1, 'the only seed waits briefly too')
+  t.equal(await waitOf([]), 1, 'so does a member with a fixed port and no seeds')
   t.equal(await waitOf([0, 1, 2], { aloneMs: 5_000 }), 5, 'the wait is long if aloneMs is set')
   t.equal(await waitOf([0, 1, 2], { protocol: { foreignGenesis: 'refuse' } }), 5)
 })
@@ -152,7 +153,7 @@ for (const [layout, seedLists, maxOffsetMs] of [
   })
 }
 
-t.test('a member without seeds acquires its slots immediately', async (t) => {
+t.test('a member that no other member can find acquires its slots immediately', async (t) => {
   await simulate({ nodes: 1 }, async (world) => {
     const cluster = await world.node(0).join({ seeds: [world.node(0).endpoint] })
     await cluster.ring('jobs').settled({ timeoutMs: 50 })

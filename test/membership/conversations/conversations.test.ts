@@ -183,7 +183,7 @@ t.test('a sync continues page by page until all members are known', async (t) =>
     connectTimeoutMs: 1,
   })
   const said = talk(opener, (first) => teacher.conversations.createResponder(first, noKeys)!)
-  t.ok(opener.hasSucceeded && joiner.node.started)
+  t.ok(opener.outcome === 'accepted' && joiner.node.started)
   t.equal(joiner.node.liveCount, 3_005)
   t.equal(said.filter((kind) => kind === 'answer').length, 3, said.join())
   t.equal(teacher.rig.standing('z'), 0, 'the last page includes the joining member')
@@ -201,7 +201,7 @@ t.test('either side can reject a sync', async (t) => {
   }
   const refused = sync()
   talk(refused, (first) => conversations.createResponder(first, noKeys)!)
-  t.match(refused, { hasSucceeded: false, isDone: true, refusal: { code: 'JOIN_REFUSED' } })
+  t.match(refused, { outcome: 'failed', isDone: true, refusal: { code: 'JOIN_REFUSED' } })
   t.match(
     refused.refusal?.message,
     /rejected this member \(CLUSTER_MISMATCH\): expected the cluster "test"/,

@@ -105,6 +105,8 @@ export interface OwnershipDriverHost {
   readonly aloneWaitMs: number
   /** How long this member waits for existing claims even if it has peers. */
   readonly foundingWaitMs: number
+  /** See `OwnershipHost.awaitsSeed`. */
+  awaitsSeed?(): boolean
   readonly runtime: Omit<Runtime, 'epochSeconds'>
   /** The voter state that this member persisted before it restarted, if any. */
   readonly voterMemory: VoterMemory | undefined
@@ -358,6 +360,10 @@ export class OwnershipProtocolRunner implements OwnershipHost {
 
   bootstrappedWithout(ids: readonly string[]): void {
     this.host.bootstrappedWithout(ids)
+  }
+
+  awaitsSeed(): boolean {
+    return this.host.awaitsSeed?.() ?? false
   }
 
   wallMs(): number {
