@@ -49,6 +49,7 @@ interface WireRingPacket extends WireBalance {
     readonly silent: string[]
     readonly termSeconds: number
     readonly members: number
+    readonly takesAssignments: boolean
   }
   readonly prepare?: WireTerm & { readonly move: number; readonly slots: number[] }
   readonly ready?: number
@@ -114,7 +115,8 @@ export function toWireRing({ name, message }: RingPacket): object {
     case 'digest': {
       const { informed, asks, parts, voters, silent = [], termSeconds = 0, members = 0 } = message
       const hashes = { parts: parts.map((part) => part >>> 0), voters: voters >>> 0, members }
-      return { name, digest: { informed, asks, ...hashes, silent: [...silent], termSeconds } }
+      const flags = { informed, asks, takesAssignments: message.takesAssignments ?? false }
+      return { name, digest: { ...flags, ...hashes, silent: [...silent], termSeconds } }
     }
     case 'prepare': {
       const { move, slots, term = NO_TERM } = message
@@ -203,6 +205,7 @@ function messageOf(packet: WireRingPacket): RingMessage | undefined {
       ...time,
       ...said,
       ...(members > 0 && { members }),
+      ...(digest.takesAssignments && { takesAssignments: true }),
     }
   }
   if (prepare) {

@@ -1,6 +1,6 @@
 import { type Terminal, parseIntegerFlag } from '../../../lib/terminal/index.js'
 import { OwnershipModel } from '../exhaustive/ownership-model.js'
-import type { Bounds } from '../exhaustive/ownership-state.js'
+import type { Bounds, Situation } from '../exhaustive/ownership-state.js'
 import { searchAll, type Searched } from '../exhaustive/search.js'
 import { SimError } from '../../plans/sim-error.js'
 import { injectBug, REPLICATION_PLANTS } from '../plants/index.js'
@@ -25,6 +25,16 @@ const BOUNDS: readonly Bounds[] = [
   { steps: 5, lost: 0, doubled: 0, late: 0, disasters: 1 },
   { steps: 6, lost: 1, doubled: 1, late: 1, disasters: 1 },
 ]
+/** The limits of the searches in `available` mode, which also reorder the gossip and so grow faster. */
+export const CLAIM_BOUNDS = {
+  opening: { steps: 1, lost: 0, doubled: 0, late: 0, disasters: 0 },
+  return: { steps: 5, lost: 1, doubled: 0, late: 0, disasters: 0 },
+} as const
+const TITLES: Readonly<Record<Situation, string>> = {
+  handoff: 'handoff of one slot in a ring with 3 voters',
+  opening: '3 members open a ring together in available mode',
+  return: 'a member returns under its id in available mode',
+}
 /** Default for `--states`, the maximum number of states to visit, indexed by `--depth`. */
 const DEFAULT_STATE_LIMITS = [100_000, 100_000, 60_000, 1_000_000] as const
 const MAX_STATES = 10_000_000
@@ -50,15 +60,22 @@ export function exploreCommand(
   )
   if (flags.plant !== undefined) bugNamed(flags.plant)
   if (name !== undefined) return exploreReplication(depth, most, flags, terminal)
-  const ownership = searchOwnership(BOUNDS[depth], flags.plant, { most })
-  const isFound = ownership.failure !== undefined
+  const bounds = { handoff: BOUNDS[depth], ...CLAIM_BOUNDS }
+  const search = (situation: Situation): Searched => {
+    return searchOwnership(bounds[situation], situation, flags.plant, { most })
+  }
+  const ownership = search('handoff')
+  const claims = { opening: search('opening'), return: search('return') }
+  const isFound = [ownership, ...Object.values(claims)].some(({ failure }) => failure)
   const membership = isFound ? { runs: 0 } : explore(depth, flags.plant)
   const { runs, failed } = membership
   if (flags.json) {
     const found = failed && outcomeJson(failed)
-    terminal.out(JSON.stringify({ depth, ownership, membership: { runs, failed: found } }))
+    terminal.out(JSON.stringify({ depth, ownership, claims, membership: { runs, failed: found } }))
   } else {
     for (const line of ownershipLines(ownership, BOUNDS[depth])) terminal.out(line)
+    for (const one of ['opening', 'return'] as const)
+      for (const line of ownershipLines(claims[one], bounds[one], one)) terminal.out(line)
     if (!isFound) for (const line of membershipLines(membership, depth)) terminal.out(line)
   }
   if (isFound) return EXIT.safety
@@ -67,22 +84,23 @@ export function exploreCommand(
 
 function searchOwnership(
   bounds: Bounds,
+  situation: Situation,
   plant: string | undefined,
   limits: Parameters<typeof searchAll>[1],
 ): Searched {
   const unplant = plant === undefined ? undefined : injectBug(plant)
   try {
-    return searchAll(new OwnershipModel(bounds), limits)
+    return searchAll(new OwnershipModel(bounds, situation), limits)
   } finally {
     unplant?.()
   }
 }
 
 /** Formats the result of the exhaustive ownership search for the terminal. */
-export function ownershipLines(searched: Searched, bounds: Bounds): string[] {
+export function ownershipLines(searched: Searched, bounds: Bounds, situation: Situation = 'handoff'): string[] {
   const { steps, lost, doubled, late, disasters } = bounds
   return [
-    'ownership: handoff of one slot in a ring with 3 voters',
+    `ownership: ${TITLES[situation]}`,
     `  limits: ${steps} gossip intervals; ${lost} lost, ${doubled} duplicated and ${late} delayed datagrams`,
     `  maximum number of partitioned or crashed members: ${disasters}`,
     ...searchLines(searched),

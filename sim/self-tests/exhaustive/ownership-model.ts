@@ -1,11 +1,13 @@
 import {
   OwnershipProtocol,
   type OwnershipHost,
+  type OwnershipOptions,
   type RingMessage,
   type RingView,
   type SlotWork,
 } from '../../../lib/rings/ownership/index.js'
-import { IDS, OPTIONS, STEP_MS, type Bounds, type Id, type State } from './ownership-state.js'
+import { AVAILABLE_OPTIONS, IDS, OPTIONS, STEP_MS } from './ownership-state.js'
+import type { Bounds, Id, Situation, State } from './ownership-state.js'
 import type { Model, Move } from './search.js'
 import { copyOf, hashOf, type Shared } from './snapshot.js'
 import { ModelCheckingEnvironment } from './model-checking-environment.js'
@@ -18,7 +20,7 @@ const WARM_UP_STEPS = 14
 /** The number of time steps between a placement change and the start of the planned handoff. */
 const PLACEMENT_DELAY_STEPS = 3
 /**
- * The kinds of messages that never grant ownership of the slot. The search always delivers these
+ * The kinds of messages that never grant ownership of the slot in `majority` mode. The search delivers these
  * messages immediately. Exploring every order of delivery would multiply the number of states by
  * about 100.
  */
@@ -31,9 +33,9 @@ const INFORMATIONAL_KINDS: readonly RingMessage['kind'][] = ['claims', 'digest',
 const INERT_FIELDS: ReadonlySet<string> = new Set(['lastRound', 'grantedRounds'])
 
 /**
- * A model of three voters and one slot, for use in an exhaustive search. The slot moves from member
- * `a` to member `b`. Messages can be delayed, lost or duplicated, and a member can crash or be
- * partitioned. The model runs the production code in lib/rings/ownership.
+ * A model of three members and one slot in a `Situation`, for use in an exhaustive search. Messages can
+ * be delayed, lost or duplicated. In `majority` mode, a member can also crash or be partitioned.
+ * The model runs the production code in lib/rings/ownership.
  */
 export class OwnershipModel implements Model<State> {
   readonly start: State
@@ -42,20 +44,22 @@ export class OwnershipModel implements Model<State> {
   private readonly environment = new ModelCheckingEnvironment()
   private readonly hosts: Record<Id, OwnershipHost & SlotWork>
   private readonly views: Record<Id, RingView>
+  private readonly options: OwnershipOptions
 
-  constructor(bounds: Bounds) {
+  constructor(bounds: Bounds, situation: Situation = 'handoff') {
     const { environment } = this
+    this.options = situation === 'handoff' ? OPTIONS : AVAILABLE_OPTIONS
     this.hosts = {
       a: environment.hostOf('a'),
       b: environment.hostOf('b'),
       c: environment.hostOf('c'),
     }
     this.views = {
-      a: environment.viewOf('a'),
-      b: environment.viewOf('b'),
-      c: environment.viewOf('c'),
+      a: environment.viewOf('a', situation),
+      b: environment.viewOf('b', situation),
+      c: environment.viewOf('c', situation),
     }
-    for (const shared of [...Object.values(this.hosts), ...Object.values(this.views), OPTIONS]) {
+    for (const shared of [...Object.values(this.hosts), ...Object.values(this.views), this.options]) {
       this.shared.add(shared)
     }
     const state: State = {
@@ -65,14 +69,19 @@ export class OwnershipModel implements Model<State> {
       messages: [],
       pendingHooks: [],
       moved: false,
+      unaware: situation === 'opening' ? ['a', 'b'] : [],
+      unheard: [],
       gone: '',
       cutOff: '',
       remaining: { steps: 0, lost: 0, doubled: 0, late: 0, disasters: 0 },
       boots: 1,
       lastTerm: 0n,
     }
-    this.warmUp(state)
-    state.remaining = { ...bounds }
+    for (const id of IDS) this.boot(state, id)
+    if (situation !== 'opening') this.warmUp(state)
+    if (situation === 'return') this.handOffAndRestart(state)
+    // In `available` mode, a partition or a crash may give the slot two owners.
+    state.remaining = { ...bounds, ...(situation !== 'handoff' && { disasters: 0 }) }
     this.start = state
   }
 
@@ -102,7 +111,7 @@ export class OwnershipModel implements Model<State> {
     const updateIndex = messages.findIndex(({ message }) =>
       INFORMATIONAL_KINDS.includes(message.kind),
     )
-    if (updateIndex >= 0)
+    if (updateIndex >= 0 && this.options.mode === 'majority')
       return yield ['an ownership update arrives', (next) => this.deliver(next, updateIndex, true)]
     const first = messages.filter((one, i) => {
       return messages.findIndex(({ from, to }) => from === one.from && to === one.to) === i
@@ -129,6 +138,8 @@ export class OwnershipModel implements Model<State> {
     // still arrive before, between and after those ticks.
     const ticking = IDS.find((id) => dueAt[id] >= 0 && dueAt[id] <= now)
     if (ticking) yield [`${ticking} ticks`, (next) => this.tick(next, ticking)]
+    for (const id of state.unaware)
+      yield [`${id} learns that c has opened the ring`, (next) => this.inform(next, id)]
     const lost = IDS.find((id) => cutOff === id || dueAt[id] < 0)
     if (lost && gone !== lost)
       yield [`the other members declare ${lost} faulty`, (next) => this.markGone(next, lost)]
@@ -206,6 +217,11 @@ export class OwnershipModel implements Model<State> {
     )
   }
 
+  private inform(state: State, id: Id): void {
+    state.unaware = state.unaware.filter((other) => other !== id)
+    this.notifyMembersChanged(state, [id])
+  }
+
   private notifyMembersChanged(state: State, ids: readonly Id[]): void {
     for (const id of ids) {
       if (state.dueAt[id] >= 0) this.input(state, id, (one) => one.membersChanged(state.now))
@@ -242,7 +258,7 @@ export class OwnershipModel implements Model<State> {
   private boot(state: State, id: Id): void {
     state.boots++
     this.environment.state = state
-    const own = { id, incarnation: state.boots, slots: 1, options: OPTIONS }
+    const own = { id, incarnation: state.boots, slots: 1, options: this.options }
     const host = this.hosts[id]
     const parts = { host, work: host, view: this.views[id] }
     state.members[id] = new OwnershipProtocol({ ...parts, ...own, now: state.now })
@@ -273,9 +289,24 @@ export class OwnershipModel implements Model<State> {
     state.dueAt[id] = Math.ceil(dueAt / STEP_MS) * STEP_MS
   }
 
-  /** Starts the members and runs them without faults until the handoff is about to begin. */
+  /** Completes the handoff without the knowledge of `c`, and restarts `a`, on which the slot is placed again. */
+  private handOffAndRestart(state: State): void {
+    state.unheard = ['a', 'b']
+    while (!state.members.b.heldSlots.has(0)) {
+      state.now += STEP_MS
+      for (const id of IDS) if (state.dueAt[id] <= state.now) this.tick(state, id)
+      while (state.messages.length + state.pendingHooks.length > 0) {
+        if (state.messages.length > 0) this.deliver(state, 0, true)
+        else this.finish(state, 0)
+      }
+    }
+    state.unheard = ['b']
+    state.moved = false
+    this.boot(state, 'a')
+  }
+
+  /** Runs the members without faults until the handoff is about to begin. */
   private warmUp(state: State): void {
-    for (const id of IDS) this.boot(state, id)
     for (let step = 0; step < WARM_UP_STEPS; step++) {
       for (const id of IDS) if (state.dueAt[id] <= state.now) this.tick(state, id)
       while (state.messages.length > 0) this.deliver(state, 0, true)

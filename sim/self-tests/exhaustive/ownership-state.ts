@@ -25,6 +25,25 @@ export const OPTIONS: OwnershipOptions = {
 }
 
 /**
+ * The situation that a search explores:
+ *
+ * - `handoff`: In `majority` mode, `a` hands the slot off to `b`.
+ * - `opening`: In `available` mode, `c` opens the ring while `a` founds it. The slot is placed on `c`, but
+ *   on `b` in the view of a member that does not know `c` yet.
+ * - `return`: In `available` mode, `a` has handed the slot off to `b` and has restarted. The gossip of `b`
+ *   does not reach `c`, whose claim still names `a`.
+ */
+export type Situation = 'handoff' | 'opening' | 'return'
+
+/** The options of the situations in `available` mode, in which no member stalls. */
+export const AVAILABLE_OPTIONS: OwnershipOptions = {
+  ...OPTIONS,
+  mode: 'available',
+  voters: [],
+  stopAfterMs: 1_000 * STEP_MS,
+}
+
+/**
  * A message in flight. Messages between the same two members arrive in order, although they can be
  * lost or duplicated.
  */
@@ -70,6 +89,10 @@ export interface State {
   pendingHooks: PendingHook[]
   /** True once the placement assigns the slot to `b`. */
   moved: boolean
+  /** The members that do not know yet that `c` has opened the ring. */
+  unaware: readonly Id[]
+  /** The members whose messages do not reach `c`. */
+  unheard: readonly Id[]
   /** The member that the other members consider dead, if any. */
   gone: Id | ''
   /** The member that is partitioned from all others, if any. */

@@ -3,7 +3,7 @@ import type { PartitionHealPolicy } from '../claims/partition-heal-policy.js'
 import type { HeldSlot, Holding, Reason, OwnershipContext } from '../model/host.js'
 import type { ClaimSync } from '../claims/claim-sync.js'
 import type { LeaseManager } from '../leases/lease-manager.js'
-import { NO_TERM, groupByTerm, type Term } from '../model/term.js'
+import { NO_TERM, groupByTerm, isAssignment, type Term } from '../model/term.js'
 import type { PendingHandoffSlots } from './pending-handoff-slots.js'
 
 interface SlotHolderDeps extends Pick<OwnershipContext, 'id' | 'work' | 'view' | 'claims'> {
@@ -41,7 +41,10 @@ export class SlotHolder {
       this.deps.held.set(slot, holding)
     }
     if (this.deps.view.cutOff) this.deps.healPolicy.enterMinority(slots)
-    const ownedBefore = slots.filter((slot) => this.deps.claims.term(slot) !== NO_TERM)
+    const ownedBefore = slots.filter((slot) => {
+      const before = this.deps.claims.term(slot)
+      return before !== NO_TERM && !isAssignment(before)
+    })
     const claimed = this.deps.claimSync.claim(slots, this.deps.id, term)
     assert(claimed, 'the new ownership term to be higher than all known terms for the slot', term)
     this.deps.work.acquired(slots, term, from, reason, ownedBefore)

@@ -1,6 +1,6 @@
 import { assert } from '../../../base/error.js'
 import { fmix32 } from '../../../base/hash.js'
-import { NO_TERM, type Term } from './term.js'
+import { NO_TERM, type Term, isAssignment } from './term.js'
 
 /**
  * A statement that a member owns some slots under a term. An undefined holder means that the slots
@@ -34,6 +34,8 @@ export class ClaimTable {
   readonly slots: number
   private readonly terms: BigInt64Array
   private readonly holders: Uint16Array
+  /** The slots whose claim is an assignment. A lookup reads this set, because reading a term allocates. */
+  private readonly assigned = new Set<number>()
   /** The holder ids by index. Index 0 means that the slot has no holder. */
   private readonly ids: (string | undefined)[] = [undefined]
   private readonly indexes = new Map<string, number>()
@@ -54,6 +56,11 @@ export class ClaimTable {
 
   holder(slot: number): string | undefined {
     return this.ids[this.holders[slot]]
+  }
+
+  /** Whether the claim on a slot only names its first owner. See `assignmentTerm`. */
+  isAssigned(slot: number): boolean {
+    return this.assigned.size > 0 && this.assigned.has(slot)
   }
 
   /**
@@ -86,6 +93,8 @@ export class ClaimTable {
     this.hashes[this.partOf(slot)] ^= this.hashOf(slot)
     this.terms[slot] = term
     this.holders[slot] = index
+    if (isAssignment(term)) this.assigned.add(slot)
+    else this.assigned.delete(slot)
     this.hashes[this.partOf(slot)] ^= this.hashOf(slot)
     return true
   }

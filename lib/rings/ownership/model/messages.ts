@@ -91,6 +91,8 @@ export type RingMessage =
        * member that is still syncing.
        */
       readonly members?: number
+      /** Whether a sender that is still syncing understands assignments. A member of 0.8.0 does not. */
+      readonly takesAssignments?: boolean
     }
   /**
    * Announces a handoff. The receiver responds with `ready` once it is prepared, or with `refused`.

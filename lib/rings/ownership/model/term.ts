@@ -16,6 +16,9 @@ export type Term = bigint
 /** A value below every real term, which means that a slot has never been claimed. */
 export const NO_TERM: Term = 0n
 const ID_BITS = 20n
+/** The terms of assignments have the timestamp 1, and so are in this range. */
+const MIN_ASSIGNMENT: Term = 1n << ID_BITS
+const MAX_ASSIGNMENT: Term = (2n << ID_BITS) - 1n
 const HOUR_MS = 3_600_000
 /**
  * A safety margin for clock skew between members. After a restart, the restored term is used only
@@ -137,6 +140,20 @@ export class OwnershipTermGenerator {
     this.highestMs = Math.max(this.highestMs, Math.floor(this.wallMs()) - this.now)
     return this.now + this.highestMs + MAX_SKEW_MS
   }
+}
+
+/**
+ * Returns the term under which the founder of a ring names the first owner of a slot. The term is below
+ * that of every acquisition, and differs between two founders, so that their claims converge.
+ */
+export function assignmentTerm(founder: string): Term {
+  // The lowest bit is clear, because a member declines an assignment under the next term.
+  return MIN_ASSIGNMENT | BigInt(hash32String(founder, 0) & (ID_MASK - 1))
+}
+
+/** Whether a claim under this term only names the first owner of a slot, which has had no owner yet. */
+export function isAssignment(term: Term): boolean {
+  return term <= MAX_ASSIGNMENT && term >= MIN_ASSIGNMENT
 }
 
 /** Groups slots by their terms. */

@@ -23,6 +23,8 @@ export class TakeoverPolicy {
     const holder = claims.holder(slot)
     // No other member takes a slot that is claimed for this member, so a pin may keep the slot here.
     if (holder === id && view.target(slot) === id) return id
+    // A member that declined its assignment would leave the slot to members that may disagree.
+    if (holder === id && claims.isAssigned(slot) && view.participants.includes(id)) return id
     if (holder === undefined || holder === id) return view.unpinnedTarget(slot)
     return view.isGone(now, holder) ? view.successor(now, slot, holder) : undefined
   }

@@ -120,11 +120,11 @@ t.test('a member revokes its stale claim without beating a newer takeover', asyn
   const receive = (now, holder, term) => {
     protocol.receive(now, 'b', { kind: 'claims', claims: [{ holder, term, slots: [1] }] })
   }
-  receive(0, 'a', 1n << 20n)
+  receive(0, 'a', 2n << 20n)
   const parts = protocol.claims.digest()
   protocol.receive(0, 'b', { kind: 'digest', informed: true, asks: false, parts, voters: 0 })
   for (let now = 0; now < 10_000; now += 10) protocol.tick(now)
   t.equal(protocol.claims.holder(1), undefined, 'the claim is revoked')
-  receive(10_000, 'b', 2n << 20n)
+  receive(10_000, 'b', 3n << 20n)
   t.equal(protocol.claims.holder(1), 'b', 'the takeover wins')
 })

@@ -1,4 +1,7 @@
 import t from 'tap'
+import { ClaimSync } from '../../../../lib/rings/ownership/claims/claim-sync.js'
+import { TakeoverInquiry } from '../../../../lib/rings/ownership/takeover/takeover-inquiry.js'
+import { CLAIM_BOUNDS } from '../../../../sim/self-tests/command/explore-command.js'
 import { OwnershipModel } from '../../../../sim/self-tests/exhaustive/ownership-model.js'
 import { searchAll } from '../../../../sim/self-tests/exhaustive/search.js'
 import { injectBug } from '../../../../sim/self-tests/plants/index.js'
@@ -21,6 +24,19 @@ t.test('the model reports a term that is lower than an earlier one', async (t) =
   const later = { ...model.copy(model.start), lastTerm: 2n ** 62n }
   t.match(model.broken(later), /^R7: a owns the slot with ownership term/)
 })
+
+for (const [situation, prototype, rule] of [
+  ['opening', ClaimSync.prototype, 'assignFirstOwners'],
+  ['return', TakeoverInquiry.prototype, 'delays'],
+] as const) {
+  t.test(`the situation "${situation}" is safe, but only with ${rule}`, async (t) => {
+    const search = () =>
+      searchAll(new OwnershipModel(CLAIM_BOUNDS[situation], situation), { most: 4_000 })
+    t.equal(search().failure, undefined)
+    t.capture(prototype as any, rule, () => false)
+    t.match(search().failure?.what, /^R8/)
+  })
+}
 
 for (const [plant, bounds] of Object.entries({
   'votes-for-all': { ...CALM, disasters: 1 },

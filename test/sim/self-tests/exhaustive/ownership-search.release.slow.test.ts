@@ -42,8 +42,10 @@ if (isSoak) {
   t.test('exhaustive exploration finds no order of events that violates safety', async (t) => {
     const args = [...SIM, 'explore', '--depth', '1', '--json']
     const { stdout } = await run(process.execPath, args)
-    const { ownership, membership } = JSON.parse(stdout)
+    const { ownership, claims, membership } = JSON.parse(stdout)
     t.match(ownership, { complete: true, failure: undefined })
+    for (const searched of Object.values(claims))
+      t.match(searched, { complete: true, failure: undefined })
     t.match(membership, { failed: undefined })
   })
 }
