@@ -69,7 +69,7 @@ spec:
             - --ring=jobs
             - --observe=[::]:9700
             - --notice=5
-            # Add --crash-probation only if no pod is a voter. See
+            # Add --crash-probation if the other pods can carry the whole load. See
             # docs/operations/member-failures.md#crash-loops.
           env:
             - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
