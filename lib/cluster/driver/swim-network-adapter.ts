@@ -8,7 +8,7 @@ import {
   type KeyChange,
   type StrangerObserver,
   type SyncOutcome,
- type SyncPolicy,
+  type SyncPolicy,
 } from '../../membership/conversations/index.js'
 import {
   ProtocolEventLog,

@@ -65,7 +65,8 @@ export class DepartedSeedWatcher {
   private isNeeded(): boolean {
     const seeds = this.deps.seeds()
     const members = this.deps.roster.live()
-    if (seeds === undefined || !members.slice(0, WATCHERS).some(({ isSelf }) => isSelf)) return false
+    if (seeds === undefined || !members.slice(0, WATCHERS).some(({ isSelf }) => isSelf))
+      return false
     return !members.some(({ endpoint }) => seeds.includes(endpoint))
   }
 

@@ -96,7 +96,9 @@ export class FoundingPolicy {
   /** Members that are not seeds cannot find each other, so each of them would found a ring. */
   private get requiredSeeds(): readonly Endpoint[] {
     const { hasLiteralSeeds, settings, joiner } = this.deps
-    return this.hasMetPeer || settings.isAloneMsSet || !hasLiteralSeeds ? [] : joiner.seedsIfUnlisted
+    return this.hasMetPeer || settings.isAloneMsSet || !hasLiteralSeeds
+      ? []
+      : joiner.seedsIfUnlisted
   }
 
   /** A seed that accepts connections probably owns slots. Once it is a member, the rings wait for it. */

@@ -97,7 +97,11 @@ function searchOwnership(
 }
 
 /** Formats the result of the exhaustive ownership search for the terminal. */
-export function ownershipLines(searched: Searched, bounds: Bounds, situation: Situation = 'handoff'): string[] {
+export function ownershipLines(
+  searched: Searched,
+  bounds: Bounds,
+  situation: Situation = 'handoff',
+): string[] {
   const { steps, lost, doubled, late, disasters } = bounds
   return [
     `ownership: ${TITLES[situation]}`,

@@ -59,7 +59,11 @@ export class OwnershipModel implements Model<State> {
       b: environment.viewOf('b', situation),
       c: environment.viewOf('c', situation),
     }
-    for (const shared of [...Object.values(this.hosts), ...Object.values(this.views), this.options]) {
+    for (const shared of [
+      ...Object.values(this.hosts),
+      ...Object.values(this.views),
+      this.options,
+    ]) {
       this.shared.add(shared)
     }
     const state: State = {

@@ -189,15 +189,12 @@ t.test('a punctual tick runs immediately, and a late tick is deferred', async (t
   }
 })
 
-t.test(
-  'a sync fails if its connection fails, and a stopped driver ignores input',
-  async (t) => {
-    const { driver } = setUp()
-    t.equal(await driver.syncWith(parseEndpoint('10.0.0.9:1'), true), 'failed')
-    driver.stop()
-    driver.loop.input(() => t.fail('a stopped driver has accepted input') as unknown as number)
-  },
-)
+t.test('a sync fails if its connection fails, and a stopped driver ignores input', async (t) => {
+  const { driver } = setUp()
+  t.equal(await driver.syncWith(parseEndpoint('10.0.0.9:1'), true), 'failed')
+  driver.stop()
+  driver.loop.input(() => t.fail('a stopped driver has accepted input') as unknown as number)
+})
 
 t.test('a stopped member sends no leave announcement', async (t) => {
   const { runtime, driver, sent } = setUp()

@@ -98,22 +98,25 @@ t.test('the wait for a seed that hangs is reported, and ends after joinTimeoutMs
   })
 })
 
-t.test('members that are absent from their literal seeds wait for a seed, and say so', async (t) => {
-  await simulate({ nodes: 3 }, async (world) => {
-    const service = new TrackedService(world, { seeds: [0] })
-    const [{ cluster, ring, faults }] = await Promise.all([service.start(1), service.start(2)])
-    await world.sleep(45_000)
-    const reason = new RegExp(`waiting for a seed \\(${world.node(0).endpoint}\\).*aloneMs`)
-    t.same(ring.owned, [])
-    t.match(cluster.readiness(), { ready: false, reasons: [reason] })
-    t.match(cluster.status().troubles, [{ code: 'ALONE', effect: reason }])
-    t.match(faults, { length: 1, 0: { code: 'SEED_UNREACHED', message: reason } })
-    await service.start(0)
-    await service.settled()
-    t.ok(cluster.readiness().ready)
-    t.same(service.damage, NO_DAMAGE)
-  })
-})
+t.test(
+  'members that are absent from their literal seeds wait for a seed, and say so',
+  async (t) => {
+    await simulate({ nodes: 3 }, async (world) => {
+      const service = new TrackedService(world, { seeds: [0] })
+      const [{ cluster, ring, faults }] = await Promise.all([service.start(1), service.start(2)])
+      await world.sleep(45_000)
+      const reason = new RegExp(`waiting for a seed \\(${world.node(0).endpoint}\\).*aloneMs`)
+      t.same(ring.owned, [])
+      t.match(cluster.readiness(), { ready: false, reasons: [reason] })
+      t.match(cluster.status().troubles, [{ code: 'ALONE', effect: reason }])
+      t.match(faults, { length: 1, 0: { code: 'SEED_UNREACHED', message: reason } })
+      await service.start(0)
+      await service.settled()
+      t.ok(cluster.readiness().ready)
+      t.same(service.damage, NO_DAMAGE)
+    })
+  },
+)
 
 t.test('a member that is not a seed starts alone with aloneMs or a discovery source', async (t) => {
   await simulate({ nodes: 3 }, async (world) => {

@@ -44,7 +44,14 @@ export class TrackedService {
 
   async start(index: number, options: StartOptions = {}): Promise<StatefulMember> {
     const { world } = this
-    const { seeds, source, ring, openAfterMs, stopMs = 0, ...rest } = { ...this.defaults, ...options }
+    const {
+      seeds,
+      source,
+      ring,
+      openAfterMs,
+      stopMs = 0,
+      ...rest
+    } = { ...this.defaults, ...options }
     const endpoints = source ? [source] : seeds?.map((seed) => world.node(seed).endpoint)
     const cluster = await world.join(index, { ...rest, seeds: endpoints })
     if (openAfterMs) await world.sleep(openAfterMs)
