@@ -287,8 +287,8 @@ groups:
         annotations:
           summary: 'Member "{{ $labels.member }}" cannot host an entity type'
           description: >-
-            Its store or its number of slots differs from that of the other hosts, so the member owns
-            no slots of the type and is not ready. Its status names the difference.
+            Its database has failed its check, or its options differ from those of the other hosts, so the
+            member owns no slots of the type and is not ready. Its status names the cause.
           runbook: docs/operations/runbooks.md#gyrehostwithheld
       - alert: GyrePossibleLoss
         expr: >

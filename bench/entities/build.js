@@ -9,9 +9,19 @@ export const CURRENT_BUILD = fileURLToPath(new URL('../..', import.meta.url))
 
 /** Returns exports of the gyre build in `folder`: by default, those that entities need. */
 export async function loadBuild(folder, entryPoints = ENTRY_POINTS) {
-  const { exports } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
+  const { exports, version } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
   const load = (entry) => import(pathToFileURL(join(folder, exports[entry].default)).href)
   // An earlier release lacks some of the entry points.
   const entries = entryPoints.filter((entry) => entry in exports)
-  return Object.assign({}, ...(await Promise.all(entries.map(load))))
+  const gyre = Object.assign({}, ...(await Promise.all(entries.map(load))))
+  return version.startsWith('0.8.') ? gyre : acceptLostWrites(gyre)
+}
+
+/** Most benchmarks run their servers without durability, which 0.8.0 accepts without an option. */
+function acceptLostWrites(gyre) {
+  for (const name of ['postgresStore', 'redisStore'].filter((one) => one in gyre)) {
+    const createStore = gyre[name]
+    gyre[name] = (options) => createStore({ ...options, mayLoseWrites: true })
+  }
+  return gyre
 }

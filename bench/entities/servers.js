@@ -6,7 +6,7 @@ import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { noPostgres, startPostgres } from '../../test/support/postgres.js'
-import { noRedis, startRedis } from '../../test/support/redis.js'
+import { noRedis, startRedis, WITHOUT_LOG } from '../../test/support/redis.js'
 import { noSqlite } from '../../test/support/runtimes.js'
 import { until } from '../../test/support/until.js'
 import { freePort } from '../report.js'
@@ -74,7 +74,7 @@ async function startRedisWithTls() {
   const port = await freePort()
   const settings = { port, 'cert-file': cert, 'key-file': key, 'auth-clients': 'no' }
   const args = Object.entries(settings).flatMap(([name, value]) => [`--tls-${name}`, `${value}`])
-  const server = await startRedis(0, args)
+  const server = await startRedis(0, [...WITHOUT_LOG, ...args])
   return {
     address: { port, tls: { ca: readFileSync(cert, 'utf8'), servername: 'redis' } },
     stop: () => server.stop().then(() => rmSync(cwd, { recursive: true })),
@@ -83,7 +83,7 @@ async function startRedisWithTls() {
 
 const redis = {
   isInstalled: noRedis === undefined,
-  start: () => startRedis().then(({ path, stop }) => ({ address: path, stop })),
+  start: () => startRedis(0, WITHOUT_LOG).then(({ path, stop }) => ({ address: path, stop })),
 }
 
 /** The server of each system that needs one. */
@@ -100,14 +100,15 @@ const SERVERS = {
     isInstalled: redis.isInstalled,
     async start() {
       const port = await freePort()
-      return { address: port, stop: (await startRedis(port)).stop }
+      return { address: port, stop: (await startRedis(port, WITHOUT_LOG)).stop }
     },
   },
   'redlock-tls': { isInstalled: redis.isInstalled, start: startRedisWithTls },
   'redlock-tuned': redis,
   postgres: {
     isInstalled: noPostgres === undefined,
-    start: () => startPostgres().then(({ url, stop }) => ({ address: url, stop })),
+    start: () =>
+      startPostgres(undefined, { fsync: 'off' }).then(({ url, stop }) => ({ address: url, stop })),
   },
   workerd: { isInstalled: existsSync(WORKERD), start: startWorkerd },
 }

@@ -11,7 +11,7 @@ const ORDERS = 50_000
 const CAST = `select data::jsonb -> 'state' ->> 'status', count(*) from gyre_entities
   where type = 'orders' group by 1`
 
-const server = await startPostgres(undefined, { max_parallel_workers_per_gather: 0 })
+const server = await startPostgres(undefined, { fsync: 'off', max_parallel_workers_per_gather: 0 })
 const client = new pg.Client(server.url)
 try {
   await client.connect()

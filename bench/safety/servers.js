@@ -1,4 +1,4 @@
-import { noRedis, startRedis } from '../../test/support/redis.js'
+import { noRedis, startRedis, WITHOUT_LOG } from '../../test/support/redis.js'
 import { until } from '../../test/support/until.js'
 import { freePort } from '../report.js'
 
@@ -18,7 +18,12 @@ export async function withRedisSetUps(use) {
   const servers = []
   async function start(...args) {
     const port = await freePort()
-    const { path, stop } = await startRedis(port, ['--repl-diskless-sync-delay', '0', ...args])
+    const { path, stop } = await startRedis(port, [
+      ...WITHOUT_LOG,
+      '--repl-diskless-sync-delay',
+      '0',
+      ...args,
+    ])
     // The server may not listen yet, in which case the client reconnects.
     servers.push({ port, path, stop, client: new Redis({ path }).on('error', () => {}) })
     return servers.at(-1)

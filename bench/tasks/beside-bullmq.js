@@ -1,5 +1,5 @@
 // Compares tasks with the jobs of BullMQ, on three worker processes and one Redis server.
-import { noRedis, startRedis } from '../../test/support/redis.js'
+import { noRedis, startRedis, WITHOUT_LOG } from '../../test/support/redis.js'
 import { formatRuns, valuesOf } from '../entities/runs.js'
 import { formatNumber, freePort, sleep, table } from '../report.js'
 import { installBullMq, newJobs, withFleet, withFleets } from './fleet.js'
@@ -60,7 +60,7 @@ export async function measureBesideBullMq(settings) {
   if (noRedis) throw new Error(`cannot compare with BullMQ (${noRedis}); install redis-server`)
   const version = installBullMq()
   const port = await freePort()
-  const server = await startRedis(port)
+  const server = await startRedis(port, WITHOUT_LOG)
   const systems = {
     memory: {},
     redis: { port },

@@ -4,7 +4,7 @@
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { Redis } from 'ioredis'
-import { startRedis } from '../../test/support/redis.js'
+import { startRedis, WITHOUT_LOG } from '../../test/support/redis.js'
 import { CURRENT_BUILD, loadBuild } from '../entities/build.js'
 import { freePort } from '../report.js'
 
@@ -75,7 +75,7 @@ async function fill(client) {
 
 if (path !== undefined) await host()
 else {
-  const server = await startRedis(await freePort())
+  const server = await startRedis(await freePort(), WITHOUT_LOG)
   const client = new Redis({ path: server.path })
   try {
     const table = await fill(client)

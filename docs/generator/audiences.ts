@@ -28,7 +28,7 @@ export const COMMON_NAMES: readonly string[] = words(`
 /** The names for features that few applications use, for raw bytes, and for the status. */
 export const ADVANCED_NAMES: readonly string[] = words(`
   HedgedRequest Handler Message OrderedSender Codec json ClusterKeys newIdentity
-  exportEntities importEntities EntityCodec ExportResult ImportResult
+  exportEntities importEntities EntityCodec ExportResult ImportResult adoptEntities AdoptionResult
   EntityDetails EntityError EntityMessage EntityRepair EntityRepairResult EntityTaskDetails
   EntityTasks ListedTask TaskChangeResult TaskSelector TaskLimit TaskRule TaskRules TaskRuleOperations
   objectGuard tokenKeyOf Evaluate ObjectGuard QueryWithin

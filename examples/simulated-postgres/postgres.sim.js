@@ -9,8 +9,9 @@ import { PGlite } from '@electric-sql/pglite'
 import { simulation } from 'gyre/sim'
 import { servePglite } from './serve-pglite.js'
 
-// The database starts in real time, so it must be created before the simulation.
-const db = await PGlite.create()
+// The database starts in real time, so it must be created before the simulation. PGlite turns
+// fsync off by default, and an entity store rejects such a server.
+const db = await PGlite.create({ startParams: [...PGlite.defaultStartParams, '-c', 'fsync=on'] })
 const env = {
   STORE: 'postgres://app@db.test/app',
   CLUSTER_KEY: Buffer.alloc(32, 1).toString('base64'),

@@ -3,7 +3,8 @@
  *
  * @module
  */
-export type { BackupOptions, ExportResult, ImportResult } from './backups/index.js'
+export type { AdoptionResult, BackupOptions, ExportResult, ImportResult } from './backups/index.js'
+export { adoptEntities } from './backups/index.js'
 export { exportEntities, importEntities } from './entity-backups.js'
 export { entities } from './entities.js'
 export {

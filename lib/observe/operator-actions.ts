@@ -6,7 +6,7 @@ import { GyreError, OptionError, describeSystemError } from '../base/error.js'
 import { parseStrictJson } from '../base/strict-json.js'
 import { permissiveMode } from '../base/file-mode.js'
 import type { Cluster, OwnTraitsChange } from '../index.js'
-import { TASK_VERBS, runOperation } from '../entities/backups/index.js'
+import { TASK_VERBS, runOperation, adoptEntities } from '../entities/backups/index.js'
 import { decodeExactText } from '../internal.js'
 import { type AdminResponse, bytesToJson } from './status-endpoints.js'
 
@@ -82,6 +82,7 @@ export const ACTIONS: Readonly<Record<string, Action>> = {
   set: (cluster, { of, body }) => cluster.state.set(of, body),
   delete: (cluster, { of }) => cluster.state.delete(of),
   'entities-acknowledge': (cluster, { of }) => runOperation(cluster, of, 'acknowledge', {}),
+  'entities-adopt': (cluster) => adoptEntities(cluster),
   'entities-describe': (cluster, { of }) => runOperation(cluster, of, 'describe', {}),
   'entities-read': (cluster, { of, body }) => runOperation(cluster, of, 'read', jsonOf(body)),
   'entities-write': (cluster, { of, body }) => runOperation(cluster, of, 'write', jsonOf(body)),

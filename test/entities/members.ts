@@ -27,7 +27,7 @@ export class Members {
   readonly faults: GyreError[] = []
   /** Applies to the tables of all members. Tests can change it at any time. */
   intercept: Interceptors = {}
-  /** The number of commits that were asked to change a row. */
+  /** The number of commits that were asked to change a row, except for the cluster's claim. */
   writes = 0
 
   constructor(world: World, clusters: readonly Cluster[]) {
@@ -86,7 +86,8 @@ export class Members {
         const table = this.world.node(index).store.entities.open(context)
         const through = (name: keyof Interceptors) => {
           return (...args: unknown[]) => {
-            if (name === 'commit' && args[2] !== undefined) this.writes++
+            if (name === 'commit' && args[2] !== undefined && args[0] !== 'gyre:cluster')
+              this.writes++
             const real = () => (table[name] as any)(...args)
             return (this.intercept[name] as any)?.(real, ...args) ?? real()
           }

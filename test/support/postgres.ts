@@ -57,7 +57,7 @@ export interface PostgresServer {
 
 /**
  * Starts a PostgreSQL server. If `primary` is given, the new server is a standby with a copy of the
- * primary's data. For speed, `fsync` is off unless `settings` enables it.
+ * primary's data.
  */
 export async function startPostgres(
   primary?: PostgresServer,
@@ -76,7 +76,7 @@ export async function startPostgres(
     await run(`${bin}/pg_basebackup`, copy, options)
   }
   const port = await freePort()
-  const all = { fsync: 'off', listen_addresses: '127.0.0.1', ...settings }
+  const all = { listen_addresses: '127.0.0.1', ...settings }
   const flags = Object.entries(all).flatMap(([name, value]) => ['-c', `${name}=${value}`])
   const args = ['-D', data, '-p', String(port), '-k', dir, ...flags]
   let server: ChildProcess

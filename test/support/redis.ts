@@ -10,6 +10,9 @@ const SERVER = '/usr/bin/redis-server'
 /** The reason why Redis cannot be started on this machine, or undefined if it can. */
 export const noRedis: string | undefined = existsSync(SERVER) ? undefined : `no ${SERVER}`
 
+/** The arguments of a server that keeps no log. Its entity stores need `mayLoseWrites`. */
+export const WITHOUT_LOG: readonly string[] = ['--appendonly', 'no']
+
 export interface RedisServer {
   /** Path of the server's Unix socket. */
   readonly path: string
@@ -21,8 +24,9 @@ export interface RedisServer {
 }
 
 /**
- * Starts an empty Redis server on a Unix socket in a temporary directory. If `port` is given, the
- * server also listens on that loopback port. `more` contains additional command-line arguments.
+ * Starts an empty Redis server on a Unix socket in a temporary directory. Its log survives a crash of
+ * the server, but is not flushed. If `port` is given, the server also listens on that loopback port.
+ * `more` contains additional command-line arguments.
  */
 export async function startRedis(port = 0, more: readonly string[] = []): Promise<RedisServer> {
   const dir = mkdtempSync(join(tmpdir(), 'gyre-redis-'))
@@ -39,6 +43,8 @@ export async function startRedis(port = 0, more: readonly string[] = []): Promis
     '--save',
     '',
     '--appendonly',
+    'yes',
+    '--appendfsync',
     'no',
     ...more,
   ]

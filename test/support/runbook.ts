@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { promisify } from 'node:util'
 import type { Test } from 'tap'
 import { freePort } from './free-port.js'
-import { startRedis } from './redis.js'
+import { startRedis, WITHOUT_LOG } from './redis.js'
 import { until } from './until.js'
 
 const run = promisify(execFile)
@@ -20,7 +20,13 @@ export function runCommands(text: string, cwd: string, variables: object): Promi
 /** Starts a Redis server that loads the file entities.rdb from `dir`, and resolves with its port. */
 export async function serveBackup(t: Test, dir: string): Promise<number> {
   const port = await freePort()
-  const server = await startRedis(port, ['--dir', dir, '--dbfilename', 'entities.rdb'])
+  const server = await startRedis(port, [
+    ...WITHOUT_LOG,
+    '--dir',
+    dir,
+    '--dbfilename',
+    'entities.rdb',
+  ])
   t.teardown(() => server.stop())
   await until(async () => /PONG/.test((await run('redis-cli', ['-s', server.path, 'ping'])).stdout))
   return port

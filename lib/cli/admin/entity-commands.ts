@@ -1,7 +1,12 @@
 import { countOf } from '../../base/count-of.js'
 import { GyreError } from '../../base/error.js'
 import { printable, shellQuote } from '../../base/printable.js'
-import { type BackupEndpoint, exportToFile, importFromFiles } from '../../entities/backups/index.js'
+import {
+  type AdoptionResult,
+  type BackupEndpoint,
+  exportToFile,
+  importFromFiles,
+} from '../../entities/backups/index.js'
 import type {
   EntityDetails,
   EntityRepair,
@@ -32,6 +37,7 @@ export const ENTITIES_HELP: string = `gyre entities — list, inspect, repair, e
   gyre entities replace TYPE KEY FILE    Replace the state. FILE is the edited output of 'show --json', or a bare state.
   gyre entities delete TYPE KEY          Delete the state, alarm, tasks, logs, and undelivered and dropped messages.
   gyre entities acknowledge [TYPE...]    Clear the reports of lost writes on all hosts, by default for all types.
+  gyre entities adopt                    Give the stored data of all types to this cluster, after a rename or a restore.
   gyre entities export TYPE FILE         Write all entities of a type to a file.
   gyre entities import FILE...           Import files into the stores of their entity types. Import
                                          types that call each other in one command.
@@ -47,7 +53,7 @@ ${CONNECTION_HELP}
 The files are on the machine that runs this command. An incomplete export writes no file. If a key
 starts with a dash, put the flags first, followed by -- and the arguments. 'show' exits with 1 if the
 entity does not exist and has no dropped messages. 'resend' and 'discard' exit with 1 for an unknown id.
-'acknowledge' exits with 1 if a host has not responded.`
+'acknowledge' exits with 1 if a host has not responded, and 'adopt' if a member has failed.`
 
 /** The flags that only some subcommands accept. */
 const OWN_FLAGS = {
@@ -72,6 +78,7 @@ const SUBCOMMANDS: Readonly<Record<string, Subcommand>> = {
   replace: { usage: 'TYPE KEY FILE', flags: ['encoded'], run: replace },
   delete: { usage: 'TYPE KEY', run: remove },
   acknowledge: { usage: '[TYPE...]', run: acknowledge },
+  adopt: { usage: '', run: adopt },
   export: { usage: 'TYPE FILE', flags: ['overwrite'], run: exportType },
   import: { usage: 'FILE...', flags: ['overwrite'], run: importFiles },
 }
@@ -221,6 +228,17 @@ async function acknowledge({ admin, print }: Context, named: readonly string[]):
     print({ type, cleared, silent }, lines)
   }
   return exitCode
+}
+
+async function adopt({ admin, print }: Context): Promise<number> {
+  const { adopted, failed } = (await admin.act('entities-adopt', '{}')) as AdoptionResult
+  const lines = [
+    ...adopted.map(({ type, from }) => `adopted "${type}" from the cluster "${from}"`),
+    ...failed.map(({ member, error }) => `failed on member "${member}": ${error}`),
+  ]
+  const unchanged = 'nothing changed, because no running member hosts a type of another cluster'
+  print({ adopted, failed }, lines.length > 0 ? lines : [unchanged])
+  return failed.length > 0 ? 1 : 0
 }
 
 async function exportType(

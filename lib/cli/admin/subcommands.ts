@@ -61,9 +61,9 @@ function findSubcommand<Own extends Flags>(
   const { usage } = subcommand
   const isMiscounted = usage.endsWith('...')
     ? args.length === 0
-    : args.length !== usage.split(' ').length
+    : args.length !== (usage.match(/\S+/g) ?? []).length
   if (isMiscounted && !usage.endsWith('...]'))
-    throw reject(`expected ${name} ${usage}, got "${[name, ...args].join(' ')}"`)
+    throw reject(`expected ${`${name} ${usage}`.trim()}, got "${[name, ...args].join(' ')}"`)
   const stray = flags.find((flag) => flag in group.flags && !subcommand.flags?.includes(flag))
   if (stray === undefined) return subcommand
   throw reject(`${name} does not accept --${stray}`)

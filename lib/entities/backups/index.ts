@@ -1,6 +1,7 @@
 // Export and import of entities, and the parts that they share with the other operations on entities.
 // `gyre/entities` runs a `BackupService` for each entity type. The functions that read and write the
 // files call the service directly, or through the admin server.
+export { type AdoptionResult, addAdopter, adoptEntities } from './adoption.js'
 export type { SavedEntity } from './backup-format.js'
 export {
   type BackedUpLogs,

@@ -14,6 +14,8 @@ const RETRY_INTERVAL_MS = 10_000
 /** Fewer differences can occur while the members reconnect after a failover of the database. */
 const MIN_DIFFERENCES = 3
 const REQUEST_TIMEOUT_MS = 15_000
+/** A new host takes no slots until its comparison is complete, so it does not wait long for a peer. */
+const ADMISSION_TIMEOUT_MS = 2_000
 /** The number of owners that a check tries, because a member whose store is not `shared` cannot respond. */
 const MAX_PEERS = 3
 /** After this time, any member deletes a token that a crash or an outage has left behind. */
@@ -22,6 +24,18 @@ const MAX_EXPIRED_TOKENS = 32
 
 /** The responses to a request, as the value of their only byte. */
 const [MISSING, FOUND, FAILED] = [0, 1, 2]
+
+/** The response of a peer. It is empty if no peer supports the check. */
+interface Finding {
+  readonly peer?: string
+  readonly response?: number
+}
+
+/** With `unsupported`, no peer has a `shared` store. With `unknown`, a store or a peer has failed. */
+export type Comparison =
+  | { readonly outcome: 'same' | 'unsupported' }
+  | { readonly outcome: 'different'; readonly peer: string }
+  | { readonly outcome: 'unknown'; readonly cause?: unknown }
 
 interface TokenCheckDeps {
   readonly cluster: Cluster
@@ -71,6 +85,22 @@ export class TokenCheck {
     this.nextCheckAt = isAligned ? Math.round(at / delayMs) * delayMs - HALF_TICK_MS : at
   }
 
+  /**
+   * Compares the database of a new host with that of a few hosts, of which one match suffices.
+   * @throws the error of this member's store
+   */
+  async compareWith(hosts: readonly string[]): Promise<Comparison> {
+    // Another attempt can choose other hosts, in case these are failing.
+    const start = Math.floor(Math.random() * hosts.length)
+    const peers = [...hosts.slice(start), ...hosts.slice(0, start)].slice(0, MAX_PEERS)
+    const { peer = '', response } = await this.withToken((token) => {
+      return mostTelling(peers.map((id) => this.requestLookUp([id], token, ADMISSION_TIMEOUT_MS)))
+    })
+    if (response === undefined) return { outcome: 'unsupported' }
+    if (response === MISSING) return { outcome: 'different', peer }
+    return { outcome: response === FOUND ? 'same' : 'unknown' }
+  }
+
   problems(): AdapterProblem[] {
     if (this.differences < MIN_DIFFERENCES) return []
     return [
@@ -97,18 +127,25 @@ export class TokenCheck {
       this.differences = 0
       return RECHECK_INTERVAL_MS
     }
+    const { peer, response } = await this.withToken((token) => {
+      return this.requestLookUp(peers, token, REQUEST_TIMEOUT_MS)
+    })
+    if (response === FAILED) return RETRY_INTERVAL_MS
+    this.record(response === MISSING ? peer : undefined)
+    await this.deleteExpired(this.openTokens())
+    if (this.differences === 0) return CHECK_INTERVAL_MS
+    return this.differences < MIN_DIFFERENCES ? RECHECK_INTERVAL_MS : RETRY_INTERVAL_MS
+  }
+
+  /** Stores a new token while `search` looks for it. */
+  private async withToken(search: (token: string) => Promise<Finding>): Promise<Finding> {
     const tokens = this.openTokens()
     const token = randomUUID()
     const wakeAt = this.deps.ring.peers.clock.wallMs() + TOKEN_LIFETIME_MS
     await tokens.commit(token, undefined, { etag: token, data: '{}', wakeAt })
-    const { peer, response } = await this.requestLookUp(peers, token)
+    const finding = await search(token)
     // If the token has gone from this member's own database, as after a failover, the peer may be right.
-    const wasStored = await tokens.commit(token, token, null)
-    if (!wasStored || response === FAILED) return RETRY_INTERVAL_MS
-    this.record(response === MISSING ? peer : undefined)
-    await this.deleteExpired(tokens)
-    if (this.differences === 0) return CHECK_INTERVAL_MS
-    return this.differences < MIN_DIFFERENCES ? RECHECK_INTERVAL_MS : RETRY_INTERVAL_MS
+    return (await tokens.commit(token, token, null)) ? finding : { response: FAILED }
   }
 
   /** A member without slots is left out, because it may not be meant to have access to the store. */
@@ -126,8 +163,9 @@ export class TokenCheck {
   private async requestLookUp(
     peers: readonly string[],
     token: string,
-  ): Promise<{ readonly peer?: string; readonly response?: number }> {
-    const options = { timeoutMs: REQUEST_TIMEOUT_MS }
+    timeoutMs: number,
+  ): Promise<Finding> {
+    const options = { timeoutMs }
     for (const peer of peers) {
       try {
         const [response] = await this.deps.ring.peers.request(
@@ -181,4 +219,15 @@ export class TokenCheck {
   private describe(): string {
     return `this member and member "${this.peer}" store the entities "${this.deps.ring.name}" in different databases`
   }
+}
+
+/** Resolves as soon as a peer has found the token, and otherwise prefers a difference to a failure. */
+function mostTelling(findings: readonly Promise<Finding>[]): Promise<Finding> {
+  return new Promise((resolve) => {
+    for (const one of findings) void one.then((found) => found.response === FOUND && resolve(found))
+    void Promise.all(findings).then((all) => {
+      const withResponse = (wanted: number) => all.find(({ response }) => response === wanted)
+      return resolve(withResponse(MISSING) ?? withResponse(FAILED) ?? {})
+    })
+  })
 }

@@ -65,7 +65,11 @@ export function prepareRecipe(t: Test, recipe: Recipe) {
   const defaults = { nodes: NODES, seed: 1, durationMs: 60_000, limitMs: 600_000 }
 
   return async (plan: Partial<SimulateOptions> = {}, watch?: (world: SimulatedWorld) => void) => {
-    const db = needsPostgres && (await (database ??= PGlite.create()))
+    const db =
+      needsPostgres &&
+      (await (database ??= PGlite.create({
+        startParams: [...PGlite.defaultStartParams, '-c', 'fsync=on'],
+      })))
     const options = { ...defaults, ...recipe.options, ...plan }
     function program(node: SimulatedNode) {
       const [file, ...args] = typeof command === 'function' ? command(node, options.seed) : command

@@ -100,6 +100,8 @@ async function startHosts(
 ) {
   const pending: (() => Promise<unknown>)[] = []
   const store = redisStore({
+    // Some tests deny INFO.
+    mayLoseWrites: true,
     async evaluate(script, keys, args) {
       if (script.includes('HSCAN') && args[0] !== '0') await pending.pop()?.()
       return client().eval(script, keys.length, ...keys, ...args)

@@ -18,7 +18,7 @@ function storeThatReports(report: (operation: string) => void): EntityStore {
   return {
     open: ({ type }) => ({
       load: async () => undefined,
-      commit: async () => (report('commit'), true),
+      commit: async () => (type.startsWith('gyre:') || report('commit'), true),
       close: () => void (type === 'counters' && report('close')),
       due: list,
       keys: list,

@@ -13,7 +13,7 @@ const run = (...args: string[]) =>
   promisify(execFile)(NODE_WITH_SQLITE!, args, { timeout: 120_000 })
 
 t.test(
-  'separate and cloned databases are reported, and shared ones are not',
+  'separate and cloned databases are refused, and shared ones are not',
   { skip: noSqlite ?? noPostgres },
   async (t) => {
     const servers = await Promise.all([startPostgres(), startPostgres()])
@@ -44,9 +44,9 @@ t.test(
     const pairs = JSON.stringify({ ...different, ...shared })
     const { stdout } = await run('test/entities/stores/two-members.js', pairs)
     const results = JSON.parse(stdout)
-    const report = { faults: ['RING_MISMATCH'], problems: ['STORES_DIFFER'] }
-    for (const name of Object.keys(different)) t.same(results[name], [report, report], name)
+    const report = { faults: ['RING_MISMATCH'], problems: ['HOST_WITHHELD'] }
+    for (const name of Object.keys(different)) t.same(results[name], report, name)
     const nothing = { faults: [], problems: [] }
-    for (const name of Object.keys(shared)) t.same(results[name], [nothing, nothing], name)
+    for (const name of Object.keys(shared)) t.same(results[name], nothing, name)
   },
 )

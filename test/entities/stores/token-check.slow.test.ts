@@ -40,6 +40,13 @@ class Fleet {
     })
   }
 
+  /** Starts all members on one database, because a new host with another database is withheld. */
+  async startAndDiverge(letters: string): Promise<void> {
+    this.start(letters.replaceAll('b', 'a').replaceAll('B', 'A'))
+    await Promise.all(this.types.map(({ ring }) => ring.settled()))
+    this.databases = [...letters.toLowerCase()]
+  }
+
   get faults(): string[] {
     const mismatches = this.members.faults.filter(({ code }) => code !== 'UNREACHABLE')
     return mismatches.map(({ code, message }) => `${code}: ${message}`)
@@ -89,9 +96,9 @@ function withFleet(
   letters: string,
   body: (fleet: Fleet, world: World) => Promise<void>,
 ): Promise<void> {
-  return withMembers(letters.length, (members, world) => {
+  return withMembers(letters.length, async (members, world) => {
     const fleet = new Fleet(members)
-    fleet.start(letters)
+    await fleet.startAndDiverge(letters)
     return body(fleet, world)
   })
 }

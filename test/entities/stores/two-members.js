@@ -1,4 +1,4 @@
-// Starts two members for each pair of databases, and prints what they report about their stores.
+// Starts two members for each pair of databases, and prints what the second member reports.
 //
 //     node test/entities/stores/two-members.js '{"NAME": ["FILE or URL", "FILE or URL"]}'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -16,27 +16,20 @@ function connect(address) {
   return postgresStore({ query: (text, values) => pool.query(text, values) })
 }
 
-/** Resolves once the member has reported a problem, or has finished a check that found its token. */
-async function observe(cluster, address) {
-  const [store, faults] = [connect(address), []]
-  let wasFound = false
-  cluster.on('fault', ({ code }) => faults.push(code))
-  const { ring } = entities(cluster, 'carts', Cart, { store, ring: { slots: 16 } })
-  const request = ring.peers.request.bind(ring.peers)
-  ring.peers.request = async (...args) => {
-    const response = await request(...args)
-    wasFound ||= args[1] === 'entity-store-token' && response[0] === 1
-    return response
-  }
-  const isDone = () => wasFound || faults.length > 0
-  while (!isDone()) await sleep(100)
-  return { faults, problems: cluster.status().troubles.map(({ code }) => code) }
+function host(cluster, address) {
+  return entities(cluster, 'carts', Cart, { store: connect(address), ring: { slots: 16 } })
 }
 
 const trials = Object.entries(JSON.parse(process.argv[2])).map(async ([name, addresses]) => {
   const first = await joinCluster({})
+  await host(first, addresses[0]).ring.settled()
   const second = await joinCluster({ seeds: [String(first.self.endpoint)] })
-  return [name, await Promise.all([first, second].map((one, at) => observe(one, addresses[at])))]
+  const faults = []
+  second.on('fault', ({ code }) => faults.push(code))
+  host(second, addresses[1])
+  const isDone = () => second.readiness().ready || faults.length > 0
+  while (!isDone()) await sleep(100)
+  return [name, { faults, problems: second.status().troubles.map(({ code }) => code) }]
 })
 process.stdout.write(JSON.stringify(Object.fromEntries(await Promise.all(trials))), () =>
   process.exit(),

@@ -141,7 +141,7 @@ t.test('rules survive a restart of all hosts, and live hosts write lost rules ba
     database.rewind(paused)
     await world.sleep(7_000)
     t.match(
-      database.dataOf('gyre:rules:jobs')[0][1],
+      new Map(database.dataOf('gyre:rules:jobs')).get('gyre:rules'),
       '"rules":[]',
       'a restore brings no pause back',
     )
@@ -184,7 +184,8 @@ t.test(
       t.match(depot.database.dataOf('jobs'), [[key, /"attempt":1/]])
       await depot.submit('ann', 50)
       await depot.world.sleep(65_000)
-      t.same([requests.length, depot.database.dataOf('gyre:rules:jobs')], [3, []])
+      t.equal(requests.filter((one) => one !== 'gyre:cluster').length, 3)
+      t.same(depot.database.dataOf('gyre:rules:jobs'), [['gyre:cluster', '{"cluster":"gyre"}']])
     })
   },
 )

@@ -1,4 +1,4 @@
-import { GyreError } from '../../../base/error.js'
+import { GyreError, errorMessage } from '../../../base/error.js'
 import type {
   AdapterProblem,
   Cluster,
@@ -9,6 +9,8 @@ import type {
 } from '../../../index.js'
 import type { EntityStore } from '../entity-store.js'
 import { memoryTableOf } from '../memory/memory-store.js'
+import type { DatabaseCheck } from './database-check.js'
+import type { Obstacle } from './obstacle.js'
 import {
   type HostOptions,
   type StoreKind,
@@ -43,18 +45,12 @@ interface Host extends HostOptions {
   crashedAt?: number
 }
 
-/** Why this member is withheld. Only a conflict has `advice`, because any other wait is normally brief. */
-interface Obstacle {
-  readonly reason: string
-  readonly advice?: string
-}
-
 /**
  * Keeps a new host on standby while other hosts have incompatible options, because it would serve
- * their entities empty. This class is the gate of the type's ring.
+ * their entities empty, and until its `DatabaseCheck` has passed. This class is the gate of the type's ring.
  *
  *     withheld ◄── conflict ── admitted ── it or a compatible host serves ──► serving
- *         └───── no conflict ─────►┘
+ *         └───── no obstacle ─────►┘
  *
  * Each host announces its kind of store as its label, so the decision normally needs no request. In
  * a simultaneous start, both sides go on standby, and the host that precedes the others returns.
@@ -65,20 +61,24 @@ export class HostAdmission {
   private readonly kind: StoreKind
   private readonly version: number
   private readonly survey: StoreSurvey
+  private readonly database: DatabaseCheck | undefined
   private state: 'new' | 'exempt' | 'withheld' | 'admitted' | 'serving' = 'new'
   /** The incompatible hosts that took part in the ring, and are not known to have stopped. */
   private rivals: readonly Host[] = []
   private obstacle: Obstacle | undefined
   private withheldAt = 0
-  private isReported = false
+  /** The advice of the obstacle that has been reported. */
+  private reported: string | undefined
   private cancelReview: (() => void) | undefined
 
-  /** The store must already have opened its table. */
+  /** The store must already have opened its table. `database` is undefined for the memory store. */
   constructor(
     cluster: Cluster,
     ring: ClusterRing,
     { store, version }: { store: EntityStore; version: number },
+    database: DatabaseCheck | undefined,
   ) {
+    this.database = database
     this.version = version
     this.cluster = cluster
     this.ring = ring
@@ -107,17 +107,32 @@ export class HostAdmission {
         const missing = isServed ? [] : this.rivals.filter((one) => this.isMissing(one, others))
         const crashed = this.rivals.find(({ crashedAt }) => crashedAt !== undefined)
         this.rivals = [...conflicting.filter(({ standby }) => !standby), ...missing]
-        if (crashed && this.rivals.length === 0) this.reportTakeover(crashed)
         const ahead = hosts.filter((host) => !isServed && host.standby && precedes(host, own))
         const queued = this.state === 'admitted' || allies.length > 0 ? [] : ahead
-        const obstacle = this.findObstacle(own, ahead, [...awaited, ...queued])
+        const obstacle =
+          this.findObstacle(own, ahead, [...awaited, ...queued]) ?? this.checkDatabase(allies)
+        // A host that has restarted is no rival while it checks its database, but it is an obstacle.
+        if (crashed && this.rivals.length === 0 && !obstacle?.advice) this.reportTakeover(crashed)
         this.enter(obstacle ? 'withheld' : 'admitted', obstacle)
       }
     }
     // A ring closes if other options override its own, which would discard the copies in memory.
     const hasCopies = this.state === 'serving' && this.kind === 'memory'
     const ignored = (hasCopies ? others : conflicting).map(({ member }) => member.id)
-    return { standby: this.state === 'withheld', label: this.kind, ignored, ...versions }
+    const standby = this.state === 'withheld'
+    // Without a label, a refused member is invisible, so other hosts do not wait for it to go first.
+    const label = standby && this.database?.refusal ? undefined : this.kind
+    return { standby, label, ignored, ...versions }
+  }
+
+  /** Whether this member is about to be admitted or refused. */
+  get isPending(): boolean {
+    return this.obstacle !== undefined && this.obstacle.advice === undefined
+  }
+
+  /** Whether this member would own slots without an obstacle. The gate of any other member is idle. */
+  get isCandidate(): boolean {
+    return this.state !== 'new' && this.state !== 'exempt'
   }
 
   /** Must be called about once per second. */
@@ -126,23 +141,21 @@ export class HostAdmission {
     if (!isSettled) this.review()
   }
 
-  /** Returns why this member is withheld, or undefined if it is not. */
+  /** Returns why this member is withheld and what to do, or undefined if it is not withheld. */
   readiness(): string | undefined {
-    const { obstacle, ring } = this
-    return (
-      obstacle &&
-      `this member does not host the entities "${ring.name}", because ${obstacle.reason}`
-    )
+    return this.obstacle && this.explain(this.obstacle)
   }
 
   problems(): AdapterProblem[] {
-    if (!this.isReported) return []
+    const { obstacle } = this
+    if (this.reported === undefined || obstacle?.advice === undefined) return []
+    const { reason, advice: help, cause } = obstacle
     const sinceMs = this.ring.peers.clock.now() - this.withheldAt
-    const message = this.readiness() as string
-    const effect = 'it owns no slots of this type until the incompatible hosts have stopped'
+    const message = this.explain({ reason })
+    const effect = 'it owns no slots of this type, and does not become ready'
     const alert = 'GyreHostWithheld'
-    const help = this.obstacle?.advice as string
-    return [{ code: 'HOST_WITHHELD', alert, message, effect, help, sinceMs, urgent: true }]
+    const problem = { code: 'HOST_WITHHELD', alert, message, effect, help, sinceMs, urgent: true }
+    return [cause === undefined ? problem : { ...problem, keys: errorMessage(cause) }]
   }
 
   close(): void {
@@ -227,12 +240,23 @@ export class HostAdmission {
     return { reason: describeConflict(own, rival) + hint, advice: ADVICE }
   }
 
+  /** An admitted host may already own slots, so it stays admitted when other hosts appear. */
+  private checkDatabase(allies: readonly Host[]): Obstacle | undefined {
+    if (this.state === 'admitted') return undefined
+    return this.database?.findObstacle(allies.map(({ id }) => id))
+  }
+
+  private explain({ reason, advice }: Obstacle, detail: string = ''): string {
+    const problem = `this member does not host the entities "${this.ring.name}", because ${reason}`
+    return problem + detail + (advice === undefined ? '' : `; ${advice}`)
+  }
+
   private enter(state: HostAdmission['state'], obstacle?: Obstacle): void {
     const { clock } = this.ring.peers
     if (this.state !== 'withheld') this.withheldAt = clock.now()
     this.state = state
     this.obstacle = obstacle
-    this.isReported &&= obstacle !== undefined
+    if (obstacle === undefined) this.reported = undefined
     this.cancelReview?.()
     if (obstacle && !this.isLasting) this.cancelReview = clock.after(REVIEW_MS, this.review)
   }
@@ -242,12 +266,15 @@ export class HostAdmission {
   }
 
   /** The fault is not emitted within `decide`, because its listeners may call back into the ring. */
-  private readonly review = (): void => {
+  readonly review: () => void = (): void => {
     const { ring } = this
     ring.reviewGate()
-    const advice = this.obstacle?.advice
-    if (this.isReported || advice === undefined || !this.isLasting) return
-    this.isReported = true
-    ring.peers.fault(new GyreError('RING_MISMATCH', `${this.readiness()}; ${advice}`))
+    const { obstacle } = this
+    if (obstacle?.advice === undefined || obstacle.advice === this.reported) return
+    if (!this.isLasting) return
+    this.reported = obstacle.advice
+    const { code = 'RING_MISMATCH', cause } = obstacle
+    const detail = cause === undefined ? '' : ` (${errorMessage(cause)})`
+    ring.peers.fault(new GyreError(code, this.explain(obstacle, detail), { cause }))
   }
 }

@@ -9,6 +9,5 @@ export {
 } from './batched-table.js'
 export { logClientWarnings, warnAboutClient } from './client-warnings.js'
 export { listFromIndex } from './index-listing.js'
-export { DurabilityCheck } from './durability-check.js'
 export { WakeBand, type WakeRange } from './wake-band.js'
 export { decodeText, encodeText } from './stored-text.js'

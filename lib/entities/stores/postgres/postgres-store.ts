@@ -1,11 +1,6 @@
 import { checkOptionNames } from '../../../base/option-validation.js'
-import {
-  BatchedTable,
-  DurabilityCheck,
-  logClientWarnings,
-  resolveTimeout,
-  WakeBand,
-} from '../batching/index.js'
+import { resolveMayLoseWrites, serversOf } from '../admission/server-risks.js'
+import { BatchedTable, logClientWarnings, resolveTimeout, WakeBand } from '../batching/index.js'
 import { type DirectUse, publicOpen, TOKEN_TYPE } from '../built-in-store.js'
 import type { EntityStore, EntityStoreContext, EntityTable } from '../entity-store.js'
 import { SharedListings } from './due-listing.js'
@@ -32,6 +27,12 @@ export interface PostgresStoreOptions {
    * @default 5,000
    */
   readonly timeoutMs?: number | undefined
+  /**
+   * Whether to accept a server that can lose acknowledged writes, as with `fsync=off`, or that
+   * hides its settings. Otherwise, a member with such a server takes no slots and stays unready.
+   * @default false
+   */
+  readonly mayLoseWrites?: boolean | undefined
 }
 
 /** The options of `postgresStore` for a pool of `pg` or postgres.js. */
@@ -66,33 +67,41 @@ export function postgresStore(options: PostgresPoolStoreOptions): PostgresStore
 export function postgresStore(options: PostgresStoreOptions): PostgresStore
 export function postgresStore(options: Partial<PostgresPoolStoreOptions>): PostgresStore {
   const gate = gateOf(options, 'postgresStore')
-  checkOptionNames<object>({ pool: true, query: true, table: true, timeoutMs: true }, options)
+  checkOptionNames<object>(
+    { pool: true, query: true, table: true, timeoutMs: true, mayLoseWrites: true },
+    options,
+  )
   const { table = 'gyre_entities' } = options
   const statements = entityStatements(table)
   const timeoutMs = resolveTimeout(options.timeoutMs)
   const query = gate.queryFor(table, timeoutMs)
-  const description = `the PostgreSQL table ${table}`
-  const durability = new DurabilityCheck(description)
+  const mayLoseWrites = resolveMayLoseWrites(options.mayLoseWrites)
+  let risks: Promise<string[]> | undefined
+  // The types of a process start together, so they share one statement.
+  const findOwnRisks = (): Promise<string[]> => {
+    return (risks ??= findRisks(query, table).finally(() => (risks = undefined)))
+  }
   const keyCheck = new PrimaryKeyCheck(query, table)
   const isPooled = options.pool !== undefined
   const listings = new SharedListings(timeoutMs)
   const openTable = ({ type, cluster, ring }: EntityStoreContext, use?: DirectUse): EntityTable => {
-    const checked = durability.after(keyCheck.query, cluster, () => findRisks(query))
     const shared = isPooled && use !== undefined ? listings : undefined
-    const rows = new PostgresRows(checked, statements, type, new WakeBand(ring, use), shared)
+    const rows = new PostgresRows(keyCheck.query, statements, type, new WakeBand(ring, use), shared)
     const close = keyCheck.subscribe(type, cluster)
     return Object.assign(new BatchedTable(rows, timeoutMs, isReadOnlyError), { close })
   }
   let tokens: EntityTable | undefined
   const open = (context: EntityStoreContext, use?: DirectUse): EntityTable => {
     logClientWarnings(options.pool, context.cluster)
+    // A table can be opened without a cluster.
+    if (context.ring && !mayLoseWrites) serversOf(context.ring).add(findOwnRisks)
     // The checks of all types share their batches too.
     const isShared = isPooled && use !== undefined && context.type === TOKEN_TYPE
     return isShared ? (tokens ??= openTable(context, use)) : openTable(context, use)
   }
   return {
     schema: statements.schema,
-    description,
+    description: `the PostgreSQL table ${table}`,
     shared: true,
     open: publicOpen({ isPooled, open }),
   }

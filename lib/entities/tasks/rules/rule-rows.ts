@@ -36,6 +36,10 @@ export class RuleRows {
     return memoryTableOf(this.deps.ring) !== undefined
   }
 
+  get isDatabase(): boolean {
+    return this.deps.isDatabase
+  }
+
   /** A memory store has no rows until enough members have joined it. */
   get isReady(): boolean {
     return memoryTableOf(this.deps.ring)?.isFounded !== false
@@ -61,8 +65,8 @@ export class RuleRows {
    * @throws the error of the store
    */
   async mayBeRejected(error: unknown): Promise<boolean> {
-    const { ring, table, isDatabase } = this.deps
-    if (ring.closed || (isDatabase && !DENIED.test(errorMessage(error)))) return false
+    const { table } = this.deps
+    if (this.concernsAllTables(error)) return false
     if (this.rules === undefined || this.isInMemory) return true
     try {
       await table.commit(PROBE_KEY, undefined)
@@ -76,6 +80,17 @@ export class RuleRows {
   }
 
   /**
+   * Like `mayBeRejected`, but accepts weaker evidence, because a new table with restricted keys has no
+   * row to load until a host serves it.
+   * @throws the error of the store
+   */
+  async listsEntitiesDespite(error: unknown): Promise<boolean> {
+    if (this.concernsAllTables(error)) return false
+    await this.deps.table.keys({ limit: 1 })
+    return true
+  }
+
+  /**
    * Closes the table after that of the entities, and ignores a failure. The tables of a custom store can
    * share a resource, such as a pool, that throws if it is closed a second time.
    */
@@ -83,5 +98,9 @@ export class RuleRows {
     await Promise.resolve()
       .then(() => this.rules?.close?.())
       .catch(() => {})
+  }
+
+  private concernsAllTables(error: unknown): boolean {
+    return this.deps.ring.closed || (this.isDatabase && !DENIED.test(errorMessage(error)))
   }
 }

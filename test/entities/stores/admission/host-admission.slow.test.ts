@@ -353,12 +353,13 @@ t.test('a host that does not respond is not a mismatch', (t) =>
   }),
 )
 
-t.test('a compatible host joins the ring without a request, even if the others are silent', (t) =>
+t.test('a compatible host joins the ring after its own check, even if the others are silent', (t) =>
   withFleet(async (fleet, world) => {
     await fleet.start([0], 'postgres')
     await fleet.join(1)
     bridge(world, [[0], [1]])
     fleet.open(1, 'postgres')
+    await world.sleep(50)
     t.match(fleet.clusters[1].self.rings, [{ name: 'counters' }])
   }),
 )

@@ -1,54 +1,59 @@
-import { setImmediate as nextTurn } from 'node:timers/promises'
 import t from 'tap'
 import { postgresStore } from '../../../../lib/adapters/postgres/index.js'
 import { redisStore } from '../../../../lib/adapters/redis/index.js'
 import type { EntityStore } from '../../../../lib/entities/index.js'
+import { serversOf } from '../../../../lib/entities/stores/admission/server-risks.js'
 
-/** Uses two tables of the store, and resolves with what has been logged. */
-async function warningsOf(store: EntityStore): Promise<string[]> {
-  const logged: string[] = []
-  const cluster = {
-    log: (level: string, _: object, text: string) => logged.push(`${level}: ${text}`),
-  }
-  const tables = ['a', 'b'].map((type) => store.open({ type, cluster } as never))
-  for (let round = 0; round < 2; round++) {
-    await Promise.all(tables.map((table) => table.due(0, { limit: 1 })))
-    await nextTurn()
-  }
-  return logged
+/** Opens a table, and resolves with the risks that a host would find. */
+async function risksOf(store: EntityStore): Promise<string[]> {
+  const ring = {}
+  store.open({ type: 'carts', ring } as never)
+  return (await Promise.all([...serversOf(ring)].map((find) => find()))).flat()
 }
 
-function postgresWith(settings: () => Record<string, string>): EntityStore {
-  return postgresStore({
-    query: async (text) => ({ rows: [text.includes("'fsync'") ? settings() : { layout: '1' }] }),
-  })
+function postgresWith(settings: object, mayLoseWrites?: boolean): EntityStore {
+  return postgresStore({ query: async () => ({ rows: [{ ...settings }] }), mayLoseWrites })
 }
 
-function redisWith(info: () => string): EntityStore {
-  return redisStore({ evaluate: async (script) => (script.includes("'INFO'") ? info() : ['1']) })
+function redisWith(info: string, mayLoseWrites?: boolean): EntityStore {
+  return redisStore({ evaluate: async () => info, mayLoseWrites })
 }
 
-t.test('unsafe settings cause one warning, which names the remedy for each', async (t) => {
-  t.same(await warningsOf(postgresWith(() => ({ fsync: 'off', synchronous_commit: 'off' }))), [
-    'warn: the PostgreSQL table gyre_entities can lose acknowledged calls, because the server has fsync=off (set fsync = on), and because the server has synchronous_commit=off (set synchronous_commit = on)',
+const UNSAFE_POSTGRES = { fsync: 'off', synchronous_commit: 'off', persistence: 'u' }
+const UNSAFE_REDIS = 'aof_enabled:0\r\nmaxmemory_policy:allkeys-lru\r\n'
+
+t.test('each unsafe setting is named with its remedy', async (t) => {
+  t.same(await risksOf(postgresWith(UNSAFE_POSTGRES)), [
+    'the server has fsync=off (set fsync = on)',
+    'the server has synchronous_commit=off (set synchronous_commit = on)',
+    'the table is unlogged (run ALTER TABLE with SET LOGGED)',
   ])
-  t.same(await warningsOf(redisWith(() => 'aof_enabled:0\r\nmaxmemory_policy:allkeys-lru\r\n')), [
-    'warn: Redis with the prefix "gyre:entities:" can lose acknowledged calls, because the server has appendonly no (set appendonly yes and appendfsync always), and because the server evicts keys with allkeys-lru (set maxmemory-policy noeviction)',
+  t.same(await risksOf(redisWith(UNSAFE_REDIS)), [
+    'the server has appendonly no (set appendonly yes and appendfsync always)',
+    'the server evicts keys with allkeys-lru (set maxmemory-policy noeviction)',
   ])
 })
 
-t.test('safe or hidden settings cause no warning and no failure', async (t) => {
-  const hidden = (): never => {
-    throw new Error('permission denied')
-  }
+t.test('safe settings are no risk, and mayLoseWrites accepts any server', async (t) => {
   const stores = [
-    postgresWith(() => ({ fsync: 'on', synchronous_commit: 'local' })),
-    postgresWith(hidden),
-    redisWith(() => 'aof_enabled:1\r\nmaxmemory_policy:volatile-lru\r\n'),
-    redisWith(() => ''),
-    redisWith(hidden),
+    postgresWith({ fsync: 'on', synchronous_commit: 'local', persistence: 'p' }),
+    redisWith('aof_enabled:1\r\nmaxmemory_policy:volatile-lru\r\n'),
+    postgresWith(UNSAFE_POSTGRES, true),
+    redisWith(UNSAFE_REDIS, true),
+    redisWith('', true),
   ]
-  for (const store of stores) t.same(await warningsOf(store), [])
+  for (const store of stores) t.same(await risksOf(store), [])
+})
+
+t.test('a response to INFO that omits a setting hides it', async (t) => {
+  await t.rejects(risksOf(redisWith('maxmemory_policy:noeviction')), /lacks aof_enabled/)
+  await t.rejects(risksOf(redisWith('aof_enabled:1')), /lacks maxmemory_policy/)
+})
+
+t.test('mayLoseWrites must be a boolean', async (t) => {
+  const refusal = { code: 'BAD_OPTION', message: /mayLoseWrites: expected a boolean/ }
+  t.throws(() => postgresWith({}, 'false' as never), refusal)
+  t.throws(() => redisWith('', 1 as never), refusal)
 })
 
 t.test('a table knows whether its latest commit has met a read-only server', async (t) => {

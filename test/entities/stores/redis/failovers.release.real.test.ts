@@ -62,7 +62,9 @@ async function outlast(
     const clients = await Promise.all(members.map(() => guideClient(library, deployment, ports)))
     t.teardown(() => clients.forEach(({ close }) => close()))
     // The hash tag puts all keys on the shard that fails.
-    const stores = clients.map(({ client }) => redisStore({ client, prefix: '{b}' }))
+    const stores = clients.map(({ client }) =>
+      redisStore({ client, prefix: '{b}', mayLoseWrites: true }),
+    )
     loads.push(new CounterLoad(t, library, members, stores))
     const leases = redisLeases({ client: clients[0].client, prefix: '{b}' })
     rings.push(members[0].ring(`${library}-jobs`, { mode: 'lease', leases }))

@@ -8,7 +8,7 @@ import { type EntityStore, entities } from '../../../../lib/entities/index.js'
 import { freePort } from '../../../support/free-port.js'
 import { type PostgresServer, noPostgres, startPostgres } from '../../../support/postgres.js'
 import { cluster } from '../../../support/real-cluster.js'
-import { noRedis, startRedis } from '../../../support/redis.js'
+import { noRedis, startRedis, WITHOUT_LOG } from '../../../support/redis.js'
 import { runCommands, serveBackup } from '../../../support/runbook.js'
 import { until } from '../../../support/until.js'
 import { partitionByType } from '../../../support/table-partitions.js'
@@ -120,7 +120,7 @@ async function startServer(t: Test, primary?: PostgresServer): Promise<PostgresS
 
 async function startRedisServer(t: Test) {
   const port = await freePort()
-  const server = await startRedis(port, ['--repl-diskless-sync-delay', '0'])
+  const server = await startRedis(port, [...WITHOUT_LOG, '--repl-diskless-sync-delay', '0'])
   t.teardown(() => server.stop())
   const open = (): Redis => {
     const client = new Redis(server.path, { retryStrategy: () => 50, maxRetriesPerRequest: null })
@@ -131,6 +131,7 @@ async function startRedisServer(t: Test) {
   const connect = (): EntityStore => {
     const client = open()
     return redisStore({
+      mayLoseWrites: true,
       evaluate: (script, keys, args) => client.eval(script, keys.length, ...keys, ...args),
     })
   }
