@@ -12,6 +12,7 @@ class Counter extends Entity {
 // Each letter is the domain of one member. The last member is unreliable, and domain `a` then fails.
 const CASES = [
   { option: 'host', layout: 'aaab', fault: 'kill', yields: false },
+  { option: 'host', layout: 'bbbb', fault: 'kill', yields: true },
   { option: 'zone', layout: 'aabcc', fault: 'crash', yields: false },
   { option: 'zone', layout: 'abcc', fault: 'crash', yields: true },
 ] as const

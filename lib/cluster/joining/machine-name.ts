@@ -1,0 +1,24 @@
+import { createHash } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { hostname } from 'node:os'
+
+/** The name is part of the member's metadata, which has little room. */
+const NAME_LENGTH = 10
+
+/**
+ * Returns the default of the option `host`. The containers of a Linux machine have their own host
+ * names, but share the kernel's boot id. Clones of a running virtual machine share that id too, so the
+ * name depends on the zone. Otherwise, the members of such clones would never be placed apart.
+ */
+export function machineName(zone: string | undefined): string {
+  const hash = createHash('sha256').update(`${bootId() ?? hostname()} ${zone ?? ''}`)
+  return hash.digest('hex').slice(0, NAME_LENGTH)
+}
+
+function bootId(): string | undefined {
+  try {
+    return readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim() || undefined
+  } catch {
+    return undefined
+  }
+}
