@@ -16,6 +16,7 @@ import type { ClusterEventLogger } from './members/cluster-event-logger.js'
 import type { MemberRoster } from './members/member-roster.js'
 import type { MetadataPublisher } from './members/metadata-publisher.js'
 import type { Messenger } from './messages/messenger.js'
+import { OwnRequests } from './messages/own-requests.js'
 import type { RingRegistry } from './rings/ring-registry.js'
 import type { RingListFetcher } from './dissemination/ring-list-fetcher.js'
 import type { GossipDisseminator } from './dissemination/gossip-disseminator.js'
@@ -65,6 +66,8 @@ interface ShutdownCoordinatorDeps {
 export class ShutdownCoordinator {
   /** Whether the member is closed or closing. */
   over = false
+  /** The requests that the program has sent to members. Each ring tracks its own. */
+  readonly ownRequests: OwnRequests = new OwnRequests()
   private readonly deps: ShutdownCoordinatorDeps
   /** Whether the rings are handing off their slots. Messages can still be sent during that time. */
   private draining = false
@@ -158,8 +161,11 @@ export class ShutdownCoordinator {
     this.draining = true
     joiner.stop()
     void this.deps.messenger.tokens.learnAll()
+    this.ownRequests.ignoreLaterRequests()
+    const endsAt = runtime.now() + rings.shutdownLimits.leaveMs()
     // Continue leaving even if the handoff fails.
     await rings.leaveAll().catch((error: unknown) => notifier.fault(error))
+    if (this.ownRequests.isAwaited) await this.finishOwnRequests(endsAt)
     joiner.deregister()
     // A request may yet be redirected to a member that has joined during the handoff.
     await waitAtMost(runtime, FINISH_CALLS_TIMEOUT_MS, this.deps.messenger.tokens.learnAll())
@@ -173,6 +179,12 @@ export class ShutdownCoordinator {
     await sayGoodbye(driver.loop, runtime, protocol, this)
     await this.finishCalls()
     await this.closeAll()
+  }
+
+  private async finishOwnRequests(endsAt: number): Promise<void> {
+    const { runtime } = this.deps
+    const isDone = (): boolean => !this.ownRequests.isAwaited || this.over
+    await waitUntil(runtime, isDone, { intervalMs: 10, timeoutMs: endsAt - runtime.now() })
   }
 
   /**

@@ -8,6 +8,13 @@ export interface Abortable {
   readonly signal: AbortSignal
   /** If defined, this property equals `signal.aborted`, but does not create the signal. */
   readonly isAborted?: boolean | undefined
+  /** Whether the signal is certain to be aborted at a deadline. */
+  readonly hasDeadline?: boolean | undefined
+  /**
+   * Reports that a handoff has held the work for this time, which postpones a default deadline.
+   * Returns false if the caller's connection has little room for further calls.
+   */
+  noteHeld?(ms: number): boolean
 }
 
 /** An abort controller that creates its `AbortSignal` only when the signal is first read. */

@@ -12,7 +12,16 @@ import {
 import { safeDecode } from './safe-decode.js'
 
 /** The numbers of the fields in proto/gyre.proto. */
-const FIELD = { call: 12, reply: 13, id: 1, kind: 2, topic: 3, body: 4, timeoutMs: 5 } as const
+const FIELD = {
+  call: 12,
+  reply: 13,
+  id: 1,
+  kind: 2,
+  topic: 3,
+  body: 4,
+  timeoutMs: 5,
+  isExtendable: 7,
+} as const
 const NO_BODY = new Uint8Array(0)
 
 const writer = new FieldWriter()
@@ -53,15 +62,17 @@ function isValidAnswer(answer: gyre.SyncAnswer.$Properties): boolean {
  * Encodes a typical request with a fast, hand-written encoder. Returns undefined if the request
  * needs the generated protobuf encoder.
  */
-function encodeCall({ id, kind, topic, body, timeoutMs, trace }: Call): Uint8Array | undefined {
+function encodeCall(call: Call): Uint8Array | undefined {
+  const { id, kind, topic, body, timeoutMs, trace } = call
   const topicBytes = utf8Length(topic)
   if (trace || topicBytes <= 0) return undefined
   const wholeMs = timeoutMs >>> 0
-  const numbers = numberSize(id) + numberSize(kind) + numberSize(wholeMs)
+  const flag = call.isExtendable ? 1 : 0
+  const numbers = numberSize(id) + numberSize(kind) + numberSize(wholeMs) + numberSize(flag)
   writer.head(FIELD.call, numbers + delimitedSize(topicBytes) + bodySize(body))
   writer.number(FIELD.id, id).number(FIELD.kind, kind).text(FIELD.topic, topic)
   if (body.length > 0) writer.bytes(FIELD.body, body)
-  return writer.number(FIELD.timeoutMs, wholeMs).finishAsBuffer()
+  return writer.number(FIELD.timeoutMs, wholeMs).number(FIELD.isExtendable, flag).finishAsBuffer()
 }
 
 /**
@@ -96,7 +107,8 @@ function readCallOrReply(reader: FieldReader): StreamMessage | undefined {
   const topic = (lastTopic = reader.text(lastTopic))
   const body = reader.has(FIELD.body) ? reader.bytes() : NO_BODY
   const timeoutMs = reader.optional(FIELD.timeoutMs)
+  const isExtendable = reader.optional(FIELD.isExtendable) !== 0
   // The generated decoder decides about invalid UTF-8.
   if (reader.remaining > 0 || topic.includes('\ufffd')) return undefined
-  return { call: { id, kind, topic, body, timeoutMs, trace: '' } }
+  return { call: { id, kind, topic, body, timeoutMs, trace: '', isExtendable } }
 }

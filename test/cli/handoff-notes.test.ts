@@ -21,9 +21,9 @@ t.test('a handler that a handoff would not wait for causes a note, but no proble
     })
     await send(0, keyOf(1), 9_000, { timeoutMs: 30_000 })
     t.notMatch(render(...clusters), /slowestMs/)
-    await send(0, keyOf(0), 15_000, { timeoutMs: 30_000 })
-    await send(0, keyOf(1), 12_000, { timeoutMs: 30_000 })
-    t.match(render(...clusters), /in ring reports, a handler has taken 1500\d ms.*slowestMs/)
+    await send(0, keyOf(0), 25_000, { timeoutMs: 30_000 })
+    await send(0, keyOf(1), 22_000, { timeoutMs: 30_000 })
+    t.match(render(...clusters), /in ring reports, a handler has taken 2500\d ms.*slowestMs/)
     t.same(
       clusters.flatMap((cluster) => cluster.status().troubles),
       [],
@@ -37,7 +37,7 @@ for (const hasWorkers of [false, true]) {
     (t) => {
       const setUp = (ring) => hasWorkers && ring.each(stopsIn(0))
       return withSlowRing({ options, setUp }, async ({ clusters, rings, keyOf }) => {
-        const run = outcomeOf(rings[1].run(keyOf(1), ({ signal }) => query(15_000, signal)))
+        const run = outcomeOf(rings[1].run(keyOf(1), ({ signal }) => query(40_000, signal)))
         clusters[1].setTraits({ weight: 0 })
         t.equal(await run, 'ABORT_ERR')
         t.match(render(...clusters), /a handoff has aborted a slow handler or run.*slowestMs/)

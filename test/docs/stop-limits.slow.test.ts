@@ -12,7 +12,7 @@ const figure = (pattern: RegExp): number => Number(pattern.exec(PAGE)![1].replac
 const NOTICE_MS = 1_000 * figure(/has a notice period of (\d+) s\./)
 const GRACE_MS = 1_000 * figure(/`terminationGracePeriodSeconds: (\d+)`/)
 const PLAIN_GRACE_MS = 1_000 * figure(/the same service needs [\d +]+ = (\d+) seconds/)
-const TIMEOUT_MS = 1_000 * figure(/`timeoutMs` and `leaveMs` are both (\d+) s/)
+const LEAVE_MS = 1_000 * figure(/so `leaveMs` is (\d+) s/)
 
 const hang = () => new Promise(() => {})
 
@@ -39,7 +39,13 @@ t.test("the example's service finishes its slowest request before it is killed",
   const ledger = new StateLedger()
   const setUp = (ring, cluster) => (ledger.carry(ring), gracefulStop(cluster, serve(ring)))
   return withSlowRing({ nodes: 3, setUp }, async ({ world, clusters, parts, keyOf, faults }) => {
-    const [own, other, signalledAt] = [keyOf(0), keyOf(1), world.now]
+    const [own, other] = [keyOf(0), keyOf(1)]
+    const visits = [visit(2, other, SLOWEST_MS)]
+    await world.sleep(100)
+    // This handoff starts to hold back requests after 15 s.
+    clusters[1].setTraits({ weight: 0 })
+    await world.sleep(15_800 - NOTICE_MS)
+    const signalledAt = world.now
     let stoppedMs = Infinity
     void world
       .sleep(NOTICE_MS)
@@ -47,14 +53,12 @@ t.test("the example's service finishes its slowest request before it is killed",
       .then(() => (stoppedMs = world.now - signalledAt))
     // The last request arrives as the notice period ends, and another member's handoff holds it back.
     await world.sleep(NOTICE_MS - 1_000)
-    const visits = [visit(2, own, SLOWEST_MS), visit(2, other, SLOWEST_MS)]
-    await world.sleep(100)
-    clusters[1].setTraits({ weight: 0 })
-    await world.sleep(800)
+    visits.push(visit(2, own, SLOWEST_MS), visit(2, other, SLOWEST_MS))
+    await world.sleep(900)
     visits.push(visit(0, other, SLOWEST_MS), visit(2, own, SLOWEST_MS))
     await world.sleep(signalledAt + GRACE_MS - world.now)
     world.kill(0)
-    t.same([await Promise.all(visits), faults, [...ledger.lost]], [Array(4).fill('done'), [], []])
+    t.same([await Promise.all(visits), faults, [...ledger.lost]], [Array(5).fill('done'), [], []])
     t.ok(stoppedMs > 2 * SLOWEST_MS && stoppedMs < GRACE_MS, `the stop took ${stoppedMs} ms`)
   })
 })
@@ -63,9 +67,9 @@ const ADDRESS_OF = ({ id }) => `${id}:80`
 const SERVICES = [
   { name: "the example's service", graceMs: GRACE_MS },
   { name: 'a service without slowestMs', slowestMs: 0, graceMs: PLAIN_GRACE_MS },
-  { name: 'a service with beforeLeave', beforeLeave: hang, graceMs: GRACE_MS + TIMEOUT_MS },
-  { name: 'a service with addressOf', addressOf: ADDRESS_OF, graceMs: GRACE_MS + TIMEOUT_MS },
-  { name: 'a service with a second ring', hasOtherRing: true, graceMs: GRACE_MS + TIMEOUT_MS },
+  { name: 'a service with beforeLeave', beforeLeave: hang, graceMs: GRACE_MS + 2 * SLOWEST_MS },
+  { name: 'a service with addressOf', addressOf: ADDRESS_OF, graceMs: GRACE_MS + LEAVE_MS },
+  { name: 'a service with a second ring', hasOtherRing: true, graceMs: GRACE_MS },
 ]
 
 for (const service of SERVICES) {
@@ -73,16 +77,21 @@ for (const service of SERVICES) {
   t.test(`${name} needs its grace period, and no more, if every step reaches its limit`, (t) => {
     const setUp = (ring, cluster) => {
       ring.beforeLeave(hang)
+      if (addressOf) ring.finalize(hang)
       if (hasOtherRing) cluster.ring('other', { slots: 4 }).beforeLeave(hang)
       return gracefulStop(cluster, serve(ring, addressOf), { beforeLeave })
     }
-    return withSlowRing({ options: { slowestMs }, setUp }, async ({ world, parts }) => {
-      const signalledAt = world.now
-      void visit(0, 'none', 500_000)
-      await world.sleep(NOTICE_MS)
-      await world.node(0).run(parts[0])
-      const stoppedMs = world.now - signalledAt
-      t.ok(stoppedMs > graceMs - 5_000 && stoppedMs <= graceMs, `the stop took ${stoppedMs} ms`)
-    })
+    return withSlowRing(
+      { options: { slowestMs }, setUp },
+      async ({ world, rings, parts, keyOf }) => {
+        const signalledAt = world.now
+        if (addressOf) void rings[0].run(keyOf(0), hang)
+        void visit(0, 'none', 500_000)
+        await world.sleep(NOTICE_MS)
+        await world.node(0).run(parts[0])
+        const stoppedMs = world.now - signalledAt
+        t.ok(stoppedMs > graceMs - 5_000 && stoppedMs <= graceMs, `the stop took ${stoppedMs} ms`)
+      },
+    )
   })
 }

@@ -115,7 +115,7 @@ declare module '../../membership/discovery/discovery.js' {
   )
   // The only other exception is the HTTP adapter, which must follow the ring's rules for repeating a request,
   // reports an unreachable peer port as a network fault, and needs keys that no program should read.
-  // It also takes part in the timeouts and the shutdown of a ring with `slowestMs`.
+  // It also takes part in the timeouts, the handoffs and the leave of a ring.
   const exception = join(dir, 'lib/adapters/http/exception.ts')
   writeFileSync(
     exception,
@@ -124,11 +124,10 @@ declare module '../../cluster/rings/ring-peers.js' {
   interface RingPeers extends IsolationCheck {
     readonly peerPortKeys: { activeId(): string; derive(id: string): Buffer | undefined; isMixed: boolean; isSimulated: boolean } | undefined
     readonly reportsBlocks: boolean
-    readonly advisor: { readonly limitMs: number; recordHandler(durationMs: number): void }
-    readonly slowRequests: {
-      timeoutOf(setting: string, givenMs: number | undefined, defaultMs: number): number
-      track(isAwaited: () => boolean): (() => void) | undefined
-    }
+    readonly hasState: boolean
+    readonly times: { readonly longestMs: number; record(durationMs: number): void }
+    readonly timeouts: { timeoutOf(setting: string, givenMs: number | undefined, defaultMs: number): number }
+    readonly ownRequests: { track(isAwaited: () => boolean): number; untrack(ticket: number): void }
     addPortFault(member: string, sentence: string): () => void
     processState(id: string, instance: string): string
     wasBlockedSince(id: string, time: number): boolean
@@ -142,12 +141,17 @@ declare module '../../cluster/messages/peer-tokens.js' {
 }
 declare module '../../cluster/cluster.js' {
   interface Cluster {
-    defineShutdownLimit(setting: string, givenMs: number | undefined, defaultMs: number): () => number
-    handOffSlowRings(): { hasGivenUp(ring: string): boolean; allowClosing(): void }
+    readonly shutdownLimits: {
+      readonly extraMs: number
+      leaveMs(): number
+      define(setting: string, givenMs: number | undefined, defaultMs: number): () => number
+    }
+    abandonRequests(): void
+    delayDeparture(): { isHandingOff(ring: string): boolean; end(): void }
   }
 }
 declare module '../../cluster/rings/cluster-ring.js' {
-  interface ClusterRing { forwardWrite: ClusterRing['forward'] }
+  interface ClusterRing { forwardAs(kind: object, ...call: Parameters<ClusterRing['forward']>): Promise<Uint8Array> }
 }`,
   )
   t.equal(await compile(), '')

@@ -85,6 +85,7 @@ export function listenerOf(
     ...numbers,
     ...functions,
     timeoutMs,
+    isTimeoutSet: options.timeoutMs !== undefined,
     ring,
     gate,
     upstream,

@@ -328,7 +328,6 @@ function proxyRequest(
     const answer = new ResponseRelay({
       client,
       settle,
-      leftMs: Infinity,
       expectsAck: false,
       seen: to.seen,
     })

@@ -35,6 +35,8 @@ export const KINDS: readonly TracedCall['kind'][] = ['request', 'send', 'query']
  */
 const MAX_CALLS = 1_024
 const MAX_CALL_BYTES = 64 * 1_024 * 1_024
+/** From this number of calls in flight on a connection, a handoff stops holding its calls. */
+const CROWDED_CALLS = 0.75 * MAX_CALLS
 /**
  * Additional capacity that is reserved for internal calls, so that application calls cannot block
  * broadcasts.
@@ -53,7 +55,10 @@ const NO_BYTES = new Uint8Array(0)
 
 /** A call that is waiting for its reply. */
 interface PendingCall
-  extends HasDeadline, Pick<Outgoing, 'topic' | 'timeoutMs' | 'signal' | 'mayResend'> {
+  extends
+    HasDeadline,
+    Pick<Outgoing, 'topic' | 'timeoutMs' | 'signal' | 'mayResend' | 'extendable'> {
+  endsAt: number
   /** The size of the call's body in bytes. */
   readonly length: number
   readonly resolve: (reply: Uint8Array) => void
@@ -90,6 +95,8 @@ export interface Outgoing {
    */
   readonly instance?: string | undefined
   readonly progress?: SendProgress | undefined
+  /** Allows the receiver to postpone the deadline while a handoff holds the call, and counts that time. */
+  readonly extendable?: { heldMs: number } | undefined
 }
 
 /** Lets a caller withdraw a call that is still waiting for a connection or for capacity. */
@@ -235,6 +242,7 @@ export class RpcChannel {
         abort,
         isSent,
         mayResend,
+        extendable: outgoing.extendable,
       }
       this.waiting.add(id, call)
       this.deadlines.watch(endsAt)
@@ -269,12 +277,16 @@ export class RpcChannel {
     return this.sent >= maxCalls(kind) || this.bytes + body.length > maxBytes
   }
 
-  private send(id: number, { kind, topic, body, timeoutMs, trace, progress }: Outgoing): void {
+  private send(id: number, outgoing: Outgoing): void {
+    const { kind, topic, body, timeoutMs, trace, progress } = outgoing
+    const isExtendable = outgoing.extendable !== undefined
     if (progress !== undefined) progress.isSent = true
     this.sent++
     this.bytes += body.length
     this.stream.send(
-      encodeStream({ call: { id, kind, topic, body, timeoutMs, trace: trace || undefined } }),
+      encodeStream({
+        call: { id, kind, topic, body, timeoutMs, trace: trace || undefined, isExtendable },
+      }),
     )
     this.links?.multiplexer.noteOvertaken(body.length)
   }
@@ -379,7 +391,7 @@ export class RpcChannel {
     }
   }
 
-  /** Returns false if the message is neither a reply nor valid frames. */
+  /** Returns false if the message is not a reply, an extension or valid frames. */
   private readonly takeReply = (bytes: Uint8Array, isBuffered?: boolean): boolean => {
     const message = decodeStream(bytes)
     if (message === undefined) return false
@@ -391,6 +403,10 @@ export class RpcChannel {
     this.links?.noteReceived()
     if ('reply' in message) {
       this.answer(message.reply)
+      return true
+    }
+    if ('extension' in message) {
+      this.extend(message.extension.id, message.extension.addedMs)
       return true
     }
     this.usedAt = this.linksReceivedAt = this.lastReceivedAt
@@ -499,6 +515,13 @@ export class RpcChannel {
     else this.close()
   }
 
+  private extend(id: number, addedMs: number): void {
+    const call = this.waiting.get(id)
+    if (call?.extendable === undefined) return
+    call.endsAt += addedMs
+    call.extendable.heldMs += addedMs
+  }
+
   private answer(reply: Reply): void {
     const waiting = this.end(reply.id, this.lastReceivedAt)
     if (reply.failure === '') waiting?.resolve(reply.body)
@@ -517,13 +540,26 @@ function isValidCall({ id, body }: Call, running: IntegerMap<InboundCall>): bool
 
 /** The abort signal and deadline of an inbound call that is being handled. */
 class InboundCall extends LazyAbortSignal implements HasDeadline {
-  readonly endsAt: number
+  endsAt: number
+  private readonly extendableId: number | undefined
+  private readonly tellCaller: HoldListener
 
-  constructor(endsAt: number) {
+  constructor({ id, isExtendable }: Call, endsAt: number, tellCaller: HoldListener) {
     super()
     this.endsAt = endsAt
+    this.extendableId = isExtendable ? id : undefined
+    this.tellCaller = tellCaller
+  }
+
+  noteHeld(ms: number): boolean {
+    const addedMs = Math.round(ms)
+    if (this.extendableId !== undefined) this.endsAt += addedMs
+    return this.tellCaller(this.extendableId, addedMs)
   }
 }
+
+/** Sends an extension if there is an id, and returns whether the connection has room for further calls. */
+type HoldListener = (id: number | undefined, addedMs: number) => boolean
 
 /** The reply to a call, without the id of the call. */
 export type Outcome = Omit<Reply, 'id'>
@@ -555,6 +591,10 @@ export async function serveCalls(
     stream.send(encodeStream({ reply: { id, failure, reason, body } }))
     links?.multiplexer.noteOvertaken(body.length)
   }
+  const tellCaller: HoldListener = (id, addedMs) => {
+    if (id !== undefined) stream.send(encodeStream({ extension: { id, addedMs } }))
+    return running.size < CROWDED_CALLS
+  }
   const finish = (id: number, answering: InboundCall, outcome: Outcome): void => {
     // Wait for the send buffer to drain, so that large replies are written one at a time.
     const taken = stream.taken?.()
@@ -576,7 +616,7 @@ export async function serveCalls(
   /** Starts to serve a call, and returns whether its handler has already finished. */
   const begin = (call: Call): boolean => {
     const { id, timeoutMs } = call
-    const answering = new InboundCall(runtime.now() + Math.max(1, timeoutMs))
+    const answering = new InboundCall(call, runtime.now() + Math.max(1, timeoutMs), tellCaller)
     running.add(id, answering)
     stream.inUse = true
     deadlines.watch(answering.endsAt)

@@ -3,12 +3,13 @@ import { sleep, waitUntil } from '../../runtime/index.js'
 import type { ClusterRing } from './cluster-ring.js'
 import { type RingConfig, otherParticipants } from './options/rule-negotiation.js'
 import type { RingWorkQueue } from './ring-work-queue.js'
+import type { ShutdownLimits } from './shutdown-limits.js'
 import type { RingDeps } from './slots/ring-deps.js'
 
 const POLL_MS = 10
 /**
  * The fraction of `leaveMs` that remains for the finalize hooks of a member without a successor.
- * Until then, the member keeps its slots to serve its own requests.
+ * Until then, the member may keep its slots to serve its own requests.
  */
 const FINALIZE_SHARE = 0.5
 
@@ -26,11 +27,11 @@ export interface LeavableRing {
   isLeaveAwaited?: boolean
 }
 
-/** The leave of the rings with `slowestMs`, which starts before the member's own leave. */
-export interface EarlyHandoff {
-  /** Whether no further slot of such a ring will move, because it has no successor or no time left. */
-  hasGivenUp(ring: string): boolean
-  allowClosing(): void
+/** Keeps a leaving member and its rings usable after their handoffs, for the requests of a server. */
+export interface DepartureDelay {
+  /** Whether further slots of a leaving ring may move, because it has a successor and time left. */
+  isHandingOff(ring: string): boolean
+  end(): void
 }
 
 interface RingLeaverDeps extends Pick<
@@ -39,6 +40,7 @@ interface RingLeaverDeps extends Pick<
 > {
   readonly opened: ReadonlyMap<string, LeavableRing>
   readonly queue: RingWorkQueue
+  readonly shutdownLimits: Pick<ShutdownLimits, 'extraMs'>
   /** Publishes the current entries of the given rings in this member's metadata. */
   readonly announce: (names: readonly string[]) => void
   /** Removes a closed ring from `opened`. */
@@ -53,11 +55,11 @@ interface RingLeaverDeps extends Pick<
  * 1. Announce the leave, so that the other members place the slots elsewhere.
  * 2. Hand off the slots or shut them down, which is the job of `RingDeparture`.
  * 3. Run the `beforeLeave` hooks.
- * 4. Wait for the runs in progress, and for this member's requests if the ring has `slowestMs`.
+ * 4. Wait for the runs in progress, and for this member's requests.
  * 5. Stay open while the work of this member may still send requests through the ring.
  * 6. Close the ring.
  *
- * The steps share one deadline, `leaveMs`. Only step 5 of an early handoff has no deadline.
+ * The steps share one deadline, `leaveMs`. Only a `DepartureDelay` can prolong step 5, and has its own deadline.
  */
 export class RingLeaver {
   private readonly deps: RingLeaverDeps
@@ -66,43 +68,38 @@ export class RingLeaver {
   /** The leaving rings whose slots or hooks may still be running the user's code. */
   private readonly draining = new Set<LeavableRing>()
   private isLeavingAll = false
+  private readonly delays = new Set<DepartureDelay>()
 
   constructor(deps: RingLeaverDeps) {
     this.deps = deps
   }
 
-  /** Starts to leave the rings that have `slowestMs`, but keeps them open for this member's requests. */
-  handOffSlowRings(): EarlyHandoff {
-    let isKeptOpen = true
-    const early = new Map<string, LeavableRing>()
-    for (const [name, opened] of this.deps.opened) {
-      // The server can send a request at any time, so it is awaited like a request in flight.
-      if (opened.ring.peers.slowRequests.track(() => isKeptOpen) === undefined) continue
-      early.set(name, opened)
-      opened.leaving ??= this.run(name, opened, () => isKeptOpen)
-    }
-    return {
-      hasGivenUp: (name) => {
-        const opened = early.get(name)
-        return opened !== undefined && !(this.draining.has(opened) && this.hasSuccessors(name))
+  delayDeparture(): DepartureDelay {
+    const delay: DepartureDelay = {
+      isHandingOff: (name) => {
+        const opened = this.deps.opened.get(name)
+        return opened !== undefined && this.draining.has(opened) && this.hasSuccessors(name)
       },
-      allowClosing: () => void (isKeptOpen = false),
+      end: () => void this.delays.delete(delay),
     }
+    this.delays.add(delay)
+    return delay
   }
 
   async leaveAll(): Promise<void> {
     this.isLeavingAll = true
     await Promise.all([...this.deps.opened].map(([name, opened]) => this.leave(name, opened)))
+    // A member without rings may still have to send messages.
+    if (this.delays.size > 0) await this.waitWhile(() => this.isDelayed(), Infinity)
   }
 
   /** Starts to leave one ring, or joins the leave that is in progress. */
   leave(name: string, opened: LeavableRing): Promise<void> {
-    opened.ring.peers.slowRequests.ignoreLaterRequests()
+    opened.ring.peers.ownRequests.ignoreLaterRequests()
     return (opened.leaving ??= this.run(name, opened))
   }
 
-  /** Only an early handoff passes `isKeptOpen`. */
-  private async run(name: string, opened: LeavableRing, isKeptOpen?: () => boolean): Promise<void> {
+  private async run(name: string, opened: LeavableRing): Promise<void> {
     const { runtime, notifier, queue, announce, remove } = this.deps
     const leaveMs = this.deps.leaveMs()
     const { ring } = opened
@@ -114,11 +111,11 @@ export class RingLeaver {
     if (this.unannounced.length > 0) announce(this.unannounced.splice(0))
     this.warnIfQuorumLost(name, ring.voters, opened.config.settings.takeAfterMs)
 
-    const endsAt = runtime.now() + leaveMs
-    const finalizesAt = endsAt - FINALIZE_SHARE * leaveMs
+    const startedAt = runtime.now()
+    const endsAt = startedAt + leaveMs
     const hasSuccessors = (): boolean => this.hasSuccessors(name)
-    const hasRequests = (): boolean => !ring.closed && ring.peers.slowRequests.isAwaited
-    const needsSlots = (): boolean => hasRequests() && runtime.now() < finalizesAt
+    const hasRequests = (): boolean => !ring.closed && ring.peers.ownRequests.isAwaited
+    const needsSlots = (): boolean => this.needsSlots(opened, runtime.now() - startedAt)
     const left = await queue.call(() => ring.vacate(hasSuccessors, endsAt, needsSlots))
     if (left > 0) {
       const message = `timed out leaving ring "${name}": ${left} of this member's slots could not be handed off; increase leaveMs or make the handoffs faster`
@@ -133,16 +130,35 @@ export class RingLeaver {
     if (hasRequests()) await this.waitWhile(hasRequests, endsAt)
     this.draining.delete(opened)
 
-    const isNeeded = (): boolean => this.isNeededByOtherRings(name, opened)
-    if (isKeptOpen === undefined) await this.waitWhile(isNeeded, endsAt)
-    // The server's requests and the later leaves of the other rings have their own time limits.
-    else await this.waitWhile(() => !ring.closed && (isKeptOpen() || isNeeded()), Infinity)
+    const isNeeded = (): boolean =>
+      this.isDelayed(opened) || (runtime.now() < endsAt && this.isNeededByOtherRings(name, opened))
+    await this.waitWhile(isNeeded, Infinity)
 
     await queue.call(() => {
       ring.end(false)
       remove(name, ring)
       if (!this.isLeavingAll) announce([name])
     })
+  }
+
+  /**
+   * Returns whether a member without a successor keeps its slots. The drain waits for the runs that have
+   * started, so only the queued requests need the slots, and slow requests that may send further ones.
+   * To wait for every request would let a long poll delay the finalize hooks until the process is killed.
+   */
+  private needsSlots(opened: LeavableRing, elapsedMs: number): boolean {
+    const { leaveMs, shutdownLimits } = this.deps
+    const { ring } = opened
+    if (ring.closed || elapsedMs >= (1 - FINALIZE_SHARE) * leaveMs()) return false
+    const hasRequests = ring.peers.ownRequests.isAwaited
+    if (elapsedMs < shutdownLimits.extraMs) return hasRequests || this.isDelayed(opened)
+    return hasRequests && ring.hasQueuedRuns
+  }
+
+  /** A request of the server may be awaiting `ring.leave()`, so no delay applies to such a ring. */
+  private isDelayed(opened?: LeavableRing): boolean {
+    const isExempt = opened !== undefined && (opened.isLeaveAwaited || opened.ring.closed)
+    return this.isLeavingAll && this.delays.size > 0 && !isExempt && !this.deps.isClosed()
   }
 
   /** Returns whether the work of the other rings may still send requests through this ring. */

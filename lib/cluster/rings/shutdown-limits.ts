@@ -1,5 +1,5 @@
 import { TIMEOUT_MS } from '../messages/message.js'
-import type { SlowRequests } from './routing/slow-requests.js'
+import type { RequestTimeouts } from './routing/request-timeouts.js'
 
 /**
  * Derives the time limits of this member's shutdown from its ring with the highest `slowestMs`. The
@@ -12,23 +12,28 @@ export class ShutdownLimits {
   /** The time limit for leaving a ring gracefully. */
   readonly leaveMs: () => number
   private readonly given = new Map<string, number>()
-  private slowest: SlowRequests | undefined
+  private slowest: RequestTimeouts | undefined
 
   constructor(leaveMs: number, isLeaveMsSet: boolean) {
     const limit = this.define('leaveMs', isLeaveMsSet ? leaveMs : undefined, TIMEOUT_MS)
     this.leaveMs = () => Math.max(leaveMs, limit())
   }
 
+  /** The time by which the default limits grow. */
+  get extraMs(): number {
+    return this.slowest?.extraMs ?? 0
+  }
+
   /** Returns a function that returns the current value of a limit. */
   define(setting: string, givenMs: number | undefined, defaultMs: number): () => number {
-    if (givenMs === undefined) return () => defaultMs + (this.slowest?.extraMs ?? 0)
+    if (givenMs === undefined) return () => defaultMs + this.extraMs
     this.given.set(setting, givenMs)
     this.slowest?.warnIfTooShort(setting, givenMs)
     return () => givenMs
   }
 
-  addRing(requests: SlowRequests): void {
-    if (requests.slowestMs <= (this.slowest?.slowestMs ?? 0)) return
+  addRing(requests: RequestTimeouts): void {
+    if (requests.extraMs <= this.extraMs) return
     this.slowest = requests
     for (const [setting, givenMs] of this.given) requests.warnIfTooShort(setting, givenMs)
   }

@@ -56,6 +56,7 @@ export type StreamMessage =
   | { readonly call: Call }
   | { readonly reply: Reply }
   | { readonly cancel: { readonly id: number } }
+  | { readonly extension: { readonly id: number; readonly addedMs: number } }
   | { readonly ask: { readonly about: Uint8Array; readonly status: boolean } }
   | { readonly told: Told }
   | { readonly status: { readonly json: Uint8Array } }
@@ -166,6 +167,8 @@ export interface Call {
   readonly timeoutMs: number
   /** The tracing context. If it is omitted, the receiver sees an empty string. */
   readonly trace?: string | undefined
+  /** Whether the receiver may postpone the deadline. If it is omitted, the receiver sees false. */
+  readonly isExtendable?: boolean | undefined
 }
 
 /** The response to the `Call` with the same `id`. */

@@ -10,7 +10,6 @@
  */
 export { LeaseGrantTable } from './leases/lease-grant-table.js'
 export { type Claim } from './model/claim-table.js'
-export { MAX_SLOTS_IN_FLIGHT } from './handoff/outgoing-handoffs.js'
 export type { Conflict, HeldSlot, Reason } from './model/host.js'
 export type { OwnershipHost, RingView, SlotWork } from './model/host.js'
 export {

@@ -1,5 +1,6 @@
 import type { GyreError } from '../../../lib/base/error.js'
 import type { Cluster, ClusterRing, RouteHandler } from '../../../lib/cluster/index.js'
+import type { RingKey } from '../../../lib/rings/placement/index.js'
 
 /** Error codes which mean that a request may not have reached the slot's owner. */
 const UNDELIVERED_CODES: ReadonlySet<string> = new Set([
@@ -52,16 +53,28 @@ export class RequestMonitor {
     const forward = ring.forward.bind(ring)
     ring.forward = async (route, key, ...rest) => {
       const since = world.now
+      const wasMoving = isMoving(ring, key)
       try {
         return await forward(route, key, ...rest)
       } catch (error) {
         const slot = UNDELIVERED_CODES.has((error as GyreError).code) ? ring.slotOf(key) : -1
         const isFound = (handledMs.get(keyOf(route, slot)) ?? -1) >= since
-        // With `slowestMs`, a handoff may hold a request for longer than a timeout that the program has set.
-        const mayBeHeld = world.now - since < ring.peers.slowRequests.extraMs
+        // A handoff may hold a request for longer than a timeout that the program has set.
+        const { leaveMs, slowestMs } = ring.peers
+        const holdMs = wasMoving || isMoving(ring, key) ? leaveMs : 2 * slowestMs
+        const mayBeHeld = world.now - since < holdMs
         if (slot >= 0 && !isFound && !mayBeHeld) onUndelivered(ring.name, slot, world.now - since)
         throw error
       }
     }
+  }
+}
+
+/** An invalid key is left for `forward` to reject. */
+function isMoving(ring: ClusterRing, key: RingKey): boolean {
+  try {
+    return ring.peers.isMoving(key)
+  } catch {
+    return false
   }
 }

@@ -10,11 +10,13 @@ function afterLosses(owners: never[], isIsolated: boolean, timeoutMs = 5_000) {
     clock: performance,
     live: () => a,
     wasBlockedSince: () => false,
+    isMoving: () => false,
     hasLeft: () => false,
     isIsolated: () => isIsolated,
     watchSurvival: () => () => network.survival,
   }
-  const search = new OwnerSearch({ name: 'r', peers, slotOf: () => 1 } as never, 'k', timeoutMs)
+  const ring = { name: 'r', peers, slotOf: () => 1 } as never
+  const search = new OwnerSearch({ ring, timeoutMs, isTimeoutSet: true }, 'k')
   for (const owner of owners) search.lost(owner)
   return { search, network }
 }

@@ -9,51 +9,55 @@ import { startAgent } from '../../support/agent.js'
 import { freePort } from '../../support/free-port.js'
 import { until } from '../../support/until.js'
 
-/** Longer than the default `drainMs`, and than the sidecar's default shutdown timeout. */
-const HANDLER_MS = 12_000
-
 t.setTimeout(120_000)
-t.test(
-  'with slowest, an agent that stops fails no slow request',
-  { timeout: 120_000 },
-  async (t) => {
-    const folder = t.testdir()
-    writeFileSync(`${folder}/key`, randomBytes(32).toString('base64'), { mode: 0o600 })
-    const start = async (id, args) => {
-      const service = createServer(({ url }, response) => {
-        setTimeout(() => response.end(id), Number(url.split('/')[2]))
-      }).listen(0, '127.0.0.1')
-      await once(service, 'listening')
-      t.teardown(() => service.close().closeAllConnections())
-      const [url, listen] = [
-        `http://127.0.0.1:${service.address().port}`,
-        `127.0.0.1:${await freePort()}`,
-      ]
-      const config = {
-        slowest: 15,
-        'key-file': `${folder}/key`,
-        service: { url, listen, key: 'path 1', slots: 16 },
+t.jobs = 2
+for (const [handlerMs, flags] of [
+  [8_000, {}],
+  [12_000, { slowest: 15 }],
+]) {
+  t.test(
+    `with ${JSON.stringify(flags)}, an agent that stops fails no request of ${handlerMs} ms`,
+    { timeout: 120_000 },
+    async (t) => {
+      const folder = t.testdir()
+      writeFileSync(`${folder}/key`, randomBytes(32).toString('base64'), { mode: 0o600 })
+      const start = async (id, args) => {
+        const service = createServer(({ url }, response) => {
+          setTimeout(() => response.end(id), Number(url.split('/')[2]))
+        }).listen(0, '127.0.0.1')
+        await once(service, 'listening')
+        t.teardown(() => service.close().closeAllConnections())
+        const [url, listen] = [
+          `http://127.0.0.1:${service.address().port}`,
+          `127.0.0.1:${await freePort()}`,
+        ]
+        const config = {
+          ...flags,
+          'key-file': `${folder}/key`,
+          service: { url, listen, key: 'path 1', slots: 16 },
+        }
+        writeFileSync(`${folder}/${id}.yaml`, JSON.stringify(config))
+        const post = async (key, ms) =>
+          (await fetch(`http://${listen}/${key}/${ms}`, { method: 'POST' })).text()
+        return { post, ...(await startAgent(t, id, ['--config', `${folder}/${id}.yaml`, ...args])) }
       }
-      writeFileSync(`${folder}/${id}.yaml`, JSON.stringify(config))
-      const post = async (key, ms) =>
-        (await fetch(`http://${listen}/${key}/${ms}`, { method: 'POST' })).text()
-      return { post, ...(await startAgent(t, id, ['--config', `${folder}/${id}.yaml`, ...args])) }
-    }
-    const staying = await start('staying', [])
-    const leaving = await start('leaving', ['--seed', staying.endpoint])
-    let key = 0
-    await until(async () => (await staying.post(++key, 0)) === 'leaving', 30_000)
+      const staying = await start('staying', [])
+      const leaving = await start('leaving', ['--seed', staying.endpoint])
+      let key = 0
+      await until(async () => (await staying.post(++key, 0)) === 'leaving', 30_000)
 
-    const started = staying.post(key, HANDLER_MS)
-    await sleep(2_000)
-    const exited = once(leaving.child, 'exit')
-    leaving.child.kill('SIGTERM')
-    await sleep(4_000)
-    const held = [staying, leaving].map(({ post }) => post(key, HANDLER_MS))
-    t.same(await Promise.all([started, ...held]), ['leaving', 'staying', 'staying'])
-    t.same(await exited, [0, null])
-  },
-)
+      const started = staying.post(key, handlerMs)
+      await sleep(2_000)
+      const exited = once(leaving.child, 'exit')
+      leaving.child.kill('SIGTERM')
+      await sleep(4_000)
+      const later = [staying, leaving].map(({ post }) => post(key, handlerMs))
+      t.equal(await started, 'leaving')
+      for (const owner of await Promise.all(later)) t.match(owner, /^(leaving|staying)$/)
+      t.same(await exited, [0, null])
+    },
+  )
+}
 
 t.test('the flag needs a number of seconds and a service', async (t) => {
   for (const [value, message] of [

@@ -64,12 +64,12 @@ t.test('a hook can await the leave of another ring while the member leaves', asy
   })
 })
 
-t.test('a leave waits for a run only until drainMs after the start of that run', async (t) => {
+t.test('a drainMs that is set limits each run from its own start', async (t) => {
   for (const [startMs, leaveS] of [
     [0, 11],
     [4_000, 15],
   ]) {
-    await withRings(2, {}, async (world, _clusters, [ring]) => {
+    await withRings(2, { drainMs: 10_000 }, async (world, _clusters, [ring]) => {
       const [slot] = ring.owned
       const hang = () => void ring.runSlot(slot, () => query(60_000))
       hang()

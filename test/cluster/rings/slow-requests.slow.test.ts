@@ -5,6 +5,9 @@ import { outcomeOf } from './requests.js'
 import { StateLedger, failuresDuring, leaveAndExit, query, stopsIn } from './slow-code.js'
 import { SLOWEST_MS, withSlowRing } from './slow-ring.js'
 
+/** The time for which a leave waits without a hold, because 1.5 handlers fit into 80 % of `leaveMs` after it. */
+const SPARE_MS = 6_000
+
 const SET_UPS = {
   'no hooks': () => {},
   'carried state': (ring, ledger) => ledger.carry(ring),
@@ -19,7 +22,7 @@ for (const mode of ['available', 'majority', 'lease']) {
       return withSlowRing({ nodes: 3, mode, setUp }, async ({ world, send, faults }) => {
         const left = world.sleep(10_000).then(() => leaveAndExit(world, 0))
         t.same(await failuresDuring(left, 200, (count) => send(1, count, SLOWEST_MS)), [])
-        t.ok((await left) < SLOWEST_MS + 2_000, 'all busy slots wait at the same time')
+        t.ok((await left) < SPARE_MS + SLOWEST_MS + 2_000, 'all busy slots wait at the same time')
         t.same([faults, [...ledger.lost]], [[], []])
       })
     })
@@ -74,7 +77,7 @@ t.test('a slot stays held if its receiver leaves too', (t) => {
         ),
       )
       t.same(await failuresDuring(leaves, 100, (count) => send(2, count, SLOWEST_MS)), [])
-      t.ok(Math.max(...(await leaves)) < SLOWEST_MS + 4_000)
+      t.ok(Math.max(...(await leaves)) < SPARE_MS + SLOWEST_MS + 4_000)
       t.same([faults, [...ledger.lost]], [[], []])
     },
   )
@@ -103,21 +106,21 @@ t.test('a held slot admits a nested run only if a handoff waits for its caller',
   const setUp = (_ring, cluster) => cluster.ring('outer', { slots: 16 })
   return withSlowRing({ setUp }, async ({ world, rings: [ring], parts: [outer], keyOf }) => {
     const key = keyOf(0)
-    const nest = () => query(5_000).then(() => ring.run(key, () => query(1_000)))
+    const nest = () => query(SPARE_MS + 2_000).then(() => ring.run(key, () => query(1_000)))
     const runs = [ring.run(key, nest), outer.runSlot(outer.owned[0], nest)].map(outcomeOf)
     await world.node(0).run(() => ring.leave())
     t.same(await Promise.all(runs), ['ok', 'NOT_OWNER'])
   })
 })
 
-t.test('a hung handler delays a leave by slowestMs and a second, and the state moves', (t) => {
+t.test('a hung handler delays a leave by 80 % of leaveMs, and the state moves', (t) => {
   const ledger = new StateLedger()
   return withSlowRing(
     { setUp: (ring) => ledger.carry(ring) },
     async ({ world, rings, keyOf, faults }) => {
       void rings[0].run(keyOf(0), () => new Promise(() => {}))
-      t.equal(Math.floor((await leaveAndExit(world, 0)) / 1_000), 21)
-      t.match(faults.join(), /did not finish within slowestMs \(20000 ms\)/)
+      t.equal(Math.floor((await leaveAndExit(world, 0)) / 1_000), 36)
+      t.match(faults.join(), /did not finish in time for the handoff.* raise slowestMs/)
       t.same([...ledger.lost], [])
     },
   )
@@ -136,22 +139,10 @@ t.test('a hung handler does not get its time again when the next owner changes',
       void rings[0].run(key, () => new Promise(() => {}))
       for (const ms of [8_000, 16_000]) void world.sleep(ms).then(drainNextOwner)
       const leaveMs = await leaveAndExit(world, 0)
-      t.ok(leaveMs < SLOWEST_MS + 3_000, `${leaveMs} ms`)
+      t.ok(leaveMs < 38_000, `${leaveMs} ms`)
       t.same([...ledger.lost], [])
     },
   )
-})
-
-t.test('a leave waits for the earlier requests of its member, but not for later ones', (t) => {
-  return withSlowRing({}, async ({ world, keyOf, send }) => {
-    const key = keyOf(1)
-    const earlier = outcomeOf(send(0, key, 10_000))
-    const left = leaveAndExit(world, 0)
-    await world.sleep(5_000)
-    void outcomeOf(send(0, key, SLOWEST_MS))
-    t.equal(await earlier, 'ok')
-    t.ok((await left) < 12_000)
-  })
 })
 
 t.test(

@@ -3,13 +3,15 @@
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
+import { createServer as createHttp2Server } from 'node:http2'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { joinCluster } from 'gyre'
-import { cacheOnRing } from 'gyre/cache'
-import { gracefulStop, httpOnRing, pathPart } from 'gyre/http'
+import { loadBuild } from '../../../bench/entities/build.js'
 
 const WORKER_STOP_MS = 500
-const { keys, seeds, leaveMs, drainMs, timeoutMs, slowestMs } = JSON.parse(process.argv[2])
+const settings = JSON.parse(process.argv[2])
+const { build, layer, keys, seeds, leaveMs, drainMs, timeoutMs, callMs, slowestMs } = settings
+const { joinCluster, cacheOnRing, fetchOnRing, gracefulStop, httpOnRing, pathPart } =
+  await loadBuild(build, ['.', './cache', './http'])
 
 const cluster = await joinCluster({ keys, seeds, leaveMs })
 cluster.on('fault', ({ code, message }) => process.send({ fault: `${code}: ${message}` }))
@@ -33,17 +35,44 @@ ring.each(async ({ signal }) => {
 const prices = cacheOnRing(cluster.ring('prices'), { load: () => sleep(5, 1) })
 
 /** `POST /KEY/MS` works for that time and then counts an item, and `GET /KEY` returns the count. */
-async function handle({ method, url }, response, { slot, signal }) {
+async function handle({ method, url }, { slot, signal }) {
   const [, key, ms] = url.split('/')
   if (method === 'POST') {
     await sleep(Number(ms), undefined, { signal })
     const price = await prices.get(randomUUID())
     carts.get(slot)[key] = (carts.get(slot)[key] ?? 0) + price
   }
-  response.end(`${carts.get(slot)[key] ?? 0}`)
+  return `${carts.get(slot)[key] ?? 0}`
 }
 
-const server = createServer(httpOnRing(ring, { keyOf: pathPart(1), timeoutMs }, handle))
+const keyOf = pathPart(1)
+const SERVERS = {
+  http() {
+    const respond = async (request, response, own) => response.end(await handle(request, own))
+    return createServer(httpOnRing(ring, { keyOf, timeoutMs }, respond))
+  },
+  route() {
+    const route = ring.route('cart')
+    route.handle(({ body, own }) => handle(body, own))
+    return createServer(({ method, url }, response) =>
+      route.forward(keyOf({ url }), { method, url }, { timeoutMs: callMs }).then(
+        (count) => response.end(count),
+        ({ message }) => response.writeHead(500).end(message),
+      ),
+    )
+  },
+  http2() {
+    const respond = async ({ method, url }, own) =>
+      new Response(await handle({ method, url: new URL(url).pathname }, own))
+    const routed = fetchOnRing(ring, { keyOf }, respond)
+    return createHttp2Server(async ({ method, url }, response) => {
+      const answer = await routed(new Request(`http://carts${url}`, { method }))
+      response.writeHead(answer.status).end(await answer.text())
+    })
+  },
+}
+
+const server = SERVERS[layer]()
 const stop = gracefulStop(cluster, server, { timeoutMs })
 process.on('SIGTERM', () => stop().then(() => process.exit()))
 await once(server.listen(0, '127.0.0.1'), 'listening')

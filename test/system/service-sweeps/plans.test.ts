@@ -8,13 +8,21 @@ import * as faults from './faults/sweep.js'
 // @ts-expect-error -- The sweeps have no type declarations.
 import * as fleets from './fleets/sweep.js'
 
-t.test("CI's plans include the defaults, and slowestMs as the only option", async (t) => {
+t.test("CI's plans include slow handlers with and without slowestMs", async (t) => {
   const plans = Array.from({ length: 80 }, (_, index) => draw(index + 1))
-  const thatSet = (names) =>
-    plans.filter((plan) => `${Object.keys(limitsOf(plan).given ?? limitsOf(plan))}` === names)
-  t.equal(thatSet('').filter(({ slowMs }) => slowMs.handler >= 1_000).length, 10)
-  t.equal(thatSet('slowestMs').length, 20)
-  t.ok(thatSet('slowestMs').some(({ slowMs }) => slowMs.handler === 30_000))
+  const handlersWith = (wanted) =>
+    plans
+      .filter((plan) => {
+        const names = Object.keys(limitsOf(plan).given ?? limitsOf(plan))
+        return `${names.filter((name) => /^(drain|leave|slowest)Ms$/.test(name))}` === wanted
+      })
+      .map(({ slowMs }) => slowMs.handler)
+  t.equal(handlersWith('').length, 10)
+  t.equal(Math.max(...handlersWith('')), 8_000)
+  for (const option of ['leaveMs', 'slowestMs']) {
+    t.ok(handlersWith(option).length >= 10, option)
+    t.ok(Math.max(...handlersWith(option)) >= 20_000, option)
+  }
 })
 
 t.test('rare steps, skipped steps and frequent start conflicts are shortfalls', async (t) => {

@@ -4,7 +4,7 @@ import { Histogram } from '../../../membership/core/index.js'
 import type { RingKey } from '../../../rings/placement/index.js'
 import type { Abortable } from '../../../runtime/index.js'
 import type { RingDeps, RingReport } from '../slots/ring-deps.js'
-import type { SlowHandlerAdvisor } from '../slots/slow-handler-advisor.js'
+import type { HandlerTimes } from '../slots/handler-times.js'
 
 const ADVICE: Readonly<Record<'limit' | 'key' | 'dependency', OverloadAdvice>> = {
   limit: [
@@ -32,7 +32,7 @@ interface RouteOverloadDeps extends Pick<RingDeps, 'adapters' | 'runtime'> {
   readonly ring: string
   /** Called repeatedly during an overload that further slots would make worse. */
   readonly overloaded: () => void
-  readonly advisor: SlowHandlerAdvisor
+  readonly times: HandlerTimes
 }
 
 /** Reports the overload of a ring's routes. A ring whose requests never wait adds nothing to the status. */
@@ -73,8 +73,8 @@ export class RouteOverload {
     // Reading the signal creates it, which only a slow request is worth.
     const isSlow = now - startedAt >= LATE_MS
     this.detectorOf(route).ran(now, '', now - startedAt, isSlow && request.signal.aborted)
+    this.deps.times.record(now - startedAt)
     if (!isSlow) return
-    this.deps.advisor.recordHandler(now - startedAt)
     this.startReporting()
     this.checkCapacity(route)
   }

@@ -4,21 +4,18 @@
 //     Step of the drain             Condition                       Aborted signals
 //     announcement                  always                          `moving`, and the workers' `signal`
 //     announcement                  a worker                        that of `acquire` and `invalidate`
-//     half of `drainMs` later       a worker, an earlier run that   all
-//                                   continues, and no `slowestMs`
 //     before the hooks              a run that continues            all
 //     before the hooks              a worker                        that of the finished runs
 //     after a cancelled handoff     the ring has workers            all of the previous period
 import type { Reason } from '../../../rings/ownership/index.js'
 import type { Runtime } from '../../../runtime/index.js'
-import type { RingSettings } from '../options/ring-settings.js'
 import type { OwnedSlot } from './owned-slot.js'
+import type { RunHolds } from './run-holds.js'
 import type { SlotWorkers } from './slot-workers.js'
-import type { SlowHandlerAdvisor } from './slow-handler-advisor.js'
 import type { StateTransfer } from './state-transfer.js'
 
-interface AbortRulesDeps extends Pick<RingSettings, 'drainMs' | 'slowestMs'> {
-  readonly advisor: SlowHandlerAdvisor
+interface AbortRulesDeps {
+  readonly holds: RunHolds
   readonly runtime: Pick<Runtime, 'now'>
   readonly stateTransfer: Pick<StateTransfer, 'settled'>
 }
@@ -32,9 +29,7 @@ export class AbortRules {
 
   abortAtAnnouncement(own: OwnedSlot, reason: Reason, workers: Pick<SlotWorkers, 'has'>): void {
     own.abortMoving(reason)
-    if (!workers.has(own)) return
-    void this.abortAcquireWork(own, reason)
-    if (this.deps.slowestMs === 0) void this.abortLongRuns(own, reason)
+    if (workers.has(own)) void this.abortAcquireWork(own, reason)
   }
 
   /** The hooks may await the background work of finished runs. */
@@ -45,8 +40,8 @@ export class AbortRules {
 
   /** The `acquire` hook runs again after a cancelled handoff, so what it started before must stop. */
   async abortPreviousPeriod(own: OwnedSlot): Promise<void> {
-    const { drainMs, runtime } = this.deps
-    await own.gate.waitForEarlierRuns(runtime.now() + drainMs)
+    const { holds, runtime } = this.deps
+    await holds.waitWithoutHold(own.gate, runtime.now())
     own.abort('moved')
   }
 
@@ -55,13 +50,5 @@ export class AbortRules {
     await this.deps.stateTransfer.settled(own.slot)
     own.hadWorker = true
     own.abortAcquireContext(reason)
-  }
-
-  /** Beside workers, a long run may be a loop that waits for its signal, and then needs time to stop. */
-  private async abortLongRuns(own: OwnedSlot, reason: Reason): Promise<void> {
-    const { advisor, drainMs, runtime } = this.deps
-    if (await own.gate.waitForEarlierRuns(runtime.now() + drainMs / 2)) return
-    if (!own.isGone) advisor.recordAbort()
-    own.abort(reason)
   }
 }

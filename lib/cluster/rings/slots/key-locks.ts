@@ -21,6 +21,7 @@ export interface LockRequest {
 
 interface Waiter {
   readonly request: LockRequest
+  readonly caller: Abortable | undefined
   readonly grant: () => void
   readonly fail: (error: unknown) => void
 }
@@ -87,6 +88,19 @@ export class KeyLocks {
     }
   }
 
+  get hasWaiters(): boolean {
+    return [...this.locks.values()].some(({ queue }) => queue.size > 0)
+  }
+
+  /** Tells the waiting runs for how long a handoff has held back the lock's holder. */
+  noteHeld(request: LockRequest, ms: number): void {
+    const lock = this.locks.get(idOf(request))
+    if (lock === undefined || lock.queue.size === 0) return
+    for (const { caller } of lock.queue) caller?.noteHeld?.(ms)
+    // The holder is not stuck, so its time starts again.
+    this.restartReport(lock, request)
+  }
+
   /** Fails the waiting runs of every slot for which `errorFor` returns an error. */
   evict(errorFor: (slot: number) => GyreError | undefined): void {
     for (const lock of this.locks.values()) {
@@ -137,7 +151,7 @@ export class KeyLocks {
         DEV: invariant(signal !== undefined, 'only an abort to end the wait for a lock')
         fail(isNested ? this.deadlocked(request) : this.abandoned(request, signal.reason))
       }
-      const waiter = { request, grant, fail }
+      const waiter = { request, caller, grant, fail }
       if (signals.some(({ aborted }) => aborted)) return giveUp()
       for (const signal of signals) signal.addEventListener('abort', giveUp)
       lock.queue.add(waiter)

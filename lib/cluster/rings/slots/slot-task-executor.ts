@@ -53,6 +53,11 @@ const MAX_WAITING_PER_SLOT = 4_096
 /** How long requests wait for a slot to arrive after another member has announced its handoff. */
 const MAX_ARRIVAL_WAIT_MS = 1_000
 
+interface Limits extends RunOptions {
+  /** Excludes the time in a hold from the timeout, and counts that time. */
+  readonly extendable?: { heldMs: number } | undefined
+}
+
 type Work<T> = (own: SlotContext) => T | Promise<T>
 
 /**
@@ -61,7 +66,7 @@ type Work<T> = (own: SlotContext) => T | Promise<T>
  */
 type Kind = 'run' | 'leaf' | 'request'
 
-interface SlotTaskExecutorDeps extends Pick<RingDeps, 'id' | 'runtime' | 'notifier'> {
+interface SlotTaskExecutorDeps extends Pick<RingDeps, 'id' | 'leaveMs' | 'runtime' | 'notifier'> {
   readonly ownership: OwnershipProtocol
   /** The slots that this member owns, by number. */
   readonly owned: Pick<OwnedSlotTable, 'get' | 'has'>
@@ -77,7 +82,7 @@ interface SlotTaskExecutorDeps extends Pick<RingDeps, 'id' | 'runtime' | 'notifi
 export class SlotTaskExecutor {
   private readonly deps: SlotTaskExecutorDeps
   private readonly name: string
-  private readonly queues = new SlotWaitQueues()
+  private readonly queues: SlotWaitQueues
   /**
    * The gates of the slots that have queued work. The queued work is retried when the gate's state
    * next changes.
@@ -102,6 +107,12 @@ export class SlotTaskExecutor {
     const { name } = deps
     this.deps = deps
     this.name = name
+    this.queues = new SlotWaitQueues(deps)
+  }
+
+  /** Whether work is queued for a slot or for a lock. */
+  get hasQueuedWork(): boolean {
+    return !this.queues.isEmpty || this.locks?.hasWaiters === true
   }
 
   /** Runs work for a slot, while holding `lock` if one is given. */
@@ -116,7 +127,7 @@ export class SlotTaskExecutor {
   }
 
   /** Runs the handler of a request from this member. */
-  serveLocal<T>(slot: number, work: Work<T>, limits: RunOptions, lock?: LockRequest): Promise<T> {
+  serveLocal<T>(slot: number, work: Work<T>, limits: Limits, lock?: LockRequest): Promise<T> {
     return this.limited(slot, work, limits, 'request', lock)
   }
 
@@ -153,8 +164,14 @@ export class SlotTaskExecutor {
   }
 
   private enterLater(slot: number, run: LeafRun): void {
-    const work = (own: SlotContext): Promise<void> => new Promise((end) => run.start(own, end))
-    this.runLeaf(slot, work).catch((error: Error) => run.fail(error))
+    let hasStarted = false
+    const work = (own: SlotContext): Promise<void> =>
+      new Promise((end) => {
+        run.start(own, end)
+        hasStarted = true
+      })
+    // Work that has started responds by itself, even if a handoff gives it up.
+    this.runLeaf(slot, work).catch((error: Error) => hasStarted || run.fail(error))
   }
 
   /**
@@ -194,12 +211,13 @@ export class SlotTaskExecutor {
   private limited<T>(
     slot: number,
     work: Work<T>,
-    { timeoutMs, signal }: RunOptions,
+    { timeoutMs, signal, extendable }: Limits,
     kind: Kind,
     lock: LockRequest | undefined,
   ): Promise<T> {
     const { name: ring, notifier, runtime } = this.deps
-    const limit = new TaskDeadline({ notifier, runtime, ring, slot, lock, kind, timeoutMs, signal })
+    const deps = { notifier, runtime, ring, slot, lock, kind, timeoutMs, signal, extendable }
+    const limit = new TaskDeadline(deps)
     const begun = (own: SlotContext): T | Promise<T> => {
       limit.hasStarted = true
       return work(own)
@@ -230,7 +248,7 @@ export class SlotTaskExecutor {
         identify()
         return work(own)
       }
-      return this.begin(slot, identified, caller, kind)
+      return this.begin(slot, identified, caller, kind, lock)
     })
   }
 
@@ -244,6 +262,7 @@ export class SlotTaskExecutor {
     work: Work<T>,
     caller: Abortable | undefined,
     kind: Kind,
+    lock?: LockRequest,
   ): Promise<T> {
     const waiting = this.queues.lengthOf(slot)
     if (waiting > 0 && !this.mustWait(slot, kind)) this.queues.flush(slot)
@@ -253,7 +272,7 @@ export class SlotTaskExecutor {
       const why = `${waiting} requests are waiting for the handoff to finish`
       return Promise.reject(new GyreError('BUSY', `slot ${slot} is busy: ${why}`))
     }
-    return this.enqueue(slot, work, caller, kind)
+    return this.enqueue(slot, work, caller, kind, lock)
   }
 
   // This is a separate method so that `begin` allocates no closure context.
@@ -262,8 +281,13 @@ export class SlotTaskExecutor {
     work: Work<T>,
     caller: Abortable | undefined,
     kind: Kind,
+    lock: LockRequest | undefined,
   ): Promise<T> {
-    return this.queues.add(slot, () => this.attempt(slot, work, caller, kind), caller)
+    const held = (ms: number): void => {
+      lock?.locks.noteHeld(lock, ms)
+      if (caller?.noteHeld?.(ms) === false) this.deps.owned.get(slot)?.gate.relieve()
+    }
+    return this.queues.add(slot, () => this.attempt(slot, work, caller, kind), caller, held)
   }
 
   private mustWait(slot: number, kind: Kind): boolean {
@@ -353,7 +377,9 @@ export class SlotTaskExecutor {
 }
 
 interface TaskDeadlineDeps
-  extends Pick<RingDeps, 'runtime' | 'notifier'>, Pick<RunOptions, 'timeoutMs' | 'signal'> {
+  extends
+    Pick<RingDeps, 'runtime' | 'notifier'>,
+    Pick<Limits, 'timeoutMs' | 'signal' | 'extendable'> {
   readonly ring: string
   readonly slot: number
   readonly lock: LockRequest | undefined
@@ -371,7 +397,9 @@ class TaskDeadline implements Abortable {
   /** Rejects when the timeout expires, the caller aborts, or the ring closes. */
   readonly expired: Promise<never>
   private giveUp!: (error: GyreError) => void
-  private readonly stopTimer: () => void
+  private stopTimer: () => void
+  /** The time in holds that the timer has not waited for yet. */
+  private owedMs = 0
   private readonly deps: TaskDeadlineDeps
 
   constructor(deps: TaskDeadlineDeps) {
@@ -381,6 +409,11 @@ class TaskDeadline implements Abortable {
     // Prevent an unhandled rejection of `expired` in case `wait` is never called.
     this.expired.catch(() => {})
     const late = (): void => {
+      if (this.owedMs > 0) {
+        this.stopTimer = runtime.after(this.owedMs, late)
+        this.owedMs = 0
+        return
+      }
       const what = `the run for ${this.subject} did not ${this.hasStarted ? 'finish' : 'start'}`
       const about = { ring, slots: [slot] }
       const error = new GyreError('DEADLINE', `${what} within ${timeoutMs} ms`, about)
@@ -400,6 +433,18 @@ class TaskDeadline implements Abortable {
 
   get isAborted(): boolean {
     return this.control.isAborted
+  }
+
+  get hasDeadline(): boolean {
+    return this.deps.timeoutMs !== undefined
+  }
+
+  noteHeld(ms: number): boolean {
+    const { extendable } = this.deps
+    if (extendable === undefined) return true
+    extendable.heldMs += ms
+    this.owedMs += ms
+    return true
   }
 
   private get subject(): string {

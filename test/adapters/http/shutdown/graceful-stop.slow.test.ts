@@ -109,7 +109,7 @@ test('an error from beforeLeave is thrown after the shutdown', async (t, { clust
   t.same([cluster.phase, server.listening], ['closed', false])
 })
 
-test('work that hangs is reported, and delays the exit by 8 s', async (t, {
+test('work that hangs is reported, and delays the exit by leaveMs and 2 s', async (t, {
   cluster,
   server,
   warnings,
@@ -117,7 +117,7 @@ test('work that hangs is reported, and delays the exit by 8 s', async (t, {
   const stop = gracefulStop(cluster, server, { beforeLeave: () => new Promise(() => {}) })
   const status = visit()
   await once(server, 'request')
-  t.same([await secondsOf(stop), await status], [8, 'ECONNRESET'])
+  t.same([await secondsOf(stop), await status], [27, 'ECONNRESET'])
   t.match(warnings, [/before beforeLeave/, /before 1 of its connections/])
 })
 

@@ -30,7 +30,7 @@ function visit(index, path, method = 'POST') {
 
 for (const addressOf of [undefined, ({ id }) => `${id}:80`]) {
   t.test(
-    `a stop ${addressOf ? 'with' : 'without'} addressOf hands off first, and finishes slow requests`,
+    `a stop ${addressOf ? 'with' : 'without'} addressOf hands off after 5 s at the latest, and finishes slow requests`,
     (t) => {
       const setUp = (ring, cluster) => gracefulStop(cluster, serve(ring, { addressOf }))
       return withSlowRing({ setUp }, async ({ world, rings, parts, keyOf, faults }) => {
@@ -44,7 +44,7 @@ for (const addressOf of [undefined, ({ id }) => `${id}:80`]) {
           .node(0)
           .run(parts[0])
           .then(() => world.kill(0))
-        await world.sleep(1_000)
+        await world.sleep(6_000)
         t.same(rings[0].owned, [rings[0].slotOf(own)], 'only the busy slot remains')
         visits.push(visit(1, `${own}/${SLOWEST_MS}`))
         await stopped
@@ -171,7 +171,7 @@ t.test('the status notes a slow HTTP handler, but not a subscription', (t) => {
   return withSlowRing(settings, async ({ rings: [ring] }) => {
     await visit(0, 'key/30000/events', 'GET')
     t.equal(ring.status.slowHandlerMs, undefined)
-    await visit(0, 'key/15000', 'GET')
-    t.equal(Math.round(ring.status.slowHandlerMs / 1_000), 15)
+    await visit(0, 'key/25000', 'GET')
+    t.equal(Math.round(ring.status.slowHandlerMs / 1_000), 25)
   })
 })

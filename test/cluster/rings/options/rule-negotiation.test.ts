@@ -118,7 +118,7 @@ t.test('rules can be decoded from binary', async (t) => {
       rules,
     })
     const given = ringSettings('jobs', { ...options, replicas: 8, loadBound: 9, drainMs: 5 })
-    t.same(applyRules('jobs', rules, given), { ...settings, drainMs: 5 })
+    t.same(applyRules('jobs', rules, given), { ...settings, drainMs: 5, isDrainMsSet: true })
   }
 })
 

@@ -38,22 +38,19 @@ t.test('stopping the workers aborts no handler and no finalize hook', async (t) 
 })
 
 t.test(
-  'beside workers, a run that waits for its signal gets half of drainMs to stop',
+  'beside workers, a run that waits for own.moving stops while it owns the slot',
   async (t) => {
-    await withRings(2, { slots: 8 }, async (world, clusters, [ring]) => {
+    await withRings(2, { slots: 8 }, async (_world, clusters, [ring]) => {
       const faults = []
       clusters[0].on('fault', ({ code }) => void faults.push(code))
       ring.each(stopsIn(0))
-      const startedAt = world.now
-      const saved = ring.runSlot(ring.owned[0], async ({ signal, check }) => {
-        await aborted(signal)
-        const abortedMs = world.now - startedAt
-        await query(4_000)
-        return { abortedS: Math.round(abortedMs / 1_000), isOwner: check() }
+      const saved = ring.runSlot(ring.owned[0], async ({ moving, signal, check }) => {
+        await aborted(moving)
+        await query(8_000, signal)
+        return check()
       })
       await clusters[0].leave()
-      t.same(await saved, { abortedS: 5, isOwner: true })
-      t.same(faults, [])
+      t.same([await saved, faults], [true, []])
     })
   },
 )
@@ -179,19 +176,22 @@ t.test('without hooks, handlers of 2 s keep their slot until they have finished'
   })
 })
 
-t.test('without hooks, short requests do not wait for overlapping handlers of 8 s', async (t) => {
-  await withRings(2, {}, async (world, _clusters, rings) => {
-    for (const ring of rings) ring.route('ask').handle(({ body }) => query(body))
-    const [key] = keysOf(rings[1], 'node-0', 1)
-    const ask = (ms, timeoutMs) => rings[1].route('ask').forward(key, ms, { timeoutMs })
-    const left = world.sleep(3_000).then(() => leaveAndExit(world, 0))
-    const failures = await Promise.all([
-      failuresDuring(left, 2_000, () => ask(8_000, 30_000)),
-      failuresDuring(left, 100, () => ask(5, 1_500)),
-    ])
-    t.same(failures, [[], []])
-  })
-})
+t.test(
+  'without hooks, short requests survive a hold for overlapping handlers of 8 s',
+  async (t) => {
+    await withRings(2, {}, async (world, _clusters, rings) => {
+      for (const ring of rings) ring.route('ask').handle(({ body }) => query(body))
+      const [key] = keysOf(rings[1], 'node-0', 1)
+      const ask = (ms, timeoutMs) => rings[1].route('ask').forward(key, ms, { timeoutMs })
+      const left = world.sleep(3_000).then(() => leaveAndExit(world, 0))
+      const failures = await Promise.all([
+        failuresDuring(left, 2_000, () => ask(8_000, 30_000)),
+        failuresDuring(left, 100, () => ask(5, undefined)),
+      ])
+      t.same(failures, [[], []])
+    })
+  },
+)
 
 t.test('a leave carries the state of 100 busy slots', async (t) => {
   await withRings(2, { slots: 256 }, async (world, _clusters, rings) => {

@@ -238,6 +238,7 @@ t.test('the timeout of a run includes the wait for a handoff', async (t) => {
   await withRings(2, { drainMs: 5_000 }, async (world, clusters, rings) => {
     const [ring] = rings
     const [slot] = ring.owned
+    ring.finalize(() => world.sleep(100))
     const long = ring.runSlot(slot, () => world.sleep(1_000))
     const leaving = clusters[0].leave()
     const outcomes = new Set<string>()
@@ -282,7 +283,8 @@ t.test('slots with long runs do not delay the state transfer of other slots', as
     const load = { over: false }
     // Each of these slots always has a run in flight.
     const long = [...busy, ...busy].map(async (slot, i) => {
-      while (!load.over) await ring.runSlot(slot, () => world.sleep(900 + 20 * i)).catch(() => {})
+      while (!load.over)
+        await ring.runSlot(slot, () => world.sleep(900 + 20 * i)).catch(() => world.sleep(100))
     })
     await world.sleep(100)
     const leaving = clusters[0].leave()

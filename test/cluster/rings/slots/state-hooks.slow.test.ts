@@ -170,7 +170,7 @@ t.test('a run that never finishes delays the handoff but does not lose the state
     t.same(ended, new Set(['with {"k":5}', 'NOT_OWNER']))
     await rings[1].runSlot(slot, () => t.same(counts[1].get(slot), { k: 5 }))
     t.match(faults, [
-      `a run for slot ${slot} of ring "jobs" did not finish within drainMs (300 ms)`,
+      `a run for slot ${slot} of ring "jobs" did not finish in time for the handoff; stop the run when own.moving is aborted, or raise drainMs`,
     ])
     t.equal(faults.length, 1)
   })

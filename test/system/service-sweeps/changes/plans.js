@@ -89,7 +89,8 @@ const CALLBACKS = [
 /**
  * How a service chooses its timeouts. Consecutive seeds take turns, so that every range has the same shares.
  *
- *     defaults    The service sets nothing, and its handlers take 1 to 2 s.
+ *     defaults    The service sets nothing, and its handlers take 1 to 8 s.
+ *     leaveMs     The service sets no ring option, but raises `leaveMs` for handlers of up to 30 s, or for its hooks.
  *     slowestMs   The service sets only that option.
  *     extended    The service sets `slowestMs`, and the longer timeouts that its hooks or features need.
  *     formulas    The service derives each timeout from its slowest handler, without `slowestMs`.
@@ -100,12 +101,17 @@ const TIMEOUTS = [
   'formulas',
   'formulas',
   'extended',
-  'slowestMs',
+  'leaveMs',
   'formulas',
   'formulas',
 ]
 const HANDLERS_MS = [0, 100, 100, 500, 1_000, 1_700, 2_000, 2_000, 4_000, 8_000, 9_500, 30_000]
 const SLOWEST_MS = [100, 500, 2_000, 4_000, 8_000, 14_000, 20_000, 30_000]
+const FIXED_HANDLERS_MS = {
+  defaults: [1_000, 2_000, 4_000, 6_000, 8_000],
+  leaveMs: SLOWEST_MS,
+  slowestMs: SLOWEST_MS,
+}
 const RING_LAYERS = ['routes', 'routes', 'routes', 'http', 'http']
 /** A set of steps can rule out every service, as a new generation does with the default timeouts. */
 const MAX_SERVICES = 2_000
@@ -139,8 +145,13 @@ function fitsTimeouts(plan) {
 const hasNeededFeatures = ({ steps, uses }) =>
   steps.flatMap(({ change }) => CHANGES[change].needs ?? []).every((name) => uses.includes(name))
 
+/** A stateless service skips the checks of ownership, which these features need. */
+const STATEFUL_FEATURES = ['carry', 'finalize', 'objects', 'exclusive', 'signals', 'streams']
+const isConsistent = ({ uses }) =>
+  !uses.includes('stateless') || !STATEFUL_FEATURES.some((name) => uses.includes(name))
+
 export const isAllowed = (plan) =>
-  hasNeededFeatures(plan) && PLAN_CONDITIONS.every(({ holds }) => holds(plan))
+  hasNeededFeatures(plan) && isConsistent(plan) && PLAN_CONDITIONS.every(({ holds }) => holds(plan))
 
 /** Each plan uses only some features and changes, so that none of them hides the failures of the others. */
 export function draw(seed) {
@@ -156,7 +167,8 @@ export function draw(seed) {
     startGapMs: dice.pick([0, 1_100, 1_100, 2_500]),
   }
   // Quick handlers meet more conditions, so they would prevail if each attempt drew the duration again.
-  const handlerMs = timeouts === 'slowestMs' ? dice.pick(SLOWEST_MS) : undefined
+  const handlerMs =
+    timeouts in FIXED_HANDLERS_MS ? dice.pick(FIXED_HANDLERS_MS[timeouts]) : undefined
   for (let steps, attempt = 0; ; attempt++) {
     if (attempt % MAX_SERVICES === 0) steps = drawSteps(dice, cluster, LAYERS[layer].changes)
     const plan = {

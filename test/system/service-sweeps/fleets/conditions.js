@@ -28,6 +28,5 @@ export const RETRIES = {
 
 /** The conditions that the pods meet by construction, with the file that is responsible. */
 export const HABITS = [
-  { quote: 'A member waits for its own requests before it leaves', file: 'fleets/pod.js' },
   { quote: 'Members that start at the same time set `minMembers`', file: 'fleets/fleet-run.js' },
 ]

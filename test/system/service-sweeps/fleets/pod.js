@@ -15,7 +15,6 @@ export class Pod {
   /** Whether the plan's fault has hit this pod. */
   hasFailed = false
   #run
-  #calls = new Set()
   #onExit
   #exited = new Promise((resolve) => (this.#onExit = resolve))
 
@@ -36,18 +35,15 @@ export class Pod {
 
   /** Runs a call in the process. The call resolves with nothing if the pod is lost. */
   call(send) {
-    const call = Promise.race([this.node.run(send), this.#exited])
-    this.#calls.add(call)
-    return call.finally(() => this.#calls.delete(call))
+    return Promise.race([this.node.run(send), this.#exited])
   }
 
-  /** Finishes the pod's own requests, leaves, and exits as soon as `leave` resolves. */
+  /** Leaves while the pod's own requests are in flight, and exits as soon as `leave` resolves. */
   async leave() {
     const run = this.#run
     this.isTerminating = true
     this.isServing = false
     await wait(DEREGISTRATION_MS + 200 * run.dice.next())
-    await Promise.allSettled(this.#calls)
     if (!this.isRunning) return
     run.log(this, 'leaves')
     await this.call(() => this.cluster.leave())

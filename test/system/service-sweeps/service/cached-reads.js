@@ -32,7 +32,7 @@ export function cachedReads(run) {
   function load() {
     run.sendInTurn('cache call', 2, (member) => {
       const act = run.dice.next() < 0.8 ? read : change
-      return member.call(() => act(caches.get(member.cluster), `c${run.dice.below(4)}`))
+      return member.callRing(() => act(caches.get(member.cluster), `c${run.dice.below(4)}`))
     })
   }
 

@@ -17,14 +17,14 @@ function requestOf(path) {
 /** Serves HTTP and WebSockets behind a load balancer, and stops with `gracefulStop`. */
 export function httpRequests(run) {
   const { uses, gyre } = run
-  const { timeoutMs } = run.options
+  const { timeoutMs, fetchMs = timeoutMs } = run.options
   const clients = new SocketClients(run)
   const received = new Map(SOCKET_KEYS.map((key) => [key, []]))
 
   function fetchListener({ ring, local }) {
     const parse = ({ url }) => requestOf(new URL(url).pathname)
     const keyOf = (request) => parse(request).key
-    const routed = gyre.fetchOnRing(ring, { keyOf, timeoutMs }, async (request, own) => {
+    const routed = gyre.fetchOnRing(ring, { keyOf, timeoutMs: fetchMs }, async (request, own) => {
       await local.handle(parse(request), own, request.signal)
       return new Response('done')
     })

@@ -1,0 +1,133 @@
+import t from 'tap'
+import { keysOf, outcomeOf } from '../requests.js'
+import { StateLedger, failuresDuring, leaveAndExit, query, range, stopsIn } from '../slow-code.js'
+import { withRings } from '../with-rings.js'
+
+// Tests the policy for busy slots on rings without any option.
+
+const LONG = { timeoutMs: 25_000 }
+
+/** Plays a scene in which member 0 owns `key`, and the route "work" takes the time in its body. */
+function withWork(scene) {
+  return withRings(2, {}, (world, clusters, rings) => {
+    const faults = []
+    clusters[0].on('fault', ({ code }) => void faults.push(code))
+    for (const ring of rings) ring.route('work').handle(({ body }) => query(body))
+    const [key] = keysOf(rings[1], 'node-0', 1)
+    const send = (from, ms, limits?, to = key) => rings[from].route('work').forward(to, ms, limits)
+    return scene({ world, clusters, rings, key, send, faults })
+  })
+}
+
+/** Makes the slot's drain hold back requests from now on, for 8 s. */
+async function startHold({ world, clusters, send }) {
+  void send(1, 8_000, LONG)
+  await world.sleep(100)
+  clusters[0].setTraits({ weight: 0 })
+  await world.sleep(7_800)
+  void send(1, 8_000, LONG)
+  await world.sleep(300)
+}
+
+for (const hasHooks of [false, true]) {
+  t.test(`handlers of 8 s survive a leave ${hasHooks ? 'with' : 'without'} hooks`, (t) =>
+    withWork(async ({ world, rings, send, faults }) => {
+      const ledger = new StateLedger()
+      if (hasHooks) for (const ring of rings) ledger.carry(ring)
+      const left = world.sleep(9_000).then(() => leaveAndExit(world, 0))
+      const failures = await failuresDuring(left, 100, (count) => send(1, 8_000, LONG, count % 40))
+      t.same([failures, faults, [...ledger.lost]], [[], [], []])
+    }),
+  )
+}
+
+for (const [from, caller] of ['the owner', 'another member'].entries()) {
+  t.test(`a hold does not count towards the default timeout of ${caller}`, (t) =>
+    withWork(async (scene) => {
+      await startHold(scene)
+      const sentAt = scene.world.now
+      t.equal(await outcomeOf(scene.send(from, 4_000)), 'ok')
+      t.ok(scene.world.now - sentAt > 11_000)
+    }),
+  )
+
+  t.test(`a timeout that ${caller} has set is a hard limit in a hold`, (t) =>
+    withWork(async (scene) => {
+      await startHold(scene)
+      const sentAt = scene.world.now
+      t.equal(await outcomeOf(scene.send(from, 0, { timeoutMs: 5_000 })), 'DEADLINE')
+      t.equal(Math.round((scene.world.now - sentAt) / 100), 50)
+    }),
+  )
+}
+
+t.test('the wait for a lock whose holder is held does not count either', (t) =>
+  withWork(async (scene) => {
+    const { rings, key, faults } = scene
+    for (const ring of rings) ring.route('one').handle(() => query(100), { exclusive: true })
+    await startHold(scene)
+    const sent = range(3).map(() => outcomeOf(rings[1].route('one').forward(key, 0)))
+    t.same([await Promise.all(sent), faults], [Array(3).fill('ok'), []])
+  }),
+)
+
+t.test('a hold pauses before it fills the connection of a caller', (t) =>
+  withWork(async (scene) => {
+    const { world, send } = scene
+    await startHold(scene)
+    const sentAt = world.now
+    await Promise.all(range(800).map(() => send(1, 0)))
+    t.ok(world.now - sentAt < 1_000)
+  }),
+)
+
+t.test('quick requests do not wait beside a hung handler', (t) =>
+  withWork(async ({ world, rings, send }) => {
+    for (const ring of rings) new StateLedger().carry(ring)
+    void outcomeOf(send(1, 1e6))
+    const left = leaveAndExit(world, 0)
+    t.same(await failuresDuring(left, 50, () => send(1, 5, { timeoutMs: 500 })), [])
+  }),
+)
+
+t.test('a join waits for a handler for as long as its caller does', (t) =>
+  withWork(async ({ world, clusters, rings, key, send, faults }) => {
+    for (const ring of rings) ring.finalize(() => {})
+    const sent = outcomeOf(send(1, 40_000, { timeoutMs: 60_000 }))
+    await world.sleep(100)
+    clusters[0].setTraits({ weight: 0 })
+    await world.sleep(39_000)
+    t.same([rings[0].owns(key), await sent, faults], [true, 'ok', []])
+  }),
+)
+
+for (const hook of ['carry', 'finalize']) {
+  t.test(`a run that a handoff has given up fails on a ring with ${hook}`, (t) =>
+    withWork(async ({ clusters, rings, key, faults }) => {
+      const ledger = new StateLedger()
+      for (const ring of rings) {
+        if (hook === 'carry') ledger.carry(ring)
+        else ring.finalize(() => {})
+      }
+      const work = () => query(40_000)
+      const runs = [rings[0].run(key, work), rings[0].peers.runLeaf(key, work)].map(outcomeOf)
+      clusters[0].setTraits({ weight: 0 })
+      t.same(await Promise.all(runs), ['HANDLER_FAILED', 'HANDLER_FAILED'])
+      t.same([faults, [...ledger.lost]], [['HANDLER_FAILED'], []])
+    }),
+  )
+}
+
+t.test('a handoff that is redirected does not restart the workers of the old owner', (t) =>
+  withRings(3, {}, async (world, clusters, [ring]) => {
+    let starts = 0
+    ring.each((own) => (starts++, stopsIn(3_000)(own)))
+    await world.sleep(100)
+    starts = 0
+    clusters[0].setTraits({ weight: 0 })
+    await world.sleep(1_500)
+    clusters[1].setTraits({ weight: 0 })
+    await world.until(() => ring.owned.length === 0, 20_000)
+    t.equal(starts, 0)
+  }),
+)
