@@ -239,8 +239,9 @@ export class ChannelPool {
     const { channel } = this.channels.get(id) ?? this.begin(id)
     channel.then(
       () => stranded.releaseStranded(),
-      // Ignore the failure, because the unresponsive channel calls `reroute` again after a second.
-      () => {},
+      // A member that has left is never declared faulty, so nothing else would end its calls. After
+      // any other failure, the unresponsive channel calls `reroute` again after a second.
+      ({ code }: GyreError) => code === 'UNKNOWN_MEMBER' && stranded.releaseStranded(),
     )
   }
 

@@ -1,9 +1,12 @@
 import t from 'tap'
+import { simulate } from '../../../sim/index.js'
 import { keysOf, outcomeOf } from './requests.js'
-import { leaveAndExit, query } from './slow-code.js'
+import { leaveAndExit, query, range } from './slow-code.js'
 import { withRings } from './with-rings.js'
 
 // Tests the requests of a member that leaves, and the requests that are waiting for that member.
+
+const KEYS = Buffer.alloc(32, 7).toString('base64')
 
 function serve(rings, options = {}) {
   for (const ring of rings)
@@ -65,6 +68,37 @@ t.test('a leave waits for a request and a reliable message to a member', async (
       const sent = outcomeOf(cluster[method](peer.id, 'work', Buffer.of(), options))
       await leaveAndExit(world, 0)
       t.equal(await sent, 'ok', method)
+    })
+  }
+})
+
+t.test('an idempotent request moves on if a member is lost just after it has left', async (t) => {
+  for (const crashAfterMs of [150, 200, 250, 300]) {
+    await simulate({ nodes: 4, seed: 1 }, async (world) => {
+      // The caller owns nothing, so the handoff does not wait for it.
+      const clusters = await Promise.all(
+        range(4).map((at) => world.join(at, { keys: KEYS, weight: Number(at > 0) })),
+      )
+      const rings = clusters.map((cluster, at) =>
+        world.node(at).run(() => cluster.ring('jobs', { slots: 16 })),
+      )
+      for (const ring of rings) ring.route('read').handle(() => 1, { idempotent: true })
+      await world.sleep(15_000)
+      const key = range(99)
+        .map(String)
+        .find((one) => rings[3].owns(one))
+      const read = () => outcomeOf(rings[0].route('read').forward(key, 0, { timeoutMs: 20_000 }))
+      await world.node(0).run(read)
+      const sent = world
+        .node(0)
+        .run(() => new Promise((resolve) => setTimeout(() => resolve(read()), 5)))
+      // The pause keeps the caller from learning of the handoff before it sends the request.
+      await world.sleep(1)
+      world.stall(0, 400)
+      world.node(3).run(() => void clusters[3].leave())
+      await world.sleep(crashAfterMs)
+      world.crash(3)
+      t.equal(await sent, 'ok')
     })
   }
 })
