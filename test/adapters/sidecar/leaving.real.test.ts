@@ -63,6 +63,9 @@ t.test(
     const address = `http://${sidecar.endpoint}${pathOf(ring, 'one')}`
     t.equal((await fetch(address)).headers.get('connection'), 'keep-alive')
     stopping.abort()
+    const headers = { 'gyre-peer': ring.peers.tokens.own }
+    const forwarded = await fetch(`http://${sidecar.endpoint}/other`, { headers })
+    t.equal(forwarded.headers.get('connection'), 'keep-alive', 'a peer needs no new handshake')
     const asked = fetch(address)
     await until(() => state.requests > 1)
     const left = one.leave()
