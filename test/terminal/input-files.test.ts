@@ -221,6 +221,7 @@ t.test('an invalid file is rejected with the position and cause of the error', a
       'id: ${GYRE_TEST_NONE}',
       /:1:5: id: the environment variable GYRE_TEST_NONE is not set/,
     ],
+    [agentFile, `${SERVICE}, listen: 127.0.0.1:1, address: web }`, /: address: expected HOST:PORT/],
     [agentFile, `${SERVICE}, listen: true }`, /:1:\d+: listen: expected a string, got true/],
     [
       agentFile,
