@@ -78,7 +78,8 @@ export function listenerOf(
   checkReachable(ring, options, handler)
   const timeoutMs = timeoutOf('httpOnRing', ring, options)
   const gate = gateOf(ring, options)
-  const upstream = new PeerHttpClient(ring, { addressOf, tls }, gate.encryption)
+  const tlsOptions = typeof tls === 'object' ? tls : undefined
+  const upstream = new PeerHttpClient(ring, addressOf, tlsOptions, gate.encryption)
   const unowned = new ThrottledFaultReporter(ring)
   const functions = { keyOf, idempotent, upgrade, run }
   const deps = {
