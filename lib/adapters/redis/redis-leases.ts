@@ -1,7 +1,7 @@
 import { createAcquire } from '../../base/lease-batches.js'
 import { checkOptionNames } from '../../base/option-validation.js'
 import { resolveTimeout } from '../../entities/stores/batching/index.js'
-import { evaluateOf, type RedisClientStoreOptions } from '../../entities/stores/redis/index.js'
+import { checkFailoverDetector, evaluateOf, type RedisClientStoreOptions } from '../../entities/stores/redis/index.js'
 import type { LeaseStore } from '../../index.js'
 import type { Evaluate } from '../guards.js'
 
@@ -88,6 +88,7 @@ export function redisLeases(options: RedisClientLeasesOptions): LeaseStore
 /** Creates the same store from a function that runs scripts, for any other client. */
 export function redisLeases(options: RedisLeasesOptions): LeaseStore
 export function redisLeases(options: Omit<RedisClientLeasesOptions, 'client'>): LeaseStore {
+  checkFailoverDetector((options as RedisClientLeasesOptions)?.client, 'redisLeases')
   const evaluate = evaluateOf(options, 'redisLeases', resolveTimeout(options?.timeoutMs ?? 2_000))
   checkOptionNames<object>({ client: true, evaluate: true, prefix: true, timeoutMs: true }, options)
   const { prefix = 'gyre:leases:' } = options

@@ -1,11 +1,16 @@
 import type { EventEmitter } from 'node:events'
+import { badOption } from '../../../base/error.js'
 import { ignore, type Client } from './redis-clients.js'
 
 /** The parts of ioredis that gyre uses. */
 export interface IoRedis extends EventEmitter {
   readonly isCluster: boolean
   readonly status: string
-  readonly options?: { readonly db?: number }
+  readonly options?: {
+    readonly db?: number
+    readonly sentinels?: unknown
+    readonly failoverDetector?: boolean
+  }
   readonly manuallyClosing?: boolean
   /** The state of the connection, and that of the lost connection during a reconnect. */
   readonly condition?: { readonly select: number } | null
@@ -14,6 +19,18 @@ export interface IoRedis extends EventEmitter {
   duplicate(...args: unknown[]): IoRedis
   connect(): Promise<unknown>
   disconnect(): void
+}
+
+/**
+ * Rejects a client that would stay with the old primary after a failover. Accepts any other value.
+ * @throws GyreError `BAD_OPTION`
+ */
+export function checkFailoverDetector(client: unknown, caller: string): void {
+  const { sentinels, failoverDetector } = (client as IoRedis | undefined)?.options ?? {}
+  if (!sentinels || failoverDetector) return
+  throw badOption(
+    `${caller}: the Sentinel client cannot be used, because it would keep writing to the old primary after a failover, and those writes would be lost; pass failoverDetector: true to new Redis()`,
+  )
 }
 
 export function adaptIoRedis(client: IoRedis): Client {
