@@ -4,6 +4,9 @@ import { type DirectUse, builtInOf, isUnwrapped, requestFor } from './stores/bui
 import type { EntityStore, EntityStoreContext, EntityTable } from './stores/entity-store.js'
 import { outsideTurn } from './turns/turn-context.js'
 
+/** The type for which a store first returned each table. */
+const types = new WeakMap<EntityTable, string>()
+
 /**
  * Runs every operation of a store in the async context in which this object was created. A database
  * client can read its tenant from that context, and would otherwise load from one schema and commit
@@ -12,8 +15,6 @@ import { outsideTurn } from './turns/turn-context.js'
 export class StoreInContext implements EntityStore {
   private readonly store: EntityStore
   private readonly scope = outsideTurn(() => new AsyncResource('gyre'))
-  /** The type for which the store first returned each table. */
-  private readonly types = new WeakMap<EntityTable, string>()
 
   constructor(store: EntityStore) {
     this.store = store
@@ -25,7 +26,7 @@ export class StoreInContext implements EntityStore {
 
   /**
    * Returns the store's own table, whose methods run in the context of their caller.
-   * @throws GyreError `BAD_OPTION` if the store does not return a table
+   * @throws GyreError `BAD_OPTION` if the store does not return a table, or returns another type's table
    */
   openUnbound(context: EntityStoreContext, use: DirectUse = {}): EntityTable {
     const { store, scope } = this
@@ -35,17 +36,8 @@ export class StoreInContext implements EntityStore {
       const expected = 'store.open to return a table with the methods load and commit'
       throw badOption(`entities "${context.ring.name}": expected ${expected}`)
     }
-    this.warnIfReused(table, context)
+    rejectReuse(table, context)
     return table
-  }
-
-  /** Opening the first type again would be no repair, because it would hide the rows that the second type has received. */
-  private warnIfReused(table: EntityTable, { type, cluster, ring }: EntityStoreContext): void {
-    const first = this.types.get(table) ?? type
-    this.types.set(table, first)
-    if (first === type) return
-    const message = `the entities "${ring.name}" may be stored under the wrong type, because store.open has returned the same object for "${first}" and "${type}"; before you change the store, see docs/operations/entity-backups.md#recover-the-rows-of-a-reused-table`
-    cluster.log('warn', { event: 'entities-table-reused', type: ring.name }, message)
   }
 
   bind(table: EntityTable): EntityTable {
@@ -62,4 +54,14 @@ export class StoreInContext implements EntityStore {
       spareRequests: table.spareRequests?.bind(table),
     }
   }
+}
+
+/** Opening the first type again would be no repair, because it would hide the rows that the second type has received. */
+function rejectReuse(table: EntityTable, { type, ring }: EntityStoreContext): void {
+  const first = types.get(table) ?? type
+  types.set(table, first)
+  if (first === type) return
+  throw badOption(
+    `entities "${ring.name}": store.open has returned the same object for "${first}" and "${type}", so the types would share their rows; return a new table for each type, and if the store already has data, follow docs/operations/entity-backups.md#recover-the-rows-of-a-reused-table`,
+  )
 }

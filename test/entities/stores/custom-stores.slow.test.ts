@@ -1,5 +1,5 @@
 import t from 'tap'
-import { Entity, EntityTask } from '../../../lib/entities/index.js'
+import { Entity, EntityTask, entities } from '../../../lib/entities/index.js'
 import { BLOCKS } from '../../docs/blocks.js'
 import { withMembers } from '../members.js'
 
@@ -65,22 +65,17 @@ class Account extends Entity {
 }
 
 let seed = 0
-/** Runs one host, and resolves with its warnings about reused tables. */
+/** Runs one host. */
 async function serve(store, body) {
-  const warnings = []
   await withMembers(
     1,
     async (members, world) => {
-      members.clusters[0].log = (level, { event }, message) => {
-        if (level === 'warn' && event === 'entities-table-reused') warnings.push(message)
-      }
       const [accounts] = await members.open('accounts', Account, { store })
       await world.sleep(2_000)
       await body(accounts, world)
     },
     ++seed,
   )
-  return warnings
 }
 
 t.test('a store that accepts only integer keys runs its tasks', async (t) => {
@@ -109,7 +104,7 @@ t.test('a store that lists keys but loads none does not lose its pause', async (
 })
 
 t.test(
-  'a reused table causes a warning, whose steps recover the rows under both names',
+  'the steps for a reused table recover the rows under both names',
   async (t) => {
     const { code } = BLOCKS.find((block) => block.code.includes('function recoverRows'))
     const recoverRows = new Function(`return ${code.trim()}`)()
@@ -117,18 +112,13 @@ t.test(
     const store = separate(database)
     const add = (accounts, keys, amount) =>
       Promise.all(keys.map((key) => accounts.get(key).add(amount)))
-    t.same(
-      await serve(store, (accounts) => add(accounts, ['old', 'combined', 'replaced'], 100)),
-      [],
-    )
-    const warnings = await serve(new SwitchingStore(database), async (accounts) => {
+    await serve(store, (accounts) => add(accounts, ['old', 'combined', 'replaced'], 100))
+    // The release 0.8.0 accepts a switching store, and stores the entities among their rules.
+    const switched = new SwitchingStore(database)
+    await serve({ open: (context) => Object.create(switched.open(context)) }, async (accounts) => {
       t.same(await add(accounts, ['new', 'combined', 'replaced'], 5), [5, 5, 5])
       await accounts.tasks.pause()
       await accounts.get('new').start()
-    })
-    t.match(warnings, {
-      length: 1,
-      0: /"gyre:rules:accounts".*#recover-the-rows-of-a-reused-table$/,
     })
 
     const before = structuredClone(database)
@@ -147,3 +137,17 @@ t.test(
     })
   },
 )
+
+t.test('a store that returns one table for two types is rejected', async (t) => {
+  await withMembers(1, async ({ clusters: [cluster] }) => {
+    t.throws(() => entities(cluster, 'accounts', Account, { store: new SwitchingStore({}) }), {
+      code: 'BAD_OPTION',
+      message: /for "accounts" and "gyre:rules:accounts".*#recover-the-rows-of-a-reused-table$/,
+    })
+    const correct = separate({})
+    const table = correct.open({ type: 'any' })
+    const store = { open: (to) => (to.type.startsWith('gyre:') ? correct.open(to) : table) }
+    entities(cluster, 'accounts', Account, { store })
+    t.throws(() => entities(cluster, 'wallets', Account, { store }), /"accounts" and "wallets"/)
+  })
+})
