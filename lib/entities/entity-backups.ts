@@ -14,13 +14,12 @@ import { LogBackups } from './logs/log-backups.js'
 import { EntityImporter } from './operations/entity-importer.js'
 import type { EntityOperations } from './operations/entity-operations.js'
 import { normalizeRecord } from './records/record-normalizer.js'
-import { ringsOnRedis } from './stores/built-in-store.js'
 import type { EntityType } from './entity-type.js'
 
 /**
  * Writes all entities of a type to a file, including their logs, alarms and undelivered messages. The
  * entities keep serving calls, so the file is not a snapshot of one moment. If any slot cannot be
- * read, the export fails and writes no file. Check the result's `warning` if the entities are in Redis.
+ * read, the export fails and writes no file.
  *
  * @example
  * const { exported } = await exportEntities(cluster, 'carts', 'carts.jsonl')
@@ -77,7 +76,6 @@ export function serveBackups(
     ring,
     table,
     location,
-    mayUseRedis: () => !definition.isHost || ringsOnRedis.has(ring),
     // A member that hosts nothing may run other code than the hosts. Any key leads to a host.
     stateVersion: async () =>
       definition.isHost ? definition.version : (await operations.inspect('version')).ownerVersion,

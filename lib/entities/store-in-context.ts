@@ -1,7 +1,7 @@
 import { AsyncResource } from 'node:async_hooks'
-import { badOption } from '../base/error.js'
-import { type DirectUse, builtInOf, isUnwrapped, requestFor } from './stores/built-in-store.js'
-import type { EntityStore, EntityStoreContext, EntityTable } from './stores/entity-store.js'
+import { GyreError, badOption } from '../base/error.js'
+import { type DirectUse, builtInOf, isUnwrapped, requestFor, ringsOnRedis } from './stores/built-in-store.js'
+import type { EntityStore, EntityStoreContext, EntityTable, KeyPage, KeyPageRequest } from './stores/entity-store.js'
 import { outsideTurn } from './turns/turn-context.js'
 
 /** The type for which a store first returned each table. */
@@ -15,6 +15,8 @@ const types = new WeakMap<EntityTable, string>()
 export class StoreInContext implements EntityStore {
   private readonly store: EntityStore
   private readonly scope = outsideTurn(() => new AsyncResource('gyre'))
+
+  private ring: EntityStoreContext['ring'] | undefined
 
   constructor(store: EntityStore) {
     this.store = store
@@ -37,6 +39,7 @@ export class StoreInContext implements EntityStore {
       throw badOption(`entities "${context.ring.name}": expected ${expected}`)
     }
     rejectReuse(table, context)
+    this.ring = context.ring
     return table
   }
 
@@ -46,13 +49,29 @@ export class StoreInContext implements EntityStore {
       load: (key) => scope.runInAsyncScope(table.load, table, key),
       commit: (...args) => scope.runInAsyncScope(table.commit, table, ...args),
       due: (now, page) => scope.runInAsyncScope(table.due, table, now, page),
-      keys: (page) => scope.runInAsyncScope(table.keys, table, requestFor(store, page)),
+      keys: async (request) => {
+        const page = await scope.runInAsyncScope(table.keys, table, requestFor(store, request))
+        this.checkContinuity(request, page)
+        return page
+      },
       close: () => scope.runInAsyncScope(() => table.close?.()),
       listsBySlot: table.listsBySlot,
       filtersKeys: isUnwrapped(store) && table.filtersKeys,
       isReadOnly: table.isReadOnly?.bind(table),
       spareRequests: table.spareRequests?.bind(table),
     }
+  }
+
+  /** Each Redis process orders the keys differently, so a cursor of another process would skip some. */
+  private checkContinuity({ cursor }: KeyPageRequest, { continuity }: KeyPage): void {
+    const isOnRedis = this.ring !== undefined && ringsOnRedis.has(this.ring)
+    const lacksFields = isOnRedis && cursor !== undefined && continuity === undefined
+    if (continuity !== 'unknown' && !lacksFields) return
+    const remedy = lacksFields
+      ? 'let the custom store pass on all fields of the requests and pages of keys()'
+      : 'add +info to the ACL of the Redis user'
+    const message = `the listing could omit entities, because gyre cannot detect a restart or a failover of Redis; ${remedy}`
+    throw Object.assign(new GyreError('BAD_STORE', message), { isPermanent: true })
   }
 }
 

@@ -253,7 +253,6 @@ async function exportType(
   print({ type, ...result }, [
     `exported ${countOf(result.exported, 'entity', 'entities')} of "${type}" to ${file}${repeats}`,
   ])
-  if (result.warning !== undefined) terminal.err(printable(`warning: ${result.warning}`))
 }
 
 async function importFiles(

@@ -15,7 +15,7 @@ import {
   MAX_BATCH_LENGTH,
   type WriteMode,
 } from './backup-service.js'
-import { type Continuity, requestPatiently } from './owner-scan.js'
+import { requestPatiently } from './owner-scan.js'
 import { type ExportSink, PageImport, exportWithPages } from './page-transfer.js'
 import { withLargeRecords } from './part-transfer.js'
 import { type SavedPage, namedPagesOf } from './saved-pages.js'
@@ -40,8 +40,6 @@ export interface ExportResult {
   readonly exported: number
   /** Present if the export has started again because Redis has changed its server. `exported` then counts some keys more than once. */
   readonly hasRepeatedKeys?: true
-  /** Present if gyre could not verify that the file is complete. The message names the cause and the remedy. */
-  readonly warning?: string
 }
 
 /** The result of `importEntities` for one file. */
@@ -55,6 +53,8 @@ export interface ImportResult {
 }
 
 const CHUNK_BYTES = 256 * 1_024
+const MAY_BE_INCOMPLETE =
+  'the file could omit entities, because gyre cannot detect a restart or a failover of Redis; add +info to the ACL of the Redis user, and let any custom store pass on all fields of the requests and pages of keys()'
 
 /**
  * Writes all entities of a type to a file. The file appears only once it is complete and durable.
@@ -134,7 +134,7 @@ async function writeBackup(
     },
   }
   await append(encoder.header({ type, stateVersion, cluster, exportedAt }))
-  const reports = new Set<Continuity>()
+  let hasRepeatedKeys = false
   let cursor: string | undefined
   do {
     const request = { cursor, format: 2 } as const
@@ -142,28 +142,19 @@ async function writeBackup(
       signal?.throwIfAborted()
       return source.read(request)
     })
+    // An owner with gyre 0.8.0 reports this doubt instead of failing.
+    if (page.continuity === 'unknown') throw new Error(MAY_BE_INCOMPLETE)
     const paged = new Set(page.entities.filter(({ data }) => namedPagesOf(data).length > 0))
     const others = page.entities.filter((entity) => !paged.has(entity))
     await append(others.map((entity) => encoder.entity(entity)).join(''))
     for (const entity of paged) await exportWithPages(source, entity, sink)
-    reports.add(page.continuity ?? 'unknown')
+    hasRepeatedKeys ||= page.continuity === 'restarted'
     cursor = page.cursor
   } while (cursor !== undefined)
   await append(encoder.trailer())
   await file.write(encoder.finalHeader, 0)
   await file.sync()
-  const warning = warningOf(type, reports)
-  return {
-    exported: encoder.count,
-    ...(reports.has('restarted') && { hasRepeatedKeys: true }),
-    ...(warning && { warning }),
-  }
-}
-
-function warningOf(type: string, reports: ReadonlySet<Continuity>): string | undefined {
-  const problem = `the completeness of the export of "${type}" is unverified`
-  if (!reports.has('unknown')) return undefined
-  return `${problem}, because gyre cannot detect a restart or a failover of Redis, which would omit entities; add +info to the ACL of the Redis user, let any custom store pass on all fields of the requests and pages of keys(), and export again`
+  return { exported: encoder.count, ...(hasRepeatedKeys && { hasRepeatedKeys }) }
 }
 
 /** Makes a rename durable. Windows and some file systems cannot sync a directory. */

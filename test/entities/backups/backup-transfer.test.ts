@@ -76,7 +76,7 @@ t.test('an export that cannot read a page or a slot leaves no file', async (t) =
   await t.rejects(exportToFile(lostPage, 'logs', nowhere, {}), { message: /cannot write/ })
 })
 
-t.test('the result of an export reports a doubt about any of its pages', async (t) => {
+t.test('an export reports repeated keys, and fails if any page may skip keys', async (t) => {
   const folder = t.testdir()
   const exportAfter = (continuity?: string) => {
     const pages = [{ continuity, cursor: 'next' }, { continuity: 'continued' }]
@@ -84,6 +84,6 @@ t.test('the result of an export reports a doubt about any of its pages', async (
     return exportToFile(source, 'logs', join(folder, `${continuity}.jsonl`), {})
   }
   t.strictSame(await exportAfter('restarted'), { exported: 0, hasRepeatedKeys: true })
-  t.match(await exportAfter('unknown'), { warning: /unverified.*add \+info/ })
-  t.match(await exportAfter(undefined), { warning: /unverified/ })
+  await t.rejects(exportAfter('unknown'), { code: 'BACKUP_FAILED', message: /add \+info/ })
+  t.same(readdirSync(folder), ['restarted.jsonl'])
 })

@@ -141,7 +141,7 @@ for (const [name, start] of Object.entries(CHANGES)) {
   })
 }
 
-t.test('listings survive a restart, and the command qualifies its result', options(), async (t) => {
+t.test('listings survive a restart, and fail if they cannot detect one', options(), async (t) => {
   const { client, change } = await restart(t)
   const { member, type, beforePage } = await startHosts(t, Job, client)
   await Promise.all(KEYS.map((key) => type.get(key).submit()))
@@ -156,19 +156,17 @@ t.test('listings survive a restart, and the command qualifies its result', optio
 
   const folder = t.testdir()
   const { url, tokenFile } = await startAdminServer(t, member, folder)
-  const exportTo = async (file: string, ...flags: string[]) => {
+  const exportTo = async (file: string) => {
     const terminal = new FakeTerminal()
     const args = ['export', 'notes', join(folder, file), '--member', url, '--token-file', tokenFile]
-    t.equal(await run(['entities', ...args, ...flags], terminal), 0)
-    return [terminal.lines.join(), terminal.errors.join()]
+    const status = await run(['entities', ...args], terminal)
+    return [status, terminal.lines.join(), terminal.errors.join()]
   }
   beforePage(change)
-  t.match(await exportTo('a'), [/the count includes repeated keys/, /^$/])
+  t.match(await exportTo('a'), [0, /the count includes repeated keys/, /^$/])
   await client().call('ACL', 'SETUSER', 'default', '-info')
-  t.match(await exportTo('b', '--json'), [
-    /"exported":800,"warning":"/,
-    /^warning: .* unverified.*add \+info/,
-  ])
+  t.match(await exportTo('b'), [1, /^$/, /was not written.*add \+info/])
+  await t.rejects(listFailed(), { code: 'BAD_STORE', message: /add \+info/ })
 })
 
 const WRAPPERS: Record<string, (table: any, page: any) => Promise<any>> = {
@@ -176,7 +174,7 @@ const WRAPPERS: Record<string, (table: any, page: any) => Promise<any>> = {
   pages: (table, page) => table.keys(page).then(({ keys, cursor }: any) => ({ keys, cursor })),
 }
 for (const [name, keys] of Object.entries(WRAPPERS)) {
-  t.test(`an export warns if a custom store drops fields of ${name}`, options(), async (t) => {
+  t.test(`an export fails if a custom store drops fields of ${name}`, options(), async (t) => {
     const { client } = await startServer(t)
     const wrap = (store: EntityStore): EntityStore => ({
       open(context) {
@@ -186,7 +184,7 @@ for (const [name, keys] of Object.entries(WRAPPERS)) {
     })
     const { member, type } = await startHosts(t, Notebook, () => client, wrap)
     await Promise.all(KEYS.map((key) => type.get(key).fill(0, 1)))
-    const result = await exportEntities(member, 'notes', join(t.testdir(), 'notes.jsonl'))
-    t.match(result, { exported: KEYS.length, warning: /unverified.*custom store/ })
+    const exported = exportEntities(member, 'notes', join(t.testdir(), 'notes.jsonl'))
+    await t.rejects(exported, { code: 'BACKUP_FAILED', message: /custom store/ })
   })
 }
