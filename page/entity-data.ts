@@ -58,6 +58,7 @@ export interface Details {
   readonly encodedState?: string
   readonly stateBytes: number
   readonly version?: number
+  readonly revision?: string
   readonly alarm?: { readonly at: number; readonly failures: number }
   readonly outbox: readonly Message[]
   readonly tasks?: readonly Task[]

@@ -68,15 +68,16 @@ export function repairsOf({
   return offers.filter(([applies]) => applies).map(([, repair]) => repair)
 }
 
-/** Encodes a request. `form` contains the `state` and the `version` of a replacement. */
+/** Encodes a request. `form` contains the fields of a replacement. */
 export function encodeRepair(
-  { type, key, encodedState }: Details,
+  { type, key, encodedState, revision }: Details,
   { action, target }: Repair,
   form: FormData,
 ): string {
   if (action !== 'replace') return JSON.stringify({ type, key, action, target })
   const text = form.get('state') as string
-  const fields = { type, key, action, version: Number(form.get('version')) }
+  const condition = form.has('overwrite') ? { overwrite: true } : { revision }
+  const fields = { type, key, action, version: Number(form.get('version')), ...condition }
   if (encodedState !== undefined) return JSON.stringify({ ...fields, encodedState: text })
   try {
     JSON.parse(text)

@@ -71,7 +71,10 @@ function StateFields({ original, current }: Readonly<Record<'original' | 'curren
       {unreadable && <p class="busy">Everything else in the unreadable record is lost.</p>}
       {stateTextOf(current) !== text && (
         <p role="alert" class="busy">
-          The state has changed since you started editing. That change would be lost.
+          The state has changed since you started editing. That change would be lost.{' '}
+          <label>
+            <input name="overwrite" type="checkbox" /> Overwrite that change
+          </label>
         </p>
       )}
     </>

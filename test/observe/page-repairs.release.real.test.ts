@@ -114,7 +114,7 @@ t.test('repairs on the status page', { skip }, async (t) => {
 
   await t.test('an edited state keeps its version, and errors keep the edit', async (t) => {
     const replace = (items: string[]) =>
-      orders.repair('old', { action: 'replace', state: { items, isBilled: false }, version: 1 })
+      orders.repair('old', { action: 'replace', overwrite: true, state: { items, isBilled: false }, version: 1 })
     const fails = async (text: string, error: string): Promise<void> => {
       await dialog.getByLabel('New state').fill(text)
       await click('Replace the state', dialog)
@@ -131,6 +131,8 @@ t.test('repairs on the status page', { skip }, async (t) => {
     await replace(['milk'])
     await dialog.getByText('has changed since').waitFor()
     await saveScreenshot(dialog, 'repairs-replace')
+    await fails('{ "items": ["edited"] }', 'since it was inspected')
+    await dialog.getByLabel('Overwrite that change').check()
     await confirm()
     t.match(await orders.inspect('old'), { state: { items: ['edited'] }, version: 1 })
   })

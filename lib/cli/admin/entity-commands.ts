@@ -1,6 +1,6 @@
 import { countOf } from '../../base/count-of.js'
 import { GyreError } from '../../base/error.js'
-import { printable, shellQuote } from '../../base/printable.js'
+import { shellQuote } from '../../base/printable.js'
 import {
   type AdoptionResult,
   type BackupEndpoint,
@@ -47,7 +47,8 @@ ${CONNECTION_HELP}
   --prefix TEXT         List only the keys that start with this text (list).
   --failing             List the entities whose alarm, tasks, messages or record have failed recently (list).
   --encoded             The file contains the text of the type's codec instead of JSON (replace).
-  --overwrite           Replace an existing file (export) or existing entities (import).
+  --overwrite           Replace an existing file (export), existing entities (import), or a state
+                        other than the one that 'show' has printed (replace).
   --json                Print JSON instead of text, with one object per line.
 
 The files are on the machine that runs this command. An incomplete export writes no file. If a key
@@ -75,7 +76,7 @@ const SUBCOMMANDS: Readonly<Record<string, Subcommand>> = {
   cancel: { usage: 'TYPE KEY TARGET', run: cancel },
   resend: { usage: 'TYPE KEY TARGET', run: repairDropped('resend', 'resent') },
   discard: { usage: 'TYPE KEY TARGET', run: repairDropped('discard', 'discarded') },
-  replace: { usage: 'TYPE KEY FILE', flags: ['encoded'], run: replace },
+  replace: { usage: 'TYPE KEY FILE', flags: ['encoded', 'overwrite'], run: replace },
   delete: { usage: 'TYPE KEY', run: remove },
   acknowledge: { usage: '[TYPE...]', run: acknowledge },
   adopt: { usage: '', run: adopt },
@@ -179,7 +180,7 @@ async function replace(context: Context, args: readonly string[]): Promise<void>
     return print({ type, key, action: 'replace', changed: false }, [line])
   }
   const { version = stored.ownerVersion } = replacement
-  const change = { action: 'replace', ...replacement, version } as EntityRepair
+  const change = { action: 'replace', ...replacement, version, overwrite: flags.overwrite } as EntityRepair
   await repair(context, args, change, 'replaced the state of')
   if (replacement.version !== undefined || version === 1) return
   terminal.err(

@@ -9,8 +9,8 @@ import { entityName } from './entity-view.js'
 const MAX_FILE_BYTES = 16 * 1_024 * 1_024
 const USE_WHOLE_OUTPUT = "edit and pass the whole output of 'gyre entities show --json'"
 
-/** The contents of the file of `gyre entities replace`. Only the output of `show` has a version. */
-export type Replacement = Pick<EntityDetails, 'state' | 'encodedState' | 'version'>
+/** The contents of the file of `gyre entities replace`. Only the output of `show` has a version and a revision. */
+export type Replacement = Pick<EntityDetails, 'state' | 'encodedState' | 'version' | 'revision'>
 
 /**
  * Reads the whole output of `show --json`, or a bare state, which is a codec's text if `isEncoded`.
@@ -32,9 +32,9 @@ export function readReplacement(
     if (!isEncoded) reject(`expected the state as JSON: ${errorMessage(error)}`)
   }
   if (has(value, 'ownerVersion') && has(value, 'lastErrors')) {
-    const { state, encodedState, version } = value as EntityDetails
+    const { state, encodedState, version, revision } = value as EntityDetails
     reject(problemOfOutput(value as EntityDetails, stored))
-    return { state, encodedState, version }
+    return { state, encodedState, version, revision }
   }
   const ambiguity = ambiguityOf(value, isEncoded, stored)
   reject(ambiguity && `${ambiguity}; ${USE_WHOLE_OUTPUT}`)
@@ -44,7 +44,7 @@ export function readReplacement(
 
 /** Returns whether a file contains what `show` would print now. */
 export function isUnedited(
-  replacement: Replacement,
+  { revision: _revision, ...replacement }: Replacement,
   { state, encodedState, version }: EntityDetails,
 ): boolean {
   return isDeepStrictEqual(replacement, { state, encodedState, version })
@@ -52,7 +52,7 @@ export function isUnedited(
 
 function problemOfOutput(shown: EntityDetails, stored: EntityDetails): string | undefined {
   if (shown.type !== stored.type || shown.key !== stored.key) {
-    return `the file describes ${entityName(shown)}, not ${entityName(stored)}; to copy the state, change "type" and "key" in the file`
+    return `the file describes ${entityName(shown)}, not ${entityName(stored)}; to copy the state, change "type" and "key" in the file, and add --overwrite`
   }
   if (has(shown, 'state') === has(shown, 'encodedState')) {
     return 'expected the file to contain exactly one of "state" and "encodedState"'

@@ -34,6 +34,8 @@ export interface EntityDetails {
   readonly stateBytes: number
   /** The version of the stored state. It is absent if there is no readable state. */
   readonly version?: number
+  /** A digest of the stored state, which a `replace` passes back. It is absent if there is no state. */
+  readonly revision?: string
   /** When the alarm is due, and how many consecutive attempts have failed. */
   readonly alarm?: { readonly at: number; readonly failures: number }
   /** The entity's undelivered outgoing messages, oldest first. */
@@ -148,7 +150,9 @@ export interface EntityError {
  *   message. The callbacks of cancelled tasks do not run, and failed tasks that do not expire are removed.
  * - `replace` stores a new `state`, and keeps the logs. With a codec, you can pass the state's text as
  *   `encodedState` instead. If the state comes from `inspect`, also pass its `version`, so that
- *   `migrate` still converts it. The default is the version of the running code.
+ *   `migrate` still converts it. The default is the version of the running code. If the entity has a
+ *   state, pass its `revision` from `inspect`, so that the repair fails with `STATE_CHANGED` if a call
+ *   has changed the state since. Pass `overwrite: true` instead to replace whatever is stored.
  * - `delete` removes the state, the logs, the alarm, the tasks, and the undelivered and dropped messages.
  * - `resend` delivers a dropped message again, and `discard` removes it. Their `target` is `'all'` or
  *   the id of one message. Do not resend a message for which the program has already compensated.
@@ -157,11 +161,19 @@ export type EntityRepair<State = unknown> =
   | { readonly action: 'retry' | 'delete' }
   | { readonly action: 'cancel'; readonly target: string }
   | { readonly action: 'resend' | 'discard'; readonly target: string }
-  | { readonly action: 'replace'; readonly state: State; readonly version?: number | undefined }
+  | {
+      readonly action: 'replace'
+      readonly state: State
+      readonly version?: number | undefined
+      readonly revision?: string | undefined
+      readonly overwrite?: boolean | undefined
+    }
   | {
       readonly action: 'replace'
       readonly encodedState: string
       readonly version?: number | undefined
+      readonly revision?: string | undefined
+      readonly overwrite?: boolean | undefined
     }
 
 /** The result of `Entities.repair`. */

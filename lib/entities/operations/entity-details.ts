@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto'
 import { errorMessage } from '../../base/error.js'
 import { truncate } from '../../base/truncate.js'
 import { measureJson } from '../../base/json-scanner.js'
@@ -24,13 +25,21 @@ type StoredDetails = Omit<EntityDetails, 'type' | 'key' | 'owner' | 'ownerVersio
 /** Describes a row without running the user's codec or `migrate`. */
 export function describeRow(row: EntityRow | undefined, wallMs: number = 0): StoredDetails {
   if (row === undefined) return describeRecord(emptyRecord(), wallMs)
+  let revision = ''
   try {
-    return describeRecord(parseRecord(row.data), wallMs)
+    const record = parseRecord(row.data)
+    revision = revisionOf(record)
+    return { ...describeRecord(record, wallMs), ...(revision && { revision }) }
   } catch (error) {
     const data = truncate(row.data, MAX_UNREADABLE_LENGTH)
     const unreadable = { reason: errorMessage(error), data }
-    return { exists: true, stateBytes: 0, outbox: [], tasks: [], unreadable }
+    return { exists: true, stateBytes: 0, outbox: [], tasks: [], unreadable, ...(revision && { revision }) }
   }
+}
+
+/** Returns a digest of the state, or an empty string if there is none. An etag also changes with each receipt. */
+export function revisionOf({ state }: EntityRecord): string {
+  return state && createHash('sha256').update(state).digest().toString('hex', 0, 12)
 }
 
 function describeRecord(record: EntityRecord, wallMs: number): StoredDetails {

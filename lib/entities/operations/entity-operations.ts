@@ -42,6 +42,8 @@ export class EntityOperations {
   private readonly repairs: OwnerRequests<RepairRequest, EntityRepairResult>
   /** Members of 0.8.0 expect the repairs of dropped messages on a topic of their own. */
   private readonly droppedRepairs: OwnerRequests<RepairRequest, EntityRepairResult>
+  /** The replacements with a revision have their own topic, because gyre 0.8.0 would ignore that field. */
+  private readonly replacements: OwnerRequests<RepairRequest, EntityRepairResult>
 
   /** Serves the requests of other members and of the admin server until the ring closes. */
   constructor(cluster: Cluster, ring: ClusterRing, host: EntityHost, location: RowLocation) {
@@ -52,6 +54,7 @@ export class EntityOperations {
     this.inspections = new OwnerRequests(ring, 'entities.inspect', this.inspectOnOwner)
     this.repairs = new OwnerRequests(ring, 'entities.repair', this.repairOnOwner)
     this.droppedRepairs = new OwnerRequests(ring, 'entities.dropped', this.repairOnOwner)
+    this.replacements = new OwnerRequests(ring, 'entities.replace', this.repairOnOwner)
     serveLossAcknowledgement(cluster, ring, host.losses)
     addOperations(cluster, ring, {
       keys: (request) => this.listing.page(request),
@@ -79,13 +82,15 @@ export class EntityOperations {
     if (!definition.isHost && request?.action === 'replace')
       definition = { ...definition, version: await this.fetchVersion(key, request.version) }
     const repair = prepareRepair(definition, request)
-    const requests = ['resend', 'discard'].includes(repair.action)
-      ? this.droppedRepairs
-      : this.repairs
-    return requests.send({ key, repair }, (mayHaveRun) => {
+    return this.requestsFor(repair).send({ key, repair }, (mayHaveRun) => {
       const effect = mayHaveRun ? 'may or may not have taken effect' : 'has not taken effect'
       return `the repair of ${entityName(name, key)} failed, and ${effect}`
     })
+  }
+
+  private requestsFor(repair: Repair): OwnerRequests<RepairRequest, EntityRepairResult> {
+    if ('revision' in repair) return this.replacements
+    return ['resend', 'discard'].includes(repair.action) ? this.droppedRepairs : this.repairs
   }
 
   /**

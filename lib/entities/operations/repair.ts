@@ -11,7 +11,7 @@ import { forgetFailed, forgetKept } from '../records/kept-tasks.js'
 import { mapTasks } from '../records/stored-tasks.js'
 import { CODEC_MARK } from '../records/value-codec.js'
 import { fitsOutbox } from '../turns/turn-outcome.js'
-import { isEmpty } from './entity-details.js'
+import { isEmpty, revisionOf } from './entity-details.js'
 import { EDITED, type Edit } from './record-edit.js'
 
 type Change =
@@ -23,6 +23,8 @@ type Change =
       readonly version: number
       /** Otherwise `version` is that of the requester's code. */
       readonly isVersionGiven?: boolean
+      /** The required result of `revisionOf`. Without this field, any state is overwritten. */
+      readonly revision?: string | undefined
     }
 
 /** A validated repair. All attempts of one repair have the same `id`. */
@@ -45,7 +47,7 @@ const TARGETS: Readonly<Record<'cancel' | 'resend' | 'discard', readonly string[
 const FIELDS = {
   retry: {},
   cancel: { target: true },
-  replace: { state: true, encodedState: true, version: true },
+  replace: { state: true, encodedState: true, version: true, revision: true, overwrite: true },
   delete: {},
   resend: { target: true },
   discard: { target: true },
@@ -64,7 +66,12 @@ export function prepareRepair(definition: EntityDefinition, request: EntityRepai
     const { version = definition.version } = request
     checkOption(`${context}: version`, { range: [1, definition.version], whole: true }, version)
     const state = encodeState(definition, request, version)
-    return { id, action: 'replace', state, version, isVersionGiven: request.version !== undefined }
+    const { revision = '', overwrite = false } = request
+    checkOption(`${context}: overwrite`, { choices: [false, true] }, overwrite)
+    if (!isString(revision))
+      throw badOption(`${context}: revision: expected a string, got ${formatValue(revision)}`)
+    const isVersionGiven = request.version !== undefined
+    return { id, action: 'replace', state, version, isVersionGiven, ...(!overwrite && { revision }) }
   }
   const { action } = request
   if (action === 'retry' || action === 'delete') return { id, action }
@@ -171,6 +178,7 @@ function change(
       return record.dropped !== before
     }
     case 'replace': {
+      checkRevision(record, repair.revision)
       // A state that has been read and passed back unedited still needs its migration.
       const isUnmigrated = record.state === repair.state && record.version < repair.version
       if (repair.isVersionGiven || !isUnmigrated) record.version = repair.version
@@ -186,4 +194,16 @@ function change(
       return existed
     }
   }
+}
+
+/** @throws GyreError `BAD_OPTION`, `STATE_CHANGED` */
+function checkRevision(record: EntityRecord, revision: string | undefined): void {
+  if (revision === undefined || revision === revisionOf(record)) return
+  const otherwise = 'or set overwrite (--overwrite) to discard the stored state'
+  if (revision === '') {
+    const advice = "pass the revision from inspect() or the whole output of 'show --json'"
+    throw badOption(`the entity has a state, which may be newer than yours; ${advice}, ${otherwise}`)
+  }
+  const advice = 'inspect the entity again and repeat the edit'
+  throw new GyreError('STATE_CHANGED', `the state has changed since it was inspected; ${advice}, ${otherwise}`)
 }

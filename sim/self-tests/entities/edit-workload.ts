@@ -110,7 +110,7 @@ async function perform(gateway: Gateway, key: string, { kind, value }: Edit): Pr
     case 'cancel':
       return (await journals.repair(key, { action: kind, target: targetOf(key) })).changed
     case 'replace':
-      return (await journals.repair(key, { action: kind, state })).changed
+      return (await journals.repair(key, { action: kind, state, overwrite: true })).changed
     default:
       return importJournal(cluster, key, kind, state)
   }

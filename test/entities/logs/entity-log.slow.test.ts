@@ -313,7 +313,7 @@ t.test(
         await world.sleep(10)
         t.same((await notes.inspect('a')).logs, [{ name: 'lines', start: 4, length: 6, pages: 2 }])
         if (isDamaged) damage('a')
-        await notes.repair('a', { action: 'replace', state: { title: 'new' } })
+        await notes.repair('a', { action: 'replace', overwrite: true, state: { title: 'new' } })
         t.same(await notes.get('a').labels(), numbers(4, 10))
         if (isDamaged) damage('a')
         await notes.repair('a', { action: 'delete' })

@@ -46,7 +46,7 @@ t.test('dropped messages are found, shown, discarded and resent', async (t) => {
     /(\w{12}) {2}add\("tea"\) from carts\("ann"\) threw .*push/.exec(await show()) ?? []
   rows.set('stateless', { etag: 'e', data: rows.get('bob')!.data.replace(',"state":{}', '') })
   t.match(await gyre(['show', 'carts', 'stateless']), /^0 .*does not exist.*\n {2}dropped 2/)
-  await gyre(['replace', 'carts', 'bob', file('fixed', '{"items":[]}')])
+  await gyre(['replace', 'carts', 'bob', file('fixed', '{"items":[]}'), '--overwrite'])
   t.equal(
     await gyre(['discard', 'carts', 'bob', id]),
     `0 discarded the dropped message ${id} of carts("bob")`,
@@ -132,7 +132,7 @@ t.test('a stuck entity is found, shown and repaired', async (t) => {
       '{"type":"carts","key":"ann","action":"cancel","changed":true}',
     ],
     [
-      ['replace', file('ann.json', '{ "items": ["milk"] }\n')],
+      ['replace', file('ann.json', '{ "items": ["milk"] }\n'), '--overwrite'],
       'replaced the state of carts("ann")',
     ],
   ]
@@ -214,7 +214,7 @@ t.test('the state of a type with a codec is shown and replaced as text', async (
   const { carts, gyre, file } = await start(t, { codec })
   await carts.get('ann').add('tea')
   t.match(await gyre(['show', 'carts', 'ann']), /written by a codec\n +v1:{"items":\["tea"\]}$/)
-  await gyre(['replace', 'carts', 'ann', file('state', 'v1:{"items":["milk"]}\n'), '--encoded'])
+  await gyre(['replace', 'carts', 'ann', file('state', 'v1:{"items":["milk"]}\n'), '--encoded', '--overwrite'])
   t.same(await carts.get('ann').list(), ['milk'])
 })
 
@@ -236,8 +236,8 @@ for (const codec of [undefined, WRAPPING_CODEC]) {
         data: JSON.stringify({ format: 1, version: 1, receipts: [], ...contents }),
       }
       rows.set('ann', row)
-      const replace = (content: string | Buffer): Promise<string> => {
-        return gyre(['replace', 'carts', 'ann', file('ann.json', content)])
+      const replace = (content: string | Buffer, ...flags: string[]): Promise<string> => {
+        return gyre(['replace', 'carts', 'ann', file('ann.json', content), ...flags])
       }
       const shown = (await gyre(['show', 'carts', 'ann', '--json'])).slice(2)
       t.match(await replace(shown), /^0 nothing changed/)
@@ -252,14 +252,27 @@ for (const codec of [undefined, WRAPPING_CODEC]) {
       )
       t.equal(rows.get('ann'), row)
 
-      await carts.repair('ann', { action: 'replace', state })
+      await carts.repair('ann', { action: 'replace', overwrite: true, state })
       t.same(await carts.get('ann').list(), ['Zoë', 'migrated'], 'code can omit the version')
-      await carts.repair('ann', { action: 'replace', state, version: 2 })
+      await carts.repair('ann', { action: 'replace', overwrite: true, state, version: 2 })
       t.same(await carts.get('ann').list(), ['Zoë'])
       t.match(await replace(shown.replace('Zoë', 'Chloë')), /^0 replaced[^\n]*$/)
       await carts.get('ann').add('tea')
       t.same(await carts.get('ann').list(), ['Chloë', 'migrated', 'tea'])
-      t.match(await replace('{"items":[]}'), /^0 replaced.*\nwarning: .*stored as version 2/)
+      t.match(await replace('{"items":[]}', '--overwrite'), /^0 replaced.*\nwarning: .*stored as version 2/)
     },
   )
 }
+
+t.test('replace keeps a state that has changed since show', async (t) => {
+  const { carts, gyre, file } = await start(t)
+  await carts.get('ann').add('tea')
+  const shown = (await gyre(['show', 'carts', 'ann', '--json'])).slice(2)
+  const edited = ['replace', 'carts', 'ann', file('ann.json', shown.replace('tea', 'coffee'))]
+  await carts.get('ann').add('milk')
+  t.match(await gyre(edited), /^1 .*has changed since it was inspected.*--overwrite/)
+  t.match(await gyre([...edited.slice(0, 3), file('bare', '{"items":[]}')]), /^64 .*--overwrite/)
+  t.same(await carts.get('ann').list(), ['tea', 'milk'])
+  t.match(await gyre([...edited, '--overwrite']), /^0 replaced/)
+  t.same(await carts.get('ann').list(), ['coffee'])
+})

@@ -67,7 +67,7 @@ t.test('a failing alarm is found, explained, and retried without its backoff', a
     t.ok(alarm!.failures > 5)
     t.match(lastErrors, [{ kind: 'alarm', message: /mail server is down/, count: alarm!.failures }])
     const expected = { type: 'logs', key, owner: 'node-1', ownerVersion: 1, exists: true }
-    const state = { state: { lines: [] }, stateBytes: 12, version: 1 }
+    const state = { state: { lines: [] }, stateBytes: 12, version: 1, revision: '2ffd967f41ac1c7ee43c5581' }
     t.strictSame(details, { ...expected, ...state, alarm, outbox: [], tasks: [], lastErrors })
 
     world.isAlarmBroken = false
@@ -183,8 +183,8 @@ t.test('inspect runs no code of the user, and reads damaged and newer records', 
       t.same(await logs.get(key).read(), [])
     }
     await members.put('logs', 'cut', '{')
-    await logs.repair('cut', { action: 'replace', encodedState: '{"lines":["saved"]}' })
-    await logs.repair('newer', { action: 'replace', state: { lines: ['older'] } })
+    await logs.repair('cut', { action: 'replace', overwrite: true, encodedState: '{"lines":["saved"]}' })
+    await logs.repair('newer', { action: 'replace', overwrite: true, state: { lines: ['older'] } })
     t.same([await logs.get('cut').read(), await logs.get('newer').read()], [['saved'], ['older']])
     t.match(await logs.inspect('newer'), { version: 2, encodedState: '{"lines":["older"]}' })
     for (const encodedState of ['{', 'nothing']) {
@@ -208,7 +208,7 @@ t.test('a stuck turn delays neither inspect nor a repair, and is then repeated',
     world.isHanging = false
     const startedAt = Date.now()
     t.match(await logs.inspect(key), { state: { lines: { length: 0 } } })
-    await logs.repair(key, { action: 'replace', state: { lines: ['repaired'] } })
+    await logs.repair(key, { action: 'replace', overwrite: true, state: { lines: ['repaired'] } })
     t.same(await stuck, ['repaired', 'stuck'])
     t.ok(Date.now() - startedAt < 1_000)
     t.ok((await logs.inspect(key)).alarm, 'replacing the state keeps the alarm')
@@ -260,7 +260,8 @@ t.test('neither a repair nor a call applies twice if its response is lost', asyn
         const record = JSON.parse((await members.row('logs', key))!.data)
         await members.put('logs', key, JSON.stringify({ ...record, state: { lines: ['later'] } }))
       })
-      const repair = action === 'delete' ? { action } : { action, state: { lines: [] } }
+      const { revision } = await logs.inspect(key)
+      const repair = action === 'delete' ? { action } : { action, state: { lines: [] }, revision }
       t.same(await logs.repair(key, repair), { changed: true })
       t.same(await logs.get(key).read(), ['later'], action)
     }
@@ -332,7 +333,7 @@ t.test('the errors name the cause, and whether a repair may have taken effect', 
     const [logs, remote] = await members.open('logs', Log, { timeoutMs: 300_000 })
     const key = keyOn(remote)
     const replace = (): Promise<unknown> =>
-      logs.repair(key, { action: 'replace', state: { lines: [] } })
+      logs.repair(key, { action: 'replace', overwrite: true, state: { lines: [] } })
     const deadline = (message: RegExp) => ({ code: 'DEADLINE', message })
     members.intercept = { load: () => Promise.reject(new Error('no quorum')) }
     await t.rejects(logs.inspect(key), deadline(/^cannot inspect logs\("k\d+"\): .*no quorum/))

@@ -226,7 +226,7 @@ export const TROUBLES: Readonly<Record<string, Trouble>> = {
 
   async 'a repair that replaces the state'(cell) {
     await startPending(cell)
-    await cell.repair({ action: 'replace', state: initialState() })
+    await cell.repair({ action: 'replace', overwrite: true, state: initialState() })
     return { maxRuns: cell.is('function', 'message') ? 1 : 3 }
   },
 

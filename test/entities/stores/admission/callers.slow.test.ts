@@ -145,7 +145,7 @@ t.test('a caller lists, inspects, repairs, exports and imports entities', async 
     t.same(keys.toSorted(), KEYS.toSorted())
     t.match(await type.inspect('k0'), { state: { count: 1 }, version: 2 })
 
-    const replace = { action: 'replace', state: { count: 7 } } as const
+    const replace = { action: 'replace', overwrite: true, state: { count: 7 } } as const
     await t.rejects(
       type.repair('k0', replace),
       /this member has version 1 and the owner has version 2/,

@@ -93,7 +93,7 @@ async function behindLastWrite(
   const first = item(keyOn(envs[0].items, 'first')).put(1_500)
   await world.sleep(200)
   const state = '.'.repeat(2 * SIZE)
-  await envs[0].items.repair(keyOn(envs[0].items, 'third'), { action: 'replace', state })
+  await envs[0].items.repair(keyOn(envs[0].items, 'third'), { action: 'replace', overwrite: true, state })
   await first
   return error
 }
@@ -224,7 +224,7 @@ t.test('a call in doubt waits for room without its place, and pays once', async 
     const purchase = errorOf(item(buyer).buy('order'))
     await world.sleep(100)
     // A repair rolls back the running turn, which leaves its call in doubt.
-    await envs[0].items.repair(buyer, { action: 'replace', state: '' })
+    await envs[0].items.repair(buyer, { action: 'replace', overwrite: true, state: '' })
     await world.sleep(2_000)
     t.equal(await Promise.race([purchase, 'waiting']), 'waiting')
     await t.resolves(Promise.all([item(buyer).read(), item(neighbour).read()]))

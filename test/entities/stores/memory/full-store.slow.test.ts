@@ -158,7 +158,7 @@ t.test('a full store refuses only growth, and resumes after deletions', async (t
     t.equal(await docs.get('absent').size(), 0)
     await doc.put(SIZE, '-')
     await doc.remind(3_600_000)
-    await docs.repair('k1', { action: 'replace', state: '.'.repeat(SIZE + 9) })
+    await docs.repair('k1', { action: 'replace', overwrite: true, state: '.'.repeat(SIZE + 9) })
     const backups = backupServiceOf(hosts.clusters[0], 'docs')
     const [saved] = (await backups.read({ format: 2 })).entities
     await t.rejects(backups.write({ entities: [{ ...saved, key: 'new' }], mode: 'create' }), {
@@ -193,7 +193,7 @@ t.test('work without a waiting caller waits for room, and nothing fails', async 
     await hosts.fill()
     t.match(await errorOf(docs.get('outer').nest('inner', 1)), { code: 'BUSY' })
     await world.sleep(4_000)
-    await docs.repair('filler', { action: 'replace', state: '.'.repeat(0.06 * LIMIT) })
+    await docs.repair('filler', { action: 'replace', overwrite: true, state: '.'.repeat(0.06 * LIMIT) })
     await world.sleep(40_000)
     t.same([events, await docs.get('sleeper').size()], [[], 0], 'the reserve is exhausted')
     t.notOk(hosts.problem('ALARMS_FAILING'))

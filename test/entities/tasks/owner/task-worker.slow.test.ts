@@ -259,7 +259,7 @@ t.test('a member whose class lacks the task leaves it waiting', async (t) => {
 t.test('a repair removes tasks without their callbacks, or keeps them running', async (t) => {
   await withWorkshop(1, async ({ world, types: [type], runs, get }) => {
     await get().start()
-    await type.repair('a', { action: 'replace', state: ['replaced'] })
+    await type.repair('a', { action: 'replace', overwrite: true, state: ['replaced'] })
     t.equal(await runs[0].self.note('continues'), 2)
     t.same(await type.repair('a', { action: 'cancel', target: 'tasks' }), { changed: true })
     t.same(await type.repair('a', { action: 'cancel', target: 'tasks' }), { changed: false })
