@@ -18,6 +18,8 @@ export class StoreInContext implements EntityStore {
 
   private ring: EntityStoreContext['ring'] | undefined
 
+  private reuse: GyreError | undefined
+
   constructor(store: EntityStore) {
     this.store = store
   }
@@ -38,9 +40,22 @@ export class StoreInContext implements EntityStore {
       const expected = 'store.open to return a table with the methods load and commit'
       throw badOption(`entities "${context.ring.name}": expected ${expected}`)
     }
-    rejectReuse(table, context)
+    this.reuse ??= reuseOf(table, context)
+    if (this.reuse !== undefined) throw this.reuse
     this.ring = context.ring
     return table
+  }
+
+  /**
+   * Opens a second table before the first one is used, because a reused object may switch to it.
+   * @throws GyreError `BAD_OPTION` if the store returns the same object, but no other error of `open`
+   */
+  checkSeparation(open: () => unknown): void {
+    try {
+      open()
+    } catch (error) {
+      if (error === this.reuse) throw error
+    }
   }
 
   bind(table: EntityTable): EntityTable {
@@ -76,11 +91,11 @@ export class StoreInContext implements EntityStore {
 }
 
 /** Opening the first type again would be no repair, because it would hide the rows that the second type has received. */
-function rejectReuse(table: EntityTable, { type, ring }: EntityStoreContext): void {
+function reuseOf(table: EntityTable, { type, ring }: EntityStoreContext): GyreError | undefined {
   const first = types.get(table) ?? type
   types.set(table, first)
-  if (first === type) return
-  throw badOption(
+  if (first === type) return undefined
+  return badOption(
     `entities "${ring.name}": store.open has returned the same object for "${first}" and "${type}", so the types would share their rows; return a new table for each type, and if the store already has data, follow docs/operations/entity-backups.md#recover-the-rows-of-a-reused-table`,
   )
 }
