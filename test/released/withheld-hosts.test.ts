@@ -41,7 +41,7 @@ function database(description: string): object {
     due: async () => ({ keys: [] }),
     keys: async () => ({ keys: [...rows.keys()] }),
   }
-  return { store: { description, open: () => table } }
+  return { store: { description, open: () => ({ ...table }) } }
 }
 
 t.jobs = 4
