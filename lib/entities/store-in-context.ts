@@ -1,7 +1,19 @@
 import { AsyncResource } from 'node:async_hooks'
 import { GyreError, badOption } from '../base/error.js'
-import { type DirectUse, builtInOf, isUnwrapped, requestFor, ringsOnRedis } from './stores/built-in-store.js'
-import type { EntityStore, EntityStoreContext, EntityTable, KeyPage, KeyPageRequest } from './stores/entity-store.js'
+import {
+  type DirectUse,
+  builtInOf,
+  isUnwrapped,
+  requestFor,
+  ringsOnRedis,
+} from './stores/built-in-store.js'
+import type {
+  EntityStore,
+  EntityStoreContext,
+  EntityTable,
+  KeyPage,
+  KeyPageRequest,
+} from './stores/entity-store.js'
 import { outsideTurn } from './turns/turn-context.js'
 
 /** The type for which a store first returned each table. */

@@ -479,7 +479,11 @@ t.test('each fault of an entity fires one alert, which names its type', { skip }
     await types[alarm.type].repair(alarm.key, { action: 'cancel', target: 'alarm' })
     await types[message.type].repair(message.key, { action: 'cancel', target: 'messages' })
     await types[task.type].repair(task.key, { action: 'cancel', target: 'tasks' })
-    await types[version.type].repair(version.key, { action: 'replace', overwrite: true, state: { items: [] } })
+    await types[version.type].repair(version.key, {
+      action: 'replace',
+      overwrite: true,
+      state: { items: [] },
+    })
     failing.outages.delete('database')
     await failing.call()
     await shop.run(MINUTE, [])

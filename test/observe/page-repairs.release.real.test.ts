@@ -114,7 +114,12 @@ t.test('repairs on the status page', { skip }, async (t) => {
 
   await t.test('an edited state keeps its version, and errors keep the edit', async (t) => {
     const replace = (items: string[]) =>
-      orders.repair('old', { action: 'replace', overwrite: true, state: { items, isBilled: false }, version: 1 })
+      orders.repair('old', {
+        action: 'replace',
+        overwrite: true,
+        state: { items, isBilled: false },
+        version: 1,
+      })
     const fails = async (text: string, error: string): Promise<void> => {
       await dialog.getByLabel('New state').fill(text)
       await click('Replace the state', dialog)

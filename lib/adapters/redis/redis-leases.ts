@@ -1,7 +1,11 @@
 import { createAcquire } from '../../base/lease-batches.js'
 import { checkOptionNames } from '../../base/option-validation.js'
 import { resolveTimeout } from '../../entities/stores/batching/index.js'
-import { checkFailoverDetector, evaluateOf, type RedisClientStoreOptions } from '../../entities/stores/redis/index.js'
+import {
+  checkFailoverDetector,
+  evaluateOf,
+  type RedisClientStoreOptions,
+} from '../../entities/stores/redis/index.js'
 import type { LeaseStore } from '../../index.js'
 import type { Evaluate } from '../guards.js'
 

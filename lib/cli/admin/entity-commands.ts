@@ -180,7 +180,12 @@ async function replace(context: Context, args: readonly string[]): Promise<void>
     return print({ type, key, action: 'replace', changed: false }, [line])
   }
   const { version = stored.ownerVersion } = replacement
-  const change = { action: 'replace', ...replacement, version, overwrite: flags.overwrite } as EntityRepair
+  const change = {
+    action: 'replace',
+    ...replacement,
+    version,
+    overwrite: flags.overwrite,
+  } as EntityRepair
   await repair(context, args, change, 'replaced the state of')
   if (replacement.version !== undefined || version === 1) return
   terminal.err(

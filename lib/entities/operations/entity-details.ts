@@ -33,7 +33,14 @@ export function describeRow(row: EntityRow | undefined, wallMs: number = 0): Sto
   } catch (error) {
     const data = truncate(row.data, MAX_UNREADABLE_LENGTH)
     const unreadable = { reason: errorMessage(error), data }
-    return { exists: true, stateBytes: 0, outbox: [], tasks: [], unreadable, ...(revision && { revision }) }
+    return {
+      exists: true,
+      stateBytes: 0,
+      outbox: [],
+      tasks: [],
+      unreadable,
+      ...(revision && { revision }),
+    }
   }
 }
 

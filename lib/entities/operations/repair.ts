@@ -71,7 +71,14 @@ export function prepareRepair(definition: EntityDefinition, request: EntityRepai
     if (!isString(revision))
       throw badOption(`${context}: revision: expected a string, got ${formatValue(revision)}`)
     const isVersionGiven = request.version !== undefined
-    return { id, action: 'replace', state, version, isVersionGiven, ...(!overwrite && { revision }) }
+    return {
+      id,
+      action: 'replace',
+      state,
+      version,
+      isVersionGiven,
+      ...(!overwrite && { revision }),
+    }
   }
   const { action } = request
   if (action === 'retry' || action === 'delete') return { id, action }
@@ -202,8 +209,13 @@ function checkRevision(record: EntityRecord, revision: string | undefined): void
   const otherwise = 'or set overwrite (--overwrite) to discard the stored state'
   if (revision === '') {
     const advice = "pass the revision from inspect() or the whole output of 'show --json'"
-    throw badOption(`the entity has a state, which may be newer than yours; ${advice}, ${otherwise}`)
+    throw badOption(
+      `the entity has a state, which may be newer than yours; ${advice}, ${otherwise}`,
+    )
   }
   const advice = 'inspect the entity again and repeat the edit'
-  throw new GyreError('STATE_CHANGED', `the state has changed since it was inspected; ${advice}, ${otherwise}`)
+  throw new GyreError(
+    'STATE_CHANGED',
+    `the state has changed since it was inspected; ${advice}, ${otherwise}`,
+  )
 }

@@ -37,14 +37,17 @@ async function start(t: Test, options: EntityOptions<Types> = {}) {
 
 t.test('dropped messages are found, shown, discarded and resent', async (t) => {
   const { carts, rows, gyre, file } = await start(t)
-  await gyre(['replace', 'carts', 'bob', file('broken', '{}')])
+  await gyre(['replace', 'carts', 'bob', file('broken', '{"items":null}')])
   for (const item of ['tea', 'milk']) await carts.get('ann').give('carts', 'bob', item)
   const show = (): Promise<string> => gyre(['show', 'carts', 'bob'])
   await until(async () => (await show()).includes('dropped 2 messages kept'))
   t.equal(await gyre(['list', 'carts', '--failing']), `0 bob\n${INCOMPLETE}`)
   const [, id] =
     /(\w{12}) {2}add\("tea"\) from carts\("ann"\) threw .*push/.exec(await show()) ?? []
-  rows.set('stateless', { etag: 'e', data: rows.get('bob')!.data.replace(',"state":{}', '') })
+  rows.set('stateless', {
+    etag: 'e',
+    data: rows.get('bob')!.data.replace(',"state":{"items":null}', ''),
+  })
   t.match(await gyre(['show', 'carts', 'stateless']), /^0 .*does not exist.*\n {2}dropped 2/)
   await gyre(['replace', 'carts', 'bob', file('fixed', '{"items":[]}'), '--overwrite'])
   t.equal(
@@ -214,7 +217,14 @@ t.test('the state of a type with a codec is shown and replaced as text', async (
   const { carts, gyre, file } = await start(t, { codec })
   await carts.get('ann').add('tea')
   t.match(await gyre(['show', 'carts', 'ann']), /written by a codec\n +v1:{"items":\["tea"\]}$/)
-  await gyre(['replace', 'carts', 'ann', file('state', 'v1:{"items":["milk"]}\n'), '--encoded', '--overwrite'])
+  await gyre([
+    'replace',
+    'carts',
+    'ann',
+    file('state', 'v1:{"items":["milk"]}\n'),
+    '--encoded',
+    '--overwrite',
+  ])
   t.same(await carts.get('ann').list(), ['milk'])
 })
 
@@ -259,7 +269,10 @@ for (const codec of [undefined, WRAPPING_CODEC]) {
       t.match(await replace(shown.replace('Zoë', 'Chloë')), /^0 replaced[^\n]*$/)
       await carts.get('ann').add('tea')
       t.same(await carts.get('ann').list(), ['Chloë', 'migrated', 'tea'])
-      t.match(await replace('{"items":[]}', '--overwrite'), /^0 replaced.*\nwarning: .*stored as version 2/)
+      t.match(
+        await replace('{"items":[]}', '--overwrite'),
+        /^0 replaced.*\nwarning: .*stored as version 2/,
+      )
     },
   )
 }

@@ -67,7 +67,12 @@ t.test('a failing alarm is found, explained, and retried without its backoff', a
     t.ok(alarm!.failures > 5)
     t.match(lastErrors, [{ kind: 'alarm', message: /mail server is down/, count: alarm!.failures }])
     const expected = { type: 'logs', key, owner: 'node-1', ownerVersion: 1, exists: true }
-    const state = { state: { lines: [] }, stateBytes: 12, version: 1, revision: '2ffd967f41ac1c7ee43c5581' }
+    const state = {
+      state: { lines: [] },
+      stateBytes: 12,
+      version: 1,
+      revision: '2ffd967f41ac1c7ee43c5581',
+    }
     t.strictSame(details, { ...expected, ...state, alarm, outbox: [], tasks: [], lastErrors })
 
     world.isAlarmBroken = false
@@ -183,7 +188,11 @@ t.test('inspect runs no code of the user, and reads damaged and newer records', 
       t.same(await logs.get(key).read(), [])
     }
     await members.put('logs', 'cut', '{')
-    await logs.repair('cut', { action: 'replace', overwrite: true, encodedState: '{"lines":["saved"]}' })
+    await logs.repair('cut', {
+      action: 'replace',
+      overwrite: true,
+      encodedState: '{"lines":["saved"]}',
+    })
     await logs.repair('newer', { action: 'replace', overwrite: true, state: { lines: ['older'] } })
     t.same([await logs.get('cut').read(), await logs.get('newer').read()], [['saved'], ['older']])
     t.match(await logs.inspect('newer'), { version: 2, encodedState: '{"lines":["older"]}' })

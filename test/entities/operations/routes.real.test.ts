@@ -53,7 +53,13 @@ t.test('any member serves the entity routes, and only with the admin token', asy
       cursor = page.cursor
     }
     t.same(listed.toSorted(), keys.toSorted())
-    const repair = { type: 'carts', key: 'ann', action: 'replace', state: { items: [member.id] }, overwrite: true }
+    const repair = {
+      type: 'carts',
+      key: 'ann',
+      action: 'replace',
+      state: { items: [member.id] },
+      overwrite: true,
+    }
     t.same(await request(`${url}/repair`, repair), [200, { changed: true }])
     const details = { exists: true, state: repair.state }
     t.match(await request(`${url}/inspect?type=carts&key=ann`), [200, details])

@@ -103,40 +103,37 @@ t.test('a store that lists keys but loads none does not lose its pause', async (
   })
 })
 
-t.test(
-  'the steps for a reused table recover the rows under both names',
-  async (t) => {
-    const { code } = BLOCKS.find((block) => block.code.includes('function recoverRows'))
-    const recoverRows = new Function(`return ${code.trim()}`)()
-    const database = {}
-    const store = separate(database)
-    const add = (accounts, keys, amount) =>
-      Promise.all(keys.map((key) => accounts.get(key).add(amount)))
-    await serve(store, (accounts) => add(accounts, ['old', 'combined', 'replaced'], 100))
-    // The release 0.8.0 accepts a switching store, and stores the entities among their rules.
-    const switched = new SwitchingStore(database)
-    await serve({ open: (context) => Object.create(switched.open(context)) }, async (accounts) => {
-      t.same(await add(accounts, ['new', 'combined', 'replaced'], 5), [5, 5, 5])
-      await accounts.tasks.pause()
-      await accounts.get('new').start()
-    })
+t.test('the steps for a reused table recover the rows under both names', async (t) => {
+  const { code } = BLOCKS.find((block) => block.code.includes('function recoverRows'))
+  const recoverRows = new Function(`return ${code.trim()}`)()
+  const database = {}
+  const store = separate(database)
+  const add = (accounts, keys, amount) =>
+    Promise.all(keys.map((key) => accounts.get(key).add(amount)))
+  await serve(store, (accounts) => add(accounts, ['old', 'combined', 'replaced'], 100))
+  // The release 0.8.0 accepts a switching store, and stores the entities among their rules.
+  const switched = new SwitchingStore(database)
+  await serve({ open: (context) => Object.create(switched.open(context)) }, async (accounts) => {
+    t.same(await add(accounts, ['new', 'combined', 'replaced'], 5), [5, 5, 5])
+    await accounts.tasks.pause()
+    await accounts.get('new').start()
+  })
 
-    const before = structuredClone(database)
-    await recoverRows(new SwitchingStore(database), 'accounts')
-    t.same(database, before, 'the function changes nothing until the store is corrected')
-    const conflicts = await recoverRows(store, 'accounts')
-    t.same(await recoverRows(store, 'accounts'), conflicts, 'the function can be repeated')
-    const [combined, { key, older, newer }] = conflicts
-    await store.open({ type: 'accounts' }).commit(key, older.etag, newer)
-    await serve(store, async (accounts, world) => {
-      await accounts.get(combined.key).add(JSON.parse(combined.newer.data).state)
-      t.same(await add(accounts, ['old', 'new', 'combined', 'replaced'], 0), [100, 5, 105, 5])
-      await accounts.tasks.resume()
-      await world.sleep(10_000)
-      t.equal(await accounts.get('new').add(0), 6, 'the task and its pause have survived')
-    })
-  },
-)
+  const before = structuredClone(database)
+  await recoverRows(new SwitchingStore(database), 'accounts')
+  t.same(database, before, 'the function changes nothing until the store is corrected')
+  const conflicts = await recoverRows(store, 'accounts')
+  t.same(await recoverRows(store, 'accounts'), conflicts, 'the function can be repeated')
+  const [combined, { key, older, newer }] = conflicts
+  await store.open({ type: 'accounts' }).commit(key, older.etag, newer)
+  await serve(store, async (accounts, world) => {
+    await accounts.get(combined.key).add(JSON.parse(combined.newer.data).state)
+    t.same(await add(accounts, ['old', 'new', 'combined', 'replaced'], 0), [100, 5, 105, 5])
+    await accounts.tasks.resume()
+    await world.sleep(10_000)
+    t.equal(await accounts.get('new').add(0), 6, 'the task and its pause have survived')
+  })
+})
 
 t.test('a store that returns one table for two types is rejected', async (t) => {
   await withMembers(1, async ({ clusters: [cluster] }) => {

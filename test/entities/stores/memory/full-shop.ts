@@ -176,7 +176,11 @@ export function withShop<T>(
     const overfill = async (goal: number): Promise<void> => {
       const state = '.'.repeat(500)
       while (share() < goal)
-        await envs[0].items.repair(`filler${fillers++}`, { action: 'replace', overwrite: true, state })
+        await envs[0].items.repair(`filler${fillers++}`, {
+          action: 'replace',
+          overwrite: true,
+          state,
+        })
     }
     await world.sleep(3_000)
     const [item, ledger] = [(key: string) => items.get(key), (key: string) => ledgers.get(key)]

@@ -93,7 +93,11 @@ async function behindLastWrite(
   const first = item(keyOn(envs[0].items, 'first')).put(1_500)
   await world.sleep(200)
   const state = '.'.repeat(2 * SIZE)
-  await envs[0].items.repair(keyOn(envs[0].items, 'third'), { action: 'replace', overwrite: true, state })
+  await envs[0].items.repair(keyOn(envs[0].items, 'third'), {
+    action: 'replace',
+    overwrite: true,
+    state,
+  })
   await first
   return error
 }

@@ -193,7 +193,11 @@ t.test('work without a waiting caller waits for room, and nothing fails', async 
     await hosts.fill()
     t.match(await errorOf(docs.get('outer').nest('inner', 1)), { code: 'BUSY' })
     await world.sleep(4_000)
-    await docs.repair('filler', { action: 'replace', overwrite: true, state: '.'.repeat(0.06 * LIMIT) })
+    await docs.repair('filler', {
+      action: 'replace',
+      overwrite: true,
+      state: '.'.repeat(0.06 * LIMIT),
+    })
     await world.sleep(40_000)
     t.same([events, await docs.get('sleeper').size()], [[], 0], 'the reserve is exhausted')
     t.notOk(hosts.problem('ALARMS_FAILING'))
