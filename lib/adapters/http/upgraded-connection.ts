@@ -34,7 +34,13 @@ const connections = new WeakMap<Duplex, UpgradedConnection>()
 
 /** Closes an upgraded connection so that its client reconnects. */
 export function endUpgraded(socket: Duplex): void {
-  connections.get(socket)?.close('restart')
+  const connection = connections.get(socket)
+  if (!connection?.isClosedByHandler) connection?.close('restart')
+}
+
+/** Makes a handler responsible for closing its connection when the slot moves or is lost. */
+export function leaveClosingToHandler(socket: Duplex): void {
+  connections.get(socket)!.isClosedByHandler = true
 }
 
 /** Returns whether any part of a response has been written to an upgraded connection. */
@@ -51,6 +57,7 @@ export function hasAnswered(socket: Duplex): boolean {
  * FIN any earlier would make proxies discard the messages that the client still has in flight.
  */
 export class UpgradedConnection {
+  isClosedByHandler = false
   private readonly socket: Duplex
   private readonly write: (...args: unknown[]) => boolean
   private readonly isWebSocket: boolean

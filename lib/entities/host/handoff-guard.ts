@@ -31,6 +31,8 @@ export class HandoffGuard {
   private readonly timers = new Map<() => void, () => void>()
   /** The slots that each unfinished handoff has yet to move. */
   private readonly handoffs = new Set<SlotSet>()
+  /** One entry for each WebSocket whose messages may prolong the handoff of its slot. */
+  private readonly protections = new Set<{ readonly slot: number }>()
 
   constructor(ring: ClusterRing, drainMs: number) {
     this.ring = ring
@@ -48,6 +50,13 @@ export class HandoffGuard {
 
   ended(entity: Interruptible): void {
     this.running.delete(entity)
+  }
+
+  /** Lets the turns of a slot outlast `drainMs`, unless the returned function is called before then. */
+  protect(slot: number): () => void {
+    const protection = { slot }
+    this.protections.add(protection)
+    return () => void this.protections.delete(protection)
   }
 
   close(): void {
@@ -69,6 +78,7 @@ export class HandoffGuard {
     this.after(PATIENCE * this.drainMs, () => {
       isOverdue = true
       this.handoffs.delete(pending)
+      for (const { slot } of this.protections) pending.delete(slot)
       const moving = slots.filter((slot) => pending.has(slot))
       for (const entity of this.runningIn(moving)) entity.interrupt(overdue, true)
     })

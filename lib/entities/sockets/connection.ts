@@ -9,6 +9,8 @@ export const CLOSE_CODE = {
   /** The client must reconnect. */
   restart: 1012,
   incompleteReplay: 1013,
+  /** The client must reconnect, and a handoff has dropped its last messages. */
+  messagesLost: 3012,
 } as const
 
 export const DEFAULT_BUFFERED_BYTES: number = 4 * 2 ** 20

@@ -7,6 +7,7 @@ import { CallSequence } from '../calls/call-sequence.js'
 import { retryUntil } from '../calls/retry-loop.js'
 import { type Receiver, receivers } from '../client/stub-factory.js'
 import { CLOSE_CODE, type Connection, type SocketEvent } from './connection.js'
+import { SocketHandoff } from './socket-handoff.js'
 import type { SocketRegistry } from './socket-registry.js'
 
 const REPORT_INTERVAL_MS = 30_000
@@ -15,6 +16,7 @@ interface EntityType extends Receiver {
   readonly ring: ClusterRing
   readonly host: {
     readonly sockets: SocketRegistry
+    readonly handoffs: { protect(slot: number): () => void }
     serveEvent(call: Call, event: SocketEvent, own: SlotContext): Promise<Outcome>
   }
 }
@@ -22,7 +24,6 @@ interface EntityType extends Receiver {
 /** @internal Runs the events of a type's WebSockets and watchers as turns. */
 export class SocketTurns {
   readonly timeoutMs: number
-  readonly drainMs: number
   private readonly type: EntityType
   private readonly sequence = new CallSequence()
   private readonly dropReports = new ReportThrottle(REPORT_INTERVAL_MS)
@@ -34,7 +35,6 @@ export class SocketTurns {
     if (type === undefined) throw badOption('entitySockets: expected the result of entities()')
     this.type = type
     this.timeoutMs = type.definition.timeoutMs
-    this.drainMs = type.definition.drainMs
   }
 
   /** @throws GyreError `BAD_KEY` */
@@ -81,13 +81,21 @@ export class SocketTurns {
     return outcome
   }
 
+  /** Makes the handoff of a key's slot wait for the messages of one connection. */
+  startHandoff(key: string): SocketHandoff {
+    const { definition, host, ring } = this.type
+    const limitMs = definition.isDrainMsSet ? definition.drainMs : Infinity
+    const protectTurns = (): (() => void) => host.handoffs.protect(ring.slotOf(key))
+    return new SocketHandoff({ ring, key, limitMs, protectTurns })
+  }
+
   /** Reports that a handoff could not wait for all messages of a client. */
   reportDropped(key: string): void {
     const { definition, ring } = this.type
     if (!this.dropReports.admit(ring.peers.clock.now())) return
     const problem = `messages from a WebSocket client of ${entityName(definition.name, key)} were dropped`
-    const reason = `the entity could not run them within the ${this.drainMs} ms of its handoff`
-    const advice = 'make onMessage faster, or increase ring.drainMs'
+    const reason = 'the entity could not run them before it moved'
+    const advice = 'make onMessage faster, or increase leaveMs, and ring.drainMs if you have set it'
     ring.peers.fault(new GyreError('MESSAGES_LOST', `${problem}, because ${reason}; ${advice}`))
   }
 

@@ -269,7 +269,7 @@ export class TaskSharing implements Sharing {
   private startDrain(): RunDrain {
     const { ring, hosts, runs, owners } = this
     const { strays, host } = this.dispatcher.context
-    const { drainsLastHost } = host.definition
+    const drainsLastHost = host.definition.isDrainMsSet
     return (this.draining ??= new RunDrain({ ring, hosts, runs, owners, strays, drainsLastHost }))
   }
 }

@@ -1,8 +1,9 @@
 import { randomUUID } from 'node:crypto'
 import type { Duplex } from 'node:stream'
 import type { WebSocket } from 'ws'
-import type { RingClock, SlotContext } from '../../../index.js'
-import type { Connection, ReplayPacer, SocketEvent } from '../connection.js'
+import type { PeerClock, SlotContext } from '../../../index.js'
+import { CLOSE_CODE, type Connection, type ReplayPacer, type SocketEvent } from '../connection.js'
+import type { SocketHandoff } from '../socket-handoff.js'
 import type { SocketTurns } from '../socket-turns.js'
 
 /** Reading pauses while this many messages of one client are waiting for their turns. */
@@ -10,15 +11,14 @@ const MAX_WAITING_MESSAGES = 4
 /** The limits on the messages of one client that are read ahead during a handoff. */
 const MAX_HANDOFF_MESSAGES = 16_384
 const MAX_HANDOFF_LENGTH = 4 * 2 ** 20
-/** The part of `drainMs` in which messages may start. The rest is for the last turn and `onClose`. */
-const MESSAGE_SHARE_OF_DRAIN = 0.8
-const ABNORMAL_CLOSURE = 1006
+/** The reasons of `moving` after which this member still owns the slot for a while. */
+const PLANNED: ReadonlySet<unknown> = new Set(['moved', 'leave'])
 /** How long a client has to complete a closing handshake that the server has started. */
 const CLOSE_TIMEOUT_MS = 1_000
 
 export interface ClientConnectionDeps {
   readonly turns: SocketTurns
-  readonly clock: RingClock
+  readonly clock: PeerClock
   readonly maxBufferedBytes: number
   readonly pingMs: number
   readonly key: string
@@ -41,10 +41,9 @@ export class ClientConnection implements Connection, ReplayPacer {
   private waiting = 0
   private waitingLength = 0
   /** The moving average of the time from the start of a message's turn to its commit. */
-  private paceMs = 0
-  /** The time after which no message may start. It is set when a handoff is planned. */
-  private cutoffAt = Infinity
-  /** Whether the server has closed the socket. Messages that have not run are then dropped. */
+  private paceMs: number | undefined
+  private handoff: SocketHandoff | undefined
+  /** Whether the messages that have not run are dropped, because the entity has closed the socket. */
   private isRejected = false
   private hasSentClose = false
   /** How much the unsent page of a replay has added to the buffer, if there is such a page. */
@@ -69,12 +68,14 @@ export class ClientConnection implements Connection, ReplayPacer {
     socket.on('message', (bytes: Buffer, isBinary) => this.receive(bytes, isBinary))
     this.finished = new Promise<number>((resolve) => socket.once('close', resolve)).then(
       async (code) => {
-        const hasUnreadData = code === ABNORMAL_CLOSURE && socket.isPaused
-        if (hasUnreadData && this.cutoffAt < Infinity && deps.own.check())
-          deps.turns.reportDropped(deps.key)
+        const hasUnreadData = code === CLOSE_CODE.abnormal && socket.isPaused
+        if (hasUnreadData && this.handoff && deps.own.check()) deps.turns.reportDropped(deps.key)
+        // Without any message to wait for, `onClose` has the usual time limit.
+        if (this.waiting === 0 && !this.handoff?.hasRunMessages) this.handoff?.end()
         await this.lastTurn
         deps.own.moving.removeEventListener('abort', this.startHandoff)
         if (await connected) await this.run('onClose', [code])
+        this.handoff?.end()
         this.cancelTimer()
         return deps.turns.forget(deps.key, this)
       },
@@ -106,16 +107,33 @@ export class ClientConnection implements Connection, ReplayPacer {
   }
 
   close(code: number, reason: string): void {
-    if (code === ABNORMAL_CLOSURE) return this.socket.terminate()
-    if (this.hasSentClose) return
-    this.hasSentClose = this.isRejected = true
-    this.socket.close(code, reason)
-    this.cancelTimer()
-    this.cancelTimer = this.deps.clock.after(CLOSE_TIMEOUT_MS, () => this.socket.terminate())
+    if (code === CLOSE_CODE.abnormal) return this.socket.terminate()
+    const dropsMessages = this.waiting > 0 && !this.isRejected
+    const isLoss = code === CLOSE_CODE.restart && this.handoff !== undefined && dropsMessages
+    this.isRejected = true
+    if (isLoss) this.deps.turns.reportDropped(this.deps.key)
+    this.sendClose(isLoss ? CLOSE_CODE.messagesLost : code, reason)
+    this.resumeIfPossible()
   }
 
   ignoreMessages(): void {
     this.isRejected = true
+  }
+
+  private sendClose(code: number, reason: string): void {
+    if (this.hasSentClose) return
+    this.hasSentClose = true
+    this.socket.close(code, reason)
+    this.limitClosing()
+  }
+
+  /** A paused socket cannot read the client's response, so the time starts again when it resumes. */
+  private limitClosing(): void {
+    const { socket, deps } = this
+    const terminate = (): void => void (socket.isPaused || socket.terminate())
+    this.cancelTimer()
+    // After a blocked event loop, timers run before sockets are read, so allow one more read.
+    this.cancelTimer = deps.clock.after(CLOSE_TIMEOUT_MS, () => deps.clock.soon(terminate))
   }
 
   private limitBuffer(): void {
@@ -125,6 +143,7 @@ export class ClientConnection implements Connection, ReplayPacer {
 
   /** A text is decoded late, so that the waiting messages of many clients do not fill the heap. */
   private receive(message: Buffer, isBinary: boolean): void {
+    if (this.isRejected) return
     this.waiting++
     this.waitingLength += message.length
     if (!this.mayRead()) this.socket.pause()
@@ -132,42 +151,42 @@ export class ClientConnection implements Connection, ReplayPacer {
       if (!this.isRejected) await this.runMessage(isBinary ? message : `${message}`)
       this.waiting--
       this.waitingLength -= message.length
+      const expectedMs = this.socket.isPaused ? Infinity : this.waiting * (this.paceMs ?? 0)
+      const mayClose = this.handoff?.finishMessage(this.waiting, expectedMs)
+      if (mayClose) this.sendClose(CLOSE_CODE.restart, '')
       return this.resumeIfPossible()
     })
   }
 
   private async runMessage(message: string | Uint8Array): Promise<void> {
-    const { turns, key, clock } = this.deps
+    const { clock } = this.deps
     const startedAt = clock.now()
-    const isCommitted = await this.run('onMessage', [message], this.isPastCutoff)
-    this.paceMs += (clock.now() - startedAt - this.paceMs) / 4
-    if (!isCommitted && this.isPastCutoff()) turns.reportDropped(key)
+    await this.run('onMessage', [message], () => this.handoff?.isTooLate === true)
+    const durationMs = clock.now() - startedAt
+    this.paceMs = (3 * (this.paceMs ?? durationMs) + durationMs) / 4
   }
 
-  /**
-   * A handoff closes the connection, and whatever is unread by then is lost. Reading therefore
-   * continues for as long as the messages are expected to be committed in time.
-   */
+  /** A handoff reads ahead, because it must know how many messages the client has sent. */
   private mayRead(): boolean {
-    const { waiting, cutoffAt } = this
-    if (waiting < MAX_WAITING_MESSAGES) return true
+    const { waiting } = this
+    if (waiting < MAX_WAITING_MESSAGES || this.isRejected) return true
     const isSmall = waiting < MAX_HANDOFF_MESSAGES && this.waitingLength < MAX_HANDOFF_LENGTH
-    return (
-      cutoffAt < Infinity && isSmall && this.deps.clock.now() + waiting * this.paceMs < cutoffAt
-    )
+    return this.handoff !== undefined && isSmall
   }
 
   private resumeIfPossible(): void {
-    if (this.socket.isPaused && this.mayRead()) this.socket.resume()
+    if (!this.socket.isPaused || !this.mayRead()) return
+    this.socket.resume()
+    if (this.hasSentClose) this.limitClosing()
   }
 
   private readonly startHandoff = (): void => {
-    const { clock, turns } = this.deps
-    this.cutoffAt = clock.now() + MESSAGE_SHARE_OF_DRAIN * turns.drainMs
+    const { turns, key, own } = this.deps
+    if (!PLANNED.has(own.moving.reason)) return this.close(CLOSE_CODE.restart, '')
+    this.handoff = turns.startHandoff(key)
+    if (this.waiting === 0 || this.isRejected) this.sendClose(CLOSE_CODE.restart, '')
     this.resumeIfPossible()
   }
-
-  private readonly isPastCutoff = (): boolean => this.deps.clock.now() >= this.cutoffAt
 
   private async run(
     method: SocketEvent['method'],

@@ -22,7 +22,7 @@ import {
   type UpgradeHandler,
   httpOnRing,
 } from '../../../adapters/http/index.js'
-import { endUnread, writeResponseHead } from '../../../adapters/http/internal.js'
+import { endUnread, leaveClosingToHandler, writeResponseHead } from '../../../adapters/http/internal.js'
 import { ClientConnection } from './client-connection.js'
 
 /** Options of `entitySockets`. */
@@ -130,6 +130,7 @@ export function entitySockets<E>(
     }
     let finished: Promise<void> | undefined
     server.handleUpgrade(request, raw, head, (socket) => {
+      leaveClosingToHandler(raw)
       const deps = { ...limits, turns, clock, key, own, data }
       finished = new ClientConnection(socket, raw, deps).finished
     })

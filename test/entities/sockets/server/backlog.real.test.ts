@@ -31,13 +31,13 @@ class Room extends Entity<{ turnMs: number }> {
 }
 
 /** Starts two members. The first member owns the room, and the second member relays to it. */
-async function start(t: Test, turnMs: number, ring: EntityOptions['ring'] = {}) {
+async function start(t: Test, turnMs: number, ring: EntityOptions['ring'] = {}, leaveMs?: number) {
   const store = simulatedEntityStore(new Map(), async (operation) => operation())
   const faults: GyreError[] = []
   const env = { turnMs }
   let key = ''
   const join = async (seeds: string[]) => {
-    const cluster = await joinCluster({ seeds, profile: 'lan' })
+    const cluster = await joinCluster({ seeds, profile: 'lan', leaveMs })
     cluster.on('fault', (error) => void faults.push(error))
     const rooms = entities(cluster, 'rooms', Room, { store, env, ring: { slots: 8, ...ring } })
     const server = createServer().on(
@@ -53,15 +53,16 @@ async function start(t: Test, turnMs: number, ring: EntityOptions['ring'] = {}) 
   for (const { rooms } of [owner, relay]) await until(() => rooms.ring.owned.length > 0)
   await Promise.all([owner, relay].map(({ rooms }) => rooms.ring.settled()))
   key = keyOn(owner.rooms)
-  const connect = async (): Promise<WebSocket> => {
-    const socket = new WebSocket(`ws://127.0.0.1:${owner.port}`).on('error', () => {})
+  const connect = async (port = owner.port): Promise<WebSocket> => {
+    const socket = new WebSocket(`ws://127.0.0.1:${port}`).on('error', () => {})
     t.teardown(() => socket.terminate())
     await once(socket, 'message')
     return socket
   }
-  return { owner, relay, room: relay.rooms.get(key), connect, faults }
+  return { owner, relay, key, room: relay.rooms.get(key), connect, faults }
 }
 
+t.setTimeout(300_000)
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, index) => index)
 
 t.test('events wait through a pause of an owner that keeps the key', async (t) => {
@@ -86,20 +87,44 @@ t.test('a handoff reads and runs a backlog that fits into drainMs', async (t) =>
   t.same(faults, [])
 })
 
-for (const length of [1, 100_000]) {
-  t.test(`a handoff drops and reports a longer backlog (${length} bytes each)`, async (t) => {
-    const { owner, room, connect, faults } = await start(t, 50, { drainMs: 2_500 })
-    const socket = await connect()
-    for (const index of upTo(200)) socket.send(String(index).padEnd(length))
-    await owner.cluster.leave()
-    const { said, closed } = await room.read()
-    t.ok(said.length > 0 && said.length < 200)
-    t.same([said, closed], [upTo(said.length), 1])
-    t.same(
-      faults.map(({ code }) => code),
-      ['MESSAGES_LOST'],
-    )
-  })
+t.test('a backlog may outlast the default drainMs', async (t) => {
+  t.jobs = 2
+  for (const change of ['leave', 'weight'] as const) {
+    void t.test(`after a ${change === 'leave' ? 'leave' : 'change of the weight'}`, async (t) => {
+      // A drain gives any run `leaveMs` from its start, and the handoff must not depend on that.
+      const leaveMs = change === 'leave' ? 120_000 : 1_000
+      const { owner, relay, room, key, connect, faults } = await start(t, 250, {}, leaveMs)
+      const socket = await connect(relay.port)
+      const closed = once(socket, 'close')
+      for (const index of upTo(48)) socket.send(String(index))
+      if (change === 'leave') await owner.cluster.leave()
+      else owner.cluster.setTraits({ weight: 0 })
+      await until(() => relay.rooms.ring.owns(key), 120_000)
+      t.same(await room.read(), { said: upTo(48), closed: 1, sockets: 0 })
+      t.same([(await closed)[0], faults], [1012, []])
+    })
+  }
+})
+
+const LIMITS = { drainMs: [{ drainMs: 2_500 }], leaveMs: [{}, 3_000] } as const
+for (const [limit, options] of Object.entries(LIMITS)) {
+  for (const length of [1, 100_000]) {
+    t.test(`a backlog that exceeds ${limit} is reported (${length} bytes each)`, async (t) => {
+      const { owner, room, connect, faults } = await start(t, 50, ...options)
+      const socket = await connect()
+      const closing = once(socket, 'close')
+      for (const index of upTo(200)) socket.send(String(index).padEnd(length))
+      await until(async () => (await room.read()).said.length > 0)
+      await owner.cluster.leave()
+      const { said, closed } = await room.read()
+      t.ok(said.length < 200)
+      t.same([said, closed, (await closing)[0]], [upTo(said.length), 1, 3012])
+      t.same(
+        faults.map(({ code }) => code),
+        ['MESSAGES_LOST'],
+      )
+    })
+  }
 }
 
 t.test('a client that sends pings without reading is disconnected', async (t) => {
