@@ -108,7 +108,7 @@ t.test('a field that a repair or a migration removes stays deleted', async (t) =
   await withReleases(async (deploy) => {
     await (await deploy(Device)).get('a').set('count', 1)
     const devices = await deploy(LimitedDevice)
-    await devices.repair('a', { action: 'replace', state: { count: 2, tags: [] } })
+    await devices.repair('a', { action: 'replace', state: { count: 2, tags: [] }, overwrite: true })
     t.strictSame(await devices.get('a').read(), { count: 2, tags: [], quota: 100 })
     const migrate = ({ count }: any) => ({ count })
     const device = (await deploy(LimitedDevice, { version: 2, migrate })).get('a')

@@ -22,7 +22,11 @@ import {
   type UpgradeHandler,
   httpOnRing,
 } from '../../../adapters/http/index.js'
-import { endUnread, leaveClosingToHandler, writeResponseHead } from '../../../adapters/http/internal.js'
+import {
+  endUnread,
+  leaveClosingToHandler,
+  writeResponseHead,
+} from '../../../adapters/http/internal.js'
 import { ClientConnection } from './client-connection.js'
 
 /** Options of `entitySockets`. */

@@ -75,7 +75,17 @@ function connect(turnMs = 0, runsEndAt = Infinity) {
     for (; !socket.isPaused && count < 100_000; count++) socket.emit('message', message, true)
     return count
   }
-  return { connection, socket, raw, events, handoff, fill, send, finishTurns, expireTimer: () => timer() }
+  return {
+    connection,
+    socket,
+    raw,
+    events,
+    handoff,
+    fill,
+    send,
+    finishTurns,
+    expireTimer: () => timer(),
+  }
 }
 
 t.test('the events of a socket run as turns, in order', async (t) => {

@@ -59,7 +59,7 @@ t.test('a failed task is kept whole, and reported by each owner until it is retr
     await members.clusters[1].leave()
     await sleep(5_000)
     t.ok(isReported(), 'the next owner finds the task without a call')
-    await users.repair(key, { action: 'replace', state: { alarms: 0 } })
+    await users.repair(key, { action: 'replace', state: { alarms: 0 }, overwrite: true })
     t.ok(isReported(), 'another repair does not hide the task')
     await user.remind(100_000)
     await sleep(100_100)
