@@ -86,7 +86,8 @@ export const ENTITY_PLANTS: readonly Plant[] = [
       return replace(EntityLane, 'apply', (apply) => {
         return function (job, turn, record) {
           turn.state ||= turn['encodeState']()
-          if (typeof job.outcome !== 'string') this['change'](turn, record, false)
+          const hasThrown = typeof job.outcome !== 'string' && job.request.kind === 'call'
+          if (hasThrown) this['change'](turn, record, false)
           apply.call(this, job, turn, record)
         }
       })
