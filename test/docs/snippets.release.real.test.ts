@@ -5,6 +5,7 @@ import { createServer } from 'node:http'
 import { dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import t, { type Test } from 'tap'
+import { newKey } from '../../lib/index.js'
 import '../support/children.js'
 import { project } from '../package/consumers/project.js'
 import { BLOCKS, type Block } from './blocks.js'
@@ -99,7 +100,7 @@ for (const block of blocks.filter(({ needsSockets }) => needsSockets)) {
     const store = /const (\w+) = (?:postgres|redis)Store/.exec(code)?.[1]
     const file = folder(t, { ...block, code }, `await finish(${opened}, ${store})`)
     const reader = pathToFileURL('test/docs/reader.js').href
-    const env = { ...database, ...(listens && { SERVICE_PORT: port }) }
+    const env = { GYRE_KEY: newKey(), ...database, ...(listens && { SERVICE_PORT: port }) }
     if (code.includes('better-sqlite3'))
       symlinkSync(BETTER_SQLITE!, join(dirname(file), 'node_modules/better-sqlite3'))
     const node = code.includes('gyre/sqlite') ? NODE_WITH_SQLITE : undefined
