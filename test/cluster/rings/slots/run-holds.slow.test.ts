@@ -131,3 +131,22 @@ t.test('a handoff that is redirected does not restart the workers of the old own
     t.equal(starts, 0)
   }),
 )
+
+t.test('a cancelled handoff restarts the workers without waiting for a slow handler', (t) =>
+  withWork(async ({ world, clusters, rings: [ring], key, send }) => {
+    const working = new Set()
+    ring.each(async (own) => {
+      working.add(own.slot)
+      await stopsIn(0)(own)
+      working.delete(own.slot)
+    })
+    const sent = outcomeOf(send(1, 20_000, LONG))
+    const isWorking = () => working.has(ring.slotOf(key))
+    await world.until(isWorking, 1_000)
+    clusters[0].setTraits({ weight: 0 })
+    await world.until(() => !isWorking(), 3_000)
+    clusters[0].setTraits({ weight: 1 })
+    await world.until(isWorking, 3_000)
+    t.equal(await sent, 'ok')
+  }),
+)
