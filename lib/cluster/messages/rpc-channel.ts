@@ -37,6 +37,8 @@ const MAX_CALLS = 1_024
 const MAX_CALL_BYTES = 64 * 1_024 * 1_024
 /** From this number of calls in flight on a connection, a handoff stops holding its calls. */
 const CROWDED_CALLS = 0.75 * MAX_CALLS
+/** The largest `leaveMs`, beyond which no member extends a call. */
+const MAX_HELD_MS = 3_600_000
 /**
  * Additional capacity that is reserved for internal calls, so that application calls cannot block
  * broadcasts.
@@ -517,7 +519,7 @@ export class RpcChannel {
 
   private extend(id: number, addedMs: number): void {
     const call = this.waiting.get(id)
-    if (call?.extendable === undefined) return
+    if (call?.extendable === undefined || call.extendable.heldMs + addedMs > MAX_HELD_MS) return
     call.endsAt += addedMs
     call.extendable.heldMs += addedMs
   }

@@ -405,3 +405,29 @@ t.test('an RPC channel', async (t) => {
     },
   )
 })
+
+t.test('an extension applies only to a call that allows it, and within a bound', async (t) => {
+  const stream = new HandStream()
+  const channel = new RpcChannel(stream, systemRuntime, 'b')
+  const ended = channel.run()
+  const extendable = { heldMs: 0 }
+  const call = { kind: 0, topic: 't', body: bytes(''), timeoutMs: 60_000, signal: undefined }
+  const calls = Promise.allSettled([channel.call({ ...call, extendable }), channel.call(call)])
+  t.match(stream.sent.map(decodeStream), [
+    { call: { isExtendable: true } },
+    { call: { isExtendable: false } },
+  ])
+  for (const [id, addedMs] of [
+    [1, 500],
+    [1, 2 ** 32 - 1],
+    [2, 500],
+    [3, 500],
+    [1, 200],
+  ]) {
+    stream.give(encodeStream({ extension: { id, addedMs } }))
+    await turns()
+  }
+  t.equal(extendable.heldMs, 700)
+  channel.close()
+  await Promise.all([ended, calls])
+})
