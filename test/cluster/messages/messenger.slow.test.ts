@@ -267,7 +267,8 @@ t.test('requests', async (t) => {
         return new Promise<void>(() => {})
       })
       const slow = a.request(b.id, 'slow', bytes(''))
-      const never = b.request(b.id, 'never', bytes(''))
+      // The leave waits for this request only until `leaveMs`.
+      const never = b.request(b.id, 'never', bytes(''), { timeoutMs: 60_000 })
       await a.send(b.id, 'news', bytes(''))
       await world.sleep(10)
       await b.leave()
