@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { createServer } from 'node:http'
+import { createServer, get } from 'node:http'
 import { connect, createServer as createHttp2Server } from 'node:http2'
 import { text } from 'node:stream/consumers'
 import t from 'tap'
@@ -167,6 +167,27 @@ for (const [timeoutMs, outcome] of [
     })
   })
 }
+
+t.test('a handshake that its own member has held for 14 s still finds the next owner', (t) => {
+  const setUp = (ring) => {
+    const upgrade = (_, socket) => void socket.end('HTTP/1.1 403 Forbidden\r\n\r\n')
+    const handle = (_, response) => query(15_000).then(() => response.end())
+    const listener = httpOnRing(ring, { keyOf: pathPart(1), upgrade }, handle)
+    createServer(listener).on('upgrade', listener.upgrade).listen(80)
+  }
+  return withService(setUp, async ({ world, clusters, keyOf }) => {
+    const path = keyOf(0)
+    await visit(0, path)
+    void visit(0, path)
+    await world.sleep(100)
+    clusters[0].setTraits({ weight: 0 })
+    await world.sleep(2_000)
+    void visit(0, path)
+    const headers = { connection: 'upgrade', upgrade: 'websocket' }
+    const [response] = await once(get(`http://node-0/${path}`, { headers }), 'response')
+    t.equal(response.statusCode, 403)
+  })
+})
 
 t.test("a held request also waits for the new owner's slow acquire hook", (t) => {
   const setUp = (ring) => (new StateLedger().carry(ring, () => 9_500), serve(ring))
