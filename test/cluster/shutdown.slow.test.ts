@@ -80,7 +80,9 @@ t.test('leave() keeps waiting as long as slots are being handed off', async (t) 
     const clusters = await world.joinAll({ leaveMs: 600_000 })
     const faults: string[] = []
     clusters[0].on('fault', ({ message }) => void faults.push(message))
-    const rings = clusters.map((one) => one.ring('jobs', { slots: 4_096, drainMs: 5_000 }))
+    const rings = clusters.map((one) =>
+      one.ring('jobs', { slots: 4_096, drainMs: 5_000, movesMax: 250 }),
+    )
     await Promise.all(rings.map((ring) => ring.settled()))
     const told: number[] = []
     rings[0].on('release', async ({ slots }) => {
@@ -105,7 +107,7 @@ t.test('leave() times out after leaveMs and emits a fault', async (t) => {
     const rings = clusters.map((one) => one.ring('jobs', { slots: 16 }))
     await Promise.all(rings.map((ring) => ring.settled()))
     const [slot] = rings[0].owned
-    void rings[0].runSlot(slot, () => new Promise(() => {}))
+    rings[0].finalize((own) => own.slot === slot && new Promise(() => {}))
     const began = world.now
     await clusters[0].leave()
     t.ok(world.now - began < 3_000, `${world.now - began} ms`)
