@@ -212,7 +212,6 @@ t.test('a request that gets no connection in time fails and is never sent', asyn
       const never = new ResponseRelay({
         client,
         settle: resolve,
-        leftMs: 60_000,
         expectsAck: isConnected,
       })
       if (isConnected) never.onRequestStart({} as Dispatcher.DispatchController)
@@ -230,7 +229,8 @@ t.test('a request that gets no connection in time fails and is never sent', asyn
   } as unknown as Dispatcher.DispatchController
   let answer!: ResponseRelay
   const passed = await new Promise<RelayOutcome>((resolve) => {
-    answer = new ResponseRelay({ client, settle: resolve, leftMs: 1, expectsAck: true })
+    const search = { onTimeout: (expire: () => void) => (setImmediate(expire), () => {}) }
+    answer = new ResponseRelay({ client, settle: resolve, search, expectsAck: true })
   })
   t.same(passed, { outcome: 'failed', sent: false })
   answer.onRequestStart(controller)
@@ -265,7 +265,7 @@ t.test('a buffered body is replayed to the local handler when the slot moves bac
 
 t.test('the error explains why no owner was found', async (t) => {
   const [{ ring, cluster }] = await webNodes(t, 1, () => () => {})
-  const seeking = new OwnerSearch(ring, 'x', 300)
+  const seeking = new OwnerSearch({ ring, timeoutMs: 300, isTimeoutSet: true }, 'x')
   t.equal(seeking.next(), undefined)
   for (const owner of ['', 'm7', 'm7']) seeking.refused(cluster.self, owner)
   t.equal(
