@@ -411,7 +411,8 @@ t.test('one agent serves several local instances, and checks the health of each'
   const [{ endpoint }] = terminal.events('serving')
   const owned = (): number[] => copies.map(({ state }) => state.told.length)
   await until(() => owned().every((count) => count > 5))
-  t.ok(owned().reduce((sum, one) => sum + one) >= 64, 'the instances own all slots between them')
+  const ownsAll = (): boolean => owned().reduce((sum, one) => sum + one) >= 64
+  await t.resolves(until(ownsAll), 'the instances own all slots between them')
   copies[1].state.isWell = false
   const before = owned()
   await until(() => owned()[0] > before[0] && owned()[2] > before[2])
