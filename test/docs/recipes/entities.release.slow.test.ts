@@ -25,10 +25,13 @@ const ENTITIES = `import { entities as register } from 'gyre/entities'
   }`
 
 function moduleOf(guide: string, mark: string): string {
+  const code = definitionsOf(printed(`docs/guides/${guide}.md`, mark))
+    .replace('gyre/entities', './entities.js')
+    .replaceAll(/, memoryStore|const store = memoryStore\(\)/g, '')
   return `import { cluster } from './member.js'
     import { store } from './entities.js'
     const receiver = 'http://hooks.test/'
-    ${definitionsOf(printed(`docs/guides/${guide}.md`, mark)).replace('gyre/entities', './entities.js')}`
+    ${code}`
 }
 
 function serviceOf(modules: Record<string, string>, code: string) {
