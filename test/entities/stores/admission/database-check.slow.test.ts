@@ -8,7 +8,7 @@ import {
 } from '../../../../lib/entities/index.js'
 import type { Cluster, ClusterOptions } from '../../../../lib/index.js'
 import { simulate } from '../../../../sim/index.js'
-import { type World, never } from '../../members.js'
+import { type World, never, sleep } from '../../members.js'
 
 // Tests when a new host may use its database. rollouts.real.test.ts has the settings of real servers.
 
@@ -26,6 +26,7 @@ class Host {
   /** The name of the member's database. A test can change it, and `failure`, at any time. */
   database: string
   failure: (() => Promise<never>) | undefined
+  latencyMs = 0
   hasOwned = false
   readonly faults: string[] = []
   readonly cluster: Cluster
@@ -58,7 +59,8 @@ class Host {
       const [load, commit, due, keys] = ['load', 'commit', 'due', 'keys'].map((method) => {
         return (...args: unknown[]): any => {
           const table: any = store.open({ ...context, type: `${this.database}/${context.type}` })
-          return this.failure?.() ?? table[method](...args)
+          const send = () => this.failure?.() ?? table[method](...args)
+          return this.latencyMs > 0 ? sleep(this.latencyMs).then(send) : send()
         }
       })
       return { load, commit, due, keys }
@@ -181,7 +183,9 @@ t.test('a member with weight 0 is checked only when it receives a weight', (t) =
 t.test('the ring of a new host settles only when the host has its slots', (t) =>
   withHosts(async (start) => {
     await (await start(0, 'a')).add()
-    const [{ ring }] = (await start(1, 'a')).types
+    const host = await start(1, 'a')
+    host.latencyMs = 500
+    const [{ ring }] = host.types
     await ring.settled()
     t.ok(ring.owned.length > 0)
   }),
