@@ -1,3 +1,4 @@
+import { attached } from '../../base/package-copies.js'
 import type {
   EntityStore,
   EntityStoreContext,
@@ -29,6 +30,20 @@ const stores = new WeakMap<EntityStore['open'], BuiltInStore>()
 
 /** The rings of the types that have opened a table in Redis, directly or through a custom store. */
 export const ringsOnRedis: WeakSet<EntityStoreContext['ring']> = new WeakSet()
+
+/**
+ * Resolves with a cause and a remedy for each setting of a server that can lose acknowledged writes.
+ * Rejects if the settings cannot be read.
+ */
+type FindRisks = () => Promise<readonly string[]>
+
+/**
+ * Returns the servers on which a type has opened a table without `mayLoseWrites`. They are attached to
+ * the type's ring, which reaches a built-in store even through a custom store that wraps it.
+ */
+export function serversOf(ring: object): Set<FindRisks> {
+  return attached(ring, 'entity servers', () => new Set())
+}
 
 /** Returns the public `open` method of a built-in store. */
 export function publicOpen(store: BuiltInStore): EntityStore['open'] {

@@ -1,7 +1,5 @@
 import { randomId } from '../../calls/call-sequence.js'
-import { REJECTIONS } from '../../tasks/rules/rule-keeper.js'
-import type { RuleRows } from '../../tasks/rules/rule-rows.js'
-import type { EntityRow } from '../entity-store.js'
+import type { EntityRow, EntityTable } from '../entity-store.js'
 
 /** The row lies among the type's rules, which no release lists or exports. */
 const KEY = 'gyre:cluster'
@@ -9,11 +7,20 @@ const KEY = 'gyre:cluster'
 const MAX_ATTEMPTS = 4
 /** A custom store that does not know the table of the rules may never respond. */
 const CUSTOM_TIMEOUT_MS = 4_000
+/** The number of failures, between which the store has worked, that prove a rejection of the table. */
+const REJECTIONS = 4
+
+/** The part of `RuleRows` that a claim needs. */
+export interface ClaimRows {
+  readonly isDatabase: boolean
+  open(): EntityTable
+  listsEntitiesDespite(error: unknown): Promise<boolean>
+}
 
 interface ClusterClaimDeps {
   /** The name of this member's cluster. */
   readonly name: string
-  readonly rows: RuleRows
+  readonly rows: ClaimRows
   readonly limit: <T>(operation: Promise<T>, timeoutMs: number) => Promise<T>
 }
 

@@ -2,11 +2,10 @@ import { GyreError, errorMessage } from '../../../base/error.js'
 import type { Cluster, ClusterRing } from '../../../index.js'
 import type { Deadlines } from '../../calls/deadlines.js'
 import { backgroundDelayMs } from '../../calls/retry-delays.js'
-import type { RuleRows } from '../../tasks/rules/rule-rows.js'
+import { serversOf } from '../built-in-store.js'
 import type { Comparison, TokenCheck } from '../token-check.js'
-import { ClusterClaim } from './cluster-claim.js'
+import { type ClaimRows, ClusterClaim } from './cluster-claim.js'
 import type { Obstacle } from './obstacle.js'
-import { serversOf } from './server-risks.js'
 
 /** The built-in stores give up sooner, so this limit is for a custom store that never responds. */
 const TIMEOUT_MS = 30_000
@@ -20,7 +19,7 @@ const ACCEPT_LOSS = 'or pass mayLoseWrites: true to the store to accept the loss
 interface DatabaseCheckDeps {
   readonly cluster: Cluster
   readonly ring: ClusterRing
-  readonly rows: RuleRows
+  readonly rows: ClaimRows
   readonly deadlines: Deadlines
   /** Undefined unless the store is `shared`. */
   readonly tokenCheck: TokenCheck | undefined

@@ -1,4 +1,4 @@
-import { GyreError } from '../../../base/error.js'
+import { GyreError, badOption } from '../../../base/error.js'
 import { checkOption, formatValue } from '../../../base/option-validation.js'
 import type { EntityRow, EntityTable, KeyPage, KeyPageRequest } from '../entity-store.js'
 import { BatchQueue, withTimeout, type Outcome } from './batch-queue.js'
@@ -127,6 +127,12 @@ function encodeRow(row: EntityRow): EntityRow {
 export function resolveTimeout(timeoutMs: number = 5_000): number {
   checkOption('timeoutMs', { range: [1, 600_000], whole: false }, timeoutMs)
   return timeoutMs
+}
+
+/** Validates a store's `mayLoseWrites` option, and applies its default. */
+export function resolveMayLoseWrites(mayLoseWrites: boolean = false): boolean {
+  if (typeof mayLoseWrites === 'boolean') return mayLoseWrites
+  throw badOption(`mayLoseWrites: expected a boolean, got ${formatValue(mayLoseWrites)}`)
 }
 
 /** Creates the error for data that a later release has converted. `place` names the data. */

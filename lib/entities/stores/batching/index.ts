@@ -3,6 +3,7 @@ export {
   BatchedTable,
   MAX_LOAD_BYTES,
   newerLayoutError,
+  resolveMayLoseWrites,
   resolveTimeout,
   type Change,
   type RowServer,

@@ -1,7 +1,12 @@
 import { checkOptionNames } from '../../../base/option-validation.js'
-import { resolveMayLoseWrites, serversOf } from '../admission/server-risks.js'
-import { BatchedTable, logClientWarnings, resolveTimeout, WakeBand } from '../batching/index.js'
-import { type DirectUse, publicOpen, TOKEN_TYPE } from '../built-in-store.js'
+import {
+  BatchedTable,
+  logClientWarnings,
+  resolveMayLoseWrites,
+  resolveTimeout,
+  WakeBand,
+} from '../batching/index.js'
+import { type DirectUse, publicOpen, serversOf, TOKEN_TYPE } from '../built-in-store.js'
 import type { EntityStore, EntityStoreContext, EntityTable } from '../entity-store.js'
 import { SharedListings } from './due-listing.js'
 import { entityStatements } from './entity-statements.js'

@@ -7,7 +7,7 @@ const KEY = 'gyre:rules'
 /** Every host receives the whole book after each change. */
 const MAX_BOOK_BYTES = 65_536
 /** The number of failed reads, between which the store has worked, that prove a rejection of the table. */
-export const REJECTIONS = 4
+const REJECTIONS = 4
 
 interface RuleKeeperDeps {
   readonly clock: PeerClock

@@ -2,7 +2,7 @@ import t from 'tap'
 import { postgresStore } from '../../../../lib/adapters/postgres/index.js'
 import { redisStore } from '../../../../lib/adapters/redis/index.js'
 import type { EntityStore } from '../../../../lib/entities/index.js'
-import { serversOf } from '../../../../lib/entities/stores/admission/server-risks.js'
+import { serversOf } from '../../../../lib/entities/stores/built-in-store.js'
 
 /** Opens a table, and resolves with the risks that a host would find. */
 async function risksOf(store: EntityStore): Promise<string[]> {
