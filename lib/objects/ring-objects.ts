@@ -33,8 +33,8 @@ export class RingObjects<T> {
     this.max = max
     const evicted = (object: LiveObject<T>): void => this.retire(object, 'idle')
     this.table = new ActivationTable({ clock: ring.peers.clock, idleMs, max, evicted })
-    const register = deps.close === undefined ? 'finalizeStateless' : 'finalize'
-    ring[register](({ slot }, { reason }) => this.finalize(slot, reason))
+    ring.finalizeInternally(({ slot }, { reason }) => this.finalize(slot, reason))
+    if (deps.close !== undefined) ring.addYieldCheck(() => 'slotState')
     ring.on('release', ({ slots }) => {
       for (const object of this.inSlots(slots)) this.hold(object)
     })

@@ -281,6 +281,11 @@ export class OwnershipProtocolRunner implements OwnershipHost {
     this.input((now) => this.ownership.drained(now, move, slots))
   }
 
+  /** See `OwnershipProtocol.deferHandoffs`. */
+  resumeHandoffs(slots: readonly number[]): void {
+    this.input((now) => this.ownership.resumeHandoffs(now, slots))
+  }
+
   /** Requests a new voter list. Passing undefined withdraws the request. */
   changeVoters(newVoters: readonly string[] | undefined): void {
     this.input((now) => this.ownership.changeVoters(now, newVoters))

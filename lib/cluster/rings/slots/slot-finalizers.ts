@@ -33,6 +33,8 @@ export type Finalizer = (own: SlotContext, finalization: Finalization) => unknow
 
 interface RegisteredFinalizer {
   readonly hook: Finalizer
+  /** Whether the hook is the application's, and may therefore save or free the carried state. */
+  readonly maySave: boolean
   readonly inContext: RunInContext
   readonly calls: TimedHookRunner
 }
@@ -67,16 +69,20 @@ export class SlotFinalizers {
     return this.registrations.size > 0
   }
 
+  get maySave(): boolean {
+    return [...this.registrations].some(({ maySave }) => maySave)
+  }
+
   get isBusy(): boolean {
     return this.pending.size > 0
   }
 
   /** Registers a hook, and returns a function that removes it. @throws GyreError `BAD_OPTION` */
-  add(hook: Finalizer): () => void {
+  add(hook: Finalizer, maySave: boolean): () => void {
     if (typeof hook !== 'function')
       throw badOption(`finalize: expected a function, got ${typeof hook}`)
     const calls = new TimedHookRunner(this.runtime, this.drainMs)
-    const registration = { hook, calls, inContext: captureContext(this.runtime) }
+    const registration = { hook, maySave, calls, inContext: captureContext(this.runtime) }
     this.registrations.add(registration)
     return () => void this.registrations.delete(registration)
   }

@@ -12,8 +12,9 @@ import type { OwnedSlot } from './owned-slot.js'
 import type { SlotFaultReporter } from './slot-fault-reporter.js'
 import type { StateTransferEndpoint } from './state-transfer-endpoint.js'
 import type { ReceivedState } from './state-receiver.js'
-import { STATE_RETRY_MS } from './state-transfer-protocol.js'
+import { MAX_SLOT_STATE_BYTES, STATE_RETRY_MS } from './state-transfer-protocol.js'
 import type { OutgoingStateTransfer } from './state-sender.js'
+import type { TransferFailure } from './stuck-handoffs.js'
 
 /**
  * Tracks the state of one slot on this member. The record lasts from the acquisition until the slot
@@ -35,7 +36,9 @@ interface Custody {
    */
   transfer?: OutgoingStateTransfer | undefined
   /** The reason why the state could not be serialised or delivered. */
-  failure?: { readonly why: string; readonly cause: unknown } | undefined
+  failure?: TransferFailure | undefined
+  /** The hooks that still have the state, although their `release` hook has thrown. See `retryRelease`. */
+  failedHolder?: RegisteredHooks | undefined
   /**
    * Set if the last `acquire` hook was skipped because an earlier hook call had timed out and was
    * still running. Resolves when that call finishes.
@@ -58,6 +61,8 @@ interface StateTransferDeps {
   /** Name of the ring. */
   readonly name: string
   readonly drainMs: number
+  /** Returns whether a `release` hook that has exceeded `drainMs` is still awaited. */
+  awaitsSlowHooks(): boolean
 }
 
 const LOSS_REASONS: Partial<Record<Reason, string>> = {
@@ -234,9 +239,14 @@ export class StateTransfer {
 
   /**
    * Serialises the state of a drained slot and sends it to the next owner. A failure is reported
-   * later, by `release`.
+   * later, by `release`, unless `reclaim` is called first. `onSlowHook` is called if the `release` hook
+   * exceeds `drainMs`.
    */
-  async send(own: OwnedSlot, transfer: OutgoingStateTransfer): Promise<void> {
+  async send(
+    own: OwnedSlot,
+    transfer: OutgoingStateTransfer,
+    onSlowHook: () => void,
+  ): Promise<void> {
     DEV: invariant(own.gate.isPacked, 'all runs to be blocked before a state is sent')
     const custody = this.custody.get(own.slot)
     // The hooks were registered during this handoff, so the handoff will be restarted.
@@ -246,9 +256,13 @@ export class StateTransfer {
         custody.transfer === undefined,
         'a cancelled transfer to be forgotten before the next one',
       )
-      await this.pack(own, custody)
+      await this.pack(own, custody, onSlowHook)
       transfer.state = custody.packed?.state
-      if (
+      const bytes = transfer.state?.length ?? 0
+      if (bytes > MAX_SLOT_STATE_BYTES) {
+        const why = `release() returned ${bytes} bytes, but at most ${MAX_SLOT_STATE_BYTES} bytes can move`
+        custody.failure = { why, cause: undefined }
+      } else if (
         custody.packed !== undefined &&
         !(await this.deps.transferEndpoint.sender.send(transfer))
       ) {
@@ -257,6 +271,21 @@ export class StateTransfer {
       }
       custody.transfer = transfer
     })
+  }
+
+  /**
+   * Returns why a slot's state has not been sent, provided that the state is still on this member. The
+   * caller must then keep the slot, whose state `adopt` restores.
+   */
+  reclaim(slot: number): TransferFailure | undefined {
+    const custody = this.custody.get(slot)
+    if (custody?.failure === undefined || !(custody.packed ?? custody.failedHolder))
+      return undefined
+    const { failure, failedHolder, transfer } = custody
+    if (transfer !== undefined) this.deps.transferEndpoint.sender.cancel(transfer)
+    custody.holder = failedHolder
+    custody.failure = custody.failedHolder = custody.transfer = undefined
+    return failure
   }
 
   /**
@@ -339,11 +368,15 @@ export class StateTransfer {
   }
 
   /** The slot can be lost while the step waits for the pacer, so the wait precedes all checks. */
-  private pack(own: OwnedSlot, custody: Custody): Promise<void> {
-    return this.deps.pacer.call('urgent', () => this.callRelease(own, custody))
+  private pack(own: OwnedSlot, custody: Custody, onSlowHook = (): void => {}): Promise<void> {
+    return this.deps.pacer.call('urgent', () => this.callRelease(own, custody, onSlowHook))
   }
 
-  private async callRelease(own: OwnedSlot, custody: Custody): Promise<void> {
+  private async callRelease(
+    own: OwnedSlot,
+    custody: Custody,
+    onSlowHook: () => void,
+  ): Promise<void> {
     const { holder } = custody
     if (holder === undefined || !this.isCurrent(own.slot, custody)) return
     DEV: invariant(
@@ -351,7 +384,10 @@ export class StateTransfer {
       'a state to be either restored or serialised, but not both',
     )
     custody.holder = undefined
-    const result = await this.calls.release(holder, own)
+    const isAwaited = (): boolean =>
+      this.isCurrent(own.slot, custody) && this.deps.awaitsSlowHooks()
+    const result = await this.calls.release(holder, own, { isAwaited, started: onSlowHook })
+    if (result.isStateIntact) custody.failedHolder = holder
     if (result.status === 'done') custody.packed = { state: result.value }
     else custody.failure = { why: `release() ${result.problem}`, cause: result.cause }
   }
@@ -363,7 +399,7 @@ export class StateTransfer {
       custody.holder === undefined || custody.blockedBy !== undefined || !isNeeded(),
       'a state to be released before it is acquired again',
     )
-    custody.failure = custody.blockedBy = custody.packed = undefined
+    custody.failure = custody.failedHolder = custody.blockedBy = custody.packed = undefined
     // The hooks may have been removed briefly in order to be replaced.
     if (!this.hasHooks) {
       const polling = { intervalMs: STATE_RETRY_MS, timeoutMs: this.deps.drainMs }

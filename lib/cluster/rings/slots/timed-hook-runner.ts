@@ -21,6 +21,16 @@ export type HookResult<T> =
       readonly finished?: Promise<void>
     }
 
+/** Lets a call continue beyond `drainMs`. */
+export interface Overtime {
+  /** Called once, when the call has exceeded `drainMs` and is still awaited. */
+  started(): void
+  isAwaited(): boolean
+}
+
+/** The interval at which a call in overtime checks whether it is still awaited. */
+const POLL_MS = 100
+
 /**
  * Calls a user's hooks with a time limit, and never concurrently for the same slot. A call that
  * exceeds the limit keeps running. Later calls for the same slot wait for that call, and are
@@ -40,7 +50,7 @@ export class TimedHookRunner {
    * Calls a hook for a slot, and resolves with the outcome. Never rejects. The caller must await
    * the outcome before making another call for the same slot.
    */
-  async call<T>(slot: number, hook: () => T): Promise<HookResult<Awaited<T>>> {
+  async call<T>(slot: number, hook: () => T, overtime?: Overtime): Promise<HookResult<Awaited<T>>> {
     const { runtime, drainMs, running } = this
     const earlier = running.get(slot)
     if (earlier !== undefined) await waitAtMost(runtime, drainMs, earlier)
@@ -63,6 +73,10 @@ export class TimedHookRunner {
     const call = invoke().then(() => void running.delete(slot))
     running.set(slot, call)
     await waitAtMost(runtime, drainMs, call)
+    if (result === undefined && overtime?.isAwaited()) {
+      overtime.started()
+      while (running.has(slot) && overtime.isAwaited()) await waitAtMost(runtime, POLL_MS, call)
+    }
     const problem = `did not finish within drainMs (${drainMs} ms)`
     return result ?? { status: 'overdue', problem, finished: call }
   }

@@ -11,7 +11,7 @@ interface SlotHolderDeps extends Pick<OwnershipContext, 'id' | 'work' | 'view' |
   readonly held: Map<number, Holding>
   readonly awaited: PendingHandoffSlots
   readonly claimSync: ClaimSync
-  readonly outgoing: Readonly<Record<'cancelPlan' | 'restart', (slot: number) => void>>
+  readonly outgoing: Readonly<Record<'cancelPlan' | 'restart' | 'resume', (slot: number) => void>>
   readonly leases: LeaseManager | undefined
   readonly healPolicy: PartitionHealPolicy
 }
@@ -113,6 +113,7 @@ export class SlotHolder {
       this.deps.held.delete(slot)
       this.deps.healPolicy.forget(slot)
       this.deps.outgoing.cancelPlan(slot)
+      this.deps.outgoing.resume(slot)
     }
     return ours
   }

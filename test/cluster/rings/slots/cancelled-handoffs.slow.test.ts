@@ -73,7 +73,7 @@ t.test('a slot that stays is acquired again once an overdue release has finished
       if (closes) await a.cluster.close()
       await world.sleep(3_000)
       t.same(calls, closes ? ['release'] : ['release', 'acquire'])
-      t.ok(a.lost.includes(slot))
+      t.same([a.lost, a.intact.includes(slot)], [[], !closes])
     })
   }
 })
