@@ -122,7 +122,7 @@ export class MetadataPublisher {
     if (names.length === 0) return this.bytes
     const stalled = new Set(names)
     const rings = this.traits.rings.map((ring) => {
-      return stalled.has(ring.name) ? { ...ring, hanging: true } : ring
+      return stalled.has(ring.name) ? { ...ring, hanging: true, handsOff: undefined } : ring
     })
     if (ringsFit({ ...this.traits, rings })) return encodeTraits({ ...this.traits, rings })
     return names.length < rings.length ? undefined : encodeTraits({ ...this.traits, rings: [] })

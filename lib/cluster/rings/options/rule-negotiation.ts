@@ -21,7 +21,7 @@ import { hash32String } from '../../../base/hash.js'
  */
 interface ReadPart extends Pick<
   RingPart,
-  'rules' | 'voters' | 'since' | 'leaving' | 'hanging' | 'balanceId' | 'version'
+  'rules' | 'voters' | 'since' | 'leaving' | 'hanging' | 'handsOff' | 'balanceId' | 'version'
 > {
   readonly sent: SentRules
   /**
@@ -68,7 +68,8 @@ function readPart(part: RingPart): ReadPart {
   const { rules, rulesData, next, nextData, voters, since, leaving, hanging, balanceId } = part
   const nextKey = next === '' ? undefined : readRules(nextData).key
   const sent = readRules(rulesData)
-  return { rules, voters, since, leaving, hanging, balanceId, version: part.version, sent, nextKey }
+  const { handsOff, version } = part
+  return { rules, voters, since, leaving, hanging, handsOff, balanceId, version, sent, nextKey }
 }
 
 /** Returns the ring metadata of every other live member that has opened the ring. */
@@ -159,8 +160,8 @@ export function toParticipant(
 ): Participant {
   const { id, state, weight, zone, host } = member
   const part = partOf(member, name)
-  const isIn = part !== undefined && !part.hanging && holds(part)
-  const role = part?.leaving ? 'leaving' : 'in'
+  const isIn = part !== undefined && (!part.hanging || part.handsOff === true) && holds(part)
+  const role = part?.leaving || part?.hanging ? 'leaving' : 'in'
   const { since, balanceId, version } = part ?? {}
   const isOutlier = member.outlier !== undefined
   return {
@@ -173,6 +174,7 @@ export function toParticipant(
     balanceId,
     version,
     isOutlier,
+    isWithdrawn: part?.hanging,
     part: isIn ? role : 'out',
   }
 }

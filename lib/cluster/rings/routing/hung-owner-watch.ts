@@ -139,7 +139,7 @@ export class HungOwnerWatch {
     if (rings.length === 0) return messenger.isBlocked(member)
     let isHanging = this.flags.get(rings)
     if (isHanging === undefined) {
-      isHanging = rings.some((part) => part.hanging && part.name === name)
+      isHanging = rings.some((part) => part.hanging && !part.handsOff && part.name === name)
       this.flags.set(rings, isHanging)
     }
     return isHanging
