@@ -5,6 +5,9 @@ import type { MemberRoster } from '../members/member-roster.js'
 import type { ClusterJoiner } from './cluster-joiner.js'
 import type { Settings } from './cluster-options.js'
 
+/** The first peer may be new too, so a member still expects the older members for this long. */
+const FURTHER_PEERS_MS = 500
+
 interface FoundingPolicyDeps {
   readonly settings: Pick<
     Settings,
@@ -34,7 +37,7 @@ interface FoundingPolicyDeps {
 export class FoundingPolicy {
   private readonly deps: FoundingPolicyDeps
   private readonly startedAt: number
-  private hasMetPeer = false
+  private firstPeerAt = Infinity
   private hasReported = false
 
   constructor(deps: FoundingPolicyDeps) {
@@ -68,9 +71,15 @@ export class FoundingPolicy {
     return true
   }
 
+  /** Returns whether this member may still find members that have had a ring open for longer. */
+  isSearching(): boolean {
+    const endsAt = Math.min(this.aloneUntil(), this.firstPeerAt + FURTHER_PEERS_MS)
+    return this.deps.runtime.now() < endsAt || this.requiredSeeds.length + this.lateSeeds.length > 0
+  }
+
   /** Records that this member has seen another member. */
   recordPeer(): void {
-    this.hasMetPeer = true
+    this.firstPeerAt = Math.min(this.firstPeerAt, this.deps.runtime.now())
   }
 
   /** Returns why this member is not ready, or undefined if it waits for no seed. */
@@ -91,6 +100,10 @@ export class FoundingPolicy {
     if (reason === undefined) return
     this.hasReported = true
     notifier.fault(new GyreError('SEED_UNREACHED', `no slot has an owner, because ${reason}`))
+  }
+
+  private get hasMetPeer(): boolean {
+    return this.firstPeerAt < Infinity
   }
 
   /** Members that are not seeds cannot find each other, so each of them would found a ring. */

@@ -15,13 +15,14 @@ export interface Finalization {
   /**
    * Why the slot is given up:
    *
-   * - `moved`: the slot is being handed off. This member owns it until the hook has finished.
-   * - `shutdown`: this member is leaving, and no member can take the slot. It owns the slot until the hook
-   *   has finished.
+   * - `moved`: the slot is being handed off, or its carried state is passing to a new `generation`. This
+   *   member owns it until the hook has finished.
+   * - `shutdown`: no member can take the slot, because this member is the last to leave or the
+   *   `generation` is changing. This member owns the slot until the hook has finished.
    * - `lost`: another member may already own the slot. Free its resources, but do not save anything.
    */
   readonly reason: 'moved' | 'lost' | 'shutdown'
-  /** The id of the next owner if `reason` is `moved`. */
+  /** The id of the next owner if `reason` is `moved`. For a new `generation`, it is this member's id. */
   readonly to: string | undefined
 }
 

@@ -1,6 +1,6 @@
 import { invariant } from '../../../base/invariant.js'
 import { SlotSet } from '../../../base/slot-set.js'
-import type { Reason } from '../../../rings/ownership/index.js'
+import type { Reason, Term } from '../../../rings/ownership/index.js'
 import { type Pacer, type Runtime, waitUntil } from '../../../runtime/index.js'
 import { badOption } from '../../messages/message.js'
 import {
@@ -51,7 +51,15 @@ interface Custody {
    * reported as lost.
    */
   isSaved?: boolean
+  /** The slot's term, if `packed` is meant for the next generation. */
+  bequeathedUnder?: Term | undefined
 }
+
+/** The serialised states that this member takes from one generation of a ring to the next, by slot. */
+export type Inheritance = Map<
+  number,
+  { readonly term: Term; readonly state: Uint8Array | undefined }
+>
 
 interface StateTransferDeps {
   readonly runtime: Runtime
@@ -61,6 +69,7 @@ interface StateTransferDeps {
   /** Name of the ring. */
   readonly name: string
   readonly drainMs: number
+  readonly inheritance: Inheritance
   /** Returns whether a `release` hook that has exceeded `drainMs` is still awaited. */
   awaitsSlowHooks(): boolean
 }
@@ -71,7 +80,7 @@ const LOSS_REASONS: Partial<Record<Reason, string>> = {
   superseded:
     'another member took over without a handoff, or the lease expired and could not be renewed under the same term (superseded)',
   leave:
-    "this member left, or the ring's generation changed, without a handoff; use ring.finalize() to save the state",
+    "this member left, or the ring's slots option changed, without a handoff; use ring.finalize() to save the state",
 }
 
 /**
@@ -96,6 +105,8 @@ export class StateTransfer {
    */
   private readonly takenOver = new SlotSet()
   private isSilent = false
+  /** Whether the ring is switching to a generation with the same slots, which can inherit their states. */
+  isBequeathing = false
 
   constructor(deps: StateTransferDeps) {
     const { runtime, pacer, faults, drainMs } = deps
@@ -156,7 +167,7 @@ export class StateTransfer {
       const isTracked = this.hasHooks || slots.some((slot) => this.custody.has(slot))
       return isTracked ? records().map((own) => this.adopt(own, after(own.slot))) : undefined
     }
-    if (!this.hasHooks && slots.every((slot) => receiver.senderOf(slot) === undefined)) {
+    if (!this.hasHooks && !slots.some((slot) => this.hasWaitingState(slot))) {
       for (const slot of slots) receiver.drop(slot)
       return undefined
     }
@@ -174,13 +185,15 @@ export class StateTransfer {
       this.custody.set(own.slot, custody)
       const arrival = received?.[index] ?? this.collectUnannounced(own.slot)
       const earlier = after(own.slot)
+      const inherited = this.deps.inheritance.get(own.slot)
+      this.deps.inheritance.delete(own.slot)
       return this.inOrder(own.slot, async () => {
         const { status, state, free } = (await arrival) ?? {}
         if (status === 'incomplete') {
           this.deps.faults.stateLost([own.slot], `the state was not fully received from "${from}"`)
         }
         await earlier
-        await this.unpack(own, custody, state)
+        await this.unpack(own, custody, inherited ? inherited.state : state)
         free?.()
       })
     })
@@ -189,11 +202,11 @@ export class StateTransfer {
   /**
    * Records that this member is about to acquire slots from a previous owner without a handoff.
    * `isClaimed` is true if this member was already listed as their owner. That is the case if it
-   * received the slots in an earlier handoff or owned them before a restart.
+   * received the slots in an earlier handoff, or owned them before a restart or in the previous generation.
    */
   takeOver(slots: readonly number[], isClaimed: boolean): void {
     const { receiver } = this.deps.transferEndpoint
-    const lost = slots.filter((slot) => !isClaimed || receiver.senderOf(slot) === undefined)
+    const lost = slots.filter((slot) => !isClaimed || !this.hasWaitingState(slot))
     // The sender may have cancelled its handoff and continued working, so the received state may be
     // stale.
     for (const slot of lost) receiver.drop(slot)
@@ -224,6 +237,7 @@ export class StateTransfer {
       // state left for the `release` hook to serialise.
       if (custody.isSaved) custody.holder = undefined
       custody.isSaved = false
+      custody.bequeathedUnder = undefined
       if (custody.transfer !== undefined) this.deps.transferEndpoint.sender.cancel(custody.transfer)
       custody.transfer = undefined
       if (!this.hasHooks || custody.holder === this.registeredHooks) return
@@ -300,6 +314,25 @@ export class StateTransfer {
     await this.inOrder(own.slot, () => this.callInvalidate(own, custody))
   }
 
+  /**
+   * Serialises the state of a drained slot for the next generation. Resolves with `lost` if the
+   * `release` hook has failed in a way that may have damaged the state.
+   */
+  async bequeath(own: OwnedSlot): Promise<'bequeathed' | 'untouched' | 'lost'> {
+    const custody = this.custody.get(own.slot)
+    if (!this.isBequeathing || custody === undefined) return 'untouched'
+    await this.inOrder(own.slot, () => this.pack(own, custody))
+    if (custody.packed === undefined) return custody.failedHolder ? 'untouched' : 'lost'
+    custody.bequeathedUnder = own.term
+    return 'bequeathed'
+  }
+
+  /** Discards the inherited states of slots that this member will not own again. */
+  disinherit(slots: readonly number[], why: string): void {
+    const lost = slots.filter((slot) => this.deps.inheritance.delete(slot))
+    if (!this.isSilent) this.deps.faults.stateLost(lost, why)
+  }
+
   /** Records that the finalize hooks have saved a slot that no other member could take over. */
   markSaved(slot: number): void {
     const custody = this.custody.get(slot)
@@ -330,7 +363,11 @@ export class StateTransfer {
       this.custody.delete(slot)
       this.takenOver.delete(slot)
       if (custody === undefined || custody.isSaved || this.isSilent) continue
-      const { transfer, failure } = custody
+      const { transfer, failure, bequeathedUnder: term } = custody
+      if (term !== undefined && reason === 'leave') {
+        this.deps.inheritance.set(slot, { term, state: custody.packed?.state })
+        continue
+      }
       if (transfer !== undefined && reason !== 'moved') transferEndpoint.sender.cancel(transfer)
       else if (transfer !== undefined && failure === undefined) {
         DEV: invariant(
@@ -445,6 +482,12 @@ export class StateTransfer {
     if (holder === undefined) return
     const isNeeded = (): boolean => this.isCurrent(own.slot, custody)
     await this.calls.open(holder, 'invalidate', own, undefined, isNeeded)
+  }
+
+  /** Returns whether this member has the state of a slot that it does not own yet. */
+  private hasWaitingState(slot: number): boolean {
+    const { inheritance, transferEndpoint } = this.deps
+    return inheritance.has(slot) || transferEndpoint.receiver.senderOf(slot) !== undefined
   }
 
   private isCurrent(slot: number, custody: Custody): boolean {

@@ -24,6 +24,8 @@ export class SlotHolder {
    * class modifies the map.
    */
   readonly lapsed: Map<number, Term> = new Map()
+  /** The slots whose state this member has kept from the previous generation, until it owns them again. */
+  readonly inherited: Set<number> = new Set()
 
   constructor(deps: SlotHolderDeps) {
     this.deps = deps
@@ -32,6 +34,7 @@ export class SlotHolder {
   /** Makes this member the owner of the slots. `from` is their previous owner. */
   acquire(slots: readonly number[], term: Term, from: string | undefined, reason: Reason): void {
     if (slots.length === 0) return
+    if (from === this.deps.id) for (const slot of slots) this.inherited.delete(slot)
     if (reason !== 'kept') this.lose(slots, 'superseded')
     const holding = { term }
     for (const slot of slots) {
@@ -48,6 +51,14 @@ export class SlotHolder {
     const claimed = this.deps.claimSync.claim(slots, this.deps.id, term)
     assert(claimed, 'the new ownership term to be higher than all known terms for the slot', term)
     this.deps.work.acquired(slots, term, from, reason, ownedBefore)
+  }
+
+  /** Claims slots under their terms from the previous generation, so that any later owner prevails. */
+  inherit(slots: readonly HeldSlot[]): void {
+    for (const { slot, term } of slots) {
+      this.inherited.add(slot)
+      this.deps.claimSync.claim([slot], this.deps.id, term)
+    }
   }
 
   /** Raises the term of owned slots after the voters have required a higher one. */
@@ -87,11 +98,13 @@ export class SlotHolder {
   }
 
   /**
-   * Abandons any of the given slots whose lease has expired, and reports that their old state can
+   * Abandons any of the given slots that have lapsed or are inherited, and reports that their old state can
    * no longer be used. Returns the abandoned slots.
    */
   lose(slots: Iterable<number>, reason: Reason): number[] {
-    const lost = [...slots].filter((slot) => this.lapsed.delete(slot))
+    const lost = [...slots].filter(
+      (slot) => this.lapsed.delete(slot) || this.inherited.delete(slot),
+    )
     if (lost.length > 0) this.deps.work.lost(lost, reason)
     return lost
   }

@@ -411,6 +411,9 @@ t.test('a leaving member still learns of competing claims on its slots', async (
   const own = { id: 'a', incarnation: 1, slots: 16, options, now: 0 }
   const machine = new OwnershipProtocol({ host, work: host, view, ...own })
   machine.membersChanged(0)
+  t.equal(machine.heldSlots.size, 0, 'the leaving member may own slots')
+  const parts = machine.claims.digest()
+  machine.receive(0, 'b', { kind: 'digest', informed: false, asks: false, parts, voters: 0 })
   for (let now = 10; now < 1_000; now += 10) machine.tick(now)
   t.same([machine.heldSlots.size, [...receivers]], [16, ['b']])
 })
