@@ -124,7 +124,7 @@ const cpuSeconds = Math.round(process.cpuUsage().user / 1e6)
 const median = plansSeconds.toSorted((one, other) => one - other)[plans.length >> 1].toFixed(1)
 const cost = `${cpuSeconds} s of CPU time, and ${median} s for the median plan`
 console.log(`${failed} of ${plans.length} plans fail (${cost})`)
-const demands = { kinds: sweep.KINDS, minCount, plans: plans.length }
+const demands = { kinds: sweep.KINDS, minCount }
 const shortfalls = minCount > 0 ? shortfallsOf(totals, demands) : []
 for (const shortfall of shortfalls) console.log(shortfall)
 process.exitCode = Number(failed + shortfalls.length > 0)

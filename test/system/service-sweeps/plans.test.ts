@@ -25,13 +25,13 @@ t.test("CI's plans include slow handlers with and without slowestMs", async (t) 
   }
 })
 
-t.test('rare steps, skipped steps and frequent start conflicts are shortfalls', async (t) => {
-  const demands = { kinds: ['join', 'leave'], minCount: 2, plans: 50 }
-  t.same(shortfallsOf({ join: 2, leave: 98, 'skipped step': 3, 'start conflict': 1 }, demands), [])
-  t.same(shortfallsOf({ leave: 100, 'skipped step': 4, 'start conflict': 2 }, demands), [
+t.test('rare steps and skipped steps are shortfalls', async (t) => {
+  const demands = { kinds: ['join', 'leave'], minCount: 2 }
+  t.same(shortfallsOf({ join: 2, leave: 98, 'skipped step': 3 }, demands), [])
+  t.same(shortfallsOf({ leave: 100, 'skipped step': 4 }, demands), [
     'the count of join is 0, but must be at least 2',
     'the count of skipped step is 4, but must be at most 3',
-    'the count of start conflict is 2, but must be at most 1',
+    
   ])
 })
 

@@ -1,5 +1,3 @@
-import { START_CONFLICT } from './conditions.js'
-
 /**
  * Plays a plan of a sweep in the simulator. Returns the first description of each kind of failure,
  * and the counts of what has happened.
@@ -15,10 +13,6 @@ export async function play(gyre, sweep, plan, trace = () => {}) {
     })
   } catch (error) {
     result.failures.set('uncaught error', error.stack)
-    return result
   }
-  if (!result.hasStartConflict) return result
-  const inTurn = await play(gyre, sweep, { ...plan, startGapMs: START_CONFLICT.startGapMs }, trace)
-  inTurn.counts['start conflict'] = 1
-  return inTurn
+  return result
 }

@@ -1,4 +1,3 @@
-import { START_CONFLICT } from './conditions.js'
 import { range, wait } from './helpers.js'
 import { Member } from './member.js'
 import { Run } from './run.js'
@@ -20,8 +19,6 @@ export class ServiceRun extends Run {
   mayFailCommits = false
   /** Whether the requests that have waited for a slot's first owner may be overtaken. */
   mayReorderUnowned = false
-  /** The first owner of each slot, until the load starts. */
-  #firstOwners = new Map()
   /** The id of the last request before the latest claim of each slot. */
   #lastIdsBeforeClaim = new Map()
 
@@ -32,33 +29,27 @@ export class ServiceRun extends Run {
     this.parts = partsOf(this)
   }
 
-  /** Starts the members in the given order, and resolves when all of them are ready. */
+  /** The indexes of the members that are the seeds. */
+  get seeds() {
+    const { onlySeed } = this.plan
+    return onlySeed === undefined ? this.members.map(({ index }) => index) : [onlySeed]
+  }
+
+  /** Starts the members in the given order, except for a late seed, and resolves when all of them are ready. */
   async startMembers(order = this.members) {
-    const { startGapMs, members } = this.plan
-    const options = startGapMs === 0 ? { minMembers: members } : {}
-    await Promise.all(
-      order.map((member, at) => wait(at * startGapMs).then(() => member.join(options))),
-    )
+    const { startGapMs, onlySeed, seedDelayMs = 0 } = this.plan
+    if (onlySeed !== undefined) this.count(seedDelayMs > 0 ? 'late seed' : 'single seed')
+    const delayOf = ({ index }, at) => at * startGapMs + (index === onlySeed ? seedDelayMs : 0)
+    await Promise.all(order.map((member, at) => wait(delayOf(member, at)).then(() => member.join())))
   }
 
   /** Records that a member has taken slots for which it knows no earlier owner. */
   claimed(member, slots) {
     for (const slot of slots) this.#lastIdsBeforeClaim.set(slot, this.lastId)
-    if (this.#firstOwners === undefined || !START_CONFLICT.appliesTo(this.plan)) return
-    for (const slot of slots) {
-      const first = this.#firstOwners.get(slot) ?? member
-      this.#firstOwners.set(slot, first)
-      if (first !== member && this.result.failures.size === 0) this.result.hasStartConflict = true
-    }
   }
 
   mayBeOvertaken(id, slot) {
     return this.mayReorderUnowned && id <= this.#lastIdsBeforeClaim.get(slot)
-  }
-
-  startLoad() {
-    this.#firstOwners = undefined
-    super.startLoad()
   }
 
   /** Waits until every slot has exactly one owner, on which all members agree. */

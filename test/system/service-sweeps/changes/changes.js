@@ -20,7 +20,7 @@ function setWithdrawn(member, isWithdrawn, run) {
 /** The change includes the time away, so that no later step starts the member too early. */
 async function leave(member, run) {
   await member.leave()
-  if (member.keepsId) await wait(run.limits.awayMs)
+  if (member.keepsId) await wait(run.plan.awayMs ?? 0)
 }
 
 async function restart(member, run) {
@@ -30,7 +30,7 @@ async function restart(member, run) {
 
 async function reopen(member, run) {
   await member.leaveRing()
-  await wait(run.limits.awayMs)
+  await wait(run.plan.awayMs ?? 0)
   await member.openRing()
 }
 
@@ -54,7 +54,13 @@ async function changeVoters(member, run) {
  */
 export const CHANGES = {
   join: { isPossible: (member) => !isRunning(member), apply: (member) => member.join() },
-  leave: { vacates: true, closes: true, isPossible: isRunning, apply: leave },
+  leave: {
+    vacates: true,
+    closes: true,
+    // Without the only seed, no member could join again.
+    isPossible: (member, run) => isRunning(member) && member.index !== run.plan.onlySeed,
+    apply: leave,
+  },
   restart: { vacates: true, closes: true, isPossible: isRunning, apply: restart },
   reopen: {
     vacates: true,

@@ -1,4 +1,5 @@
 import { Dice, range } from '../helpers.js'
+import { drawSeeds, simplifySeeds } from '../seeds.js'
 import { CHANGES } from './changes.js'
 import { PLAN_CONDITIONS, setsTimeouts } from './conditions.js'
 import { durationsOf } from './durations.js'
@@ -155,7 +156,7 @@ export const isAllowed = (plan) =>
 
 /** Each plan uses only some features and changes, so that none of them hides the failures of the others. */
 export function draw(seed) {
-  const dice = new Dice(seed)
+  const [dice, restartDice] = [new Dice(seed), new Dice(-seed)]
   const timeouts = TIMEOUTS[seed % TIMEOUTS.length]
   const layer = timeouts === 'formulas' && dice.below(3) === 0 ? 'entities' : dice.pick(RING_LAYERS)
   const mode = dice.pick(['available', 'majority', 'lease'])
@@ -165,6 +166,9 @@ export function draw(seed) {
     members,
     latencyMs: dice.pick([0.2, 1, 1, 20]),
     startGapMs: dice.pick([0, 1_100, 1_100, 2_500]),
+    // How long a member stays away before it returns under the same id.
+    awayMs: restartDice.pick([0, 0, 300, 1_500]),
+    ...drawSeeds(restartDice, 0),
   }
   // Quick handlers meet more conditions, so they would prevail if each attempt drew the duration again.
   const handlerMs =
@@ -197,7 +201,9 @@ export function* simplify({
   ringOptions,
   latencyMs,
   callers,
+  ...rest
 }) {
+  yield* simplifySeeds(rest)
   if (steps.length > 3) yield { steps: steps.slice(0, steps.length >> 1) }
   for (const name of uses) yield { uses: uses.filter((other) => other !== name) }
   for (const name of Object.keys(slowMs)) {

@@ -15,7 +15,11 @@ export { ServiceRun as Run } from '../service-run.js'
 export { limitsOf } from './conditions.js'
 export { draw, isAllowed, simplify } from './plans.js'
 
-export const KINDS = [...Object.keys(CHANGES), 'stopAll'].map((change) => `change ${change}`)
+export const KINDS = [
+  ...[...Object.keys(CHANGES), 'stopAll'].map((change) => `change ${change}`),
+  'single seed',
+  'late seed',
+]
 
 export const describe = ({ layer, mode }) => `${layer}, ${mode}`
 

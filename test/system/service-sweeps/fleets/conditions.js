@@ -25,8 +25,3 @@ export const RETRIES = {
   quote: 'A single crash fails no request that is marked `idempotent`',
   timeoutMs: 30_000,
 }
-
-/** The conditions that the pods meet by construction, with the file that is responsible. */
-export const HABITS = [
-  { quote: 'Members that start at the same time set `minMembers`', file: 'fleets/fleet-run.js' },
-]

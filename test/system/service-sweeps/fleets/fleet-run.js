@@ -63,12 +63,11 @@ export class FleetRun extends Run {
   }
 
   async startFleet() {
-    const { members: minMembers } = this.plan
     const seeds = range(3).map((index) => this.world.node(index).endpoint)
-    const pods = range(minMembers).map((index) => {
+    const pods = range(this.plan.members).map((index) => {
       return this.#create(this.machines[index % this.machines.length], this.voters[index])
     })
-    await Promise.all(pods.map((pod) => pod.start({ seeds, minMembers })))
+    await Promise.all(pods.map((pod) => pod.start({ seeds })))
     await this.settle(1_000)
   }
 
