@@ -42,6 +42,23 @@ t.test('the only seed rejoins its cluster after it has returned at another addre
   })
 })
 
+t.test('with batchMs, no member founds a ring before its view shows the peers', async (t) => {
+  await simulate({ nodes: 3 }, async (world) => {
+    const service = new TrackedService(world, { seeds: [0], ring: { batchMs: 700 } })
+    await Promise.all([service.start(1), service.start(2)])
+    await world.sleep(40_000)
+    await service.start(0)
+    await service.settled()
+    for (const downMs of [300, 400, 500]) {
+      await service.stop(0)
+      await world.sleep(downMs)
+      await service.start(0)
+      await service.settled()
+    }
+    t.same(service.damage, NO_DAMAGE)
+  })
+})
+
 t.test('only three members watch a departed seed, and only until it returns', async (t) => {
   await simulate({ nodes: 7 }, async (world) => {
     const service = new TrackedService(world)

@@ -371,6 +371,10 @@ export class OwnershipProtocolRunner implements OwnershipHost {
     return this.host.awaitsSeed?.() ?? false
   }
 
+  isViewOutdated(): boolean {
+    return this.follower.busy
+  }
+
   wallMs(): number {
     return this.host.runtime.wallMs()
   }
