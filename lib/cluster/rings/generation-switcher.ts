@@ -50,7 +50,10 @@ export interface SwitchableRing {
   readonly refresh: () => void
 }
 
-interface GenerationSwitcherDeps extends Pick<RingDeps, 'adapters' | 'founding' | 'notifier' | 'roster' | 'runtime'> {
+interface GenerationSwitcherDeps extends Pick<
+  RingDeps,
+  'adapters' | 'founding' | 'notifier' | 'roster' | 'runtime'
+> {
   /** Publishes the current entry of a ring in this member's metadata. */
   announce(name: string): void
   closeWithError(name: string, why: GyreError): void
@@ -203,4 +206,3 @@ export function isHeldBack({ ring, config, next }: SwitchableRing): boolean {
 export function isAnnounced({ canOwnSlots, isTentative, standing }: SwitchableRing): boolean {
   return canOwnSlots && !isTentative && !(standing.standby && standing.label === undefined)
 }
-

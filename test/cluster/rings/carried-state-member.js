@@ -23,9 +23,9 @@ ring.carry({
 const add = ring.route('add')
 add.handle(({ own, key }) => void states.get(own.slot).push(key))
 
-let isSending = true
+const stop = new AbortController()
 const sending = (async () => {
-  while (isSending) {
+  while (!stop.signal.aborted) {
     const id = randomUUID()
     await add.forward(id, undefined, { timeoutMs: 60_000 }).then(
       () => report({ acknowledged: id }),
@@ -36,7 +36,7 @@ const sending = (async () => {
 })()
 
 const commands = {
-  stopSending: () => ((isSending = false), sending),
+  stopSending: () => (stop.abort(), sending),
   leave: () => cluster.leave(),
   view: () => ({
     isSettled: ring.status.settled && ring.owned.every((slot) => states.has(slot)),

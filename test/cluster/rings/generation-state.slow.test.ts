@@ -79,45 +79,54 @@ t.test('a new cluster with a generation starts as quickly as one without', async
   })
 })
 
-t.test('the finalize hook of the manual neither saves nor loses a state that is carried', async (t) => {
-  await simulate({ nodes: 4 }, async (world) => {
-    const [service, saved] = [new TrackedService(world), new Map()]
-    await prepareSwitch(world, service, CHANGES['the placement'], saveInto(saved))
-    await service.stop(3)
-    await world.sleep(3_000)
-    await service.settled()
-    t.same([service.damage, saved.size, generationsOf(service)], [NO_DAMAGE, 0, [1, 1, 1]])
-  })
-})
-
-t.test('a member that leaves during the switch hands its slots off in the new generation', async (t) => {
-  for (const delayMs of [-500, 0, 100, 1_050, 1_400]) {
+t.test(
+  'the finalize hook of the manual neither saves nor loses a state that is carried',
+  async (t) => {
     await simulate({ nodes: 4 }, async (world) => {
-      const service = new TrackedService(world, { stopMs: 1_000 })
-      await prepareSwitch(world, service, CHANGES['the placement'])
-      const last = service.stop(3)
-      await world.sleep(1_000 + delayMs)
-      await Promise.all([last, service.stop(1)])
-      await world.sleep(3_000)
-      await service.settled()
-      t.same([service.damage, generationsOf(service)], [NO_DAMAGE, [1, 1]], `after ${delayMs} ms`)
-    })
-  }
-})
-
-t.test('if all members leave during the switch, their finalize hooks save every state', async (t) => {
-  for (const delayMs of [200, 1_200]) {
-    await simulate({ nodes: 4 }, async (world) => {
-      const [service, saved] = [new TrackedService(world, { stopMs: 1_000 }), new Map()]
+      const [service, saved] = [new TrackedService(world), new Map()]
       await prepareSwitch(world, service, CHANGES['the placement'], saveInto(saved))
       await service.stop(3)
-      await world.sleep(delayMs)
-      await Promise.all([0, 1, 2].map((index) => service.stop(index)))
-      t.equal([...saved].filter(([slot, state]) => state === `state ${slot}`).length, 16)
-      t.same(service.damage, NO_DAMAGE)
+      await world.sleep(3_000)
+      await service.settled()
+      t.same([service.damage, saved.size, generationsOf(service)], [NO_DAMAGE, 0, [1, 1, 1]])
     })
-  }
-})
+  },
+)
+
+t.test(
+  'a member that leaves during the switch hands its slots off in the new generation',
+  async (t) => {
+    for (const delayMs of [-500, 0, 100, 1_050, 1_400]) {
+      await simulate({ nodes: 4 }, async (world) => {
+        const service = new TrackedService(world, { stopMs: 1_000 })
+        await prepareSwitch(world, service, CHANGES['the placement'])
+        const last = service.stop(3)
+        await world.sleep(1_000 + delayMs)
+        await Promise.all([last, service.stop(1)])
+        await world.sleep(3_000)
+        await service.settled()
+        t.same([service.damage, generationsOf(service)], [NO_DAMAGE, [1, 1]], `after ${delayMs} ms`)
+      })
+    }
+  },
+)
+
+t.test(
+  'if all members leave during the switch, their finalize hooks save every state',
+  async (t) => {
+    for (const delayMs of [200, 1_200]) {
+      await simulate({ nodes: 4 }, async (world) => {
+        const [service, saved] = [new TrackedService(world, { stopMs: 1_000 }), new Map()]
+        await prepareSwitch(world, service, CHANGES['the placement'], saveInto(saved))
+        await service.stop(3)
+        await world.sleep(delayMs)
+        await Promise.all([0, 1, 2].map((index) => service.stop(index)))
+        t.equal([...saved].filter(([slot, state]) => state === `state ${slot}`).length, 16)
+        t.same(service.damage, NO_DAMAGE)
+      })
+    }
+  },
+)
 
 t.test('the slots of a member that is killed during the switch are reported', async (t) => {
   await simulate({ nodes: 4 }, async (world) => {
@@ -129,7 +138,10 @@ t.test('the slots of a member that is killed during the switch are reported', as
     service.kill(1)
     await world.sleep(3_000)
     await service.settled()
-    t.same(service.members.flatMap(({ lost }) => lost).toSorted((a, b) => a - b), owned)
+    t.same(
+      service.members.flatMap(({ lost }) => lost).toSorted((a, b) => a - b),
+      owned,
+    )
   })
 })
 
@@ -142,10 +154,13 @@ t.test('a change of slots is held back until a finalize hook can save the state'
     const members = service.members.filter(Boolean)
     const problems = () => members[0].cluster.status().troubles
     t.same([service.damage, generationsOf(service)], [NO_DAMAGE, [0, 0, 0]])
-    t.match(members[0].faults, [{ code: 'RING_MISMATCH', message: /keeps 16 slots.*ring.finalize/ }])
+    t.match(members[0].faults, [
+      { code: 'RING_MISMATCH', message: /keeps 16 slots.*ring.finalize/ },
+    ])
     t.match(problems(), [{ code: 'GENERATION_HELD', help: /ring.finalize/ }])
     const saved = new Map()
-    for (const [index, member] of members.entries()) world.node(index).run(() => saveInto(saved)(member))
+    for (const [index, member] of members.entries())
+      world.node(index).run(() => saveInto(saved)(member))
     await world.sleep(5_000)
     t.same([generationsOf(service), problems()], [[1, 1, 1], []])
     t.equal([...saved].filter(([slot, state]) => state === `state ${slot}`).length, 16)

@@ -9,7 +9,8 @@ import { NO_DAMAGE, TrackedService } from './tracked-service.js'
 const WITHDRAWALS: Record<string, (member: StatefulMember) => unknown> = {
   'the application': ({ ring }) => ring.setWithdrawn(true),
   'the loss of an entity store': ({ ring }) => ring.setWithdrawnFor('entity-store', true),
-  'a yield after pauses': ({ cluster }) => componentsOf(cluster).rings.yieldAsOutlier(['jobs'], 'pauses'),
+  'a yield after pauses': ({ cluster }) =>
+    componentsOf(cluster).rings.yieldAsOutlier(['jobs'], 'pauses'),
 }
 
 for (const [cause, withdraw] of Object.entries(WITHDRAWALS)) {
@@ -26,15 +27,18 @@ for (const [cause, withdraw] of Object.entries(WITHDRAWALS)) {
 }
 
 for (const reason of ['bad-link', 'mtu'] as const) {
-  t.test(`a member that yields for the reason ${reason} is replaced after two seconds`, async (t) => {
-    await simulate({ nodes: 3 }, async (world) => {
-      const service = new TrackedService(world, { stopMs: 6_000 })
-      const [first, member, third] = await service.startInTurn(3)
-      world.node(1).run(() => componentsOf(member.cluster).rings.yieldAsOutlier(['jobs'], reason))
-      await world.sleep(2_500)
-      t.equal(first.ring.owned.length + third.ring.owned.length, 16)
-    })
-  })
+  t.test(
+    `a member that yields for the reason ${reason} is replaced after two seconds`,
+    async (t) => {
+      await simulate({ nodes: 3 }, async (world) => {
+        const service = new TrackedService(world, { stopMs: 6_000 })
+        const [first, member, third] = await service.startInTurn(3)
+        world.node(1).run(() => componentsOf(member.cluster).rings.yieldAsOutlier(['jobs'], reason))
+        await world.sleep(2_500)
+        t.equal(first.ring.owned.length + third.ring.owned.length, 16)
+      })
+    },
+  )
 }
 
 t.test('a withdrawal may outlast leaveMs while its slots keep moving', async (t) => {
@@ -57,7 +61,10 @@ t.test('a run that hangs is given up in time for its slot to move with its state
     const key = ['a', 'b', 'c', 'd', 'e', 'f'].find((one) => member.ring.owns(one))!
     world.node(0).run(() => member.ring.route('hang').handle(forever))
     const forward = () => other.ring.route('hang').forward(key, 0, { timeoutMs: 90_000 })
-    void world.node(1).run(forward).catch(() => {})
+    void world
+      .node(1)
+      .run(forward)
+      .catch(() => {})
     await world.sleep(100)
     world.node(0).run(() => member.ring.setWithdrawn(true))
     await world.until(() => member.ring.owned.length === 0, 22_000)
@@ -81,14 +88,18 @@ t.test('the peers take over if no slot has moved for leaveMs', async (t) => {
   })
 })
 
-t.test('if all hosts have withdrawn, the first to return gets the slots with their state', async (t) => {
-  await simulate({ nodes: 3 }, async (world) => {
-    const service = new TrackedService(world, { stopMs: 3_000 })
-    const members = await service.startInTurn(3)
-    for (const [index, { ring }] of members.entries()) world.node(index).run(() => ring.setWithdrawn(true))
-    await world.sleep(40_000)
-    world.node(2).run(() => members[2].ring.setWithdrawn(false))
-    await world.until(() => members[2].intact.length === 16, 10_000)
-    t.same(service.damage, NO_DAMAGE)
-  })
-})
+t.test(
+  'if all hosts have withdrawn, the first to return gets the slots with their state',
+  async (t) => {
+    await simulate({ nodes: 3 }, async (world) => {
+      const service = new TrackedService(world, { stopMs: 3_000 })
+      const members = await service.startInTurn(3)
+      for (const [index, { ring }] of members.entries())
+        world.node(index).run(() => ring.setWithdrawn(true))
+      await world.sleep(40_000)
+      world.node(2).run(() => members[2].ring.setWithdrawn(false))
+      await world.until(() => members[2].intact.length === 16, 10_000)
+      t.same(service.damage, NO_DAMAGE)
+    })
+  },
+)

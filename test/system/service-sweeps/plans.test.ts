@@ -31,7 +31,6 @@ t.test('rare steps and skipped steps are shortfalls', async (t) => {
   t.same(shortfallsOf({ leave: 100, 'skipped step': 4 }, demands), [
     'the count of join is 0, but must be at least 2',
     'the count of skipped step is 4, but must be at most 3',
-    
   ])
 })
 

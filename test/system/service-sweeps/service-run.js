@@ -40,7 +40,9 @@ export class ServiceRun extends Run {
     const { startGapMs, onlySeed, seedDelayMs = 0 } = this.plan
     if (onlySeed !== undefined) this.count(seedDelayMs > 0 ? 'late seed' : 'single seed')
     const delayOf = ({ index }, at) => at * startGapMs + (index === onlySeed ? seedDelayMs : 0)
-    await Promise.all(order.map((member, at) => wait(delayOf(member, at)).then(() => member.join())))
+    await Promise.all(
+      order.map((member, at) => wait(delayOf(member, at)).then(() => member.join())),
+    )
   }
 
   /** Records that a member has taken slots for which it knows no earlier owner. */

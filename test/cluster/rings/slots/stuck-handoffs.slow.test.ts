@@ -46,10 +46,15 @@ t.test('a state above the limit stays, is reported, and moves once it has shrunk
     drain(world, first)
     await world.sleep(6_000)
     t.same(first.ring.owned, [slot])
-    t.equal(await world.node(0).run(() => first.ring.run(keyIn(first, slot), () => 'served')), 'served')
+    t.equal(
+      await world.node(0).run(() => first.ring.run(keyIn(first, slot), () => 'served')),
+      'served',
+    )
     t.match(problemsOf(first), [{ urgent: true, message: /1 of the slots .*67108865 bytes/ }])
     await world.sleep(4_000)
-    const delays = attemptsAt.slice(1).map((at, index) => Math.round((at - attemptsAt[index]) / 1e3))
+    const delays = attemptsAt
+      .slice(1)
+      .map((at, index) => Math.round((at - attemptsAt[index]) / 1e3))
     t.same(delays, [1, 2, 4])
     t.same([second.intact.length, problemsOf(first)], [8, []])
     t.match(first.faults, { length: 1, 0: { code: 'HANDLER_FAILED', message: /stays on this/ } })
@@ -128,7 +133,8 @@ t.test('slow release hooks are awaited, and do not delay the other slots', (t) =
 t.test('a leave awaits a slow release hook, but gives up one that hangs', (t) => {
   return withState(2, { slots: 8 }, async (world, [first, second]) => {
     const [slow, hung] = first.ring.owned
-    first.beforeRelease = (slot) => (slot === hung ? forever() : slot === slow && world.sleep(12_000))
+    first.beforeRelease = (slot) =>
+      slot === hung ? forever() : slot === slow && world.sleep(12_000)
     await world.node(0).run(() => first.cluster.leave())
     await world.sleep(1_000)
     t.same([first.lost, second.intact.length], [[hung], 7])
@@ -137,22 +143,25 @@ t.test('a leave awaits a slow release hook, but gives up one that hangs', (t) =>
 })
 
 for (const hasFinalizer of [false, true]) {
-  t.test(`a successor that appears during the last leave gets the state (finalize: ${hasFinalizer})`, async (t) => {
-    for (const delayMs of [0, 500, 1_900]) {
-      await simulate({ nodes: 2 }, async (world) => {
-        const service = new TrackedService(world, { stopMs: 2_000 })
-        const [last] = await service.startInTurn(1)
-        const reasons = new Set<string>()
-        if (hasFinalizer) last.ring.finalize((_own, { reason }) => void reasons.add(reason))
-        const starting = service.start(1, { openAfterMs: 1_000 + delayMs })
-        await world.sleep(1_000)
-        await Promise.all([service.stop(0), starting])
-        await service.settled()
-        t.same(service.damage, NO_DAMAGE, `after ${delayMs} ms`)
-        t.same([...reasons], hasFinalizer ? ['moved'] : [])
-      })
-    }
-  })
+  t.test(
+    `a successor that appears during the last leave gets the state (finalize: ${hasFinalizer})`,
+    async (t) => {
+      for (const delayMs of [0, 500, 1_900]) {
+        await simulate({ nodes: 2 }, async (world) => {
+          const service = new TrackedService(world, { stopMs: 2_000 })
+          const [last] = await service.startInTurn(1)
+          const reasons = new Set<string>()
+          if (hasFinalizer) last.ring.finalize((_own, { reason }) => void reasons.add(reason))
+          const starting = service.start(1, { openAfterMs: 1_000 + delayMs })
+          await world.sleep(1_000)
+          await Promise.all([service.stop(0), starting])
+          await service.settled()
+          t.same(service.damage, NO_DAMAGE, `after ${delayMs} ms`)
+          t.same([...reasons], hasFinalizer ? ['moved'] : [])
+        })
+      }
+    },
+  )
 }
 
 t.test('the hook of live objects does not hide the loss at the last leave', (t) => {
