@@ -14,10 +14,10 @@ export async function loadBuild(folder, entryPoints = ENTRY_POINTS) {
   // An earlier release lacks some of the entry points.
   const entries = entryPoints.filter((entry) => entry in exports)
   const gyre = Object.assign({}, ...(await Promise.all(entries.map(load))))
-  return version.startsWith('0.8.') ? gyre : acceptLostWrites(gyre)
+  return /^0\.[1-8]\./.test(version) ? gyre : acceptLostWrites(gyre)
 }
 
-/** Most benchmarks run their servers without durability, which 0.8.0 accepts without an option. */
+/** Most benchmarks run their servers without durability, which releases up to 0.8.0 accept without an option. */
 function acceptLostWrites(gyre) {
   for (const name of ['postgresStore', 'redisStore'].filter((one) => one in gyre)) {
     const createStore = gyre[name]
