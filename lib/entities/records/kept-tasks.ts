@@ -1,7 +1,13 @@
 import { truncate } from '../../base/truncate.js'
 import { isCount, isString, isStrings } from '../calls/call.js'
 import { MAX_BYTES, MAX_ERROR_LENGTH } from './dropped-messages.js'
-import type { CallerReceipts, EntityRecord, Receipt } from './entity-record.js'
+import {
+  type CallerReceipts,
+  type EntityRecord,
+  NEVER,
+  type Receipt,
+  awaitsOperator,
+} from './entity-record.js'
 import { type StoredTask, tasksNamed } from './stored-tasks.js'
 
 // A failed task can stay in its record after its callback, so that an operator can start it again. It is
@@ -14,8 +20,6 @@ export const KEPT_PREFIX = 'tasks:failed:'
 const CANCELLED_PREFIX = 'cancelled:'
 /** How long the operator can learn what the callback of a cancelled task has done. */
 const CANCELLED_RETENTION_MS = 600_000
-/** The end of the year 9999, at which a task that waits for an operator nominally expires. */
-const NEVER = 253_402_300_799_000
 /** A result that is not a number or a literal gives the row a wake time, at which it is removed. */
 const RESULT = '{}'
 
@@ -46,12 +50,6 @@ export function keptTasksOf({ state, receipts, tasks }: EntityRecord, wallMs: nu
     const expiry = expiresAt === NEVER ? undefined : expiresAt
     return { name, id, failedAt, expiresAt: expiry, attempt, error, args } as KeptTask
   })
-}
-
-/** Returns whether a record has a failed task that does not expire. Every commit calls this function. */
-export function awaitsOperator({ receipts }: EntityRecord): boolean {
-  for (let at = 0; at < receipts.length; at++) if (receipts[at].expiresAt === NEVER) return true
-  return false
 }
 
 /** Describes a failed task that does not expire. */
