@@ -146,7 +146,7 @@ export const TASK_PLANTS: readonly Plant[] = [
           if (first.outcome !== undefined) return
           const task = { ...first, outcome: { status: 'stopped' } as const, run: undefined }
           const edit = ({ state, tasks }: Work & Partial<EntityRecord>) => {
-            return { state: state || '{}', tasks: tasks ?? { [name]: [task] } }
+            return { state: state || '{}', removed: [], tasks: tasks ?? { [name]: [task] } }
           }
           void this.host.request(key, { kind: 'edit', edit })
         }
