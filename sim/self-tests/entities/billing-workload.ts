@@ -12,9 +12,15 @@ import { oneOf } from './workload.js'
 const KINDS = ['bill', 'bill', 'bill', 'plain', 'idempotent']
 /** The share of the random calls that are accompanied by a call about a payment. */
 const CALL_SHARE = 0.3
+/** From this number of failures, the documented backoff of the alarm can outlast an ordinary audit. */
+const MANY_FAILURES = 4
+/** The longest backoff, for the pending retry and for the two throws that a payment may still have. */
+const LONG_BACKOFFS_MS = 3 * 75_000
 
 /** Checks that a repeated method gets no result of another call, and that a retried alarm repeats no change. */
 export class BillingWorkload {
+  /** The time that the audit must add for the backoff of the alarm. */
+  backoffMs = 0
   private count = 0
   /** How often the operator has allowed each payment to repeat its charge. */
   private readonly releases = new Map<string, number>()
@@ -71,7 +77,8 @@ export class BillingWorkload {
 
   /** The operator knows only what gyre reports, so an alarm that waits unreported fails the audit. */
   private async releaseIfHeld(journals: Entities<BillingJournal>, id: string): Promise<void> {
-    const { state, lastErrors } = await journals.inspect(PAYER_KEY)
+    const { state, alarm, lastErrors } = await journals.inspect(PAYER_KEY)
+    if ((alarm?.failures ?? 0) >= MANY_FAILURES) this.backoffMs = LONG_BACKOFFS_MS
     const isHeld = lastErrors.some(({ message }) => message.includes('is not retried'))
     if (!isHeld || (state as BillingState | undefined)?.dues?.[0] !== id) return
     this.releases.set(id, (this.releases.get(id) ?? 0) + 1)

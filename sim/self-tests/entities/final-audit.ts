@@ -151,6 +151,7 @@ export class FinalAudit {
         this.limitMs = Math.max(this.limitMs, RECOVERY_MS + ISOLATED_OWNER_WAIT_MS)
       if (ofTasks !== undefined) return ofTasks
       const ofBills = await this.service.billing.findProblem(journals, table, this.expectationFor)
+      this.limitMs = Math.max(this.limitMs, RECOVERY_MS + this.service.billing.backoffMs)
       if (ofBills !== undefined) return ofBills
       const isServing = await workload.writeAll(journals)
       forbid(
