@@ -20,16 +20,19 @@ t.test('members that open a ring together give each slot one first owner', async
   }
 })
 
-t.test('a member that returns immediately receives its slots by handoff', async (t) => {
+t.test('a member that returns immediately believes no outdated claim on its slots', async (t) => {
   for (let seed = 1; seed <= rounds(20, 4); seed++) {
-    await simulate({ nodes: 16, seed, checks: false }, async (world) => {
-      const service = new TrackedService(world, { ring: { slots: 256 }, stopMs: 200 })
-      await Promise.all(indexes(16).map((index) => service.start(index, { minMembers: 16 })))
-      for (const index of [14, 15]) {
-        await service.settled()
-        await service.stop(index)
-        await service.start(index)
-      }
+    await simulate({ nodes: 4, seed, checks: false }, async (world) => {
+      const service = new TrackedService(world)
+      for (const index of indexes(4)) await service.start(index, { weight: index === 0 ? 0 : 1 })
+      await service.settled()
+      // A new process first requests the claims of the lowest id, which misses the handoffs.
+      const repairs = [world.cut([1, 2], [0]), world.cut([3], [0])]
+      await service.stop(3)
+      repairs[1]()
+      await service.start(3)
+      await world.sleep(300)
+      repairs[0]()
       await service.settled()
       t.same(service.damage, NO_DAMAGE, `seed ${seed}`)
     })
