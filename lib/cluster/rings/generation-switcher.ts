@@ -1,7 +1,7 @@
 import type { GyreError } from '../../base/error.js'
 import { internalError } from '../../runtime/index.js'
 import type { ClusterRing } from './cluster-ring.js'
-import { reportHeldBackChange } from './options/held-back-change.js'
+import { reportHeldBackChange } from './held-back-change.js'
 import type { RingStanding } from './options/ring-gate.js'
 import {
   type Announcement,

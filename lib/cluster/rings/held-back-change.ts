@@ -1,5 +1,5 @@
-import { GyreError } from '../../../base/error.js'
-import type { RingDeps } from '../slots/ring-deps.js'
+import { GyreError } from '../../base/error.js'
+import type { RingDeps } from './slots/ring-deps.js'
 
 const REMEDY =
   'register a ring.finalize() hook that saves or drops the state for the reason "shutdown", and deploy again; alternatively, restore the earlier slots option'
