@@ -58,8 +58,8 @@ async function post(url: string, bytes: number): Promise<string> {
 
 /**
  * A handoff closes a socket with 1012, after which the client reconnects, as the manual requires. A sidecar
- * of the previous release also interrupts a handshake that its service has not answered yet. Only that 503
- * response has no length.
+ * of the previous release also interrupts a handshake that its service has not answered yet. Only that
+ * release sends a 503 response without a length, so every 503 response of this release fails the test.
  */
 function chat(url: string, bytes: number, hasOldSidecar: boolean): Promise<string> {
   return new Promise((resolve, reject) => {

@@ -16,7 +16,8 @@ type CloseReason = 'restart' | 'failure'
 /** What a client is told when its connection is closed, before and after the handshake. */
 const FAREWELLS: Record<CloseReason, { response: string; frame: Buffer }> = {
   restart: {
-    response: 'HTTP/1.1 503 Service Unavailable\r\nretry-after: 1\r\nconnection: close\r\n\r\n',
+    response:
+      'HTTP/1.1 503 Service Unavailable\r\nretry-after: 1\r\nconnection: close\r\ncontent-length: 0\r\n\r\n',
     frame: SERVICE_RESTART,
   },
   failure: {

@@ -242,7 +242,7 @@ t.test('An upgrade request', async (t) => {
       // Each named case lists the chunks that the service sends, and what the client must receive
       // after them.
       const cases: Record<string, readonly [readonly string[], string | RegExp]> = {
-        none: [[], /^HTTP\/1.1 503 [^]*retry-after: 1\r\n[^]*\r\n\r\n$/],
+        none: [[], /^HTTP\/1.1 503 [^]*retry-after: 1\r\n[^]*content-length: 0\r\n\r\n$/],
         upgraded: [[head], last],
         frames: [[head + frames.join(''), ...frames], last],
         bytes: [[head, ...frames[1]], last],
