@@ -124,6 +124,8 @@ t.test('the steps for a reused table recover the rows under both names', async (
   t.same(database, before, 'the function changes nothing until the store is corrected')
   const conflicts = await recoverRows(store, 'accounts')
   t.same(await recoverRows(store, 'accounts'), conflicts, 'the function can be repeated')
+  const claim = await store.open({ type: 'accounts' }).load('gyre:cluster')
+  t.equal(claim, undefined, 'the name of the cluster does not become an entity')
   const [combined, { key, older, newer }] = conflicts
   await store.open({ type: 'accounts' }).commit(key, older.etag, newer)
   await serve(store, async (accounts, world) => {
