@@ -107,7 +107,10 @@ t.test('a rollout on Redis stops at each mistake', { skip: noRedis }, async (t) 
 
   await client.call('ACL', 'SETUSER', 'app', 'on', '>secret', '~*', '+@all', '-info')
   const restricted = connect({ username: 'app', password: 'secret', enableReadyCheck: false })
+  await client.call('ACL', 'SETUSER', 'one-type', 'on', '>secret', '~new:{counters}*', '+@all')
+  const withoutTokens = connect({ username: 'one-type', password: 'secret' })
   await Promise.all([
+    expectRefusal(redisStore({ client: withoutTokens, prefix: 'new:' }), /cannot compare its/),
     expectRefusal(redisStore({ client, prefix: 'typo:' }), /another database, table or prefix/),
     expectRefusal(redisStore({ client: connect({ db: 1 }) }), /another database/),
     expectRefusal(redisStore({ client: restricted }), /hides the settings.*\+info.*mayLoseWrites/),
