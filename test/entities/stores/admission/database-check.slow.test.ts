@@ -27,6 +27,7 @@ class Host {
   database: string
   failure: (() => Promise<never>) | undefined
   latencyMs = 0
+  delayMs = 0
   hasOwned = false
   readonly faults: string[] = []
   readonly cluster: Cluster
@@ -57,7 +58,8 @@ class Host {
   private through(store: EntityStore): EntityStore {
     const open: EntityStore['open'] = (context) => {
       const [load, commit, due, keys] = ['load', 'commit', 'due', 'keys'].map((method) => {
-        return (...args: unknown[]): any => {
+        return async (...args: unknown[]): Promise<any> => {
+          if (this.delayMs > 0) await new Promise((resolve) => setTimeout(resolve, this.delayMs))
           const table: any = store.open({ ...context, type: `${this.database}/${context.type}` })
           const send = () => this.failure?.() ?? table[method](...args)
           return this.latencyMs > 0 ? sleep(this.latencyMs).then(send) : send()
@@ -188,5 +190,20 @@ t.test('the ring of a new host settles only when the host has its slots', (t) =>
     const [{ ring }] = host.types
     await ring.settled()
     t.ok(ring.owned.length > 0)
+  }),
+)
+
+t.test('of hosts that start together, only those with the database of the first serve', (t) =>
+  withHosts(async (_, world) => {
+    const clusters = await world.joinAll()
+    const databases = ['a', 'typo', 'a', 'typo']
+    const hosts = clusters.map((one, index) => new Host(world, index, one, databases[index]))
+    // The hosts learn of each other during their first attempts.
+    for (const host of hosts) host.delayMs = 300
+    await world.sleep(10_000)
+    t.same(
+      hosts.map(({ hasOwned }) => hasOwned),
+      [true, false, true, false],
+    )
   }),
 )
