@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { init } from '../../lib/cli/init.js'
 import { parseKey } from '../../lib/network/encryption/index.js'
-import { isInImage } from '../deploy/platforms/new-service.js'
+import { isInImage } from '../support/docker-context.js'
 import { posix } from '../support/systems.js'
 import { FakeTerminal } from './terminal.js'
 
