@@ -90,6 +90,11 @@ export class StateSender {
     this.expiry = new CoalescingTimer(deps.runtime, () => this.expire())
   }
 
+  /** Whether this member can still send states. If not, its peers are about to take over its slots. */
+  get hasTcp(): boolean {
+    return this.timeLeft(Infinity) > 0
+  }
+
   get unconfirmedCount(): number {
     return this.unconfirmed.size
   }
@@ -186,7 +191,7 @@ export class StateSender {
   private async awaitGrant(transfer: OutgoingStateTransfer, startedAt: number): Promise<void> {
     const { runtime, protocol } = this.deps
     let lastReplyAt = startedAt
-    while (transfer.isWanted() && this.timeLeft(Infinity) > 0) {
+    while (transfer.isWanted() && this.hasTcp) {
       const isUrgent = runtime.now() >= this.hurriesAt
       const kind = isUrgent ? NOTICE.force : NOTICE.reserve
       try {
