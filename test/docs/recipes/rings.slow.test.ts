@@ -224,34 +224,39 @@ t.test(
   },
 )
 
-t.test('the carry example frees a moved slot, and a discarded cart is reported', async (t) => {
-  const code = printed('docs/guides/state-transfer.md', 'ring.carry')
-  const members = []
-  const reported = new Set()
-  const program = async ({ index }) => {
-    const cluster = await joinCluster()
-    cluster.on('fault', ({ code, slots }) => {
-      if (code === 'STATE_LOST') for (const slot of slots) reported.add(slot)
-    })
-    const ring = cluster.ring('carts', { slots: 16, generation: members[index] ? 1 : 0 })
-    members[index] = { cluster, carts: new Function('ring', `${code}return carts`)(ring) }
-  }
-  const countCarts = ({ carts }) => [...carts.values()].filter(({ ann }) => ann).length
-  await simulate({ nodes: 2, seed: 1, program }, async (world) => {
-    await world.sleep(10_000)
-    for (const { carts } of members) for (const cart of carts.values()) cart.ann = 'tea'
-    reported.clear()
-    members[0].cluster.setTraits({ weight: 0 })
-    await world.sleep(10_000)
-    t.same([members[0].carts.size, countCarts(members[1]), reported.size], [0, 16, 0])
-    for (const index of [0, 1]) {
-      await members[index].cluster.leave()
-      world.start(index)
-      await world.sleep(10_000)
+t.test(
+  'the carry example frees a moved slot, survives a new generation, and reports a loss',
+  async (t) => {
+    const code = printed('docs/guides/state-transfer.md', 'ring.carry')
+    const members = []
+    const reported = new Set()
+    const program = async ({ index }) => {
+      const cluster = await joinCluster()
+      cluster.on('fault', ({ code, slots }) => {
+        if (code === 'STATE_LOST') for (const slot of slots) reported.add(slot)
+      })
+      const ring = cluster.ring('carts', { slots: 16, generation: members[index] ? 1 : 0 })
+      members[index] = { cluster, carts: new Function('ring', `${code}return carts`)(ring) }
     }
-    t.same([...members.map(countCarts), reported.size], [0, 0, 16])
-  })
-})
+    const countCarts = ({ carts }) => [...carts.values()].filter(({ ann }) => ann).length
+    await simulate({ nodes: 2, seed: 1, program }, async (world) => {
+      await world.sleep(10_000)
+      for (const { carts } of members) for (const cart of carts.values()) cart.ann = 'tea'
+      reported.clear()
+      members[0].cluster.setTraits({ weight: 0 })
+      await world.sleep(10_000)
+      t.same([members[0].carts.size, countCarts(members[1]), reported.size], [0, 16, 0])
+      for (const index of [0, 1]) {
+        await members[index].cluster.leave()
+        world.start(index)
+        await world.sleep(10_000)
+      }
+      t.same([countCarts(members[0]) + countCarts(members[1]), reported.size], [16, 0])
+      for (const { cluster } of members) await cluster.leave()
+      t.equal(reported.size, 16)
+    })
+  },
+)
 
 t.test('with the carry example, the finalize example saves every cart exactly once', async (t) => {
   const code = ['ring.carry', 'ring.finalize'].map((mark) =>

@@ -1,4 +1,5 @@
 import t from 'tap'
+import { componentsOf } from '../../support/components.js'
 import { simulate, type SimulatedNode } from '../../../sim/index.js'
 
 // Regression tests in which correct programs must not trigger any check.
@@ -59,11 +60,13 @@ t.test('a withdrawn member may finish its work after a peer has taken over', asy
   for (const seed of [1, 2, 3, 4]) {
     await simulate({ nodes: 3, seed }, async (world) => {
       const options = { slots: 16, drainMs: 60_000 }
-      const rings = (await world.joinAll()).map((cluster) => cluster.ring('jobs', options))
+      const clusters = await world.joinAll()
+      const rings = clusters.map((cluster) => cluster.ring('jobs', options))
       await world.sleep(15_000)
       const [slot] = rings[0].owned
       rings[0].runSlot(slot, () => world.sleep(50_000)).catch(() => {})
-      rings[0].setWithdrawn(true)
+      // The peers do not wait for the handoffs of a member with a bad link.
+      componentsOf(clusters[0]).rings.yieldAsOutlier(['jobs'], 'bad-link')
       const countOwners = () => rings.filter((ring) => ring.owned.includes(slot)).length
       await world.until(() => countOwners() === 2, 10_000)
       const takenMs = world.now

@@ -44,6 +44,8 @@ t.test(
       const heal = world.partition([[0], [1]])
       const updated = { ...options, slots: 32, generation: 1 }
       const ring = (await world.join(1)).ring('jobs', updated)
+      // The member applies its generation once it has stopped waiting for a peer.
+      await world.sleep(6_000)
       heal()
       await world.sleep(40_000)
       t.same([old.closed, ring.owned], [true, []])
