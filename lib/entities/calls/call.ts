@@ -90,7 +90,7 @@ export interface Retry {
   readonly isBusy?: boolean | undefined
   /** Whether the entity was busy with other calls, so that later calls to it would be refused too. */
   readonly isQueued?: boolean | undefined
-  /** Whether the memory store had no room for the turn. The store is full if the cause is lasting. */
+  /** Whether the memory store or the list of dropped messages had no room. It is full if the cause is lasting. */
   readonly isFull?: boolean | undefined
   /** Whether a method that was rolled back may have changed another system. */
   readonly hasWaited?: boolean | undefined

@@ -9,7 +9,7 @@ import { type Call, FLAG, type Retry } from './call.js'
  * - `crashed`: A nested call has lost too many owners.
  * - `interrupted`: The owner's response cannot arrive.
  * - `clockBehind`: The call seems too old, and needs a later `startedAt`.
- * - `storeFull`: The memory store has no room for the turn.
+ * - `storeFull`: The memory store has no room for the turn, or the entity has none for a dropped message.
  * - `storeCommitting`: The memory store may have room once other turns have been committed.
  * - `keyFull`, `keyBusy`: The entity has too many calls, or the call has waited behind them for too long.
  * - `ownerFull`, `ownerBusy`: The same, for a limit that all entities of the owner share.

@@ -33,9 +33,10 @@ export function outcomeOf(turn: Turn, record: EntityRecord, isLeaving: () => boo
       return { retry: outcome.message, mayHaveRun: true, hasCrashed: turn.hasCrashedOthers }
     const { message: error } = outcome
     const problem = isMessage && obstacleToDropping(record.dropped, { ...call, error })
-    return problem
-      ? { retry: `the method threw "${error}", and ${problem}`, mayHaveRun: true }
-      : outcome
+    if (!problem) return outcome
+    // The sender backs off as for a full store, because quick reruns would delay the healthy calls.
+    const retry = `the method threw "${error}", and ${problem}`
+    return { retry, mayHaveRun: true, isFull: true, isLasting: true }
   }
   if (messages === undefined) return outcome
   if (!fitsOutbox(messages)) {

@@ -8,6 +8,7 @@ import { type Members, keyOn, sleep, withMembers } from '../members.js'
 const WEEK_MS = 7 * 86_400_000
 const RESEND = { action: 'resend', target: 'all' } as const
 let isDown = true
+let forwards = 0
 
 class Box extends Entity<{ boxes: RegisteredEntities<Box> }> {
   state = { items: [] as string[] }
@@ -17,6 +18,14 @@ class Box extends Entity<{ boxes: RegisteredEntities<Box> }> {
   add(item: string): void {
     if (isDown && !item.startsWith('ok')) throw new Error('down')
     this.state.items.push(item)
+  }
+  postForward(to: string, item: string): void {
+    this.send(this.env.boxes, to).forward(item)
+  }
+  async forward(item: string): Promise<void> {
+    forwards++
+    await this.env.boxes.get('copies').add('ok')
+    this.add(item)
   }
   list(): string[] {
     return this.state.items
@@ -143,7 +152,7 @@ for (const [limit, items, fitting] of [
       t.same(await boxes.get(key).list(), ['ok'], 'a message that succeeds is not held back')
       isDown = false
       await boxes.repair(key, RESEND)
-      await sleep(20_000)
+      await sleep(80_000)
       t.equal(`${(await boxes.get(key).list()).sort()}`, `${[...items, 'ok'].sort()}`)
       t.same([await kept(), await waiting()], [undefined, 0])
     })
@@ -157,6 +166,16 @@ t.test('a message that is too large to be kept waits in its outbox', async (t) =
     isDown = false
     await sleep(10_000)
     t.same([(await boxes.get(key).list()).length, await waiting()], [1, 0])
+  })
+})
+
+t.test('a message that waits in its outbox runs only once per failure backoff', async (t) => {
+  await withScene(1, async ({ boxes, key }) => {
+    await boxes.get('sender').postForward(key, 'huge'.padEnd(300_000))
+    await sleep(100_000)
+    forwards = 0
+    await sleep(180_000)
+    t.ok(forwards >= 2 && forwards <= 3, `${forwards} runs in three minutes`)
   })
 })
 
