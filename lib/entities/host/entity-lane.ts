@@ -25,6 +25,7 @@ import {
   limitOutcomes,
   refuseIfTooOld,
   removeExpired,
+  renewReceipts,
 } from '../records/receipts.js'
 import { parseRecord } from '../records/record-parser.js'
 import type { EntityRow } from '../stores/entity-store.js'
@@ -382,6 +383,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     if (known !== undefined) {
       job.outcome = known
       job.hasChanged = call.step !== '' && hasChanged(record, call)
+      if (renewReceipts(record, call, host.wallMs())) this.isDirty = true
       if (call.flags & FLAG.restored && known === ABANDONED) {
         const before = record.dropped
         job.outcome = keepRestored(host, record, call)

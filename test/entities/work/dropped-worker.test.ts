@@ -179,6 +179,21 @@ t.test('a message that waits in its outbox runs only once per failure backoff', 
   })
 })
 
+t.test('a message that waits for more than a day does not repeat a nested change', async (t) => {
+  await withScene(1, async ({ members, boxes, key }) => {
+    await boxes.get('sender').postForward(key, 'huge'.padEnd(300_000))
+    await sleep(100_000)
+    // The receipt of the nested call is made almost a day old.
+    const record = JSON.parse((await members.row('boxes', 'copies'))!.data)
+    record.receipts[0][2] = Date.now() + 120_000
+    await members.put('boxes', 'copies', JSON.stringify(record))
+    await sleep(200_000)
+    await boxes.get('copies').add('ok, which removes the expired receipts')
+    await sleep(100_000)
+    t.equal((await boxes.get('copies').list()).length, 2)
+  })
+})
+
 t.test('messages do not expire, and do not hide an alarm', async (t) => {
   await withScene(1, async ({ boxes, key, post, kept, edit, isReported }) => {
     await post('a', 'b')
