@@ -52,7 +52,7 @@ function statementOf(declaration: TypeScript.Declaration): TypeScript.Node {
   return isPartOfList ? declaration.parent.parent : declaration
 }
 
-function isInternal({ declarations = [] }: TypeScript.Symbol): boolean {
+export function isInternal({ declarations = [] }: TypeScript.Symbol): boolean {
   return declarations.some((one) => 'internal' in docCommentOf(statementOf(one)).tags)
 }
 

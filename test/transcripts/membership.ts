@@ -99,7 +99,6 @@ export const MEMBERSHIP: Readonly<Record<string, Script>> = {
   },
   'missed news are repaired by a sync': {
     nodes: 3,
-    options: { protocol: { fanout: 1 } },
     async play({ world, clusters, begin, say }) {
       begin()
       say('b changes its metadata; c hears nothing for a while')
