@@ -50,19 +50,26 @@ async function withHost(
   })
 }
 
-t.test('tasks beyond the memory stay in the store, and still run once, oldest first', async (t) => {
-  await withHost({}, async ({ jobs, gauges, release }) => {
-    const keys = keysOf(300)
-    for (const key of keys) await sleep(2).then(() => jobs.get(key).start())
-    const { waitingTasks, waitingTasksIncomplete, memoryBytes } = gauges()
-    t.ok(waitingTasks > 50 && waitingTasks < 200, `${waitingTasks} tasks are in memory`)
-    t.same([waitingTasksIncomplete, memoryBytes <= 200_000], [1, true])
-    release()
-    await sleep(35_000)
-    t.same(started, keys)
-    t.match(gauges(), { waitingTasks: 0, waitingTasksIncomplete: undefined })
+// The store is swept once per second, so the order depends on when within that second the tasks arrive.
+for (const phaseMs of [0, 250, 500, 750]) {
+  t.test(`tasks beyond the memory run once, about oldest first, after ${phaseMs} ms`, async (t) => {
+    await withHost({}, async ({ jobs, gauges, release }) => {
+      const keys = keysOf(300)
+      await sleep(phaseMs)
+      for (const key of keys) await sleep(2).then(() => jobs.get(key).start())
+      const { waitingTasks, waitingTasksIncomplete, memoryBytes } = gauges()
+      t.ok(waitingTasks > 50 && waitingTasks < 200, `${waitingTasks} tasks are in memory`)
+      t.same([waitingTasksIncomplete, memoryBytes <= 200_000], [1, true])
+      release()
+      await sleep(35_000)
+      t.same(started.toSorted(), keys.toSorted())
+      // Only the tasks that a sweep has loaded after its last eviction can overtake evicted tasks.
+      const overtakers = Math.max(...started.map((key, at) => at - keys.indexOf(key)))
+      t.ok(overtakers <= waitingTasks / 4, `a task was overtaken by ${overtakers} younger tasks`)
+      t.match(gauges(), { waitingTasks: 0, waitingTasksIncomplete: undefined })
+    })
   })
-})
+}
 
 t.test('a full backlog keeps the tasks of a small group', async (t) => {
   const taskGroup = (key: string) => (key === 'small' ? key : 'large')
