@@ -3,6 +3,11 @@
  * export this module, so a name that is added here, instead of to index.ts, can change in any release.
  */
 export type { LeafRun } from './cluster/index.js'
-export { STORE_PROBE_TIMEOUT_MS, STORE_TICK_MS, StoreWithdrawal } from './cluster/index.js'
+export {
+  STORE_PROBE_TIMEOUT_MS,
+  STORE_TICK_MS,
+  StoreWithdrawal,
+  exactResults,
+} from './cluster/index.js'
 export { decodeExactText, exactDecoderFor } from './files/text-decoding.js'
 export { FieldReader, FieldWriter, readSafely } from './wire/index.js'

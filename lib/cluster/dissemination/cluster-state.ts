@@ -1,4 +1,4 @@
-import { type Codec, decodeWith, json } from '../messages/message.js'
+import { type Codec, decodeWith, exactJson } from '../messages/codec.js'
 import type { GossipDisseminator } from './gossip-disseminator.js'
 
 /**
@@ -71,16 +71,16 @@ export class ClusterState {
   }
 
   /**
-   * Returns a typed view of one key that holds values instead of bytes. Values are encoded as JSON
-   * unless you pass a codec.
+   * Returns a typed view of one key that holds values instead of bytes. Without a codec, values are
+   * encoded as JSON, and a value that JSON would change is rejected with `BAD_VALUE`.
    *
    * @example
    * const load = cluster.state.entry<number>('load')
    * load.set(0.7)
    * for (const [member, value] of load.all()) console.log(member, value)
    */
-  entry<T>(key: string, codec: Codec<T> = json()): SharedStateEntry<T> {
-    return new SharedStateEntry(this, key, codec)
+  entry<T>(key: string, codec?: Codec<T>): SharedStateEntry<T> {
+    return new SharedStateEntry(this, key, codec ?? exactJson(`shared state "${key}": value`))
   }
 
   private change(run: () => boolean): void {

@@ -1,16 +1,15 @@
 import type { Member } from '../members/member.js'
+import { type Codec, decodeWith, exactJson, exactResults } from './codec.js'
 import type { OrderedSender, OrderedSenderOptions } from './ordered-queue.js'
 import {
   type Answer,
   type BroadcastOptions,
   type CallOptions,
-  type Codec,
   type Handler,
   type Message,
   type QueryOptions,
   ReceivedMessage,
   type SendOptions,
-  decodeWith,
   mapResult,
 } from './message.js'
 
@@ -52,11 +51,11 @@ export class Topic<T, R = T> {
   private readonly answers: Codec<R>
 
   /** @internal Use `Cluster.topic`. */
-  constructor(cluster: Messages, name: string, codec: Codec<T>, answers: Codec<R>) {
+  constructor(cluster: Messages, name: string, codec?: Codec<T>, answers?: Codec<R>) {
     this.cluster = cluster
     this.name = name
-    this.codec = codec
-    this.answers = answers
+    this.codec = codec ?? exactJson(`topic "${name}": body`)
+    this.answers = answers ?? exactResults(`the handler of topic "${name}"`)
   }
 
   /** Registers the handler for this topic, and returns a function that removes it. */
@@ -65,14 +64,16 @@ export class Topic<T, R = T> {
       const body = decodeWith(this.codec, message.body, `${this.name} from ${message.from}`)
       const { topic, from, kind } = message
       const returned = handler(new ReceivedMessage(message, { topic, from, kind, body }))
+      // Nobody receives the result of a one-way message, so that result may be any value.
+      const isOneWay = kind === 'send' || kind === 'broadcast'
       return mapResult(returned, (answer) =>
-        answer === undefined ? undefined : this.answers.encode(answer),
+        answer === undefined || isOneWay ? undefined : this.answers.encode(answer),
       )
     })
   }
 
   /** Sends a one-way message to one member. See `Cluster.send`. */
-  send(to: Member | string, value: T, options: SendOptions = {}): Promise<void> {
+  async send(to: Member | string, value: T, options: SendOptions = {}): Promise<void> {
     return this.cluster.send(to, this.name, this.codec.encode(value), options)
   }
 

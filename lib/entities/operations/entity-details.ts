@@ -13,7 +13,8 @@ import { keptTasksOf } from '../records/kept-tasks.js'
 import { parseRecord } from '../records/record-parser.js'
 import { endOf } from '../records/stored-logs.js'
 import { type StoredTask, runnerOf } from '../records/stored-tasks.js'
-import { CODEC_MARK, MAX_DEPTH, MAX_VALUE_BYTES } from '../records/value-codec.js'
+import { MAX_DEPTH } from '../../base/exact-json.js'
+import { CODEC_MARK, MAX_VALUE_BYTES } from '../records/value-codec.js'
 import type { EntityRow } from '../stores/entity-store.js'
 
 const MAX_UNREADABLE_LENGTH = 65_536

@@ -1,6 +1,12 @@
 import { badOption, errorMessage } from '../../base/error.js'
 import { textBytes } from '../../base/memory-account.js'
-import type { ClusterRing, Route, RoutedRequest, SlotContext } from '../../index.js'
+import {
+  type ClusterRing,
+  type Route,
+  type RoutedRequest,
+  type SlotContext,
+  json,
+} from '../../index.js'
 import {
   type Importer,
   type RecordParts,
@@ -46,7 +52,7 @@ export class EntityImporter implements Importer {
     this.ring = ring
     this.host = host
     this.parts = parts
-    this.route = ring.route(IMPORT_ROUTE)
+    this.route = ring.route(IMPORT_ROUTE, json())
     const options = { idempotent: true, reportErrors: false }
     this.route.handle((request) => this.serve(request.body, request), options)
   }

@@ -1,12 +1,4 @@
-/**
- * Returns whether an object inherits nothing. Express creates such dictionaries without a prototype, and
- * Fastify with an empty prototype that has none.
- */
-export function isBare(value: object): boolean {
-  if (Array.isArray(value)) return false
-  const prototype = Object.getPrototypeOf(value) as object | null
-  return prototype === null || (Reflect.ownKeys(prototype).length === 0 && isBare(prototype))
-}
+import { isBare } from '../../base/exact-json.js'
 
 /** Returns a copy of arrays and plain objects, in which every bare object has the usual prototype. */
 export function withPrototypes(value: unknown, copies: Map<unknown, object> = new Map()): unknown {

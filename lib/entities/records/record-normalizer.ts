@@ -5,7 +5,8 @@ import { keptTasksOf } from './kept-tasks.js'
 import { PageSequence } from './page-check.js'
 import { parseRecord } from './record-parser.js'
 import { type StoredLogs, endOf } from './stored-logs.js'
-import { CODEC_MARK, MAX_DEPTH, MAX_VALUE_BYTES, encodeJson } from './value-codec.js'
+import { MAX_DEPTH, encodeJson } from '../../base/exact-json.js'
+import { CODEC_MARK, MAX_VALUE_BYTES } from './value-codec.js'
 
 /** More arrays and objects than fit into a valid value. Parsing them could exhaust the heap. */
 const MAX_CONTAINERS = 2 ** 19

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { GyreError, errorMessage } from '../../base/error.js'
-import { isBare, withPrototypes } from './bare-objects.js'
+import { MAX_DEPTH, type Path, Unrepresentable, encodeJson } from '../../base/exact-json.js'
+import { withPrototypes } from './bare-objects.js'
 
 /**
  * Converts the state, arguments and results of an entity to and from text. The packages `devalue`
@@ -15,7 +16,6 @@ export interface EntityCodec {
 export const MAX_VALUE_BYTES: number = 1_024 * 1_024
 /** Marks the text of a custom codec. No JSON text starts with this character. */
 export const CODEC_MARK = '~'
-export const MAX_DEPTH = 500
 
 /** The text that `checkJson` parsed last, and its value, until `decode` takes that value. */
 let checkedText: string | undefined
@@ -82,9 +82,9 @@ export class ValueCodec {
     } catch (error) {
       const problem =
         error instanceof Unrepresentable
-          ? `${formatPath(error.path)} ${error.message}`
-          : ` cannot be encoded: ${errorMessage(error)}`
-      throw new GyreError('BAD_VALUE', `${this.type}.${method}: ${name}${problem}`)
+          ? error.describe(name, 'use plain data, or set the codec option')
+          : `${name} cannot be encoded: ${errorMessage(error)}`
+      throw new GyreError('BAD_VALUE', `${this.type}.${method}: ${problem}`)
     }
     this.checkSize(text, method, name)
     return text
@@ -119,126 +119,6 @@ export class ValueCodec {
   }
 }
 
-type Path = (string | number)[]
-
-class Unrepresentable extends Error {
-  /** The path from the root to the offending value. It grows while the error propagates. */
-  readonly path: Path = []
-}
-
-function notJson(what: string): Unrepresentable {
-  const advice = 'use plain data, or set the codec option'
-  return new Unrepresentable(`is ${what}, which JSON cannot represent; ${advice}`)
-}
-
-function formatPath(path: Path): string {
-  const steps = path.slice(0, 32).map((step) => {
-    return /^[a-z_$][\w$]*$/i.test(`${step}`) ? `.${step}` : `[${JSON.stringify(step)}]`
-  })
-  return steps.join('')
-}
-
-/** @throws Error if JSON cannot represent the value */
-export function encodeJson(value: unknown, isState: boolean = false): string {
-  // Many results are counts, for which `JSON.stringify` is slow.
-  if (Number.isInteger(value) && value !== 0) return String(value)
-  return inspect(value, [], isState) ? stringifySigned(value) : JSON.stringify(value)
-}
-
-/**
- * Throws unless JSON can represent the value. Returns whether the value contains a negative zero.
- * A property that is undefined is allowed, because it reads the same once it has been omitted.
- */
-function inspect(value: unknown, parents: object[], isState: boolean): boolean {
-  if (typeof value === 'string' || typeof value === 'boolean' || value === null) return false
-  if (typeof value === 'number') {
-    if (Number.isFinite(value)) return Object.is(value, -0)
-    throw notJson(String(value))
-  }
-  if (typeof value !== 'object') {
-    throw notJson(value === undefined ? 'undefined or missing' : `a ${typeof value}`)
-  }
-  if (parents.includes(value)) throw notJson('a circular reference')
-  if (parents.push(value) > MAX_DEPTH) throw notJson(`nested more than ${MAX_DEPTH} levels deep`)
-  checkPlain(value, isState)
-  const isSigned = Array.isArray(value)
-    ? inspectItems(value, parents, isState)
-    : inspectProperties(value, parents, isState)
-  parents.pop()
-  return isSigned
-}
-
-function inspectItems(items: unknown[], parents: object[], isState: boolean): boolean {
-  let isSigned = false
-  for (let at = 0; at < items.length; at++)
-    if (inspectAt(at, items[at], parents, isState)) isSigned = true
-  if (Object.values(items).length > items.length) throw notJson('an array with named properties')
-  return isSigned
-}
-
-function inspectProperties(value: object, parents: object[], isState: boolean): boolean {
-  let isSigned = false
-  // V8 reads the properties in this form of loop without looking up their names.
-  for (const name in value) {
-    const isOwn = Object.prototype.hasOwnProperty.call(value, name)
-    const child = isOwn && (value as Record<string, unknown>)[name]
-    if (child !== undefined && inspectAt(name, child, parents, isState)) isSigned = true
-  }
-  return isSigned
-}
-
-function inspectAt(
-  step: string | number,
-  child: unknown,
-  parents: object[],
-  isState: boolean,
-): boolean {
-  try {
-    return inspect(child, parents, isState)
-  } catch (error) {
-    if (error instanceof Unrepresentable) error.path.unshift(step)
-    throw error
-  }
-}
-
-function checkPlain(value: object, isState: boolean): void {
-  const prototype = Object.getPrototypeOf(value) as object | null
-  if (prototype !== (Array.isArray(value) ? Array.prototype : Object.prototype)) {
-    checkPrototype(value, prototype, isState)
-  }
-  if (typeof (value as { toJSON?: unknown }).toJSON === 'function') {
-    throw notJson('an object with a toJSON method')
-  }
-  if (Object.getOwnPropertySymbols(value).length > 0) throw notJson('an object with symbol keys')
-}
-
-function checkPrototype(value: object, prototype: object | null, isState: boolean): void {
-  if (isBare(value)) {
-    if (!isState) return
-    throw new Unrepresentable(
-      'is an object without the usual prototype, which it would gain when the state is loaded; copy it with { ...value }',
-    )
-  }
-  if (prototype === null) throw notJson('an array without a prototype')
-  const Class: unknown = Object.hasOwn(prototype, 'constructor') && prototype.constructor
-  if (typeof Class !== 'function') throw notJson('an object that inherits from another object')
-  // Plain data from another realm, such as a test runner's sandbox, has different prototypes.
-  if (Class.name !== (Array.isArray(value) ? 'Array' : 'Object')) {
-    throw notJson(`an instance of ${Class.name || 'a class'}`)
-  }
-}
-
-/** Like `JSON.stringify`, but writes a negative zero as `-0`, which `JSON.parse` restores. */
-function stringifySigned(value: unknown): string {
-  if (Object.is(value, -0)) return '-0'
-  if (typeof value !== 'object' || value === null) return JSON.stringify(value)
-  if (Array.isArray(value)) return `[${value.map(stringifySigned).join(',')}]`
-  const members = Object.entries(value)
-    .filter(([, child]) => child !== undefined)
-    .map(([name, child]) => `${JSON.stringify(name)}:${stringifySigned(child)}`)
-  return `{${members.join(',')}}`
-}
-
 /** Most codecs give a bare object the usual prototype, or reject it. */
 function encodeLeniently(codec: EntityCodec, value: unknown): string {
   try {
@@ -253,7 +133,10 @@ function encodeWith(codec: EntityCodec, value: unknown): string {
   if (typeof text !== 'string') throw new TypeError('codec.stringify did not return a string')
   const decoded = codec.parse(text)
   if (isDeepStrictEqual(value, decoded)) return `${CODEC_MARK}${text}`
-  const error = new Unrepresentable('is changed by the codec; use a value that the codec supports')
+  const error = new Unrepresentable(
+    'is changed by the codec',
+    'use a value that the codec supports',
+  )
   error.path.push(...pathOfDifference(value, decoded))
   throw error
 }

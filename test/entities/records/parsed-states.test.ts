@@ -2,7 +2,7 @@ import t from 'tap'
 import { MemoryAccount } from '../../../lib/base/memory-account.js'
 import { Entity, testEntity } from '../../../lib/entities/index.js'
 import { ParsedStates, copyOf, encodesAs } from '../../../lib/entities/records/parsed-states.js'
-import { encodeJson } from '../../../lib/entities/records/value-codec.js'
+import { encodeJson } from '../../../lib/base/exact-json.js'
 import { fc } from '../../support/fast-check.js'
 
 const large = (mark = 0) => ({

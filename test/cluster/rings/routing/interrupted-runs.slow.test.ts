@@ -89,3 +89,14 @@ t.test('an interrupted request of an exclusive route does not overwrite later re
     t.same(writes, [2, 3])
   })
 })
+
+t.test('an interrupted handler whose result is rejected runs once', (t) => {
+  const { runs, setUp } = service(({ signal }) => query(HANDLER_MS, signal).catch(() => new Set()))
+  return withSlowRing({ nodes: 3, mode: 'majority', setUp }, async ({ world, parts, keyOf }) => {
+    const options = { idempotent: true, timeoutMs: 60_000 }
+    const sent = outcomeOf(world.node(2).run(() => parts[2].forward(keyOf(2), 'set', options)))
+    await world.sleep(500)
+    await world.sleep(6_000).then(world.partition([[0, 1], [2]]))
+    t.same([await sent, runs], ['HANDLER_FAILED', { set: 1 }])
+  })
+})
