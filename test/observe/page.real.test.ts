@@ -201,7 +201,7 @@ t.test('the page handles many members with long ids, and unowned slots', { skip 
       members: ['checkout-7d9f8b6c5d-150'],
     }
     const trouble = { urgent: true, effect: 'x', sinceMs: 5_000, ...lost }
-    const troubles = [{ ...trouble, code: 'SLOTS_UNOWNED', sentence: '40 slots have no owner' }]
+    const troubles = [{ ...trouble, code: 'SLOTS_UNOWNED', message: '40 slots have no owner' }]
     await route.fulfill({ json: { ...status, members, troubles, open: true } })
   })
   await page.goto(url)

@@ -170,7 +170,8 @@ t.test('tunnels close with their ring', (t) =>
     const post = ask({ method: 'POST', body: 'x', headers: { 'x-work': 60_000 } })
     await world.sleep(1_000)
     await world.node(OWNER).run(() => members[OWNER].ring.leave())
-    const open = () => world.node(FROM).run(() => openTunnel(members[FROM].ring, 'node-0', MAX_TUNNELS.fallback))
+    const open = () =>
+      world.node(FROM).run(() => openTunnel(members[FROM].ring, 'node-0', MAX_TUNNELS.fallback))
     await t.rejects(open(), { cause: 'closed' })
     await world.sleep(1_000)
     t.same(
