@@ -8,7 +8,7 @@ import {
 } from '../../base/option-validation.js'
 import type { ClusterRing } from '../../index.js'
 import { HttpRequestRouter } from './http-request-router.js'
-import { IDEMPOTENT_METHODS } from './headers.js'
+import { isWrite } from './methods.js'
 import {
   HTTP_OPTION_NAMES,
   HTTP_OPTION_SPECS,
@@ -72,7 +72,7 @@ export function listenerOf(
     if (typeof needed === 'function' || (name === 'addressOf' && needed === undefined)) continue
     throw new GyreError('BAD_OPTION', `${name}: expected a function, got ${String(needed)}`)
   }
-  const { idempotent = ({ method }) => IDEMPOTENT_METHODS.has(method) } = options
+  const { idempotent = ({ method }) => !isWrite(method) } = options
   const numbers = resolveOptions(HTTP_OPTION_SPECS, options)
   checkRingArgument('httpOnRing', ring)
   checkReachable(ring, options, handler)

@@ -24,7 +24,7 @@ async function blockOwner(t, hasPort, timeoutMs) {
   const handled = []
   const listener = httpOnRing(
     ring,
-    { keyOf: ({ url }) => url, timeoutMs },
+    { keyOf: ({ url }) => url, timeoutMs, idempotent: () => true },
     ({ method }, response) => {
       handled.push(method)
       response.end()

@@ -1,6 +1,6 @@
 import { createServer } from 'node:http'
 import t from 'tap'
-import { httpOnRing, pathPart } from '../../../lib/adapters/http/index.js'
+import { fetchOnRing, httpOnRing, pathPart } from '../../../lib/adapters/http/index.js'
 import { StartedRequests, nextRequestId } from '../../../lib/adapters/http/started-requests.js'
 import { simulate } from '../../../sim/index.js'
 import { keysOf } from '../../cluster/rings/requests.js'
@@ -33,9 +33,58 @@ t.test(
   'an owner repeats a request after a lost acknowledgement only if it is idempotent',
   async (t) => {
     t.same(await sendTwo('POST'), { handled: ['a', 'b'], statuses: [502, 200] })
-    t.same(await sendTwo('PUT'), { handled: ['a', 'a', 'b'], statuses: [200, 200] })
+    t.same(await sendTwo('PUT'), { handled: ['a', 'b'], statuses: [502, 200] })
+    t.same(await sendTwo('OPTIONS'), { handled: ['a', 'a', 'b'], statuses: [200, 200] })
   },
 )
+
+const METHODS = ['GET', 'HEAD', 'OPTIONS', 'PUT', 'DELETE', 'POST', 'PATCH']
+
+/** Each adapter serves a ring with `work`, and returns a function that sends a request through node 0. */
+const ADAPTERS = {
+  httpOnRing(ring, options, work) {
+    const handler = (_request, response) => work().then(() => response.end())
+    createServer(httpOnRing(ring, options, handler)).listen(8080)
+    return (method) => fetch('http://node-0:8080/', { method })
+  },
+  fetchOnRing(ring, options, work) {
+    const serve = fetchOnRing(ring, options, () => work().then(() => new Response()))
+    return (method) => serve(new Request('http://web/', { method }))
+  },
+}
+
+for (const [name, serve] of Object.entries(ADAPTERS)) {
+  for (const [what, idempotent, statuses] of [
+    ['safe methods', undefined, [200, 200, 200, 502, 502, 502, 502]],
+    [
+      'what idempotent selects',
+      ({ method }) => method === 'PUT',
+      [502, 502, 502, 200, 502, 502, 502],
+    ],
+  ]) {
+    t.test(`${name} repeats only ${what} after a crash`, (t) => {
+      const [rings, senders] = [[], []]
+      let key
+      const program = async (node) => {
+        const cluster = (await node.join()).on('fault', () => {})
+        const ring = (rings[node.index] = cluster.ring('web', { slots: 8 }))
+        const work = async () => node.index === 1 && new Promise(() => {})
+        senders[node.index] = serve(ring, { keyOf: () => key, idempotent }, work)
+      }
+      return simulate({ nodes: 3, seed: 1, program }, async (world) => {
+        await world.sleep(5_000)
+        key = keysOf(rings[0], 'node-1', 1)[0]
+        const sent = METHODS.map((method) => world.node(0).run(() => senders[0](method)))
+        await world.sleep(500)
+        world.kill(1)
+        t.same(
+          (await Promise.all(sent)).map(({ status }) => status),
+          statuses,
+        )
+      })
+    })
+  }
+}
 
 t.test('a former owner does not redirect a POST that it has started', async (t) => {
   const result = await sendTwo('POST', (ring) => void (ring.owns = () => false))

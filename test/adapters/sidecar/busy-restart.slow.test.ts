@@ -2,12 +2,13 @@ import { createServer } from 'node:http'
 import t from 'tap'
 import { Sidecar, pathPart } from '../../../lib/adapters/sidecar/index.js'
 import { simulate } from '../../../sim/index.js'
+import { keysOf } from '../../cluster/rings/requests.js'
 import { failuresDuring, query } from '../../cluster/rings/slow-code.js'
 
 const KEYS = Buffer.alloc(32, 7).toString('base64')
 
 /** Starts a sidecar and its service, whose requests take 8 s, except for the endless stream `/`. */
-async function start(world, index) {
+async function start(world, index, extra = {}) {
   const cluster = await world.join(index, {
     keys: KEYS,
     seeds: [0, 1, 2].map((at) => world.node(at).endpoint),
@@ -19,7 +20,13 @@ async function start(world, index) {
       else void query(8_000).then(() => response.end())
     }).listen(3_000)
     const settings = { url: 'http://127.0.0.1:3000', listen: '0.0.0.0:80', keyOf: pathPart(1) }
-    return Sidecar.start({ cluster }, { ...settings, ring: 'web', slots: 16, weight: 1 } as never)
+    return Sidecar.start({ cluster }, {
+      ...settings,
+      ring: 'web',
+      slots: 16,
+      weight: 1,
+      ...extra,
+    } as never)
   })
   /** Stops as the agent does, and resolves with the duration. */
   return async () => {
@@ -63,5 +70,19 @@ t.test('an event stream without a key prolongs the stop of a sidecar by only 5 s
     const read = body.pipeTo(new WritableStream()).catch(() => 'aborted')
     t.ok((await stop()) < 7_000)
     t.equal(await read, 'aborted')
+  }),
+)
+
+t.test('after a crash, a sidecar repeats only safe methods and those in idempotent', (t) =>
+  simulate({ nodes: 3, seed: 1 }, async (world) => {
+    for (const index of [0, 1, 2]) await start(world, index, { idempotent: ['DELETE'] })
+    await world.sleep(10_000)
+    const [key] = keysOf(world.node(0).cluster.ring('web'), 'node-1', 1)
+    const sent = ['GET', 'DELETE', 'PUT', 'POST'].map(async (method) => {
+      return (await fetch(`http://node-0/${key}`, { method })).status
+    })
+    await world.sleep(500)
+    world.kill(1)
+    t.same(await Promise.all(sent), [200, 200, 502, 502])
   }),
 )

@@ -206,6 +206,7 @@ t.test('a configuration error is reported with its line and column', async (t) =
     ],
     ['service:\n  url: http://a:1', /gyre.yaml:2:3: service: the required key "key" is missing/],
     [`${taken}, slots: 3 }`, /slots: expected a power of two, such as 2 or 4, got 3/],
+    [`${taken}, idempotent: [put] }`, /expected an HTTP method, such as PUT, got "put"/],
     [`${taken}, health: well }`, /health: expected a path that starts with \//],
     [`${taken}, health: { timeout: 2s } }`, /health: expected a path/],
     [

@@ -31,7 +31,11 @@ for (const extraRings of [0, 20]) {
       ring.handle('who', () => Buffer.from(cluster.id))
       ring.handle('save', () => Buffer.from(cluster.id), { exclusive: true, idempotent: true })
       const keyOf = ({ headers }: Request) => headers.get('key')
-      const serve = fetchOnRing(ring, { keyOf }, () => new Response(cluster.id))
+      const serve = fetchOnRing(
+        ring,
+        { keyOf, idempotent: () => true },
+        () => new Response(cluster.id),
+      )
       const [key, ...keys] = keysOf(ring, 'hung', 5)
       const ask = (idempotent: boolean): Promise<string> =>
         ring
