@@ -98,7 +98,7 @@ t.test('pods meet the restricted Pod Security Standard and have time to hand off
     for (const { securityContext, resources, lifecycle } of spec.containers) {
       t.same(securityContext, { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } })
       t.ok(resources.requests.memory, file)
-      const seconds = Number(lifecycle?.preStop.exec.command[1] ?? 0)
+      const seconds = lifecycle === undefined ? 0 : lifecycle.preStop.sleep.seconds
       t.ok(seconds < spec.terminationGracePeriodSeconds, file)
     }
   }

@@ -45,10 +45,10 @@ const program = (node) =>
 const targetsOf = (kind, length) =>
   Array.from({ length }, (_, at) => `http://site.test/${kind}/${at}`)
 const serveLists = (listOf) => {
-  createServer(({ url }, response) => response.end(listOf(Number(url.slice(1))).join('\n'))).listen(
-    80,
-    'list.test',
-  )
+  createServer(({ url }, response) => {
+    const list = listOf(Number(url.slice(1)))
+    response.end(Array.isArray(list) ? list.join('\n') : list)
+  }).listen(80, 'list.test')
 }
 
 t.test('a list that fails to load is a problem in the status, and changes nothing', async (t) => {
@@ -71,6 +71,12 @@ t.test('a list that fails to load is a problem in the status, and changes nothin
       [[], /the list is empty/],
       [['<html>'], /line 1 is not a target/],
       [[`http://site.test/${'x'.repeat(70_000)}`], /line 1 is not a target/],
+      [[good.join(',')], /line 1 is not a target/],
+      [[good[0], `${good[1]};shop`], /line 2 is not a target/],
+      [Buffer.from('http://site.test/café', 'latin1'), /not encoded in UTF-8/],
+      [Buffer.from(`\ufeff${good[0]}`, 'utf16le'), /not encoded in UTF-8/],
+      [[`\ufeff# saved on a Mac\r${good.join('\r')}`], /^$/],
+      [[good[0], `# added later\r${good.slice(1).join('\r\n')}`], /^$/],
       [good, /^$/],
     ]
     for (const [next, expected] of reloads) {

@@ -13,8 +13,11 @@ export interface Result {
   readonly detail?: string
 }
 
-/** A list with an invalid line, such as an error page, is rejected as a whole. */
-export const isTarget = (line: string): boolean => /^https?:\/\/\S{1,2000}$/.test(line)
+/**
+ * A list with an invalid line, such as an error page, is rejected as a whole. A comma or a semicolon is
+ * invalid, because a spreadsheet separates its columns with them.
+ */
+export const isTarget = (line: string): boolean => /^https?:\/\/[^\s,;]{1,2000}$/.test(line)
 
 /** Checks one target. If it throws, the previous result remains, with the state `error`. */
 export async function check(target: string, signal: AbortSignal, _last?: Result): Promise<Result> {

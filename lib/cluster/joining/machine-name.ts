@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { hostname } from 'node:os'
+import { MAX_STRING_BYTES } from '../members/traits.js'
 
 /** The name is part of the member's metadata, which has little room. */
 const NAME_LENGTH = 10
@@ -11,8 +12,16 @@ const NAME_LENGTH = 10
  * name depends on the zone. Otherwise, the members of such clones would never be placed apart.
  */
 export function machineName(zone: string | undefined): string {
-  const hash = createHash('sha256').update(`${bootId() ?? hostname()} ${zone ?? ''}`)
-  return hash.digest('hex').slice(0, NAME_LENGTH)
+  return digestOf(`${bootId() ?? hostname()} ${zone ?? ''}`)
+}
+
+/** Replaces a `host` that is too long for the metadata, as the name of a Kubernetes node can be. */
+export function fitMachineName(host: string): string {
+  return Buffer.byteLength(host) > MAX_STRING_BYTES ? digestOf(host) : host
+}
+
+function digestOf(text: string): string {
+  return createHash('sha256').update(text).digest('hex').slice(0, NAME_LENGTH)
 }
 
 function bootId(): string | undefined {

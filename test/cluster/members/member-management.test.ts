@@ -26,6 +26,15 @@ t.test(
   },
 )
 
+t.test('a host name that is too long for the metadata still identifies its machine', async (t) => {
+  await simulate({ nodes: 4 }, async (world) => {
+    const names = ['a', 'a', 'b'].map((end) => 'n'.repeat(252) + end).concat('n'.repeat(128))
+    const clusters = await Promise.all(names.map((host, index) => world.join(index, { host })))
+    const hosts = clusters.map(({ self }) => self.host)
+    t.same([hosts[0] === hosts[1], hosts[0] === hosts[2], hosts[3]], [true, false, names[3]])
+  })
+})
+
 t.test(
   'invalid traits are rejected, and undecodable traits fall back to the defaults',
   async (t) => {
