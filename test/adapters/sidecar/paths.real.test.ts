@@ -115,10 +115,10 @@ t.test(
       release: '/slots/release',
       invalidate: '/slots/invalidate',
     }
-    const guarded = await agentOf(t, 'guarded', paths)
-    // This agent has no reserved paths, so it forwards everything, like an agent from an earlier
-    // release.
-    const open = await agentOf(t, 'open', {}, [guarded.cluster.self.endpoint])
+    // This agent has no reserved paths, so it forwards everything. It starts first, because it cannot
+    // receive the state of a slot.
+    const open = await agentOf(t, 'open', {})
+    const guarded = await agentOf(t, 'guarded', paths, [open.cluster.self.endpoint])
     const ring = guarded.cluster.ring('web')
     await until(() => ring.owned.length > 0 && open.cluster.ring('web').owned.length > 0)
     await Promise.all([ring.settled(), open.cluster.ring('web').settled()])
