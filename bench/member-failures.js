@@ -18,7 +18,7 @@ const { values, positionals } = parseArgs({
 })
 const load = (folder) => import(pathToFileURL(resolve(values.build, 'dist', folder, 'index.js')))
 const { DROP, PASS, simulate } = await load('sim')
-const { Entity, entities } = await load('lib/entities')
+const { Entity, entities, memoryStore } = await load('lib/entities')
 const { httpOnRing, pathPart } = await load('lib/adapters/http')
 
 const PAGE = 'docs/operations/member-failures.md'
@@ -147,7 +147,7 @@ const SERVICES = {
     return { ring, call }
   },
   database: (host) => openEntities(host, 'database', { ...host.node.store.entities, shared: true }),
-  memory: (host) => openEntities(host, 'memory'),
+  memory: (host) => openEntities(host, 'memory', memoryStore()),
 }
 
 /** Returns keys whose owners take turns, so that the failing member gets the same share in every service. */
