@@ -25,15 +25,21 @@ const BOUNDS: readonly Bounds[] = [
   { steps: 5, lost: 0, doubled: 0, late: 0, disasters: 1 },
   { steps: 6, lost: 1, doubled: 1, late: 1, disasters: 1 },
 ]
-/** The limits of the searches in `available` mode, which also reorder the gossip and so grow faster. */
+/** The limits of the other situations, whose searches grow faster and so do not depend on `--depth`. */
 export const CLAIM_BOUNDS = {
   opening: { steps: 1, lost: 0, doubled: 0, late: 0, disasters: 0 },
   return: { steps: 5, lost: 1, doubled: 0, late: 0, disasters: 0 },
+  generation: { steps: 2, lost: 1, doubled: 0, late: 0, disasters: 0 },
+  withdrawal: { steps: 4, lost: 1, doubled: 0, late: 0, disasters: 0 },
+  deferral: { steps: 1, lost: 0, doubled: 0, late: 0, disasters: 0, stuck: 1 },
 } as const
 const TITLES: Readonly<Record<Situation, string>> = {
   handoff: 'handoff of one slot in a ring with 3 voters',
   opening: '3 members open a ring together in available mode',
   return: 'a member returns under its id in available mode',
+  generation: 'a member inherits a slot from the previous generation in available mode',
+  withdrawal: 'a withdrawn member hands off its slot in available mode',
+  deferral: 'a handoff is deferred and retried in a ring with 3 voters',
 }
 /** Default for `--states`, the maximum number of states to visit, indexed by `--depth`. */
 const DEFAULT_STATE_LIMITS = [100_000, 100_000, 60_000, 1_000_000] as const
@@ -65,7 +71,8 @@ export function exploreCommand(
     return searchOwnership(bounds[situation], situation, flags.plant, { most })
   }
   const ownership = search('handoff')
-  const claims = { opening: search('opening'), return: search('return') }
+  const situations = ownership.failure ? [] : (Object.keys(CLAIM_BOUNDS) as Situation[])
+  const claims = Object.fromEntries(situations.map((one) => [one, search(one)]))
   const isFound = [ownership, ...Object.values(claims)].some(({ failure }) => failure)
   const membership = isFound ? { runs: 0 } : explore(depth, flags.plant)
   const { runs, failed } = membership
@@ -74,7 +81,7 @@ export function exploreCommand(
     terminal.out(JSON.stringify({ depth, ownership, claims, membership: { runs, failed: found } }))
   } else {
     for (const line of ownershipLines(ownership, BOUNDS[depth])) terminal.out(line)
-    for (const one of ['opening', 'return'] as const)
+    for (const one of situations)
       for (const line of ownershipLines(claims[one], bounds[one], one)) terminal.out(line)
     if (!isFound) for (const line of membershipLines(membership, depth)) terminal.out(line)
   }

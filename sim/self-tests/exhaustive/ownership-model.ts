@@ -5,6 +5,7 @@ import {
   type RingMessage,
   type RingView,
   type SlotWork,
+  type Term,
 } from '../../../lib/rings/ownership/index.js'
 import { AVAILABLE_OPTIONS, IDS, OPTIONS, STEP_MS } from './ownership-state.js'
 import type { Bounds, Id, Situation, State } from './ownership-state.js'
@@ -22,7 +23,7 @@ const PLACEMENT_DELAY_STEPS = 3
 /**
  * The kinds of messages that never grant ownership of the slot in `majority` mode. The search delivers these
  * messages immediately. Exploring every order of delivery would multiply the number of states by
- * about 100.
+ * about 100. In a withdrawal, these messages keep their order too, but can be lost.
  */
 const INFORMATIONAL_KINDS: readonly RingMessage['kind'][] = ['claims', 'digest', 'taken']
 /**
@@ -31,6 +32,15 @@ const INFORMATIONAL_KINDS: readonly RingMessage['kind'][] = ['claims', 'digest',
  * behave identically.
  */
 const INERT_FIELDS: ReadonlySet<string> = new Set(['lastRound', 'grantedRounds'])
+
+/** The term of the slot in the previous generation. */
+const INHERITED_TERM: Term = 1n << 40n
+/** The member that starts with the slot's state, in the situations that must keep that state. */
+const FIRST_CARRIERS: Partial<Record<Situation, Id[]>> = {
+  generation: ['c'],
+  withdrawal: ['a'],
+  deferral: ['a'],
+}
 
 /**
  * A model of three members and one slot in a `Situation`, for use in an exhaustive search. Messages can
@@ -48,7 +58,7 @@ export class OwnershipModel implements Model<State> {
 
   constructor(bounds: Bounds, situation: Situation = 'handoff') {
     const { environment } = this
-    this.options = situation === 'handoff' ? OPTIONS : AVAILABLE_OPTIONS
+    this.options = ['handoff', 'deferral'].includes(situation) ? OPTIONS : AVAILABLE_OPTIONS
     this.hosts = {
       a: environment.hostOf('a'),
       b: environment.hostOf('b'),
@@ -75,17 +85,20 @@ export class OwnershipModel implements Model<State> {
       moved: false,
       unaware: situation === 'opening' ? ['a', 'b'] : [],
       unheard: [],
+      carriers: FIRST_CARRIERS[situation],
+      deferring: '',
+      withdrawal: 'none',
       gone: '',
       cutOff: '',
-      remaining: { steps: 0, lost: 0, doubled: 0, late: 0, disasters: 0 },
+      remaining: { steps: 0, lost: 0, doubled: 0, late: 0, disasters: 0, stuck: 0 },
       boots: 1,
       lastTerm: 0n,
     }
-    for (const id of IDS) this.boot(state, id)
-    if (situation !== 'opening') this.warmUp(state)
+    for (const id of IDS) this.boot(state, id, situation === 'generation' && id === 'c')
+    if (situation !== 'opening' && situation !== 'generation') this.warmUp(state, situation)
     if (situation === 'return') this.handOffAndRestart(state)
-    // In `available` mode, a partition or a crash may give the slot two owners.
-    state.remaining = { ...bounds, ...(situation !== 'handoff' && { disasters: 0 }) }
+    // A partition or a crash may lose the state, and in `available` mode may give the slot two owners.
+    state.remaining = { stuck: 0, ...bounds, ...(situation !== 'handoff' && { disasters: 0 }) }
     this.start = state
   }
 
@@ -111,12 +124,17 @@ export class OwnershipModel implements Model<State> {
 
   /** Yields every transition that is possible from this state. */
   *moves(state: State): Generator<Move<State>> {
-    const { messages, pendingHooks, remaining, dueAt, gone, cutOff, now } = state
+    const { messages, pendingHooks, remaining, dueAt, deferring, gone, cutOff, now } = state
     const updateIndex = messages.findIndex(({ message }) =>
       INFORMATIONAL_KINDS.includes(message.kind),
     )
-    if (updateIndex >= 0 && this.options.mode === 'majority')
-      return yield ['an ownership update arrives', (next) => this.deliver(next, updateIndex, true)]
+    const isMajority = this.options.mode === 'majority'
+    if (updateIndex >= 0 && (isMajority || state.withdrawal !== 'none')) {
+      yield ['an ownership update arrives', (next) => this.deliver(next, updateIndex, true)]
+      if (!isMajority && remaining.lost > 0)
+        yield ['an ownership update is lost', (next) => this.lose(next, updateIndex)]
+      return
+    }
     const first = messages.filter((one, i) => {
       return messages.findIndex(({ from, to }) => from === one.from && to === one.to) === i
     })
@@ -137,7 +155,12 @@ export class OwnershipModel implements Model<State> {
     }
     for (const [i, { who, what }] of pendingHooks.entries()) {
       yield [`${who} has ${what}`, (next) => this.finish(next, i)]
+      if (what === 'drained' && remaining.stuck > 0)
+        yield [`${who} cannot send the state`, (next) => this.defer(next, i)]
     }
+    if (deferring) yield [`${deferring} retries its handoff`, (next) => this.resume(next, deferring)]
+    if (state.withdrawal === 'hands-off' && !state.members.a.heldSlots.has(0))
+      yield ['a clears the flag of its withdrawal', (next) => this.finishWithdrawal(next)]
     // If several members have a tick due at the same time, they tick in a fixed order. Messages can
     // still arrive before, between and after those ticks.
     const ticking = IDS.find((id) => dueAt[id] >= 0 && dueAt[id] <= now)
@@ -160,8 +183,8 @@ export class OwnershipModel implements Model<State> {
   }
 
   /**
-   * Checks that at most one member acts as the slot's owner (R8), and that the ownership term never
-   * decreases (R7).
+   * Checks that at most one member acts as the slot's owner (R8), that the ownership term never
+   * decreases (R7), and that the slot stays with its state.
    */
   broken(state: State): string | undefined {
     const acting = IDS.filter((id) => {
@@ -171,6 +194,10 @@ export class OwnershipModel implements Model<State> {
     })
     if (acting.length > 1) return `R8: ${acting.join(' and ')} both act as the owner of the slot`
     const [owner] = acting
+    if (owner && state.carriers?.includes(owner) === false)
+      return `${owner} owns the slot without its state`
+    if (state.deferring && state.members[state.deferring].destination(0) !== undefined)
+      return `${state.deferring} plans a handoff that it has deferred`
     const term = owner && state.members[owner].heldSlots.get(0)?.term
     if (term === undefined) return undefined
     if (term < state.lastTerm)
@@ -202,11 +229,34 @@ export class OwnershipModel implements Model<State> {
 
   private finish(state: State, at: number): void {
     const [{ who, what, from, move }] = state.pendingHooks.splice(at, 1)
+    if (what === 'drained') state.carriers &&= [who, from as Id]
     this.input(state, who, (one) => {
       return what === 'prepared'
         ? one.prepared(state.now, from, move)
         : one.drained(state.now, move, [0])
     })
+  }
+
+  /** Finishes a drain as `SlotDrainer` does if the state has not been sent. */
+  private defer(state: State, at: number): void {
+    const [{ who, move }] = state.pendingHooks.splice(at, 1)
+    state.remaining.stuck--
+    state.deferring = who
+    this.input(state, who, (one) => {
+      one.deferHandoffs([0])
+      one.restartHandoffs([0])
+      return one.drained(state.now, move, [0])
+    })
+  }
+
+  private resume(state: State, id: Id): void {
+    state.deferring = ''
+    this.input(state, id, (one) => one.resumeHandoffs(state.now, [0]))
+  }
+
+  private finishWithdrawal(state: State): void {
+    state.withdrawal = 'finished'
+    this.notifyMembersChanged(state, IDS)
   }
 
   private tick(state: State, id: Id): void {
@@ -259,13 +309,14 @@ export class OwnershipModel implements Model<State> {
    * Starts the member as a new process, which has no record of the slots it owned or the votes it
    * granted.
    */
-  private boot(state: State, id: Id): void {
+  private boot(state: State, id: Id, inherits = false): void {
     state.boots++
     this.environment.state = state
     const own = { id, incarnation: state.boots, slots: 1, options: this.options }
     const host = this.hosts[id]
     const parts = { host, work: host, view: this.views[id] }
     state.members[id] = new OwnershipProtocol({ ...parts, ...own, now: state.now })
+    if (inherits) state.members[id].inherit([{ slot: 0, term: INHERITED_TERM }])
     state.dueAt[id] = state.now
     if (state.gone === id) state.gone = ''
     this.notifyMembersChanged(state, IDS)
@@ -310,12 +361,13 @@ export class OwnershipModel implements Model<State> {
   }
 
   /** Runs the members without faults until the handoff is about to begin. */
-  private warmUp(state: State): void {
+  private warmUp(state: State, situation: Situation): void {
     for (let step = 0; step < WARM_UP_STEPS; step++) {
       for (const id of IDS) if (state.dueAt[id] <= state.now) this.tick(state, id)
       while (state.messages.length > 0) this.deliver(state, 0, true)
       if (step === WARM_UP_STEPS - PLACEMENT_DELAY_STEPS) {
         state.moved = true
+        if (situation === 'withdrawal') state.withdrawal = 'hands-off'
         this.notifyMembersChanged(state, IDS)
       }
       if (step < WARM_UP_STEPS - 1) state.now += STEP_MS

@@ -32,8 +32,13 @@ export const OPTIONS: OwnershipOptions = {
  *   on `b` in the view of a member that does not know `c` yet.
  * - `return`: In `available` mode, `a` has handed the slot off to `b` and has restarted. The gossip of `b`
  *   does not reach `c`, whose claim still names `a`.
+ * - `generation`: In `available` mode, `a` founds a new generation and is the slot's target, but `c` has
+ *   inherited the slot.
+ * - `withdrawal`: In `available` mode, `a` has withdrawn and hands the slot off to `b`, but its heir is
+ *   `c`. The peers treat `a` as leaving until it clears its flag, and then as gone.
+ * - `deferral`: As in `handoff`, but the state cannot be sent at the first attempt.
  */
-export type Situation = 'handoff' | 'opening' | 'return'
+export type Situation = 'handoff' | 'opening' | 'return' | 'generation' | 'withdrawal' | 'deferral'
 
 /** The options of the situations in `available` mode, in which no member stalls. */
 export const AVAILABLE_OPTIONS: OwnershipOptions = {
@@ -78,6 +83,8 @@ export interface Bounds {
    * The number of times that a member may be partitioned or crash. A crashed member can restart.
    */
   readonly disasters: number
+  /** The number of times that the state cannot be sent, so that its owner defers the handoff. */
+  readonly stuck?: number
 }
 
 export interface State {
@@ -93,11 +100,17 @@ export interface State {
   unaware: readonly Id[]
   /** The members whose messages do not reach `c`. */
   unheard: readonly Id[]
+  /** The members that have the slot's current state, or undefined if the situation may lose that state. */
+  carriers: readonly Id[] | undefined
+  /** The member that has deferred its handoff, if any. */
+  deferring: Id | ''
+  /** The stage of the withdrawal of `a`. */
+  withdrawal: 'none' | 'hands-off' | 'finished'
   /** The member that the other members consider dead, if any. */
   gone: Id | ''
   /** The member that is partitioned from all others, if any. */
   cutOff: Id | ''
-  remaining: { -readonly [name in keyof Bounds]: number }
+  remaining: Record<keyof Bounds, number>
   boots: number
   /** The highest term in which any member has acted as the slot's owner. */
   lastTerm: Term

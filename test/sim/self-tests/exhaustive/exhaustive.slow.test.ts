@@ -1,5 +1,7 @@
 import t from 'tap'
 import { ClaimSync } from '../../../../lib/rings/ownership/claims/claim-sync.js'
+import { OutgoingHandoffs } from '../../../../lib/rings/ownership/handoff/outgoing-handoffs.js'
+import { SlotHolder } from '../../../../lib/rings/ownership/handoff/slot-holder.js'
 import { TakeoverInquiry } from '../../../../lib/rings/ownership/takeover/takeover-inquiry.js'
 import { CLAIM_BOUNDS } from '../../../../sim/self-tests/command/explore-command.js'
 import { OwnershipModel } from '../../../../sim/self-tests/exhaustive/ownership-model.js'
@@ -25,18 +27,28 @@ t.test('the model reports a term that is lower than an earlier one', async (t) =
   t.match(model.broken(later), /^R7: a owns the slot with ownership term/)
 })
 
-for (const [situation, prototype, rule] of [
-  ['opening', ClaimSync.prototype, 'assignFirstOwners'],
-  ['return', TakeoverInquiry.prototype, 'delays'],
+for (const [situation, prototype, rule, violation] of [
+  ['opening', ClaimSync.prototype, 'assignFirstOwners', /^R8/],
+  ['return', TakeoverInquiry.prototype, 'delays', /^R8/],
+  ['generation', SlotHolder.prototype, 'inherit', /^a owns the slot without its state/],
+  ['withdrawal', TakeoverInquiry.prototype, 'delays', /^c owns the slot without its state/],
+  ['deferral', OutgoingHandoffs.prototype, 'defer', /^a plans a handoff that it has deferred/],
 ] as const) {
   t.test(`the situation "${situation}" is safe, but only with ${rule}`, async (t) => {
     const search = () =>
       searchAll(new OwnershipModel(CLAIM_BOUNDS[situation], situation), { most: 4_000 })
     t.equal(search().failure, undefined)
     t.capture(prototype as any, rule, () => false)
-    t.match(search().failure?.what, /^R8/)
+    t.match(search().failure?.what, violation)
   })
 }
+
+t.test('the search reaches the retry of a deferred handoff', async (t) => {
+  const model = new OwnershipModel(CLAIM_BOUNDS.deferral, 'deferral')
+  model.broken = ({ members, remaining }) =>
+    remaining.stuck === 0 && members.b.heldSlots.has(0) ? 'moved' : undefined
+  t.equal(searchAll(model, once).failure?.what, 'moved')
+})
 
 for (const [plant, bounds] of Object.entries({
   'votes-for-all': { ...CALM, disasters: 1 },
