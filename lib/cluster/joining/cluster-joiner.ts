@@ -58,6 +58,8 @@ interface ClusterJoinerDeps {
   readonly given: Discovery
   /** Whether the options name any seed or discovery source. */
   readonly hasSources: boolean
+  /** Whether every configured seed is an address that cannot change. */
+  readonly hasLiteralSeeds?: boolean
   readonly runtime: Runtime
   readonly driver: Pick<SwimNetworkAdapter, 'node' | 'syncWith' | 'transport'>
   readonly roster: Pick<MemberRoster, 'all' | 'get' | 'isLive' | 'live'>
@@ -120,6 +122,7 @@ export class ClusterJoiner {
       runtime: deps.runtime,
       roster: deps.roster,
       seeds: () => (deps.hasSources && !this.isListed ? this.givenSeeds : undefined),
+      firstSeed: () => (deps.hasLiteralSeeds ? this.withoutSelf(this.givenSeeds)[0] : undefined),
       lookUp: () => this.findSeeds(),
       sync: (seed) => this.sync(seed),
     })

@@ -16,6 +16,8 @@ interface DepartedSeedWatcherDeps {
   readonly roster: Pick<MemberRoster, 'all' | 'live'>
   /** Returns the configured seeds from the latest lookup, or undefined if this member is one of them. */
   seeds(): readonly Endpoint[] | undefined
+  /** Returns the first seed other than this member, provided that all seeds are literal addresses. */
+  firstSeed(): Endpoint | undefined
   lookUp(): Promise<unknown>
   /** Syncs with a seed, and resolves with whether the seed has accepted this member. */
   sync(seed: Endpoint): Promise<boolean>
@@ -24,6 +26,7 @@ interface DepartedSeedWatcherDeps {
 /**
  * Contacts the seeds frequently while none of them is a member. A seed that restarts then knows no
  * running member, and would found a second ring unless a member reaches it within its short wait.
+ * The first seed is also contacted after its leave, because that member often has no seeds of its own.
  */
 export class DepartedSeedWatcher {
   private readonly deps: DepartedSeedWatcherDeps
@@ -54,7 +57,7 @@ export class DepartedSeedWatcher {
     const { runtime } = this.deps
     if (this.isStopped) return
     this.cancelRound = runtime.after(INTERVAL_MS, async () => {
-      this.isWatching = !this.hasReachedAlias && this.isNeeded()
+      this.isWatching = !this.hasReachedAlias && this.watchedSeeds() !== undefined
       if (!this.isWatching) return
       // An attempt to connect to a host that is down lasts much longer than a round.
       await waitAtMost(runtime, INTERVAL_MS, this.contact(round))
@@ -62,19 +65,23 @@ export class DepartedSeedWatcher {
     })
   }
 
-  private isNeeded(): boolean {
-    const seeds = this.deps.seeds()
-    const members = this.deps.roster.live()
-    if (seeds === undefined || !members.slice(0, WATCHERS).some(({ isSelf }) => isSelf))
-      return false
-    return !members.some(({ endpoint }) => seeds.includes(endpoint))
+  /** Returns the seeds to contact, or undefined if this member need not watch. */
+  private watchedSeeds(): readonly Endpoint[] | undefined {
+    const { roster } = this.deps
+    const [seeds, first, members] = [this.deps.seeds(), this.deps.firstSeed(), roster.live()]
+    if (!members.slice(0, WATCHERS).some(({ isSelf }) => isSelf)) return undefined
+    const isLive = (seed: Endpoint): boolean => members.some(({ endpoint }) => endpoint === seed)
+    if (seeds !== undefined && !seeds.some(isLive)) return seeds.slice(0, MAX_SEEDS)
+    if (first === undefined || isLive(first)) return undefined
+    const hasLeft = roster.all().some(({ endpoint, state }) => endpoint === first && state === 'left')
+    return hasLeft ? [first] : undefined
   }
 
   private async contact(round: number): Promise<void> {
     const { roster } = this.deps
     if (round < MAX_LOOKUPS) await this.deps.lookUp()
     if (this.isStopped) return
-    const seeds = (this.deps.seeds() ?? []).slice(0, MAX_SEEDS)
+    const seeds = this.watchedSeeds() ?? []
     const syncWith = async (seed: Endpoint): Promise<void> => {
       const isAccepted = await this.deps.sync(seed).catch(() => false)
       this.hasReachedAlias ||= isAccepted && roster.all().every(({ endpoint }) => endpoint !== seed)

@@ -9,6 +9,8 @@ for (const [layout, seedLists] of Object.entries({
   'the only seed of one other member': [[0], [0]],
   'a first member without seeds': [[], [0], [0]],
   'the first member of a chain': [[], [2], [0]],
+  'a first member whose peers have further seeds': [[], [0, 1, 2], [0, 1, 2]],
+  'the only seed of members that also list themselves': [[0], [1, 0], [2, 0]],
 })) {
   t.test(`${layout} rejoins its cluster after a restart`, async (t) => {
     for (const downMs of [0, 1_300, 8_000, 47_000]) {
