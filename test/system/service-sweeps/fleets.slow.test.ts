@@ -48,6 +48,12 @@ const PLANS = {
     rings: [ringOf(256, 'lease')],
     steps: ['zone drain'],
   },
+  'a late single seed, immediate returns and slow withdrawals lose no state': {
+    rings: [ringOf(256)],
+    onlySeed: 3,
+    seedDelayMs: 8_000,
+    steps: ['restarts in place', 'withdrawal'],
+  },
 }
 
 for (const [title, plan] of Object.entries(PLANS)) {

@@ -16,6 +16,8 @@ const ID_PREFIXES = { short: 'shop-api', long: 'payments-settlement-worker-eu-ce
 /** Longer than the grace period after a leave and the expiry of a lease, after which a wrong takeover would start. */
 const QUIET_MS = 3_500
 const SETTLE_WITHIN_MS = 60_000
+/** The number of pods that are the seeds when the fleet starts. */
+const FIRST_SEEDS = 3
 
 /** A simulation of pods that an orchestrator places on machines. */
 export class FleetRun extends Run {
@@ -23,13 +25,14 @@ export class FleetRun extends Run {
   members = []
   /** Becomes a part of the ids of new pods. */
   release = 0
+  /** The `generation` with which new pods open the rings that have no entities. */
+  generation = 0
   /** The time at which a slot last changed its owner. */
   movedAt = 0
   /** The slots whose state the plan's fault may have lost. */
   exposed = new Set()
-  /** The members that start together may claim the same slot, so the checks begin with the load. */
-  isJudged = false
-  covers = (pod, slot) => this.isJudged && !pod?.hasFailed && !this.exposed.has(slot)
+  covers = (pod, slot) => !pod?.hasFailed && !this.exposed.has(slot)
+  #nextNode = 0
 
   constructor(setup) {
     super(setup)
@@ -51,9 +54,15 @@ export class FleetRun extends Run {
     return this.members.filter(({ isRunning }) => isRunning)
   }
 
-  /** The pods that a planned change may stop, in a random order. */
+  /** The voters and the only seed, which keep their ids and addresses. */
+  get stable() {
+    return this.serving.filter(({ isVoter, index }) => isVoter || index === this.plan.onlySeed)
+  }
+
+  /** The pods that a planned change may stop for good, in a random order. */
   get replaceable() {
-    return this.dice.shuffle(this.serving.filter(({ isVoter }) => !isVoter))
+    const { stable } = this
+    return this.dice.shuffle(this.serving.filter((pod) => !stable.includes(pod)))
   }
 
   /** Returns the options of a ring in any mode. */
@@ -63,11 +72,16 @@ export class FleetRun extends Run {
   }
 
   async startFleet() {
-    const seeds = range(3).map((index) => this.world.node(index).endpoint)
+    const { onlySeed, seedDelayMs } = this.plan
+    if (onlySeed !== undefined) this.count(seedDelayMs > 0 ? 'late seed' : 'single seed')
     const pods = range(this.plan.members).map((index) => {
       return this.#create(this.machines[index % this.machines.length], this.voters[index])
     })
-    await Promise.all(pods.map((pod) => pod.start({ seeds })))
+    const start = async (pod) => {
+      if (pod.index === onlySeed) await wait(seedDelayMs)
+      await pod.start(pods.slice(0, FIRST_SEEDS))
+    }
+    await Promise.all(pods.map(start))
     await this.settle(1_000)
   }
 
@@ -82,6 +96,12 @@ export class FleetRun extends Run {
     return pod
   }
 
+  /** Starts the next process of a pod that has exited, and resolves when that process is ready. */
+  restartPod({ index, id, machine, isVoter }) {
+    this.members.push(new Pod(this, { index, id, machine, isVoter }))
+    return this.members.at(-1).start()
+  }
+
   /** Waits until every slot has had exactly one owner for a while. */
   settle(quietMs = QUIET_MS) {
     const startedAt = this.world.now
@@ -92,11 +112,11 @@ export class FleetRun extends Run {
   }
 
   #create(machine, voterId) {
-    const index = this.members.length
+    const index = this.#nextNode++
     const hashOf = (number) => (Math.imul(number, 0x9e3779b1) >>> 0).toString(36).padEnd(7, 'x')
     const suffix = `${hashOf(this.plan.seed + this.release)}-${hashOf(this.plan.seed + 1_000 * index)}`
     const id = voterId ?? `${ID_PREFIXES[this.plan.ids]}-${suffix}`
     this.members.push(new Pod(this, { index, id, machine, isVoter: voterId !== undefined }))
-    return this.members[index]
+    return this.members.at(-1)
   }
 }

@@ -1,5 +1,7 @@
 import { Dice, range } from '../helpers.js'
+import { drawSeeds, simplifySeeds } from '../seeds.js'
 import { CHANGES } from './changes.js'
+import { VOTERS } from './conditions.js'
 import { FAULTS } from './faults.js'
 
 const MIN_MEMBERS = 16
@@ -20,6 +22,12 @@ const SCRIPTS = [
   { steps: ['halving', 'rollout'] },
   { steps: ['zone drain'] },
   { steps: ['zone drain'] },
+  { steps: ['restarts in place'] },
+  { steps: ['restarts in place', 'restarts in place'] },
+  { steps: ['withdrawal'] },
+  { steps: ['withdrawal', 'halving'] },
+  { steps: ['new generation'] },
+  { steps: ['new generation'] },
   { steps: [], fault: 'lost machine' },
   { steps: [], fault: 'lost zone' },
   { steps: [], fault: 'lost zone' },
@@ -114,11 +122,15 @@ export function draw(seed) {
   if (keeps !== 'everything') fitBudget(dice, plan, keeps)
   const sizes = sizesOf(plan)
   const starts = plan.steps.reduce((sum, step, at) => sum + CHANGES[step].starts * sizes[at], 0)
-  return { ...plan, nodes: plan.members + Math.ceil(starts) + plan.steps.length }
+  // A fault could hit the only seed, without which no pod can replace the lost pods.
+  const needsSeed = plan.fault !== undefined && plan.steps.length > 0
+  const seeds = needsSeed ? {} : drawSeeds(dice, VOTERS.count)
+  return { ...plan, ...seeds, nodes: plan.members + Math.ceil(starts) + plan.steps.length }
 }
 
 /** Yields changes that make a plan simpler. */
-export function* simplify({ rings, steps, uses, members }) {
+export function* simplify({ rings, steps, uses, members, ...rest }) {
+  yield* simplifySeeds(rest)
   for (const at of range(rings.length > 1 ? rings.length : 0))
     yield { rings: rings.toSpliced(at, 1) }
   for (const at of range(steps.length)) yield { steps: steps.toSpliced(at, 1) }

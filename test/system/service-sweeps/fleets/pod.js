@@ -4,7 +4,7 @@ import { DEREGISTRATION_MS, KEYS, SILENT } from '../member.js'
 /** The number of addresses that a headless service returns. */
 const SEEDS = 8
 
-/** One process of a fleet. Each pod has a new id and a new address. */
+/** One process of a fleet. Unless it restarts in place, each pod has a new id and a new address. */
 export class Pod {
   cluster
   /** What the parts of the service keep in the process. */
@@ -12,6 +12,7 @@ export class Pod {
   isRunning = true
   isServing = false
   isTerminating = false
+  isWithdrawn = false
   /** Whether the plan's fault has hit this pod. */
   hasFailed = false
   #run
@@ -28,9 +29,22 @@ export class Pod {
     return this.id
   }
 
-  /** Resolves when the process is ready, or has been lost. */
-  start(options) {
-    return Promise.race([this.#start(options), this.#exited])
+  /** A host of the memory store must leave instead of withdrawing. */
+  get withdrawableRings() {
+    const isMemory = (index) => this.#run.plan.rings[index].store === 'memory'
+    return Object.values(this.local).flatMap(({ ring }, index) => (isMemory(index) ? [] : ring))
+  }
+
+  setWithdrawn(isWithdrawn) {
+    this.isWithdrawn = isWithdrawn
+    for (const ring of this.withdrawableRings) this.node.run(() => ring.setWithdrawn(isWithdrawn))
+  }
+
+  /** Resolves when the process is ready, or has been lost. A plan's only seed replaces `seeds`. */
+  start(seeds = this.#run.dice.shuffle(this.#run.serving).slice(0, SEEDS)) {
+    const { onlySeed } = this.#run.plan
+    const indexes = onlySeed === undefined ? seeds.map(({ index }) => index) : [onlySeed]
+    return Promise.race([this.#start(indexes), this.#exited])
   }
 
   /** Runs a call in the process. The call resolves with nothing if the pod is lost. */
@@ -64,20 +78,18 @@ export class Pod {
     return run.ledger.abandon(this)
   }
 
-  async #start(options) {
+  async #start(seeds) {
     const run = this.#run
     const { name: host, zone } = this.machine
     const warn = ({ event }, message) => run.onWarning(this, event, message)
-    const seeds = run.dice.shuffle(run.serving).slice(0, SEEDS)
     const joining = run.world.join(this.index, {
       id: this.id,
       host,
       zone,
-      seeds: seeds.map(({ node }) => node.endpoint),
+      seeds: seeds.map((index) => run.world.node(index).endpoint),
       logger: { ...SILENT, warn },
       keys: run.uses.keys ? KEYS : undefined,
       snapshot: this.isVoter ? 'snapshot' : undefined,
-      ...options,
     })
     const cluster = await joining.catch((error) => {
       if (!this.hasFailed) run.fail(`join ${error.code}`, `${this}: ${error.message}`)

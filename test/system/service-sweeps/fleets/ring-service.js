@@ -1,6 +1,9 @@
 import { range, wait } from '../helpers.js'
-import { RETRIES } from './conditions.js'
+import { NEW_GENERATION, RETRIES } from './conditions.js'
 import { SlotOwners } from './slot-owners.js'
+
+/** How long the workers of a withdrawn pod may take to stop, which is longer than a grace period. */
+const SLOW_STOP_MS = 4_000
 
 /** A ring with a route, and optionally with a worker and a carried counter for each slot. */
 export function ringService(run, name, options) {
@@ -10,6 +13,8 @@ export function ringService(run, name, options) {
   /** The contexts of each slot's workers, by pod. */
   const workers = range(slots).map(() => new Map())
   const idempotent = plan.fault !== undefined
+  const switchMs = plan.steps.includes('new generation') ? NEW_GENERATION.timeoutMs : undefined
+  const timeoutMs = idempotent ? RETRIES.timeoutMs : switchMs
 
   function write(pod, slot) {
     const { counters } = pod.local[name]
@@ -47,13 +52,14 @@ export function ringService(run, name, options) {
     await ledger.occupy(pod, `the worker of ${slotName}`, slotName, async () => {
       if (!signal.aborted) await new Promise((resolve) => signal.addEventListener('abort', resolve))
       // A worker whose slot is lost or gets a new fencing token stops immediately.
-      if (stopMs > 0 && own.check()) await wait(stopMs * run.dice.next())
+      const maxMs = pod.isWithdrawn ? SLOW_STOP_MS : stopMs
+      if (maxMs > 0 && own.check()) await wait(maxMs * run.dice.next())
     })
     if (workers[slot].get(pod) === own) workers[slot].delete(pod)
   }
 
   function open(pod) {
-    const ring = pod.cluster.ring(name, run.ringOptions(pod, options))
+    const ring = pod.cluster.ring(name, { ...run.ringOptions(pod, options), generation: run.generation })
     const local = (pod.local[name] = { ring, route: ring.route('write'), counters: new Map() })
     owners.follow(pod, ring)
     if (hasState) carry(pod, local)
@@ -68,7 +74,6 @@ export function ringService(run, name, options) {
   async function send(pod, id) {
     const { route } = pod.local[name]
     const key = `k${run.dice.below(100_000)}`
-    const timeoutMs = idempotent ? RETRIES.timeoutMs : undefined
     try {
       await pod.call(() => route.forward(key, id, { timeoutMs }))
     } catch (error) {
@@ -87,6 +92,9 @@ export function ringService(run, name, options) {
   }
 
   function verify() {
+    const isBehind = ({ local }) => local[name].ring.status.generation !== run.generation
+    const behind = run.serving.filter(isBehind)
+    if (behind.length > 0) run.fail('old generation', `${name} on [${behind}]`)
     for (const slot of range(slots)) {
       const [owner, slotName] = [owners.ownerOf(slot), owners.nameOf(slot)]
       const working = [...workers[slot].keys()]

@@ -34,7 +34,7 @@ export class SlotOwners {
     })
     ring.on('release', ({ slots, reason, to }) => {
       run.log(pod, 'release', ring.name, `[${slots}]`, reason, to ?? '')
-      const receiver = reason === 'moved' ? run.members.find(({ id }) => id === to) : undefined
+      const receiver = reason === 'moved' ? run.members.findLast(({ id }) => id === to) : undefined
       for (const slot of slots) this.#released(pod, this.#slots[slot], receiver)
     })
   }

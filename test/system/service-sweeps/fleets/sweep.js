@@ -2,6 +2,7 @@
 // lose a machine or a zone. No request may fail, and only the slots of failed pods may lose their state.
 import { wait } from '../helpers.js'
 import { CHANGES } from './changes.js'
+import { WAIT_FOR_SEED } from './conditions.js'
 import { FAULTS } from './faults.js'
 
 export { FleetRun as Run } from './fleet-run.js'
@@ -10,6 +11,8 @@ export { draw, simplify } from './plans.js'
 export const KINDS = [
   ...Object.keys(CHANGES).map((change) => `change "${change}"`),
   ...Object.keys(FAULTS).map((fault) => `fault "${fault}"`),
+  'single seed',
+  'late seed',
 ]
 
 /** Every pod has the default timeouts. */
@@ -43,7 +46,7 @@ async function applyFault(run) {
 export async function direct(run) {
   const { plan, parts } = run
   run.onFault = (pod, fault) => {
-    if (!run.isJudged || plan.fault !== undefined) run.expectFailure(pod, fault)
+    if (plan.fault !== undefined || WAIT_FOR_SEED.matches(fault, plan)) run.expectFailure(pod, fault)
     else run.fail(`fault ${fault.code}`, `${pod}: ${fault.message}`)
   }
   run.onWarning = (pod, event, message) => {
@@ -52,7 +55,6 @@ export async function direct(run) {
   }
   await run.startFleet()
   if (run.result.failures.size > 0) return
-  run.isJudged = true
   if (plan.members >= 64) run.count('plan with 64 or more')
   await Promise.all(parts.map((part) => part.fill()))
   run.startLoad()
