@@ -73,7 +73,9 @@ export class DepartedSeedWatcher {
     const isLive = (seed: Endpoint): boolean => members.some(({ endpoint }) => endpoint === seed)
     if (seeds !== undefined && !seeds.some(isLive)) return seeds.slice(0, MAX_SEEDS)
     if (first === undefined || isLive(first)) return undefined
-    const hasLeft = roster.all().some(({ endpoint, state }) => endpoint === first && state === 'left')
+    const hasLeft = roster
+      .all()
+      .some(({ endpoint, state }) => endpoint === first && state === 'left')
     return hasLeft ? [first] : undefined
   }
 

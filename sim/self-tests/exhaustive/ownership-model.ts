@@ -158,7 +158,8 @@ export class OwnershipModel implements Model<State> {
       if (what === 'drained' && remaining.stuck > 0)
         yield [`${who} cannot send the state`, (next) => this.defer(next, i)]
     }
-    if (deferring) yield [`${deferring} retries its handoff`, (next) => this.resume(next, deferring)]
+    if (deferring)
+      yield [`${deferring} retries its handoff`, (next) => this.resume(next, deferring)]
     if (state.withdrawal === 'hands-off' && !state.members.a.heldSlots.has(0))
       yield ['a clears the flag of its withdrawal', (next) => this.finishWithdrawal(next)]
     // If several members have a tick due at the same time, they tick in a fixed order. Messages can

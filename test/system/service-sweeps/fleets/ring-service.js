@@ -59,7 +59,10 @@ export function ringService(run, name, options) {
   }
 
   function open(pod) {
-    const ring = pod.cluster.ring(name, { ...run.ringOptions(pod, options), generation: run.generation })
+    const ring = pod.cluster.ring(name, {
+      ...run.ringOptions(pod, options),
+      generation: run.generation,
+    })
     const local = (pod.local[name] = { ring, route: ring.route('write'), counters: new Map() })
     owners.follow(pod, ring)
     if (hasState) carry(pod, local)

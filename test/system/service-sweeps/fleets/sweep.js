@@ -46,7 +46,8 @@ async function applyFault(run) {
 export async function direct(run) {
   const { plan, parts } = run
   run.onFault = (pod, fault) => {
-    if (plan.fault !== undefined || WAIT_FOR_SEED.matches(fault, plan)) run.expectFailure(pod, fault)
+    if (plan.fault !== undefined || WAIT_FOR_SEED.matches(fault, plan))
+      run.expectFailure(pod, fault)
     else run.fail(`fault ${fault.code}`, `${pod}: ${fault.message}`)
   }
   run.onWarning = (pod, event, message) => {
