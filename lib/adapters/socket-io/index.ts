@@ -16,7 +16,7 @@ export type { SocketIoEmitter } from './emitter.js'
 export interface SocketIoAdapter extends Adapter {
   /**
    * Returns the rooms of this namespace on all servers, including the room of each socket's id.
-   * @throws GyreError `DEADLINE`
+   * @throws GyreError `DEADLINE`, `UNREACHABLE`, `CLOSED`
    */
   allRooms(): Promise<Set<string>>
 }
@@ -35,14 +35,22 @@ export interface SocketIoAdapterOptions {
    * @default 5,000
    */
   readonly timeoutMs?: number | undefined
+  /**
+   * The time after which `fetchSockets` and `allRooms` omit a faulty server instead of failing with
+   * `UNREACHABLE`, in milliseconds. If that server is only partitioned, the results then lack its
+   * clients. The range is 0 to 86,400,000.
+   * @default the calls fail until the server returns, exits, restarts or is forgotten
+   */
+  readonly lossAfterMs?: number | undefined
 }
 
 const MAX_NAME_BYTES = 100
 const CALL_TIMEOUT = { range: [1, 3_600_000], whole: false, default: 5_000 } as const
+const LOSS_DELAY = { range: [0, 86_400_000], whole: false } as const
 
 /**
  * Creates an adapter for one Socket.IO server. Events then reach the clients of every member that
- * uses the adapter. Events that cannot be delivered are reported as `fault` events of the cluster.
+ * uses the adapter. A client that may have missed an event is disconnected, and then reconnects.
  *
  * @example
  * io.adapter(createAdapter(cluster))
@@ -53,13 +61,17 @@ export function createAdapter(
   cluster: Cluster,
   options: SocketIoAdapterOptions = {},
 ): (namespace: object) => SocketIoAdapter {
-  checkOptionNames({ name: true, timeoutMs: true }, options, 'createAdapter')
-  const { timeoutMs = CALL_TIMEOUT.default } = options
+  checkOptionNames({ name: true, timeoutMs: true, lossAfterMs: true }, options, 'createAdapter')
+  const { timeoutMs = CALL_TIMEOUT.default, lossAfterMs } = options
+  if (lossAfterMs !== undefined) checkOption('lossAfterMs', LOSS_DELAY, lossAfterMs)
   checkOption('timeoutMs', CALL_TIMEOUT, timeoutMs)
   const router = routerOf('createAdapter', cluster, options.name)
   // Socket.IO calls this function with `new`, so it cannot be an arrow function.
   return function (namespace) {
-    return new NamespaceAdapter(namespace as Namespace, router, timeoutMs)
+    return new NamespaceAdapter(namespace as Namespace, router, {
+      timeoutMs,
+      lossAfterMs: lossAfterMs ?? Infinity,
+    })
   }
 }
 

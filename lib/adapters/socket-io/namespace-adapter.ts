@@ -9,6 +9,7 @@ import {
   type Room,
 } from 'socket.io-adapter'
 import { GyreError, badOption, errorMessage } from '../../base/error.js'
+import type { MissCheck } from './audience-log.js'
 import {
   type NamespaceRouter,
   RESPONSE_FAILED,
@@ -24,6 +25,12 @@ export interface Namespace {
     readonly opts: { readonly connectionStateRecovery?: unknown; readonly parser?: unknown }
   }
   use(middleware: (socket: unknown, next: () => void) => void): unknown
+}
+
+/** The options of `createAdapter` that a namespace uses. */
+export interface AdapterSettings {
+  readonly timeoutMs: number
+  readonly lossAfterMs: number
 }
 
 /** The callbacks of a request to the other servers. */
@@ -58,17 +65,19 @@ const local = Adapter.prototype
  */
 export class NamespaceAdapter extends ClusterAdapter implements RoutedAdapter {
   private readonly router: NamespaceRouter
-  private readonly timeoutMs: number
+  private readonly settings: AdapterSettings
   private readonly hasCustomParser: boolean
   private readonly pendingRequests = new Map<string, Request>()
+  /** The time at which each socket joined its first room, by socket id. */
+  private readonly connectedAt = new Map<string, number>()
 
-  constructor(namespace: Namespace, router: NamespaceRouter, timeoutMs: number) {
+  constructor(namespace: Namespace, router: NamespaceRouter, settings: AdapterSettings) {
     super(namespace)
     if (namespace.server.opts.connectionStateRecovery) {
       throw badOption("gyre's adapter does not support connectionStateRecovery; remove that option")
     }
     this.router = router
-    this.timeoutMs = timeoutMs
+    this.settings = settings
     this.hasCustomParser = namespace.server.opts.parser !== undefined
     router.add(this)
     // A client that connected before the other servers know this one could miss their events.
@@ -87,6 +96,26 @@ export class NamespaceAdapter extends ClusterAdapter implements RoutedAdapter {
     }
     this.router.remove(this)
     this.stopWaiting()
+  }
+
+  override addAll(id: string, rooms: Set<Room>): Promise<void> | void {
+    if (!this.connectedAt.has(id)) this.connectedAt.set(id, performance.now())
+    return super.addAll(id, rooms)
+  }
+
+  override delAll(id: string): void {
+    this.connectedAt.delete(id)
+    super.delAll(id)
+  }
+
+  closeClients(hasMissed: MissCheck): void {
+    const { name, sockets } = this.nsp
+    const now = performance.now()
+    const ids = [...this.connectedAt]
+      .filter(([id, at]) => hasMissed(name, this.sids.get(id) ?? [], now - at))
+      .map(([id]) => id)
+    // A client reconnects after its transport has closed, but not after `socket.disconnect()`.
+    for (const id of ids) this.guard(() => sockets.get(id)?.conn.close())
   }
 
   override serverCount(): Promise<number> {
@@ -229,13 +258,22 @@ export class NamespaceAdapter extends ClusterAdapter implements RoutedAdapter {
     this.finish(requestId, request, new GyreError('HANDLER_FAILED', message))
   }
 
+  /** Rejects instead of omitting the sockets of a server that may still have clients. */
   private fetchRemoteSockets(options: BroadcastOptions, fields: object): Promise<RemoteSocket[]> {
+    const { router, settings } = this
+    const lostServers = (): string[] => router.links.lostServers(settings.lossAfterMs)
     return new Promise((resolve, reject) => {
+      const [lost] = lostServers()
+      if (lost !== undefined) return reject(unreachableError(lost))
       const responses: RemoteSocket[][] = []
       const data = { ...fields, opts: encodeOptions(options) }
       this.request(MessageType.FETCH_SOCKETS, data, options.flags!.timeout, {
         respond: (response) => {
           return responses.push((response.data as { sockets: RemoteSocket[] }).sockets) > 0
+        },
+        skip: (member) => {
+          if (!router.canReceive(this)) reject(closedError())
+          else if (lostServers().includes(member)) reject(unreachableError(member))
         },
         finish: (error) => (error ? reject(error) : resolve(responses.flat())),
       })
@@ -255,7 +293,7 @@ export class NamespaceAdapter extends ClusterAdapter implements RoutedAdapter {
   private request(
     type: MessageType,
     data: object,
-    timeoutMs: number = this.timeoutMs,
+    timeoutMs: number = this.settings.timeoutMs,
     requester: Requester,
   ): void {
     const pending = new Set(this.router.links.servers)
@@ -304,6 +342,17 @@ export class NamespaceAdapter extends ClusterAdapter implements RoutedAdapter {
     const message = `a Socket.IO response could not be sent or handled: ${errorMessage(cause)}`
     this.router.report(new GyreError('HANDLER_FAILED', message, { cause }))
   }
+}
+
+function unreachableError(member: string): GyreError {
+  const problem = `cannot list all sockets, because the Socket.IO server on "${member}" is unreachable and may still have clients`
+  const advice = "if its process has ended, run gyre forget, or set the adapter's lossAfterMs"
+  return new GyreError('UNREACHABLE', `${problem}; ${advice}`)
+}
+
+function closedError(): GyreError {
+  const problem = 'cannot list all sockets, because this server has closed or its member has left'
+  return new GyreError('CLOSED', `${problem}; call fetchSockets before io.close()`)
 }
 
 /** Omits `except` if it is empty, as it usually is, to keep the message short. */

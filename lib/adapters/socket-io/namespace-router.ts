@@ -2,6 +2,7 @@ import { MessageType } from 'socket.io-adapter'
 import { GyreError, badOption, errorMessage } from '../../base/error.js'
 import { attached } from '../../base/package-copies.js'
 import type { Cluster } from '../../index.js'
+import { type Audience, type Gap, type MissCheck, missCheckOf } from './audience-log.js'
 import { type LinkListener, ServerLinks } from './server-links.js'
 import { decodeMessage, encodeMessage } from './message-codec.js'
 import { restoreTypes } from './value-types.js'
@@ -65,6 +66,9 @@ class MessageAssembler {
 /** The type of a response that replaces one that could not be sent. */
 export const RESPONSE_FAILED = 100 as MessageType
 
+/** The type of a message whose data is a `Gap`. It has no namespace, so earlier releases ignore it. */
+const GAP = 101 as MessageType
+
 /** The fields that the messages between servers have in common. */
 export interface ServerMessage {
   readonly type: MessageType
@@ -76,6 +80,11 @@ export interface ServerMessage {
         readonly isForRooms?: boolean
         /** Why a response could not be sent. */
         readonly reason?: string
+        /** The clients that a message selects. */
+        readonly opts?: {
+          readonly rooms: readonly unknown[]
+          readonly flags?: { readonly volatile?: boolean }
+        }
       }
     | undefined
 }
@@ -86,6 +95,8 @@ export interface RoutedAdapter {
   receive(from: string, message: ServerMessage): void
   /** Stops waiting for a member's response to one request, or to all requests. */
   stopWaitingFor(member: string, requestId?: string): void
+  /** Closes the connections of the clients that may have missed an event. */
+  closeClients(hasMissed: MissCheck): void
 }
 
 const RESPONSE_TYPES: ReadonlySet<MessageType> = new Set([
@@ -96,6 +107,20 @@ const RESPONSE_TYPES: ReadonlySet<MessageType> = new Set([
   MessageType.ADAPTER_CLOSE,
   RESPONSE_FAILED,
 ])
+
+const CLIENT_TYPES: ReadonlySet<MessageType> = new Set([
+  MessageType.BROADCAST,
+  MessageType.SOCKETS_JOIN,
+  MessageType.SOCKETS_LEAVE,
+  MessageType.DISCONNECT_SOCKETS,
+])
+
+/** Returns the clients that must not miss a message, if there are any. */
+function audienceOf({ type, nsp, data }: ServerMessage): Audience | undefined {
+  if (!CLIENT_TYPES.has(type) || data?.opts === undefined) return undefined
+  const { rooms, flags } = data.opts
+  return type === MessageType.BROADCAST && flags?.volatile ? undefined : { nsp, rooms }
+}
 
 /**
  * Carries the messages of all namespaces of one server over the same links, so that events keep
@@ -155,12 +180,15 @@ export class NamespaceRouter implements LinkListener {
    */
   send(message: ServerMessage, to?: string): Buffer[] {
     const parts = toParts(message)
+    const audience = audienceOf(message)
+    if (audience !== undefined) this.links.publishTo(audience, parts)
     if (parts === undefined) {
       const what = `a Socket.IO message in the namespace "${message.nsp}" was not sent to the other servers`
       const why = `it is larger than ${MAX_MESSAGE_BYTES} bytes`
       this.report(new GyreError('MESSAGE_TOO_LARGE', `${what}, because ${why}`))
       return []
     }
+    if (audience !== undefined) return parts
     // A lost response is not reported here, because its request times out on the other server.
     const isEvent = !RESPONSE_TYPES.has(message.type)
     if (to === undefined) this.links.publish(parts, isEvent)
@@ -191,6 +219,10 @@ export class NamespaceRouter implements LinkListener {
     }
   }
 
+  encodeGap(gap: Gap): Buffer[] {
+    return toParts({ type: GAP, nsp: '', data: gap }) as Buffer[]
+  }
+
   gone(member: string): void {
     this.assembler.forget(member)
     for (const adapter of this.adapters.values()) adapter.stopWaitingFor(member)
@@ -208,6 +240,10 @@ export class NamespaceRouter implements LinkListener {
 
   private route(from: string, message: ServerMessage): void {
     const { type, nsp, data } = message
+    if (type === GAP) {
+      const hasMissed = missCheckOf(data as unknown as Gap)
+      return this.adapters.forEach((adapter) => adapter.closeClients(hasMissed))
+    }
     const adapter = this.adapters.get(nsp)
     restoreTypes(Object(data))
     if (adapter !== undefined) return adapter.receive(from, message)

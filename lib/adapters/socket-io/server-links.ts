@@ -1,23 +1,30 @@
 import { GyreError } from '../../base/error.js'
 import { registerAll } from '../../base/register-all.js'
-import type { Cluster, Member, OrderedSender, StateName } from '../../index.js'
+import type { Cluster, Member, StateName } from '../../index.js'
+import { type Audience, AudienceLog, type Gap } from './audience-log.js'
+import { Link } from './link.js'
 
 /** How long new connections wait for the other members to learn about this server. */
 const ANNOUNCE_TIMEOUT_MS = 2_000
 /** An empty message checks whether a link works. The receiver ignores it. */
 const PROBE = new Uint8Array(0)
 
-/** The ordered sender to one member. */
-interface Link {
-  readonly sender: OrderedSender
-  sent: number
-  /** The value of `sent` after the last message whose loss must be reported. */
-  lastEvent: number
-  /** Whether the member has announced its server since this link was created. */
-  wasAnnounced: boolean
+/** What this member knows about the events that another member lacks. */
+interface Peer {
+  link: Link | undefined
+  /** The position at which the next link starts. */
+  resumesAt: number
+  /** The position that stands for the events of members that left during its outage, or 0. */
+  unknownAt: number
+  /** The value of `leaves` when the member was last known to be alive. */
+  leavesSeen: number
+  /** The time and the value of `published` at which a server was declared faulty, while it is faulty. */
+  faulty: { readonly at: number; readonly published: number } | undefined
 }
 
 export interface LinkListener {
+  /** Returns the parts of the message that reports a gap. */
+  encodeGap(gap: Gap): readonly Uint8Array[]
   receive(from: string, body: Uint8Array): void
   /** Called when a member will not respond to the requests that it has been sent. */
   gone(member: string): void
@@ -29,6 +36,10 @@ export interface LinkListener {
  * a server until it proves to have no handler, so that no event is lost while the servers discover
  * each other. A server that starts later announces itself to all members. A member that only emits
  * receives those announcements, but has no handler for events, so no server waits for it.
+ *
+ * Events are skipped while a member is faulty or its queue is full, and are lost when its link fails.
+ * In every case, the link is then behind the `AudienceLog`, and `catchUp` reports the gap to the member
+ * before any later event.
  */
 export class ServerLinks {
   /** Resolves when the other members send their events to this server, and is unset afterwards. */
@@ -37,15 +48,16 @@ export class ServerLinks {
   private readonly listener: LinkListener
   private readonly topic: string
   private readonly announceTopic: string
-  private readonly links = new Map<string, Link>()
+  private readonly log = new AudienceLog()
+  private readonly peers = new Map<string, Peer>()
   /** The live members that do not run a server. */
   private readonly absent = new Set<string>()
   /** The members for which a rejected message has been reported, and none accepted since. */
   private readonly rejecting = new Set<string>()
   /** The number of messages that have been sent to all servers. */
   private published = 0
-  /** For each faulty server, the value of `published` when it was declared faulty. */
-  private readonly faultySince = new Map<string, number>()
+  /** The number of live members that have left. */
+  private leaves = 0
   /** The number of servers and emitters on this member. */
   private watchers = 0
   private removeAnnounceHandler!: () => void
@@ -63,6 +75,15 @@ export class ServerLinks {
     const ids: string[] = []
     for (const { id, isSelf } of this.cluster.members) {
       if (!isSelf && !this.absent.has(id)) ids.push(id)
+    }
+    return ids
+  }
+
+  /** Returns the servers that have been faulty for less than `withinMs`, and may still have clients. */
+  lostServers(withinMs: number): string[] {
+    const ids: string[] = []
+    for (const [id, { faulty }] of this.peers) {
+      if (faulty && performance.now() - faulty.at < withinMs && this.mayBeRunning(id)) ids.push(id)
     }
     return ids
   }
@@ -113,48 +134,93 @@ export class ServerLinks {
     for (const id of this.servers) this.send(id, parts, isEvent)
   }
 
-  /** Sends a message to one member. Never throws. */
-  send(to: string, parts: readonly Uint8Array[], isEvent: boolean): void {
-    try {
-      const link = this.links.get(to) ?? this.open(to)
-      for (const part of parts) {
-        void link.sender.send(part)
-        link.sent++
-      }
-      if (isEvent) link.lastEvent = link.sent
-      this.rejecting.delete(to)
-    } catch (error) {
-      if (!isEvent || this.rejecting.has(to)) return
-      this.rejecting.add(to)
-      const { code } = error as GyreError
-      const why =
-        code === 'BUSY'
-          ? 'they are emitted faster than the member can handle them'
-          : 'this member has shut down; call io.close() before cluster.leave()'
-      const message = `Socket.IO events for "${to}" are being dropped, because ${why}`
-      this.listener.report(new GyreError('MESSAGES_LOST', message, { cause: error }))
+  /** Like `publish`, for an event that clients must not miss. Without `parts`, only its loss is sent. */
+  publishTo(audience: Audience, parts: readonly Uint8Array[] | undefined): void {
+    const { log, servers } = this
+    const before = log.position
+    for (const id of servers) this.catchUp(id)
+    log.record(audience)
+    if (parts === undefined) return servers.forEach((id) => this.catchUp(id))
+    this.published++
+    for (const id of servers) {
+      const { link, resumesAt } = this.peerOf(id)
+      // An event must not overtake the report of a gap, which may contain the revocation of its room.
+      if ((link?.position ?? resumesAt) === before) this.send(id, parts, true)?.reach(log.position)
     }
   }
 
-  private open(to: string): Link {
-    const onError = (error: GyreError): void => this.onFailure(to, link, error)
-    const sender = this.cluster.orderedSender(to, this.topic, { onError })
-    const link: Link = { sender, sent: 0, lastEvent: 0, wasAnnounced: false }
-    this.links.set(to, link)
+  /** Sends a message to one member. Returns the link, unless the message was rejected. Never throws. */
+  send(to: string, parts: readonly Uint8Array[], isEvent: boolean): Link | undefined {
+    const peer = this.peerOf(to)
+    try {
+      const link = (peer.link ??= this.open(to, peer))
+      link.send(parts, isEvent)
+      this.rejecting.delete(to)
+      return link
+    } catch (error) {
+      const isBusy = (error as GyreError).code === 'BUSY'
+      if (isBusy) void this.drain(to, peer.link as Link)
+      if (!isEvent || this.rejecting.has(to)) return undefined
+      this.rejecting.add(to)
+      const why = isBusy
+        ? 'they are emitted faster than the member can handle them'
+        : 'this member has shut down; call io.close() before cluster.leave()'
+      const message = `Socket.IO events for "${to}" are being dropped, because ${why}`
+      this.listener.report(new GyreError('MESSAGES_LOST', message, { cause: error }))
+      return undefined
+    }
+  }
+
+  /** Tells a member which events it has missed, if there are any. */
+  private catchUp(id: string): void {
+    const { log } = this
+    const peer = this.peerOf(id)
+    const position = peer.link?.position ?? peer.resumesAt
+    if (position === log.position || peer.link?.isFull) return
+    const gap = log.gapAfter(position, peer.unknownAt)
+    this.send(id, gap ? this.listener.encodeGap(gap) : [], false)?.reach(log.position)
+  }
+
+  private async drain(to: string, link: Link): Promise<void> {
+    if (link.isFull) return
+    link.isFull = true
+    await link.sender.flush().catch(() => {})
+    link.isFull = false
+    if (this.servers.includes(to)) this.catchUp(to)
+  }
+
+  private peerOf(id: string): Peer {
+    let peer = this.peers.get(id)
+    if (peer !== undefined) return peer
+    peer = { link: undefined, resumesAt: 0, unknownAt: 0, leavesSeen: 0, faulty: undefined }
+    this.peers.set(id, peer)
+    return peer
+  }
+
+  private open(to: string, peer: Peer): Link {
+    const onError = (error: GyreError): void => this.onFailure(to, peer, link, error)
+    const link = new Link(this.cluster.orderedSender(to, this.topic, { onError }), peer.resumesAt)
     return link
   }
 
   /** Discards a link that has failed. The next message to the member opens a new link. */
-  private onFailure(to: string, link: Link, error: GyreError): void {
-    this.links.delete(to)
+  private onFailure(to: string, peer: Peer, link: Link, error: GyreError): void {
+    peer.link = undefined
+    peer.resumesAt = link.confirmedPosition
     const hasNoServer = error.code === 'NO_HANDLER'
     if (hasNoServer && !link.wasAnnounced) this.absent.add(to)
     // A member that only responds too slowly may still have clients, so its requests time out.
     if (error.code !== 'DEADLINE') this.listener.gone(to)
+    if (this.servers.includes(to)) this.catchUp(to)
     const hasNoClients = hasNoServer || this.cluster.member(to)?.state === 'left'
-    if (hasNoClients || link.lastEvent <= link.sender.handled) return
+    if (hasNoClients || !link.hasUnconfirmedEvents) return
     const message = `Socket.IO events may not have reached all clients: ${error.message}`
     this.listener.report(new GyreError('MESSAGES_LOST', message, { cause: error }))
+  }
+
+  private mayBeRunning(id: string): boolean {
+    const instance = this.cluster.member(id)?.instance
+    return instance === undefined || this.cluster.processState(id, instance) === 'unknown'
   }
 
   /** Finds out whether a member runs a server, and announces this server to it. Never rejects. */
@@ -176,7 +242,8 @@ export class ServerLinks {
    */
   private async onAnnouncement(from: string): Promise<void> {
     this.absent.delete(from)
-    const link = this.links.get(from)
+    this.catchUp(from)
+    const { link } = this.peerOf(from)
     if (link === undefined) return
     link.wasAnnounced = true
     this.send(from, [PROBE], false)
@@ -184,25 +251,36 @@ export class ServerLinks {
   }
 
   private readonly onMember = ({ id, state, isSelf }: Member, was: StateName | 'absent'): void => {
-    if (isSelf || isLive(state) === isLive(was)) return
-    if (!isLive(state)) {
-      if (state === 'faulty' && !this.absent.has(id)) this.faultySince.set(id, this.published)
-      return this.listener.gone(id)
+    if (isSelf) return
+    const peer = this.peerOf(id)
+    if (state === 'left' && isLive(was)) this.leaves++
+    if (was === 'alive' || was === 'absent') peer.leavesSeen = this.leaves
+    if (isLive(state) === isLive(was)) return
+    if (isLive(state)) return this.onReturn(id, peer, was)
+    if (state === 'faulty' && !this.absent.has(id)) {
+      peer.faulty = { at: performance.now(), published: this.published }
+      // The call starts an inquiry among the peers, whose result `lostServers` will need.
+      this.mayBeRunning(id)
     }
-    const missed = this.published - (this.faultySince.get(id) ?? this.published)
-    this.faultySince.delete(id)
+    this.listener.gone(id)
+  }
+
+  private onReturn(id: string, peer: Peer, was: StateName | 'absent'): void {
+    // A member that has left during the outage cannot report its own gap.
+    if (was === 'faulty' && peer.leavesSeen < this.leaves) peer.unknownAt = this.log.advance()
+    const missed = this.published - (peer.faulty?.published ?? this.published)
+    peer.faulty = undefined
     this.absent.delete(id)
+    this.catchUp(id)
     if (this.isServing) void this.announce(id)
     if (missed === 0) return
     const message = `${missed} Socket.IO events were not sent to "${id}" while it was considered faulty`
-    const effect = 'any clients that stayed connected to it have missed them'
+    const effect = 'its clients that may have missed an event must reconnect'
     this.listener.report(new GyreError('MESSAGES_LOST', `${message}; ${effect}`))
   }
 
   private readonly onForgotten = ({ id }: Member): void => {
-    for (const byMember of [this.links, this.absent, this.rejecting, this.faultySince]) {
-      byMember.delete(id)
-    }
+    for (const byMember of [this.peers, this.absent, this.rejecting]) byMember.delete(id)
   }
 }
 

@@ -57,7 +57,8 @@ t.test('requests stop waiting for a member that dies, and lost events are report
     world.crash(2)
     for (const note of [1, 2]) a.io.serverSideEmit('note', note)
     const asker = a.io.timeout(60_000)
-    t.same(await Promise.all([asker.fetchSockets(), asker.emitWithAck('ask')]), [[], []])
+    const listed = asker.fetchSockets().catch(({ code }) => code)
+    t.same(await Promise.all([listed, asker.emitWithAck('ask')]), ['UNREACHABLE', []])
     t.same([await who(a), b.notes], [['node-1'], [1, 2]])
     await world.sleep(1_000)
     t.match(a.faults, { length: 1, 0: { code: 'MESSAGES_LOST', message: /"node-2"/ } })
@@ -179,13 +180,16 @@ t.test('a request ends when a server closes, or times out with partial responses
   })
 })
 
-t.test('closing waits for responses, and later requests cover only this server', async (t) => {
+t.test('closing waits for responses, and later requests do not wait', async (t) => {
   await withSites(async (_, [a, b, c]) => {
     const asked = who(a)
     await a.io.close()
     t.same(await asked, ['node-1', 'node-2'])
     await b.cluster.leave()
-    for (const site of [a, b]) t.same([await who(site), await site.io.fetchSockets()], [[], []])
+    for (const site of [a, b]) {
+      t.same(await who(site), [])
+      await t.rejects(site.io.fetchSockets(), { code: 'CLOSED' })
+    }
     t.same(c.faults, [])
   })
 })
@@ -313,8 +317,8 @@ t.test('nothing is kept about a member that has been forgotten', async (t) => {
     async (world, [a]) => {
       world.kill(2)
       await world.until(() => a.cluster.member('node-2') === undefined, 120_000)
-      const { links, faultySince } = (a.io.of('/').adapter as any).router.links
-      t.same([[...links.keys()], faultySince.size], [['node-1'], 0])
+      const { peers } = (a.io.of('/').adapter as any).router.links
+      t.same([...peers.keys()], ['node-1'])
     },
     { protocol: { tombstoneMs: 60_000 } },
   )
@@ -330,6 +334,7 @@ t.test('invalid options are rejected immediately', async (t) => {
     rejects(() => createAdapter(cluster, { nmae: 'x' } as object), /did you mean name/)
     rejects(() => createAdapter(cluster, { name: '' }), /1 to 100 bytes/)
     rejects(() => createAdapter(cluster, { timeoutMs: 0 }), /timeoutMs/)
+    rejects(() => createAdapter(cluster, { lossAfterMs: -1 }), /lossAfterMs/)
     const adapter = createAdapter(cluster)
     rejects(() => new Server({ adapter, connectionStateRecovery: {} }), /connectionStateRecovery/)
     new Server({ adapter }).adapter(adapter)
