@@ -17,7 +17,7 @@ const plans = fc.record({
   steps,
 })
 
-t.test('a read is not older than a finished deletion, except for the age of a copy', async (t) => {
+t.test('a read is not older than a finished deletion', async (t) => {
   let reads = 0
   const property = fc.asyncProperty(plans, ({ seed, copyMs, loadsMs, steps: planned }) => {
     const network = { latency: { kind: 'lognormal', medianMs: 10, sigma: 0.8 } }
@@ -35,14 +35,10 @@ t.test('a read is not older than a finished deletion, except for the age of a co
       const write = async (member) => {
         const value = ++stored
         await caches[member].delete('key')
-        deletions.push({ value, member, at: world.now })
+        deletions.push(value)
       }
       const read = async (member) => {
-        // Neither the owner nor the member that has deleted the key keeps its copy.
-        const visible = deletions.filter((one) => {
-          return one.member === member || rings[member].owns('key') || one.at + copyMs <= world.now
-        })
-        const oldest = Math.max(0, ...visible.map(({ value }) => value))
+        const oldest = Math.max(0, ...deletions)
         const value = await caches[member].get('key')
         reads++
         return value < oldest ? `member ${member} read ${value} instead of ${oldest}` : undefined

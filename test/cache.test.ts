@@ -32,8 +32,7 @@ t.test('a value is loaded once for the whole cluster', async (t) => {
     state.version = 2
     await caches[0].delete('user:0')
     t.equal(await caches[0].get('user:0'), 'user:0 2')
-    await world.sleep(1_001)
-    t.equal(await caches[1].get('user:0'), 'user:0 2', 'a local copy is at most a second old')
+    t.equal(await caches[1].get('user:0'), 'user:0 2')
     t.equal(loads.length, 6)
     await world.sleep(60_000)
     t.equal(await caches[2].get('user:1'), 'user:1 2')

@@ -1,0 +1,109 @@
+import type { GyreError } from '../base/error.js'
+import { hash32String } from '../base/hash.js'
+import { type ClusterRing, type Member, json } from '../index.js'
+
+/** Keys that share a bucket cause a needless request, but never a stale read. */
+const BUCKETS = 1_024
+const PROBE_TIMEOUT_MS = 1_000
+
+/** The members that may hold a copy of a key, each with the longest time for which its copy is still valid. */
+type Holders = readonly (readonly [member: string, leftMs: number])[]
+
+/** An owner of 0.8.0 responds to a deletion with an empty body, which lists no holders. */
+const HOLDERS = json<Holders | undefined>()
+
+/**
+ * Removes the other members' copies of a deleted key. The key's owner remembers who has read the key,
+ * and lists those holders in its response to the deletion. The deleting member then contacts each holder,
+ * so that no handler of the owner waits for a slow member.
+ */
+export class CopyInvalidator {
+  private readonly peers: ClusterRing['peers']
+  private readonly copyMs: number
+  private readonly topic: string
+  /** For each recent reader, the time at which its copies expire, by the bucket of their keys. */
+  private readonly readers = new Map<string, { lastAt: number; readonly byBucket: Float64Array }>()
+  /** Until this time, any member may hold a copy that it has received from a former owner. */
+  private unknownUntil = 0
+  private readonly confirmed = new WeakSet<Member>()
+
+  constructor({ peers }: ClusterRing, cache: string, copyMs: number) {
+    this.peers = peers
+    this.copyMs = copyMs
+    // The name of a cache allows more characters than a topic does.
+    this.topic = `cache-${hash32String(cache, 0) >>> 0}`
+    this.recordAcquisition()
+  }
+
+  /** Calls `drop` whenever another member deletes a key. Returns a function that stops the calls. */
+  serve(drop: (key: string) => void): () => void {
+    return this.peers.handle(this.topic, (key) => drop(Buffer.from(key).toString('utf16le')))
+  }
+
+  /** Records that this member may have taken over keys from another owner. */
+  recordAcquisition(): void {
+    this.unknownUntil = this.peers.clock.now() + this.copyMs
+  }
+
+  /** Records a read. A copy expires `copyMs` after its request was sent, which was before this call. */
+  recordRead(member: string, key: string): void {
+    if (this.copyMs === 0) return
+    const now = this.peers.clock.now()
+    let reader = this.readers.get(member)
+    if (reader === undefined) {
+      for (const [id, { lastAt }] of this.readers) if (lastAt <= now) this.readers.delete(id)
+      this.readers.set(member, (reader = { lastAt: 0, byBucket: new Float64Array(BUCKETS) }))
+    }
+    reader.lastAt = reader.byBucket[bucketOf(key)] = now + this.copyMs
+  }
+
+  /** Returns the owner's response to a deletion, which lists the other members that may hold a copy. */
+  holdersOf(key: string): Uint8Array {
+    const { peers, unknownUntil } = this
+    const [now, bucket] = [peers.clock.now(), bucketOf(key)]
+    const leftMs = new Map<string, number>()
+    if (unknownUntil > now) for (const { id } of peers.members) leftMs.set(id, unknownUntil - now)
+    for (const [id, { byBucket }] of this.readers) {
+      const expiresAt = Math.max(byBucket[bucket], unknownUntil)
+      if (expiresAt > now) leftMs.set(id, expiresAt - now)
+    }
+    leftMs.delete(peers.self.id)
+    return HOLDERS.encode([...leftMs])
+  }
+
+  /** Resolves once each holder in the owner's response has dropped its copy, or the copy has expired. */
+  async invalidate(key: string, response: Uint8Array): Promise<void> {
+    const { peers, topic } = this
+    const { clock, self } = peers
+    const body = Buffer.from(key, 'utf16le')
+    const holders = (HOLDERS.decode(response) ?? []).filter(([id]) => id !== self.id)
+    const drops = holders.map(async ([id, leftMs]) => {
+      const expiresAt = clock.now() + leftMs
+      try {
+        await peers.request(id, topic, body, { timeoutMs: Math.ceil(leftMs) })
+      } catch (error) {
+        // A member without the handler has no cache, or runs 0.8.0, whose copies may be stale.
+        if ((error as GyreError).code === 'NO_HANDLER' || peers.hasLeft(id)) return
+        const waitMs = Math.max(0, expiresAt - clock.now())
+        await new Promise<void>((resolve) => clock.after(waitMs, resolve))
+      }
+    })
+    await Promise.all(drops)
+  }
+
+  /** Resolves with whether a member has shown that it cannot drop copies, because it runs 0.8.0. */
+  async isOutdated(member: Member): Promise<boolean> {
+    if (member.isSelf || this.confirmed.has(member)) return false
+    try {
+      await this.peers.request(member.id, this.topic, Buffer.of(), { timeoutMs: PROBE_TIMEOUT_MS })
+      this.confirmed.add(member)
+      return false
+    } catch (error) {
+      return (error as GyreError).code === 'NO_HANDLER'
+    }
+  }
+}
+
+function bucketOf(key: string): number {
+  return hash32String(key, 0) & (BUCKETS - 1)
+}
