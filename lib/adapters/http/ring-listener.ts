@@ -17,6 +17,7 @@ import {
   type HttpOnRingOptions,
   type Runner,
 } from './listener-options.js'
+import { RelayedSockets } from './relayed-sockets.js'
 import { StartedRequests } from './started-requests.js'
 import { ThrottledFaultReporter } from './throttled-fault-reporter.js'
 import { UpgradeRouter } from './upgrade-router.js'
@@ -91,6 +92,7 @@ export function listenerOf(
     gate,
     upstream,
     unowned,
+    relayed: new RelayedSockets(ring),
     started: new StartedRequests(),
   }
   const listen = async (

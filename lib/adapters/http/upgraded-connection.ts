@@ -39,6 +39,22 @@ export function endUpgraded(socket: Duplex): void {
   if (!connection?.isClosedByHandler) connection?.close('restart')
 }
 
+/**
+ * Closes a WebSocket whose relay is leaving, without a time limit for its owner. Returns false for any other
+ * protocol, whose owner might never close its side.
+ */
+export function endRelayed(socket: Duplex): boolean {
+  const connection = connections.get(socket)!
+  if (!connection.isWebSocket || socket.destroyed) return false
+  connection.awaitsOwner = true
+  connection.close('restart')
+  return true
+}
+
+export function awaitsOwner(socket: Duplex): boolean {
+  return connections.get(socket)?.awaitsOwner === true
+}
+
 /** Makes a handler responsible for closing its connection when the slot moves or is lost. */
 export function leaveClosingToHandler(socket: Duplex): void {
   connections.get(socket)!.isClosedByHandler = true
@@ -59,9 +75,11 @@ export function hasAnswered(socket: Duplex): boolean {
  */
 export class UpgradedConnection {
   isClosedByHandler = false
+  /** Whether `endRelayed` has closed the connection. */
+  awaitsOwner = false
+  readonly isWebSocket: boolean
   private readonly socket: Duplex
   private readonly write: (...args: unknown[]) => boolean
-  private readonly isWebSocket: boolean
   private readonly closeTimeoutMs: number
   /**
    * Whether the next bytes belong to the HTTP response head, to WebSocket frames, or to another
@@ -99,9 +117,11 @@ export class UpgradedConnection {
     const { socket } = this
     if (this.closeFrame !== undefined || socket.destroyed) return
     this.closeFrame = FAREWELLS[reason].frame
+    const cutOff = (): void => void ((this.awaitsOwner && socket.isPaused()) || socket.destroy())
     // After a blocked event loop, timers run before sockets are read, so allow one more read.
-    const cutOff = (): void => void setImmediate(() => socket.destroy())
-    const timer = setTimeout(cutOff, this.closeTimeoutMs).unref()
+    const timer = setTimeout(() => setImmediate(cutOff), this.closeTimeoutMs).unref()
+    // The client's response cannot be read while the owner is behind.
+    if (this.awaitsOwner) socket.on('resume', () => timer.refresh())
     socket.once('close', () => clearTimeout(timer))
     if (socket.writableEnded) return
     if (this.phase === 'frames') return this.sendCloseIfDue()

@@ -15,9 +15,10 @@ class Room extends Entity<{ turnMs: number }> {
   onConnect(socket: { send(data: string): void }): void {
     socket.send('welcome')
   }
-  async onMessage(_socket: unknown, message: string | Uint8Array): Promise<void> {
+  async onMessage(socket: { send(data: string): void }, message: string | Uint8Array): Promise<void> {
     if (this.env.turnMs > 0) await sleep(this.env.turnMs)
     this.state.said.push(Number(message))
+    socket.send('received')
   }
   onClose(): void {
     this.state.closed++
@@ -126,6 +127,28 @@ for (const [limit, options] of Object.entries(LIMITS)) {
     })
   }
 }
+
+// The larger backlog fills the kernel's buffers too, so that the relay stops reading from its client.
+for (const length of [5_000, 500_000]) {
+  t.test(`a leaving relay delivers a backlog (${length} bytes each)`, async (t) => {
+    const { owner, relay, key, connect, faults } = await start(t, 40)
+    const socket = await connect(relay.port)
+    const closed = once(socket, 'close')
+    for (const index of upTo(80)) socket.send(String(index).padEnd(length))
+    await relay.cluster.leave()
+    const read = () => owner.rooms.get(key).read()
+    await until(async () => (await read()).closed === 1, 120_000)
+    t.same([(await read()).said, (await closed)[0], faults], [upTo(80), 1012, []])
+  })
+}
+
+t.test('a relay that cannot wait for a backlog reports it', async (t) => {
+  const { relay, connect, faults } = await start(t, 1_000, {}, 2_000)
+  const socket = await connect(relay.port)
+  for (const index of upTo(200)) socket.send(String(index).padEnd(5_000))
+  await relay.cluster.leave()
+  t.match(faults.at(-1), { code: 'MESSAGES_LOST', message: /1 relayed WebSockets/ })
+})
 
 t.test('a client that sends pings without reading is disconnected', async (t) => {
   const { room, connect } = await start(t, 0)
