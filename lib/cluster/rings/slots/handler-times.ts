@@ -2,6 +2,13 @@ import type { RingSettings } from '../options/ring-settings.js'
 
 /** The share of `leaveMs` for which a leave waits for runs. The rest is for moving their slots. */
 export const RUNS_SHARE_OF_LEAVE = 0.8
+/** The time for moving the slots that a raised `drainMs` leaves. It is the rest of the default `leaveMs`. */
+const MIN_RESERVE_MS = 5_000
+
+/** Returns how long a leave waits for runs. A program that has raised both limits gets its whole `drainMs`. */
+export function runsLimitOf(leaveMs: number, drainMs: number): number {
+  return Math.max(RUNS_SHARE_OF_LEAVE * leaveMs, Math.min(drainMs, leaveMs - MIN_RESERVE_MS))
+}
 
 type Limits = Pick<RingSettings, 'drainMs' | 'isDrainMsSet' | 'slowestMs'>
 
@@ -38,7 +45,7 @@ export class HandlerTimes {
     const { longestMs, hasAbortedRuns } = this
     const { drainMs, isDrainMsSet, slowestMs } = this.limits
     const limitMs = Math.min(
-      RUNS_SHARE_OF_LEAVE * this.leaveMs(),
+      runsLimitOf(this.leaveMs(), drainMs),
       isDrainMsSet ? drainMs : Infinity,
     )
     return {
