@@ -17,6 +17,12 @@ export interface Abortable {
   noteHeld?(ms: number): boolean
 }
 
+/** Marks a deadline that excludes the time for which handoffs hold the work, and counts that time. */
+export interface Extendable {
+  readonly heldMs: number
+  add(ms: number): void
+}
+
 /** An abort controller that creates its `AbortSignal` only when the signal is first read. */
 export class LazyAbortSignal implements Abortable {
   isAborted = false

@@ -5,7 +5,7 @@ import { GyreError, assert } from '../../base/error.js'
 import type { Stream } from '../../network/transport/index.js'
 import type { Call, LinkPart, Reply } from '../../membership/conversations/index.js'
 import { decodeStream, encodeStream } from '../../wire/index.js'
-import {
+import { type Extendable,
   type Abortable,
   LazyAbortSignal,
   CoalescingTimer,
@@ -98,7 +98,7 @@ export interface Outgoing {
   readonly instance?: string | undefined
   readonly progress?: SendProgress | undefined
   /** Allows the receiver to postpone the deadline while a handoff holds the call, and counts that time. */
-  readonly extendable?: { heldMs: number } | undefined
+  readonly extendable?: Extendable | undefined
 }
 
 /** Lets a caller withdraw a call that is still waiting for a connection or for capacity. */
@@ -521,7 +521,7 @@ export class RpcChannel {
     const call = this.waiting.get(id)
     if (call?.extendable === undefined || call.extendable.heldMs + addedMs > MAX_HELD_MS) return
     call.endsAt += addedMs
-    call.extendable.heldMs += addedMs
+    call.extendable.add(addedMs)
   }
 
   private answer(reply: Reply): void {

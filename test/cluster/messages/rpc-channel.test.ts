@@ -410,7 +410,7 @@ t.test('an extension applies only to a call that allows it, and within a bound',
   const stream = new HandStream()
   const channel = new RpcChannel(stream, systemRuntime, 'b')
   const ended = channel.run()
-  const extendable = { heldMs: 0 }
+  const extendable = { heldMs: 0, add: (ms: number) => void (extendable.heldMs += ms) }
   const call = { kind: 0, topic: 't', body: bytes(''), timeoutMs: 60_000, signal: undefined }
   const calls = Promise.allSettled([channel.call({ ...call, extendable }), channel.call(call)])
   t.match(stream.sent.map(decodeStream), [

@@ -1,7 +1,7 @@
 import { GyreError } from '../../../base/error.js'
 import { type NamesOf, checkOptionNames } from '../../../base/option-validation.js'
 import type { OwnershipProtocol } from '../../../rings/ownership/index.js'
-import { type Abortable, LazyAbortSignal, soonOrAfter } from '../../../runtime/index.js'
+import { type Abortable, type Extendable, LazyAbortSignal, soonOrAfter } from '../../../runtime/index.js'
 import { abortedError, checkSignal, checkWait } from '../../messages/message.js'
 import type { KeyLocks, LockRequest } from './key-locks.js'
 import type { SlotAdmissionGate } from './slot-admission-gate.js'
@@ -54,8 +54,7 @@ const MAX_WAITING_PER_SLOT = 4_096
 const MAX_ARRIVAL_WAIT_MS = 1_000
 
 interface Limits extends RunOptions {
-  /** Excludes the time in a hold from the timeout, and counts that time. */
-  readonly extendable?: { heldMs: number } | undefined
+  readonly extendable?: Extendable | undefined
 }
 
 type Work<T> = (own: SlotContext) => T | Promise<T>
@@ -442,8 +441,8 @@ class TaskDeadline implements Abortable {
   noteHeld(ms: number): boolean {
     const { extendable } = this.deps
     if (extendable === undefined) return true
-    extendable.heldMs += ms
     this.owedMs += ms
+    extendable.add(ms)
     return true
   }
 

@@ -1,4 +1,5 @@
 import t from 'tap'
+import { simulate } from '../../../../sim/index.js'
 import { keysOf, outcomeOf } from '../requests.js'
 import { StateLedger, failuresDuring, leaveAndExit, query, range, stopsIn } from '../slow-code.js'
 import { withRings } from '../with-rings.js'
@@ -48,6 +49,24 @@ for (const [from, caller] of ['the owner', 'another member'].entries()) {
       const sentAt = scene.world.now
       t.equal(await outcomeOf(scene.send(from, 4_000)), 'ok')
       t.ok(scene.world.now - sentAt > 11_000)
+    }),
+  )
+
+  t.test(`nor does the hold of a request that is nested in a request of ${caller}`, (t) =>
+    withWork(async (scene) => {
+      const { world, clusters, send } = scene
+      const fronts = clusters.map((cluster) => cluster.ring('front'))
+      for (const [index, front] of fronts.entries()) {
+        front.route('call').handle(async ({ body }) => {
+          await Promise.all(range(20).map(() => send(index, 0)))
+          await query(body)
+        })
+      }
+      await world.sleep(3_000)
+      await startHold(scene)
+      const call = (ms: number, limits?) => fronts[from].route('call').forward(ms, ms, limits)
+      const outcomes = [call(4_000), call(6_000), call(0, { timeoutMs: 5_000 })].map(outcomeOf)
+      t.same(await Promise.all(outcomes), ['ok', 'DEADLINE', 'DEADLINE'])
     }),
   )
 
@@ -148,5 +167,23 @@ t.test('a cancelled handoff restarts the workers without waiting for a slow hand
     clusters[0].setTraits({ weight: 1 })
     await world.until(isWorking, 3_000)
     t.equal(await sent, 'ok')
+  }),
+)
+
+t.test('a leave waits for a run as long as a raised drainMs, if leaveMs is raised by as much', (t) =>
+  simulate({ nodes: 2, seed: 7 }, async (world) => {
+    const clusters = await world.joinAll({ leaveMs: 135_000 })
+    const rings = clusters.map((cluster) => cluster.ring('jobs', { slots: 8, drainMs: 120_000 }))
+    const ledger = new StateLedger()
+    for (const ring of rings) {
+      ledger.carry(ring)
+      ring.route('work').handle(() => query(115_000))
+    }
+    await Promise.all(rings.map((ring) => ring.settled()))
+    const [key] = keysOf(rings[1], 'node-0', 1)
+    const outcome = outcomeOf(rings[1].route('work').forward(key, 0, { timeoutMs: 200_000 }))
+    await world.sleep(100)
+    await leaveAndExit(world, 0)
+    t.equal(await outcome, 'ok')
   }),
 )
