@@ -5,7 +5,8 @@ import { GyreError, assert } from '../../base/error.js'
 import type { Stream } from '../../network/transport/index.js'
 import type { Call, LinkPart, Reply } from '../../membership/conversations/index.js'
 import { decodeStream, encodeStream } from '../../wire/index.js'
-import { type Extendable,
+import {
+  type Extendable,
   type Abortable,
   LazyAbortSignal,
   CoalescingTimer,

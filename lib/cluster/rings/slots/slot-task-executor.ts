@@ -1,7 +1,12 @@
 import { GyreError } from '../../../base/error.js'
 import { type NamesOf, checkOptionNames } from '../../../base/option-validation.js'
 import type { OwnershipProtocol } from '../../../rings/ownership/index.js'
-import { type Abortable, type Extendable, LazyAbortSignal, soonOrAfter } from '../../../runtime/index.js'
+import {
+  type Abortable,
+  type Extendable,
+  LazyAbortSignal,
+  soonOrAfter,
+} from '../../../runtime/index.js'
 import { abortedError, checkSignal, checkWait } from '../../messages/message.js'
 import type { KeyLocks, LockRequest } from './key-locks.js'
 import type { SlotAdmissionGate } from './slot-admission-gate.js'

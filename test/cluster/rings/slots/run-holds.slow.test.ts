@@ -170,20 +170,22 @@ t.test('a cancelled handoff restarts the workers without waiting for a slow hand
   }),
 )
 
-t.test('a leave waits for a run as long as a raised drainMs, if leaveMs is raised by as much', (t) =>
-  simulate({ nodes: 2, seed: 7 }, async (world) => {
-    const clusters = await world.joinAll({ leaveMs: 135_000 })
-    const rings = clusters.map((cluster) => cluster.ring('jobs', { slots: 8, drainMs: 120_000 }))
-    const ledger = new StateLedger()
-    for (const ring of rings) {
-      ledger.carry(ring)
-      ring.route('work').handle(() => query(115_000))
-    }
-    await Promise.all(rings.map((ring) => ring.settled()))
-    const [key] = keysOf(rings[1], 'node-0', 1)
-    const outcome = outcomeOf(rings[1].route('work').forward(key, 0, { timeoutMs: 200_000 }))
-    await world.sleep(100)
-    await leaveAndExit(world, 0)
-    t.equal(await outcome, 'ok')
-  }),
+t.test(
+  'a leave waits for a run as long as a raised drainMs, if leaveMs is raised by as much',
+  (t) =>
+    simulate({ nodes: 2, seed: 7 }, async (world) => {
+      const clusters = await world.joinAll({ leaveMs: 135_000 })
+      const rings = clusters.map((cluster) => cluster.ring('jobs', { slots: 8, drainMs: 120_000 }))
+      const ledger = new StateLedger()
+      for (const ring of rings) {
+        ledger.carry(ring)
+        ring.route('work').handle(() => query(115_000))
+      }
+      await Promise.all(rings.map((ring) => ring.settled()))
+      const [key] = keysOf(rings[1], 'node-0', 1)
+      const outcome = outcomeOf(rings[1].route('work').forward(key, 0, { timeoutMs: 200_000 }))
+      await world.sleep(100)
+      await leaveAndExit(world, 0)
+      t.equal(await outcome, 'ok')
+    }),
 )

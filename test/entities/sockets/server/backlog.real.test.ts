@@ -15,7 +15,10 @@ class Room extends Entity<{ turnMs: number }> {
   onConnect(socket: { send(data: string): void }): void {
     socket.send('welcome')
   }
-  async onMessage(socket: { send(data: string): void }, message: string | Uint8Array): Promise<void> {
+  async onMessage(
+    socket: { send(data: string): void },
+    message: string | Uint8Array,
+  ): Promise<void> {
     if (this.env.turnMs > 0) await sleep(this.env.turnMs)
     this.state.said.push(Number(message))
     socket.send('received')
