@@ -136,11 +136,8 @@ t.test('the connection remains usable after a large upload is rejected early', a
 t.test(
   'the timeout restarts when an owner dies, so that the next owner can be tried',
   async (t) => {
-    const seeking = new OwnerSearch(
-      { peers: { hasLeft: () => false, isIsolated: () => false } } as never,
-      'key',
-      20,
-    )
+    const ring = { peers: { hasLeft: () => false, isIsolated: () => false } } as never
+    const seeking = new OwnerSearch({ ring, timeoutMs: 20, isTimeoutSet: true }, 'key')
     await sleep(30)
     t.equal(seeking.leftMs, 0)
     seeking.lost({ id: 'a' } as never)
