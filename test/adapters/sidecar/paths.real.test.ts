@@ -122,6 +122,8 @@ t.test(
     const ring = guarded.cluster.ring('web')
     await until(() => ring.owned.length > 0 && open.cluster.ring('web').owned.length > 0)
     await Promise.all([ring.settled(), open.cluster.ring('web').settled()])
+    const acquisitions = () => guarded.asked.filter((line) => line.includes('/slots/acquire'))
+    await until(() => acquisitions().length === ring.owned.length)
     const user = Array.from({ length: 99 }, (_, i) => `u${i}`).find((key) => ring.owns(key))
     const ask = (
       port: number,
