@@ -17,7 +17,7 @@ for (const [role, ownerBuild, callerBuild] of [
   ['owner', OLD, NEW],
 ]) {
   t.test(
-    `an interrupted request keeps its error if the ${role} runs ${nameOf(PREVIOUS_RELEASE)}`,
+    `only an idempotent request is retried after an interruption if the ${role} runs ${nameOf(PREVIOUS_RELEASE)}`,
     async (t) => {
       const seeds = []
       const join = async (id, folder) => {
@@ -37,17 +37,17 @@ for (const [role, ownerBuild, callerBuild] of [
       const owner = await join('owner', ownerBuild)
       const [caller, voter] = [await join('caller', callerBuild), await join('voter', NEW)]
       let runs = 0
-      owner.route.handle(({ signal }) => (runs++, sleep(60_000, 0, { signal })))
-      const errors = [false, true].map((idempotent) => {
+      owner.route.handle(({ signal }) => (++runs > 2 ? 'retried' : sleep(60_000, 0, { signal })))
+      const [plain, repeatable] = [false, true].map((idempotent) => {
         return caller.route
           .forward('k', 0, { idempotent, timeoutMs: 60_000 })
           .catch((error) => error)
       })
       await until(() => runs === 2, 30_000)
       await voter.cluster.close()
-      for (const error of await Promise.all(errors))
-        t.match(error, { code: 'HANDLER_FAILED', cause: { name: 'AbortError' } })
-      t.equal(runs, 2)
+      t.match(await plain, { code: 'HANDLER_FAILED', cause: { name: 'AbortError' } })
+      await join('voter', NEW)
+      t.same([await repeatable, runs], ['retried', 3])
     },
   )
 }

@@ -5,10 +5,13 @@ import t from 'tap'
 import { expectedDurationOf } from '../runner/durations.js'
 // @ts-expect-error -- The runner has no type declarations.
 import { schedule } from '../runner/scheduler.js'
+import { buildChecked } from '../../build/checked.js'
 import { CHECKS } from './checks.js'
 import { parseSelection } from './selection.js'
 import { runSoak } from './soak.js'
 import { runSmallestSoak } from './smallest-soak.js'
+
+const CHECKED = await buildChecked()
 
 async function soak(folder: string, sizes: object, ...words: string[]) {
   const entries = Object.entries(sizes).map(([name, given]) => {
@@ -20,7 +23,7 @@ async function soak(folder: string, sizes: object, ...words: string[]) {
   const print = (line: string): number => lines.push(line)
   const selection = parseSelection(words, Object.keys(checks))
   const run = selection.isSmallest ? runSmallestSoak : runSoak
-  const isPassed = await run(checks, selection, { folder, build: '.', print })
+  const isPassed = await run(checks, selection, { folder, build: CHECKED, print })
   return { isPassed, summary: lines.filter((line) => line.startsWith('==')) }
 }
 
