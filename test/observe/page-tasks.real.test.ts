@@ -95,7 +95,10 @@ t.test('tasks are paused, retried and resumed on the status page', { skip }, asy
   await page.route('**/tasks/pause', (route) => route.fulfill({ json: { unconfirmed } }))
   await click('Pause…')
   await dialog.locator('.confirm').click()
-  t.match(await dialog.getByRole('alert').textContent(), 'have not confirmed it: m9 (has not responded)')
+  t.match(
+    await dialog.getByRole('alert').textContent(),
+    'have not confirmed it: m9 (has not responded)',
+  )
 
   await jobs.tasks.pause()
   const withoutToken = await browser.newPage()

@@ -133,12 +133,12 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     return true
   }
 
-  /** The events of a socket stay, because the handoff waits until the socket has closed. */
+  /** Edits and the events of a socket stay, because the handoff waits for them. */
   refuseIfMoving(): void {
     const own = this.entry && this.queue.first.own
     if (own === undefined || (own.check() && !own.moving.aborted)) return
     this.withdrawAlarm()
-    this.refuseAll(MOVING, ({ request }) => request.kind !== 'socket')
+    this.refuseAll(MOVING, ({ request: { kind } }) => kind !== 'socket' && kind !== 'edit')
     this.resume()
   }
 
@@ -270,12 +270,8 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     const { host } = this
     const now = host.now()
     const refusal = this.refusalOf(job, record, now)
-    if (
-      refusal === undefined &&
-      (this.holdsAlarm(job, record) || !host.scheduler.mayRunTurn(this, job, now))
-    ) {
+    if (refusal === undefined && (this.holdsAlarm(job, record) || !this.mayStart(job, now)))
       return false
-    }
     this.dequeue(job)
     if (refusal === undefined) {
       this.start(job, record, now)
@@ -285,6 +281,15 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
       job.resolve(refusal)
     }
     return true
+  }
+
+  /**
+   * An edit of a moving entity overtakes other entities, because it may withdraw the claim of a task.
+   * The next owner would treat a remaining claim as a crash.
+   */
+  private mayStart(job: Job, now: number): boolean {
+    if (this.host.scheduler.mayRunTurn(this, job, now)) return true
+    return job.request.kind === 'edit' && job.own.moving.aborted
   }
 
   private dequeue(job: Job): void {

@@ -228,3 +228,26 @@ t.test('functions that have crashed six times run one at a time', async (t) => {
     t.equal(runs.length, 2, 'a function that has outlived its crashes makes room')
   })
 })
+
+t.test('the leave of a busy owner is not counted as a crash of its tasks', async (t) => {
+  await withWorkshop(
+    2,
+    async ({ members, world, types, runs, get, ownerOf }) => {
+      const owner = ownerOf()
+      const busy = [...'bcdefghijk'].find((key) => ownerOf(key) === owner)
+      await get().start()
+      await world.sleep(100)
+      // The second call makes the task's entity wait for the only place.
+      const calls = [
+        get(busy).note('slow', 2_000),
+        world.sleep(10).then(() => get().note('waiting')),
+      ]
+      await world.sleep(50)
+      await world.node(owner).run(() => members.clusters[owner].leave())
+      await Promise.all(calls)
+      await world.until(() => runs.length === 2, 10_000)
+      t.match(await types[1 - owner].inspect('a'), { tasks: [{ status: 'running', crashes: 0 }] })
+    },
+    { maxTurns: 1 },
+  )
+})
