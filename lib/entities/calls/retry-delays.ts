@@ -22,6 +22,15 @@ export function backgroundDelayMs(failures: number, jitter?: number): number {
   )
 }
 
+/** Returns the shortest time in which work can fail `failures` times in a row. */
+export function minFailingMs(failures: number): number {
+  const doublings = Math.ceil(Math.log2(MAX_BACKGROUND_DELAY_MS / BACKGROUND_DELAY_MS))
+  const growing = Math.min(failures - 1, doublings)
+  return (
+    BACKGROUND_DELAY_MS * (2 ** growing - 1) + MAX_BACKGROUND_DELAY_MS * (failures - 1 - growing)
+  )
+}
+
 /** Returns the delay for work that has crashed `repeats` times after its first crash. */
 export function crashDelayMs(repeats: number, jitter?: number): number {
   return withJitter(CRASH_DELAYS_MS[Math.min(repeats, CRASH_DELAYS_MS.length) - 1], jitter)

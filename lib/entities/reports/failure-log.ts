@@ -1,6 +1,7 @@
 import { type MemoryAccount, textBytes } from '../../base/memory-account.js'
 import { truncate } from '../../base/truncate.js'
 import { failureOf } from '../calls/failure.js'
+import { backgroundDelayMs, minFailingMs } from '../calls/retry-delays.js'
 import { FailureBudget, type FailureGroup } from './failure-budget.js'
 
 /** The number of failures that are retained. Beyond it, the least recent failure is dropped. */
@@ -165,6 +166,21 @@ export class FailureLog {
       },
       delayMs,
     )
+  }
+
+  /**
+   * Records the failures that an earlier owner has stored, unless they are known. A record contains only
+   * their number, so their times are estimated from the backoff. Returns false if nothing has changed.
+   */
+  inherit(key: string, kind: FailureKind, title: string, count: number): boolean {
+    if (this.byKind.get(kind)?.entries.has(key)) return false
+    const at = this.wallMs()
+    const message = `${title} has failed on an earlier owner; the next attempt will show the error`
+    this.set(
+      { key, kind, message, count, since: at - minFailingMs(count), at },
+      backgroundDelayMs(count, 1),
+    )
+    return true
   }
 
   /** Records a failure whose count and times are already known. */

@@ -71,6 +71,11 @@ export class AlarmWorker extends Worker<Alarm> implements TurnSubject {
   /** Whether the worker is waiting for the time of an alarm that has not been attempted. */
   private isIdle = false
 
+  override start(): Promise<void> {
+    this.inheritFailures()
+    return super.start()
+  }
+
   /** An idle worker follows a new time, because some entities postpone their alarm in every call. */
   override accepts(alarm: Alarm): boolean {
     if (alarm.at === this.item.at || alarm.at === this.writtenAt) return true

@@ -180,6 +180,13 @@ export abstract class Worker<Item = unknown> implements WorkHandle<Item> {
     return retryError(this.title, problem, delayMs, cause)
   }
 
+  /** Keeps the failures of an earlier owner in the status until the next attempt. */
+  protected inheritFailures(): void {
+    const { failures } = this.attempts
+    if (failures)
+      this.isFailing = this.host.failures.inherit(this.key, this.kind, this.title, failures)
+  }
+
   protected recovered(): void {
     const { isFailing } = this
     this.failures = 0

@@ -18,6 +18,11 @@ export class CallbackWorker extends TaskWorker implements TurnSubject {
     return !this.isFailing
   }
 
+  override start(): Promise<void> {
+    this.inheritFailures()
+    return super.start()
+  }
+
   findIn(work: Work): StoredTask | undefined {
     return this.claim.isOwn ? this.find(work, this.claim.run) : undefined
   }

@@ -15,6 +15,7 @@ import { isSuspect } from '../../work/crashes.js'
 import { Pool } from '../../work/pool.js'
 import type { Pending, WorkHandle, WorkerContext } from '../../work/worker.js'
 import type { WorkEdit } from '../../work/work-host.js'
+import { taskTitle } from '../runner/task-execution.js'
 import { CallbackWorker } from './callback-worker.js'
 import type { Author } from './claim.js'
 import { type FunctionServices, FunctionWorker } from './function-worker.js'
@@ -163,6 +164,7 @@ export class TaskDispatcher implements FunctionServices {
     const prefix = this.prefixOf(key)
     const hasRunner = namesRunner(run)
     if (prefix === undefined && (!hasRunner || this.sharing?.hosts.isLastHost)) return undefined
+    if (outcome === undefined && previous === undefined) this.inheritFailures(key, name, task)
     if (outcome === undefined && run === undefined && !isSuspect(task)) {
       const failedOn = previous instanceof FunctionWorker ? previous.runner : undefined
       return new WaitingTask(this.backlog, key, name, task, { avoided: failedOn })
@@ -174,6 +176,19 @@ export class TaskDispatcher implements FunctionServices {
     return outcome
       ? new CallbackWorker(this, assignment)
       : new FunctionWorker(this, assignment, room)
+  }
+
+  /** Keeps a function that has failed on an earlier owner in the status until its next attempt. */
+  private inheritFailures(
+    key: string,
+    name: string,
+    { id, failures, startedAt }: StoredTask,
+  ): void {
+    const { host } = this.context
+    if (!failures || !host.predatesOwnership(key, startedAt)) return
+    const title = taskTitle(host.definition.name, key, name)
+    if (host.failures.inherit(key, 'run', title, failures))
+      this.streaks.failed(name, id, host.now())
   }
 
   /** The commit of the worker's claim loads the record, and with it the rest of the task. */
