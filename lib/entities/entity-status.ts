@@ -21,7 +21,6 @@ const UNRESOLVED_MS = 30_000
  * may never clear the report. The time exceeds the longest backoff of alarms and messages.
  */
 const MAX_COMMIT_AGE_MS = 90_000
-const MAX_NAMED_RUNNERS = 3
 const FEW_FAILURES_EFFECT =
   'a task that has no retry left ends as failed, but other tasks may be succeeding'
 
@@ -134,7 +133,7 @@ interface Failing {
   readonly report: Report
   readonly count: number
   readonly sinceMs: number
-  /** The members on which attempts have failed, with the most failures first. */
+  /** The members on which attempts have failed. */
   readonly runners: readonly string[]
   readonly isHeld: boolean
 }
@@ -263,11 +262,8 @@ export class EntityStatus {
       return { ...problem, urgent: false }
     if (report !== REPORTS.run) return { ...problem, urgent: true }
     problem.help = `${help}; ${this.findFailedTasks}`
-    const members = runners.slice(0, MAX_NAMED_RUNNERS).sort()
-    const names = members.map((id) => `"${id}"`).join(', ')
-    const others = runners.length > members.length ? ' and other members' : ''
     const urgent = host.work.tasks.streaks.isUrgent(host.now())
-    const named = { ...problem, message: `${message} on ${names}${others}`, members, urgent }
+    const named = { ...problem, members: runners, namesMembers: true, urgent }
     return urgent ? named : { ...named, effect: FEW_FAILURES_EFFECT }
   }
 
@@ -290,11 +286,11 @@ export class EntityStatus {
     const { id } = ring.peers.self
     const problem = {
       code: REPORTS.run.code,
-      message: `the tasks "${task}" of entities of type "${ring.name}" keep failing on "${id}"`,
+      message: `the tasks "${task}" of entities of type "${ring.name}" keep failing`,
       effect: 'that member takes fewer of these tasks until an attempt succeeds',
       help: `check that member's disk, secrets and network; ${this.findKeys}`,
     }
-    return [{ ...problem, members: [id], urgent: false }]
+    return [{ ...problem, members: [id], namesMembers: true, urgent: false }]
   }
 
   /** Broadcasts the problems whenever they change, and regularly while there are any. */
@@ -333,7 +329,5 @@ export class EntityStatus {
 }
 
 function runnersOf(failures: readonly EntityFailure[]): string[] {
-  const counts = new Map<string, number>()
-  for (const { runner } of failures) if (runner) counts.set(runner, (counts.get(runner) ?? 0) + 1)
-  return [...counts].sort(([, one], [, other]) => other - one).map(([id]) => id)
+  return [...new Set(failures.flatMap(({ runner }) => runner ?? []))].sort()
 }

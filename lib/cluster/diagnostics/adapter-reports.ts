@@ -26,6 +26,8 @@ export interface AdapterProblem {
   readonly sinceMs?: number | undefined
   /** @internal The ids of the members that the problem concerns. */
   readonly members?: readonly string[] | undefined
+  /** @internal Whether the status appends `members` to the message, once it has merged all members' reports. */
+  readonly namesMembers?: boolean | undefined
   /**
    * @internal A clause that names users' keys, which no other field may contain. A status appends it
    * to `message`, and the admin server shows it only to readers with the admin token.

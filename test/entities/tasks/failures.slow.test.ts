@@ -94,7 +94,7 @@ t.test('failed tasks are urgent once ten of one name have failed in a row', asyn
     await startOn(0, 'tenth')
     await world.sleep(2_000)
     t.same(urgency(), [[true], [true]])
-    t.match(clusters[0].status().troubles[0].message, /keep failing on "node-0"$/)
+    t.match(clusters[0].status().troubles[0].message, /keep failing on "node-0" and "node-1"$/)
   })
 })
 
