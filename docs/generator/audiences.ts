@@ -30,7 +30,7 @@ export const ADVANCED_NAMES: readonly string[] = words(`
   HedgedRequest Handler Message OrderedSender Codec json ClusterKeys newIdentity
   exportEntities importEntities EntityCodec ExportResult ImportResult adoptEntities AdoptionResult
   EntityDetails EntityError EntityMessage EntityRepair EntityRepairResult EntityTaskDetails
-  EntityTasks ListedTask TaskChangeResult TaskSelector TaskLimit TaskRule TaskRules TaskRuleOperations
+  EntityTasks ListedTask TaskChangeResult TaskSelector TaskLimit TaskRule TaskRules TaskRuleOperations TaskRuleOptions
   objectGuard tokenKeyOf Evaluate ObjectGuard QueryWithin
   postgresLeases PostgresLeases Query redisLeases
   openSwarm HyperswarmAdapter

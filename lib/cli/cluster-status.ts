@@ -78,6 +78,8 @@ export async function fetchStatuses<T>(
 ): Promise<ClusterStatuses<T>> {
   const first = await fetchStatus(member, options)
   const [all, silent]: [T[], string[]] = [[keep(first)], []]
+  // A member that has shut down cannot query its former peers.
+  if (first.phase === 'closed') return { first, all, silent }
   if (member.isAdminServer) {
     // Let the admin server query the other members, because this host may lack the route or the
     // keys to do so.

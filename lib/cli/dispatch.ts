@@ -137,7 +137,6 @@ function reportError(error: unknown, terminal: Terminal, help: string): number {
     return EXIT_USAGE
   }
   if (!(error instanceof GyreError)) throw error
-  if (error.code === 'ABORTED') return 0
   const advice = error.endpoint ? ` (see 'gyre doctor --seed ${error.endpoint}')` : ''
   terminal.err(`gyre: ${messageWithFlag(error)} [${error.code}]${advice}`)
   const callersFault = ['BAD_OPTION', 'BAD_ID', 'BAD_ENDPOINT'].includes(error.code)

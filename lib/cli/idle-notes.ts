@@ -1,8 +1,9 @@
+import { keptRings } from '../base/status-caveats.js'
 import type { ClusterStatus, MemberStatus } from '../cluster/index.js'
 import { type StatusSummary, abbreviateIds } from './status-summary.js'
 
 const NO_WEIGHT =
-  "weight is 0, so no slots are assigned; either the member was drained (undo with 'gyre weight 1' on that member) or its service is unhealthy"
+  "weight is 0, so no slots are assigned; either the member was drained (undo with 'gyre weight N' on that member) or its service is unhealthy"
 
 /** The advice for a withdrawn member that has not reported the cause. */
 const HINTS = {
@@ -45,16 +46,9 @@ export function idleNotes(
     .toSorted((one, other) => Number(other.isUnusual) - Number(one.isUnusual))
 }
 
-/** Explains why members that have withdrawn still own slots, if no other host can take the slots. */
-export function keptSlotNotes({
-  members,
-  rings,
-}: Pick<ClusterStatus, 'members' | 'rings'>): IdleNote[] {
-  const withdrawn = new Set(members.flatMap(({ withdrawnFrom = [] }) => withdrawnFrom))
-  const names = rings
-    .filter(({ shares }) => shares.length > 0 && shares.every(({ due }) => due === 0))
-    .map(({ name }) => name)
-    .filter((name) => withdrawn.has(name))
+/** Explains why members that are drained or have withdrawn still own slots. */
+export function keptSlotNotes(rings: ClusterStatus['rings']): IdleNote[] {
+  const names = keptRings(rings)
   if (names.length === 0) return []
   const text = `no host can take the slots of ${formatRings(names)}, so their owners keep serving them`
   return [{ text, isUnusual: true }]

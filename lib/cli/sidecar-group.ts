@@ -48,6 +48,11 @@ export class SidecarGroup {
     return this.sidecars[0].endpoint
   }
 
+  /** The ids of the members other than the first. */
+  get otherIds(): string[] {
+    return this.others.map(({ id }) => id)
+  }
+
   /** Applies a change to all members of the group. @throws GyreError `BAD_OPTION` */
   setTraits(change: OwnTraitsChange): void {
     for (const one of this.sidecars) one.setTraits(change)

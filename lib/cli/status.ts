@@ -13,19 +13,21 @@ import { renderStatus } from './status-view.js'
 export const STATUS_HELP: string = `gyre status — show the members, rings and problems of a running cluster
 
 ${ADDRESS_HELP}
-  --all                 Query every live member, and report where their views differ, why a member
-                        owns no slots, and how many keys each member runs.
+  --all                 Also report where the members' views differ, why a member owns no slots, and
+                        the figures and running keys of every member.
   --key-file FILE       File with the cluster's encryption keys, one per line. Required to query a
                         member of an encrypted cluster on its cluster port.
   --cluster NAME        Name of the cluster (default: gyre).
 ${TOKEN_HELP}
                         Without the token, an admin server also hides the keys in problems, and the
                         groups and reasons of the rules for tasks.
-  --json                Print one JSON object per queried member (see docs/status.schema.json).
+  --json                Print the member's status as a JSON object, or with --all one object for each
+                        member (see docs/status.schema.json).
 
-The exit code is 1 if there is a problem. Slow members, overload, low memory, failing workers and
-migrations, working fallback paths, paused tasks and missing members that hosted nothing are reported
-but do not affect the exit code.`
+The command lists the problems of all live members. The exit code is 1 if there is a problem, or if a
+member does not respond. It stays 0 for the problems that let the work continue: slow members, overload,
+low memory, working fallback paths, paused tasks, fewer than ten failing tasks in a row, and missing
+members that hosted nothing.`
 
 const FLAGS = { ...JSON_FLAGS, all: { type: 'boolean' } } as const
 
@@ -34,15 +36,18 @@ export async function status(args: readonly string[], terminal: Terminal): Promi
   const values = parseFlags(args, FLAGS)
   const options = outsideOptions(values, terminal)
   const member = connectToMember(values, terminal)
-  const { first, all, silent } = await fetchStatuses(
-    member,
-    options,
-    values.all === true,
-    (one) => {
-      if (values.json) terminal.out(jsonLine(one))
-      return summaryOf(one)
-    },
-  )
+  const isDetailed = values.all === true
+  let printed = 0
+  // Some problems, such as failing workers, are known only to the member that has them.
+  const {
+    first,
+    all: everyone,
+    silent,
+  } = await fetchStatuses(member, options, true, (one) => {
+    if (values.json && (isDetailed || printed++ === 0)) terminal.out(jsonLine(one))
+    return summaryOf(one)
+  })
+  const all = isDetailed ? everyone : everyone.slice(0, 1)
   let doubled = doubleOwnershipNotes(all)
   if (doubled.length > 0) {
     // Check again after a delay. The members respond at slightly different times, so a slot that
@@ -58,23 +63,21 @@ export async function status(args: readonly string[], terminal: Terminal): Promi
     const unowned = Math.max(...views.map((view) => view.unowned))
     return { ...ring, unowned, settled: ring.settled && unowned === 0 }
   })
-  const shown = { ...first, rings, adapters, reporters: all, hasQueriedAll: values.all === true }
-  const lines = renderStatus(shown, [...problemLines(all), ...notes], { ...terminal, rows: 0 })
+  const shown = { ...first, rings, adapters, reporters: all, hasQueriedAll: isDetailed }
+  const lines = renderStatus(shown, [...problemLines(everyone), ...notes], { ...terminal, rows: 0 })
   if (!values.json) for (const line of lines) terminal.out(line)
-  const isWrong = all.some(({ troubles }) => troubles.some(isFailure))
+  const isWrong = everyone.some(({ troubles }) => troubles.some(isFailure))
   return isWrong || notes.length > 0 ? 1 : 0
 }
 
-/** Problems that do not affect the exit code, because no work is lost or duplicated. */
+/** Problems that do not affect the exit code, because the work continues, or an operator has paused it. */
 const HARMLESS: readonly Trouble['code'][] = [
   'MEMORY_LOW',
-  'MIGRATIONS_FAILING',
   'NO_DATAGRAMS',
   'NO_STREAMS',
   'OVERLOADED',
   'SLOW',
   'TASKS_PAUSED',
-  'WORKERS_FAILING',
 ]
 
 function isFailure({ code, urgent }: Trouble): boolean {

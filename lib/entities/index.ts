@@ -38,6 +38,7 @@ export type {
   TaskLimit,
   TaskRule,
   TaskRuleOperations,
+  TaskRuleOptions,
   TaskRules,
 } from './definition/task-rule-types.js'
 export { EntityLog, type EntityLogEntry, type EntityLogReadOptions } from './logs/entity-log.js'

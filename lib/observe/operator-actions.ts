@@ -4,17 +4,25 @@ import { readFileSync, statSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import { GyreError, OptionError, describeSystemError } from '../base/error.js'
 import { parseStrictJson } from '../base/strict-json.js'
+import { isUnfinished } from '../base/unfinished-action.js'
 import { permissiveMode } from '../base/file-mode.js'
 import type { Cluster, OwnTraitsChange } from '../index.js'
 import { TASK_VERBS, runOperation, adoptEntities } from '../entities/backups/index.js'
 import { decodeExactText } from '../internal.js'
+import { checkDrain, ringsWithoutHeir } from './drain-check.js'
 import { type AdminResponse, bytesToJson } from './status-endpoints.js'
 
 /** Maximum size of a request body. It equals the maximum size of a message between members. */
 const MAX_BODY_BYTES = 8 * 1_024 * 1_024
 
+/** The members to which a change of the traits applies. An agent can run several members. */
+interface TraitsTarget {
+  readonly setTraits: (change: OwnTraitsChange) => void
+  readonly memberIds: () => readonly string[]
+}
+
 /** Arguments of an action. */
-interface ActionRequest {
+interface ActionRequest extends TraitsTarget {
   /**
    * The `of` query parameter. Depending on the action, it is a member id, a weight, a seed or a
    * state key.
@@ -27,7 +35,6 @@ interface ActionRequest {
    * identities require it.
    */
   readonly operator: string | undefined
-  readonly setTraits: (change: OwnTraitsChange) => void
 }
 
 /**
@@ -39,11 +46,18 @@ type Action = (cluster: Cluster, request: ActionRequest) => unknown
 /** The actions that an operator can run, by name. */
 export const ACTIONS: Readonly<Record<string, Action>> = {
   /** Moves all slots to other members without leaving the cluster. */
-  drain(cluster, { query, setTraits }) {
-    if (query.get('force') !== 'true') checkDrain(cluster)
+  drain(cluster, { query, setTraits, memberIds }) {
+    const status = cluster.status()
+    if (query.get('force') !== 'true') checkDrain(status, memberIds())
     setTraits({ weight: 0 })
+    const keptRings = ringsWithoutHeir(status, memberIds())
+    return keptRings.length > 0 ? { keptRings } : undefined
   },
-  weight: (_, { of, setTraits }) => setTraits({ weight: of.trim() === '' ? NaN : Number(of) }),
+  weight(cluster, { of, setTraits, memberIds }) {
+    const weight = of.trim() === '' ? NaN : Number(of)
+    if (weight === 0) checkDrain(cluster.status(), memberIds())
+    setTraits({ weight })
+  },
   forget: (cluster, { of, operator }) => cluster.forget(of, operator),
   leave: (cluster) => void cluster.leave(),
   join: (cluster, { of }) => {
@@ -74,38 +88,23 @@ export const ACTIONS: Readonly<Record<string, Action>> = {
       answers.push(
         error === undefined
           ? { member, ...bytesToJson(answer.body) }
-          : { member, error: error.message },
+          : { member, error: error.message, code: (error as GyreError).code },
       )
     }
     return answers
   },
   set: (cluster, { of, body }) => cluster.state.set(of, body),
-  delete: (cluster, { of }) => cluster.state.delete(of),
+  delete(cluster, { of }) {
+    if (cluster.state.of(cluster.id).has(of)) return cluster.state.delete(of)
+    const problem = `the shared state of "${cluster.id}" has no entry "${of}"`
+    throw new GyreError('BAD_OPTION', `${problem}; a member can delete only its own entries`)
+  },
   'entities-acknowledge': (cluster, { of }) => runOperation(cluster, of, 'acknowledge', {}),
   'entities-adopt': (cluster) => adoptEntities(cluster),
   'entities-describe': (cluster, { of }) => runOperation(cluster, of, 'describe', {}),
   'entities-read': (cluster, { of, body }) => runOperation(cluster, of, 'read', jsonOf(body)),
   'entities-write': (cluster, { of, body }) => runOperation(cluster, of, 'write', jsonOf(body)),
   'entities-pages': (cluster, { of, body }) => runOperation(cluster, of, 'pages', jsonOf(body)),
-}
-
-/**
- * Rejects the drain of the only host that runs the newest version of a type. Any of its slots may
- * contain migrated entities, because a slot is marked only once an older host has found such an entity.
- */
-function checkDrain(cluster: Cluster): void {
-  for (const { name, shares } of cluster.status().rings) {
-    const own = shares.find(({ id }) => id === cluster.id)
-    if (own?.version === undefined || own.owned === 0) continue
-    const { version, owned } = own
-    const heirs = shares.filter(
-      (one) => one !== own && one.due > 0 && (one.version ?? 0) >= version,
-    )
-    if (heirs.length > 0) continue
-    const why = `no other available host runs version ${version} of "${name}", so calls to the migrated entities in its ${owned} slots would fail`
-    const help = `start another host with version ${version} first, or force the drain with --force`
-    throw new GyreError('BAD_OPTION', `cannot drain "${cluster.id}", because ${why}; ${help}`)
-  }
 }
 
 /** Returns the action behind `POST /entities/repair` or `POST /tasks/VERB`, or undefined for another path. */
@@ -148,16 +147,16 @@ const BODY_ALREADY_READ =
  */
 export class OperatorActions {
   private readonly cluster: Cluster
-  private readonly setTraits: ActionRequest['setTraits']
+  private readonly target: TraitsTarget
   private readonly token: string
 
   /**
    * @throws GyreError `BAD_OPTION` if the token file is unreadable or world-readable, or the token
    * is too short
    */
-  constructor(cluster: Cluster, setTraits: ActionRequest['setTraits'], tokenFile: string) {
+  constructor(cluster: Cluster, target: TraitsTarget, tokenFile: string) {
     this.cluster = cluster
-    this.setTraits = setTraits
+    this.target = target
     const fail = (why: string): GyreError => new OptionError('tokenFile', why)
     let mode: string | undefined
     try {
@@ -189,12 +188,12 @@ export class OperatorActions {
       return [413, `expected a request body of at most ${MAX_BODY_BYTES} bytes`]
     const operator = request.headers['gyre-operator']?.toString()
     const of = query.get('of') ?? ''
-    const { cluster, setTraits } = this
-    const answer = await action(cluster, { of, query, body, operator, setTraits })
+    const { cluster, target } = this
+    const answer = await action(cluster, { of, query, body, operator, ...target })
     const from = String(request.socket.remoteAddress)
     const fields = { event: 'action', action: name, of, from }
     cluster.log('info', fields, `ran admin action "${`${name} ${of}`.trim()}" requested by ${from}`)
-    return [200, answer ?? 'done']
+    return [isUnfinished(answer) ? 503 : 200, answer ?? 'done']
   }
 
   /** Returns whether a request carries the admin token. */

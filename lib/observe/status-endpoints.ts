@@ -3,6 +3,7 @@ import { clearTimeout, setTimeout } from 'node:timers'
 import { ADMIN_ADDRESS_TOPIC } from '../base/admin-address.js'
 import { endpointOf, parseEndpoint, splitEndpoint } from '../base/endpoint.js'
 import { GyreError } from '../base/error.js'
+import { describeOwner } from '../base/key-owner.js'
 import type { Agreement, Cluster, ClusterRing, Endpoint, StatusAnswer } from '../index.js'
 import type { MembershipHistory } from './membership-history.js'
 
@@ -134,9 +135,24 @@ export class StatusEndpoints {
   }
 
   /**
+   * Responds to `/rings/NAME/owner?key=KEY`, which may need another member. Resolves with undefined for
+   * other requests.
+   * @throws GyreError, or a URIError for a malformed path
+   */
+  async owner({ pathname, searchParams }: URL): Promise<AdminResponse | undefined> {
+    const [, ring] = /^\/rings\/([^/]*)\/owner\/?$/.exec(pathname) ?? []
+    const key = searchParams.get('key')
+    if (ring === undefined || key === null) return undefined
+    const name = decodeURIComponent(ring)
+    const owners = await this.cluster.findOwners(name, key)
+    if (owners === undefined) return [404, `no live member has opened ring "${name}"`]
+    return owners.owner === undefined ? [503, describeOwner(owners)] : [200, owners]
+  }
+
+  /**
    * Responds to a route that needs only local data. `isTrusted` is true if the request carries the
    * admin token.
-   * @throws GyreError `BAD_OPTION` or `BAD_KEY`, or a URIError for a malformed path
+   * @throws GyreError `BAD_OPTION`, or a URIError for a malformed path
    */
   read({ pathname, searchParams }: URL, isTrusted: boolean): AdminResponse {
     const { cluster } = this
@@ -185,14 +201,7 @@ export class StatusEndpoints {
       return [200, { ...status, ids, owners: owners.map((id) => places.get(id)) }]
     }
     if (what === 'plan') return [200, planOf(ring, query)]
-    const key = query.get('key')
-    if (what !== 'owner' || key === null)
-      return [404, 'not found; use /rings/NAME/owner?key=KEY or /rings/NAME/plan']
-    const owner = ring.owner(key)
-    if (owner === undefined) return [503, 'the ring has no members']
-    const { member, slot, confidence } = owner
-    const { id, endpoint } = member
-    return [200, { key, slot, owner: id, endpoint, term: `${owner.term}`, confidence }]
+    return [404, 'not found; use /rings/NAME/owner?key=KEY or /rings/NAME/plan']
   }
 }
 

@@ -50,14 +50,9 @@ t.test(
       'control characters from other members are escaped',
     )
     const third = all[2].ring('own', { mode: 'majority', slots: 4, voters: ['m2', 'x', 'y'] })
-    t.equal(
-      (await ask(...member)).code,
-      0,
-      'the problem of a ring that the member has not opened is ignored',
-    )
     const troubles =
       /m2: 4 slots of ring "own" have no owner.*; .*\nm2: only 1 of 3 voters in ring "own" are responding.*; /
-    t.match(await ask(...member, '--all'), { code: 1, out: troubles })
+    t.match(await ask(...member), { code: 1, out: troubles }, 'only m2 has opened the ring')
     await third.leave()
     await all[2].close()
     await until(() => all[0].status().members.some(({ accusers }) => accusers.length > 0))
@@ -332,7 +327,7 @@ t.test(
     const code = await run(['status', '--member', all[1].self.endpoint], new FakeTerminal())
     t.equal(code, 0, 'a missing member that hosted nothing is no failure')
     inbound.status = () => ({ ...status, troubles: [{ ...slow, code: 'WORKERS_FAILING' }] })
-    t.equal(await run(['status', '--member', all[1].self.endpoint], new FakeTerminal()), 0)
+    t.equal(await run(['status', '--member', all[1].self.endpoint], new FakeTerminal()), 1)
   },
 )
 

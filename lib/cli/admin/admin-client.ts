@@ -144,12 +144,14 @@ export class AdminClient {
   async get(path: string): Promise<unknown> {
     const response = await this.request(path, {})
     if (response.isData) return response.answer
-    throw new GyreError('UNREACHABLE', `${this.url.href} is not a gyre admin server`)
+    throw this.wrongServer()
   }
 
   /** Fetches the metrics in the Prometheus text format. @throws GyreError */
   async metrics(): Promise<string> {
-    return String((await this.request('metrics', {})).answer)
+    const text = String((await this.request('metrics', {})).answer)
+    if (/^gyre_/m.test(text)) return text
+    throw this.wrongServer()
   }
 
   /**
@@ -168,7 +170,9 @@ export class AdminClient {
     body: string | Uint8Array,
     headers: Record<string, string> = {},
   ): Promise<unknown> {
-    return (await this.request(path, { method: 'POST', body, headers })).answer
+    const { isData, answer } = await this.request(path, { method: 'POST', body, headers })
+    if (isData || answer === 'done') return answer
+    throw this.wrongServer()
   }
 
   /**
@@ -214,7 +218,7 @@ export class AdminClient {
     const answer = await this.fetch(path, { ...init, signal }).finally(() =>
       clearInterval(keepAlive),
     )
-    const isData = answer.headers.get('content-type') === 'application/json'
+    const isData = hasJson(answer)
     const text = await this.readBody(answer)
     return { isData, answer: isData ? JSON.parse(text) : text.trimEnd() }
   }
@@ -244,14 +248,21 @@ export class AdminClient {
       this.url = new URL(`http://${address}/`)
       return this.fetch(path, init)
     }
-    if (answer.ok) return answer
+    // The caller explains the result of an action that has done only some of its work.
+    if (answer.ok || (answer.status === 503 && init.method === 'POST' && hasJson(answer)))
+      return answer
     const why = (await this.readBody(answer)).trim()
     if (answer.status < 400) throw this.unreachable(new Error('unexpected redirect'))
 
     const advice = answer.status === 401 ? '; pass the admin token with --token-file' : ''
-    const code = (answer.headers.get('gyre-error') ?? 'BAD_OPTION') as GyreErrorCode
+    const fallback = answer.status === 503 ? 'BUSY' : 'BAD_OPTION'
+    const code = (answer.headers.get('gyre-error') ?? fallback) as GyreErrorCode
     const Rejection = [401, 403].includes(answer.status) ? AccessDeniedError : GyreError
     throw new Rejection(code, `${this.url.host} rejected the request: ${why}${advice}`)
+  }
+
+  private wrongServer(): GyreError {
+    return new GyreError('UNREACHABLE', `${this.url.href} is not a gyre admin server`)
   }
 
   private unreachable(error: unknown): GyreError {
@@ -261,6 +272,10 @@ export class AdminClient {
     const message = `cannot reach an admin server at ${this.url.href}: ${errorMessage(cause)}; ${advice}`
     return new GyreError('UNREACHABLE', message, { cause: error })
   }
+}
+
+function hasJson({ headers }: Response): boolean {
+  return headers.get('content-type') === 'application/json'
 }
 
 /**

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { GyreError } from '../../base/error.js'
 import type { ClusterStatus } from '../../cluster/index.js'
-import { UsageError, parseIntegerFlag } from '../../terminal/index.js'
+import { parseIntegerFlag } from '../../terminal/index.js'
 import type { AdminClient } from './admin-client.js'
 
 const POLL_MS = 250
@@ -11,32 +12,41 @@ interface Remaining {
   readonly remaining: readonly string[]
 }
 
-/** Describes the slots and the running tasks of the member whose status this is. */
-function remainingIn({ id, rings, adapters = [] }: ClusterStatus): string[] {
-  const slots = rings.flatMap(({ name, shares }) => {
+/** The response to a forced drain that cannot move the slots of some rings. */
+interface Kept {
+  readonly keptRings: readonly string[]
+}
+
+/** Describes the slots of the member whose status this is, except in the `ignored` rings. */
+function slotsIn({ id, rings }: ClusterStatus, ignored: readonly string[]): string[] {
+  return rings.flatMap(({ name, shares }) => {
     const { owned = 0 } = shares.find((share) => share.id === id) ?? {}
-    return owned > 0 ? `slots of "${name}": ${owned}` : []
+    return owned > 0 && !ignored.includes(name) ? `slots of "${name}": ${owned}` : []
   })
-  const tasks = adapters.flatMap(({ adapter, name, gauges: { runningTasks = 0 } = {} }) => {
+}
+
+function tasksIn({ adapters = [] }: ClusterStatus): string[] {
+  return adapters.flatMap(({ adapter, name, gauges: { runningTasks = 0 } = {} }) => {
     return adapter === 'entities' && runningTasks > 0
       ? `running tasks of "${name}": ${runningTasks}`
       : []
   })
-  return [...slots, ...tasks]
 }
 
 async function drain(
   admin: AdminClient,
   { flags: { force, wait, timeout } }: { readonly flags: Readonly<Record<string, unknown>> },
 ): Promise<unknown> {
-  if (timeout !== undefined && !wait) throw new UsageError('drain: --timeout requires --wait')
   const seconds = parseIntegerFlag('timeout', String(timeout ?? DEFAULT_TIMEOUT_SECONDS), 1, 86_400)
   const result = await admin.act(force ? 'drain?force=true' : 'drain')
-  if (!wait) return result
+  const { keptRings = [] } = result as Partial<Kept>
   const endsAt = performance.now() + 1_000 * seconds
   for (;;) {
-    const remaining = remainingIn((await admin.get('status')) as ClusterStatus)
-    if (remaining.length === 0) return result
+    const status = (await admin.get('status')) as ClusterStatus
+    const remaining = wait
+      ? [...slotsIn(status, []), ...tasksIn(status)]
+      : slotsIn(status, keptRings)
+    if (remaining.length === 0) return wait ? 'done' : result
     if (performance.now() >= endsAt) return { remaining }
     await sleep(POLL_MS)
   }
@@ -48,12 +58,31 @@ export const DRAIN_COMMAND = {
   summary: "move all of the member's slots to other members, until the member restarts",
   flags: { force: { type: 'boolean' }, wait: { type: 'boolean' }, timeout: { type: 'string' } },
   flagHelp: [
-    '--force               Drain even the only host that runs the newest version of an entity type.',
-    '--wait                Return once the member has no slot and no running task.',
+    '--force               Drain even if no other member can take the slots of some ring, which then',
+    '                      stay, or if no other host runs the newest version of an entity type.',
+    '--wait                Wait not only for the slots to move, but also for the running tasks to end.',
     '--timeout SECONDS     Stop waiting after this time, list what remains, and exit with code 1',
     '                      (default: 60).',
   ],
   run: drain as typeof drain,
-  isFailure: (answer: string | Remaining): boolean => typeof answer !== 'string',
-  lines: ({ remaining }: Remaining): string[] => ['the drain has not finished', ...remaining],
+  isFailure: (answer: string | Remaining | Kept): boolean => 'remaining' in Object(answer),
+  lines: (answer: Remaining | Kept): string[] =>
+    'remaining' in answer
+      ? ['the drain has not finished', ...answer.remaining]
+      : answer.keptRings.map((name) => {
+          return `the weight is 0, but the member keeps its slots of "${name}" until another member can take them`
+        }),
 } as const
+
+/** Runs `gyre leave`. The member limits the duration of its own leave, so the wait needs no timeout. */
+export async function leave(admin: AdminClient): Promise<unknown> {
+  const result = await admin.act('leave')
+  for (;;) {
+    const status = await admin.get('status').catch((error: GyreError) => {
+      // The admin server usually stops with its member, whereas a hung member has not left.
+      if (error.code !== 'UNREACHABLE' || Object(error.cause).name === 'TimeoutError') throw error
+    })
+    if ((status as ClusterStatus | undefined)?.phase !== 'leaving') return result
+    await sleep(POLL_MS)
+  }
+}

@@ -52,9 +52,11 @@ ${CONNECTION_HELP}
   --json                Print JSON instead of text, with one object per line.
 
 The files are on the machine that runs this command. An incomplete export writes no file. If a key
-starts with a dash, put the flags first, followed by -- and the arguments. 'show' exits with 1 if the
-entity does not exist and has no dropped messages. 'resend' and 'discard' exit with 1 for an unknown id.
-'acknowledge' exits with 1 if a host has not responded, and 'adopt' if a member has failed.`
+starts with a dash, put the flags first, followed by -- and the arguments.
+
+'show' exits with 1 if the entity does not exist and has no dropped messages. 'retry', 'cancel',
+'resend', 'discard' and 'delete' do so if they find nothing to change, 'import' if it skips an entity,
+'stats' and 'acknowledge' if a host has not responded, and 'adopt' if a member has failed.`
 
 /** The flags that only some subcommands accept. */
 const OWN_FLAGS = {
@@ -109,8 +111,7 @@ async function list(
 }
 
 function failingWarning(type: string): string {
-  const limits =
-    'at most 1,024 recent failures of each kind, and none from before a restart or a move'
+  const limits = 'at most 1,024 recent failures of each kind'
   const command = `gyre tasks list ${shellQuote(type)} --status failed`
   return `warning: this list may be incomplete, because each owner remembers ${limits}; to list all kept failed tasks, run: ${command}`
 }
@@ -127,7 +128,7 @@ async function show({ admin, print }: Context, [type, key]: readonly string[]): 
   return details.exists || details.dropped ? 0 : 1
 }
 
-async function stats({ admin, print }: Context, [type]: readonly string[]): Promise<void> {
+async function stats({ admin, print }: Context, [type]: readonly string[]): Promise<number> {
   // This request fails with a clear message if the type is unknown.
   const keys = (await admin.get(`entities/notable?${new URLSearchParams({ type })}`)) as SlowKeys
   const figures = ((await admin.get('entities')) as TypeFigures[]).find((one) => one.type === type)
@@ -135,38 +136,39 @@ async function stats({ admin, print }: Context, [type]: readonly string[]): Prom
     throw new GyreError('UNREACHABLE', `the figures of "${type}" cannot be read; retry shortly`)
   const result = statsOf(figures, keys)
   print(result, statsLines(result))
+  return result.silent.length > 0 ? 1 : 0
 }
 
-async function retry(context: Context, args: readonly string[]): Promise<void> {
+async function retry(context: Context, args: readonly string[]): Promise<number> {
   const unchanged = 'has no failed alarm, no delayed tasks and no undelivered messages'
   const done = 'retrying the background work of'
-  if (await repair(context, args, { action: 'retry' }, done, unchanged)) return
+  if ((await repair(context, args, { action: 'retry' }, done, unchanged)) === 0) return 0
   context.terminal.err(
     `to start kept failed tasks again, run: gyre tasks retry ${shellQuote(args[0])}`,
   )
+  return 1
 }
 
-async function cancel(context: Context, args: readonly string[]): Promise<void> {
+function cancel(context: Context, args: readonly string[]): Promise<number> {
   const target = args[2]
   const what = ['alarm', 'tasks', 'messages'].includes(target) ? target : `message ${target}`
   const done = `cancelled the ${what} of`
-  await repair(context, args, { action: 'cancel', target }, done, `has no ${what}`)
+  return repair(context, args, { action: 'cancel', target }, done, `has no ${what}`)
 }
 
 function repairDropped(action: 'resend' | 'discard', done: string): Subcommand['run'] {
-  return async (context, args) => {
+  return (context, args) => {
     const target = args[2]
     const what = target === 'all' ? 'dropped messages' : `dropped message ${target}`
     const hint =
       target === 'all' ? '' : "; a message gets a new id if it is dropped again, so run 'show'"
-    const changed = await repair(
+    return repair(
       context,
       args,
       { action, target },
       `${done} the ${what} of`,
       `has no ${what}${hint}`,
     )
-    return changed || target === 'all' ? 0 : 1
   }
 }
 
@@ -193,24 +195,27 @@ async function replace(context: Context, args: readonly string[]): Promise<void>
   )
 }
 
-async function remove(context: Context, args: readonly string[]): Promise<void> {
-  await repair(context, args, { action: 'delete' }, 'deleted', 'does not exist')
+function remove(context: Context, args: readonly string[]): Promise<number> {
+  return repair(context, args, { action: 'delete' }, 'deleted', 'does not exist')
 }
 
-/** `done` precedes the entity's name in the output, and `unchanged` follows it. */
+/**
+ * Resolves with the exit code. A repair that changes nothing fails, because its key may be misspelt.
+ * `done` precedes the entity's name in the output, and `unchanged` follows it.
+ */
 async function repair(
   { admin, print }: Context,
   [type, key]: readonly string[],
   change: EntityRepair,
   done: string,
   unchanged?: string,
-): Promise<boolean> {
+): Promise<number> {
   const body = JSON.stringify({ type, key, ...change })
   const { changed } = (await admin.post('entities/repair', body)) as EntityRepairResult
   const name = entityName({ type, key })
   const line = changed ? `${done} ${name}` : `nothing changed, because ${name} ${unchanged}`
   print({ type, key, action: change.action, changed }, [line])
-  return changed
+  return changed ? 0 : 1
 }
 
 async function acknowledge({ admin, print }: Context, named: readonly string[]): Promise<number> {
@@ -264,16 +269,18 @@ async function exportType(
 async function importFiles(
   { admin, flags, terminal, print }: Context,
   files: readonly string[],
-): Promise<void> {
+): Promise<number> {
   const options = { overwrite: flags.overwrite, signal: terminal.interrupted }
   const targetOf = (type: string): BackupEndpoint => endpointOf(admin, type)
-  for (const result of await importFromFiles(normalizeRecord, targetOf, files, options)) {
+  const results = await importFromFiles(normalizeRecord, targetOf, files, options)
+  for (const result of results) {
     const { type, imported, skipped } = result
     const kept = `; skipped ${skipped} that exist with different contents (replace them with --overwrite)`
     print(result, [
       `imported ${countOf(imported, 'entity', 'entities')} of "${type}"${skipped > 0 ? kept : ''}`,
     ])
   }
+  return results.some(({ skipped }) => skipped > 0) ? 1 : 0
 }
 
 function endpointOf(admin: AdminClient, type: string): BackupEndpoint {

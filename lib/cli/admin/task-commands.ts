@@ -16,6 +16,7 @@ export const TASKS_HELP: string = `gyre tasks — operate on the tasks of an ent
 ${CONNECTION_HELP}
   --token-file FILE     File with the admin token. Required.
   --name NAME           Select only the tasks with this name.
+  --allow-unknown-name  Accept a name that the class does not declare yet (pause, limit).
   --group GROUP         Select only the tasks of this group.
   --reason TEXT         Explain the rule in the status (pause, limit).
   --running COUNT       Maximum number of running tasks, "unlimited" or "default" (limit).
@@ -29,7 +30,8 @@ ${CONNECTION_HELP}
 name that host and exit with 1, although the change is stored.
 
 It is safe to repeat an interrupted 'retry' or 'cancel'. Both exit with 1 if a selected task might not
-have changed, and 'cancel' also does so if a callback has not been committed.`
+have changed, and 'cancel' also does so if a callback has not been committed. They and 'list' fail
+if no task has the given name, and the class does not declare that name either.`
 
 /** Runs `gyre tasks` and resolves with the exit code. */
 export function tasksCommand(args: readonly string[], terminal: Terminal): Promise<number> {

@@ -6,18 +6,27 @@ import type { Subcommand, SubcommandContext } from './subcommands.js'
 
 const TEXT = { type: 'string' } as const
 export const RULE_FLAGS: Readonly<
-  Record<'name' | 'group' | 'reason' | 'running' | 'rate', typeof TEXT>
-> = { name: TEXT, group: TEXT, reason: TEXT, running: TEXT, rate: TEXT }
+  Record<'name' | 'group' | 'reason' | 'running' | 'rate', typeof TEXT> &
+    Record<'allow-unknown-name', { readonly type: 'boolean' }>
+> = {
+  name: TEXT,
+  group: TEXT,
+  reason: TEXT,
+  running: TEXT,
+  rate: TEXT,
+  'allow-unknown-name': { type: 'boolean' },
+}
+const PAUSE_FLAGS = ['name', 'group', 'reason', 'allow-unknown-name'] as const
 
 type Context = SubcommandContext<typeof RULE_FLAGS>
 
 /** The subcommands of `gyre tasks` that change rules. */
 export const RULE_COMMANDS: Readonly<Record<string, Subcommand<typeof RULE_FLAGS>>> = {
-  pause: { usage: 'TYPE', flags: ['name', 'group', 'reason'], run: change.bind(null, 'pause') },
+  pause: { usage: 'TYPE', flags: PAUSE_FLAGS, run: change.bind(null, 'pause') },
   resume: { usage: 'TYPE', flags: ['name', 'group'], run: change.bind(null, 'resume') },
   limit: {
     usage: 'TYPE',
-    flags: ['name', 'group', 'reason', 'running', 'rate'],
+    flags: [...PAUSE_FLAGS, 'running', 'rate'],
     run: change.bind(null, 'limit'),
   },
 }
@@ -37,11 +46,11 @@ async function change(
   { admin, flags, print, terminal }: Context,
   [type]: readonly string[],
 ): Promise<number> {
-  const { name, group, reason } = flags
+  const { name, group, reason, 'allow-unknown-name': allowUnknownName } = flags
   const [running, rate] = [parseRunning(flags.running), parseRate(flags.rate)]
   if (verb === 'limit' && (running ?? rate) === undefined)
     throw new UsageError('tasks: limit needs --running or --rate')
-  const body = JSON.stringify({ type, name, group, reason, running, rate })
+  const body = JSON.stringify({ type, name, group, reason, running, rate, allowUnknownName })
   const result = (await admin.post(`tasks/${verb}`, body)) as TaskRules
   const lines = result.rules.map((rule) => {
     const sinceMs = rule.since && Math.max(0, Date.now() - rule.since)

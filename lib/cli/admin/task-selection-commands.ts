@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { countOf } from '../../base/count-of.js'
+import { badOption } from '../../base/error.js'
 import { printable } from '../../base/printable.js'
 import type {
   ListedTask,
@@ -108,8 +109,9 @@ function reportOf(type: string, verb: Verb, dryRun: boolean, result: TaskChangeR
   ]
 }
 
-/** A listing ends early once `interrupted` has been aborted. */
+/** A listing ends early once `interrupted` has been aborted, and fails if its name seems misspelt. */
 function endpointOf(admin: AdminClient, type: string, interrupted?: AbortSignal): TaskEndpoint {
+  let hasFoundTasks = false
   return {
     async page(options, cursor) {
       if (interrupted?.aborted) return { tasks: [], unreadable: [] }
@@ -117,7 +119,13 @@ function endpointOf(admin: AdminClient, type: string, interrupted?: AbortSignal)
         ([, value]) => value !== undefined,
       )
       const query = new URLSearchParams(given as [string, string][])
-      return admin.get(`tasks/list?${query}`) as Promise<never>
+      const page = (await admin.get(`tasks/list?${query}`)) as Awaited<
+        ReturnType<TaskEndpoint['page']>
+      >
+      hasFoundTasks ||= page.tasks.length > 0
+      if (hasFoundTasks || page.cursor !== undefined || !page.isUnknownName) return page
+      const problem = `the entities "${type}" declare no task "${options.name}", and none was found`
+      throw badOption(`${problem}; check the spelling`)
     },
     step: (verb, tasks) =>
       admin.post(`tasks/${verb}`, JSON.stringify({ type, tasks })) as Promise<never>,

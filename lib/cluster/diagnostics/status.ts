@@ -142,6 +142,8 @@ export interface ClusterStatus {
    * with `listen`.
    */
   readonly adminAddress?: string | undefined
+  /** The weight that undoes the member's drain. Absent unless its weight has been changed to 0. */
+  readonly weightBeforeDrain?: number | undefined
 }
 
 const MAX_LISTED_DEPARTURES = 256

@@ -39,6 +39,8 @@ interface MetadataPublisherDeps {
  * for its own announcements.
  */
 export class MetadataPublisher {
+  /** The weight that undoes a drain. It is undefined unless the weight has been changed to 0. */
+  weightBeforeDrain: number | undefined
   private readonly deps: MetadataPublisherDeps
   private readonly id: string
   private traits: Traits
@@ -66,6 +68,7 @@ export class MetadataPublisher {
   change(traits: Omit<OwnTraitsChange, 'outlier'>): void {
     checkOptionNames(TRAIT_NAMES, traits)
     const changed = { ...this.traits, ...traits, rings: this.traits.rings }
+    const { weight } = this.traits
     checkOwnTraits(changed)
     if (!this.changesOnlyMeta(changed)) this.publish(changed)
     else if (this.metaDelayMs > 0) this.stageMeta(changed)
@@ -73,6 +76,8 @@ export class MetadataPublisher {
       this.chargeMeta()
       this.publish(changed)
     }
+    if (changed.weight !== weight)
+      this.weightBeforeDrain = changed.weight === 0 ? weight : undefined
   }
 
   stop(): void {

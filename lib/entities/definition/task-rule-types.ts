@@ -34,6 +34,18 @@ export interface TaskRules {
   readonly isChanged: boolean
 }
 
+/** Selects the tasks of a new pause or limit. */
+export interface TaskRuleOptions extends TaskSelector {
+  /** An explanation, which appears in the status. */
+  readonly reason?: string | undefined
+  /**
+   * Accepts a `name` that the class does not declare, such as that of a task in the next release.
+   * Otherwise such a name is rejected, because it is usually misspelt.
+   * @default false
+   */
+  readonly allowUnknownName?: boolean | undefined
+}
+
 /**
  * The operations on the rules of an entity type. Each of them throws a GyreError with the code
  * `BAD_OPTION`, `BAD_STORE` if the store has failed, or `NO_HANDLER` if no host supports rules.
@@ -41,10 +53,10 @@ export interface TaskRules {
 export interface TaskRuleOperations {
   /**
    * Keeps the selected tasks from starting until `resume`, and resolves once every host has
-   * confirmed the pause. Running tasks finish. The reason appears in the status.
+   * confirmed the pause. Running tasks finish.
    * @throws GyreError `UNREACHABLE` if the pause is stored, but a host has not confirmed it
    */
-  pause(options?: TaskSelector & { readonly reason?: string | undefined }): Promise<TaskRules>
+  pause(options?: TaskRuleOptions): Promise<TaskRules>
   /** Ends the pause that has exactly this selector. Other pauses and all limits stay in force. */
   resume(options?: TaskSelector): Promise<TaskRules>
   /**
@@ -56,10 +68,9 @@ export interface TaskRuleOperations {
    * await jobs.tasks.limit({ group: 'acme', running: 4, rate: 10 })
    */
   limit(
-    options: TaskSelector & {
+    options: TaskRuleOptions & {
       readonly running?: number | 'unlimited' | 'default' | undefined
       readonly rate?: number | 'unlimited' | 'default' | undefined
-      readonly reason?: string | undefined
     },
   ): Promise<TaskRules>
   /** Resolves with the rules that are in force. */

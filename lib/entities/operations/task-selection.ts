@@ -25,6 +25,8 @@ export interface TaskPage {
   /** The keys whose record may contain tasks, but is damaged or has a newer format. */
   readonly unreadable: readonly string[]
   readonly cursor?: string | undefined
+  /** Set if the class does not declare the selected name. Stored tasks may still have that name. */
+  readonly isUnknownName?: true
 }
 
 /**

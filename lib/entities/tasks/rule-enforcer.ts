@@ -122,6 +122,11 @@ export class RuleEnforcer {
     }
   }
 
+  /** Returns whether a task or a rule has this name. */
+  knows(name: string): boolean {
+    return this.rules.some((rule) => rule.name === name) || this.deps.dispatcher.backlog.knows(name)
+  }
+
   status(): Pick<AdapterStatus, 'gauges' | 'rules'> {
     const wallMs = this.clock.wallMs()
     const rules = this.report().map(({ since, runningTasks, waitingTasks, ...rule }) => ({

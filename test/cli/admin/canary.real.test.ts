@@ -106,7 +106,7 @@ t.test('drain --wait names what remains, and returns once nothing does', async (
   finish()
   t.match(await gyre(0, 'drain', '--wait'), { code: 0 })
   t.equal(types[0].ring.owned.length, 0)
-  t.match(await gyre(1, 'drain', '--timeout', '1'), { code: 64, text: /requires --wait/ })
+  t.match(await gyre(1, 'drain'), { code: 64, text: /no other member can take its 16 slots/ })
   t.equal(members[1].self.weight, 1)
 })
 
@@ -126,6 +126,6 @@ t.test('the page shows a canary, and drains it only by force', { skip }, async (
   await form.getByText('no other available host runs version 2').waitFor()
   t.equal(members[1].self.weight, 1)
   await form.getByRole('button', { name: 'Force the drain' }).click()
-  await form.getByText('drain: done by m1').waitFor()
+  await form.getByText('drain: started by m1').waitFor()
   t.equal(members[1].self.weight, 0)
 })

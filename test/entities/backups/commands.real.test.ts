@@ -72,7 +72,7 @@ t.test('the commands export and import, and change nothing after a mistake', asy
   if (process.platform !== 'win32') t.equal(statSync(file).mode & 0o777, 0o600)
   t.match(
     await gyre(['import', FIXTURE]),
-    /^0 imported 1 entity of "carts"; skipped 1 .*--overwrite/,
+    /^1 imported 1 entity of "carts"; skipped 1 .*--overwrite/,
   )
   t.same(await carts.get('ann').list(), ['coffee'])
   await until(async () => (await carts.get('zoë\n🛒').list()).includes('reminded'))

@@ -10,7 +10,7 @@ import { until } from '../../support/until.js'
 import { startAdminServer } from './admin-server.js'
 
 const INCOMPLETE =
-  'warning: this list may be incomplete, because each owner remembers at most 1,024 recent failures of each kind, and none from before a restart or a move; to list all kept failed tasks, run: gyre tasks list carts --status failed'
+  'warning: this list may be incomplete, because each owner remembers at most 1,024 recent failures of each kind; to list all kept failed tasks, run: gyre tasks list carts --status failed'
 
 /** Starts two hosts, and a member without entities that serves the commands. */
 async function start(t: Test, options: EntityOptions<Types> = {}) {
@@ -60,7 +60,7 @@ t.test('dropped messages are found, shown, discarded and resent', async (t) => {
   )
   t.match(
     await gyre(['resend', 'carts', 'bob', 'all']),
-    /^0 nothing changed.* has no dropped messages/,
+    /^1 nothing changed.* has no dropped messages/,
   )
   t.match(await gyre(['discard', 'carts', 'bob', id]), /^1 nothing changed.* gets a new id/)
   t.match(await gyre(['resend', 'carts', 'bob', 'alarm']), /^64 .*expected "all" or the id/)
@@ -140,7 +140,8 @@ t.test('a stuck entity is found, shown and repaired', async (t) => {
     ],
   ]
   for (const [[verb, ...rest], output] of steps) {
-    t.equal(await gyre([verb, 'carts', 'ann', ...rest]), `0 ${output}`)
+    const code = output.startsWith('nothing changed') ? 1 : 0
+    t.equal(await gyre([verb, 'carts', 'ann', ...rest]), `${code} ${output}`)
   }
   t.same(await carts.get('ann').list(), ['milk'])
   t.equal(await gyre(['list', 'carts', '--failing']), `0 ${INCOMPLETE}`)
@@ -172,7 +173,7 @@ t.test('a stuck entity is found, shown and repaired', async (t) => {
 
   t.match(await gyre(['export', 'carts', join(folder, 'backup')]), /^0 exported 2 entities/)
   t.equal(await gyre(['delete', 'carts', 'ann']), '0 deleted carts("ann")')
-  t.match(await gyre(['delete', 'carts', 'ann']), /^0 nothing changed, .* does not exist$/)
+  t.match(await gyre(['delete', 'carts', 'ann']), /^1 nothing changed, .* does not exist$/)
   t.match(await gyre(['show', 'carts', 'ann']), /^1 carts\("ann"\) does not exist; .*"m[12]"$/)
   t.equal(await gyre(['list', 'carts']), '0 bob')
   t.match(await gyre(['import', join(folder, 'backup')]), /^0 imported 2 entities/)

@@ -230,6 +230,13 @@ export class TaskBacklog implements EntryServices, Reclaimable {
     this.charge(-entry.bytes)
   }
 
+  /** Returns whether a task has this name. The class may declare some tasks only for certain keys. */
+  knows(name: string): boolean {
+    const { host } = this.context
+    if (host.statistics.tasks.has(name) || this.queues.some((one) => one.name === name)) return true
+    return findFunction(host, 'key', name) !== undefined
+  }
+
   queueOf(name: string, wanted: Reach): TaskQueue {
     const reach = this.sharing === undefined ? 'owner' : wanted
     const known = this.queues.find((queue) => queue.name === name && queue.reach === reach)

@@ -22,6 +22,7 @@ export interface RuleEdit
     Readonly<Partial<Record<Quantity, number | 'unlimited' | 'default' | undefined>>> {
   readonly paused?: boolean
   readonly reason?: string | undefined
+  readonly allowUnknownName?: boolean | undefined
 }
 
 export const EMPTY_BOOK: RuleBook = { revision: 0, rules: [] }

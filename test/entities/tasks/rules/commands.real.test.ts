@@ -93,7 +93,10 @@ t.test(
     t.ok(startsAfter(pausedAt).length - 20 <= 3 + (0.55 * (Date.now() - pausedAt)) / 1_000)
 
     hosts[2].child.kill('SIGSTOP')
-    t.match(await gyre('tasks pause hooks --name other'), /^1 .*is stored, but member "host-2"/s)
+    t.match(
+      await gyre('tasks pause hooks --name other --allow-unknown-name'),
+      /^1 .*is stored, but member "host-2"/s,
+    )
     await stopAll()
     const restartedAt = Date.now()
     await add({ GYRE_PAUSE: 'hooks' })
