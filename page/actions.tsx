@@ -1,5 +1,6 @@
-import { useEffect, useRef, useState } from 'preact/hooks'
-import { REQUEST_TIMEOUT_MS, type Status } from './data.ts'
+import { useContext, useEffect, useRef, useState } from 'preact/hooks'
+import { AdminToken, ExpiryNote, TokenInput, tokenIn } from './admin-token.tsx'
+import { REQUEST_TIMEOUT_MS, send, type Status } from './data.ts'
 import { Id } from './id.tsx'
 
 const ACTIONS = {
@@ -16,14 +17,15 @@ export interface ActionRequest {
   readonly of: string
 }
 
-/**
- * The result that is shown after an action. After a drain, `undo` holds the member's previous
- * weight.
- */
+/** Returns the request that undoes the drain of the member that serves this page. */
+export function undoDrain({ weightBeforeDrain = 1 }: Status): ActionRequest {
+  return { action: 'weight', of: `${weightBeforeDrain}` }
+}
+
+/** The result that is shown after an action. */
 interface ActionResult {
   readonly text: string
   readonly isDone: boolean
-  readonly undo?: number
   /** Whether the member has rejected a drain that the operator can force. */
   readonly canForce?: boolean
 }
@@ -33,13 +35,21 @@ interface ActionsProps {
   readonly request: ActionRequest | undefined
 }
 
+/** The member responds to a drain or a leave before its slots have moved. */
+function outcomeOf({ action }: ActionRequest, response: string, id: string): string {
+  if (response === 'done')
+    return `${action === 'drain' || action === 'leave' ? 'started' : 'done'} by ${id}`
+  const { keptRings } = JSON.parse(response) as { keptRings: string[] }
+  return `the weight is 0, but ${id} keeps its slots of ${keptRings.join(', ')}`
+}
+
 /** A form for running admin actions on the member that serves this page. */
-export function Actions({ status: { id, members }, request: wish }: ActionsProps) {
+export function Actions({ status, request: wish }: ActionsProps) {
+  const { id, weightBeforeDrain } = status
   const [{ action, of }, setForm] = useState<ActionRequest>({ action: 'drain', of: '' })
-  const [token, setToken] = useState('')
+  const { token, setToken } = useContext(AdminToken)
   const [result, setResult] = useState<ActionResult>()
   const details = useRef<HTMLDetailsElement>(null)
-  const tokenField = useRef<HTMLInputElement>(null)
   const needsMore = action === 'weight' || action === 'forget'
   const change = (next: ActionRequest): void => {
     setForm(next)
@@ -50,27 +60,24 @@ export function Actions({ status: { id, members }, request: wish }: ActionsProps
     if (wish === undefined || details.current === null) return
     change(wish)
     details.current.open = true
-    tokenField.current?.focus()
+    details.current.querySelector<HTMLElement>('[name=token], form button')?.focus()
   }, [wish])
 
-  const send = async (next: ActionRequest, isForced = false): Promise<void> => {
+  const perform = async (next: ActionRequest, secret: string, isForced = false): Promise<void> => {
     const query = `of=${encodeURIComponent(next.of)}${isForced ? '&force=true' : ''}`
     const what = `${next.action}${next.of === '' ? '' : ` ${next.of}`}`
-    const { weight = 1 } = members.find((one) => one.id === id) ?? {}
     setResult({ text: `${what}: waiting for ${id} …`, isDone: true })
     try {
-      const answer = await fetch(`actions/${next.action}?${query}`, {
-        method: 'POST',
-        headers: { authorization: `Bearer ${token}` },
-        signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS),
-      })
+      const path = `actions/${next.action}?${query}`
+      const answer = await send(path, secret, REQUEST_TIMEOUT_MS, { method: 'POST' })
       const text = (await answer.text()).trim()
+      // The member checks the token before the arguments.
+      if (answer.ok || answer.status === 400) setToken(secret)
       if (!answer.ok) {
         const canForce = next.action === 'drain' && answer.status === 400
         return setResult({ text: `${id} rejected "${what}": ${text}`, isDone: false, canForce })
       }
-      const undo = next.action === 'drain' && weight !== 0 ? weight : undefined
-      setResult({ text: `${what}: done by ${id}`, isDone: true, undo })
+      setResult({ text: `${what}: ${outcomeOf(next, text, id)}`, isDone: true })
     } catch (error) {
       const why = `no response from ${id} (${(error as Error).message})`
       const text = `${what}: ${why}. The action may still have been applied, so check the status before you retry.`
@@ -80,7 +87,9 @@ export function Actions({ status: { id, members }, request: wish }: ActionsProps
   const run = (event: Event): void => {
     event.preventDefault()
     const wanted = { action, of: needsMore ? of : '' }
-    if (confirm(`${id}: ${ACTIONS[action]}${needsMore ? ` (${of})` : ''}?`)) void send(wanted)
+    const secret = token || tokenIn(event)
+    if (confirm(`${id}: ${ACTIONS[action]}${needsMore ? ` (${of})` : ''}?`))
+      void perform(wanted, secret)
   }
   return (
     <details ref={details} class="card">
@@ -111,29 +120,24 @@ export function Actions({ status: { id, members }, request: wish }: ActionsProps
             />
           </label>
         )}
-        <label>
-          Admin token{' '}
-          <input
-            ref={tokenField}
-            type="password"
-            autocomplete="off"
-            required
-            value={token}
-            onInput={(event) => setToken(event.currentTarget.value)}
-          />
-        </label>
+        {token === '' && (
+          <label>
+            Admin token <TokenInput />
+          </label>
+        )}
         <button>Run</button>
+        <ExpiryNote />
       </form>
       <p>
         <output class={result?.isDone === false ? 'bad' : ''}>{result?.text}</output>{' '}
-        {result?.canForce && (
-          <button onClick={() => void send({ action: 'drain', of: '' }, true)}>
+        {token !== '' && result?.canForce && (
+          <button onClick={() => void perform({ action: 'drain', of: '' }, token, true)}>
             Force the drain
           </button>
         )}
-        {result?.undo !== undefined && (
-          <button onClick={() => void send({ action: 'weight', of: `${result.undo}` })}>
-            Restore weight {result.undo}
+        {token !== '' && weightBeforeDrain !== undefined && (
+          <button onClick={() => void perform(undoDrain(status), token)}>
+            Restore weight {weightBeforeDrain}
           </button>
         )}
       </p>

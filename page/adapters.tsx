@@ -1,10 +1,10 @@
 import { formatMs, type LabelledFigures, type Status } from './data.ts'
-import { FAILURE_GAUGES } from './entity-figures.ts'
+import { FAILURES } from './entity-figures.ts'
 import { Id } from './id.tsx'
 
 /** The measurements that indicate a problem unless they are 0. */
 export const WARNINGS: readonly string[] = [
-  ...Object.values(FAILURE_GAUGES),
+  ...Object.values(FAILURES).map(([gauge]) => gauge),
   'slotsWithoutBackup',
   'slotsWaiting',
   'slotsLost',

@@ -93,6 +93,7 @@ export interface Status {
   readonly troubles: readonly Trouble[]
   /** Whether a process without a key can join over the network. */
   readonly open?: boolean
+  readonly weightBeforeDrain?: number
 }
 
 /** A view of the cluster that the `observers` share. `states` maps each member id to its state. */
@@ -134,17 +135,37 @@ export async function logIn(token: string): Promise<void> {
   statusToken = token
 }
 
-/** Fetches JSON from the admin server that serves this page. */
+const rejectionListeners = new Set<(token: string) => void>()
+
+/** Calls `listener` with each token that the member rejects, until the returned function is called. */
+export function onRejectedToken(listener: (token: string) => void): () => void {
+  rejectionListeners.add(listener)
+  return () => void rejectionListeners.delete(listener)
+}
+
+/** Sends a request to the admin server that serves this page. */
+export async function send(
+  path: string,
+  token: string | undefined,
+  timeoutMs: number,
+  init?: RequestInit,
+): Promise<Response> {
+  const headers = token === undefined ? undefined : { authorization: `Bearer ${token}` }
+  const answer = await fetch(path, { ...init, headers, signal: AbortSignal.timeout(timeoutMs) })
+  if (answer.status === 401 && token) for (const listener of rejectionListeners) listener(token)
+  return answer
+}
+
+/** Fetches JSON from the admin server. */
 export async function read<T>(
   path: string,
   token: string | undefined = statusToken,
   timeoutMs: number = REQUEST_TIMEOUT_MS,
 ): Promise<T> {
-  const headers = token === undefined ? undefined : { authorization: `Bearer ${token}` }
-  const answer = await fetch(path, { headers, signal: AbortSignal.timeout(timeoutMs) })
+  const answer = await send(path, token, timeoutMs)
   const { status } = answer
   if (status === 401 || status === 403) throw new AccessDenied(status, await answer.text())
-  if (!answer.ok) throw new Error(await answer.text())
+  if (!answer.ok) throw new Error((await answer.text()).trim())
   return (await answer.json()) as T
 }
 

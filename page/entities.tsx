@@ -1,7 +1,7 @@
 import { useEffect, useRef } from 'preact/hooks'
 import { Figures, WARNINGS } from './adapters.tsx'
 import { formatDuration, formatMs, formatRate, type Status } from './data.ts'
-import { FAILURE_GAUGES, type Sample, TypeSummary, WINDOW_MS } from './entity-figures.ts'
+import { FAILURES, type FigureHistory, TypeSummary, WINDOW_MS } from './entity-figures.ts'
 import { EntityKeys } from './entity-keys.tsx'
 import { Ids } from './id.tsx'
 import type { Selection } from './selection.ts'
@@ -10,13 +10,17 @@ import { TypeMembers } from './type-members.tsx'
 
 interface EntitiesProps {
   readonly status: Status
-  readonly samples: readonly Sample[]
+  readonly history: FigureHistory
+  /** Whether the member is not responding. */
+  readonly isLost: boolean
   readonly request: Selection | undefined
   show(request: Selection): void
 }
 
 /** Shows the entity types of the whole cluster, and the figures and keys of one of them. */
-export function Entities({ status, samples, request, show }: EntitiesProps) {
+export function Entities({ status, history, isLost, request, show }: EntitiesProps) {
+  const { samples } = history
+  const age = formatDuration(Date.now() - (samples.at(-1)?.at ?? 0))
   const heading = useRef<HTMLHeadingElement>(null)
   const isLoaded = samples.length > 0
   useEffect(() => {
@@ -32,16 +36,23 @@ export function Entities({ status, samples, request, show }: EntitiesProps) {
       No member hosts the entity type <bdi>{request.type}</bdi>.
     </p>
   )
-  if (all.length === 0) return <>{notice}</>
+  const failure = history.error !== undefined && !isLost && (
+    <p role="alert" class="bad">
+      The figures of the entities cannot be {isLoaded ? `refreshed, and are ${age} old` : 'read'}:{' '}
+      {history.error}
+    </p>
+  )
+  if (all.length === 0) return <>{failure || notice}</>
   const selected = all.find(({ figures }) => figures.type === request?.type) ?? all[0]
   const { type, silent, error } = selected.figures
   return (
     <section class="card entities" aria-label="Entities">
       <h2>Entities</h2>
+      {failure}
       {notice}
       <p class="quiet">
-        All members. Rates and latencies cover up to {formatDuration(WINDOW_MS)}. Select a type to
-        see its keys.
+        All members, {age} ago. Rates and latencies cover up to {formatDuration(WINDOW_MS)}. Select
+        a type to see its keys.
       </p>
       <div class="scroll">
         <table>
@@ -67,7 +78,11 @@ export function Entities({ status, samples, request, show }: EntitiesProps) {
                     <bdi>{summary.figures.type}</bdi>
                   </button>
                 </th>
-                <Health summary={summary} status={status} />
+                {isLost || failure ? (
+                  <td class="busy">? unknown</td>
+                ) : (
+                  <Health summary={summary} status={status} />
+                )}
                 {COLUMNS.map(([, format]) => (
                   <td class="number">{format(summary)}</td>
                 ))}
@@ -76,6 +91,12 @@ export function Entities({ status, samples, request, show }: EntitiesProps) {
           </tbody>
         </table>
       </div>
+      {all.some((summary) => failuresOf(summary).length > 0) && (
+        <p class="quiet">
+          Health counts the entities whose work keeps failing. The lists of failed tasks can be
+          longer, because they also contain single failures, and an entity can have several tasks.
+        </p>
+      )}
       <h3 ref={heading} tabIndex={-1}>
         Type <bdi>{type}</bdi>
       </h3>
@@ -128,18 +149,27 @@ function Health({ summary, status }: { readonly summary: TypeSummary; readonly s
   const hasPause = summary.total('taskPauses') > 0
   const pause = summary.total('allTasksPaused') > 0 ? 'paused' : 'partly paused'
   return (
-    <td class={style}>
+    <td class={`health ${style}`}>
       {!(hasPause && style === 'fine') && text}
       {hasPause && <div class="busy">◐ {pause}</div>}
     </td>
   )
 }
 
+function failuresOf(summary: TypeSummary): string[] {
+  return Object.values(FAILURES).flatMap(([gauge, fault]) => {
+    const count = summary.total(gauge)
+    return count > 0
+      ? `✕ ${count.toLocaleString()} ${count === 1 ? 'entity' : 'entities'} with ${fault}`
+      : []
+  })
+}
+
 function healthOf(summary: TypeSummary, status: Status): [style: string, text: string] {
   const { type, silent, error } = summary.figures
-  const failing = Object.values(FAILURE_GAUGES).reduce((sum, name) => sum + summary.total(name), 0)
+  const failing = failuresOf(summary)
   const trouble = status.troubles.find(({ ring }) => ring === type)
-  if (failing > 0) return ['bad', `✕ ${failing.toLocaleString()} failing`]
+  if (failing.length > 0) return ['bad', failing.join('\n')]
   if (trouble?.urgent) return ['bad', '✕ problem']
   if (trouble !== undefined) return ['busy', '◐ degraded']
   if (silent.length > 0 || error !== undefined) return ['busy', '◐ incomplete']

@@ -4,19 +4,19 @@ import type { AdapterStatus, HistogramView, Status, Trouble } from './data.ts'
 /** The period over which rates and latencies are computed. */
 export const WINDOW_MS = 30_000
 
-/** The gauges that count failing entities, by the code of their problem. */
-export const FAILURE_GAUGES: Readonly<Record<string, string>> = {
-  RECORDS_DAMAGED: 'damagedRecords',
-  COMMITS_REJECTED: 'rejectedRecords',
-  STATE_TOO_NEW: 'newerRecords',
-  MIGRATIONS_FAILING: 'failingMigrations',
-  ALARMS_FAILING: 'failingAlarms',
-  MESSAGES_STUCK: 'stuckOutboxes',
-  MESSAGES_DROPPED: 'droppingReceivers',
-  TASKS_STUCK: 'stuckTasks',
-  TASKS_FAILING: 'failingTasks',
-  TASKS_FAILED: 'entitiesWithFailedTasks',
-  LOGS_STUCK: 'stuckLogs',
+/** The gauge that counts the affected entities, and what is wrong with them, by the code of a problem. */
+export const FAILURES: Readonly<Record<string, readonly [gauge: string, fault: string]>> = {
+  RECORDS_DAMAGED: ['damagedRecords', 'a damaged record'],
+  COMMITS_REJECTED: ['rejectedRecords', 'rejected commits'],
+  STATE_TOO_NEW: ['newerRecords', 'too new a state'],
+  MIGRATIONS_FAILING: ['failingMigrations', 'a failing migration'],
+  ALARMS_FAILING: ['failingAlarms', 'a failing alarm'],
+  MESSAGES_STUCK: ['stuckOutboxes', 'stuck messages'],
+  MESSAGES_DROPPED: ['droppingReceivers', 'dropped messages'],
+  TASKS_STUCK: ['stuckTasks', 'stuck tasks'],
+  TASKS_FAILING: ['failingTasks', 'tasks that keep failing'],
+  TASKS_FAILED: ['entitiesWithFailedTasks', 'unhandled failed tasks'],
+  LOGS_STUCK: ['stuckLogs', 'a stuck log'],
 }
 
 interface MemberFigures extends Omit<AdapterStatus, 'adapter' | 'name'> {
@@ -38,6 +38,19 @@ export interface TypeFigures {
 export interface Sample {
   readonly types: readonly TypeFigures[]
   readonly at: number
+}
+
+/** The recent samples, and the error if the latest request has failed. */
+export interface FigureHistory {
+  readonly samples: readonly Sample[]
+  readonly error?: string
+}
+
+/** Returns the types in which a rule pauses all tasks. */
+export function pausedTypes({ samples }: FigureHistory): string[] {
+  return (samples.at(-1)?.types ?? [])
+    .filter(({ members }) => members.some(({ gauges }) => gauges?.allTasksPaused))
+    .map(({ type }) => type)
 }
 
 /** Appends a sample, and drops those that have left the window. The previous sample always stays. */
@@ -157,7 +170,7 @@ export function withStoreTroubles(status: Status, types: readonly TypeFigures[])
       const isKnown = troubles.some(
         ({ code, ring }) => code === trouble.code && ring === trouble.ring,
       )
-      if (isKnown || trouble.code in FAILURE_GAUGES) continue
+      if (isKnown || trouble.code in FAILURES) continue
       const message = `${trouble.message} (reported by ${member})`
       troubles.push({ ...trouble, message, members: [member] })
     }

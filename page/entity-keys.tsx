@@ -1,5 +1,5 @@
 import { useContext, useEffect, useRef, useState } from 'preact/hooks'
-import { AdminToken } from './admin-token.ts'
+import { AdminToken, ExpiryNote, TokenInput, tokenIn } from './admin-token.tsx'
 import { formatMs, formatRate, formatSize, read } from './data.ts'
 import type { EntityError } from './entity-data.ts'
 import { EntityDetails } from './entity-details.tsx'
@@ -33,7 +33,7 @@ interface EntityKeysProps {
 /** Shows the keys of an entity type, once the user has entered the admin token. */
 export function EntityKeys(props: EntityKeysProps) {
   const { token } = useContext(AdminToken)
-  return token === '' ? <TokenForm {...props} /> : <Keys {...props} />
+  return <div>{token === '' ? <TokenForm {...props} /> : <Keys {...props} />}</div>
 }
 
 function TokenForm({ type, request }: EntityKeysProps) {
@@ -46,7 +46,7 @@ function TokenForm({ type, request }: EntityKeysProps) {
   }, [key])
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault()
-    const token = field.current?.value.trim() ?? ''
+    const token = tokenIn(event)
     try {
       await read(`entities/notable?${new URLSearchParams({ type })}`, token, ENTITY_TIMEOUT_MS)
       setToken(token)
@@ -64,9 +64,10 @@ function TokenForm({ type, request }: EntityKeysProps) {
             The entity <bdi>{key}</bdi> requires
           </>
         )}{' '}
-        the admin token <input ref={field} type="password" autocomplete="off" required />
+        the admin token <TokenInput inputRef={field} />
       </label>
       <button>Show {key === undefined ? 'keys' : 'entity'}</button>
+      <ExpiryNote />
       <output class="bad">{error}</output>
     </form>
   )

@@ -1,6 +1,6 @@
 import { useContext, useRef, useState } from 'preact/hooks'
-import { AdminToken } from './admin-token.ts'
-import { read } from './data.ts'
+import { AdminToken } from './admin-token.tsx'
+import { read, send } from './data.ts'
 import { usePolling } from './polling.ts'
 
 /** Longer than the members' own time limit, so that their error arrives instead of a timeout. */
@@ -40,14 +40,14 @@ export async function post<T>(path: string, body: string, token: string): Promis
   let response: Response
   let text: string
   try {
-    const headers = { authorization: `Bearer ${token}` }
-    const signal = AbortSignal.timeout(ENTITY_TIMEOUT_MS)
-    response = await fetch(path, { method: 'POST', headers, body, signal })
+    response = await send(path, token, ENTITY_TIMEOUT_MS, { method: 'POST', body })
     text = await response.text()
   } catch (cause) {
     const advice = 'The change may still have been applied, so check its effect before you retry.'
     throw new Error(`No response (${(cause as Error).message}). ${advice}`, { cause })
   }
-  if (!response.ok) throw new Error(`The request failed: ${text}`)
+  // A change that is only partly done has an error status too, but its result gives the details.
+  if (response.headers.get('content-type') !== 'application/json')
+    throw new Error(`The request failed: ${text}`)
   return JSON.parse(text)
 }

@@ -1,5 +1,6 @@
-import { useState } from 'preact/hooks'
-import type { ActionRequest } from './actions.tsx'
+import { useRef, useState } from 'preact/hooks'
+import { KEPT_SLOTS, keptRings, pausedTypesCaveat } from '../lib/base/status-caveats.ts'
+import { type ActionRequest, undoDrain } from './actions.tsx'
 import {
   compare,
   isLive,
@@ -9,7 +10,8 @@ import {
   type Status,
   type Trouble,
 } from './data.ts'
-import { FAILURE_GAUGES } from './entity-figures.ts'
+import { FAILURES, type FigureHistory, pausedTypes } from './entity-figures.ts'
+import { HelpText } from './help-text.tsx'
 import { Id, Ids, Message } from './id.tsx'
 import { IdleMembers } from './idle-members.tsx'
 import { MemberHistory } from './members.tsx'
@@ -19,33 +21,43 @@ import type { RingKeys } from './running-keys.ts'
 const MAX_PROBLEMS = 6
 
 /** Lists the members that own slots of a ring, but have not set its list of keys. */
-function membersWithoutList(keys: HealthSummaryProps['keys']): { ring: string; ids: string[] }[] {
+function membersWithoutList(keys: Findings['keys']): { ring: string; ids: string[] }[] {
   return [...keys].flatMap(([ring, counts]) => {
     const ids = [...counts.keys()].filter((id) => counts.get(id) === 'no list')
     return ids.length > 0 ? [{ ring, ids }] : []
   })
 }
 
-/** The page's title omits `keys`, because a hidden tab does not refresh them. */
-export function headlineOf(
-  { members, phase, troubles }: Status,
-  keys: HealthSummaryProps['keys'] = new Map(),
-): string {
+/** Returns what keeps a cluster without problems from being entirely well, or undefined. */
+function caveatOf({ status, keys, figures }: Findings): string | undefined {
+  const withdrawn = status.members.filter(isWithdrawn).length
+  if (withdrawn > 0)
+    return `${withdrawn} ${withdrawn === 1 ? 'member has' : 'members have'} withdrawn`
+  if (membersWithoutList(keys).length > 0) return 'a list of keys is missing'
+  if (keptRings(status.rings).length > 0) return KEPT_SLOTS
+  if (figures.error !== undefined) return 'the health of the entities is unknown'
+  const paused = pausedTypes(figures)
+  return paused.length > 0 ? pausedTypesCaveat(paused) : undefined
+}
+
+export function headlineOf(findings: Findings): string {
+  const { members, phase, troubles } = findings.status
   if (troubles.length > 0) return troubles[0].message
   const live = members.filter(isLive).length
   const leaving = phase === 'leaving' ? '; this member is leaving' : ''
-  const withdrawn = members.filter(isWithdrawn).length
-  const noList = membersWithoutList(keys).length > 0 ? ', but a list of keys is missing' : ''
-  const caveat =
-    withdrawn > 0
-      ? `, but ${withdrawn} ${withdrawn === 1 ? 'member has' : 'members have'} withdrawn`
-      : noList
-  return `${live} ${live === 1 ? 'member' : 'members'} alive, no problems${caveat}${leaving}.`
+  const caveat = caveatOf(findings)
+  const verdict = caveat === undefined ? 'no problems' : `no problems, but ${caveat}`
+  return `${live} ${live === 1 ? 'member' : 'members'} alive, ${verdict}${leaving}.`
 }
 
-interface HealthSummaryProps {
+/** Everything on which the verdict depends. */
+interface Findings {
   readonly status: Status
   readonly keys: ReadonlyMap<string, RingKeys>
+  readonly figures: FigureHistory
+}
+
+interface HealthSummaryProps extends Findings {
   readonly pages: Pages
   act(request: ActionRequest): void
   /** Opens the keys of an entity type. */
@@ -55,20 +67,20 @@ interface HealthSummaryProps {
 /**
  * Summarises the cluster's health. Each problem is shown with its duration, its impact and advice.
  */
-export function HealthSummary({ status, keys, pages, act, showType }: HealthSummaryProps) {
+export function HealthSummary({ pages, act, showType, ...findings }: HealthSummaryProps) {
+  const { status, keys } = findings
   const { troubles } = status
   const [first, ...more] = troubles
   const drained = status.members.filter((one) => isLive(one) && one.weight === 0)
   const withoutList = membersWithoutList(keys)
-  const isFine =
-    first === undefined && !status.members.some(isWithdrawn) && withoutList.length === 0
+  const isFine = first === undefined && caveatOf(findings) === undefined
   const tone = isFine ? 'fine' : first?.urgent ? 'bad' : 'busy'
   return (
     <section class={`card verdict ${tone}`}>
       <p class="headline">
         <span aria-hidden="true">{{ fine: '✓', busy: '◐', bad: '✕' }[tone]} </span>
         <b role="status">
-          <Message text={headlineOf(status, keys)} ids={first?.members ?? []} />
+          <Message text={headlineOf(findings)} ids={first?.members ?? []} />
         </b>{' '}
         {first && <Since trouble={first} />}
       </p>
@@ -97,11 +109,11 @@ export function HealthSummary({ status, keys, pages, act, showType }: HealthSumm
       <IdleMembers status={status} pages={pages} />
       {drained.length > 0 && (
         <p>
-          <b>No slots assigned (weight 0):</b> <Ids ids={drained.map(({ id }) => id)} />. If a
-          member was drained, restore it with <code>gyre weight 1</code>. Otherwise, its service is
-          unhealthy, so check the agent's log.{' '}
+          <b>Weight 0:</b> <Ids ids={drained.map(({ id }) => id)} />. If a member was drained,
+          restore it with <code>gyre weight N</code>. Otherwise, its service is unhealthy, so check
+          the agent's log.{' '}
           {drained.some(({ id }) => id === status.id) && (
-            <button onClick={() => act({ action: 'weight', of: '1' })}>Undo drain…</button>
+            <button onClick={() => act(undoDrain(status))}>Undo drain…</button>
           )}
         </p>
       )}
@@ -119,9 +131,18 @@ export function HealthSummary({ status, keys, pages, act, showType }: HealthSumm
   )
 }
 
-function Since({ trouble: { sinceMs } }: { readonly trouble: Trouble }) {
+/** How old the age of a problem can be when the page shows it. */
+const MAX_LAG_MS = 5_000
+
+function Since({ trouble: { code, message, sinceMs } }: { readonly trouble: Trouble }) {
+  // Each render yields a slightly different start, which would make the displayed time flicker.
+  const estimate = { problem: code + message, ms: Date.now() - sinceMs }
+  const start = useRef(estimate)
+  const { problem, ms } = start.current
+  if (problem !== estimate.problem || Math.abs(ms - estimate.ms) > MAX_LAG_MS)
+    start.current = estimate
   if (sinceMs < 1_000) return null
-  const at = new Date(Date.now() - sinceMs)
+  const at = new Date(start.current.ms)
   return (
     <span>
       since {sinceMs > 86_400_000 ? at.toLocaleString() : at.toLocaleTimeString()} (
@@ -136,7 +157,7 @@ function Advice({
   trouble,
   act,
   showType,
-}: Omit<HealthSummaryProps, 'status' | 'keys' | 'pages'> & { readonly trouble: Trouble }) {
+}: Pick<HealthSummaryProps, 'act' | 'showType'> & { readonly trouble: Trouble }) {
   const { code, effect, help, members, ring } = trouble
   const [why, setWhy] = useState<string>()
   const isOfMembers = code === 'MEMBERS_FAULTY' || code === 'MEMBERS_SUSPECT'
@@ -146,9 +167,9 @@ function Advice({
         <b>Impact:</b> {withoutFullStop(effect)}.
       </p>
       <p>
-        <b>What to do:</b> <Message text={withoutFullStop(help)} ids={members} isWhole />.
+        <b>What to do:</b> <HelpText text={withoutFullStop(help)} ids={members} />.
       </p>
-      {code in FAILURE_GAUGES && ring !== undefined && (
+      {code in FAILURES && ring !== undefined && (
         <p>
           <button onClick={() => showType(ring)}>
             Show the failing keys of <bdi>{ring}</bdi>
@@ -207,6 +228,15 @@ export function NoResponse({ status, ageMs, reason, pages }: NoResponseProps) {
         {Object.keys(pages).length > 0 && ':'} <Links status={status} pages={pages} />
       </p>
     </section>
+  )
+}
+
+/** Stays in view while the user scrolls through a status that is no longer refreshed. */
+export function StaleNotice({ id, ageMs }: { readonly id: string; readonly ageMs: number }) {
+  return (
+    <p class="stale">
+      Outdated: <Id id={id} /> last responded {formatDuration(ageMs)} ago.
+    </p>
   )
 }
 

@@ -1,3 +1,4 @@
+import { keptRings } from '../lib/base/status-caveats.ts'
 import { isWithdrawn, type Pages, type Status } from './data.ts'
 import { Id, Ids } from './id.tsx'
 
@@ -15,12 +16,8 @@ function Rings({ names }: { readonly names: readonly string[] }) {
 /** Explains why this member gets no slots, and lists the peers that have withdrawn. */
 export function IdleMembers({ status, pages }: { readonly status: Status; readonly pages: Pages }) {
   const peers = status.members.filter((one) => isWithdrawn(one) && one.id !== status.id)
-  if (status.idle === undefined && peers.length === 0) return null
-  const withdrawn = new Set(status.members.flatMap(({ withdrawnFrom = [] }) => withdrawnFrom))
-  const kept = status.rings
-    .filter(({ shares }) => shares.length > 0 && shares.every(({ due }) => due === 0))
-    .map(({ name }) => name)
-    .filter((name) => withdrawn.has(name))
+  const kept = keptRings(status.rings)
+  if (status.idle === undefined && peers.length + kept.length === 0) return null
   return (
     <div class="more">
       {kept.length > 0 && (

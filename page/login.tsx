@@ -1,4 +1,5 @@
-import { useRef, useState } from 'preact/hooks'
+import { useState } from 'preact/hooks'
+import { TokenInput, tokenIn } from './admin-token.tsx'
 import { AccessDenied, logIn } from './data.ts'
 
 interface LoginProps {
@@ -9,10 +10,9 @@ interface LoginProps {
 /** Replaces the page while the member does not show its status to this browser. */
 export function Login({ denial, onLogin }: LoginProps) {
   const [error, setError] = useState<string>()
-  const field = useRef<HTMLInputElement>(null)
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault()
-    const token = field.current?.value.trim() ?? ''
+    const token = tokenIn(event)
     try {
       await logIn(token)
       onLogin(token)
@@ -27,7 +27,7 @@ export function Login({ denial, onLogin }: LoginProps) {
       {denial.acceptsToken ? (
         <form onSubmit={(event) => void submit(event)}>
           <label>
-            Admin token <input ref={field} type="password" autocomplete="off" required />
+            Admin token <TokenInput />
           </label>
           <button>Show status</button>
           <output class="bad">{error}</output>

@@ -1,5 +1,6 @@
 import { useEffect, useState } from 'preact/hooks'
-import type { ActionRequest } from './actions.tsx'
+import { drainState } from '../lib/base/status-caveats.ts'
+import { type ActionRequest, undoDrain } from './actions.tsx'
 import { compare, isLeaving, isLive, isWithdrawn, read, formatDuration } from './data.ts'
 import type { MemberStatus, Pages, RingStatus, Status } from './data.ts'
 import { Id, Ids } from './id.tsx'
@@ -122,9 +123,8 @@ function Share({
   )
 }
 
-interface RowProps extends Pick<MembersProps, 'keys' | 'pages' | 'act'> {
+interface RowProps extends MembersProps {
   readonly member: MemberStatus
-  readonly isSelf: boolean
   readonly columns: readonly Column[]
   readonly isOpen: boolean
   toggle(): void
@@ -134,11 +134,11 @@ function isIdle(member: MemberStatus): boolean {
   return (isLive(member) && member.weight === 0) || isWithdrawn(member) || isLeaving(member)
 }
 
-function stateOf(member: MemberStatus): string {
-  const { state, degraded, weight, sinceMs } = member
+function stateOf(member: MemberStatus, rings: readonly RingStatus[]): string {
+  const { id, state, degraded, weight, sinceMs } = member
   if (state !== 'alive') return `${state}, ${formatDuration(sinceMs)}`
   const traits = [
-    weight === 0 ? 'drained' : 'alive',
+    weight === 0 ? drainState(id, rings) : 'alive',
     isWithdrawn(member) && 'withdrawn',
     isLeaving(member) && 'leaving',
     degraded && 'slow',
@@ -150,8 +150,9 @@ function stateOf(member: MemberStatus): string {
   return traits.filter(Boolean).join(', ')
 }
 
-function Row({ member, isSelf, columns, keys, isOpen, toggle, pages, act }: RowProps) {
+function Row({ member, status, columns, keys, isOpen, toggle, pages, act }: RowProps) {
   const { id, state, accusers, rttMs, weight, endpoint } = member
+  const isSelf = id === status.id
   const isDrained = isLive(member) && weight === 0
   return (
     <>
@@ -162,7 +163,8 @@ function Row({ member, isSelf, columns, keys, isOpen, toggle, pages, act }: RowP
           </button>
         </th>
         <td class="state">
-          <span aria-hidden="true">{isIdle(member) ? '○' : MARKS[state]}</span> {stateOf(member)}
+          <span aria-hidden="true">{isIdle(member) ? '○' : MARKS[state]}</span>{' '}
+          {stateOf(member, status.rings)}
           {isSelf && ' (this member)'}
         </td>
         {columns.map((column) => (
@@ -200,7 +202,7 @@ function Row({ member, isSelf, columns, keys, isOpen, toggle, pages, act }: RowP
                 <button onClick={() => act({ action: 'drain', of: '' })}>Drain…</button>
               )}
               {isSelf && isDrained && (
-                <button onClick={() => act({ action: 'weight', of: '1' })}>Undo drain…</button>
+                <button onClick={() => act(undoDrain(status))}>Undo drain…</button>
               )}
               {id in pages && isLive(member) && (
                 <a href={pages[id]}>Manage this member on its own status page</a>
@@ -253,7 +255,7 @@ interface MembersProps {
 
 /** The member table, grouped by zone. Zones with unhealthy members come first. */
 export function Members({ status, keys, pages, act }: MembersProps) {
-  const { id: self, members, rings } = status
+  const { members, rings } = status
   const [open, setOpen] = useState<string>()
   const [search, setSearch] = useState('')
   const [isAll, setAll] = useState(false)
@@ -343,7 +345,7 @@ export function Members({ status, keys, pages, act }: MembersProps) {
                 <Row
                   key={member.id}
                   member={member}
-                  isSelf={member.id === self}
+                  status={status}
                   columns={columns}
                   keys={keys}
                   isOpen={open === member.id}

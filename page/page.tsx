@@ -2,7 +2,7 @@ import { render } from 'preact'
 import { useState } from 'preact/hooks'
 import { Actions, type ActionRequest } from './actions.tsx'
 import { Adapters } from './adapters.tsx'
-import { AdminToken } from './admin-token.ts'
+import { AdminToken, useTokenState } from './admin-token.tsx'
 import { Agreement } from './agreement.tsx'
 import {
   AccessDenied,
@@ -15,8 +15,14 @@ import {
 } from './data.ts'
 import { Changes } from './changes.tsx'
 import { Entities } from './entities.tsx'
-import { type Sample, type TypeFigures, addSample, withStoreTroubles } from './entity-figures.ts'
+import {
+  type FigureHistory,
+  type TypeFigures,
+  addSample,
+  withStoreTroubles,
+} from './entity-figures.ts'
 import { ENTITY_TIMEOUT_MS } from './entity-route.ts'
+import { keepFocus } from './focus-keeper.ts'
 import { Id } from './id.tsx'
 import { Login } from './login.tsx'
 import { Members } from './members.tsx'
@@ -24,7 +30,7 @@ import { usePolling } from './polling.ts'
 import { Rings } from './rings.tsx'
 import { useRunningKeys } from './running-keys.ts'
 import { useSelection } from './selection.ts'
-import { Links, NoResponse, HealthSummary, headlineOf } from './health-summary.tsx'
+import { Links, NoResponse, HealthSummary, StaleNotice, headlineOf } from './health-summary.tsx'
 
 /**
  * Interval between agreement checks. It grows with the cluster, because each check queries every
@@ -46,9 +52,9 @@ function Page() {
   const [lost, setLost] = useState<string>()
   const [denial, setDenial] = useState<AccessDenied>()
   const [wish, setWish] = useState<ActionRequest>()
-  const [samples, setSamples] = useState<readonly Sample[]>([])
+  const [figures, setFigures] = useState<FigureHistory>({ samples: [] })
   const [selection, select] = useSelection()
-  const [token, setToken] = useState('')
+  const tokenState = useTokenState()
   const [now, setNow] = useState(Date.now())
   const keys = useRunningKeys(seen?.status)
   usePolling(async () => {
@@ -77,9 +83,14 @@ function Page() {
   // The headline includes the stores' problems on other members, so the title depends on this.
   usePolling(async () => {
     const types = await read<TypeFigures[]>('entities', undefined, ENTITY_TIMEOUT_MS).catch(
-      () => undefined,
+      (error: Error) => {
+        // The login form replaces the page until the member shows its status.
+        if (error instanceof AccessDenied) return
+        setFigures(({ samples }) => ({ samples, error: error.message }))
+      },
     )
-    if (types) setSamples((earlier) => addSample(earlier, { types, at: Date.now() }))
+    if (types)
+      setFigures(({ samples }) => ({ samples: addSample(samples, { types, at: Date.now() }) }))
     const requests = types?.reduce(
       (sum, { members, silent }) => sum + members.length + silent.length,
       0,
@@ -99,20 +110,22 @@ function Page() {
   })
   if (denial !== undefined) {
     document.title = 'gyre: the status is not public'
-    return <Login denial={denial} onLogin={setToken} />
+    return <Login denial={denial} onLogin={tokenState.setToken} />
   }
   if (seen === undefined) {
     document.title = lost === undefined ? 'gyre' : 'gyre: no response'
     if (lost === undefined) return <p role="status">Loading the cluster status …</p>
     return <NoResponse status={undefined} ageMs={0} reason={lost} pages={pages} />
   }
-  const types = samples.at(-1)?.types ?? []
+  const types = figures.samples.at(-1)?.types ?? []
   const status = withStoreTroubles(seen.status, types)
   const ageMs = Math.max(0, now - seen.at)
-  document.title = `${status.cluster}: ${lost === undefined ? headlineOf(status) : 'no response'}`
+  // The title omits the keys, because a hidden tab does not refresh them.
+  const headline = headlineOf({ status, figures, keys: new Map() })
+  document.title = `${status.cluster}: ${lost === undefined ? headline : 'no response'}`
   const act = (next: ActionRequest): void => setWish({ ...next })
   return (
-    <>
+    <AdminToken.Provider value={tokenState}>
       <header>
         <h1>{status.cluster}</h1>
         {lost === undefined ? (
@@ -120,6 +133,7 @@ function Page() {
             pages={pages}
             status={status}
             keys={keys}
+            figures={figures}
             act={act}
             showType={(type) => select({ type })}
           />
@@ -135,21 +149,27 @@ function Page() {
           )}
         </p>
       </header>
+      {lost !== undefined && <StaleNotice id={status.id} ageMs={ageMs} />}
       <main class={lost === undefined ? '' : 'old'}>
         <div class="two">
           <Members status={status} keys={keys} pages={pages} act={act} />
           <Changes />
         </div>
-        <AdminToken.Provider value={{ token, setToken }}>
-          <Entities status={status} samples={samples} request={selection} show={select} />
-        </AdminToken.Provider>
+        <Entities
+          status={status}
+          history={figures}
+          isLost={lost !== undefined}
+          request={selection}
+          show={select}
+        />
         <Adapters status={status} types={types.map(({ type }) => type)} />
         <Rings status={status} />
         {agreed && <Agreement agreed={agreed} />}
         <Actions status={status} request={wish} />
       </main>
-    </>
+    </AdminToken.Provider>
   )
 }
 
+keepFocus()
 render(<Page />, document.body)

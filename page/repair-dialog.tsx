@@ -1,5 +1,5 @@
 import { useContext, useState } from 'preact/hooks'
-import { AdminToken } from './admin-token.ts'
+import { AdminToken } from './admin-token.tsx'
 import { ConfirmDialog } from './confirm-dialog.tsx'
 import { type Details, type Repair, stateTextOf } from './entity-data.ts'
 import { describeRepair, encodeRepair } from './entity-repairs.ts'

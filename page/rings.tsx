@@ -1,7 +1,14 @@
-import { useState } from 'preact/hooks'
-import { formatSlots, read, type MemberStatus, type RingStatus, type Status } from './data.ts'
+import {
+  compare,
+  formatSlots,
+  isLive,
+  type MemberStatus,
+  type RingStatus,
+  type Status,
+} from './data.ts'
 import { Id, Ids } from './id.tsx'
 import { columnOf, hasLoad } from './members.tsx'
+import { WhatIf, WhoOwns } from './ring-questions.tsx'
 
 const REFUSALS: Readonly<Record<string, string>> = {
   memory: 'it is short of memory',
@@ -9,42 +16,6 @@ const REFUSALS: Readonly<Record<string, string>> = {
   overload: 'it is overloaded',
   trial: 'its latest slots are on trial',
   failures: 'slots have repeatedly done less work there than elsewhere',
-}
-
-interface PlanSummary {
-  readonly moves: number
-  readonly loads: Readonly<Record<string, number>>
-}
-
-/** Lets the user preview how many slots would move if a member left. */
-function WhatIf({ ring }: { readonly ring: RingStatus }) {
-  const [outlook, setOutlook] = useState<string>()
-  const ask = async (id: string): Promise<void> => {
-    setOutlook(undefined)
-    if (id === '') return
-    const path = `rings/${encodeURIComponent(ring.name)}/plan?remove=${encodeURIComponent(id)}`
-    try {
-      const { moves, loads } = await read<PlanSummary>(path)
-      const most = Math.max(0, ...Object.values(loads))
-      setOutlook(`${formatSlots(moves)} would move, and no member would own more than ${most}.`)
-    } catch (error) {
-      setOutlook(`The request failed: ${(error as Error).message}`)
-    }
-  }
-  return (
-    <p>
-      <label>
-        What if this member left?{' '}
-        <select onChange={(event) => void ask(event.currentTarget.value)}>
-          <option value="">–</option>
-          {ring.shares.map(({ id }) => (
-            <option>{id}</option>
-          ))}
-        </select>
-      </label>{' '}
-      <output>{outlook}</output>
-    </p>
-  )
 }
 
 /** Describes how far the member with the most load exceeds its fair share of the slots or the load. */
@@ -112,7 +83,32 @@ function SlowHandlerNote({
   )
 }
 
-export function Rings({ status: { members, rings, troubles } }: { readonly status: Status }) {
+/** Shows the rings that only other members have opened. One of those members finds the owner of a key. */
+function OtherRings({ status: { members, rings } }: { readonly status: Status }) {
+  const names = new Set(members.filter(isLive).flatMap((member) => member.rings ?? []))
+  for (const { name } of rings) names.delete(name)
+  return (
+    <>
+      {[...names].toSorted(compare).map((name) => {
+        const hosts = members.filter((one) => isLive(one) && one.rings?.includes(name))
+        return (
+          <section class="card" key={name}>
+            <h2>
+              Ring <bdi>{name}</bdi>
+            </h2>
+            <p class="quiet">
+              Opened by <Ids ids={hosts.map(({ id }) => id)} />, but not by this member.
+            </p>
+            <WhoOwns name={name} />
+          </section>
+        )
+      })}
+    </>
+  )
+}
+
+export function Rings({ status }: { readonly status: Status }) {
+  const { members, rings, troubles } = status
   return (
     <>
       {rings.map((ring) => {
@@ -161,9 +157,11 @@ export function Rings({ status: { members, rings, troubles } }: { readonly statu
               </p>
             )}
             <WhatIf ring={ring} />
+            <WhoOwns name={ring.name} />
           </section>
         )
       })}
+      <OtherRings status={status} />
     </>
   )
 }

@@ -1,7 +1,7 @@
 import type { ComponentChild } from 'preact'
 import { useContext, useEffect, useState } from 'preact/hooks'
 import { describeRate } from '../lib/base/task-rule-text.ts'
-import { AdminToken } from './admin-token.ts'
+import { AdminToken } from './admin-token.tsx'
 import { ConfirmDialog } from './confirm-dialog.tsx'
 import { formatDuration } from './data.ts'
 import { formatTime } from './entity-data.ts'
@@ -78,9 +78,17 @@ export function TypeTasks({ type, hasRules, everyMs, link }: TypeTasksProps) {
     (form) =>
       requests.changeRule('pause', { ...selector, reason: form.get('reason') || undefined }),
   )
-  const retryAll = ask('Retry failed tasks', describe(selector), RETRY_EFFECT, async () =>
-    requests.retry(await requests.failed(selector, Infinity, Infinity)),
-  )
+  /** Retries exactly the tasks that the user has seen counted. */
+  const retryAll = async (): Promise<void> => {
+    setResult('Counting the failed tasks …')
+    const all = await requests.failed(selector, Infinity, Infinity).catch((error: Error) => error)
+    if (all instanceof Error) return setResult(`The failed tasks cannot be listed: ${all.message}`)
+    const { length } = all.tasks
+    if (length + all.unreadable.length === 0) return setResult('There is no failed task to retry.')
+    const count = `${length.toLocaleString()} failed ${length === 1 ? 'task' : 'tasks'}`
+    const text = `${count} will be retried. ${RETRY_EFFECT}`
+    ask('Retry failed tasks', describe(selector), text, () => requests.retry(all))()
+  }
   const resume = ({ name, group }: Rule) =>
     ask(
       'Resume',
@@ -119,7 +127,7 @@ export function TypeTasks({ type, hasRules, everyMs, link }: TypeTasksProps) {
         {field('Task name', 'name')}
         {field('Group', 'group')}
         <button>List failed tasks</button>
-        <button type="button" onClick={retryAll}>
+        <button type="button" onClick={() => void retryAll()}>
           Retry failed tasks…
         </button>
         <button type="button" onClick={pause}>
@@ -205,6 +213,7 @@ function Failed({ tasks, unreadable, cursor, selector, link, retry }: FailedProp
     <>
       {tasks.length > 0 && (
         <Table
+          isStacked
           caption={
             <>Failed tasks{Object.keys(selector).length > 0 && <>: {describe(selector)}</>}</>
           }

@@ -130,7 +130,7 @@ t.test('the entities view', { skip }, async (t) => {
     for (const { type, key, kind, cause } of [FAULTS[5], ...FAULTS.slice(0, 5)]) {
       await button(`Show the failing keys of ${type}`, verdict).click()
       await view.getByRole('heading', { name: `Type ${type}` }).waitFor()
-      await rowOf(type).getByText('1 failing').waitFor()
+      await rowOf(type).getByText('1 entity with').waitFor()
       const row = table('Failing keys').getByRole('row').filter({ hasText: cause }).first()
       t.equal(await row.getByRole('cell').first().textContent(), kind, type)
       await button(key, row).click()

@@ -1,42 +1,16 @@
 import { once } from 'node:events'
-import { chmodSync, existsSync } from 'node:fs'
+import { chmodSync } from 'node:fs'
 import { join as pathTo } from 'node:path'
-import { type Browser, type Page, chromium } from 'playwright-core'
-import t, { type Test } from 'tap'
+import type { Page } from 'playwright-core'
+import t from 'tap'
 import '../support/children.js'
 import type { ClusterStatus, MemberStatus } from '../../lib/index.js'
 import { join } from '../support/real-cluster.js'
 import { until } from '../support/until.js'
 import { startAgent } from '../support/agent.js'
+import { fits, openPage, skip } from './browser.js'
 
 // These tests open the status page of the built package in a browser, with real agent processes.
-
-const CHROMIUM = '/usr/bin/chromium'
-const skip = existsSync(CHROMIUM) ? false : 'needs Debian’s chromium'
-let browser: Browser
-
-async function openPage(t: Test, url: string): Promise<Page & { readonly errors: string[] }> {
-  browser ??= await chromium.launch({ executablePath: CHROMIUM, args: ['--no-sandbox'] })
-  const page = await browser.newPage({ viewport: { width: 360, height: 800 } })
-  t.teardown(async () => {
-    // The page keeps polling, and closing it would make a route handler that is in flight throw.
-    await page.unrouteAll({ behavior: 'ignoreErrors' })
-    await page.close()
-  })
-  const errors: string[] = []
-  page.on('pageerror', ({ message }) => void errors.push(message))
-  await page.goto(url)
-  return Object.assign(page, { errors })
-}
-t.teardown(() => browser?.close())
-
-async function fits(t: Test, page: Page): Promise<void> {
-  for (const width of [360, 1_280]) {
-    await page.setViewportSize({ width, height: 800 })
-    const needed = await page.evaluate('document.documentElement.scrollWidth')
-    t.equal(needed, width, `${width}: nothing is wider than the window`)
-  }
-}
 
 const titled = (page: Page, title: string): Promise<void> => {
   return until(async () => (await page.title()) === title, 30_000)
@@ -123,6 +97,10 @@ t.test('the status page explains a crash and what to do about it', { skip }, asy
   await startAgent(t, 'm5', ['--seed', first.endpoint])
   await page.getByText('m5 joined').waitFor()
   await page.getByText('All 5 responding members have the same view.').waitFor()
+  others[0].child.kill('SIGKILL')
+  await page.getByText(/slots would move/).waitFor({ state: 'detached' })
+  await page.getByRole('option', { name: 'm1' }).waitFor({ state: 'detached' })
+  t.notMatch(await page.locator('main').textContent(), 'would move')
   t.same(page.errors, [])
 })
 
@@ -154,11 +132,11 @@ t.test(
     await said.getByText('m0 rejected "drain": the admin token is missing or invalid').waitFor()
     await page.getByLabel('Token').fill('a-token-of-some-length')
     await drain()
-    await said.getByText('drain: done by m0').waitFor()
+    await said.getByText('drain: started by m0').waitFor()
     await page.getByText('drained (this member)').waitFor()
     await page.getByRole('button', { name: 'Restore weight 1' }).click()
     await said.getByText('weight 1: done by m0').waitFor()
-    await page.getByText('No slots assigned (weight 0):').waitFor({ state: 'detached' })
+    await page.getByText('Weight 0:').waitFor({ state: 'detached' })
 
     // Simulate a background tab, in which only the page title is visible.
     await page.evaluate(`
