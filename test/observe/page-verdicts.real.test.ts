@@ -253,6 +253,7 @@ t.test('the page follows an outage of PostgreSQL', { skip: skip || noPostgres },
     .getByText(/database/)
     .first()
     .waitFor()
+  await verdict.getByText('(reported by m0, m1)').first().waitFor()
   t.notMatch(await view.textContent(), 'healthy')
   t.notMatch(await verdict.textContent(), 'no problems')
   await page.setViewportSize({ width: 1_100, height: 800 })
