@@ -34,6 +34,15 @@ export const SOCKET_SERVICES = {
       const clients = ALL.map((i) =>
         io(`http://node-${i}:3000`, options).on('said', (said) => seen[i].push(said)),
       )
+      const gaps = []
+      for (const client of clients) {
+        const counts = new Map()
+        client.on('connect', () => counts.clear())
+        client.on('said', (_, origin, count) => {
+          if (count !== (counts.get(origin) ?? count - 1) + 1) gaps.push(world.now)
+          counts.set(origin, count)
+        })
+      }
       return {
         async act(n) {
           const client = clients[n % NODES]
@@ -45,6 +54,7 @@ export const SOCKET_SERVICES = {
         async verify() {
           // An old event could still arrive in a retransmission.
           await world.sleep(15_000)
+          assert.deepEqual(gaps, [], 'a connected client has missed an event')
           for (const events of seen) {
             for (const sender of new Set(events.map(({ from }) => from))) {
               assertRising(events.filter(({ from }) => from === sender).map(({ n }) => n))
