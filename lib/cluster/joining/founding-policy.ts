@@ -17,6 +17,8 @@ interface FoundingPolicyDeps {
   readonly hasLiteralSeeds: boolean
   /** Whether members that have outlived an earlier process may have this member's address as their seed. */
   readonly mayBeSeed: boolean
+  /** Counts the packets that have arrived for another member. */
+  readonly counters: { readonly droppedTarget: number }
   readonly runtime: Pick<Runtime, 'now' | 'epochSeconds'>
   readonly roster: Pick<MemberRoster, 'all' | 'oldestIncarnation'>
   readonly notifier: Pick<EventNotifier, 'fault'>
@@ -33,6 +35,9 @@ interface FoundingPolicyDeps {
  *     one that is running but has not responded  for that seed, up to `joinTimeoutMs`
  *     literal addresses, without its own         for a seed, because no other member can find it
  *     any others                                 for `aloneMs`
+ *
+ * A brief wait lasts `aloneMs` if packets arrive for an earlier process at this address. Their senders contact
+ * their seed only after they have detected the failure of that process.
  */
 export class FoundingPolicy {
   private readonly deps: FoundingPolicyDeps
@@ -65,7 +70,7 @@ export class FoundingPolicy {
 
   /** Returns whether a seed must respond before a ring is founded, and contacts the seeds if so. */
   awaitsSeed(): boolean {
-    if (this.requiredSeeds.length + this.lateSeeds.length === 0) return false
+    if (this.requiredSeeds.length + this.lateSeeds.length === 0) return this.awaitsFormerPeers
     this.deps.joiner.contactMissing()
     this.reportWait()
     return true
@@ -74,7 +79,8 @@ export class FoundingPolicy {
   /** Returns whether this member may still find members that have had a ring open for longer. */
   isSearching(): boolean {
     const endsAt = Math.min(this.aloneUntil(), this.firstPeerAt + FURTHER_PEERS_MS)
-    return this.deps.runtime.now() < endsAt || this.requiredSeeds.length + this.lateSeeds.length > 0
+    if (this.deps.runtime.now() < endsAt || this.awaitsFormerPeers) return true
+    return this.requiredSeeds.length + this.lateSeeds.length > 0
   }
 
   /** Records that this member has seen another member. */
@@ -100,6 +106,13 @@ export class FoundingPolicy {
     if (reason === undefined) return
     this.hasReported = true
     notifier.fault(new GyreError('SEED_UNREACHED', `no slot has an owner, because ${reason}`))
+  }
+
+  private get awaitsFormerPeers(): boolean {
+    const { counters, runtime, settings } = this.deps
+    if (counters.droppedTarget === 0 || this.hasMetPeer || this.aloneUntil() === -Infinity)
+      return false
+    return runtime.now() < this.startedAt + settings.aloneMs
   }
 
   private get hasMetPeer(): boolean {

@@ -9,13 +9,16 @@ t.test('planned changes fail no request and lose no state of a busy service', as
   t.equal(code, 0, output)
 })
 
-// Each of these plans has been shrunk from a rare failure, which the fixed seeds do not contain.
-const regressions = JSON.parse(readFileSync('test/system/service-sweeps/regressions.json', 'utf8'))
-for (const [title, plan] of Object.entries(regressions)) {
-  t.test(title, async (t) => {
-    const { code, output } = await sweep('changes', JSON.stringify(plan))
-    t.equal(code, 0, output)
-  })
+// Each of these plans comes from a rare failure, which the fixed seeds do not contain.
+const REGRESSIONS = { changes: 'regressions.json', faults: 'faults/regressions.json' }
+for (const [name, file] of Object.entries(REGRESSIONS)) {
+  const plans = JSON.parse(readFileSync(`test/system/service-sweeps/${file}`, 'utf8'))
+  for (const [title, plan] of Object.entries(plans)) {
+    t.test(title, async (t) => {
+      const { code, output } = await sweep(name, JSON.stringify(plan))
+      t.equal(code, 0, output)
+    })
+  }
 }
 
 t.test("one member's fault loses no state of a healthy member", async (t) => {
