@@ -171,6 +171,32 @@ t.test('the loss of a zone costs a request only one owner', async (t) => {
   })
 })
 
+t.test(
+  "a faulty owner's requests avoid its zone before its neighbours are suspected",
+  async (t) => {
+    await simulate({ nodes: 6, checks: false }, async (world) => {
+      const clusters = await Promise.all(
+        Array.from({ length: 6 }, (_, index) => world.join(index, { zone: `zone-${index % 3}` })),
+      )
+      const rings = clusters.map((cluster, index) => {
+        return world.node(index).run(() => cluster.ring('jobs', { slots: 512 }))
+      })
+      await world.sleep(5_000)
+      const keys = Array.from({ length: 2_000 }, (_, key) => `${key}`).filter((key) =>
+        rings[1].owns(key),
+      )
+      // The caller detects the failure, but receives no claim of an heir.
+      clusters[0].on('member', ({ state }) => {
+        if (state === 'faulty') world.partition([[0], [1, 2, 3, 4, 5]])
+      })
+      world.kill(1)
+      await world.sleep(400)
+      const unclaimed = keys.map((key) => rings[0].owner(key)!).filter(({ term }) => term === 0n)
+      t.same(new Set(unclaimed.map(({ member }) => member.zone)), new Set(['zone-0', 'zone-2']))
+    })
+  },
+)
+
 t.test('single crashes and a rolling restart fail no request', async (t) => {
   const handlerMs = 2_000
   // This is the shortest timeout that the guide recommends.
