@@ -24,7 +24,7 @@ Keyboard shortcuts:
   space, b              Scroll down or up by ten members.
   g                     Scroll to the top.
   ?                     Show or hide this help.
-  q, Ctrl-C             Quit. The exit code is 1 if the latest request to the member has failed.`
+  q, Ctrl-C             Quit. The exit code is 1 if the member has never responded.`
 
 const REFRESH_MS = 1_000
 /** Time after which the member is shown as not responding. */
@@ -92,7 +92,7 @@ export async function top(args: readonly string[], terminal: Terminal): Promise<
     await pause()
   }
   release?.()
-  return fault === undefined ? 0 : 1
+  return last === undefined ? 1 : 0
 }
 
 /**

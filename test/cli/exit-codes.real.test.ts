@@ -4,8 +4,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { run } from '../../lib/cli/dispatch.js'
 import { entities, memoryStore } from '../../lib/entities/index.js'
+import { checkDrain } from '../../lib/observe/drain-check.js'
 import { TOKEN, startAdminServer } from '../entities/operations/admin-server.js'
 import { Job, Site } from '../entities/operations/failing-jobs.js'
+import { freePort } from '../support/free-port.js'
 import { cluster } from '../support/real-cluster.js'
 import { until } from '../support/until.js'
 import { FakeTerminal } from './terminal.js'
@@ -134,4 +136,20 @@ t.test('the response of another kind of server is no success', async (t) => {
       await gyre(line, `127.0.0.1:${server.address().port}`),
       /^1 .*is not a gyre admin server/,
     )
+})
+
+t.test('the members of one agent cannot take the slots of each other', async (t) => {
+  const { members } = await start(t, 2)
+  const rings = members.map((member) => member.ring('jobs', { slots: 4 }))
+  await until(() => rings[0].status.shares.length === 2 && rings[0].status.settled)
+  checkDrain(members[0].status(), ['m0'])
+  t.throws(() => checkDrain(members[0].status(), ['m0', 'm1']), /can take its 4 slots/)
+})
+
+t.test('gyre top fails if it could not reach its member', async (t) => {
+  const terminal = new FakeTerminal()
+  const running = run(['top', '--member', `http://127.0.0.1:${await freePort()}`], terminal)
+  await until(() => terminal.lines.some((line) => line.includes('cannot reach')))
+  terminal.interrupt()
+  t.equal(await running, 1)
 })

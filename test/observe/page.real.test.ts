@@ -1,6 +1,8 @@
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { chmodSync } from 'node:fs'
 import { join as pathTo } from 'node:path'
+import { createInterface } from 'node:readline'
 import type { Page } from 'playwright-core'
 import t from 'tap'
 import '../support/children.js'
@@ -305,5 +307,22 @@ t.test('the status page shows running keys, a missing list and a leader', { skip
   await leader.getByText('available, 1 slot: the slot is settled').waitFor()
   await leader.getByText(/The owner is m[01]\./).waitFor()
   t.notMatch(await leader.textContent(), 'fair share')
+  t.same(page.errors, [])
+})
+
+t.test('the page of the demo finds the owner of a key in each ring', { skip }, async (t) => {
+  const args = ['dist/lib/cli/main.js', 'demo-member', '--id', 'member-1', '--observe']
+  const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] })
+  t.teardown(() => child.kill('SIGKILL'))
+  const reports: Record<string, string>[] = []
+  createInterface({ input: child.stdout }).on('line', (line) => reports.push(JSON.parse(line)))
+  await until(() => reports.some(({ url }) => url))
+  const page = await openPage(t, reports.find(({ url }) => url)?.url as string)
+  for (const index of [0, 1]) {
+    const form = page.locator('form', { hasText: 'Who owns this key?' }).nth(index)
+    await form.getByRole('textbox').fill('a/b ?&')
+    await form.getByRole('button').click()
+    await form.getByText(/^member-1 at .* owns key "a\/b \?&" in slot \d+/).waitFor()
+  }
   t.same(page.errors, [])
 })
